@@ -9,7 +9,7 @@ using LogBroker.Bench.Systems.Nats;
 using LogBroker.Bench.Systems.Redis;
 using Spectre.Console;
 
-// The first signal stops everything in order; the second ends the program at once, and the guard does the rest.
+// The first signal stops everything cleanly; the second exits immediately, and the guard does the rest.
 using var interrupted = new CancellationTokenSource();
 void Interrupt(PosixSignalContext signal)
 {

@@ -2,9 +2,7 @@ using BenchmarkDotNet.Attributes;
 
 namespace LogBroker.Microbench;
 
-/// <summary>
-/// Batches appended one at a time, into the page cache and with a sync behind each; on the disk of the temporary directory.
-/// </summary>
+/// <summary>Appends single batches in the temporary directory, into the page cache or with an fsync after each.</summary>
 public class AppendBenchmarks
 {
     private const int AppendsPerInvoke = 256;

@@ -7,7 +7,7 @@ using Microsoft.Extensions.Logging.Abstractions;
 
 namespace LogBroker.Microbench;
 
-/// <summary>What a batch or a fetched partition pays for its right, and what the first question of a connection costs.</summary>
+/// <summary>The cost of the permission check per batch or fetched partition, and of a connection's first check.</summary>
 [MemoryDiagnoser]
 public class AuthorisationBenchmarks : IAccess
 {

@@ -4,7 +4,7 @@ using LogBroker.TestKit;
 
 namespace LogBroker.Microbench;
 
-/// <summary>A log of one partition on the real disk, in a directory that goes away with it.</summary>
+/// <summary>A log of one partition on the real disk, in a directory that is deleted on disposal.</summary>
 internal sealed class BenchLog : IDisposable, IFlushListener
 {
     private static readonly PartitionId Id = new(new TopicId(Guid.Parse("11112222-3333-4444-5555-666677778888")), 0);
@@ -38,7 +38,7 @@ internal sealed class BenchLog : IDisposable, IFlushListener
 
     public MappingCache Mappings => _environment.Mappings;
 
-    /// <summary>A batch of so many records with values of 1,000 bytes, one millisecond apart.</summary>
+    /// <summary>A batch of this many records with values of 1,000 bytes, one millisecond apart.</summary>
     public static byte[] Batch(int records, long firstTimestampMs = 1_700_000_000_000)
     {
         using var builder = new BatchBuilder(Limits.BatchBytesMax);

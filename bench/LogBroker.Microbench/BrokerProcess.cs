@@ -3,9 +3,7 @@ using System.Globalization;
 
 namespace LogBroker.Microbench;
 
-/// <summary>
-/// A logbrokerd of its own, from its build output, in a directory that goes away with it: what it allocates is not the client's.
-/// </summary>
+/// <summary>A logbrokerd in a separate process and a temporary directory, so its allocations do not count as the client's.</summary>
 internal sealed class BrokerProcess : IDisposable
 {
     private readonly string _directory = Directory.CreateTempSubdirectory("logbroker-bench-").FullName;

@@ -11,7 +11,7 @@ namespace LogBroker.Microbench;
 
 /// <summary>
 /// The same produce stream to a broker of its own, by the SDK's client of gRPC and by the package Grpc.Net.Client with codecs that copy as
-/// little as it allows. The operation is one batch; as many as the window holds are on their way.
+/// little as it allows. The operation is one batch; a full window of them is in flight.
 /// </summary>
 public class ClientStreamBenchmarks
 {

@@ -6,7 +6,7 @@ using LogBroker.Protocol.V1;
 
 namespace LogBroker.Microbench;
 
-/// <summary>The two hot messages around 64 KiB of records: hand codecs beside the generated ones.</summary>
+/// <summary>The two hot messages around 64 KiB of records: custom codecs compared with the generated ones.</summary>
 public class HotCodecBenchmarks
 {
     private const int PayloadBytes = 65_536;

@@ -5,7 +5,7 @@ using Microsoft.Win32.SafeHandles;
 namespace LogBroker.Microbench;
 
 /// <summary>
-/// One flush turn over many partitions: 16 KiB appended to each file, then made durable file by file, by four threads as the broker
+/// One group commit over many partitions: 16 KiB appended to each file, then made durable file by file, by four threads as the broker
 /// does, or by one <c>syncfs</c> of the whole file system; on the disk of the temporary directory.
 /// </summary>
 public partial class ManyDirtyFilesBenchmarks

@@ -11,8 +11,8 @@ using Microsoft.Extensions.Logging.Abstractions;
 namespace LogBroker.Microbench;
 
 /// <summary>
-/// Two nodes' transports over loopback: a position there and its answer back, and items one way as fast as the window of
-/// <see cref="ClusterSettings.PeerBytesMax"/> lets them.
+/// Two nodes' transports over loopback: a position request and its response, and log entries one way as fast as the window of
+/// <see cref="ClusterSettings.PeerBytesMax"/> allows.
 /// </summary>
 public class PeerLinkBenchmarks
 {
@@ -52,7 +52,7 @@ public class PeerLinkBenchmarks
         return _follower.Done;
     }
 
-    /// <summary>Per MiB of items.</summary>
+    /// <summary>Per MiB of log entries.</summary>
     [Benchmark(OperationsPerInvoke = AnswersPerRun)]
     public Task Items()
     {
@@ -183,7 +183,7 @@ public class PeerLinkBenchmarks
         }
     }
 
-    /// <summary>Bytes in memory that stand for a lease.</summary>
+    /// <summary>An in-memory log slice.</summary>
     private sealed class Slice(byte[] bytes) : LogSlice
     {
         public override int Length => bytes.Length;

@@ -6,7 +6,7 @@ namespace LogBroker.Microbench;
 
 /// <summary>
 /// Reads of a log of 128 MiB in batches of 16 KiB that is in the page cache and was checked before: a look-up by offset and by
-/// time, a lease of 64 KiB, and the copy or the scan that follows it. Each is measured with mapped and with copied reads.
+/// time, a slice of 64 KiB, and the copy or the scan that follows it. Each is measured with mapped and with copied reads.
 /// </summary>
 public class ReadBenchmarks
 {

@@ -5,7 +5,7 @@ namespace LogBroker.Microbench;
 
 /// <summary>
 /// Records of 100 and of 1,000 bytes through the SDK to a broker in a process of its own, and back. The operation is one record: the
-/// Allocated column is what it costs the client; what it costs the broker is printed behind each run.
+/// Allocated column is what it costs the client; what it costs the broker is printed after each run.
 /// </summary>
 public class SdkBenchmarks
 {

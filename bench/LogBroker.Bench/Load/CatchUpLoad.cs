@@ -6,15 +6,15 @@ using LogBroker.Client;
 namespace LogBroker.Bench.Load;
 
 /// <summary>
-/// Readers that share the partitions and read them from the start to the end. The throughput is from the first to the last record of
-/// all; values are counted, not hashed. Before it they read a smaller topic of the same shape, so that neither their code nor the broker's
-/// is compiled in the measured part, while what is measured has not been touched.
+/// Readers share the partitions and read them from start to end. Throughput is measured from the first record to the last; values are
+/// counted, not hashed. They first read a smaller topic of the same shape, which JIT-compiles client and broker code without touching the
+/// measured data.
 /// </summary>
 internal static class CatchUpLoad
 {
     private const long WarmupBytes = 300_000_000;
 
-    /// <summary>Writes what is measured, and in front of it what warms up.</summary>
+    /// <summary>Writes the warm-up topic, then the measured topic.</summary>
     public static async Task<ClientResult> PrepareAsync(LoadTarget target, CancellationToken cancellationToken)
     {
         LoadTarget warmup = WarmupOf(target);

@@ -9,7 +9,7 @@ using LogBroker.Bench.Systems;
 namespace LogBroker.Bench.Load;
 
 /// <summary>
-/// The command <c>confluent</c>: writes as many records as it is told with Confluent.Kafka, reads them all back, and prints one line of
+/// The command <c>confluent</c>: writes the given number of records with Confluent.Kafka, reads them all back, and prints one line of
 /// JSON. It takes the options and prints the figures of <c>kgo-bench bench</c>, so that both run in the same way.
 /// </summary>
 public static class ConfluentLoad
@@ -48,7 +48,7 @@ public static class ConfluentLoad
         return command;
     }
 
-    /// <summary>Pairs of a name and a value, and between them the word <c>bench</c> and the switch <c>-keep</c>.</summary>
+    /// <summary>Parses name-value pairs, which may be mixed with the word <c>bench</c> and the switch <c>-keep</c>.</summary>
     internal static IReadOnlyDictionary<string, string> Options(IReadOnlyList<string> words)
     {
         var options = new Dictionary<string, string>();
@@ -113,7 +113,7 @@ public static class ConfluentLoad
         return clock.Elapsed.TotalSeconds;
     }
 
-    /// <summary>What the buffer has no room for is offered again; the end of the flush is the last acknowledgement.</summary>
+    /// <summary>Retries records while the buffer is full. The end of the flush marks the last acknowledgement.</summary>
     private static void ProduceAll(ProducerConfig config, string topic, byte[] value, long count, CancellationToken cancellationToken)
     {
         using IProducer<Null, byte[]> producer = new ProducerBuilder<Null, byte[]>(config).Build();

@@ -2,14 +2,14 @@ using LogBroker.Client;
 
 namespace LogBroker.Bench.Load;
 
-/// <summary>Which offsets of a topic the members of a group have got, taken together, from offset 0 on. Thread-safe.</summary>
+/// <summary>Tracks the offsets of a topic that a group's members have received together, from offset 0. Thread-safe.</summary>
 internal sealed class Coverage(int partitions)
 {
     private readonly Lock _lock = new();
     private readonly long[] _next = new long[partitions];
     private readonly HashSet<long>[] _beyond = [.. Enumerable.Range(0, partitions).Select(_ => new HashSet<long>())];
 
-    /// <summary>Records in front of the first gap of each partition; those that came twice count once.</summary>
+    /// <summary>The number of records before the first gap of each partition. Duplicates count once.</summary>
     public long Records
     {
         get
@@ -21,7 +21,7 @@ internal sealed class Coverage(int partitions)
         }
     }
 
-    /// <summary>A member got it.</summary>
+    /// <summary>Records that a member received a record.</summary>
     public void Add(ConsumedRecord record)
     {
         lock (_lock)

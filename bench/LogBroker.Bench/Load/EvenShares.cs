@@ -5,7 +5,7 @@ using LogBroker.Protocol;
 
 namespace LogBroker.Bench.Load;
 
-/// <summary>Who holds which partition of a topic, and since when each member has its even share. Thread-safe.</summary>
+/// <summary>Tracks the owner of each partition, and since when the assignment has been balanced. Thread-safe.</summary>
 internal sealed class EvenShares(Scenario scenario)
 {
     private readonly Lock _lock = new();
@@ -28,7 +28,7 @@ internal sealed class EvenShares(Scenario scenario)
         }
     }
 
-    /// <summary>A member got partitions, or is about to let go of them.</summary>
+    /// <summary>Records that partitions were assigned to a member, or are being revoked.</summary>
     public void Change(int member, IReadOnlyList<TopicPartition> partitions, bool isMore)
     {
         lock (_lock)
@@ -51,8 +51,8 @@ internal sealed class EvenShares(Scenario scenario)
         }
     }
 
-    /// <summary>Since when they are even.</summary>
-    /// <exception cref="BenchException">They are no more, or a partition had two owners.</exception>
+    /// <summary>Returns the time since which the assignment has been balanced.</summary>
+    /// <exception cref="BenchException">It is no longer balanced, or a partition had two owners.</exception>
     public long RequireStill() => Volatile.Read(ref _broken) is { } broken
         ? throw new BenchException(broken)
         : EvenSinceTicks ?? throw new BenchException("the shares of the members did not stay even");

@@ -6,8 +6,8 @@ using LogBroker.Client;
 namespace LogBroker.Bench.Load;
 
 /// <summary>
-/// An open loop at a fixed rate with readers at the tail, in one process, so that both use the same clock. What was due in the measured
-/// part is measured, whenever it ended.
+/// An open loop at a fixed rate with tail readers, in one process so that they share a clock. Every record due in the measured part is
+/// measured, whenever it completes.
 /// </summary>
 internal static class FixedRateLoad
 {

@@ -6,8 +6,8 @@ using LogBroker.Protocol;
 namespace LogBroker.Bench.Load;
 
 /// <summary>
-/// A consumer of a group with a client of its own, and when it got what: what it holds, and the first record of each partition since it was
-/// last asked to forget. Thread-safe.
+/// A group consumer with its own client. Tracks its assignment and the arrival time of each partition's first record since
+/// <see cref="Forget"/>. Thread-safe.
 /// </summary>
 internal sealed class GroupMember : IAsyncDisposable
 {
@@ -22,8 +22,8 @@ internal sealed class GroupMember : IAsyncDisposable
 
     /// <param name="target">The topic.</param>
     /// <param name="group">Its group.</param>
-    /// <param name="holds">Hears of partitions that come (true) and go (false), on the SDK's threads.</param>
-    /// <param name="got">Hears of each record.</param>
+    /// <param name="holds">Called for assigned (true) and revoked (false) partitions, on the SDK's threads.</param>
+    /// <param name="got">Called for each record.</param>
     public GroupMember(
         LoadTarget target, string group, Action<IReadOnlyList<TopicPartition>, bool>? holds = null, Action<ConsumedRecord>? got = null)
     {
@@ -51,19 +51,19 @@ internal sealed class GroupMember : IAsyncDisposable
     /// <summary>How many partitions it holds.</summary>
     public int Held => Volatile.Read(ref _held);
 
-    /// <summary>Those that it holds.</summary>
+    /// <summary>Its assigned partitions.</summary>
     public int[] Partitions => [.. _consumer.Assignment.Select(p => p.Partition)];
 
     /// <summary>When its very first record came, a timestamp of <see cref="Stopwatch"/>; 0 before.</summary>
     public long FirstOfAllTicks => Volatile.Read(ref _firstOfAllTicks);
 
-    /// <summary>Why it reads no more; null while it does.</summary>
+    /// <summary>The error that stopped it, or null.</summary>
     public Exception? Failure => _reading.IsFaulted ? _reading.Exception!.InnerException : null;
 
-    /// <summary>Asks for records, by which it joins.</summary>
+    /// <summary>Starts polling, which joins the group.</summary>
     public void Start() => _reading = Task.Run(ReadAsync);
 
-    /// <summary>From now on the first record of each partition is meant.</summary>
+    /// <summary>Resets the first-record time of each partition.</summary>
     public void Forget()
     {
         for (int i = 0; i < _firstTicks.Length; i++)
@@ -72,7 +72,7 @@ internal sealed class GroupMember : IAsyncDisposable
         }
     }
 
-    /// <summary>When the first record of each of these had come; null while one has none.</summary>
+    /// <summary>The time by which each of these partitions had delivered a record; null while one has not.</summary>
     public long? FirstTicksOfAll(IEnumerable<int> partitions)
     {
         long last = 0;
@@ -90,7 +90,7 @@ internal sealed class GroupMember : IAsyncDisposable
         return last;
     }
 
-    /// <summary>Leaves the group in order.</summary>
+    /// <summary>Leaves the group cleanly.</summary>
     public async ValueTask DisposeAsync()
     {
         await _stop.CancelAsync();
@@ -100,7 +100,7 @@ internal sealed class GroupMember : IAsyncDisposable
         }
         catch (Exception e) when (e is OperationCanceledException or LogBrokerException)
         {
-            // It was told to end; a failure that matters shows in Failure before.
+            // Cancelled on purpose. A real error was already visible in Failure.
         }
 
         await _consumer.DisposeAsync();

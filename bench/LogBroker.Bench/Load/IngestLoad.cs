@@ -6,13 +6,12 @@ using LogBroker.Client;
 namespace LogBroker.Bench.Load;
 
 /// <summary>
-/// Producers as fast as they can, alone or with readers at the tail. Bytes are bounded by the producer's own memory limit. The
-/// measured part ends with the acknowledgement of the last record, while what was in flight when it began is not counted: the error
-/// is at most the bytes in flight, and never in favour.
+/// Unthrottled producers, with or without tail readers. The producer's memory limit bounds the bytes in flight. The measured part ends with
+/// the last acknowledgement and excludes records in flight at its start, so it understates throughput by at most the bytes in flight.
 /// </summary>
 internal static class IngestLoad
 {
-    /// <summary>A lag of the readers behind the producers that is told.</summary>
+    /// <summary>The reader lag above which the result gets a remark.</summary>
     private const double LagSecondsTold = 1;
 
     public static async Task<ClientResult> RunAsync(LoadTarget target, CancellationToken cancellationToken)
@@ -47,7 +46,7 @@ internal static class IngestLoad
     /// <summary>Writes the scenario's preload, not measured.</summary>
     public static async Task<ClientResult> PreloadAsync(LoadTarget target, CancellationToken cancellationToken)
     {
-        // Many partitions would make small batches of few bytes in flight.
+        // With many partitions, a low in-flight limit would produce small batches.
         Scenario preload = target.Scenario with
         {
             BytesWrittenMax = target.Scenario.PreloadBytes,

@@ -7,7 +7,7 @@ namespace LogBroker.Bench.Load;
 /// <summary>Writes records with keys, and reads a topic as a table: the newest value of each key counts.</summary>
 internal static class KeyedLoad
 {
-    /// <summary>Writes the preload, key after key; what must be there afterwards are the keys and their newest values.</summary>
+    /// <summary>Writes the preload, cycling through the keys. Each key's newest value must be readable afterwards.</summary>
     public static async Task<ClientResult> PreloadAsync(LoadTarget target, CancellationToken cancellationToken)
     {
         Scenario scenario = target.Scenario;
@@ -21,8 +21,8 @@ internal static class KeyedLoad
         };
     }
 
-    /// <summary>Writes so many records; all are acknowledged when it returns.</summary>
-    /// <exception cref="LogBrokerException">One was not.</exception>
+    /// <summary>Writes this many records; all are acknowledged when it returns.</summary>
+    /// <exception cref="LogBrokerException">A record was not acknowledged.</exception>
     public static async Task WriteAsync(LoadTarget target, KeyedSource source, long records, CancellationToken cancellationToken)
     {
         await using LogBrokerClient client = target.Connect();
@@ -36,7 +36,7 @@ internal static class KeyedLoad
         await producer.FlushAsync(cancellationToken);
     }
 
-    /// <summary>Reads everything, and holds the newest value of each key against what was written.</summary>
+    /// <summary>Reads everything and compares the newest value of each key with what was written.</summary>
     public static async Task<VerifyResult> VerifyAsync(LoadTarget target, ClientResult? written, CancellationToken cancellationToken)
     {
         var newest = new Dictionary<UInt128, ulong>();

@@ -4,8 +4,8 @@ using System.Text;
 namespace LogBroker.Bench.Load;
 
 /// <summary>
-/// Records with keys, key after key and then again from the first, and the hash of the newest value of each. Keys are those that
-/// <c>redis-benchmark</c> makes, so that both look up the same. Used by one thread at a time.
+/// Generates records that cycle through the keys, and tracks the hash of each key's newest value. The keys match those of
+/// <c>redis-benchmark</c>, so both look up the same ones. Not thread-safe.
 /// </summary>
 internal sealed class KeyedSource
 {
@@ -23,7 +23,7 @@ internal sealed class KeyedSource
         _values = new ValueSource(valueBytes, 0, poolBytes: 2 * 1024 * 1024);
     }
 
-    /// <summary>How many there are.</summary>
+    /// <summary>The number of keys.</summary>
     public int Keys => _keys.Length;
 
     /// <summary>Sum of the hashes of the newest values.</summary>
@@ -35,7 +35,7 @@ internal sealed class KeyedSource
     /// <summary>The hash of its newest value.</summary>
     public ulong NewestHash(int key) => _newest[key];
 
-    /// <summary>The next record; the value is valid until the pool of values has gone round.</summary>
+    /// <summary>The next record; the value is valid until the value pool wraps around.</summary>
     public (byte[] Key, byte[] Value) Next()
     {
         int key = (int)(_sequence++ % _keys.Length);

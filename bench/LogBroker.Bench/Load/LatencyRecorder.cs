@@ -36,7 +36,7 @@ internal sealed class LatencyRecorder
     /// <summary>End of the measured part.</summary>
     public long EndTicks { get; }
 
-    /// <summary>Adds one: when it was due, and when it happened (both timestamps of <see cref="Stopwatch"/>).</summary>
+    /// <summary>Records the latency between an intended and an actual <see cref="Stopwatch"/> timestamp.</summary>
     public void Record(long intendedTicks, long happenedTicks)
     {
         if (intendedTicks < _startTicks || intendedTicks >= EndTicks)
@@ -56,10 +56,7 @@ internal sealed class LatencyRecorder
         }
     }
 
-    /// <summary>
-    /// What was recorded; null for nothing. Percentiles for which there are too few values (fewer than one beyond them) are null or
-    /// left out.
-    /// </summary>
+    /// <summary>Returns the distribution, or null if it is empty. Percentiles with no value beyond them are null or omitted.</summary>
     public Latency? ToLatency()
     {
         lock (_lock)

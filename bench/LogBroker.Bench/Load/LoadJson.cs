@@ -4,7 +4,7 @@ using LogBroker.Bench.Systems;
 
 namespace LogBroker.Bench.Load;
 
-/// <summary>How scenarios and results pass between the harness and its load programs: JSON, results on one line.</summary>
+/// <summary>The JSON format of scenarios and results between the harness and its load programs. A result is one line.</summary>
 public static class LoadJson
 {
     private static readonly JsonSerializerOptions Options = new()
@@ -13,11 +13,11 @@ public static class LoadJson
         Converters = { new JsonStringEnumConverter() },
     };
 
-    /// <summary>One line.</summary>
+    /// <summary>Serializes to one line.</summary>
     public static string Write<T>(T value) => JsonSerializer.Serialize(value, Options);
 
     /// <summary>Reads a whole text.</summary>
-    /// <exception cref="BenchException">It is not what it should be.</exception>
+    /// <exception cref="BenchException">The JSON is invalid.</exception>
     public static T Read<T>(string text)
     {
         try
@@ -30,8 +30,8 @@ public static class LoadJson
         }
     }
 
-    /// <summary>Reads the last line that is not blank of what a load program printed.</summary>
-    /// <exception cref="BenchException">It is not what it should be; the message carries the end of the output.</exception>
+    /// <summary>Parses the last non-blank line of a load program's output.</summary>
+    /// <exception cref="BenchException">The JSON is invalid; the message carries the end of the output.</exception>
     public static T ReadLastLine<T>(string output)
     {
         string last = output.Split('\n').LastOrDefault(l => !string.IsNullOrWhiteSpace(l)) ?? string.Empty;

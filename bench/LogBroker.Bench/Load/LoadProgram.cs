@@ -3,7 +3,7 @@ using LogBroker.Bench.Results;
 
 namespace LogBroker.Bench.Load;
 
-/// <summary>What a run of the load program does.</summary>
+/// <summary>The phases of the load program.</summary>
 public enum LoadPhase
 {
     /// <summary>Writes the preload.</summary>
@@ -15,7 +15,7 @@ public enum LoadPhase
     /// <summary>Reads everything back.</summary>
     Verify,
 
-    /// <summary>Is a member of a group until it is ended.</summary>
+    /// <summary>Runs as a group member until it is killed.</summary>
     Member,
 }
 

@@ -5,19 +5,19 @@ using LogBroker.Client;
 
 namespace LogBroker.Bench.Load;
 
-/// <summary>What a load is run against, and how the SDK is set up for it.</summary>
+/// <summary>The brokers and topic of a load, and the SDK settings for it.</summary>
 /// <param name="Servers">Brokers, <c>HOST:PORT,HOST:PORT</c>.</param>
 /// <param name="Topic">The topic, which exists.</param>
 /// <param name="Scenario">The load.</param>
 internal sealed record LoadTarget(string Servers, string Topic, Scenario Scenario)
 {
-    /// <summary>Where the scenario stands as JSON, for a load that starts another process; null when it cannot.</summary>
+    /// <summary>The scenario's JSON file, for a load that starts another process; null if there is none.</summary>
     public string? ScenarioFile { get; init; }
 
     /// <summary>The group of that number.</summary>
     public static string GroupName(int group) => string.Create(CultureInfo.InvariantCulture, $"bench-{group}");
 
-    /// <summary>The setting of a topic by which a compaction becomes due.</summary>
+    /// <summary>The topic setting that triggers compaction.</summary>
     public const string DirtyRatio = "min.cleanable.dirty.ratio";
 
     /// <summary>The partitions of one of the readers that share them.</summary>
@@ -27,9 +27,7 @@ internal sealed record LoadTarget(string Servers, string Topic, Scenario Scenari
     /// <summary>Readers that get a partition, at least one.</summary>
     public int ReaderCount => Math.Clamp(Scenario.Consumers, 1, Scenario.Partitions);
 
-    /// <summary>
-    /// A client for one producer or reader. Each has its own, and so its own connections, as if they were different programs.
-    /// </summary>
+    /// <summary>Creates a client for one producer or reader, so that each has its own connections like a separate program.</summary>
     public LogBrokerClient Connect() => new(
         (Environment.GetEnvironmentVariable("LOGBROKER_TLS_CA") is null ? new() : LogBrokerClientOptions.FromEnvironment()) with
         {
@@ -64,14 +62,14 @@ internal sealed record LoadTarget(string Servers, string Topic, Scenario Scenari
         if (scenario.Kind == LoadKind.Compaction)
         {
             config["segment.bytes"] = GroupScenarios.SegmentBytes.ToString(CultureInfo.InvariantCulture);
-            config[DirtyRatio] = "1"; // never due, until the run says so
+            config[DirtyRatio] = "1"; // no compaction until the run lowers this
         }
 
         return config;
     }
 
     /// <summary>Throws for a scenario that this program cannot run.</summary>
-    /// <exception cref="BenchException">With what is wrong.</exception>
+    /// <exception cref="BenchException">The message gives the reason.</exception>
     public void Check()
     {
         if (Scenario.ValueBytes < ValueChecksum.HeadBytes)

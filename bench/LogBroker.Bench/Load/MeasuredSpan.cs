@@ -3,7 +3,7 @@ using LogBroker.Bench.Plan;
 
 namespace LogBroker.Bench.Load;
 
-/// <summary>Where a run stands.</summary>
+/// <summary>The stages of a run.</summary>
 internal enum LoadStage
 {
     /// <summary>Run like the rest and not counted.</summary>
@@ -18,7 +18,7 @@ internal enum LoadStage
 
 /// <summary>
 /// The part of a run that is measured: when it begins and ends, and the CPU time of this process in it. All producers of a run share
-/// one, and ask it once for many records. Thread-safe.
+/// one, and call it once per burst of records. Thread-safe.
 /// </summary>
 /// <remarks>
 /// The run ends by time or by bytes, whichever is first. So does the warm-up: after a third of the bytes, because a fast system would
@@ -52,7 +52,7 @@ internal sealed class MeasuredSpan
     /// <summary>Ticks of <see cref="Stopwatch"/> in a time.</summary>
     public static long TicksOf(TimeSpan time) => (long)(time.TotalSeconds * Stopwatch.Frequency);
 
-    /// <summary>Says where the run stands, after this many more bytes were handed over.</summary>
+    /// <summary>Adds the bytes sent and returns the current stage.</summary>
     public LoadStage Advance(long nowTicks, long moreBytes)
     {
         long bytes = Interlocked.Add(ref _bytes, moreBytes);
@@ -70,7 +70,7 @@ internal sealed class MeasuredSpan
         return nowTicks - start >= _durationTicks || bytes >= _bytesMax ? LoadStage.Over : LoadStage.Measured;
     }
 
-    /// <summary>Begins the measured part, if it has not begun; returns when it did.</summary>
+    /// <summary>Begins the measured part, if it has not begun; returns its start time.</summary>
     public long Begin(long nowTicks)
     {
         lock (_lock)

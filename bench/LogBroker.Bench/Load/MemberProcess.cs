@@ -5,7 +5,7 @@ using LogBroker.Client;
 
 namespace LogBroker.Bench.Load;
 
-/// <summary>A member of a group as a process of its own, which is there to be killed.</summary>
+/// <summary>A group member in a separate process, so that it can be killed.</summary>
 internal sealed class MemberProcess : IDisposable
 {
     /// <summary>What it prints at its first record.</summary>
@@ -16,7 +16,7 @@ internal sealed class MemberProcess : IDisposable
 
     private MemberProcess(Process process) => _process = process;
 
-    /// <summary>It has got a record.</summary>
+    /// <summary>True once it has received a record.</summary>
     public bool IsReading => Volatile.Read(ref _isReading) != 0;
 
     /// <summary>Starts this program once more, as a member of the first group.</summary>
@@ -47,7 +47,7 @@ internal sealed class MemberProcess : IDisposable
         return member;
     }
 
-    /// <summary>What the process does: reads until it is ended.</summary>
+    /// <summary>The member process's main loop: reads until it is killed.</summary>
     public static async Task RunAsync(LoadTarget target, CancellationToken cancellationToken)
     {
         await using LogBrokerClient client = target.Connect();

@@ -7,12 +7,12 @@ using LogBroker.Client;
 namespace LogBroker.Bench.Load;
 
 /// <summary>
-/// Hands records over when they are due, on a thread of its own. One that is late, because it woke late or the SDK made it wait, hands
-/// over everything that has become due at once; the delay counts, for all latencies are from the intended time.
+/// Sends records on schedule from a dedicated thread. After a late wake-up or SDK backpressure, it sends all overdue records immediately.
+/// That delay counts, because latencies are measured from the intended time.
 /// </summary>
 /// <remarks>
 /// It sleeps until the next record is due, but at least <see cref="GrainMicroseconds"/>: above 10,000 records a second several are
-/// handed over per wake-up, which keeps the pacing below a tenth of a core. The partition is left to the SDK's own choice for records
+/// sent per wake-up, which keeps the pacing below a tenth of a core. The partition is left to the SDK's own choice for records
 /// without a key, as with other clients.
 /// </remarks>
 internal sealed class PacedProducer(LoadTarget target, Schedule schedule, int index)
@@ -44,7 +44,7 @@ internal sealed class PacedProducer(LoadTarget target, Schedule schedule, int in
     /// <summary>When the last acknowledgement had come.</summary>
     public long EndTicks { get; private set; }
 
-    /// <summary>Where latencies go: hand-over and acknowledgement, each from the intended time.</summary>
+    /// <summary>Records the delay from the intended time to the send call.</summary>
     public required LatencyRecorder PublishDelay { get; init; }
 
     public required LatencyRecorder Ack { get; init; }
@@ -54,8 +54,8 @@ internal sealed class PacedProducer(LoadTarget target, Schedule schedule, int in
     public required long MeasuredFromTicks { get; init; }
 
     /// <summary>
-    /// Hears of each acknowledgement on the SDK's threads; then partitions are taken in turn, so that each has its share at any time. Null
-    /// leaves them to the SDK.
+    /// Called for each acknowledgement on the SDK's threads. If set, partitions are chosen round-robin so that each has steady traffic. If
+    /// null, the SDK chooses them.
     /// </summary>
     public Action<AckEntry>? OnAcknowledged { get; init; }
 
@@ -63,7 +63,7 @@ internal sealed class PacedProducer(LoadTarget target, Schedule schedule, int in
     /// <exception cref="LogBrokerException">A record was not acknowledged.</exception>
     public Task RunAsync(CancellationToken cancellationToken) => RunAsync(cancellationToken, cancellationToken);
 
-    /// <summary>The same, or until it is told to stop; flushes then too.</summary>
+    /// <summary>Runs until the end of the measured part or until stopped, and flushes.</summary>
     public async Task RunAsync(CancellationToken stop, CancellationToken cancellationToken)
     {
         await using LogBrokerClient client = target.Connect();
@@ -122,7 +122,7 @@ internal sealed class PacedProducer(LoadTarget target, Schedule schedule, int in
         }
     }
 
-    /// <summary>Returns when it handed over.</summary>
+    /// <summary>Sends one record and returns the time of the send.</summary>
     private long HandOver(Producer producer, ValueSource values, long dueTicks, long number)
     {
         byte[] value = values.Next(dueTicks);

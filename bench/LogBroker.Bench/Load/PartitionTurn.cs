@@ -1,10 +1,8 @@
 namespace LogBroker.Bench.Load;
 
-/// <summary>
-/// Takes partitions in turn, each for one batch's worth of bytes, so that batches are filled whatever the number of partitions.
-/// </summary>
-/// <param name="partitions">How many there are.</param>
-/// <param name="first">Where the turn begins; producers begin at different ones.</param>
+/// <summary>Cycles through partitions, one batch's worth of bytes each, so that batches fill at any partition count.</summary>
+/// <param name="partitions">The partition count.</param>
+/// <param name="first">The first partition, which differs between producers.</param>
 /// <param name="recordsPerTurn">Records for one partition before the next is taken.</param>
 internal struct PartitionTurn(int partitions, int first, int recordsPerTurn)
 {
@@ -17,7 +15,7 @@ internal struct PartitionTurn(int partitions, int first, int recordsPerTurn)
     /// <summary>Records that fill a batch of this size; at least one. A record costs up to about ten bytes beside its value.</summary>
     public static int RecordsPerBatch(int batchBytes, int valueBytes) => Math.Max(1, (batchBytes - 61) / (valueBytes + 10));
 
-    /// <summary>One record was handed over.</summary>
+    /// <summary>Counts one sent record.</summary>
     public void Advance()
     {
         if (--_left == 0)

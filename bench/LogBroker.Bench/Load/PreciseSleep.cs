@@ -4,7 +4,7 @@ using System.Runtime.InteropServices;
 namespace LogBroker.Bench.Load;
 
 /// <summary>
-/// Sleeps of well below a millisecond for a thread of one's own. <c>Thread.Sleep(1)</c> is too coarse for a record every 50 to 200 µs,
+/// Sub-millisecond sleeps for a dedicated thread. <c>Thread.Sleep(1)</c> is too coarse for a record every 50 to 200 µs,
 /// and spinning would take one of two cores from the system that is measured; an absolute <c>clock_nanosleep</c> with the kernel's
 /// timer slack turned down wakes some 10 to 60 µs late and costs a few microseconds of CPU.
 /// </summary>
@@ -20,8 +20,7 @@ internal static partial class PreciseSleep
     public static void Sharpen() => _ = SetProcessControl(SetTimerSlack, 1000, 0, 0, 0);
 
     /// <summary>
-    /// Sleeps until a timestamp of <see cref="Stopwatch"/>, which on Linux counts the nanoseconds of the monotonic clock. Returns at
-    /// once when it is over.
+    /// Sleeps until a <see cref="Stopwatch"/> timestamp (monotonic nanoseconds on Linux). Returns immediately if it has passed.
     /// </summary>
     public static void Until(long ticks)
     {

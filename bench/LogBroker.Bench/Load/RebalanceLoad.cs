@@ -6,8 +6,8 @@ using LogBroker.Bench.Systems;
 namespace LogBroker.Bench.Load;
 
 /// <summary>
-/// Steps of the life of a consumer group, again and again, the first one not counted. A second member that is to die is a process of its
-/// own. What the members got is held against what was written: no record of a partition is missing.
+/// Repeats one kind of rebalance; the first repeat is not counted. A member that will be killed runs as a separate process. Checks that the
+/// members received every written record.
 /// </summary>
 internal static class RebalanceLoad
 {

@@ -3,16 +3,16 @@ using System.Diagnostics;
 namespace LogBroker.Bench.Load;
 
 /// <summary>
-/// When the records of one producer are due: an open loop, which does not care how long earlier records took. Producers take turns, so
-/// that all together are even.
+/// The open-loop send times of one producer, independent of how long earlier records took. Producers are interleaved, so that their
+/// combined rate is even.
 /// </summary>
 /// <param name="StartTicks">When the first record of all is due, a timestamp of <see cref="Stopwatch"/>.</param>
 /// <param name="RecordsPerSecond">All producers together.</param>
 /// <param name="Producer">This one, from 0.</param>
-/// <param name="Producers">How many there are.</param>
+/// <param name="Producers">The number of producers.</param>
 internal readonly record struct Schedule(long StartTicks, int RecordsPerSecond, int Producer, int Producers)
 {
-    /// <summary>When this producer's record is due; records count from 0. Exact for years: nothing adds up from record to record.</summary>
+    /// <summary>When this producer's record is due; records count from 0. Exact for years: errors do not accumulate.</summary>
     public long DueTicks(long record) =>
         StartTicks + (long)((Int128)((record * Producers) + Producer) * Stopwatch.Frequency / RecordsPerSecond);
 }

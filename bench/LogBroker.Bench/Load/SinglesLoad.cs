@@ -6,12 +6,12 @@ using LogBroker.Client;
 namespace LogBroker.Bench.Load;
 
 /// <summary>
-/// A closed loop: so many callers, each of which waits for the acknowledgement of its one record before it sends the next, with linger
-/// 0. The latency is from the actual time.
+/// A closed loop with linger 0: each caller waits for its record's acknowledgement before it sends the next. Latency is measured from the
+/// actual send time.
 /// </summary>
 /// <remarks>
 /// With one caller each record is a batch of its own. With many, the client does what it always does: up to five batches of a
-/// partition are on the way, and records that come meanwhile go together, as they do in Kafka's clients at linger 0. What the callers
+/// partition are in flight, and records sent meanwhile share a batch, as they do in Kafka's clients at linger 0. What the callers
 /// see is what counts; the number of records per fsync says how much was shared.
 /// </remarks>
 internal static class SinglesLoad

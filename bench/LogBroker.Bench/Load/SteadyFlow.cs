@@ -3,10 +3,7 @@ using LogBroker.Client;
 
 namespace LogBroker.Bench.Load;
 
-/// <summary>
-/// Records at a low fixed rate, partitions in turn, from <see cref="Start"/> until it is told to stop: so that whoever gets a partition
-/// soon gets a record of it.
-/// </summary>
+/// <summary>Writes round-robin at a low fixed rate until stopped, so that a partition's new owner soon receives a record.</summary>
 internal sealed class SteadyFlow : IAsyncDisposable
 {
     private static readonly TimeSpan Longest = TimeSpan.FromMinutes(20);
@@ -29,11 +26,11 @@ internal sealed class SteadyFlow : IAsyncDisposable
         _running = _producer.RunAsync(_stop.Token, cancellationToken);
     }
 
-    /// <summary>Begins.</summary>
+    /// <summary>Starts writing.</summary>
     public static SteadyFlow Start(LoadTarget target, CancellationToken cancellationToken) => new(target, cancellationToken);
 
     /// <summary>Stops; returns the records that were acknowledged, and the sum of their hashes.</summary>
-    /// <exception cref="LogBrokerException">One was not.</exception>
+    /// <exception cref="LogBrokerException">A record was not acknowledged.</exception>
     public async Task<(long Records, ulong Checksum)> StopAsync()
     {
         await _stop.CancelAsync();
@@ -50,7 +47,7 @@ internal sealed class SteadyFlow : IAsyncDisposable
         }
         catch (Exception e) when (e is OperationCanceledException or LogBrokerException)
         {
-            // StopAsync tells it to who waits for it.
+            // StopAsync reports the error to its caller.
         }
 
         _stop.Dispose();

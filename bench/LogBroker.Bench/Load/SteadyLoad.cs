@@ -6,8 +6,8 @@ using LogBroker.Bench.Systems.Nodes;
 namespace LogBroker.Bench.Load;
 
 /// <summary>
-/// An open loop at a fixed rate, partitions in turn, until it is told to stop; each acknowledgement goes into a log, from which the harness
-/// reads what happened while it ended nodes.
+/// An open loop that writes round-robin at a fixed rate until stopped. It logs each acknowledgement, so that the harness can analyze the
+/// periods in which it stopped nodes.
 /// </summary>
 internal static class SteadyLoad
 {
@@ -20,7 +20,7 @@ internal static class SteadyLoad
 
     /// <param name="target">The topic.</param>
     /// <param name="acksFile">Where the log goes.</param>
-    /// <param name="stop">Ends the loop; what was handed over is waited for.</param>
+    /// <param name="stop">Ends the loop. In-flight records are awaited.</param>
     /// <exception cref="Client.LogBrokerException">A record was not acknowledged.</exception>
     public static async Task<ClientResult> RunAsync(LoadTarget target, string acksFile, CancellationToken stop)
     {
@@ -52,7 +52,7 @@ internal static class SteadyLoad
         };
     }
 
-    /// <summary>Says once that all partitions have acknowledged.</summary>
+    /// <summary>Reports once that all partitions have acknowledged.</summary>
     private sealed class SteadyWatch(int partitions)
     {
         private readonly bool[] _seen = new bool[partitions];

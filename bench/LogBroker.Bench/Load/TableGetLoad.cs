@@ -6,10 +6,7 @@ using LogBroker.Client;
 
 namespace LogBroker.Bench.Load;
 
-/// <summary>
-/// A closed loop of look-ups by key: so many callers, each of which waits for the answer to its one key before it asks for the next, chosen
-/// at random. Every answer is held against what was written.
-/// </summary>
+/// <summary>A closed loop of random key lookups, one in flight per caller. Every response is checked against what was written.</summary>
 internal static class TableGetLoad
 {
     public static async Task<ClientResult> RunAsync(LoadTarget target, CancellationToken cancellationToken)
@@ -42,7 +39,7 @@ internal static class TableGetLoad
         };
     }
 
-    /// <summary>Reads that prove that they have all; then the views are there, and the loop asks them as it finds them.</summary>
+    /// <summary>Waits with linearizable reads until the tables are materialized, so that the loop can query them as they are.</summary>
     private static async Task UntilThereAsync(
         Table<byte[], ReadOnlyMemory<byte>> table, KeyedSource source, CancellationToken cancellationToken)
     {
@@ -77,7 +74,7 @@ internal static class TableGetLoad
                 long begin = Stopwatch.GetTimestamp();
                 if (time is null && begin >= warmupEnd)
                 {
-                    // With the first look-up behind the warm-up, for the last one of it may have taken long.
+                    // Start at the first lookup after the warm-up, because the warm-up's last one may have been slow.
                     begin = Math.Max(begin, span.Begin(begin));
                     time = measured.Value;
                 }

@@ -37,16 +37,14 @@ internal sealed class TailReaders : IAsyncDisposable
         ];
     }
 
-    /// <summary>The longest time from the hand-over of a record in the measured part to its receipt.</summary>
+    /// <summary>The longest time from the send of a record in the measured part to its receipt.</summary>
     public double LagSecondsMax => _readers.Max(r => r.LagTicksMax) / (double)Stopwatch.Frequency;
 
     private int Copies => Math.Max(1, _target.Scenario.Groups);
 
     private long Records => _readers.Sum(r => Volatile.Read(ref r.Records));
 
-    /// <summary>
-    /// Starts them and waits until each has heard from every partition that it is at its end; in groups, until each member has its share.
-    /// </summary>
+    /// <summary>Starts the readers and waits until they reach the end of every partition or, in groups, have their shares.</summary>
     public static async Task<TailReaders> StartAsync(LoadTarget target, Position from, CancellationToken cancellationToken)
     {
         var readers = new TailReaders(target, from, cancellationToken);
@@ -55,7 +53,7 @@ internal sealed class TailReaders : IAsyncDisposable
         return readers;
     }
 
-    /// <summary>Tells them what is measured.</summary>
+    /// <summary>Sets the measured span and the latency recorders.</summary>
     /// <param name="span">The measured part.</param>
     /// <param name="endToEnd">Where latencies go, or null; then values are hashed, too.</param>
     /// <param name="byGroup">Where those of each group go, or null.</param>
@@ -63,8 +61,8 @@ internal sealed class TailReaders : IAsyncDisposable
         _observation = new Observation(span, endToEnd, byGroup);
 
     /// <summary>
-    /// Waits until they, or each group of them, have got this many records; returns a remark when some did not come, and throws when one
-    /// failed.
+    /// Waits until the readers, or each group, have received this many records. Returns a remark if some are missing, and throws if a
+    /// reader failed.
     /// </summary>
     public async Task<string?> WaitForAsync(long recordsWritten, CancellationToken cancellationToken)
     {
@@ -89,7 +87,7 @@ internal sealed class TailReaders : IAsyncDisposable
         return null;
     }
 
-    /// <summary>Each group got every record once, and, where values are hashed, as it was written.</summary>
+    /// <summary>Checks that each group received every record once and, if values are hashed, unchanged.</summary>
     /// <exception cref="Systems.BenchException">One did not.</exception>
     public void RequireAll(long records, ulong? checksum)
     {
@@ -106,7 +104,7 @@ internal sealed class TailReaders : IAsyncDisposable
         }
     }
 
-    /// <summary>What came after the begin of the measured part, until the last receipt.</summary>
+    /// <summary>The throughput from the start of the measured part to the last receipt.</summary>
     public Throughput Measured()
     {
         long records = _readers.Sum(r => r.RecordsBefore < 0 ? 0 : Volatile.Read(ref r.Records) - r.RecordsBefore);
@@ -123,7 +121,7 @@ internal sealed class TailReaders : IAsyncDisposable
         }
         catch (Exception e) when (e is OperationCanceledException or LogBrokerException)
         {
-            // They were told to end; a failure that matters was thrown by WaitForAsync.
+            // Cancelled on purpose. WaitForAsync has already thrown any real error.
         }
 
         _stop.Dispose();

@@ -5,21 +5,20 @@ using LogBroker.Client;
 namespace LogBroker.Bench.Load;
 
 /// <summary>
-/// Hands records over as fast as the SDK takes them, with no task, callback or allocation of its own per record. What is acknowledged
-/// shows at the end: the flush fails if a record did.
+/// Sends records as fast as the SDK accepts them, with no task, callback or allocation per record. The final flush fails if any record did.
 /// </summary>
 internal sealed class UnthrottledProducer(LoadTarget target, MeasuredSpan span, int index)
 {
-    /// <summary>Records between two looks at the clock.</summary>
+    /// <summary>Records between two clock reads.</summary>
     private const int BurstRecords = 64;
 
     private readonly Scenario _scenario = target.Scenario;
     private long _recordsBefore = -1;
 
-    /// <summary>Records handed over, all acknowledged when <see cref="RunAsync"/> returns.</summary>
+    /// <summary>Records sent, all acknowledged when <see cref="RunAsync"/> returns.</summary>
     public long Records { get; private set; }
 
-    /// <summary>Records that were handed over in the measured part.</summary>
+    /// <summary>Records that were sent in the measured part.</summary>
     public long RecordsMeasured => _recordsBefore < 0 ? 0 : Records - _recordsBefore;
 
     /// <summary>Sum of their hashes.</summary>

@@ -28,7 +28,7 @@ public static class ValueChecksum
     /// <summary>The hash of a value from its two head words (as they lie in memory) and the hash of its body.</summary>
     public static ulong OfParts(ulong first, ulong second, ulong bodyHash) => Avalanche(Mix(Mix(bodyHash, first), second));
 
-    /// <summary>The hash of what stands behind the head.</summary>
+    /// <summary>The hash of the bytes after the head.</summary>
     public static ulong OfBody(ReadOnlySpan<byte> body)
     {
         ulong hash = Prime1 ^ (ulong)body.Length;

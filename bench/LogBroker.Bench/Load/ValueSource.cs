@@ -5,7 +5,7 @@ namespace LogBroker.Bench.Load;
 /// <summary>
 /// Makes the values of one producer without allocating: bodies from a pool, half of their bytes random, and a head that says when the
 /// record was due (a timestamp of <see cref="System.Diagnostics.Stopwatch"/>) and its number. Used by one thread at a time. A value is
-/// valid until the pool has gone round, which takes at least 16 more calls.
+/// valid until the pool wraps around, which takes at least 16 more calls.
 /// </summary>
 internal sealed class ValueSource
 {

@@ -29,9 +29,7 @@ internal static class VerifyLoad
         return Compare(written, records, checksum);
     }
 
-    /// <summary>
-    /// With more records than expected the checksums say nothing: a record whose acknowledgement was lost may be there.
-    /// </summary>
+    /// <summary>Ignores the checksum if there are extra records, because a record whose acknowledgement was lost may be present.</summary>
     internal static VerifyResult Compare(ClientResult? written, long recordsFound, ulong checksumFound)
     {
         long expected = written?.RecordsAcknowledged ?? 0;

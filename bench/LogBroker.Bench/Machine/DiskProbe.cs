@@ -4,16 +4,15 @@ using Microsoft.Win32.SafeHandles;
 
 namespace LogBroker.Bench.Machine;
 
-/// <summary>What the data disk itself does, to hold durable ingest and cold reads against.</summary>
+/// <summary>Measures the raw data disk, as a baseline for durable ingest and cold reads.</summary>
 public static class DiskProbe
 {
     private const int BlockBytes = 1 << 20;
 
     /// <summary>
     /// Writes blocks of 1 MiB, each followed by fdatasync, until <paramref name="bytesMax"/> or <paramref name="duration"/>,
-    /// whichever is first; takes the file out of the page cache and reads it from the start, as long at most. The file is gone
-    /// afterwards.
-    /// The read rate is null when the kernel did not take the file out of its cache.
+    /// whichever is first. Then evicts the file from the page cache, reads it for at most as long, and deletes it.
+    /// The read rate is null if the kernel did not evict the file.
     /// </summary>
     /// <exception cref="IOException">The disk failed or is full.</exception>
     public static DiskProbeResult Run(string directory, long bytesMax, TimeSpan duration)

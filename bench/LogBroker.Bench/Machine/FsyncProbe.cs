@@ -3,7 +3,7 @@ using LogBroker.Bench.Results;
 
 namespace LogBroker.Bench.Machine;
 
-/// <summary>What one small durable append costs on the data disk right now: the floor of every class B round trip.</summary>
+/// <summary>Measures the current latency of a small durable append: the floor of every class B round trip.</summary>
 public static class FsyncProbe
 {
     private const int AppendBytes = 4096;

@@ -5,7 +5,7 @@ using LogBroker.Bench.Results;
 
 namespace LogBroker.Bench.Machine;
 
-/// <summary>Reads from /proc what a reader of the numbers must know about the machine. Its name is left out.</summary>
+/// <summary>Reads the machine's description for the report from /proc. The host name is omitted.</summary>
 public static partial class MachineReader
 {
     /// <param name="dataDirectory">Exists; the file system that it is on is the one that counts.</param>

@@ -4,7 +4,7 @@ using Microsoft.Win32.SafeHandles;
 
 namespace LogBroker.Bench.Machine;
 
-/// <summary>The few system calls of the probes; a sync that fails must be seen, which .NET's own does not show. Linux only.</summary>
+/// <summary>The probes' system calls. Needed because .NET's own flush hides sync failures. Linux only.</summary>
 internal static partial class NativeFile
 {
     private const int DropFromCache = 4;

@@ -11,7 +11,7 @@ public static class PageCache
     /// Writes everything back, then drops the page cache of the whole machine. Pages that a process has mapped and touched stay; a broker
     /// that has only written has none.
     /// </summary>
-    /// <exception cref="BenchException">This user may not.</exception>
+    /// <exception cref="BenchException">The user lacks the permission.</exception>
     public static async Task DropAsync(CancellationToken cancellationToken)
     {
         try

@@ -1,11 +1,11 @@
 namespace LogBroker.Bench.Machine;
 
-/// <summary>One look at one process.</summary>
+/// <summary>One resource usage sample of a process.</summary>
 internal readonly record struct ProcessSample(double CpuSeconds, long RssBytes, long RssAnonBytes, long? BytesWritten);
 
 /// <summary>
-/// Adds looks at several processes up to what they used together. A process that has ended keeps its last CPU time and bytes
-/// written, and no memory. Not thread-safe.
+/// Sums the samples of several processes. An exited process keeps its last CPU time and bytes written, and counts no memory. Not
+/// thread-safe.
 /// </summary>
 internal sealed class ProcessUsage
 {
@@ -25,12 +25,12 @@ internal sealed class ProcessUsage
     public double? CpuSecondsOfBusiest =>
         _last.Count < 2 ? null : _last.Max(p => p.Value.CpuSeconds - _first[p.Key].CpuSeconds);
 
-    /// <summary>Null when one of the processes does not let itself be read.</summary>
+    /// <summary>Null when one of the processes has unreadable I/O counters.</summary>
     public long? BytesWritten => _last.Count == 0 || _last.Any(p => p.Value.BytesWritten is null || _first[p.Key].BytesWritten is null)
         ? null
         : _last.Sum(p => p.Value.BytesWritten!.Value - _first[p.Key].BytesWritten!.Value);
 
-    /// <param name="seconds">Since the first look; the first look of each second goes into the series.</param>
+    /// <param name="seconds">Since the first sample; the first sample of each second goes into the series.</param>
     /// <param name="samples">By process id; those that have ended are missing.</param>
     public void Add(double seconds, IReadOnlyDictionary<int, ProcessSample> samples)
     {

@@ -3,7 +3,7 @@ using LogBroker.Bench.Results;
 
 namespace LogBroker.Bench.Machine;
 
-/// <summary>Looks at processes through /proc on a thread of its own, from its creation until it is stopped.</summary>
+/// <summary>Samples processes through /proc on a thread of its own, from its creation until it is stopped.</summary>
 public sealed class ProcessUsageSampler : IDisposable
 {
     private readonly IReadOnlyList<int> _processIds;
@@ -25,9 +25,7 @@ public sealed class ProcessUsageSampler : IDisposable
         _thread.Start();
     }
 
-    /// <summary>
-    /// Takes a last look and adds up. Called once.
-    /// </summary>
+    /// <summary>Takes a final sample and returns the totals. Call it once.</summary>
     /// <param name="bytesMoved">Bytes of values produced and consumed over the same span; null when nothing was.</param>
     public BrokerUsage Stop(long? bytesMoved)
     {

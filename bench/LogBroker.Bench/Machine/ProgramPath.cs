@@ -1,6 +1,6 @@
 namespace LogBroker.Bench.Machine;
 
-/// <summary>Where a program is.</summary>
+/// <summary>Finds executables.</summary>
 internal static class ProgramPath
 {
     /// <summary>The first file of this name in the directories of PATH, or null.</summary>

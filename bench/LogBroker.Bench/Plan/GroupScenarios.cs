@@ -3,10 +3,10 @@ namespace LogBroker.Bench.Plan;
 /// <summary>The scenarios of consumer groups, compaction, tables and idempotence, for the catalogue.</summary>
 internal static class GroupScenarios
 {
-    /// <summary>A member that is not heard of for so long is dead; the shortest that Kafka allows without being told otherwise.</summary>
+    /// <summary>The shortest session timeout that Kafka allows by default.</summary>
     public static readonly TimeSpan SessionTimeout = TimeSpan.FromSeconds(6);
 
-    /// <summary>Of compacted topics: the open segment is not compacted, and is to be a small part of all.</summary>
+    /// <summary>The segment size of compacted topics. The active segment is not compacted, so it must be a small part of the log.</summary>
     public const int SegmentBytes = 32 * 1024 * 1024;
 
     private const int RebalanceRecordsPerSecond = 1_000;

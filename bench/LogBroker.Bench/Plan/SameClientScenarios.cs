@@ -23,10 +23,10 @@ internal static class SameClientScenarios
 
     public static IReadOnlyList<Scenario> All { get; } = [.. Known.Select(k => k.Scenario)];
 
-    /// <summary>What the load is, in words for a table.</summary>
+    /// <summary>The load's description for a table.</summary>
     public static string WordsOf(Scenario scenario) => Known.Single(k => k.Scenario.Name == scenario.Name).Words;
 
-    /// <summary>Those that may run it; which of them do depends on what was given.</summary>
+    /// <summary>The clients that can run it. The options determine which ones do.</summary>
     public static IReadOnlyList<string> ClientsOf(Scenario scenario) =>
         scenario.Kind == LoadKind.Ingest ? ["java", "franz-go", ConfluentLoad.ClientName] : ["java", "franz-go"];
 

@@ -25,27 +25,25 @@ public enum LoadKind
     /// <summary>Closed loop of single-record batches with a fixed number in flight, linger 0 (W6, W7).</summary>
     Singles,
 
-    /// <summary>Preloaded data read from the start, warm or with a cold page cache (W8, and the way out in W3).</summary>
+    /// <summary>Preloaded data read from the start, warm or with a cold page cache (W8, and the read side of W3).</summary>
     CatchUp,
 
     /// <summary>No load: CPU of the idle broker with its partitions open and one consumer attached (W12, W11).</summary>
     Idle,
 
-    /// <summary>
-    /// An open loop at a fixed rate on a cluster, while the node that leads the first partition is ended, again and again (W11).
-    /// </summary>
+    /// <summary>An open loop at a fixed rate on a cluster, while the first partition's leader is repeatedly stopped (W11).</summary>
     Failover,
 
     /// <summary>
-    /// A node is stopped, <see cref="Scenario.PreloadBytes"/> are written without it, and it is started again; an open loop goes on
+    /// A node is stopped, <see cref="Scenario.PreloadBytes"/> are written without it, and it is started again; an open loop runs
     /// meanwhile (W11).
     /// </summary>
     Rejoin,
 
-    /// <summary>A step of the life of a consumer group, <see cref="Scenario.Step"/>, <see cref="Scenario.Repeats"/> times.</summary>
+    /// <summary>A consumer group rebalance, <see cref="Scenario.Step"/>, <see cref="Scenario.Repeats"/> times.</summary>
     Rebalance,
 
-    /// <summary>A log with keys, <see cref="Scenario.PreloadBytes"/> long and all dirty, is compacted; nothing else goes on.</summary>
+    /// <summary>A log with keys, <see cref="Scenario.PreloadBytes"/> long and all dirty, is compacted; there is no other load.</summary>
     Compaction,
 
     /// <summary>Closed loop of look-ups by key, <see cref="Scenario.RecordsInFlight"/> callers.</summary>
@@ -56,12 +54,12 @@ public enum LoadKind
 
     /// <summary>
     /// Partitions with <see cref="Scenario.PreloadBytes"/> move from one half of the nodes to the other, <see cref="Scenario.Repeats"/>
-    /// times; an open loop goes on meanwhile.
+    /// times; an open loop runs meanwhile.
     /// </summary>
     Move,
 }
 
-/// <summary>What a consumer group is measured in.</summary>
+/// <summary>The kinds of rebalance that are measured.</summary>
 public enum GroupStep
 {
     /// <summary>Nothing: no group is measured.</summary>
@@ -76,10 +74,10 @@ public enum GroupStep
     /// <summary>A second consumer joins beside one that holds everything; until its first record.</summary>
     JoinSecond,
 
-    /// <summary>One of two members leaves in order; until the other has a record of each partition that was its.</summary>
+    /// <summary>One of two members leaves cleanly; until the other has a record from each of its partitions.</summary>
     Leave,
 
-    /// <summary>One of two members is ended by SIGKILL; until the other has a record of each partition that was its.</summary>
+    /// <summary>One of two members gets SIGKILL; until the other has a record from each of its partitions.</summary>
     Death,
 }
 
@@ -149,12 +147,12 @@ public sealed record Scenario
     /// </summary>
     public int RecordsInFlight { get; init; }
 
-    /// <summary>Most bytes of a batch.</summary>
+    /// <summary>The maximum batch size.</summary>
     public int BatchBytesMax { get; init; } = 256 * 1024;
 
     public TimeSpan Linger { get; init; } = TimeSpan.FromMilliseconds(5);
 
-    /// <summary>Most unacknowledged bytes of one producer.</summary>
+    /// <summary>The maximum unacknowledged bytes of one producer.</summary>
     public int InFlightBytesMax { get; init; } = 4 * 1024 * 1024;
 
     /// <summary>The part that is measured.</summary>
@@ -163,10 +161,10 @@ public sealed record Scenario
     /// <summary>The part before it, which is run the same way and not counted.</summary>
     public TimeSpan Warmup { get; init; } = TimeSpan.FromSeconds(5);
 
-    /// <summary>Most bytes that one run writes, warm-up included, so that no system meets the kernel's dirty throttling.</summary>
+    /// <summary>The maximum bytes written per run, warm-up included, so that no system meets the kernel's dirty throttling.</summary>
     public long BytesWrittenMax { get; init; } = 3_000_000_000;
 
-    /// <summary>Bytes written before the measured part, not measured: what the readers of a catch-up find, or a restart.</summary>
+    /// <summary>Bytes written before the measured part, for a catch-up to read or a restart to recover.</summary>
     public long PreloadBytes { get; init; }
 
     /// <summary>Nodes of the cluster.</summary>
@@ -179,8 +177,8 @@ public sealed record Scenario
     public bool IsPreloaded => PreloadBytes > 0 && Kind is not (LoadKind.Rejoin or LoadKind.Move);
 
     /// <summary>
-    /// How a node of a cluster is ended: in a failover and a rejoin within the load, otherwise after it, and then the time until every
-    /// partition has another leader is measured.
+    /// How a cluster node is stopped: during the load in a failover or rejoin, otherwise after it. The time until every partition has
+    /// another leader is then measured.
     /// </summary>
     public RestartKind NodeEnd { get; init; }
 

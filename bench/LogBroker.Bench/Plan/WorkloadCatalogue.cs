@@ -12,7 +12,7 @@ public static class WorkloadCatalogue
 {
     private static readonly TimeSpan NoLinger = TimeSpan.Zero;
 
-    /// <summary>Three young JVMs on two cores need more of it.</summary>
+    /// <summary>Three cold JVMs on two cores need a longer warm-up.</summary>
     private static readonly TimeSpan WarmupOfThree = TimeSpan.FromSeconds(10);
 
     public static IReadOnlyList<Workload> All { get; } =

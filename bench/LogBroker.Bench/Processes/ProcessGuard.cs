@@ -4,8 +4,8 @@ using LogBroker.Bench.Systems;
 namespace LogBroker.Bench.Processes;
 
 /// <summary>
-/// A small shell process of its own session that waits for the end of this program. It knows every process group and every temporary
-/// directory that must not outlive it, so that even after SIGKILL nothing is left behind.
+/// A watchdog shell in its own session. When this program exits, even by SIGKILL, it kills the registered process groups and deletes the
+/// registered temporary directories.
 /// </summary>
 internal sealed class ProcessGuard : IAsyncDisposable
 {
@@ -138,7 +138,7 @@ internal sealed class ProcessGuard : IAsyncDisposable
             }
             catch (Exception e) when (e is IOException or ObjectDisposedException)
             {
-                // Whoever ended the guard has taken the safety net away; the ordinary clean-up does not need it.
+                // Something killed the guard. The normal cleanup does not need it.
             }
         }
     }

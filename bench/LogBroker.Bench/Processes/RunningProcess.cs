@@ -70,7 +70,7 @@ internal sealed class RunningProcess : IRunningProcess
         KillGroup();
         await Exit;
 
-        // Whoever is left of the group holds the pipes open; SIGKILL is not instant.
+        // Surviving processes of the group hold the pipes open; SIGKILL is not instant.
         using var enough = new CancellationTokenSource(AfterKill);
         while (ProcessGroup.IsAlive(Id) && !enough.IsCancellationRequested)
         {

@@ -3,7 +3,7 @@ using LogBroker.Bench.Results;
 
 namespace LogBroker.Bench.Report;
 
-/// <summary>Under which circumstances was measured, and what went wrong.</summary>
+/// <summary>Describes the measurement environment and the failed runs.</summary>
 internal static partial class Circumstances
 {
     /// <summary>The machine, the versions, and the command line of each result file.</summary>
@@ -36,7 +36,7 @@ internal static partial class Circumstances
 
     private static IEnumerable<string> Ends(string[] days) => days.Length > 1 ? [days[0], days[^1]] : days;
 
-    /// <summary>Where the programs of other systems lie, which says nothing on another machine.</summary>
+    /// <summary>Matches the paths of other systems' programs, which mean nothing on another machine.</summary>
     [GeneratedRegex(@" --(kafka-home|kgo-bench|nats-server|nats) \S+")]
     private static partial Regex Paths();
 }

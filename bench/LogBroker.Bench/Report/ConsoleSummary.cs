@@ -4,7 +4,7 @@ using Spectre.Console;
 
 namespace LogBroker.Bench.Report;
 
-/// <summary>What a run prints at its end: one table a class of durability, and what failed or was left out.</summary>
+/// <summary>Prints a run's final summary: one table per durability class, and the failed or skipped runs.</summary>
 public static class ConsoleSummary
 {
     private const int ColumnsWithoutTerminal = 160;
@@ -96,7 +96,7 @@ public static class ConsoleSummary
         _ => Figures.InMegabytes,
     };
 
-    /// <summary>What stands in the columns of the median and of the tail.</summary>
+    /// <summary>The contents of the median and tail latency columns.</summary>
     private static (string Middle, Figure Tail) Latencies(RunSet runs, Scenario scenario, Contender contender)
     {
         (string Name, Figure Middle, Figure Tail)[] choices =

@@ -49,7 +49,7 @@ internal static class Figures
     public static readonly Figure UnavailableWorst = new(
         "unavailable, worst", Unit.Seconds, false, r => Spread.Of(r.Load?.NodeLosses?.Select(l => l.UnavailableSeconds) ?? [])?.Max);
 
-    /// <summary>The median where a node was ended several times.</summary>
+    /// <summary>The median where a node was stopped several times.</summary>
     public static readonly Figure LeadersMoved = new(
         "leaders moved", Unit.Seconds, false,
         r => r.LeadersMovedSeconds ?? Spread.Of(r.Load?.NodeLosses?.Select(l => l.LeadersMovedSeconds) ?? [])?.Median);
@@ -83,7 +83,7 @@ internal static class Figures
     /// <summary>The median over the pairs, not the quotient of the medians.</summary>
     public static readonly Figure IdempotenceShare = new("with / without", Unit.Ratio, true, r => IdempotenceShares(r)?.Median);
 
-    /// <summary>What stands for a scenario where there is room for one figure; the second is taken when nobody has the first.</summary>
+    /// <summary>A scenario's headline figure, followed by a fallback in case no system reports it.</summary>
     public static IReadOnlyList<Figure> Headline(Scenario scenario) => scenario.Kind switch
     {
         LoadKind.FixedRate => [EndToEndP99, AckP99],

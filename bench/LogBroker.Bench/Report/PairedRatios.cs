@@ -3,9 +3,7 @@ using LogBroker.Bench.Results;
 
 namespace LogBroker.Bench.Report;
 
-/// <summary>
-/// Whom we are compared with: one client, or all clients of a system, of which the better one of each round counts, figure by figure.
-/// </summary>
+/// <summary>A comparison target: one client, or all clients of a system, taking the best for each round and figure.</summary>
 internal sealed record Rival(string System, string? Client)
 {
     public static readonly Rival Kafka = new("kafka", null);
@@ -18,12 +16,12 @@ internal sealed record Rival(string System, string? Client)
 /// <summary>Our figure divided by a rival's, within each round in which both have it.</summary>
 internal static class PairedRatios
 {
-    /// <summary>How far the medians of fsync probes may lie apart within one mode of a disk.</summary>
+    /// <summary>The maximum ratio between fsync probe medians within one performance mode of a disk.</summary>
     public const double ModeFactor = 5;
 
     /// <summary>
-    /// Null when no pair is left. Left out are pairs in which one side reads 0, for there is no ratio to what a tool cannot resolve, and
-    /// pairs of class B between which the disk changed its mode.
+    /// Null when no pair is left. Skips pairs in which one side reads 0, because that is below the tool's resolution, and class B pairs
+    /// between which the disk changed its performance mode.
     /// </summary>
     public static Spread? Of(RunSet runs, Scenario scenario, Figure figure, Rival rival) =>
         Spread.Of(runs.Succeeded(scenario.Name).GroupBy(r => r.Pair).Select(round =>

@@ -4,14 +4,14 @@ using LogBroker.Bench.Systems;
 namespace LogBroker.Bench.Report;
 
 /// <summary>
-/// A page that is written by hand and has generated parts: what stands between <c>&lt;!-- NAME --&gt;</c> and <c>&lt;!-- /NAME --&gt;</c>
+/// A page that is written by hand and has generated parts: the text between <c>&lt;!-- NAME --&gt;</c> and <c>&lt;!-- /NAME --&gt;</c>
 /// is replaced, and the charts that the page shows are drawn.
 /// </summary>
 internal static partial class ReportPage
 {
-    /// <summary>The page with its generated parts made anew.</summary>
+    /// <summary>Returns the page with its generated parts refreshed.</summary>
     /// <param name="page">The text of the page.</param>
-    /// <param name="name">What messages call it.</param>
+    /// <param name="name">Its name in error messages.</param>
     /// <param name="runs">What was measured.</param>
     /// <exception cref="BenchException">The page has no such part, or one that is unknown.</exception>
     public static string Fill(string page, string name, RunSet runs)

@@ -73,7 +73,7 @@ internal sealed record ResultRow(string Scenario, string Words, Figure Figure, s
     /// <summary>The first line of a scenario, whose words are also the title of its chart; null for a scenario without one.</summary>
     public static ResultRow? Of(Scenario scenario) => All.FirstOrDefault(r => r.Scenario == scenario.Name);
 
-    /// <summary>For each client what it gets, and what that costs the broker.</summary>
+    /// <summary>The rows for each client's performance and its cost to the broker.</summary>
     private static IEnumerable<ResultRow> SameClient()
     {
         foreach (Scenario scenario in SameClientScenarios.All)

@@ -4,8 +4,8 @@ using LogBroker.Bench.Plan;
 namespace LogBroker.Bench.Report;
 
 /// <summary>
-/// The results in Markdown: one line for each <see cref="ResultRow"/> that was measured. The classes of durability have a table each, so
-/// that nobody compares one with the other, and so has what the same clients got from LogBroker and Kafka.
+/// Renders one Markdown row for each measured <see cref="ResultRow"/>. Each durability class has its own table, because they are not
+/// comparable. So do the same-client results for LogBroker and Kafka.
 /// </summary>
 internal static class ResultTables
 {

@@ -12,7 +12,7 @@ public sealed record ClientResult
     /// <summary>What was consumed in the measured part; null for loads that only write.</summary>
     public Throughput? Consumed { get; init; }
 
-    /// <summary>Actual minus intended time of handing a record over (open loop only).</summary>
+    /// <summary>Actual minus intended send time (open loop only).</summary>
     public Latency? PublishDelay { get; init; }
 
     /// <summary>Acknowledgement minus intended time; closed loops: minus actual time.</summary>
@@ -21,9 +21,7 @@ public sealed record ClientResult
     /// <summary>Receipt by the consumer minus intended time.</summary>
     public Latency? EndToEnd { get; init; }
 
-    /// <summary>
-    /// CPU seconds, user and system, of the load program in the measured part (of its whole life where it cannot say).
-    /// </summary>
+    /// <summary>The load program's user and system CPU seconds in the measured part, or in its whole life if it cannot tell.</summary>
     public double? CpuSeconds { get; init; }
 
     /// <summary>Bytes of values that <see cref="CpuSeconds"/> stands for.</summary>
@@ -35,9 +33,7 @@ public sealed record ClientResult
     /// <summary>Records acknowledged over the whole run, warm-up included, that must be there afterwards.</summary>
     public long? RecordsAcknowledged { get; init; }
 
-    /// <summary>
-    /// Order-independent checksum over the acknowledged values (see <c>ValueChecksum</c>), where the program computes one.
-    /// </summary>
+    /// <summary>An order-independent checksum of the acknowledged values (see <c>ValueChecksum</c>), if the program has one.</summary>
     public ulong? ValuesChecksum { get; init; }
 
     /// <summary>The same two, as found by reading everything afterwards; null when it was not read.</summary>
@@ -45,10 +41,10 @@ public sealed record ClientResult
 
     public ulong? ValuesFoundChecksum { get; init; }
 
-    /// <summary>What each end of a node did, in the order in which they came; null for loads without any.</summary>
+    /// <summary>The effect of each node stop, in order; null for loads without any.</summary>
     public IReadOnlyList<NodeLoss>? NodeLosses { get; init; }
 
-    /// <summary>How a node that was away came back; null for loads without.</summary>
+    /// <summary>The catch-up of a restarted node; null for other loads.</summary>
     public NodeReturn? NodeReturn { get; init; }
 
     /// <summary>Each move of all partitions, in their order; null for loads without any.</summary>
@@ -63,28 +59,28 @@ public sealed record ClientResult
     /// <summary>Seconds that each repeat of a group's step took, in their order; null for other loads.</summary>
     public IReadOnlyList<double>? StepSeconds { get; init; }
 
-    /// <summary>What a compaction went through, records and bytes of log before it; null for other loads.</summary>
+    /// <summary>The records and bytes of log that a compaction processed; null for other loads.</summary>
     public Throughput? Compacted { get; init; }
 
     /// <summary>Look-ups by key in the measured part, with the bytes of their values; null for other loads.</summary>
     public Throughput? Gets { get; init; }
 
-    /// <summary>From the call of a look-up to its answer.</summary>
+    /// <summary>From the call of a look-up to its response.</summary>
     public Latency? GetTime { get; init; }
 
     /// <summary>The pairs in their order; null for other loads.</summary>
     public IReadOnlyList<IdempotencePair>? IdempotencePairs { get; init; }
 
-    /// <summary>The command line, secrets there are none.</summary>
+    /// <summary>The command line. It contains no secrets.</summary>
     public string? CommandLine { get; init; }
 
     /// <summary>Something a reader of the number must know, such as "latencies in whole milliseconds".</summary>
     public string? Remark { get; init; }
 }
 
-/// <summary>What the end of the node that led the first partition did. Null is what a system or its client cannot say.</summary>
+/// <summary>The effect of stopping the first partition's leader. Values that a system or its client cannot report are null.</summary>
 /// <param name="UnavailableSeconds">
-/// The longest time without an acknowledgement of one partition, of all partitions, from the signal on; for clients that only tell
+/// The longest time without an acknowledgement of one partition, of all partitions, from the signal on; for clients that only report
 /// latencies, the longest one.
 /// </param>
 /// <param name="LeadersMovedSeconds">From the signal until every partition had a leader elsewhere, as seen from outside.</param>
@@ -93,7 +89,7 @@ public sealed record NodeLoss(double? UnavailableSeconds, double? LeadersMovedSe
 
 /// <summary>How a node that was away caught up.</summary>
 /// <param name="Bytes">Bytes of values that were written while it was away.</param>
-/// <param name="StartSeconds">From the start of its process until it answered.</param>
+/// <param name="StartSeconds">From the start of its process until it responded.</param>
 /// <param name="CatchUpSeconds">From then until every replica was in sync.</param>
 /// <param name="AckP99BeforeMicroseconds">Acknowledgement of the open loop from the intended time, with all nodes there.</param>
 /// <param name="AckP99DuringMicroseconds">The same from the start of the process until it was in sync.</param>
@@ -105,7 +101,7 @@ public sealed record NodeReturn(
 }
 
 /// <summary>One move of all partitions to other nodes.</summary>
-/// <param name="Seconds">From the request until the cluster said that it was done.</param>
+/// <param name="Seconds">From the request until the cluster reported completion.</param>
 /// <param name="PauseSeconds">The longest time without an acknowledgement of one partition, from the request to the next one.</param>
 public sealed record TimedMove(double Seconds, double? PauseSeconds);
 

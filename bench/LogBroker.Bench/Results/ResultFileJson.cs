@@ -6,7 +6,7 @@ using LogBroker.Bench.Systems;
 namespace LogBroker.Bench.Results;
 
 /// <summary>
-/// Reads and writes result files: camelCase, indented, enums by name, no nulls; curves and series stand on one line each, so that a
+/// Reads and writes result files: camelCase, indented, enums by name, no nulls; curves and series are on one line each, so that a
 /// diff of two files can be read.
 /// </summary>
 public static class ResultFileJson
@@ -35,8 +35,8 @@ public static class ResultFileJson
 
     /// <summary>Reads the text of a result file.</summary>
     /// <param name="json">The text.</param>
-    /// <param name="name">What messages call the file.</param>
-    /// <exception cref="BenchException">It is no result file, or of a format that this program does not know.</exception>
+    /// <param name="name">The file's name in error messages.</param>
+    /// <exception cref="BenchException">It is not a result file, or of a format that this program does not know.</exception>
     public static ResultFile Parse(string json, string name)
     {
         try

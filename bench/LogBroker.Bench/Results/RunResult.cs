@@ -14,7 +14,7 @@ public sealed record RunResult
     /// <summary>From 1. Systems of the same round and scenario are a pair: only they are compared.</summary>
     public required int Round { get; init; }
 
-    /// <summary>Place in the round's turn, from 0: odd rounds run forwards, even rounds backwards (ABBA).</summary>
+    /// <summary>Position within the round, from 0: odd rounds run forwards, even rounds backwards (ABBA).</summary>
     public required int Turn { get; init; }
     public required DateTimeOffset Started { get; init; }
 
@@ -31,10 +31,10 @@ public sealed record RunResult
     /// <summary>Process start to first successful request.</summary>
     public double? StartSeconds { get; init; }
 
-    /// <summary>Process start until every partition answers again, after the restart that the scenario asks for.</summary>
+    /// <summary>Process start until every partition responds again, after the restart that the scenario asks for.</summary>
     public double? RestartSeconds { get; init; }
 
-    /// <summary>From the end of a node after the load until every partition had a leader elsewhere.</summary>
+    /// <summary>From stopping a node after the load until every partition had a leader elsewhere.</summary>
     public double? LeadersMovedSeconds { get; init; }
 
     /// <summary>Version of the system.</summary>
@@ -92,9 +92,7 @@ public sealed record VerifyResult(long RecordsExpected, long RecordsFound, bool?
     public bool IsComplete => RecordsFound >= RecordsExpected && ChecksumMatches != false;
 }
 
-/// <summary>
-/// A result file: what <c>run</c> writes, <c>--resume</c> goes on with, <c>report</c> reads and <c>bench/baselines</c> keeps.
-/// </summary>
+/// <summary>A result file, written by <c>run</c>, read by <c>--resume</c> and <c>report</c>, and kept in <c>bench/baselines</c>.</summary>
 public sealed record ResultFile
 {
     public const int CurrentFormat = 1;

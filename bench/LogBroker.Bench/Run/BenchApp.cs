@@ -11,7 +11,7 @@ internal static class BenchApp
     public const int Usage = 2;
     public const int Interrupted = 130;
 
-    /// <summary>Runs a command line; whatever goes wrong ends as a line and a code.</summary>
+    /// <summary>Runs a command line. Every failure becomes a one-line message and an exit code.</summary>
     public static async Task<int> RunAsync(string[] args, BenchHost host, CancellationToken cancellationToken)
     {
         var root = new RootCommand("Measures LogBroker beside other brokers on this machine.")
@@ -30,7 +30,7 @@ internal static class BenchApp
             return Complain(host, parsed.Errors[0].Message.TrimEnd('.') + "; --help says what there is", Usage);
         }
 
-        // Signals are ours: the default would end the program two seconds after the first, whatever is still to be stopped.
+        // Handle signals here: the default would exit two seconds after the first one, even if processes are still being stopped.
         var invocation = new InvocationConfiguration
         {
             EnableDefaultExceptionHandler = false,

@@ -4,7 +4,7 @@ using LogBroker.Bench.Systems;
 
 namespace LogBroker.Bench.Run;
 
-/// <summary>What the command line works with: the systems, the instruments, the result files, and where lines go.</summary>
+/// <summary>The commands' dependencies: the systems, the instruments, the result files and the output writers.</summary>
 internal sealed record BenchHost
 {
     public required TextWriter Out { get; init; }
@@ -13,7 +13,7 @@ internal sealed record BenchHost
 
     public required IRunProgress Progress { get; init; }
 
-    /// <summary>All systems there are, those that are absent included, in the order of the turns.</summary>
+    /// <summary>All systems in run order, including those that are not installed.</summary>
     public required Func<RunOptions, IReadOnlyList<IBenchedSystem>> Systems { get; init; }
 
     public required IInstruments Instruments { get; init; }

@@ -6,7 +6,7 @@ using LogBroker.Bench.Systems;
 
 namespace LogBroker.Bench.Run;
 
-/// <summary>Goes through a plan. A run that fails is recorded as failed, and the next one comes.</summary>
+/// <summary>Executes a plan. A failed run is recorded, and the next run starts.</summary>
 internal sealed class BenchRunner(
     RunPlan plan,
     ResultLog log,
@@ -22,7 +22,7 @@ internal sealed class BenchRunner(
     /// <summary>Whether syncs are counted from outside where a broker does not count them itself.</summary>
     public bool CountsSyncs { get; init; }
 
-    /// <summary>Does what the log does not have yet; returns how many runs failed.</summary>
+    /// <summary>Executes the runs that the log does not have yet, and returns how many failed.</summary>
     /// <exception cref="OperationCanceledException">It was cancelled; what was measured so far is in the log.</exception>
     public async Task<int> RunAsync(CancellationToken cancellationToken)
     {
@@ -75,7 +75,7 @@ internal sealed class BenchRunner(
         }
         catch (Exception e) when (e is not OperationCanceledException)
         {
-            // A system that is stopped under its load complains in its own way.
+            // A system that is stopped under load fails with its own kind of error.
             throw new OperationCanceledException("interrupted", e, cancellationToken);
         }
         finally

@@ -2,14 +2,12 @@ using LogBroker.Bench.Systems;
 
 namespace LogBroker.Bench.Run;
 
-/// <summary>Which commit this program was built from, as far as the tree around it says.</summary>
+/// <summary>Reads the commit that this program was built from, according to the enclosing work tree.</summary>
 internal static class CommitReader
 {
     public const string Unknown = "unknown";
 
-    /// <summary>
-    /// The short id, with <c>-dirty</c> when tracked files were changed; <see cref="Unknown"/> without git or outside of a tree.
-    /// </summary>
+    /// <summary>The short id, with <c>-dirty</c> if tracked files changed; <see cref="Unknown"/> without git or a work tree.</summary>
     public static async Task<string> ReadAsync(string directory, IProcessStarter processes, CancellationToken cancellationToken)
     {
         try

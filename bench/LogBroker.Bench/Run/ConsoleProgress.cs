@@ -3,9 +3,9 @@ using Spectre.Console;
 
 namespace LogBroker.Bench.Run;
 
-/// <summary>One line a run; on a terminal in colour, and with the run that is going on as a passing line below.</summary>
+/// <summary>Prints one line per run. On a terminal it uses colour and shows the current run as a temporary last line.</summary>
 /// <param name="writer">Where it goes.</param>
-/// <param name="terminal">The same place as a terminal; null when it is none.</param>
+/// <param name="terminal">The same output as a terminal; null if it is not one.</param>
 internal sealed class ConsoleProgress(TextWriter writer, IAnsiConsole? terminal) : IRunProgress
 {
     private const string ClearLine = "\r\u001b[2K";

@@ -3,19 +3,19 @@ using LogBroker.Bench.Systems;
 
 namespace LogBroker.Bench.Run;
 
-/// <summary>What is measured beside the load.</summary>
+/// <summary>The probes and counters that run alongside the load.</summary>
 internal interface IInstruments
 {
     /// <summary>The machine, with the file system of the directory.</summary>
     MachineInfo ReadMachine(string directory);
 
-    /// <summary>What a small fsynced append takes in this directory right now; about a second.</summary>
+    /// <summary>Measures the latency of a small fsynced append in this directory. Takes about a second.</summary>
     Task<FsyncProbeResult> ProbeFsyncAsync(string directory, CancellationToken cancellationToken);
 
-    /// <summary>What the disk itself writes and reads; a few seconds.</summary>
+    /// <summary>Measures the raw write and read throughput of the disk. Takes a few seconds.</summary>
     Task<DiskProbeResult> ProbeDiskAsync(string directory, CancellationToken cancellationToken);
 
-    /// <summary>Looks at processes from now on.</summary>
+    /// <summary>Starts sampling the resource usage of processes.</summary>
     IUsageSpan WatchUsage(IReadOnlyList<int> processIds);
 
     /// <summary>Counts fsync and its kin from outside, from now on.</summary>
@@ -35,6 +35,6 @@ internal interface IUsageSpan : IDisposable
 /// <summary>A running count.</summary>
 internal interface ISyncCount : IAsyncDisposable
 {
-    /// <summary>Ends it; null when nothing came out.</summary>
+    /// <summary>Stops counting and returns the count, or null if there is none.</summary>
     Task<long?> StopAsync();
 }

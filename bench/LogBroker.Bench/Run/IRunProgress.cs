@@ -2,18 +2,18 @@ using LogBroker.Bench.Results;
 
 namespace LogBroker.Bench.Run;
 
-/// <summary>Tells how far a plan is.</summary>
+/// <summary>Reports the progress of a plan.</summary>
 internal interface IRunProgress
 {
-    /// <summary>A line about the whole.</summary>
+    /// <summary>Prints a general message.</summary>
     void Note(string line);
 
-    /// <summary>A line about something that makes numbers worth less.</summary>
+    /// <summary>Warns of something that makes the results less reliable.</summary>
     void Warn(string line);
 
     /// <summary>A run begins.</summary>
     void Begin(PlannedRun run, int number, int total);
 
-    /// <summary>The run that has begun has ended.</summary>
+    /// <summary>The current run has ended.</summary>
     void End(PlannedRun run, RunResult result, TimeSpan elapsed);
 }

@@ -3,7 +3,7 @@ using LogBroker.Bench.Plan;
 
 namespace LogBroker.Bench.Run;
 
-/// <summary><c>list</c>: what each workload asks, and its scenarios.</summary>
+/// <summary><c>list</c>: prints each workload's question and its scenarios.</summary>
 internal static class ListCommand
 {
     public static Command Create(BenchHost host)

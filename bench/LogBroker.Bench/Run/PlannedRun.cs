@@ -21,7 +21,7 @@ internal sealed record PlannedRun(Scenario Scenario, int Round, IBenchedSystem S
     /// <summary>A name for its data directory.</summary>
     public string DirectoryName => $"{Scenario.Name}-{Round}-{System.Name}-{Client}";
 
-    /// <summary>Whether it stands at the same place of the matrix.</summary>
+    /// <summary>Whether a result belongs to this cell of the matrix.</summary>
     public bool IsSameAs(RunResult result) => result.Scenario == Scenario.Name && result.Round == Round
         && result.System == System.Name && result.Client == Client;
 }

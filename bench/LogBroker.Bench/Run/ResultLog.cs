@@ -23,7 +23,7 @@ internal sealed class ResultLog(ResultFile file, Action<ResultFile> save)
         Set(File with { DiskProbes = probes });
     }
 
-    /// <summary>The file to go on with: what was measured, and what is to be measured.</summary>
+    /// <summary>Merges an earlier result file with the current plan, to resume it.</summary>
     /// <exception cref="UsageException">They do not belong into one file.</exception>
     public static ResultFile Continue(ResultFile earlier, ResultFile now, string name)
     {

@@ -80,7 +80,7 @@ internal static class RunCommand
         }
     }
 
-    /// <summary>Roughly: two more nodes to start, and what each end of a node takes beside the load around it.</summary>
+    /// <summary>Estimates the time to start two more nodes, plus the overhead of each node stop.</summary>
     private static double SecondsOfCluster(PlannedRun run)
     {
         Scenario scenario = run.Scenario;
@@ -90,7 +90,7 @@ internal static class RunCommand
         return scenario.Nodes == 1 ? 0 : (isOurs ? 1 : 10) + (ends * (around + (isOurs ? 4 : 30)));
     }
 
-    /// <summary>Roughly: what each repeat of a step or of a pair takes.</summary>
+    /// <summary>Estimates the time for the repeats of a step or pair.</summary>
     private static double SecondsOfRepeats(PlannedRun run)
     {
         Scenario scenario = run.Scenario;

@@ -41,7 +41,7 @@ internal sealed class RunCommandOptions
     ];
 
     /// <summary>Reads them.</summary>
-    /// <exception cref="UsageException">A value cannot be.</exception>
+    /// <exception cref="UsageException">A value is invalid.</exception>
     public RunOptions Read(ParseResult parsed) => new()
     {
         Workloads = Names(parsed, _workloads),

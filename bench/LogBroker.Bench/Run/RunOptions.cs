@@ -43,7 +43,7 @@ internal sealed record RunOptions
 
     public string? Resume { get; init; }
 
-    /// <summary>What a resumed run takes from its file, unless it is given anew.</summary>
+    /// <summary>Fills the unset options from those of the run being resumed.</summary>
     public RunOptions Or(RunOptions earlier) => this with
     {
         Workloads = Workloads ?? (Scenarios is null ? earlier.Workloads : null),
@@ -57,9 +57,7 @@ internal sealed record RunOptions
         CountSyncs = CountSyncs || earlier.CountSyncs,
     };
 
-    /// <summary>
-    /// The options as they stand in a result file: what was measured verbatim, but no path, as files are published and moved.
-    /// </summary>
+    /// <summary>The options as stored in a result file. Paths are omitted, because the files are published and moved.</summary>
     public string ToArguments()
     {
         var words = new List<string>();

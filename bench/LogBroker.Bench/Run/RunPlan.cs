@@ -6,8 +6,8 @@ namespace LogBroker.Bench.Run;
 /// <summary>Which runs there are, and in which order.</summary>
 /// <param name="Scenarios">Those that at least one system can run.</param>
 /// <param name="Runs">
-/// Scenario by scenario, all rounds of one next to each other so that what is compared meets the machine in the same mood. Odd
-/// rounds go through systems and clients forwards, even ones backwards: whoever comes first has no advantage.
+/// By scenario, with all its rounds adjacent so that compared runs see the same machine conditions. Odd rounds go through systems and
+/// clients forwards and even rounds backwards, so going first gives no advantage.
 /// </param>
 /// <param name="LeftOut">One line for each system that is absent.</param>
 internal sealed record RunPlan(IReadOnlyList<Scenario> Scenarios, IReadOnlyList<PlannedRun> Runs, IReadOnlyList<string> LeftOut)
@@ -84,7 +84,7 @@ internal sealed record RunPlan(IReadOnlyList<Scenario> Scenarios, IReadOnlyList<
         RequireKnown("--scenarios", options.Scenarios, all.Select(s => s.Name));
         IReadOnlyList<string>? names = options.Quick ? QuickScenarios : options.Scenarios;
 
-        // Three nodes, and every client against both brokers, take long: only for who asks for them.
+        // Three-node and same-client scenarios are slow, so they run only when named.
         bool isNamed = (options.Workloads ?? options.Scenarios) is not null;
         Scenario[] chosen =
         [
@@ -114,7 +114,7 @@ internal sealed record RunPlan(IReadOnlyList<Scenario> Scenarios, IReadOnlyList<
         }
     }
 
-    /// <summary>Where data is preloaded or steps are repeated, a time bounds nothing, and the scenario's own stay.</summary>
+    /// <summary>Scenarios that preload data or repeat steps are not bounded by time, so they keep their own durations.</summary>
     private static Scenario WithTimes(Scenario scenario, RunOptions options)
     {
         if (scenario.PreloadBytes > 0)

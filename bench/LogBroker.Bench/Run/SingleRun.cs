@@ -12,13 +12,13 @@ internal sealed class SingleRun(PlannedRun run, bool countsSyncs, IProcessStarte
     private static readonly TimeSpan PerNodeEnd = TimeSpan.FromMinutes(1.5);
     private static readonly TimeSpan PerRepeat = TimeSpan.FromSeconds(20);
 
-    /// <summary>A run that takes longer hangs.</summary>
+    /// <summary>The time after which a run counts as hung.</summary>
     public static TimeSpan TimeLimit(Scenario scenario) =>
         (scenario.Warmup + scenario.Duration) * 2 + TimeSpan.FromSeconds(scenario.PreloadBytes / PreloadBytesPerSecondMin)
         + (Overhead * scenario.Nodes) + (PerNodeEnd * Math.Max(scenario.NodeEnds, scenario.NodeEndsOfRivals))
         + (PerRepeat * Math.Max(scenario.Repeats, scenario.RepeatsOfRivals));
 
-    /// <summary>What a run can write, with room to spare; 0 when it writes next to nothing.</summary>
+    /// <summary>The disk space that a run needs, with a margin; 0 if it writes almost nothing.</summary>
     public static long BytesNeeded(Scenario scenario)
     {
         if (scenario.Kind is LoadKind.CatchUp or LoadKind.Idle or LoadKind.Rejoin or LoadKind.Compaction)
@@ -72,7 +72,7 @@ internal sealed class SingleRun(PlannedRun run, bool countsSyncs, IProcessStarte
         {
             Failure = isComplete ? null : Incomplete(verify!),
             Load = isComplete ? load : null,
-            // Where processes or replicas come and go, what the first processes used says nothing.
+            // When processes or replicas change, the usage of the initial processes is meaningless.
             Broker = isComplete && scenario.Kind is not (LoadKind.Failover or LoadKind.Rejoin or LoadKind.Move) ? usage : null,
             Verify = verify,
             StartSeconds = system.StartTime.TotalSeconds,
@@ -83,7 +83,7 @@ internal sealed class SingleRun(PlannedRun run, bool countsSyncs, IProcessStarte
         };
     }
 
-    /// <summary>A result that says only which run it is of.</summary>
+    /// <summary>A result with only the run's identity.</summary>
     public static RunResult Empty(PlannedRun run, DateTimeOffset started) => new()
     {
         Scenario = run.Scenario.Name,

@@ -1,4 +1,4 @@
 namespace LogBroker.Bench.Run;
 
-/// <summary>The command line asks for something that cannot be; the message names the option, the value and what is allowed.</summary>
+/// <summary>An invalid command line. The message names the option, the value and what is allowed.</summary>
 internal sealed class UsageException(string message) : Exception(message);

@@ -2,9 +2,7 @@ using LogBroker.Bench.Processes;
 
 namespace LogBroker.Bench.Run;
 
-/// <summary>
-/// The directory under which each run has a fresh one. It is removed at the end, or by the guard when this program does not get to it.
-/// </summary>
+/// <summary>The parent of each run's fresh directory. Deleted at the end, or by the guard if this program dies first.</summary>
 internal sealed class WorkDirectory : IDisposable
 {
     private readonly ProcessGuard _guard;
@@ -13,7 +11,7 @@ internal sealed class WorkDirectory : IDisposable
     /// <summary>Creates it.</summary>
     /// <param name="parent">Exists.</param>
     /// <param name="isKept">Nothing is removed.</param>
-    /// <param name="guard">Removes it when nobody else does.</param>
+    /// <param name="guard">Removes it if this program dies.</param>
     public WorkDirectory(string parent, bool isKept, ProcessGuard guard)
     {
         _guard = guard;

@@ -2,7 +2,7 @@ using LogBroker.Bench.Plan;
 
 namespace LogBroker.Bench.Systems;
 
-/// <summary>One run of a load program that was told a number of records.</summary>
+/// <summary>One run of a load program with a fixed number of records.</summary>
 /// <param name="Records">As asked for and acknowledged.</param>
 /// <param name="Seconds">From the first to the last, as the program measured it.</param>
 /// <param name="CpuSeconds">Of the program's whole life.</param>

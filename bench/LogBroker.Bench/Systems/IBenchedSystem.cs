@@ -16,9 +16,8 @@ public interface IBenchedSystem
     IReadOnlyList<string> ClientsFor(Scenario scenario);
 
     /// <summary>
-    /// Starts the system on free loopback ports with its data below <paramref name="dataDirectory"/> (which exists and is empty) and
-    /// waits until
-    /// it answers. All processes are started through <paramref name="processes"/>, which ends them whatever happens.
+    /// Starts the system on free loopback ports with its data in the existing, empty <paramref name="dataDirectory"/>, and waits until it
+    /// responds. All processes are started through <paramref name="processes"/>, which always stops them.
     /// </summary>
     /// <exception cref="BenchException">It did not start; the message carries the end of its output.</exception>
     Task<IRunningSystem> StartAsync(
@@ -31,7 +30,7 @@ public interface IRunningSystem : IAsyncDisposable
     /// <summary>The processes whose CPU, memory and I/O count as the broker's.</summary>
     IReadOnlyList<int> ProcessIds { get; }
 
-    /// <summary>From the start of the process to its first successful answer.</summary>
+    /// <summary>From the start of the process to its first successful response.</summary>
     TimeSpan StartTime { get; }
 
     string Version { get; }
@@ -40,9 +39,8 @@ public interface IRunningSystem : IAsyncDisposable
     string Configuration { get; }
 
     /// <summary>
-    /// Creates the topic and does what comes before the measured span: the preload of a catch-up. Called once, before <see
-    /// cref="RunAsync"/>. The
-    /// preload leaves what must be there afterwards in its result; null when there is none.
+    /// Creates the topic and writes any preload. Called once, before <see cref="RunAsync"/>. Returns what the preload wrote, for later
+    /// verification, or null if there is none.
     /// </summary>
     Task<ClientResult?> PrepareAsync(string client, Scenario scenario, CancellationToken cancellationToken);
 
@@ -53,21 +51,18 @@ public interface IRunningSystem : IAsyncDisposable
     /// <exception cref="BenchException">The program failed; the message carries the end of its output.</exception>
     Task<ClientResult> RunAsync(string client, Scenario scenario, CancellationToken cancellationToken);
 
-    /// <summary>
-    /// Counts, and where the load program gave a checksum compares, everything that was acknowledged; null when it cannot.
-    /// </summary>
+    /// <summary>Verifies the count of acknowledged records, and their checksum if there is one. Null if unsupported.</summary>
     Task<VerifyResult?> VerifyAsync(string client, Scenario scenario, ClientResult written, CancellationToken cancellationToken);
 
     /// <summary>
-    /// Ends the broker (SIGKILL when <paramref name="isKilled"/>, otherwise the ordinary way), starts it again on the same data, and
-    /// returns the time from process start until every partition of the topic answers again. <see cref="ProcessIds"/> changes.
-    /// Of a cluster it ends one node that leads, does not start it again, and returns the time from the signal until every partition has
-    /// a leader elsewhere.
+    /// Stops the broker (by SIGKILL if <paramref name="isKilled"/>), restarts it on the same data, and returns the time from process start
+    /// until every partition responds. <see cref="ProcessIds"/> changes. In a cluster, it stops one leader without restarting it, and
+    /// returns the time from the signal until every partition has a leader elsewhere.
     /// </summary>
     /// <exception cref="BenchException">It did not come back.</exception>
     Task<TimeSpan> RestartAsync(bool isKilled, Scenario scenario, CancellationToken cancellationToken);
 
-    /// <summary>Calls of fsync and its kin so far, where the system counts them itself; otherwise null.</summary>
+    /// <summary>Calls of fsync and related functions so far, where the system counts them itself; otherwise null.</summary>
     Task<long?> SyncsAsync(CancellationToken cancellationToken);
 }
 
@@ -75,9 +70,8 @@ public interface IRunningSystem : IAsyncDisposable
 public interface IProcessStarter
 {
     /// <summary>
-    /// Starts a process that runs until disposed. Its output is kept (the last 64 KiB) and handed line by line to <paramref
-    /// name="onLine"/>, which
-    /// any thread may call.
+    /// Starts a process that runs until disposed. Keeps the last 64 KiB of its output, and passes each line to <paramref name="onLine"/> on
+    /// an arbitrary thread.
     /// </summary>
     IRunningProcess Start(
         string file,
@@ -114,5 +108,5 @@ public interface IRunningProcess : IAsyncDisposable
 /// <summary>A process that has ended; the CPU seconds are user and system of it and its waited-for children.</summary>
 public sealed record FinishedProcess(string StandardOutput, string StandardError, double CpuSeconds);
 
-/// <summary>A run cannot go on; the message is one a user can act on.</summary>
+/// <summary>A run cannot continue. The message is meant for the user.</summary>
 public sealed class BenchException(string message, Exception? inner = null) : Exception(message, inner);

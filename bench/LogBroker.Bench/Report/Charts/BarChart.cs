@@ -3,7 +3,7 @@ namespace LogBroker.Bench.Report.Charts;
 /// <summary>One bar: the median, with a whisker from the smallest to the largest round.</summary>
 internal sealed record Bar(string Name, Spread Spread, string Colour);
 
-/// <summary>Lying bars with whiskers.</summary>
+/// <summary>Horizontal bars with whiskers.</summary>
 internal static class BarChart
 {
     private const double Left = 190;

@@ -1,9 +1,6 @@
 namespace LogBroker.Bench.Report.Charts;
 
-/// <summary>
-/// A line: x is a place that the chart knows how to label, y is microseconds. Few points are marked with dots, so that nobody takes the
-/// line between them for measured.
-/// </summary>
+/// <summary>A line, with y in microseconds. Sparse points get dots, so that the line between them is not mistaken for data.</summary>
 internal sealed record Series(
     string Name, string Colour, string Dashes, IReadOnlyList<(double X, double Microseconds)> Points, bool HasDots);
 

@@ -3,12 +3,10 @@ using LogBroker.Bench.Results;
 
 namespace LogBroker.Bench.Report.Charts;
 
-/// <summary>The picture of a scenario.</summary>
+/// <summary>Draws the chart of a scenario.</summary>
 internal static class ScenarioChart
 {
-    /// <summary>
-    /// Latency by percentile for a load at a fixed rate, otherwise a bar for each system; null when nobody has numbers.
-    /// </summary>
+    /// <summary>Latency by percentile for a fixed-rate load, otherwise a bar for each system; null if there are no results.</summary>
     public static string? Draw(RunSet runs, Scenario scenario) => scenario.Kind == LoadKind.FixedRate
         ? Percentiles(runs, scenario, $"{scenario.Name}: latency at {scenario.RecordsPerSecond:#,##0} records/s")
         : Bars(runs, scenario, $"{scenario.Name}: {ResultRow.Of(scenario)?.Words}");
@@ -37,7 +35,7 @@ internal static class ScenarioChart
         return BarChart.Draw(title, ResultTables.Title(scenario.Class), axis, figure.Unit, bars, legend);
     }
 
-    /// <summary>Each end of a node, and each move, counts for itself.</summary>
+    /// <summary>Each node stop and each reassignment is a separate sample.</summary>
     private static Spread? Rounds(RunSet runs, Scenario scenario, Contender contender, Figure figure)
     {
         IEnumerable<ClientResult> loads = runs.Succeeded(scenario.Name, contender).Select(r => r.Run.Load).OfType<ClientResult>();
@@ -79,7 +77,7 @@ internal static class ScenarioChart
             $"{(isEndToEnd ? "end to end" : "acknowledgement")} (log scale)", ticks, series);
     }
 
-    /// <summary>Distributions of different rounds are not averaged: the round in the middle by p99 stands for a contender.</summary>
+    /// <summary>Distributions of different rounds are not averaged: the round with the median p99 represents a contender.</summary>
     private static IEnumerable<(Contender Contender, Latency Latency)> MedianRounds(
         RunSet runs, Scenario scenario, Func<ClientResult, Latency?> read)
     {

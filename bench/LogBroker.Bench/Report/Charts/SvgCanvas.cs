@@ -3,7 +3,7 @@ using System.Text;
 
 namespace LogBroker.Bench.Report.Charts;
 
-/// <summary>Where a text stands in relation to its point.</summary>
+/// <summary>The alignment of a text relative to its point.</summary>
 internal enum Anchor
 {
     Start,

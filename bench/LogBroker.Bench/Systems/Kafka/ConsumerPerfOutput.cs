@@ -3,8 +3,8 @@ using System.Globalization;
 namespace LogBroker.Bench.Systems.Kafka;
 
 /// <summary>
-/// What <c>kafka-consumer-perf-test</c> prints at its end. <paramref name="FetchStart"/> is when its group was joined: the time before
-/// that is <paramref name="JoinSeconds"/> and counts for the tool, not for reading.
+/// The final output of <c>kafka-consumer-perf-test</c>. <paramref name="FetchStart"/> is when it had joined its group. The time before that
+/// is <paramref name="JoinSeconds"/> and does not count as reading.
 /// </summary>
 internal sealed record ConsumerSummary(DateTime FetchStart, DateTime End, long Records, double JoinSeconds, double FetchSeconds);
 

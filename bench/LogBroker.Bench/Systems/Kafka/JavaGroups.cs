@@ -46,7 +46,7 @@ internal sealed partial class JavaGroups(string home, KafkaBroker broker, string
             cancellationToken: cancellationToken);
     }
 
-    /// <summary>Writes the log that is to be compacted; what must be there afterwards are the keys and their newest values.</summary>
+    /// <summary>Writes the log that is to be compacted. Each key's newest value must survive.</summary>
     public Task<ClientResult> PreloadAsync(string topic, Scenario scenario, CancellationToken cancellationToken) =>
         LoadAsync("keyed", topic, Client, scenario, cancellationToken);
 
@@ -76,7 +76,7 @@ internal sealed partial class JavaGroups(string home, KafkaBroker broker, string
         };
     }
 
-    /// <summary>Starts an open loop that notes every acknowledgement.</summary>
+    /// <summary>Starts an open loop that logs every acknowledgement.</summary>
     public async Task<ISteadyLoad> StartSteadyAsync(string topic, Scenario scenario, CancellationToken cancellationToken)
     {
         string acksFile = Path.Combine(dataDirectory, "acks");
@@ -90,7 +90,7 @@ internal sealed partial class JavaGroups(string home, KafkaBroker broker, string
             cancellationToken);
     }
 
-    /// <summary>Holds the newest value of each key against what was written.</summary>
+    /// <summary>Compares the newest value of each key with what was written.</summary>
     public async Task<VerifyResult> VerifyAsync(
         string topic, Scenario scenario, ClientResult written, CancellationToken cancellationToken)
     {
@@ -113,7 +113,7 @@ internal sealed partial class JavaGroups(string home, KafkaBroker broker, string
             : [],
     ];
 
-    /// <summary>What Kafka's cleaner logs of a partition when it is through: bytes and seconds; null when it has not.</summary>
+    /// <summary>Parses the size and duration that Kafka's cleaner logs for a partition; null if it has not finished.</summary>
     internal static (double Megabytes, double Seconds)? Cleaned(string output, string topic)
     {
         int at = output.IndexOf($"cleaned log {topic}-0 ", StringComparison.Ordinal);

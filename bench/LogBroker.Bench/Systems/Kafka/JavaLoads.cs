@@ -13,7 +13,7 @@ internal sealed class JavaLoads(KafkaBroker broker, JavaTools tools)
 
     private static readonly TimeSpan CalibrationMin = TimeSpan.FromSeconds(2);
 
-    /// <summary>Those whose figures mean the same as ours; several producers' percentiles cannot be put together.</summary>
+    /// <summary>True if the tools' figures are comparable with ours. Percentiles of several producers cannot be merged.</summary>
     public static bool CanRun(Scenario scenario) => scenario.Kind switch
     {
         LoadKind.FixedRate => scenario.Producers == 1,
@@ -118,9 +118,7 @@ internal sealed class JavaLoads(KafkaBroker broker, JavaTools tools)
         };
     }
 
-    /// <summary>
-    /// The tool has no time limit: its warm-up is run first and tells the rate, which gives the number of records for the measured run.
-    /// </summary>
+    /// <summary>The tool has no time limit, so a warm-up run measures the rate, which sets the measured run's record count.</summary>
     public async Task<ClientResult> SinglesAsync(string topic, Scenario scenario, CancellationToken cancellationToken)
     {
         TimeSpan calibration = TimeSpan.FromTicks(Math.Max(scenario.Warmup.Ticks, CalibrationMin.Ticks));
@@ -151,7 +149,7 @@ internal sealed class JavaLoads(KafkaBroker broker, JavaTools tools)
         IReadOnlyList<long> partitions = await broker.RecordsOfAsync(topic, cancellationToken);
         long records = scenario.Consumers == 1
             ? partitions.Sum()
-            : partitions.Min() * (scenario.Partitions / scenario.Consumers); // who gets which partitions is not known before
+            : partitions.Min() * (scenario.Partitions / scenario.Consumers); // the assignment is not known in advance
         IReadOnlyList<string> arguments = tools.ConsumerArguments(topic, Group, records);
         FinishedProcess[] finished = await Task.WhenAll(
             Enumerable.Range(0, scenario.Consumers).Select(_ => tools.ConsumeAsync(arguments, cancellationToken)));
@@ -226,8 +224,8 @@ internal sealed class JavaLoads(KafkaBroker broker, JavaTools tools)
     }
 
     /// <summary>
-    /// With one in flight the producer tool begins its clock when the record before is still on its way: twice the round trip. So its
-    /// latencies are left out, and <c>kafka-e2e-latency</c> says what one record takes.
+    /// With one record in flight, the producer tool starts its clock while the previous record is still in flight, and so reports twice the
+    /// round trip. Its latencies are dropped, and <c>kafka-e2e-latency</c> measures a single record instead.
     /// </summary>
     private async Task<ClientResult> WithOneAtATimeAsync(
         ClientResult result, double recordsPerSecond, Scenario scenario, CancellationToken cancellationToken)

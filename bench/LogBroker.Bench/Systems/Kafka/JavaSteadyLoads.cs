@@ -6,8 +6,8 @@ using LogBroker.Bench.Systems.Nodes;
 namespace LogBroker.Bench.Systems.Kafka;
 
 /// <summary>
-/// Kafka's own producer tool at a rate, while nodes come and go. It tells the longest latency of each half second: with the record that was
-/// due when acknowledgements stopped, that is how long they stopped.
+/// Runs Kafka's producer tool at a fixed rate while nodes stop and start. It reports the maximum latency of each half second, which for the
+/// record due at the start of an outage is the outage's length.
 /// </summary>
 internal sealed class JavaSteadyLoads(string topic, JavaTools tools, KgoLoads? kgo, JavaLoads java) : ISteadyLoads
 {

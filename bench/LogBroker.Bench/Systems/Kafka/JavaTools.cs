@@ -56,7 +56,7 @@ internal sealed class JavaTools(string home, KafkaBroker broker, string dataDire
             line => ProducerPerfOutput.Window(line) is { } window ? (window.Records, window.Seconds) : null,
             "99.9th");
 
-    /// <summary>It has to give detailed statistics.</summary>
+    /// <summary>The arguments must enable detailed statistics.</summary>
     public WindowedTool StartConsumer(IReadOnlyList<string> arguments)
     {
         ConsumerProgress? last = null;

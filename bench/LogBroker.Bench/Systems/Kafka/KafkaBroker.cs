@@ -5,10 +5,10 @@ using LogBroker.Bench.Systems.Nodes;
 
 namespace LogBroker.Bench.Systems.Kafka;
 
-/// <summary>A broker that speaks Kafka's protocol, one node or a cluster of them: its processes, and what they answer.</summary>
+/// <summary>Controls and queries the processes of a Kafka-protocol broker, either one node or a cluster.</summary>
 internal sealed class KafkaBroker : IAsyncDisposable, INodes, IMovingNodes
 {
-    /// <summary>For a node alone; several share the memory.</summary>
+    /// <summary>The heap of a single node; several share the memory.</summary>
     private const int HeapMegabytesAlone = 1024;
     private const int HeapMegabytesOfSeveral = 512;
 
@@ -28,10 +28,10 @@ internal sealed class KafkaBroker : IAsyncDisposable, INodes, IMovingNodes
 
     public int Count => _nodes.Length;
 
-    /// <summary>What makes a topic acknowledge as the scenario asks for.</summary>
+    /// <summary>The topic settings for the scenario's durability class.</summary>
     public IReadOnlyDictionary<string, string> TopicConfig { get; }
 
-    /// <summary>Where clients begin.</summary>
+    /// <summary>The bootstrap servers.</summary>
     public string Address => string.Join(',', _nodes.Select(n => n.Address));
 
     public IReadOnlyList<int> ProcessIds => [.. _nodes.Where(n => n.IsRunning).Select(n => n.ProcessId)];
@@ -87,9 +87,7 @@ internal sealed class KafkaBroker : IAsyncDisposable, INodes, IMovingNodes
         return broker;
     }
 
-    /// <summary>
-    /// Ends the only node and starts it on the same data; returns the time until every partition of before answers again.
-    /// </summary>
+    /// <summary>Restarts the only node on the same data. Returns the time until all its partitions respond again.</summary>
     /// <exception cref="BenchException">It did not end, or did not come back.</exception>
     public async Task<TimeSpan> RestartAsync(bool isKilled, CancellationToken cancellationToken)
     {
@@ -137,15 +135,15 @@ internal sealed class KafkaBroker : IAsyncDisposable, INodes, IMovingNodes
         return [.. (await OffsetsAsync(partitions, KafkaQuestions.LatestOffset, cancellationToken)).Select(o => o.Offset ?? 0)];
     }
 
-    /// <summary>The topic whose name starts so: tools that make their own topics end the name as they like.</summary>
+    /// <summary>Finds a topic by prefix, because tools that create their own topics choose the suffix.</summary>
     public async Task<string> TopicNamedAsync(string prefix, CancellationToken cancellationToken) =>
         (await PartitionsAsync(cancellationToken))
             .Select(p => p.Topic)
             .FirstOrDefault(t => t.StartsWith(prefix, StringComparison.Ordinal))
         ?? throw new BenchException($"Kafka has no topic {prefix}…");
 
-    /// <summary>Returns when the group has its members and they their partitions.</summary>
-    /// <exception cref="BenchException">It took longer than a minute, or a member ended: then its output is what is asked for.</exception>
+    /// <summary>Waits until the group is stable, with all members assigned.</summary>
+    /// <exception cref="BenchException">It took longer than a minute, or a member exited; the message has its output.</exception>
     public async Task WaitForStableGroupAsync(string group, Func<string?> outputOfEnded, CancellationToken cancellationToken)
     {
         var clock = Stopwatch.StartNew();
@@ -165,7 +163,7 @@ internal sealed class KafkaBroker : IAsyncDisposable, INodes, IMovingNodes
     public async Task<IReadOnlyList<string>> TopicsAsync(CancellationToken cancellationToken) =>
         [.. (await PartitionsAsync(cancellationToken)).Select(p => p.Topic).Distinct()];
 
-    /// <summary>From now on this topic's first partition is asked for; false while it has no leaders yet.</summary>
+    /// <summary>Selects the topic for later leader queries. False while its partitions have no leaders.</summary>
     public async Task<bool> TryWatchAsync(string topic, int partitions, CancellationToken cancellationToken)
     {
         _watchedTopic = topic;
@@ -215,7 +213,7 @@ internal sealed class KafkaBroker : IAsyncDisposable, INodes, IMovingNodes
     private async Task<IReadOnlyList<KafkaPartition>> PartitionsAsync(CancellationToken cancellationToken) =>
         (await AnyNode.MetadataAsync(cancellationToken)).Partitions;
 
-    /// <summary>Only the leader of a partition tells its offsets.</summary>
+    /// <summary>Only the leader of a partition reports its offsets.</summary>
     private async Task<IReadOnlyList<KafkaOffset>> OffsetsAsync(
         IEnumerable<KafkaPartition> partitions, long which, CancellationToken cancellationToken)
     {
@@ -229,7 +227,7 @@ internal sealed class KafkaBroker : IAsyncDisposable, INodes, IMovingNodes
         return [.. offsets.OrderBy(o => o.Topic, StringComparer.Ordinal).ThenBy(o => o.Index)];
     }
 
-    /// <summary>Asks every node that runs, until all that answer agree.</summary>
+    /// <summary>Polls every running node until all that respond agree.</summary>
     private async Task WaitAsync(Func<IReadOnlyList<KafkaPartition>, bool> isThere, TimeSpan interval, CancellationToken cancellationToken)
     {
         var clock = Stopwatch.StartNew();

@@ -27,7 +27,7 @@ internal sealed class KafkaDirectory(string home, string directory, int heapMega
         await File.WriteAllTextAsync(PropertyFile, properties, cancellationToken);
         if (scenario.Kind == LoadKind.Compaction)
         {
-            // The cleaner tells on the output what it did.
+            // Make the cleaner log its work to stdout.
             string file = Path.Combine(directory, "log4j2.properties");
             await File.WriteAllTextAsync(file, KafkaProperties.CleanerLogging, cancellationToken);
             environment["KAFKA_LOG4J_OPTS"] = $"-Dlog4j2.configurationFile={file}";

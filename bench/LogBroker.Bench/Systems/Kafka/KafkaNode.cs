@@ -32,7 +32,7 @@ internal sealed class KafkaNode(NodeProgram program, int port, IProcessStarter p
 
     public int ProcessId => _process?.Id ?? throw new BenchException($"{Address} is not running");
 
-    /// <summary>Starts it, and returns the time until it answered as <paramref name="isReady"/> asks for.</summary>
+    /// <summary>Starts it, and returns the time until its metadata satisfies <paramref name="isReady"/>.</summary>
     /// <exception cref="BenchException">It did not.</exception>
     public async Task<TimeSpan> StartAsync(Func<KafkaMetadata, Task<bool>> isReady, CancellationToken cancellationToken)
     {

@@ -12,7 +12,7 @@ internal static class KafkaProperties
     /// <summary>Kafka's default; larger only where a scenario's batches need it.</summary>
     private const int MessageBytesMaxDefault = 1_048_588;
 
-    /// <summary>What a batch may have beside the records' bytes that a scenario counts.</summary>
+    /// <summary>The allowance for batch overhead beyond the record bytes that a scenario counts.</summary>
     private const int BatchRoomBytes = 64 * 1024;
 
     /// <summary>Warnings, and what the log cleaner did, on the console.</summary>
@@ -31,8 +31,8 @@ internal static class KafkaProperties
     public static int MessageBytesMax(Scenario scenario) => Math.Max(MessageBytesMaxDefault, scenario.BatchBytesMax + BatchRoomBytes);
 
     /// <summary>
-    /// Kafka's defaults but for: the replication of its own topics; one partition for committed offsets, so that the partitions that are
-    /// counted are the scenario's; no wait for more members where a scenario has one consumer. Several nodes acknowledge by two.
+    /// Kafka's defaults, except: the replication of internal topics; one offsets partition, so that partition counts reflect the scenario;
+    /// no initial rebalance delay for a single consumer. In a cluster, two replicas must acknowledge.
     /// </summary>
     public static string Broker(KafkaMembers members, int index, string logDirectory, Scenario scenario)
     {
@@ -66,7 +66,7 @@ internal static class KafkaProperties
         ]);
     }
 
-    /// <summary>Of a log that has keys, compacted like ours: not before the run says so.</summary>
+    /// <summary>The topic settings. As with ours, a keyed log is not compacted until the run triggers it.</summary>
     public static IReadOnlyDictionary<string, string> Topic(Scenario scenario)
     {
         var config = new Dictionary<string, string>(Topic(scenario.Class));
@@ -80,7 +80,7 @@ internal static class KafkaProperties
         return config;
     }
 
-    /// <summary>What a scenario needs of its own: the session timeout where members die, a cleaner that does not wait.</summary>
+    /// <summary>Scenario-specific settings: the session timeout if members die, and a cleaner without backoff.</summary>
     private static IEnumerable<string> Own(Scenario scenario)
     {
         string session = GroupScenarios.SessionTimeout.TotalMilliseconds.ToString(CultureInfo.InvariantCulture);

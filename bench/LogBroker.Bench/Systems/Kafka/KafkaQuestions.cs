@@ -9,15 +9,15 @@ namespace LogBroker.Bench.Systems.Kafka;
 /// </summary>
 internal sealed record KafkaPartition(string Topic, int Index, int Leader, int InSync);
 
-/// <summary>The brokers that a metadata response lists, and the partitions but for Kafka's own.</summary>
+/// <summary>The brokers that a metadata response lists, and the partitions of non-internal topics.</summary>
 internal sealed record KafkaMetadata(int Brokers, IReadOnlyList<KafkaPartition> Partitions);
 
-/// <summary>An offset of a partition; <paramref name="Offset"/> is null while the partition answers with an error.</summary>
+/// <summary>An offset of a partition; <paramref name="Offset"/> is null while the partition returns an error.</summary>
 internal sealed record KafkaOffset(string Topic, int Index, long? Offset);
 
 /// <summary>
-/// What the bench asks beside Kafka's own tools, each of which would cost a JVM start. A question has a connection of its own, and fails
-/// with an exception of sockets or of I/O while nobody answers.
+/// Admin requests that would cost a JVM start with Kafka's own tools. Each opens its own connection, and throws a socket or I/O exception
+/// if the broker is unreachable.
 /// </summary>
 internal static class KafkaQuestions
 {
@@ -36,7 +36,7 @@ internal static class KafkaQuestions
         ]);
     }
 
-    /// <summary>One offset of each partition; only their leader tells.</summary>
+    /// <summary>One offset of each partition. The request must go to their leader.</summary>
     public static async Task<IReadOnlyList<KafkaOffset>> OffsetsAsync(
         string address, IEnumerable<KafkaPartition> partitions, long which, CancellationToken cancellationToken)
     {
@@ -87,7 +87,7 @@ internal static class KafkaQuestions
         }
     }
 
-    /// <summary>Asks for other nodes of each partition of a topic, as <c>kafka-reassign-partitions --execute</c> does.</summary>
+    /// <summary>Reassigns each partition of a topic, as <c>kafka-reassign-partitions --execute</c> does.</summary>
     /// <exception cref="BenchException">It was refused.</exception>
     public static async Task ReassignAsync(string address, string name, IReadOnlyList<int[]> wanted, CancellationToken cancellationToken)
     {

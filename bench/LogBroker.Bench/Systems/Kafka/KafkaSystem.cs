@@ -56,7 +56,7 @@ public sealed class KafkaSystem(string? kafkaHome, string? kgoBenchFile) : IBenc
         return _clients.Attach(broker, VersionIn(home), configuration, data, processes);
     }
 
-    /// <summary>Kafka says its version by the name of its client library; asking a tool would cost a JVM start.</summary>
+    /// <summary>Reads the version from the client jar's name, because running a tool would cost a JVM start.</summary>
     private static string VersionIn(string home)
     {
         string libraries = Path.Combine(home, "libs");

@@ -20,7 +20,7 @@ internal static class KgoBenchOutput
         json.GetProperty("consume_seconds").GetDouble()));
 
     /// <param name="output">What it printed.</param>
-    /// <param name="measuredRecords">Records behind the warm-up, which the tool does not say: rate times seconds.</param>
+    /// <param name="measuredRecords">Records after the warm-up, which the tool does not report: rate times seconds.</param>
     /// <exception cref="BenchException">The line is not there, or lacks a figure.</exception>
     public static KgoLatency Latency(string output, long measuredRecords) => Read(output, json => new KgoLatency(
         json.GetProperty("records").GetInt64(),

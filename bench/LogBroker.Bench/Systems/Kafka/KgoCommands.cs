@@ -9,7 +9,7 @@ internal static class KgoCommands
     /// <summary>What its topics' names start with.</summary>
     public const string TopicPrefix = "bench";
 
-    /// <summary>Produce so many records as fast as it can, then read them.</summary>
+    /// <summary>Produce this many records as fast as it can, then read them.</summary>
     public static IReadOnlyList<string> Throughput(
         string address, IReadOnlyDictionary<string, string> topicConfig, Scenario scenario, long records) =>
     [

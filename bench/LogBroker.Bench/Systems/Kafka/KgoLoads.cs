@@ -11,7 +11,7 @@ namespace LogBroker.Bench.Systems.Kafka;
 /// </summary>
 /// <param name="broker">The broker.</param>
 /// <param name="client">The client's name in the results.</param>
-/// <param name="program">The program, and what stands before its options.</param>
+/// <param name="program">The program, and the arguments before its options.</param>
 /// <param name="processes">Starts it.</param>
 internal sealed class KgoLoads(KafkaBroker broker, string client, IReadOnlyList<string> program, IProcessStarter processes)
 {
@@ -104,7 +104,7 @@ internal sealed class KgoLoads(KafkaBroker broker, string client, IReadOnlyList<
     private static long RecordsLeft(Scenario scenario, long before) =>
         Math.Max(1, (scenario.BytesWrittenMax / scenario.ValueBytes) - before);
 
-    /// <summary>A short warm-up told too low a rate; then that run is one more warm-up, unless the bytes are used up.</summary>
+    /// <summary>True if a short warm-up underestimated the rate. The run then counts as more warm-up, unless no bytes are left.</summary>
     private static bool IsMuchTooShort(Throughput produced, Scenario scenario, long before) =>
         produced.Seconds < scenario.Duration.TotalSeconds / 2 && produced.Records < RecordsLeft(scenario, before) / 2;
 
@@ -114,7 +114,7 @@ internal sealed class KgoLoads(KafkaBroker broker, string client, IReadOnlyList<
         return MeasureAsync(scenario, records, cancellationToken);
     }
 
-    /// <summary>Runs of growing length until the warm-up's time is used; the last one tells the rate.</summary>
+    /// <summary>Runs of growing length until the warm-up's time is used; the last one gives the rate.</summary>
     private async Task<(double RecordsPerSecond, long Acknowledged)> WarmUpAsync(Scenario scenario, CancellationToken cancellationToken)
     {
         long most = Math.Max(1, scenario.BytesWrittenMax / scenario.ValueBytes / 4);

@@ -5,15 +5,15 @@ using LogBroker.Bench.Systems.Nodes;
 namespace LogBroker.Bench.Systems.Kafka;
 
 /// <summary>
-/// <c>kgo-bench</c> at a rate for a time that is long enough for one end of a node. It tells the longest latency of the whole run: with the
-/// record that was due when acknowledgements stopped, that is how long they stopped.
+/// Runs <c>kgo-bench</c> at a fixed rate, long enough for one node stop. It reports the run's maximum latency, which for the record due at
+/// the start of an outage is the outage's length.
 /// </summary>
 internal sealed class KgoSteadyLoads(KafkaBroker broker, KgoLoads kgo) : ISteadyLoads
 {
-    /// <summary>Kafka takes nine seconds to give a dead node up.</summary>
+    /// <summary>Kafka takes nine seconds to fence a dead node.</summary>
     private static readonly TimeSpan Longest = TimeSpan.FromSeconds(20);
 
-    /// <summary>The end of the node comes later than the end of its warm-up.</summary>
+    /// <summary>Shortens the tool's warm-up, so that it ends before the node is stopped.</summary>
     private static readonly TimeSpan WarmupShorter = TimeSpan.FromMilliseconds(500);
 
     public async Task<ISteadyLoad> StartAsync(Scenario scenario, CancellationToken cancellationToken)
@@ -81,7 +81,7 @@ internal sealed class KgoSteadyLoads(KafkaBroker broker, KgoLoads kgo) : ISteady
             }
             catch (Exception e) when (e is OperationCanceledException or BenchException)
             {
-                // It was told to end, or its failure was thrown before.
+                // Cancelled on purpose, or its error was already thrown.
             }
 
             stop.Dispose();

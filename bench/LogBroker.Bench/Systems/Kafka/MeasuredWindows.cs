@@ -3,7 +3,7 @@ namespace LogBroker.Bench.Systems.Kafka;
 /// <summary>A window that a tool reported, when it arrived (seconds on any one clock), and the tool's CPU seconds by then.</summary>
 internal sealed record TimedWindow(double AtSeconds, long Records, double Seconds, double? CpuSeconds);
 
-/// <summary>What of a tool's windows counts: those that end after the warm-up, up to the duration.</summary>
+/// <summary>The totals of a tool's measured windows: those that end after the warm-up, up to the duration.</summary>
 internal sealed record MeasuredWindows(long Records, double Seconds, double? CpuSeconds)
 {
     /// <summary>

@@ -7,7 +7,7 @@ namespace LogBroker.Bench.Systems.Kafka;
 /// <summary>What <c>kafka-producer-perf-test</c> prints once in a reporting interval: records whose acknowledgement came.</summary>
 internal sealed record ProducerWindow(long Records, double Seconds, double LatencyAverageMs, double LatencyMaxMs);
 
-/// <summary>What it prints at its end, of the records behind the warm-up where it had one.</summary>
+/// <summary>The tool's final summary, which excludes any warm-up records.</summary>
 internal sealed record ProducerSummary(long Records, double Seconds, Latency Latency);
 
 /// <summary>Reads the output of <c>kafka-producer-perf-test</c>; its latencies are whole milliseconds.</summary>

@@ -53,7 +53,7 @@ internal sealed class WindowedTool : IAsyncDisposable
     /// <param name="arguments">Its arguments.</param>
     /// <param name="environment">Its environment.</param>
     /// <param name="parse">The window of a line, or null.</param>
-    /// <param name="endsWith">What its output holds when it ended by itself and all was well.</param>
+    /// <param name="endsWith">The output text that marks a normal exit.</param>
     public static WindowedTool Start(
         IProcessStarter processes,
         string file,
@@ -68,7 +68,7 @@ internal sealed class WindowedTool : IAsyncDisposable
     }
 
     /// <summary>Returns when each has reported once; the time of that is where the warm-up begins.</summary>
-    /// <exception cref="BenchException">One ended, or said nothing for a minute.</exception>
+    /// <exception cref="BenchException">One ended, or printed nothing for a minute.</exception>
     public static async Task<double> WaitForFirstWindowsAsync(IReadOnlyList<WindowedTool> tools, CancellationToken cancellationToken)
     {
         double limit = NowSeconds + FirstWindowLimit.TotalSeconds;

@@ -3,7 +3,7 @@ using LogBroker.Client;
 
 namespace LogBroker.Bench.Systems.LogBroker;
 
-/// <summary>A logbrokerd on free loopback ports that has answered.</summary>
+/// <summary>A logbrokerd on free loopback ports that is serving.</summary>
 internal sealed class BrokerProcess : IAsyncDisposable
 {
     private static readonly TimeSpan StartTimeout = TimeSpan.FromMinutes(3);
@@ -24,13 +24,13 @@ internal sealed class BrokerProcess : IAsyncDisposable
 
     public ReadyLine Ready { get; }
 
-    /// <summary>From the start of the process to its first answer; with a topic, to the answer of its last partition.</summary>
+    /// <summary>From the start of the process to its first response; with a topic, until every partition responds.</summary>
     public TimeSpan StartTime { get; }
 
     /// <param name="serverFile">The program.</param>
     /// <param name="dataDirectory">Its data; made when it does not exist.</param>
     /// <param name="arguments">Where it listens, and its cluster.</param>
-    /// <param name="topic">A topic of which every partition must answer; null asks for the nodes alone.</param>
+    /// <param name="topic">A topic of which every partition must respond; null only lists the nodes.</param>
     /// <param name="processes">Starts it.</param>
     /// <param name="cancellationToken">Ends the wait, and the process.</param>
     /// <exception cref="BenchException">It did not start; the message carries the end of its output.</exception>
@@ -125,10 +125,7 @@ internal sealed class BrokerProcess : IAsyncDisposable
         }
     }
 
-    /// <summary>
-    /// Has the SDK compiled before the clock runs, by one call to a port where nobody listens: what the first call costs this process is
-    /// not the broker's.
-    /// </summary>
+    /// <summary>JIT-compiles the SDK with one call to a closed port, so that this cost is not counted as broker startup.</summary>
     private static async Task WarmUpClientAsync(CancellationToken cancellationToken)
     {
         await using var client = new LogBrokerClient(new LogBrokerClientOptions
@@ -142,7 +139,7 @@ internal sealed class BrokerProcess : IAsyncDisposable
         }
         catch (LogBrokerException)
         {
-            // As it should be.
+            // Expected.
         }
     }
 }

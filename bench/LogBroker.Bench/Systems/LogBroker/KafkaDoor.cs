@@ -11,7 +11,7 @@ internal static class KafkaDoor
 {
     private static readonly Dictionary<string, string> NoEnvironment = [];
 
-    /// <summary>Starts it; with a line on how it is set up.</summary>
+    /// <summary>Starts it and returns it with a one-line description of its configuration.</summary>
     public static async Task<(KafkaBroker Broker, string Configuration)> StartAsync(
         string serverFile, string dataDirectory, Scenario scenario, IProcessStarter processes, CancellationToken cancellationToken)
     {

@@ -9,7 +9,7 @@ using LogBroker.Client;
 
 namespace LogBroker.Bench.Systems.LogBroker;
 
-/// <summary>A logbrokerd alone, or several that form a cluster, and what they say of the load's topic.</summary>
+/// <summary>Controls one logbrokerd or a cluster, and queries the state of the load's topic.</summary>
 internal sealed class LogBrokerNodes : INodes, IMovingNodes, IAsyncDisposable
 {
     /// <summary>The topic of all loads.</summary>
@@ -19,10 +19,10 @@ internal sealed class LogBrokerNodes : INodes, IMovingNodes, IAsyncDisposable
     private static readonly TimeSpan AskLimit = TimeSpan.FromSeconds(2);
     private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(20);
 
-    /// <summary>For waits of seconds, in which the questions must not take the cores from what is measured. As for Kafka.</summary>
+    /// <summary>The poll interval for long waits, slow enough not to take CPU from the measurement. Same as for Kafka.</summary>
     private static readonly TimeSpan WatchInterval = TimeSpan.FromMilliseconds(50);
 
-    /// <summary>It is asked at once whether anything is to be compacted: that wait is no part of the rate.</summary>
+    /// <summary>Makes the cleaner check often, so that its idle wait does not count against the compaction rate.</summary>
     private static readonly string[] EagerCleaner = ["--storage:cleanerinterval", "50ms"];
 
     private readonly Func<int, string?, CancellationToken, Task<BrokerProcess>> _startAsync;
@@ -40,12 +40,12 @@ internal sealed class LogBrokerNodes : INodes, IMovingNodes, IAsyncDisposable
 
     public int Count => _nodes.Length;
 
-    /// <summary>Where clients begin.</summary>
+    /// <summary>The bootstrap servers.</summary>
     public string Servers => string.Join(',', _addresses);
 
     public IReadOnlyList<int> ProcessIds => [.. _nodes.OfType<BrokerProcess>().Select(n => n.Id)];
 
-    /// <summary>Until all of them had answered, and knew each other.</summary>
+    /// <summary>The time until all nodes responded and knew each other.</summary>
     public TimeSpan StartTime { get; private set; }
 
     public string Version { get; private set; } = "";
@@ -86,7 +86,7 @@ internal sealed class LogBrokerNodes : INodes, IMovingNodes, IAsyncDisposable
         }
     }
 
-    /// <summary>Ends the only node and starts it again, until every partition answers.</summary>
+    /// <summary>Restarts the only node and waits until every partition responds.</summary>
     public async Task<TimeSpan> RestartAsync(bool isKilled, CancellationToken cancellationToken)
     {
         await EndAsync(0, isKilled, cancellationToken);
@@ -130,7 +130,7 @@ internal sealed class LogBrokerNodes : INodes, IMovingNodes, IAsyncDisposable
         }
     }
 
-    /// <summary>Of all nodes together; null when one does not tell.</summary>
+    /// <summary>The fsync count of all nodes; null if one does not report it.</summary>
     public async Task<long?> SyncsAsync(CancellationToken cancellationToken)
     {
         try
@@ -222,7 +222,7 @@ internal sealed class LogBrokerNodes : INodes, IMovingNodes, IAsyncDisposable
         }));
     }
 
-    /// <summary>The command lines of all nodes but for their data.</summary>
+    /// <summary>The command lines of all nodes without the data directory.</summary>
     internal static IReadOnlyList<IReadOnlyList<string>> ClusterArguments(int nodes, IReadOnlyList<int> ports, string secretFile)
     {
         string cluster = string.Join(',', Enumerable.Range(0, nodes).Select(i => $"{i + 1}@{Loopback(ports[(2 * nodes) + i])}"));
@@ -238,7 +238,7 @@ internal sealed class LogBrokerNodes : INodes, IMovingNodes, IAsyncDisposable
         static string Loopback(int port) => string.Create(CultureInfo.InvariantCulture, $"127.0.0.1:{port}");
     }
 
-    /// <summary>Whether the leader of each partition says so; nobody else knows.</summary>
+    /// <summary>Whether each partition's leader reports its replicas as in sync. Only the leader knows.</summary>
     internal static bool AreInSync(IReadOnlyList<IReadOnlyList<ClusterPartition>> views)
     {
         HashSet<int> inSync =
@@ -248,7 +248,7 @@ internal sealed class LogBrokerNodes : INodes, IMovingNodes, IAsyncDisposable
         return views[0].All(p => inSync.Contains(p.Partition));
     }
 
-    /// <summary>Of the only partition of the load's topic; the last segment is open.</summary>
+    /// <summary>The bytes in the closed segments of the load's only partition.</summary>
     private static long ClosedBytes(string topics) => Directory.EnumerateDirectories(topics, Topic + "~*")
         .SelectMany(d => Directory.EnumerateFiles(d, "*.log", SearchOption.AllDirectories))
         .Order(StringComparer.Ordinal).SkipLast(1).Sum(f => new FileInfo(f).Length);
@@ -258,7 +258,7 @@ internal sealed class LogBrokerNodes : INodes, IMovingNodes, IAsyncDisposable
         string file = Path.Combine(directory, "peer-secret");
         if (!OperatingSystem.IsWindows())
         {
-            // Nobody else is to read it, also not in between.
+            // Create it with restricted permissions, so that other users can never read it.
             new FileStream(file, new FileStreamOptions
             {
                 Mode = FileMode.Create,
@@ -295,7 +295,7 @@ internal sealed class LogBrokerNodes : INodes, IMovingNodes, IAsyncDisposable
         PollInterval,
         cancellationToken);
 
-    /// <summary>Asks every running node until what all of them say is as it should be.</summary>
+    /// <summary>Polls every running node until their responses satisfy a condition.</summary>
     private async Task WaitAsync<T>(
         Func<LogBrokerClient, string, CancellationToken, Task<T>> askAsync,
         Func<IReadOnlyList<T>, bool> isThere,
@@ -315,7 +315,7 @@ internal sealed class LogBrokerNodes : INodes, IMovingNodes, IAsyncDisposable
         }
     }
 
-    /// <summary>What each running node says; none when one of them does not answer.</summary>
+    /// <summary>The response of each running node; empty if any does not respond.</summary>
     private async Task<IReadOnlyList<T>> ViewsAsync<T>(
         Func<LogBrokerClient, string, CancellationToken, Task<T>> askAsync, CancellationToken cancellationToken)
     {

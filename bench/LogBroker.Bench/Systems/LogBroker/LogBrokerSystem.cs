@@ -6,7 +6,7 @@ using LogBroker.Bench.Systems.Kafka;
 namespace LogBroker.Bench.Systems.LogBroker;
 
 /// <summary>
-/// Our own broker, from the build output of this checkout, with its defaults. Loads run through the public SDK, but for those that compare
+/// Our own broker, from the build output of this checkout, with its defaults. Loads run through the public SDK, except those that compare
 /// both brokers with the same client of Kafka.
 /// </summary>
 public sealed class LogBrokerSystem : IBenchedSystem
@@ -18,7 +18,7 @@ public sealed class LogBrokerSystem : IBenchedSystem
     private readonly Func<CancellationToken, Task> _dropPageCache;
     private readonly KafkaClients _clients;
 
-    /// <param name="serverFile">The program logbrokerd; null is the Release build of the checkout that this program lies in.</param>
+    /// <param name="serverFile">The program logbrokerd; null is the Release build of the checkout that this program is in.</param>
     /// <param name="loadFile">The program with the command <c>load</c>; null is this one.</param>
     /// <param name="dropPageCache">Empties the page cache of the machine before cold reads; null does it by /proc, as root.</param>
     /// <param name="kafkaHome">An unpacked Kafka, whose clients are used; null when none was given.</param>

@@ -5,7 +5,7 @@ namespace LogBroker.Bench.Systems.LogBroker;
 /// <summary>The broker's metrics in Prometheus text.</summary>
 internal static class MetricsText
 {
-    /// <summary>Compactions that were put in place.</summary>
+    /// <summary>Completed compactions.</summary>
     public const string Compactions = "logbroker_cleaner_runs_total";
 
     /// <summary>Bytes of log that they left.</summary>

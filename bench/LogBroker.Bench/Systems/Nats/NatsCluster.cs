@@ -5,7 +5,7 @@ using LogBroker.Bench.Systems.Nodes;
 
 namespace LogBroker.Bench.Systems.Nats;
 
-/// <summary>A server alone, or several that form a cluster, and what they say of the streams that are watched.</summary>
+/// <summary>Controls one NATS server or a cluster, and queries the state of the watched streams.</summary>
 internal sealed class NatsCluster : INodes, IAsyncDisposable
 {
     private static readonly TimeSpan SettleLimit = TimeSpan.FromMinutes(3);
@@ -40,16 +40,16 @@ internal sealed class NatsCluster : INodes, IAsyncDisposable
         $"{(Count == 1 ? "" : $"{Count} servers, ")}file storage, {Count} replica{(Count == 1 ? "" : "s")}, "
         + $"sync_interval {(_durability == DurabilityClass.B ? "always" : "2m (its default)")}";
 
-    /// <summary>Where clients begin.</summary>
+    /// <summary>The server URLs for clients.</summary>
     public string Address => string.Join(',', _servers.Select(s => $"nats://127.0.0.1:{s.Port}"));
 
-    /// <summary>Of all servers, those that are away included.</summary>
+    /// <summary>Of all servers, including stopped ones.</summary>
     public IReadOnlyList<int> Ports => [.. _servers.Select(s => s.Port)];
 
     /// <summary>Of a server that runs.</summary>
     public int Port => _servers.FirstOrDefault(s => s.IsRunning)?.Port ?? throw new BenchException("no nats-server is running");
 
-    /// <summary>Starts all, and returns the time until JetStream's API answered.</summary>
+    /// <summary>Starts all, and returns the time until JetStream's API responded.</summary>
     public async Task<TimeSpan> StartAllAsync(CancellationToken cancellationToken)
     {
         long start = Stopwatch.GetTimestamp();
@@ -64,7 +64,7 @@ internal sealed class NatsCluster : INodes, IAsyncDisposable
         return Stopwatch.GetElapsedTime(start);
     }
 
-    /// <summary>The streams that are meant by partitions from now on.</summary>
+    /// <summary>Selects the streams that act as partitions in later queries.</summary>
     public void Watch(NatsStreams streams) => _watched = streams;
 
     public async Task<int> LeaderOfFirstPartitionAsync(CancellationToken cancellationToken)
@@ -96,7 +96,7 @@ internal sealed class NatsCluster : INodes, IAsyncDisposable
 
     public async ValueTask DisposeAsync() => await Task.WhenAll(_servers.Select(s => s.DisposeAsync().AsTask()));
 
-    /// <summary>The index of the server that leads a stream, from an answer about it; -1 for none.</summary>
+    /// <summary>The index of the server that leads a stream, from its stream info; -1 for none.</summary>
     internal int Leader(JsonElement info)
     {
         string? name = info.TryGetProperty("cluster", out JsonElement cluster) && cluster.TryGetProperty("leader", out JsonElement leader)
@@ -110,7 +110,7 @@ internal sealed class NatsCluster : INodes, IAsyncDisposable
 
     private string InfoSubject(int stream) => "$JS.API.STREAM.INFO." + _watched!.Name(stream);
 
-    /// <summary>Only its leader answers for a stream, so those that have answered well are not asked again.</summary>
+    /// <summary>Only a stream's leader responds for it, so streams that have met the condition are not queried again.</summary>
     private async Task WaitForStreamsAsync(Func<JsonElement, bool> isThere, CancellationToken cancellationToken)
     {
         var open = Enumerable.Range(0, _watched!.Streams).ToDictionary(_watched.Name);
@@ -140,7 +140,7 @@ internal sealed class NatsCluster : INodes, IAsyncDisposable
         }
         catch (Exception e) when (e is BenchException or IOException)
         {
-            return []; // the server that was asked is going away, or not there yet
+            return []; // the server is stopping or has not started yet
         }
     }
 

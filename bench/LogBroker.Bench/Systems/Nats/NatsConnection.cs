@@ -6,9 +6,7 @@ using System.Text.Json;
 
 namespace LogBroker.Bench.Systems.Nats;
 
-/// <summary>
-/// As much of the NATS protocol as it takes to ask JetStream's API: one request at a time on one connection. Not thread-safe.
-/// </summary>
+/// <summary>A minimal NATS client for JetStream's API: one request at a time on one connection. Not thread-safe.</summary>
 internal sealed class NatsConnection : IDisposable
 {
     private const int BufferBytes = 64 * 1024;
@@ -23,10 +21,10 @@ internal sealed class NatsConnection : IDisposable
         _stream = new BufferedStream(new NetworkStream(socket, ownsSocket: true), BufferBytes);
     }
 
-    /// <summary>As the server says it.</summary>
+    /// <summary>The version that the server reports.</summary>
     public string ServerVersion { get; private set; } = "";
 
-    /// <exception cref="BenchException">Nobody listens, or it is not NATS.</exception>
+    /// <exception cref="BenchException">The port is closed, or the server is not NATS.</exception>
     public static async Task<NatsConnection> OpenAsync(int port, CancellationToken cancellationToken)
     {
         var socket = new Socket(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp) { NoDelay = true };
@@ -61,8 +59,8 @@ internal sealed class NatsConnection : IDisposable
         }
     }
 
-    /// <summary>Asks and returns the answer.</summary>
-    /// <exception cref="BenchException">JetStream answers with an error, or the connection broke.</exception>
+    /// <summary>Sends a request and returns the response.</summary>
+    /// <exception cref="BenchException">JetStream returns an error, or the connection broke.</exception>
     public async Task<JsonElement> RequestAsync(string subject, string json, CancellationToken cancellationToken)
     {
         int bytes = Encoding.UTF8.GetByteCount(json);
@@ -83,8 +81,8 @@ internal sealed class NatsConnection : IDisposable
     }
 
     /// <summary>
-    /// Asks many things at once and returns the answers that came within the limit, errors left out. The connection is of no use
-    /// afterwards: answers may be on their way.
+    /// Sends many requests together and returns the successful responses that arrive within the limit. The connection is unusable
+    /// afterwards, because responses may still be in flight.
     /// </summary>
     /// <exception cref="BenchException">The connection broke.</exception>
     public async Task<IReadOnlyList<JsonElement>> AskOnceAsync(
@@ -113,7 +111,7 @@ internal sealed class NatsConnection : IDisposable
         }
         catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested)
         {
-            // Those who have not answered count as silent.
+            // Missing responses are left out.
         }
         catch (IOException e)
         {

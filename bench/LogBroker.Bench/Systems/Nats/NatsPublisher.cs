@@ -8,9 +8,9 @@ using LogBroker.Bench.Load;
 namespace LogBroker.Bench.Systems.Nats;
 
 /// <summary>
-/// Publishes to streams and waits for their acknowledgements, over one connection to any server that is there. A message without an
-/// acknowledgement is sent again with the same id, which a stream takes once: after a second, after a twentieth of one when nobody was
-/// there to take it, and at once over a new connection. Messages are handed in by one thread; acknowledgements come on another.
+/// Publishes to streams over one connection to any live server. An unacknowledged message is resent with the same id, which the stream
+/// deduplicates: after a second, after 50 ms if there was no responder, and immediately after a reconnect. One thread publishes;
+/// acknowledgements arrive on another.
 /// </summary>
 internal sealed class NatsPublisher : IDisposable
 {
@@ -58,7 +58,7 @@ internal sealed class NatsPublisher : IDisposable
         }
     }
 
-    /// <summary>Hands a message over. The value is kept until it is acknowledged and must not change.</summary>
+    /// <summary>Sends a message. The value is kept until it is acknowledged and must not change.</summary>
     public void Publish(string subject, int partition, long dueTicks, byte[] value)
     {
         lock (_lock)
@@ -88,12 +88,12 @@ internal sealed class NatsPublisher : IDisposable
         _stopped.Dispose();
     }
 
-    /// <summary>What an answer says: true for an acknowledgement, false for a refusal.</summary>
+    /// <summary>True if a response is an acknowledgement, false if it is an error.</summary>
     internal static bool IsAck(ReadOnlySpan<byte> payload) => payload.IndexOf("\"seq\":"u8) >= 0 && payload.IndexOf("\"error\""u8) < 0;
 
     private static long After(TimeSpan time) => Stopwatch.GetTimestamp() + MeasuredSpan.TicksOf(time);
 
-    /// <summary>Within the lock. A send that fails is made good by the next connection.</summary>
+    /// <summary>Call it with the lock held. A failed send is repeated on the next connection.</summary>
     private void Send(PendingMessage message)
     {
         try
@@ -203,7 +203,7 @@ internal sealed class NatsPublisher : IDisposable
         {
             if (!_pending.TryGetValue(number, out message))
             {
-                return; // a second answer, to a message that was sent twice
+                return; // a second response, to a message that was sent twice
             }
 
             if (!IsAck(payload))
@@ -238,10 +238,10 @@ internal sealed class NatsPublisher : IDisposable
         return null;
     }
 
-    /// <summary>A message on its way.</summary>
-    /// <param name="partition">Whatever the caller calls so.</param>
-    /// <param name="dueTicks">When it was to be handed over.</param>
-    /// <param name="frame">As it stands on the wire.</param>
+    /// <summary>An in-flight message.</summary>
+    /// <param name="partition">The caller's partition number.</param>
+    /// <param name="dueTicks">When it was due to be sent.</param>
+    /// <param name="frame">Its wire bytes.</param>
     internal sealed class PendingMessage(int partition, long dueTicks, byte[] frame)
     {
         public int Partition => partition;

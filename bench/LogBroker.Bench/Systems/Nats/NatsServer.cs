@@ -11,7 +11,7 @@ namespace LogBroker.Bench.Systems.Nats;
 /// <param name="RoutePorts">Of the other servers, by index.</param>
 internal sealed record NatsMember(int Index, IReadOnlyList<int> Ports, IReadOnlyList<int> RoutePorts)
 {
-    /// <summary>What servers are called in answers of the API.</summary>
+    /// <summary>A server's name in API responses.</summary>
     public static string Name(int index) => string.Create(CultureInfo.InvariantCulture, $"n{index + 1}");
 }
 
@@ -36,8 +36,8 @@ internal sealed partial class NatsServer(
     public bool IsRunning => _process is { HasExited: false };
 
     /// <summary>
-    /// Starts it, and returns the time from process start until JetStream's API answered; of a cluster, until it took connections: others
-    /// may have to be there first.
+    /// Starts it and returns the time from process start until JetStream's API responded. In a cluster it waits only until the server
+    /// accepts connections, because the API may need the other servers.
     /// </summary>
     /// <exception cref="BenchException">It did not come up.</exception>
     public async Task<TimeSpan> StartAsync(CancellationToken cancellationToken)

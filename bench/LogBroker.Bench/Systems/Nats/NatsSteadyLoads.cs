@@ -8,9 +8,9 @@ namespace LogBroker.Bench.Systems.Nats;
 
 /// <summary>An open loop against JetStream, by the harness itself, in its own process.</summary>
 /// <param name="cluster">The servers.</param>
-/// <param name="bench">Writes much at once.</param>
+/// <param name="bench">Writes the bulk data.</param>
 /// <param name="streams">A stream for each partition.</param>
-/// <param name="multiple">Of the records that are written at once.</param>
+/// <param name="multiple">The bulk record count is a multiple of this.</param>
 internal sealed class NatsSteadyLoads(NatsCluster cluster, NatsBench bench, NatsStreams streams, int multiple) : ISteadyLoads
 {
     private const string Remark =

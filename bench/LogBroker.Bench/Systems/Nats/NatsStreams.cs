@@ -5,8 +5,8 @@ using LogBroker.Bench.Plan;
 namespace LogBroker.Bench.Systems.Nats;
 
 /// <summary>
-/// How partitions become streams. A partition is a subject <c>PREFIX.N</c>. Written, it is a stream of its own; where readers count,
-/// there are as many streams as readers, because a JetStream consumer reads one stream.
+/// Maps partitions to streams. A partition is a subject <c>PREFIX.N</c>. Write loads use one stream per partition. Read loads use one
+/// stream per reader, because a JetStream consumer reads one stream.
 /// </summary>
 /// <param name="Prefix">Of its streams and subjects; each set of a run has another.</param>
 /// <param name="Subjects">Partitions.</param>
@@ -54,7 +54,7 @@ internal sealed record NatsStreams(string Prefix, int Subjects, int Streams, int
         }
     }
 
-    /// <summary>A young cluster may not know yet that it has enough servers for a stream.</summary>
+    /// <summary>A newly started cluster may not know yet that it has enough servers for a stream.</summary>
     private async Task CreateAsync(NatsConnection connection, int stream, bool isBatched, CancellationToken cancellationToken)
     {
         for (int tries = 1; ; tries++)
@@ -91,7 +91,7 @@ internal sealed record NatsStreams(string Prefix, int Subjects, int Streams, int
         }
     }
 
-    /// <summary>Messages that all its streams say they hold; an answer from each.</summary>
+    /// <summary>The total message count, with one request per stream.</summary>
     public async Task<long> CountAsync(NatsConnection connection, CancellationToken cancellationToken)
     {
         long messages = 0;
@@ -104,7 +104,7 @@ internal sealed record NatsStreams(string Prefix, int Subjects, int Streams, int
         return messages;
     }
 
-    /// <summary>From the answer to a request for a stream's information.</summary>
+    /// <summary>Reads the message count from a stream info response.</summary>
     internal static long Messages(JsonElement info) => info.GetProperty("state").GetProperty("messages").GetInt64();
 
     /// <summary>The load program pads its tokens with zeros to the width of their number: of ten, the last is <c>09</c>.</summary>

@@ -13,9 +13,7 @@ public sealed class NatsSystem(string? natsServerFile, string? natsFile) : IBenc
     /// <summary>The server's newer batched publish, acknowledged by flow control; it writes to one stream only.</summary>
     public const string FastClient = "nats-cli-fast";
 
-    /// <summary>
-    /// A publisher of the harness, for what <c>nats bench</c> cannot do: an open loop, and going on when a server is lost.
-    /// </summary>
+    /// <summary>The harness's own publisher, for what <c>nats bench</c> cannot do: an open loop, and surviving a server loss.</summary>
     public const string HarnessClient = "harness";
 
     public string Name => "nats";

@@ -6,13 +6,13 @@ namespace LogBroker.Bench.Systems.Nodes;
 
 /// <summary>One acknowledged record; times are timestamps of <see cref="Stopwatch"/>, which all processes of a machine share.</summary>
 /// <param name="Partition">Its partition.</param>
-/// <param name="DueTicks">When it was to be handed over.</param>
+/// <param name="DueTicks">When it was due to be sent.</param>
 /// <param name="AcknowledgedTicks">When its acknowledgement came.</param>
 internal readonly record struct AckEntry(int Partition, long DueTicks, long AcknowledgedTicks);
 
 /// <summary>
-/// Every acknowledgement of a load at a modest rate, so that gaps and percentiles of any span can be asked for afterwards: 24 bytes a
-/// record. Adding is thread-safe; the questions are for when nothing is added any more.
+/// Logs every acknowledgement of a low-rate load (24 bytes a record), to compute gaps and percentiles of any span afterwards. Adding is
+/// thread-safe. Query it only after all adding has stopped.
 /// </summary>
 internal sealed class AckLog
 {
@@ -69,9 +69,7 @@ internal sealed class AckLog
         return longest;
     }
 
-    /// <summary>
-    /// By nearest rank, of records due from <paramref name="fromTicks"/> to before <paramref name="untilTicks"/>; null for none.
-    /// </summary>
+    /// <summary>The nearest-rank p99 of records due in [<paramref name="fromTicks"/>, <paramref name="untilTicks"/>), or null.</summary>
     public double? AckP99(long fromTicks, long untilTicks)
     {
         double[] latencies =
@@ -97,7 +95,7 @@ internal sealed class AckLog
         File.WriteAllBytes(file, bytes);
     }
 
-    /// <exception cref="BenchException">The file is not whole.</exception>
+    /// <exception cref="BenchException">The file is truncated.</exception>
     public static AckLog Read(string file)
     {
         ReadOnlySpan<byte> rest = File.ReadAllBytes(file);

@@ -4,9 +4,8 @@ using System.Net.Sockets;
 namespace LogBroker.Bench.Systems.Nodes;
 
 /// <summary>
-/// Ports of loopback for nodes that must know each other's before they start, and keep theirs while they are away. They lie below those
-/// that the kernel gives to outgoing connections: a client that calls a dead node again and again would in the end be given the node's
-/// own port, and reach itself.
+/// Loopback ports for nodes that must know each other's ports in advance and keep them while down. They are below the ephemeral range,
+/// because a client that keeps retrying a dead node could otherwise get the node's port and connect to itself.
 /// </summary>
 internal static class FreePorts
 {
@@ -14,8 +13,8 @@ internal static class FreePorts
     private const int End = 26_000;
     private const int TriesMax = 1_000;
 
-    /// <summary>So many free ones, all different. Another program may take one before it is used.</summary>
-    /// <exception cref="BenchException">There are not so many.</exception>
+    /// <summary>Returns distinct free ports. Another program may take one before it is used.</summary>
+    /// <exception cref="BenchException">There are not enough.</exception>
     public static int[] Take(int count)
     {
         var ports = new HashSet<int>();

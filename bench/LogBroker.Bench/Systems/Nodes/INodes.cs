@@ -5,8 +5,8 @@ using LogBroker.Bench.Results;
 namespace LogBroker.Bench.Systems.Nodes;
 
 /// <summary>
-/// The nodes of a running cluster, by index from 0, as loads that end some of them need them. Questions are put to nodes that run, as
-/// often as it takes. Used by one caller at a time, except that <see cref="EndAsync"/> may be waited for beside a question.
+/// The nodes of a running cluster, indexed from 0, for loads that stop some of them. Queries go to running nodes and are retried. One
+/// caller at a time, except that <see cref="EndAsync"/> may overlap a query.
 /// </summary>
 internal interface INodes
 {
@@ -25,7 +25,7 @@ internal interface INodes
     /// <exception cref="BenchException">It does not end.</exception>
     Task EndAsync(int node, bool isKilled, CancellationToken cancellationToken);
 
-    /// <summary>Starts a node that was ended on its data; returns the time from process start to its first answer.</summary>
+    /// <summary>Restarts a stopped node on its data. Returns the time from process start to its first response.</summary>
     /// <exception cref="BenchException">It does not come back.</exception>
     Task<TimeSpan> StartAsync(int node, CancellationToken cancellationToken);
 }
@@ -33,14 +33,14 @@ internal interface INodes
 /// <summary>A running cluster that can move the partitions of the load's topic to other nodes.</summary>
 internal interface IMovingNodes
 {
-    /// <summary>Asks for all moves at once, and returns when the cluster says that they are done.</summary>
+    /// <summary>Requests all reassignments together and waits until the cluster reports them complete.</summary>
     /// <param name="wanted">For each partition the ids of its nodes, from 1, the preferred leader first.</param>
     /// <param name="cancellationToken">Ends the wait.</param>
     /// <exception cref="BenchException">They were refused, or did not end.</exception>
     Task MoveAsync(IReadOnlyList<int[]> wanted, CancellationToken cancellationToken);
 }
 
-/// <summary>Loads that go on while nodes come and go, or partitions move.</summary>
+/// <summary>Loads that keep running while nodes stop and start, or partitions move.</summary>
 internal interface ISteadyLoads
 {
     /// <summary>Starts an open loop at the scenario's rate; returns when records are being acknowledged.</summary>
@@ -54,19 +54,19 @@ internal interface ISteadyLoads
 /// <summary>One such load. Disposing it ends it.</summary>
 internal interface ISteadyLoad : IAsyncDisposable
 {
-    /// <summary>Ends it in order: what was handed over is acknowledged when this returns.</summary>
+    /// <summary>Stops it cleanly. Every sent record is acknowledged when this returns.</summary>
     /// <exception cref="BenchException">A record was not acknowledged, or the program failed.</exception>
     Task<SteadyResult> StopAsync(CancellationToken cancellationToken);
 }
 
 /// <summary>What a load saw.</summary>
-/// <param name="Client">As far as the program tells: records acknowledged, their checksum, its command line, its remark.</param>
+/// <param name="Client">Whatever the program reports: records acknowledged, their checksum, its command line, its remark.</param>
 /// <param name="LongestGap">
 /// The longest time without an acknowledgement of one partition that ended between two timestamps of <see cref="Stopwatch"/>; null when
-/// the program does not tell.
+/// the program does not report it.
 /// </param>
 /// <param name="AckP99">
-/// In microseconds from the intended time, of records due from one timestamp to another; null when the program does not tell.
+/// In microseconds from the intended time, of records due from one timestamp to another; null when the program does not report it.
 /// </param>
 internal sealed record SteadyResult(
     ClientResult Client, Func<long, long, TimeSpan?> LongestGap, Func<long, long, double?> AckP99);

@@ -4,16 +4,16 @@ using LogBroker.Bench.Results;
 
 namespace LogBroker.Bench.Systems.Nodes;
 
-/// <summary>The loads in which nodes of a cluster come and go, or partitions move; the same course for every system.</summary>
+/// <summary>The loads that stop and start nodes or reassign partitions. The procedure is the same for every system.</summary>
 internal static class NodeLoads
 {
     /// <summary>
-    /// Again and again: an open loop starts and settles for the warm-up, the node that leads the first partition is ended, the loop goes on
-    /// for the duration after all partitions have leaders again and stops in order; then the node is started, and all replicas get in sync.
+    /// Repeats these steps: start an open loop and warm it up; stop the first partition's leader; once all partitions have leaders, run for
+    /// the duration and stop the loop cleanly; restart the node and wait until all replicas are in sync.
     /// </summary>
     /// <param name="nodes">The cluster.</param>
     /// <param name="loads">The client.</param>
-    /// <param name="scenario">Times, and the kind of the end.</param>
+    /// <param name="scenario">The durations, and how the node is stopped.</param>
     /// <param name="ends">How often.</param>
     /// <param name="cancellationToken">Ends it.</param>
     /// <exception cref="BenchException">A node does not come back, or the load failed.</exception>
@@ -60,7 +60,7 @@ internal static class NodeLoads
         SteadyResult before;
         await using (ISteadyLoad load = await loads.StartAsync(scenario, cancellationToken))
         {
-            // Nodes that still compile their code would make the comparison easy to win.
+            // Wait for JIT warm-up, which would otherwise make the baseline easy to beat.
             await Task.Delay(scenario.Warmup + (scenario.Duration / 2), cancellationToken);
             beforeTicks = Stopwatch.GetTimestamp();
             await Task.Delay(scenario.Duration / 2, cancellationToken);
@@ -73,7 +73,7 @@ internal static class NodeLoads
         await nodes.WaitForLeadersWithoutAsync(away, cancellationToken);
         ClientResult written = await loads.WriteAsync(scenario, cancellationToken);
         sum.Add(written);
-        // What was written is not to be paid for by what follows.
+        // Flush now, so that writeback does not slow down the next phase.
         await processes.RunAsync("sync", [], cancellationToken: cancellationToken);
 
         await using ISteadyLoad during = await loads.StartAsync(scenario, cancellationToken);
@@ -95,9 +95,9 @@ internal static class NodeLoads
     }
 
     /// <summary>
-    /// The empty partitions are put on the first half of the nodes, and data is written. An open loop settles for the warm-up, and goes on
-    /// as long again for comparison. Then all partitions move to the other half and back, again and again, with a rest of the duration
-    /// after each move. A pause in the rest counts for the move: old replicas are deleted then.
+    /// Places the empty partitions on the first half of the nodes and writes the data. An open loop warms up, then runs as long again as a
+    /// baseline. All partitions then move repeatedly between the halves, with a rest of the duration after each move. A pause during the
+    /// rest counts for the move, because old replicas are deleted then.
     /// </summary>
     /// <exception cref="BenchException">A move did not end, or a load failed.</exception>
     public static async Task<ClientResult> MoveAsync(

@@ -7,7 +7,7 @@ namespace LogBroker.Bench.Systems.Redis;
 /// <summary>What <c>redis-benchmark</c> printed about one run.</summary>
 /// <param name="RecordsPerSecond">Of all its connections together.</param>
 /// <param name="Ack">
-/// From a request to its answer; with pipelining, of a whole pipeline. p90 and above p99 are upper bounds out of its tables. Null when
+/// From a request to its response; with pipelining, of a whole pipeline. p90 and above p99 are upper bounds out of its tables. Null when
 /// it prints none, as before version 6.2.
 /// </param>
 internal sealed partial record RedisBenchmarkOutput(double RecordsPerSecond, Latency? Ack)

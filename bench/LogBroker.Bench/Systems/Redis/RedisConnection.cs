@@ -5,13 +5,13 @@ using System.Text;
 
 namespace LogBroker.Bench.Systems.Redis;
 
-/// <summary>As much of the Redis protocol as it takes for commands with a one-line answer. Not thread-safe.</summary>
+/// <summary>A minimal Redis client for commands with a one-line response. Not thread-safe.</summary>
 internal sealed class RedisConnection : IDisposable
 {
     private readonly TcpClient _tcp = new() { NoDelay = true };
     private StreamReader? _reader;
 
-    /// <exception cref="SocketException">Nobody listens yet.</exception>
+    /// <exception cref="SocketException">The server is not listening yet.</exception>
     public static async Task<RedisConnection> OpenAsync(int port, CancellationToken cancellationToken)
     {
         var connection = new RedisConnection();
@@ -29,7 +29,7 @@ internal sealed class RedisConnection : IDisposable
     }
 
     /// <summary>Whether it serves; false while it loads its data.</summary>
-    /// <exception cref="BenchException">It answers with another error.</exception>
+    /// <exception cref="BenchException">It returns another error.</exception>
     public async Task<bool> PingAsync(CancellationToken cancellationToken)
     {
         string answer = await AskAsync("PING", cancellationToken);
@@ -37,7 +37,7 @@ internal sealed class RedisConnection : IDisposable
     }
 
     /// <summary>Entries of a stream; 0 when it does not exist.</summary>
-    /// <exception cref="BenchException">It answers with an error.</exception>
+    /// <exception cref="BenchException">It returns an error.</exception>
     public async Task<long> StreamLengthAsync(string key, CancellationToken cancellationToken)
     {
         string command = "XLEN " + key;
@@ -46,15 +46,15 @@ internal sealed class RedisConnection : IDisposable
     }
 
     /// <summary>Keys in the data set.</summary>
-    /// <exception cref="BenchException">It answers with an error.</exception>
+    /// <exception cref="BenchException">It returns an error.</exception>
     public async Task<long> KeysAsync(CancellationToken cancellationToken)
     {
         string answer = await AskAsync("DBSIZE", cancellationToken);
         return answer.StartsWith(':') ? long.Parse(answer.AsSpan(1), CultureInfo.InvariantCulture) : throw Refused("DBSIZE", answer);
     }
 
-    /// <summary>Sets the keys that <c>redis-benchmark</c> makes of so many random numbers, all to one value without blanks.</summary>
-    /// <exception cref="BenchException">It answers with an error.</exception>
+    /// <summary>Sets the keys that <c>redis-benchmark</c> derives from this many random numbers, all to one value without blanks.</summary>
+    /// <exception cref="BenchException">It returns an error.</exception>
     public async Task FillAsync(int keys, string value, CancellationToken cancellationToken)
     {
         string command = string.Create(

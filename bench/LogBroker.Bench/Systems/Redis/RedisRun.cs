@@ -103,7 +103,7 @@ internal sealed class RedisRun(RedisServer server, string benchmarkProgram, IPro
         return (IngestConnections, (int)Math.Max(1, recordsInFlight / IngestConnections));
     }
 
-    /// <summary>The arguments behind the port.</summary>
+    /// <summary>The arguments after the port.</summary>
     internal static List<string> Arguments(Scenario scenario, long records, string value)
     {
         (int connections, int pipeline) = Shape(scenario);

@@ -62,9 +62,7 @@ internal sealed partial class RedisServer(string program, string dataDirectory, 
 
     public async ValueTask DisposeAsync() => await EndAsync(isKilled: false);
 
-    /// <summary>
-    /// Its configuration file. The append-only file is not rewritten: with streams that only grow there is nothing to win by it.
-    /// </summary>
+    /// <summary>Its configuration file. AOF rewriting is off, because it gains nothing for streams that only grow.</summary>
     internal static string ConfigurationFile(string directory, int port, DurabilityClass durability)
     {
         string quoted = directory.Replace("\\", "\\\\", StringComparison.Ordinal).Replace("\"", "\\\"", StringComparison.Ordinal);
@@ -82,7 +80,7 @@ internal sealed partial class RedisServer(string program, string dataDirectory, 
             """);
     }
 
-    /// <summary>Of the answer to <c>--version</c>, such as 7.0.15.</summary>
+    /// <summary>Parses the output of <c>--version</c>, such as 7.0.15.</summary>
     internal static string ParseVersion(string output) =>
         VersionField().Match(output) is { Success: true } match ? match.Groups[1].Value : "";
 
