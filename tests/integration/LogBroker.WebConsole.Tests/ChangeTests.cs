@@ -53,8 +53,8 @@ public sealed class ChangeTests(Chromium browser, Shop shop)
         await using Tab tab = await browser.OpenAsync(site, "/console/topics/receipts/settings");
         (string Key, string Value, string Warning)[] changes =
         [
-            ("retention.ms", "7", "Up to 60 of 60 records will go: those that were written more than 7 milliseconds ago"),
-            ("retention.bytes", "7", "KiB of the oldest records will go"),
+            ("retention.ms", "7", "Up to 60 of 60 records will be deleted: those that were written more than 7 milliseconds ago"),
+            ("retention.bytes", "7", "KiB of the oldest records will be deleted"),
             ("cleanup.policy", "compact", "Of 60 records, compaction keeps only the newest of each key"),
         ];
         foreach ((string key, string value, string warning) in changes)
@@ -128,7 +128,7 @@ public sealed class ChangeTests(Chromium browser, Shop shop)
             await Expect(tab.TableRow("orders: 0, 1, 2, 3")).ToContainTextAsync("Stable");
             members.Add(ConsumeAsync(options with { GroupInstanceId = "packer-2" }));
             await tab.SeesAsync("The rebalance has waited for");
-            await Expect(tab.TableRow("has to give up")).ToContainTextAsync("packer-1");
+            await Expect(tab.TableRow("revoking orders")).ToContainTextAsync("packer-1");
             await tab.LookAsync("group");
             await tab.AuditAsync();
         }

@@ -59,7 +59,7 @@ public sealed class ClusterTests(Chromium browser) : IAsyncDisposable
         await Expect(tab.TableRow("Node:Id")).ToContainTextAsync("2flag");
 
         await _nodes[0].KillAsync();
-        await tail.SeesAsync("The broker does not answer");
+        await tail.SeesAsync("The broker does not respond");
         await Expect(tail.Rows).ToHaveCountAsync(18);
     }
 

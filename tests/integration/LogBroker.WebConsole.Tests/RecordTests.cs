@@ -119,7 +119,7 @@ public sealed class RecordTests(Chromium browser, Shop shop)
             await shop.Client.Access.DeleteQuotaAsync(console, "consumer_byte_rate");
         }
 
-        await tab.Button("Go on searching").ClickAsync();
+        await tab.Button("Continue searching").ClickAsync();
         await Expect(tab.Button("Cancel")).ToHaveCountAsync(0);
         await Expect(tab.Rows).ToHaveCountAsync(1);
     }
@@ -206,11 +206,11 @@ public sealed class RecordTests(Chromium browser, Shop shop)
         await Expect(tab.Rows.Locator(".key")).ToHaveTextAsync(["teapot", .. Enumerable.Range(0, 49).Select(i => $"mug-{2999 - i}")]);
         await tab.Link("Table").ClickAsync();
         await tab.SeesAsync("200 keys of many");
-        await tab.EnterAsync("Key, or its beginning", "mug-299");
+        await tab.EnterAsync("Key or key prefix", "mug-299");
         await tab.SeesAsync("11 keys");
         await tab.LookAsync("table");
         await tab.Field("Whole key").CheckAsync();
-        await tab.EnterAsync("Key, or its beginning", "teapot");
+        await tab.EnterAsync("Key or key prefix", "teapot");
         await Expect(tab.Rows).ToContainTextAsync(["""{"left":39999}"""]);
         await tab.Page.GotoAsync("/console/topics/orders/table");
         await tab.SeesAsync("This topic is not a table");

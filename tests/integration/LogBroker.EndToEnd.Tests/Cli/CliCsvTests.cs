@@ -45,7 +45,7 @@ public sealed class CliCsvTests(CliBroker broker)
     {
         (string File, string Message)[] wrong =
         [
-            ("id,name\n\n1,Zoë\n", "line 3 has bytes that are no text"),
+            ("id,name\n\n1,Zoë\n", "line 3 has bytes that are not valid"),
             ("\r\nid,name\r\n1,a,b\r\n", "line 3 has 3 cells, the header has 2"),
             ("id,name\n1\n", "line 2 has 1 cell, the header has 2"),
             ("id,name\n1,\"a\n2,b\n", "line 2 has a cell whose quotes do not match"),
@@ -88,7 +88,7 @@ public sealed class CliCsvTests(CliBroker broker)
             (await broker.Run("consume", topic, "-o", "csv")).Output);
         CliRun sheet = await broker.Run("consume", topic, "-o", "csv", "--columns", "%o,a.b,n,x", "--spreadsheet", "--separator", ";");
         Assert.Equal("\ufeffoffset;a.b;n;x\r\n0;'=1+1;-5;\r\n1;;;\r\n", sheet.Output);
-        Assert.Contains("offset 1, is no JSON object", sheet.Error);
+        Assert.Contains("offset 1, is not a JSON object", sheet.Error);
         Assert.Contains("no record has the field \"x\"", sheet.Error);
         Assert.StartsWith("name,partitions,", (await broker.Run("topic", "list", "-o", "csv")).Output);
     }
@@ -105,8 +105,8 @@ public sealed class CliCsvTests(CliBroker broker)
 
         (await broker.RunWith(Value, "produce", topic, "--key-field", "x.id", "--tombstone")).MustSucceed();
         Assert.Contains("did you mean \"none\"?", (await broker.RunWith(Value, "produce", topic, "--key-field", "nome")).Error);
-        Assert.Contains("is no string", (await broker.RunWith(Value, "produce", topic, "--key-field", "none")).Error);
-        Assert.Contains("record 1 is no JSON object", (await broker.RunWith("{\"a\":", "produce", topic, "--key-field", "id")).Error);
+        Assert.Contains("is not a string", (await broker.RunWith(Value, "produce", topic, "--key-field", "none")).Error);
+        Assert.Contains("record 1 is not one JSON", (await broker.RunWith("{\"a\":", "produce", topic, "--key-field", "id")).Error);
         Assert.Equal(
             $"é {Value}\n5.0 {Value}\ntrue {Value}\n0 \n", (await broker.Run("consume", topic, "-K", " ")).Output);
     }
@@ -116,7 +116,7 @@ public sealed class CliCsvTests(CliBroker broker)
     {
         string topic = await broker.NewTopic();
         CliRun run = await broker.RunWith("""{"key":"k","value":""}""", "produce", topic, "-i", "jsonl", "--key-field", "id");
-        Assert.Contains("record 1 is no JSON object", run.Error);
+        Assert.Contains("record 1 is not one JSON object", run.Error);
         Assert.Equal(2, run.ExitCode);
     }
 
@@ -189,7 +189,7 @@ public sealed class CliCsvTests(CliBroker broker)
     public async Task A_key_is_taken_from_whole_objects_only(string line)
     {
         CliRun run = await broker.RunWith(line, "produce", await broker.NewTopic(), "--key-field", "id");
-        Assert.Contains("record 1 is no JSON object", run.Error);
+        Assert.Contains("record 1 is not one JSON object", run.Error);
         Assert.Equal(2, run.ExitCode);
     }
 

@@ -199,7 +199,7 @@ public sealed class CliDataTests(CliBroker broker)
         string topic = await broker.NewTopic();
         CliRun run = await broker.RunWith("{\"value\":\"a\"}\nnonsense\n{\"value\":\"b\"}\n", "produce", topic, "-i", "jsonl");
         Assert.Equal(8, run.ExitCode);
-        Assert.Contains("line 2 is no record", run.Error);
+        Assert.Contains("line 2 is not a record", run.Error);
         Assert.Equal("a\n", (await broker.Run("consume", topic)).MustSucceed().Output);
     }
 

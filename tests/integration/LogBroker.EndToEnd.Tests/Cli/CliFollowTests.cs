@@ -60,14 +60,14 @@ public sealed class CliFollowTests(CliBroker broker) : IAsyncLifetime
         File.WriteAllText(Log, "id,n\n1,a\nbroken\n2,b\n");
         Follow(options);
         await Arrived("1 2", "%k");
-        Assert.Contains("left out: line 3 has 1 cell", (await Interrupt()).Error);
+        Assert.Contains("skipped: line 3 has 1 cell", (await Interrupt()).Error);
 
         File.AppendAllText(Log, "3,c\n");
         File.Move(Log, Log + ".1");
         File.WriteAllText(Log, "n;id\nd;4\n");
         Follow(options);
         await Arrived("1 2 3 4", "%k");
-        Assert.DoesNotContain("left out", (await Interrupt()).Error);
+        Assert.DoesNotContain("skipped", (await Interrupt()).Error);
 
         File.WriteAllText(Log, "n;id\ne;5\n");
         Follow(options);
@@ -95,12 +95,12 @@ public sealed class CliFollowTests(CliBroker broker) : IAsyncLifetime
         await Arrived("1", "%k");
         File.WriteAllText(Log, "2;b,c,d\n");
         await Arrived("1 2", "%k");
-        Assert.Contains("left out: line 2 has 1 cell", (await Interrupt()).Error);
+        Assert.Contains("skipped: line 2 has 1 cell", (await Interrupt()).Error);
 
         File.AppendAllText(Log, "broken\n3;c\n");
         Follow(options);
         await Arrived("1 2 3", "%k");
-        Assert.Contains("left out: line 2 has 1 cell", (await Interrupt()).Error);
+        Assert.Contains("skipped: line 2 has 1 cell", (await Interrupt()).Error);
 
         File.WriteAllText(Log, "4;d\n");
         Follow(options);
@@ -110,8 +110,8 @@ public sealed class CliFollowTests(CliBroker broker) : IAsyncLifetime
     }
 
     [Theory]
-    [InlineData("left out: record 2", "-K", ";")]
-    [InlineData("left out: ")]
+    [InlineData("skipped: record 2", "-K", ";")]
+    [InlineData("skipped: ")]
     public async Task A_mistyped_or_forgotten_key_leaves_the_records_for_the_mended_command(string said, params string[] key)
     {
         _topic += "-compacted";
@@ -188,7 +188,7 @@ public sealed class CliFollowTests(CliBroker broker) : IAsyncLifetime
         File.WriteAllText(Log, "1\n");
         File.WriteAllText(other, "{}");
         CliRun run = await broker.Run("produce", _topic, "-F", Log, "--state", other);
-        Assert.Contains("is no state of produce", run.Error);
+        Assert.Contains("is not a state file of produce", run.Error);
         Assert.Equal((2, "{}"), (run.ExitCode, File.ReadAllText(other)));
         Assert.Contains("--follow needs a FILE", (await broker.Run("produce", _topic, "-F")).Error);
     }

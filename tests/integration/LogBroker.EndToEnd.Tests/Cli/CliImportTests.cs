@@ -40,7 +40,7 @@ public sealed class CliImportTests(CliBroker broker)
 
     /// <summary>In the real program, because its runtime configuration turns the validation on.</summary>
     [Theory]
-    [InlineData(10, "", "is cut off or damaged")]
+    [InlineData(10, "", "is truncated or damaged")]
     [InlineData(0, "appended\n", "has other data after its gzip data")]
     public async Task A_damaged_gzip_file_fails_and_no_half_line_is_written(int missingBytes, string appended, string message)
     {

@@ -24,7 +24,7 @@ public sealed partial class CliProcessTests(CliBroker broker)
         Assert.True(Signals.Send(follower.ProcessId, Signals.Interrupt));
         Assert.Equal(130, await follower.WaitForExitAsync(Deadline));
         Assert.Equal(
-            $"stopped after 3 records; go on with: logbroker consume {topic} --follow{whence} {Broker} --from 3",
+            $"stopped after 3 records; resume with: logbroker consume {topic} --follow{whence} {Broker} --from 3",
             Assert.Single(follower.ErrorLines));
     }
 
@@ -41,7 +41,7 @@ public sealed partial class CliProcessTests(CliBroker broker)
         Assert.True(Signals.Send(producer.ProcessId, Signals.Interrupt));
         Assert.Equal(130, await producer.WaitForExitAsync(Deadline));
         string hint = producer.ErrorLines[^1];
-        Assert.StartsWith($"interrupted; go on with: logbroker produce {topic} {input} --rate 200 -s ", hint);
+        Assert.StartsWith($"interrupted; resume with: logbroker produce {topic} {input} --rate 200 -s ", hint);
         int acknowledged = int.Parse(hint.Split(' ')[^1]);
         Assert.Equal(acknowledged, producer.OutputLines.Count);
         string[] consumed = (await broker.Run("consume", topic)).MustSucceed().Output.Split('\n', StringSplitOptions.RemoveEmptyEntries);

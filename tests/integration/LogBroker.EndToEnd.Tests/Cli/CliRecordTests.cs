@@ -132,7 +132,7 @@ public sealed class CliRecordTests
     public async Task Bad_jsonl_is_refused_by_line(string line)
     {
         CliException refused = await Assert.ThrowsAsync<CliException>(() => Jsonl("\n" + line).ReadAsync(None).AsTask());
-        Assert.StartsWith("line 2 is no record", refused.Message);
+        Assert.StartsWith("line 2 is not a record", refused.Message);
     }
 
     [Theory]

@@ -35,7 +35,7 @@ public sealed class CliSearchTests(CliBroker broker)
 
         CliRun empty = await broker.Run("search", "t");
         Assert.Equal(2, empty.ExitCode);
-        Assert.Contains("nothing to look for", empty.Error);
+        Assert.Contains("nothing to search for", empty.Error);
         Assert.Equal(3, (await broker.Run("search", "no-such-topic", "x")).ExitCode);
     }
 }

@@ -62,7 +62,7 @@ public sealed class CliTopicTests(CliBroker broker)
         string topic = await broker.NewTopic();
         CliRun run = await CliRun.With(["topic", "delete", topic], answer, isTerminal: true, environment: broker.Environment);
         Assert.Equal(exitCode, run.ExitCode);
-        Assert.Contains($"delete topic {topic} for good? [y/N]", run.Error);
+        Assert.Contains($"delete topic {topic} permanently? [y/N]", run.Error);
         Assert.Contains(words, run.Error);
         Assert.Equal(exitCode == 0 ? 3 : 0, (await broker.Run("topic", "describe", topic)).ExitCode);
     }

@@ -144,7 +144,7 @@ public sealed class CliUsageTests
 
         CliRun run = await running;
         clients.ForEach(static c => c.Dispose());
-        string silent = $"logbroker: {address} did not answer in time\n";
+        string silent = $"logbroker: {address} did not respond in time\n";
         string[] said = answer.Length > 0
             ? [silent, $"logbroker: {address} does not speak gRPC\n", $"logbroker: cannot reach {address}: "]
             : [silent];

@@ -80,7 +80,7 @@ public sealed class DevClusterTests : IDisposable
             Assert.Contains("nodes\t1\tgone\t\t", (await Dev("status")).MustSucceed().Output);
             Assert.All(
                 [await Dev("kill", "1"), await Dev("pause", "1"), await Dev("resume", "1")],
-                run => Assert.Equal((4, true), (run.ExitCode, run.Error.Contains("does not run", StringComparison.Ordinal))));
+                run => Assert.Equal((4, true), (run.ExitCode, run.Error.Contains("is not running", StringComparison.Ordinal))));
             Assert.Contains("stopped 0 nodes", (await Dev("down")).MustSucceed().Error);
             Assert.False(other.HasExited);
         }

@@ -74,7 +74,7 @@ public sealed class MoveCommandTests(FourNodes cluster)
             ("remove-node 1 --move", 2, "add --yes"),
             ("replace-node 1 4 --dry-run", 0, "nothing was changed"),
             ("replace-node 1 77 -y", 2, "77"),
-            ("remove-node one", 2, "'one' is no number of a node"),
+            ("remove-node one", 2, "'one' is not a node id"),
             ("add-node 8 nowhere", 2, "is not HOST:PORT"),
             ("reassign -t kept --to 1,2,77 --apply", 2, "77"),
             ("reassign -t kept --to 1,2,2 --apply", 2, "node 2 is named twice"),

@@ -56,7 +56,7 @@ public sealed class AccessCommandTests
     [Theory]
     [InlineData("acl allow u -t t", "no operation")]
     [InlineData("acl allow u --operation read", "no resource")]
-    [InlineData("acl allow u --operation 3 -t t", "is none of")]
+    [InlineData("acl allow u --operation 3 -t t", "is not one of")]
     [InlineData("acl allow u --operation write -g g", "--group has none")]
     [InlineData("acl allow u --consumer -g g", "add --topic")]
     [InlineData("acl deny u --producer -t t*", "--prefix")]
@@ -64,8 +64,8 @@ public sealed class AccessCommandTests
     [InlineData("acl delete -y -t ", "--topic is empty")]
     [InlineData("quota set user= max_connections=1", "has no name")]
     [InlineData("quota set max_connections=1", "nobody")]
-    [InlineData("quota set user=u max_connections=NaN", "no number")]
-    [InlineData("quota delete user=u speed", "is none of")]
+    [InlineData("quota set user=u max_connections=NaN", "not a number")]
+    [InlineData("quota delete user=u speed", "is not one of")]
     public async Task BadInputIsRefusedWithoutABroker(string line, string words)
     {
         await using var stopped = new FakeBroker();

@@ -30,7 +30,7 @@ public sealed class GroupCommandTests
         CliCall run = await running;
         Assert.Equal(130, run.ExitCode);
         Assert.Equal(
-            $"stopped after 10 records; the group goes on where it was: logbroker consume t -g g -s {broker.Address} --timeout 2m\n",
+            $"stopped after 10 records; resume with: logbroker consume t -g g -s {broker.Address} --timeout 2m\n",
             run.Error);
         Assert.Equal(10, broker.Groups.CommittedOf("g", "t"));
     }
@@ -66,7 +66,7 @@ public sealed class GroupCommandTests
     [Theory]
     [InlineData("FetchCommitted", "interrupted: nothing was changed\n")]
     [InlineData(
-        "AlterOffsets", "interrupted: the offsets of group g may or may not have been set; look with: logbroker group export g\n")]
+        "AlterOffsets", "interrupted: the offsets of group g may or may not have been set; check with: logbroker group export g\n")]
     public async Task CtrlCInAResetSaysWhatWasDone(string silent, string said)
     {
         await using FakeBroker broker = await BrokerAsync();

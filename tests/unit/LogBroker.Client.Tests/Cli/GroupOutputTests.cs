@@ -45,13 +45,13 @@ public sealed class GroupOutputTests
     [InlineData("{\"offsets\":[]}", "there are no offsets in it")]
     [InlineData("", "there are no offsets in it")]
     [InlineData("{\"offsets\":[{\"topic\":\"t\",\"partition\":0,\"offset\":1},5]}", "entry 2 of \"offsets\" is 5, not an object")]
-    [InlineData("{\"topic\":\"t\",\"partition\":0,\"offset\":1}\n{\"topic\":7}", "line 2: \"topic\" is 7, not a text")]
-    [InlineData("{\"topic\":\"t\",\"partition\":\"0\",\"offset\":1}", "line 1: \"partition\" is a text, not a whole number")]
+    [InlineData("{\"topic\":\"t\",\"partition\":0,\"offset\":1}\n{\"topic\":7}", "line 2: \"topic\" is 7, not a string")]
+    [InlineData("{\"topic\":\"t\",\"partition\":\"0\",\"offset\":1}", "line 1: \"partition\" is a string, not a whole number")]
     [InlineData("{\"topic\":\"t\",\"partition\":-1,\"offset\":1}", "line 1: \"partition\" is -1, not a number from 0")]
     [InlineData("{\"topic\":\"t\",\"partition\":0,\"offset\":1.5}", "line 1: \"offset\" is 1.5, not a whole number")]
     [InlineData("{\"topic\":\"t\",\"partition\":0,\"offset\":null}", "line 1: \"offset\" is null, not a whole number")]
     [InlineData("{\"topic\":\"t\",\"partition\":0}", "line 1 has no \"offset\"")]
-    [InlineData("{\"topic\":\"t\",", "line 1 is no JSON")]
+    [InlineData("{\"topic\":\"t\",", "line 1 is not JSON")]
     public async Task AFileThatSaysSomethingElseIsNamedWithItsPlace(string input, string message)
     {
         await using FakeBroker broker = await FakeBroker.StartAsync(("t", 1));

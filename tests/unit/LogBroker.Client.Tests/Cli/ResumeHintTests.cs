@@ -35,7 +35,7 @@ public sealed class ResumeHintTests
         using var interrupted = new CancellationTokenSource();
         CliCall run = await CliCall.RunAsync(broker, ["produce", "t"], interrupted.Token, stdin: new InterruptedInput(interrupted));
         Assert.Equal(130, run.ExitCode);
-        Assert.DoesNotContain("without an answer", run.Error);
+        Assert.DoesNotContain("not acknowledged", run.Error);
         Assert.Contains("produce t", run.Error);
     }
 
@@ -52,7 +52,7 @@ public sealed class ResumeHintTests
         await interrupted.CancelAsync();
         CliCall run = await running;
         Assert.Equal(
-            $"stopped after 2 records; go on with: logbroker consume t -p 1 -F -f '%o '\\''%v'\\''' -s {broker.Address} --timeout 2m "
+            $"stopped after 2 records; resume with: logbroker consume t -p 1 -F -f '%o '\\''%v'\\''' -s {broker.Address} --timeout 2m "
             + "--from 2 --count 2\n",
             run.Error);
         (await CliCall.RunAsync(broker, ["produce", "t", "-p", "1"], input: "c\nd\ne\n")).MustSucceed();
@@ -69,7 +69,7 @@ public sealed class ResumeHintTests
         using var interrupted = new CancellationTokenSource();
         CliCall run = await CliCall.RunAsync(broker, ["consume", "t"], interrupted.Token, stdout: new Interrupting(interrupted));
         Assert.Equal(130, run.ExitCode);
-        Assert.Contains("go on with: logbroker consume t ", run.Error);
+        Assert.Contains("resume with: logbroker consume t ", run.Error);
     }
 
     [Theory]
