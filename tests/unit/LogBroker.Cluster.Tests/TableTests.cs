@@ -419,7 +419,7 @@ public sealed class TableTests
         return got.Value;
     }
 
-    internal static TableView View(TestBroker broker) => ReplicaOf(broker).Table.View;
+    internal static TableView View(TestBroker broker) => ReplicaTable.Of(ReplicaOf(broker)).View;
 
     private static PartitionReplica ReplicaOf(TestBroker broker)
     {

@@ -127,9 +127,9 @@ public sealed class ThreeNodesGroupTests
         var cared = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         await cluster.Until(() => cluster.Brokers[away]!.Coordinators.Count() == 3);
         GroupCoordinator coordinator = cluster.Brokers[away]!.Coordinators.ElementAt(Place.Partition);
-        coordinator.Post(coordinator.Maintain);
-        coordinator.Post(coordinator.Maintain);
-        coordinator.Post(cared.SetResult);
+        coordinator.Runtime.Post(coordinator.Runtime.Refresh);
+        coordinator.Runtime.Post(coordinator.Runtime.Refresh);
+        coordinator.Runtime.Post(cared.SetResult);
         await cared.Task.WaitAsync(TestContext.Current.CancellationToken);
         long fourHoursAgoMs = time.GetUtcNow().AddHours(-4).ToUnixTimeMilliseconds();
         Assert.True(AsOfMs() < fourHoursAgoMs, "it does not know what was committed meanwhile");
