@@ -47,7 +47,7 @@ public class PeerLinkBenchmarks
     [Benchmark]
     public Task RoundTrip()
     {
-        _follower.Await(answers: 1);
+        _follower.Await(responses: 1);
         _from!.Send(new NodeId(2), Fetch(wantsItems: false));
         return _follower.Done;
     }
@@ -139,10 +139,10 @@ public class PeerLinkBenchmarks
 
         public Task Done => _done.Task;
 
-        public void Await(int answers)
+        public void Await(int responses)
         {
             _done = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
-            Volatile.Write(ref _awaited, answers);
+            Volatile.Write(ref _awaited, responses);
         }
 
         public override void Received(PeerIdentity from, PeerMessage message)
@@ -161,9 +161,9 @@ public class PeerLinkBenchmarks
         private readonly byte[] _items = new byte[ItemsBytes];
         private int _owed;
 
-        public void Owe(int answers)
+        public void Owe(int responses)
         {
-            Interlocked.Add(ref _owed, answers);
+            Interlocked.Add(ref _owed, responses);
             Pay();
         }
 

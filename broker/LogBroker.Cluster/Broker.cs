@@ -199,18 +199,19 @@ public sealed class Broker : IBroker, IAsyncDisposable
     }
 
     /// <inheritdoc/>
-    public ValueTask Produce(in ProduceCommand command, BatchBuffer batch, IProduceCallback sink) => _writer.Produce(command, batch, sink);
+    public ValueTask Produce(in ProduceCommand command, BatchBuffer batch, IProduceCallback callback) =>
+        _writer.Produce(command, batch, callback);
 
     /// <inheritdoc/>
     public ValueTask<Result<ProducerIdentity>> InitProducer(ProducerIdentity? current, CancellationToken cancellation) =>
         _producerIds.Init(current, cancellation);
 
     /// <inheritdoc/>
-    public ValueTask<Result<FetchAnswer>> Fetch(FetchCommand command, CancellationToken cancellation) =>
+    public ValueTask<Result<FetchedSlices>> Fetch(FetchCommand command, CancellationToken cancellation) =>
         _reader.Fetch(command, cancellation);
 
     /// <inheritdoc/>
-    public ValueTask<Result<OffsetAnswer>> FindOffset(TopicPartition partition, LogQuery query, CancellationToken cancellation) =>
+    public ValueTask<Result<FoundOffset>> FindOffset(TopicPartition partition, LogQuery query, CancellationToken cancellation) =>
         _reader.FindOffset(partition, query);
 
     /// <inheritdoc/>
@@ -334,7 +335,7 @@ public sealed class Broker : IBroker, IAsyncDisposable
         {
             foreach (PartitionReplica replica in replicas)
             {
-                replica.Turns.Poll(); // completes requests that arrived while the loops were stopping
+                replica.Scheduler.Poll(); // completes requests that arrived while the loops were stopping
             }
         }
         finally
@@ -353,7 +354,7 @@ public sealed class Broker : IBroker, IAsyncDisposable
 
         foreach (PartitionReplica replica in replicas)
         {
-            replica.Turns.PollIfClosed(); // completes requests that arrived during the close; later ones complete on the caller's thread
+            replica.Scheduler.PollIfClosed(); // completes requests that arrived during the close; later ones run on their caller
         }
 
         _directory.MarkCleanShutdown();

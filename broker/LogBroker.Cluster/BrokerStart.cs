@@ -155,7 +155,7 @@ internal sealed class BrokerStart
     private static void LogOpened(DataDirectory directory, ILogger log)
     {
         MetaFile meta = directory.Meta;
-        string cluster = meta.IsFormed || meta.IsLoneVoter ? meta.ClusterId.ToString() : "not formed yet";
+        string cluster = meta.IsFormed || meta.IsSingleNode ? meta.ClusterId.ToString() : "not formed yet";
         BrokerLog.Opened(log, directory.Path, cluster, meta.NodeId.Value, directory.WasCleanShutdown);
         if (!directory.WasCleanShutdown)
         {
@@ -180,22 +180,22 @@ internal sealed class BrokerStart
             return null;
         }
 
-        if (RosterKeeper.Load(deps.Disk, directory, log, out Roster? roster) is { } refusal)
+        if (MembersKeeper.Load(deps.Disk, directory, log, out ClusterMembers? members) is { } refusal)
         {
             return refusal;
         }
 
-        if (RestoredCluster.TakeSignal(deps.Disk, directory, state, ref roster))
+        if (RestoredCluster.TakeSignal(deps.Disk, directory, state, ref members))
         {
             BrokerLog.Restored(log);
         }
 
         Result<RecoveryState> recovery =
-            roster is null ? RecoveryState.None : RecoveryState.Load(deps.Disk, directory, state, ref roster);
+            members is null ? RecoveryState.None : RecoveryState.Load(deps.Disk, directory, state, ref members);
         if (recovery.IsOk)
         {
             MetaFile meta = directory.Meta;
-            nodes = new KnownNodes(deps.Settings.Cluster, meta.NodeId, meta.DirectoryId, roster) { Recovery = recovery.Value };
+            nodes = new KnownNodes(deps.Settings.Cluster, meta.NodeId, meta.DirectoryId, members) { Recovery = recovery.Value };
         }
 
         return recovery.Error;

@@ -32,20 +32,20 @@ public interface IBroker
 
     /// <summary>
     /// Produces one v2 record batch to a partition. The broker takes ownership of the buffer and always returns it to its pool.
-    /// <paramref name="sink"/> is called exactly once, on any thread, even if the batch is rejected; in batch order per partition.
+    /// <paramref name="callback"/> is called exactly once, on any thread, even if the batch is rejected; in batch order per partition.
     /// </summary>
     /// <returns>Completes when the next batch of the same caller may be submitted without overtaking this one or overrunning the
     /// queue; it never carries a failure.</returns>
-    ValueTask Produce(in ProduceCommand command, BatchBuffer batch, IProduceCallback sink);
+    ValueTask Produce(in ProduceCommand command, BatchBuffer batch, IProduceCallback callback);
 
     /// <summary>Allocates a producer id durably, or the next epoch of a given one.</summary>
     ValueTask<Result<ProducerIdentity>> InitProducer(ProducerIdentity? current, CancellationToken cancellation);
 
     /// <summary>Long poll: waits for the minimum bytes, a partition error, or the timeout. The caller disposes the response.</summary>
-    ValueTask<Result<FetchAnswer>> Fetch(FetchCommand command, CancellationToken cancellation);
+    ValueTask<Result<FetchedSlices>> Fetch(FetchCommand command, CancellationToken cancellation);
 
     /// <summary>Translates a position of a partition to an offset.</summary>
-    ValueTask<Result<OffsetAnswer>> FindOffset(TopicPartition partition, LogQuery query, CancellationToken cancellation);
+    ValueTask<Result<FoundOffset>> FindOffset(TopicPartition partition, LogQuery query, CancellationToken cancellation);
 
     /// <summary>Finds the end offset of a leader epoch in the partition leader's log.</summary>
     /// <param name="partition">The partition.</param>

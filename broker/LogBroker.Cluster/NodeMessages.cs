@@ -30,7 +30,7 @@ internal sealed class NodeMessages(
 
         switch (message)
         {
-            case OffsetsTopicAsked:
+            case OffsetsTopicRequest:
                 threads.Start(() => offsetsTopic.Create(CancellationToken.None)); // no response: the sender watches the metadata
                 break;
             case RecoveryReported reported:
@@ -39,28 +39,28 @@ internal sealed class NodeMessages(
             case RecoveryDecided decided:
                 recovery.Take(decided.Decision);
                 break;
-            case FeatureAsked asked:
-                threads.Start(() => features.Commit(asked.Feature, CancellationToken.None)); // as above
+            case FeatureRequest requested:
+                threads.Start(() => features.Commit(requested.Feature, CancellationToken.None)); // as above
                 break;
-            case PartitionEndsAsked asked:
-                lags.OnEndsRequest(from.Node, asked);
+            case PartitionEndsQuery requested:
+                lags.OnEndsRequest(from.Node, requested);
                 break;
-            case PartitionEndsTold told:
+            case PartitionEndsReport told:
                 lags.OnEndsResponse(from.Node, told);
                 break;
-            case DoorAsked asked:
-                calls.Take(from.Node, asked);
+            case ForwardedRequest requested:
+                calls.Take(from.Node, requested);
                 break;
-            case DoorAnswered answered:
-                calls.Take(answered);
+            case ForwardedResponse completed:
+                calls.Take(completed);
                 break;
-            case LoadsAsked asked:
-                loads.Respond(from.Node, asked);
+            case LoadsQuery requested:
+                loads.Respond(from.Node, requested);
                 break;
-            case LoadsTold told:
+            case LoadsReport told:
                 loads.OnResponse(from.Node, told);
                 break;
-            case VotersTold told:
+            case VotersReport told:
                 endings.Take(told.Outcomes);
                 break;
             default:

@@ -90,7 +90,7 @@ internal sealed class ReplicaTicks(
         bool hasPending = replica.HasPending;
         if (isTickDue)
         {
-            replica.Tick(IsLeaderHeard(view));
+            replica.Tick(IsLeaderReachable(view));
         }
         else if (hasPending)
         {
@@ -107,10 +107,10 @@ internal sealed class ReplicaTicks(
     }
 
     private bool NeedsTick(PartitionReplica replica, ReplicaView view) => replica.NeedsTick
-        || !IsLeaderHeard(view)
+        || !IsLeaderReachable(view)
         || (view.Leader == self.Id && peers.CountReachable(replica.Voters) < replica.Voters.Count);
 
-    private bool IsLeaderHeard(ReplicaView view) => view.Leader != NodeId.None && peers.IsReachable(view.Leader);
+    private bool IsLeaderReachable(ReplicaView view) => view.Leader != NodeId.None && peers.IsReachable(view.Leader);
 
     /// <summary>
     /// Handles events that wake no replica: damage found by a reader, and silently lost messages. All fetches to one leader are resent in

@@ -123,9 +123,9 @@ public sealed partial class RaftCore
         }
     }
 
-    private void TakePreVote(NodeId voter, Epoch asked)
+    private void TakePreVote(NodeId voter, Epoch requested)
     {
-        if (!_isPreVoting || asked != Epoch.Next)
+        if (!_isPreVoting || requested != Epoch.Next)
         {
             return;
         }

@@ -102,7 +102,7 @@ public sealed partial class RaftCore
         End = end;
         RaiseHighWatermark(Offset.Min(result.HighWatermark, End)); // R13: capped at the local log end
         HasAllCommitted = HighWatermark == result.HighWatermark && Table.LastEpoch == Epoch && HighWatermark >= Table.LastStart;
-        _asksWatermark &= !HasAllCommitted;
+        _requestsWatermark &= !HasAllCommitted;
         _fetchDue |= AppendedPosition != before;
         if (isRefused)
         {
@@ -182,9 +182,9 @@ public sealed partial class RaftCore
     /// everything
     /// that is committed (<see cref="HasAllCommitted"/>).
     /// </summary>
-    public void AskForWatermark()
+    public void RequestWatermark()
     {
-        _asksWatermark = true;
+        _requestsWatermark = true;
         Refetch();
     }
 
@@ -359,7 +359,7 @@ public sealed partial class RaftCore
         bool wantsItems = !_isRefusing && !_isHeldBack && _requestedAt != AppendedPosition;
         _requestedAt = wantsItems ? AppendedPosition : _requestedAt;
         _fetchDue = false;
-        Offset known = _asksWatermark ? LogStart : HighWatermark; // the leader sends only a high watermark above this
+        Offset known = _requestsWatermark ? LogStart : HighWatermark; // the leader sends only a high watermark above this
         Send(Leader, new FetchRequest(Epoch, AppendedPosition, Durable, known, _seenRound, IsReadmitted, wantsItems, LogStart)
         {
             MadeFor = _madeFor,

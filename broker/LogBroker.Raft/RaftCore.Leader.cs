@@ -54,8 +54,8 @@ public sealed partial class RaftCore
 
     private void BecomeLeader()
     {
-        VoterLists? rowLists = _ballot.MarkerVoters(Table.LastLists);
-        VoterLists lists = rowLists ?? Lists;
+        VoterLists? markerLists = _ballot.MarkerVoters(Table.LastLists);
+        VoterLists lists = markerLists ?? Lists;
         var followers = new Followers(_config.Self, lists); // R8, S15: nothing counted survives an election
         var state = new LeaderState(_config) { MustFlushFirst = Lists.IsOnly(_config.Self) || lists.IsOnly(_config.Self) };
         if (_ballot.IsRenewal)
@@ -68,7 +68,7 @@ public sealed partial class RaftCore
         Role = RaftRole.Leader;
         Leader = _config.Self;
         _timer.Stop();
-        _rowNext = new EpochRow(Epoch, End) { Lists = rowLists }; // R8: once in the life of the cluster, by R2 and R6
+        _rowNext = new EpochRow(Epoch, End) { Lists = markerLists }; // R8: once in the life of the cluster, by R2 and R6
     }
 
     /// <summary>Announces the epoch, and handles the fetches that arrived before this leader could serve.</summary>

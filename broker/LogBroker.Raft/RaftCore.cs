@@ -25,7 +25,7 @@ public sealed partial class RaftCore
     private HardState? _persistNext;
     private EpochRow? _rowNext;
     private Offset? _highWatermarkNext;
-    private bool _asksWatermark;
+    private bool _requestsWatermark;
     private bool _leadershipLost;
     private (RaftRole Role, NodeId Leader, Epoch Epoch) _shown;
     private Offset _itemStart; // where the batch begins that LogStart lies in: a log can begin there, and nowhere inside a batch

@@ -208,7 +208,7 @@ internal sealed class EmbeddedNode : IAsyncDisposable
         var cluster = PeerWiring.ClusterOf(_options, () => Volatile.Read(ref _advertised), settings.Removed);
 
         // The embedding program knows all nodes, so there is no existing cluster to wait for before bootstrap.
-        cluster = cluster is null ? null : cluster with { TickMs = settings.TickMs, FormingWaitTicks = 0 };
+        cluster = cluster is null ? null : cluster with { TickMs = settings.TickMs, BootstrapWaitTicks = 0 };
         var (peers, fault) = await PeerWiring.ListenAsync(_options, cluster, _gate, _loggers, log);
         _peers = peers;
         if (fault is not null)

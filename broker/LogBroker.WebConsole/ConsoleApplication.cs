@@ -25,7 +25,7 @@ public sealed partial class ConsoleApplication : IAsyncDisposable
     private readonly StaticFiles _files = new();
     private readonly SemaphoreSlim _calls = new(CallsMax);
     private readonly SemaphoreSlim _streams = new(StreamsMax);
-    private readonly SessionBook _sessions;
+    private readonly SessionStore _sessions;
     private readonly SignInApi _signIn;
     private readonly TimeProvider _time;
     private readonly ILogger _log;
@@ -34,7 +34,7 @@ public sealed partial class ConsoleApplication : IAsyncDisposable
     public ConsoleApplication(IConsoleHost host, TimeProvider time, ILogger log)
     {
         (_time, _log) = (time, log);
-        _sessions = new SessionBook(host, time);
+        _sessions = new SessionStore(host, time);
         _signIn = new SignInApi(host, _sessions);
     }
 
@@ -80,8 +80,8 @@ public sealed partial class ConsoleApplication : IAsyncDisposable
 
         Route route = Routes.All.GetValueOrDefault(name) ?? throw new ArgumentException($"the console has no call {ShownValue.Of(name)}");
         Session session = _sessions.Find(exchange.Context);
-        SemaphoreSlim room = route.IsStream ? _streams : _calls;
-        if (!room.Wait(0))
+        SemaphoreSlim slots = route.IsStream ? _streams : _calls;
+        if (!slots.Wait(0))
         {
             throw new LogBrokerException(ErrorCode.Busy, route.IsStream
                 ? $"the console of this node is at its limit of {StreamsMax} live views, searches and exports; close one"
@@ -100,7 +100,7 @@ public sealed partial class ConsoleApplication : IAsyncDisposable
         }
         finally
         {
-            room.Release();
+            slots.Release();
         }
     }
 

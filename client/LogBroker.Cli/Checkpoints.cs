@@ -10,11 +10,11 @@ internal static class Checkpoints
     /// <summary>Runs until stopped. If checkpointing fails, it stops the run.</summary>
     /// <param name="producer">The producer; all its records have callbacks.</param>
     /// <param name="place">Returns the position after the records given to the producer so far.</param>
-    /// <param name="answered">Receives that position once each of these records is acknowledged or has failed.</param>
+    /// <param name="completed">Receives that position once each of these records is acknowledged or has failed.</param>
     /// <param name="time">The clock.</param>
     /// <param name="stop">Cancels the run.</param>
     public static async Task KeepAsync<T>(
-        Producer producer, Func<T> place, Action<T> answered, TimeProvider time, CancellationTokenSource stop)
+        Producer producer, Func<T> place, Action<T> completed, TimeProvider time, CancellationTokenSource stop)
     {
         try
         {
@@ -23,7 +23,7 @@ internal static class Checkpoints
                 await Task.Delay(Every, time, stop.Token);
                 T taken = place();
                 await producer.FlushAsync(stop.Token);
-                answered(taken);
+                completed(taken);
             }
         }
         catch (OperationCanceledException) when (stop.IsCancellationRequested)

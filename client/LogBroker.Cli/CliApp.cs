@@ -15,7 +15,7 @@ internal static class CliApp
     {
         try
         {
-            ExitCode exit = args is [CompletionCommand.Question, var shell, .. var words]
+            ExitCode exit = args is [CompletionCommand.HiddenCommand, var shell, .. var words]
                 ? await CompletionCommand.AnswerAsync(host, shell, words, ct)
                 : await RunParsedAsync(args, host, ct);
             host.Stdout.Flush();

@@ -16,7 +16,7 @@ internal sealed record ConsumePlan
     public Position? Until { get; init; }
 
     /// <summary>The end that the user gave explicitly, or null.</summary>
-    public Position? SaidUntil { get; init; }
+    public Position? GivenUntil { get; init; }
 
     /// <summary>Where to begin, by partition.</summary>
     public IReadOnlyDictionary<int, long> Offsets { get; init; } = new Dictionary<int, long>();
@@ -58,7 +58,7 @@ internal sealed record ConsumePlan
             throw CliException.Usage("--follow has no end", "leave out --until, or --follow");
         }
 
-        return follows ? plan : plan with { SaidUntil = plan.Until, Until = plan.Until ?? Position.End };
+        return follows ? plan : plan with { GivenUntil = plan.Until, Until = plan.Until ?? Position.End };
     }
 
     /// <summary>Reads one position.</summary>
@@ -76,10 +76,10 @@ internal sealed record ConsumePlan
     public static int[]? ParsePartitions(IEnumerable<string> texts)
     {
         var partitions = new SortedSet<int>();
-        bool isSaid = false;
+        bool isGiven = false;
         foreach (string part in texts.SelectMany(t => t.Split(',')))
         {
-            isSaid = true;
+            isGiven = true;
             string[] ends = part.Split('-');
             if (ends.Length > 2 || !TryNumber(ends[0], out int first) || !TryNumber(ends[^1], out int last) || last < first
                 || last - first > 100_000)
@@ -93,7 +93,7 @@ internal sealed record ConsumePlan
             }
         }
 
-        return isSaid ? [.. partitions] : null;
+        return isGiven ? [.. partitions] : null;
     }
 
     /// <summary>Reads a list such as <c>0=120,1=98,start</c> into a plan.</summary>

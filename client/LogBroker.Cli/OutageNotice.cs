@@ -19,7 +19,7 @@ internal sealed class OutageNotice(CommandContext context) : ILogger
     private readonly Lock _lock = new();
     private long _began;
     private long? _last;
-    private bool _isSaid;
+    private bool _isReported;
     private bool _hasReportedQuota;
 
     /// <inheritdoc/>
@@ -57,16 +57,16 @@ internal sealed class OutageNotice(CommandContext context) : ILogger
             if (_last is not { } last || time.GetElapsedTime(last, now) >= OverAfter)
             {
                 _began = now;
-                _isSaid = false;
+                _isReported = false;
             }
 
             _last = now;
-            if (_isSaid || time.GetElapsedTime(_began, now) < SilentFor)
+            if (_isReported || time.GetElapsedTime(_began, now) < SilentFor)
             {
                 return;
             }
 
-            _isSaid = true;
+            _isReported = true;
         }
 
         context.Note($"still trying: {message}");

@@ -21,10 +21,10 @@ internal static class WatchLoop
 
     /// <summary>Polls until stopped.</summary>
     /// <param name="context">The command's context.</param>
-    /// <param name="look">Polls once. Returns a fingerprint of the state, and a callback that shows it with the time of day.</param>
+    /// <param name="poll">Polls once. Returns a fingerprint of the state, and a callback that shows it with the time of day.</param>
     /// <param name="ct">Stops the loop.</param>
     public static async Task<ExitCode> RunAsync(
-        CommandContext context, Func<CancellationToken, Task<(string Shape, Func<string, Task> Show)>> look, CancellationToken ct)
+        CommandContext context, Func<CancellationToken, Task<(string Shape, Func<string, Task> Show)>> poll, CancellationToken ct)
     {
         string? shown = null;
         while (true)
@@ -32,7 +32,7 @@ internal static class WatchLoop
             string now = context.Host.Time.GetLocalNow().ToString("HH:mm:ss", CultureInfo.InvariantCulture);
             try
             {
-                (string shape, Func<string, Task> show) = await look(ct);
+                (string shape, Func<string, Task> show) = await poll(ct);
                 if (shape != shown)
                 {
                     await show(now);

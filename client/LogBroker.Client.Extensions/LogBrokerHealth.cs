@@ -126,7 +126,7 @@ internal sealed class LogBrokerHealthCheck(LogBrokerClient client, LogBrokerHeal
     {
         try
         {
-            (bool isHealthy, string summary) = await AskClusterAsync(cancellationToken).ConfigureAwait(false);
+            (bool isHealthy, string summary) = await QueryClusterAsync(cancellationToken).ConfigureAwait(false);
             var data = new Dictionary<string, object> { ["cluster"] = summary };
             HealthStatus worst = isHealthy ? HealthStatus.Healthy : HealthStatus.Degraded;
             var words = new List<string> { summary };
@@ -145,7 +145,7 @@ internal sealed class LogBrokerHealthCheck(LogBrokerClient client, LogBrokerHeal
         }
     }
 
-    private async Task<(bool IsHealthy, string Summary)> AskClusterAsync(CancellationToken cancellation)
+    private async Task<(bool IsHealthy, string Summary)> QueryClusterAsync(CancellationToken cancellation)
     {
         try
         {

@@ -32,8 +32,8 @@ internal sealed class UnthrottledProducer(LoadTarget target, MeasuredSpan span, 
         await using LogBrokerClient client = target.Connect();
         await using Producer producer = client.CreateProducer(target.ProducerOptions());
         var values = new ValueSource(_scenario.ValueBytes, index);
-        int recordsPerTurn = PartitionTurn.RecordsPerBatch(_scenario.BatchBytesMax, _scenario.ValueBytes);
-        var turn = new PartitionTurn(_scenario.Partitions, index * _scenario.Partitions / _scenario.Producers, recordsPerTurn);
+        int recordsPerTurn = PartitionCycle.RecordsPerBatch(_scenario.BatchBytesMax, _scenario.ValueBytes);
+        var turn = new PartitionCycle(_scenario.Partitions, index * _scenario.Partitions / _scenario.Producers, recordsPerTurn);
         long burstBytes = 0;
         while (true)
         {

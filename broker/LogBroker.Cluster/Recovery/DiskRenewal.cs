@@ -40,7 +40,7 @@ internal sealed class DiskRenewal(
         if (!disk.MayParticipate && cluster.MetadataIfFormed?.Replica is { } log)
         {
             // A log from before a recovery names voters that may never respond, and the next controller may need this node's vote.
-            IReadOnlyList<NodeId> voters = log.Log.Epochs.Last < peers.Nodes!.Roster!.Recovery.Epoch ? [self.Id] : log.Lists.Voters;
+            IReadOnlyList<NodeId> voters = log.Log.Epochs.Last < peers.Nodes!.StoredMembers!.Recovery.Epoch ? [self.Id] : log.Lists.Voters;
             witnesses = witnesses with { Voters = voters, Controller = peers.Liveness!.LeaderOf(log.Id).Node };
         }
 

@@ -25,7 +25,7 @@ public sealed class OfflineRecovery(IDisk disk, string path)
         }
 
         MetaFile meta = read.Value;
-        if (meta.IsLoneVoter || !meta.IsFormed)
+        if (meta.IsSingleNode || !meta.IsFormed)
         {
             return Refusal($"{path} does not belong to a cluster, so it has no majority to lose: start the node as it is");
         }
@@ -37,7 +37,7 @@ public sealed class OfflineRecovery(IDisk disk, string path)
             return unreadable;
         }
 
-        NodeId[] members = [.. (RosterFile.Read(disk, path, meta, out _)?.Members ?? metadata.Members.Members).Select(m => m.Node)];
+        NodeId[] members = [.. (MembersFile.Read(disk, path, meta, out _)?.Members ?? metadata.Members.Members).Select(m => m.Node)];
         NodeId[] staying = [.. (survivors ?? members.Except(lost)).Distinct().OrderBy(node => node.Value)];
         if (Check(meta.NodeId, lost, staying, survivors is null ? members : null) is { } refusal)
         {

@@ -15,7 +15,7 @@ internal sealed class RecoveryWriter(
     private readonly RecoveryMark _mark = new(new Epoch(decision.Epoch), decision.Id.ToId());
 
     /// <summary>Writes everything, and returns the member list with which the node continues.</summary>
-    public Roster Write(Roster before)
+    public ClusterMembers Write(ClusterMembers before)
     {
         directory.RaiseFormatTo(MetaFile.RecoveryFormatVersion);
         SetOrphansAside();
@@ -33,7 +33,7 @@ internal sealed class RecoveryWriter(
         }
 
         IEnumerable<ClusterNode> survivors = decision.Survivors.Select(s => new ClusterNode(new NodeId(s.NodeId), s.PeerAddress));
-        Roster roster = before with
+        ClusterMembers members = before with
         {
             Members = [.. before.Members.UnionBy(survivors, member => member.Node).OrderBy(member => member.Node.Value)],
             Version = RecoveredMetadata.EndOf(decision),
@@ -41,8 +41,8 @@ internal sealed class RecoveryWriter(
             FencedAt = Epoch.None,
         };
         logs.StoreState(new StateBatch().Put(RecoveryMark.NodeKey, _mark.ToValue()), "recovery from a lost majority");
-        RosterFile.Write(logs.Disk, directory, roster);
-        return roster;
+        MembersFile.Write(logs.Disk, directory, members);
+        return members;
     }
 
     /// <summary>Left in place, a partition that the metadata does not know would be mixed up with one that is added later.</summary>

@@ -94,7 +94,8 @@ internal sealed class SurvivorRecovery(
     {
         if (!ReportsOf(request).TryGetValue(self.Id.Value, out RecoveryReport? own))
         {
-            own = new SurvivingLogs(self, logs, directory, opener, new Offset(long.MaxValue)).Report(request, Nodes.Roster!.FencedAt);
+            own = new SurvivingLogs(self, logs, directory, opener, new Offset(long.MaxValue))
+                .Report(request, Nodes.StoredMembers!.FencedAt);
             Take(self.Id, own);
         }
 
@@ -145,9 +146,9 @@ internal sealed class SurvivorRecovery(
         // The source of the metadata may have continued its log before a crash.
         var limit = new Offset(decision.Partitions[0].Source == self.Id.Value ? decision.Change() : long.MaxValue);
         var surviving = new SurvivingLogs(self, logs, directory, opener, limit);
-        Roster roster = new RecoveryWriter(self, logs, directory, surviving, decision).Write(Nodes.Roster!);
+        ClusterMembers members = new RecoveryWriter(self, logs, directory, surviving, decision).Write(Nodes.StoredMembers!);
         _files.DeleteRequest();
-        Nodes.Recovered(roster);
+        Nodes.Recovered(members);
         RecoveryLog.Recovered(self.Log, decision.Partitions.Count, decision.Epoch, decision.Partitions.Count(p => p.LostMajority));
     }
 }

@@ -15,9 +15,9 @@ internal sealed class PartitionLookup(PeerRouter peers, ClusterView cluster, Tic
             return new KnownPartition(NodeId.None, Epoch.None, Offset.None);
         }
 
-        bool isHeard = view.Leader != NodeId.None && peers.IsReachable(view.Leader);
+        bool isReachable = view.Leader != NodeId.None && peers.IsReachable(view.Leader);
         Offset logStart = partition!.Replica?.Log.Bounds.LogStart ?? Offset.None;
-        return new KnownPartition(isHeard ? view.Leader : NodeId.None, view.Epoch, logStart);
+        return new KnownPartition(isReachable ? view.Leader : NodeId.None, view.Epoch, logStart);
     }
 
     /// <summary>See <see cref="IBroker.UntilLed"/>.</summary>

@@ -16,7 +16,7 @@ internal sealed class PartitionReader(LocalNode self, PeerRouter peers, IBrokerT
     public int FetchesParked => Volatile.Read(ref _fetchesParked);
 
     /// <summary>See <see cref="IBroker.Fetch"/>.</summary>
-    public async ValueTask<Result<FetchAnswer>> Fetch(FetchCommand command, CancellationToken cancellation)
+    public async ValueTask<Result<FetchedSlices>> Fetch(FetchCommand command, CancellationToken cancellation)
     {
         if (CheckFetch(command) is { } error)
         {
@@ -65,7 +65,7 @@ internal sealed class PartitionReader(LocalNode self, PeerRouter peers, IBrokerT
     }
 
     /// <summary>Leaders that got a fetch beyond their log end and have not confirmed their leadership.</summary>
-    private List<PartitionReplica>? BeyondEnd(FetchCommand command, FetchAnswer response)
+    private List<PartitionReplica>? BeyondEnd(FetchCommand command, FetchedSlices response)
     {
         List<PartitionReplica>? unsure = null;
         HostedTopics hosted = cluster.Hosted;
@@ -90,14 +90,14 @@ internal sealed class PartitionReader(LocalNode self, PeerRouter peers, IBrokerT
     }
 
     /// <summary>See <see cref="IBroker.FindOffset"/>.</summary>
-    public ValueTask<Result<OffsetAnswer>> FindOffset(TopicPartition partition, LogQuery query)
+    public ValueTask<Result<FoundOffset>> FindOffset(TopicPartition partition, LogQuery query)
     {
         BrokerError? error = cluster.Find(partition, out HostedPartition hosted);
-        Result<OffsetAnswer> found = error is null ? hosted.Replica!.Reads.FindOffset(query) : error;
+        Result<FoundOffset> found = error is null ? hosted.Replica!.Reads.FindOffset(query) : error;
         return found.IsOk && query.WithAge ? WithAge(hosted.Replica!.Log, found.Value) : ValueTask.FromResult(found);
     }
 
-    private async ValueTask<Result<OffsetAnswer>> WithAge(PartitionLog log, OffsetAnswer response)
+    private async ValueTask<Result<FoundOffset>> WithAge(PartitionLog log, FoundOffset response)
     {
         long ReadOnce() => FirstRecord.AppendedMsOf(log, response.Offset, log.Bounds.HighWatermark);
         ColdReads? cold = log.IsProbablyCold(response.Offset, FirstRecord.LookAheadBytes) ? threads.Cold : null;
@@ -209,7 +209,7 @@ internal sealed class PartitionReader(LocalNode self, PeerRouter peers, IBrokerT
             throw;
         }
 
-        return new FetchAttempt(new FetchAnswer(items), bytes, isFinal);
+        return new FetchAttempt(new FetchedSlices(items), bytes, isFinal);
     }
 
     private FetchedItem FetchOne(
@@ -274,7 +274,7 @@ internal sealed class PartitionReader(LocalNode self, PeerRouter peers, IBrokerT
         }
     }
 
-    private void Count(FetchCommand command, FetchAnswer response)
+    private void Count(FetchCommand command, FetchedSlices response)
     {
         HostedTopics hosted = cluster.Hosted;
         for (int i = 0; i < command.Items.Count; i++)
@@ -290,7 +290,7 @@ internal sealed class PartitionReader(LocalNode self, PeerRouter peers, IBrokerT
     /// <param name="Answer">The data that is available.</param>
     /// <param name="Bytes">Its bytes.</param>
     /// <param name="IsFinal">True when waiting would not bring more.</param>
-    private readonly record struct FetchAttempt(FetchAnswer Answer, long Bytes, bool IsFinal);
+    private readonly record struct FetchAttempt(FetchedSlices Answer, long Bytes, bool IsFinal);
 
     /// <summary>A sick or isolated follower gets no more records, so it serves what it has and then redirects to the leader.</summary>
     private BrokerError? RefusalAtEnd(PartitionReplica replica, in FetchItem wanted)

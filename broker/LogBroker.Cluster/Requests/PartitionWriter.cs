@@ -9,7 +9,7 @@ namespace LogBroker.Cluster;
 internal sealed class PartitionWriter(EarlierRefusals refusals, ChangeLock changes, ClusterView cluster, ClusterFeatures features)
 {
     /// <summary>See <see cref="IBroker.Produce"/>.</summary>
-    public ValueTask Produce(in ProduceCommand command, BatchBuffer batch, IProduceCallback sink)
+    public ValueTask Produce(in ProduceCommand command, BatchBuffer batch, IProduceCallback callback)
     {
         BrokerError? error = Check(command, out HostedPartition partition);
         CompressionCodec codec = batch.Length < BatchHeader.Bytes ? CompressionCodec.None : new RecordBatch(batch.Span).Codec;
@@ -18,7 +18,7 @@ internal sealed class PartitionWriter(EarlierRefusals refusals, ChangeLock chang
             ValueTask<BrokerError?> use = features.Use(ClusterFeature.Codecs, CancellationToken.None);
             if (!use.IsCompletedSuccessfully)
             {
-                return ProduceWhenEnabled(use, command, partition, batch, sink);
+                return ProduceWhenEnabled(use, command, partition, batch, callback);
             }
 
             error = use.Result;
@@ -26,33 +26,33 @@ internal sealed class PartitionWriter(EarlierRefusals refusals, ChangeLock chang
 
         if (error is not null)
         {
-            Refuse(error, command, batch, sink);
+            Refuse(error, command, batch, callback);
             return ValueTask.CompletedTask;
         }
 
         // Every node must be able to decompress the batches that compaction and tables read.
         return codec == CompressionCodec.Gzip && partition.Replica!.Topic.Config.IsCompacted && !features.Supports(ClusterFeature.Codecs)
-            ? partition.Replica.Produce(command with { IsForFirstRelease = true }, batch, sink, isInternal: false)
-            : partition.Replica!.Produce(command, batch, sink, isInternal: false);
+            ? partition.Replica.Produce(command with { IsForFirstRelease = true }, batch, callback, isInternal: false)
+            : partition.Replica!.Produce(command, batch, callback, isInternal: false);
     }
 
     private async ValueTask ProduceWhenEnabled(
-        ValueTask<BrokerError?> use, ProduceCommand command, HostedPartition partition, BatchBuffer batch, IProduceCallback sink)
+        ValueTask<BrokerError?> use, ProduceCommand command, HostedPartition partition, BatchBuffer batch, IProduceCallback callback)
     {
         if (await use is { } error)
         {
-            Refuse(error, command, batch, sink);
+            Refuse(error, command, batch, callback);
             return;
         }
 
-        await partition.Replica!.Produce(command, batch, sink, isInternal: false);
+        await partition.Replica!.Produce(command, batch, callback, isInternal: false);
     }
 
-    private void Refuse(BrokerError error, in ProduceCommand command, BatchBuffer batch, IProduceCallback sink)
+    private void Refuse(BrokerError error, in ProduceCommand command, BatchBuffer batch, IProduceCallback callback)
     {
-        RecordRefusal(command.Partition, batch.Span, sink);
+        RecordRefusal(command.Partition, batch.Span, callback);
         batch.Return();
-        sink.Completed(command.CorrelationId, new ProduceOutcome(error, Offset.None, Epoch.None, ReachedDurability.None, false, -1));
+        callback.Completed(command.CorrelationId, new ProduceOutcome(error, Offset.None, Epoch.None, ReachedDurability.None, false, -1));
     }
 
     private BrokerError? Check(in ProduceCommand command, out HostedPartition partition)
@@ -83,7 +83,7 @@ internal sealed class PartitionWriter(EarlierRefusals refusals, ChangeLock chang
     /// Records a rejection made before queueing, because the partition may already accept the producer's next batch. Invalid topic names
     /// are not recorded.
     /// </summary>
-    private void RecordRefusal(TopicPartition partition, ReadOnlySpan<byte> batch, IProduceCallback sink)
+    private void RecordRefusal(TopicPartition partition, ReadOnlySpan<byte> batch, IProduceCallback callback)
     {
         if (changes.IsStopping || TopicName.Check(partition.Topic) is not null)
         {
@@ -93,7 +93,7 @@ internal sealed class PartitionWriter(EarlierRefusals refusals, ChangeLock chang
         ProducerBatch producer = ProducerBatch.OfHeader(batch);
         if (producer.Id.IsSome)
         {
-            refusals.Add(sink, partition, producer);
+            refusals.Add(callback, partition, producer);
         }
     }
 }

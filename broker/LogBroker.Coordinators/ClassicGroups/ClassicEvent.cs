@@ -9,38 +9,38 @@ namespace LogBroker.Coordinators;
 public abstract record ClassicEvent
 {
     /// <summary>A member joins or rejoins.</summary>
-    /// <param name="Ask">The request id.</param>
+    /// <param name="RequestId">The request id.</param>
     /// <param name="Join">The request; its group and host are already validated.</param>
     /// <param name="NewId">A never-used member id, assigned if the request has none.</param>
-    public sealed record Joined(long Ask, ClassicJoin Join, string NewId) : ClassicEvent;
+    public sealed record Joined(long RequestId, ClassicJoin Join, string NewId) : ClassicEvent;
 
     /// <summary>A SyncGroup request. The leader's carries the assignments of all members.</summary>
-    public sealed record Synced(long Ask, ClassicSync Sync) : ClassicEvent;
+    public sealed record Synced(long RequestId, ClassicSync Sync) : ClassicEvent;
 
     /// <summary>A member sent a heartbeat.</summary>
-    public sealed record Heartbeat(long Ask, ClassicIdentity Member, int Generation) : ClassicEvent;
+    public sealed record Heartbeat(long RequestId, ClassicIdentity Member, int Generation) : ClassicEvent;
 
     /// <summary>Members leave.</summary>
-    public sealed record Left(long Ask, IReadOnlyList<ClassicIdentity> Members) : ClassicEvent;
+    public sealed record Left(long RequestId, IReadOnlyList<ClassicIdentity> Members) : ClassicEvent;
 
     /// <summary>The time of <see cref="ClassicEffects.WakeAtMs"/> has come. Too early or too often is harmless.</summary>
     public sealed record TimePassed : ClassicEvent;
 }
 
 /// <summary>The response to a request. Immutable.</summary>
-public abstract record ClassicResponse(long Ask)
+public abstract record ClassicResponse(long RequestId)
 {
     /// <summary>A JoinGroup response.</summary>
-    public sealed record Joined(long Ask, ClassicJoined Value) : ClassicResponse(Ask);
+    public sealed record Joined(long RequestId, ClassicJoined Value) : ClassicResponse(RequestId);
 
     /// <summary>A SyncGroup response.</summary>
-    public sealed record Synced(long Ask, ClassicSynced Value) : ClassicResponse(Ask);
+    public sealed record Synced(long RequestId, ClassicSynced Value) : ClassicResponse(RequestId);
 
     /// <summary>A LeaveGroup response, with a code for each member.</summary>
-    public sealed record Left(long Ask, KafkaError[] Members) : ClassicResponse(Ask);
+    public sealed record Left(long RequestId, KafkaError[] Members) : ClassicResponse(RequestId);
 
     /// <summary>A bare error code, for heartbeats and rejected requests.</summary>
-    public sealed record Code(long Ask, KafkaError Error) : ClassicResponse(Ask);
+    public sealed record Code(long RequestId, KafkaError Error) : ClassicResponse(RequestId);
 }
 
 /// <summary>

@@ -18,7 +18,7 @@ public sealed partial class ClassicGroupMachine
         }
 
         var owned = new HashSet<PartitionId>();
-        var seats = new List<(ClassicMember Member, ConsumerProtocolSubscription Says, GroupPartitionSet Held)>();
+        var candidates = new List<(ClassicMember Member, ConsumerProtocolSubscription Says, GroupPartitionSet Held)>();
         foreach (ClassicMember member in _members.Values)
         {
             byte[] metadata = member.Protocols.Count == 0 ? [] : member.MetadataFor(_protocol ?? member.Protocols[0].Name);
@@ -35,11 +35,11 @@ public sealed partial class ClassicGroupMachine
                 return null;
             }
 
-            seats.Add((member, subscription, held));
+            candidates.Add((member, subscription, held));
         }
 
         var records = new List<GroupRecord> { new GroupRecord.EpochSet(_group, _generation, 0) };
-        foreach ((ClassicMember member, ConsumerProtocolSubscription subscription, GroupPartitionSet held) in seats)
+        foreach ((ClassicMember member, ConsumerProtocolSubscription subscription, GroupPartitionSet held) in candidates)
         {
             // Partitions that it owned but was not assigned again are not released until it rejoins.
             GroupPartitionSet leaving = GroupPartitionSet.Of(ConsumerProtocol.OwnedBy(subscription, topics).Where(owned.Add));

@@ -10,7 +10,7 @@ public sealed partial class ClassicGroupMachine
         ClassicJoin join = e.Join;
         if (ValidateJoin(join) is not KafkaError.None and var error)
         {
-            Respond(e.Ask, error);
+            Respond(e.RequestId, error);
             return;
         }
 
@@ -29,7 +29,7 @@ public sealed partial class ClassicGroupMachine
         error = Find(join.Member, out ClassicMember member);
         if (error != KafkaError.None)
         {
-            Respond(e.Ask, error);
+            Respond(e.RequestId, error);
             return;
         }
 
@@ -67,7 +67,7 @@ public sealed partial class ClassicGroupMachine
             // If the response is lost, the client rejoins without the id. So only a client that has seen its id becomes a member.
             _givenIds[e.NewId] = _nowMs + join.SessionTimeoutMs;
             WakeAt(_nowMs + join.SessionTimeoutMs);
-            _effects.Responses.Add(new ClassicResponse.Joined(e.Ask, new ClassicJoined(KafkaError.MemberIdRequired, e.NewId)));
+            _effects.Responses.Add(new ClassicResponse.Joined(e.RequestId, new ClassicJoined(KafkaError.MemberIdRequired, e.NewId)));
         }
         else
         {
@@ -82,7 +82,7 @@ public sealed partial class ClassicGroupMachine
         _hasNewcomer |= _isDelayed;
         _protocolType = e.Join.ProtocolType;
         Enter(member);
-        HoldJoin(member, e.Ask);
+        HoldJoin(member, e.RequestId);
         Rebalance();
     }
 
@@ -96,13 +96,13 @@ public sealed partial class ClassicGroupMachine
         CountProtocols(member, 1);
         if (hasNews || State == ClassicGroupState.PreparingRebalance || (isLeader && State == ClassicGroupState.Stable))
         {
-            HoldJoin(member, e.Ask);
+            HoldJoin(member, e.RequestId);
             Rebalance();
             return;
         }
 
         RenewSession(member);
-        _effects.Responses.Add(new ClassicResponse.Joined(e.Ask, JoinedOf(member)));
+        _effects.Responses.Add(new ClassicResponse.Joined(e.RequestId, JoinedOf(member)));
     }
 
     /// <summary>
@@ -122,7 +122,7 @@ public sealed partial class ClassicGroupMachine
         bool wantsTheSame = topicsBefore is null || (TopicsOf(member) is { } topics && topicsBefore.ToHashSet().SetEquals(topics));
         if (State != ClassicGroupState.Stable || ChooseProtocol() != _protocol || !wantsTheSame)
         {
-            HoldJoin(member, e.Ask);
+            HoldJoin(member, e.RequestId);
             Rebalance();
             return;
         }
@@ -138,7 +138,7 @@ public sealed partial class ClassicGroupMachine
                 : joined with { Leader = earlier.Id, Members = [] };
         }
 
-        _effects.Responses.Add(new ClassicResponse.Joined(e.Ask, joined));
+        _effects.Responses.Add(new ClassicResponse.Joined(e.RequestId, joined));
     }
 
     private void HoldJoin(ClassicMember member, long requestId)
@@ -172,7 +172,7 @@ public sealed partial class ClassicGroupMachine
             : KafkaError.None;
         if (error != KafkaError.None)
         {
-            Respond(e.Ask, error);
+            Respond(e.RequestId, error);
             return;
         }
 
@@ -180,12 +180,12 @@ public sealed partial class ClassicGroupMachine
         RenewSession(member);
         if (State == ClassicGroupState.Stable)
         {
-            Give(member, e.Ask);
+            Give(member, e.RequestId);
             return;
         }
 
         Release(member, KafkaError.RebalanceInProgress);
-        member.SyncRequest = e.Ask;
+        member.SyncRequest = e.RequestId;
         if (member.Id == _leaderId)
         {
             Assign(sync.Assignments);
@@ -252,7 +252,7 @@ public sealed partial class ClassicGroupMachine
             }
         }
 
-        _effects.Responses.Add(new ClassicResponse.Left(left.Ask, codes));
+        _effects.Responses.Add(new ClassicResponse.Left(left.RequestId, codes));
         if (hasLeft)
         {
             Rebalance();

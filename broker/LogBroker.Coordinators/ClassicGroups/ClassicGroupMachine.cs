@@ -110,7 +110,7 @@ public sealed partial class ClassicGroupMachine
                 Sync(synced);
                 break;
             case ClassicEvent.Heartbeat heartbeat:
-                Respond(heartbeat.Ask, OnHeartbeat(heartbeat));
+                Respond(heartbeat.RequestId, OnHeartbeat(heartbeat));
                 break;
             case ClassicEvent.Left left:
                 Leave(left);

@@ -17,7 +17,7 @@ internal sealed class BrokerClassicGroups(ClusterView cluster, ClusterFeatures f
 
         ClassicResponse response = coordinators.Find(join.Group, out GroupCoordinator coordinator) is { } error
             ? Refusal(error)
-            : await coordinators.Host.CallAndWait<ClassicResponse>(answered => coordinator.Classic.Join(join, answered), cancellation);
+            : await coordinators.Host.CallAndWait<ClassicResponse>(completed => coordinator.Classic.Join(join, completed), cancellation);
         return response is ClassicResponse.Joined joined ? joined.Value : new ClassicJoined(CodeOf(response), join.Member.MemberId);
     }
 
@@ -26,7 +26,7 @@ internal sealed class BrokerClassicGroups(ClusterView cluster, ClusterFeatures f
     {
         ClassicResponse response = coordinators.Find(sync.Group, out GroupCoordinator coordinator) is { } error
             ? Refusal(error)
-            : await coordinators.Host.CallAndWait<ClassicResponse>(answered => coordinator.Classic.Sync(sync, answered), cancellation);
+            : await coordinators.Host.CallAndWait<ClassicResponse>(completed => coordinator.Classic.Sync(sync, completed), cancellation);
         return response is ClassicResponse.Synced synced ? synced.Value : new ClassicSynced(CodeOf(response), null, null, []);
     }
 
@@ -36,7 +36,7 @@ internal sealed class BrokerClassicGroups(ClusterView cluster, ClusterFeatures f
         coordinators.Find(group, out GroupCoordinator coordinator) is { } error
             ? Refusal(error)
             : await coordinators.Host.Call<ClassicResponse>(
-                answered => coordinator.Classic.Heartbeat(group, member, generation, answered), cancellation));
+                completed => coordinator.Classic.Heartbeat(group, member, generation, completed), cancellation));
 
     /// <inheritdoc/>
     public async ValueTask<(KafkaError Error, KafkaError[] Members)> Leave(
@@ -44,7 +44,8 @@ internal sealed class BrokerClassicGroups(ClusterView cluster, ClusterFeatures f
     {
         ClassicResponse response = coordinators.Find(group, out GroupCoordinator coordinator) is { } error
             ? Refusal(error)
-            : await coordinators.Host.Call<ClassicResponse>(answered => coordinator.Classic.Leave(group, members, answered), cancellation);
+            : await coordinators.Host.Call<ClassicResponse>(
+                completed => coordinator.Classic.Leave(group, members, completed), cancellation);
         return response is ClassicResponse.Left left ? (KafkaError.None, left.Members) : (CodeOf(response), []);
     }
 
@@ -65,7 +66,7 @@ internal sealed class BrokerClassicGroups(ClusterView cluster, ClusterFeatures f
         }
 
         KafkaError refused = await coordinators.Host.Call<KafkaError>(
-            answered => coordinator.Offsets.Commit(commit, topics, errors, answered), cancellation);
+            completed => coordinator.Offsets.Commit(commit, topics, errors, completed), cancellation);
         return (refused, refused == KafkaError.None ? [.. errors.Select(CoordinatorErrors.OfCommit)] : []);
     }
 
@@ -80,7 +81,7 @@ internal sealed class BrokerClassicGroups(ClusterView cluster, ClusterFeatures f
         }
 
         return await coordinators.Host.Call<(KafkaError, KafkaError[])>(
-            answered => coordinator.Offsets.Forget(group, partitions, answered), cancellation);
+            completed => coordinator.Offsets.Forget(group, partitions, completed), cancellation);
     }
 
     private static ClassicResponse.Code Refusal(BrokerError error) => new(0, CoordinatorErrors.Of(error));

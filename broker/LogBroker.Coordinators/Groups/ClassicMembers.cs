@@ -127,7 +127,7 @@ internal sealed class ClassicMembers(LocalNode self, CoordinatorRuntime runtime,
     {
         foreach (ClassicResponse response in responses)
         {
-            if (_pending.Remove(response.Ask, out (string Group, Action<ClassicResponse> Answer) waiting))
+            if (_pending.Remove(response.RequestId, out (string Group, Action<ClassicResponse> Answer) waiting))
             {
                 waiting.Answer(response);
             }

@@ -83,7 +83,7 @@ internal sealed class GroupLags(
             _remoteEnds.Request(RemotePositions()); // for the next scrape
         }
 
-        foreach ((GroupPlace place, string topic, HostedPartition partition) in PositionsOf(group))
+        foreach ((LagPosition place, string topic, HostedPartition partition) in PositionsOf(group))
         {
             (Offset Next, PartitionEnd End)? known = partition.Replica is { View.Serves: true } replica
                 ? (place.Next, EndOf(replica, place.Next, withAge))
@@ -106,7 +106,7 @@ internal sealed class GroupLags(
         select new RemotePosition(leader, g.Group, at.Place);
 
     /// <summary>Returns the group's positions in the partitions that exist.</summary>
-    private IEnumerable<(GroupPlace Place, string Topic, HostedPartition Partition)> PositionsOf(GroupSnapshot group)
+    private IEnumerable<(LagPosition Place, string Topic, HostedPartition Partition)> PositionsOf(GroupSnapshot group)
     {
         HostedTopics hosted = cluster.Hosted;
         foreach (StoredOffset stored in group.Partitions)
@@ -115,7 +115,7 @@ internal sealed class GroupLags(
             if (hosted.Find(topic) is { } found && (uint)index < (uint)found.Partitions.Length)
             {
                 long next = stored is { Offset: LogicalOffset.Latest, IsCommitted: true } ? long.MaxValue : Math.Max(stored.Offset, -1);
-                var place = new GroupPlace(new PartitionId(found.Info.Id, index), new Offset(next));
+                var place = new LagPosition(new PartitionId(found.Info.Id, index), new Offset(next));
                 yield return (place, topic, found.Partitions[index]);
             }
         }
@@ -131,7 +131,7 @@ internal sealed class GroupLags(
     }
 
     /// <summary>Responds to another node's coordinator. Serves one request per node at a time and drops others, which are resent.</summary>
-    public void OnEndsRequest(NodeId to, PartitionEndsAsked request)
+    public void OnEndsRequest(NodeId to, PartitionEndsQuery request)
     {
         if (!_responding.TryAdd(to, true))
         {
@@ -141,16 +141,16 @@ internal sealed class GroupLags(
         threads.Start(() =>
         {
             HostedTopics hosted = cluster.Hosted;
-            peers.Send(to, new PartitionEndsTold(request.Round, [.. request.Places.Select(p => EndAt(hosted, p))]));
+            peers.Send(to, new PartitionEndsReport(request.Round, [.. request.Places.Select(p => EndAt(hosted, p))]));
             _ = _responding.TryRemove(to, out _);
             return Task.CompletedTask;
         });
     }
 
     /// <summary>Handles another node's report on the partitions that it leads.</summary>
-    public void OnEndsResponse(NodeId from, PartitionEndsTold response) => _remoteEnds.OnResponse(from, response);
+    public void OnEndsResponse(NodeId from, PartitionEndsReport response) => _remoteEnds.OnResponse(from, response);
 
-    private static PartitionEnd EndAt(HostedTopics hosted, GroupPlace place) =>
+    private static PartitionEnd EndAt(HostedTopics hosted, LagPosition place) =>
         hosted.Catalog.Find(place.Partition.Topic) is { } topic
         && place.Partition.Index < topic.PartitionCount
         && hosted.Find(topic.Name)!.Partitions[place.Partition.Index].Replica is { View.Serves: true } replica

@@ -209,11 +209,11 @@ internal sealed class GroupMembers(
     private static void RefuseOnce(BrokerError error, ref Action<BrokerError>? refused, ref Action<BrokerError?>? response)
     {
         Action<BrokerError>? onRefused = refused;
-        Action<BrokerError?>? answered = response;
+        Action<BrokerError?>? completed = response;
         (refused, response) = (null, null);
-        if (answered is not null)
+        if (completed is not null)
         {
-            answered(error);
+            completed(error);
         }
         else
         {

@@ -29,7 +29,7 @@ internal sealed class OffsetsTopicCreation(
             {
                 if (leader != NodeId.None)
                 {
-                    peers.Send(leader, new OffsetsTopicAsked());
+                    peers.Send(leader, new OffsetsTopicRequest());
                 }
 
                 await watches.Until(() => IsKnown, AttemptWaitMs).WaitAsync(cancellation);

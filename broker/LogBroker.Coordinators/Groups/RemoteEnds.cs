@@ -3,7 +3,7 @@ using LogBroker.Protocol;
 namespace LogBroker.Coordinators;
 
 /// <summary>A group's position in a partition that another node leads.</summary>
-internal readonly record struct RemotePosition(NodeId Leader, string Group, GroupPlace Place);
+internal readonly record struct RemotePosition(NodeId Leader, string Group, LagPosition Place);
 
 /// <summary>
 /// Caches, for lag metrics, the end offsets that other nodes report for partitions they lead. A scrape sends new requests, at most once a
@@ -26,7 +26,7 @@ internal sealed class RemoteEnds(LocalNode self, PeerRouter peers)
     /// <param name="places">Enumerated only when a request is due.</param>
     public void Request(IEnumerable<RemotePosition> places)
     {
-        var requests = new List<(NodeId Leader, PartitionEndsAsked Message)>();
+        var requests = new List<(NodeId Leader, PartitionEndsQuery Message)>();
         lock (_lock)
         {
             long nowMs = self.RunningMs;
@@ -43,20 +43,20 @@ internal sealed class RemoteEnds(LocalNode self, PeerRouter peers)
 
             foreach (IGrouping<NodeId, RemotePosition> ofLeader in places.GroupBy(p => p.Leader))
             {
-                RemotePosition[] some = [.. ofLeader.OrderBy(ReportedAtMs).Take(PartitionEndsAsked.PlacesMax)];
+                RemotePosition[] some = [.. ofLeader.OrderBy(ReportedAtMs).Take(PartitionEndsQuery.PlacesMax)];
                 _rounds[ofLeader.Key] = new Round(_round, some);
-                requests.Add((ofLeader.Key, new PartitionEndsAsked(_round, [.. some.Select(p => p.Place)])));
+                requests.Add((ofLeader.Key, new PartitionEndsQuery(_round, [.. some.Select(p => p.Place)])));
             }
         }
 
-        foreach ((NodeId leader, PartitionEndsAsked message) in requests)
+        foreach ((NodeId leader, PartitionEndsQuery message) in requests)
         {
             peers.Send(leader, message);
         }
     }
 
     /// <summary>Handles a response. Unsolicited responses and those of earlier rounds are ignored.</summary>
-    public void OnResponse(NodeId from, PartitionEndsTold report)
+    public void OnResponse(NodeId from, PartitionEndsReport report)
     {
         lock (_lock)
         {

@@ -109,7 +109,7 @@ internal sealed class ClusterFeatures(LocalNode self, PeerRouter peers, ClusterV
             }
             else if (refusal is null && leader != NodeId.None)
             {
-                peers.Send(leader, new FeatureAsked(feature));
+                peers.Send(leader, new FeatureRequest(feature));
             }
 
             await watches.Until(() => cluster.FeaturesInUse.Contains(feature), AskControllerWaitMs).WaitAsync(cancellation);

@@ -81,7 +81,7 @@ internal sealed class PartitionOpener(
         long bytes = 0;
         int count = 0;
         ScanProgress scans = env.Logs.Scans;
-        void Tell() => progress?.Report(
+        void Report() => progress?.Report(
             new RecoveryProgress(Volatile.Read(ref count), wanted.Count, Interlocked.Read(ref bytes)) { PartsRead = scans.Parts });
         void OpenOne(int i)
         {
@@ -89,10 +89,10 @@ internal sealed class PartitionOpener(
             Interlocked.Add(ref bytes, scanned);
             scans.End(wanted[i].Id);
             Interlocked.Increment(ref count);
-            Tell();
+            Report();
         }
 
-        scans.Moved = progress is null ? null : Tell;
+        scans.Moved = progress is null ? null : Report;
         if (threads.ParallelOpens == 1 || wanted.Count <= 1)
         {
             for (int i = 0; i < wanted.Count; i++)
@@ -126,7 +126,7 @@ internal sealed class PartitionOpener(
         {
             if (env.Self.IsAlone)
             {
-                replica.Tick(isLeaderHeard: false);
+                replica.Tick(isLeaderReachable: false);
             }
             else
             {

@@ -35,16 +35,17 @@ internal static class InternalReplicas
         ClusterMap map, PartitionInfo partition, IReadOnlyList<NodeId> nodes, Dictionary<NodeId, int> held)
     {
         // An admitted node counts once it has joined, or if an assignment includes it.
-        MapNode[] seats = [.. map.Nodes.Where(n => !n.IsLeaving && (n.Registered is not null || n.IsReachable || nodes.Contains(n.Node)))];
-        if (seats.Length == 0)
+        MapNode[] candidates =
+            [.. map.Nodes.Where(n => !n.IsLeaving && (n.Registered is not null || n.IsReachable || nodes.Contains(n.Node)))];
+        if (candidates.Length == 0)
         {
             return nodes;
         }
 
-        int count = partition.IsMetadata ? Odd(Math.Min(map.MetadataVoters, seats.Length))
-            : nodes.Count > seats.Length ? Odd(seats.Length)
-            : Math.Max(nodes.Count, Odd(Math.Min(ReplicationFactors.Internal, seats.Length)));
-        List<MapNode> chosen = [.. nodes.Select(n => Array.Find(seats, s => s.Node == n)).OfType<MapNode>()];
+        int count = partition.IsMetadata ? Odd(Math.Min(map.MetadataVoters, candidates.Length))
+            : nodes.Count > candidates.Length ? Odd(candidates.Length)
+            : Math.Max(nodes.Count, Odd(Math.Min(ReplicationFactors.Internal, candidates.Length)));
+        List<MapNode> chosen = [.. nodes.Select(n => Array.Find(candidates, s => s.Node == n)).OfType<MapNode>()];
 
         // An unreachable node that is only in an earlier target has no replica yet: keep it only if there is no better node.
         chosen.RemoveAll(n => !n.IsReachable && !partition.Nodes.Contains(n.Node) && partition.Wanted.Contains(n.Node));
@@ -61,7 +62,7 @@ internal static class InternalReplicas
 
         while (chosen.Count < count)
         {
-            MapNode best = seats.Except(chosen).MinBy(Cost)!;
+            MapNode best = candidates.Except(chosen).MinBy(Cost)!;
             chosen.Add(best);
             held[best.Node] = held.GetValueOrDefault(best.Node) + 1;
         }

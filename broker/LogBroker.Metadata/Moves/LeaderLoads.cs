@@ -22,7 +22,7 @@ internal sealed class LeaderLoads(LocalNode self, PeerRouter peers, ClusterView 
     /// <summary>Queries all reachable nodes that support the request.</summary>
     public async Task<LoadRound> Query(bool onlyMoving, CancellationToken cancellation)
     {
-        NodeId[] asked = [.. cluster.Nodes.Where(ShouldQuery).Select(n => n.Node)];
+        NodeId[] requested = [.. cluster.Nodes.Where(ShouldQuery).Select(n => n.Node)];
         var round = new LoadRound(Own(onlyMoving).ToDictionary(l => l.Partition), [self.Id]);
         long number;
         lock (_lock)
@@ -33,12 +33,12 @@ internal sealed class LeaderLoads(LocalNode self, PeerRouter peers, ClusterView 
 
         try
         {
-            foreach (NodeId node in asked)
+            foreach (NodeId node in requested)
             {
-                peers.Send(node, new LoadsAsked(number, onlyMoving));
+                peers.Send(node, new LoadsQuery(number, onlyMoving));
             }
 
-            await watches.Until(() => HasAll(round, asked), WaitMsMax).WaitAsync(cancellation);
+            await watches.Until(() => HasAll(round, requested), WaitMsMax).WaitAsync(cancellation);
             return round;
         }
         finally
@@ -58,17 +58,17 @@ internal sealed class LeaderLoads(LocalNode self, PeerRouter peers, ClusterView 
     }
 
     /// <summary>Responds to another node's request.</summary>
-    public void Respond(NodeId to, LoadsAsked asked)
+    public void Respond(NodeId to, LoadsQuery requested)
     {
-        PartitionLoad[][] parts = [.. Own(asked.OnlyMoving).Chunk(LoadsTold.LoadsMax).DefaultIfEmpty([])];
+        PartitionLoad[][] parts = [.. Own(requested.OnlyMoving).Chunk(LoadsReport.LoadsMax).DefaultIfEmpty([])];
         for (int i = 0; i < parts.Length; i++)
         {
-            peers.Send(to, new LoadsTold(asked.Round, parts[i], IsLast: i == parts.Length - 1));
+            peers.Send(to, new LoadsReport(requested.Round, parts[i], IsLast: i == parts.Length - 1));
         }
     }
 
     /// <summary>Handles a response; late ones are ignored.</summary>
-    public void OnResponse(NodeId from, LoadsTold told)
+    public void OnResponse(NodeId from, LoadsReport told)
     {
         lock (_lock)
         {
@@ -92,11 +92,11 @@ internal sealed class LeaderLoads(LocalNode self, PeerRouter peers, ClusterView 
     private bool ShouldQuery(NodeRecord node) =>
         node.Node != self.Id && peers.IsReachable(node.Node) && node.Reads(ClusterFeature.Membership);
 
-    private bool HasAll(LoadRound round, NodeId[] asked)
+    private bool HasAll(LoadRound round, NodeId[] requested)
     {
         lock (_lock)
         {
-            return asked.All(n => round.Responded.Contains(n) || !peers.IsReachable(n));
+            return requested.All(n => round.Responded.Contains(n) || !peers.IsReachable(n));
         }
     }
 

@@ -7,7 +7,7 @@ namespace LogBroker.Metadata;
 /// cluster uses <see cref="ClusterFeature.Membership"/>.
 /// </summary>
 /// <param name="Outcomes">At most <see cref="OutcomesMax"/>.</param>
-public sealed record VotersTold(IReadOnlyList<ReportedVoters> Outcomes) : PeerMessage
+public sealed record VotersReport(IReadOnlyList<ReportedVoters> Outcomes) : PeerMessage
 {
     /// <summary>The maximum number of completions per message.</summary>
     public const int OutcomesMax = 1_000;
@@ -16,16 +16,16 @@ public sealed record VotersTold(IReadOnlyList<ReportedVoters> Outcomes) : PeerMe
 /// <summary>The completed reassignment of one partition.</summary>
 public sealed record ReportedVoters(PartitionId Partition, SettledVoters Settled);
 
-/// <summary>Requests a <see cref="LoadsTold"/>. Sent only to nodes that support <see cref="ClusterFeature.Membership"/>.</summary>
+/// <summary>Requests a <see cref="LoadsReport"/>. Sent only to nodes that support <see cref="ClusterFeature.Membership"/>.</summary>
 /// <param name="Round">A correlation id, which the response repeats.</param>
 /// <param name="OnlyMoving">True when partitions that do not move may be left out.</param>
-public sealed record LoadsAsked(long Round, bool OnlyMoving) : PeerMessage;
+public sealed record LoadsQuery(long Round, bool OnlyMoving) : PeerMessage;
 
 /// <summary>Reports the partitions that the sender leads. A large response is split into several messages.</summary>
 /// <param name="Round">The request's correlation id.</param>
 /// <param name="Loads">At most <see cref="LoadsMax"/>.</param>
 /// <param name="IsLast">True for the last message of a response.</param>
-public sealed record LoadsTold(long Round, IReadOnlyList<PartitionLoad> Loads, bool IsLast) : PeerMessage
+public sealed record LoadsReport(long Round, IReadOnlyList<PartitionLoad> Loads, bool IsLast) : PeerMessage
 {
     /// <summary>The maximum number of partitions per message.</summary>
     public const int LoadsMax = 1_000;

@@ -72,7 +72,7 @@ internal sealed class MoveTicks(
             }
         }
 
-        foreach (ReportedVoters[] some in outcomes.Chunk(VotersTold.OutcomesMax))
+        foreach (ReportedVoters[] some in outcomes.Chunk(VotersReport.OutcomesMax))
         {
             if (controller == self.Id)
             {
@@ -80,7 +80,7 @@ internal sealed class MoveTicks(
             }
             else
             {
-                peers.Send(controller, new VotersTold(some));
+                peers.Send(controller, new VotersReport(some));
             }
         }
     }

@@ -64,7 +64,7 @@ internal sealed class ClusterDescriber(LocalNode self, LogEnvironment logs, Peer
     private IEnumerable<ClusterNode> Members(ClusterSettings settings)
     {
         IReadOnlyList<ClusterNode> known = cluster.MemberList.Has(self.Id) ? cluster.Members
-            : peers.Nodes?.Roster?.Members ?? (settings.Nodes.Count > 0 ? settings.Nodes : [new ClusterNode(self.Id, "")]);
+            : peers.Nodes?.StoredMembers?.Members ?? (settings.Nodes.Count > 0 ? settings.Nodes : [new ClusterNode(self.Id, "")]);
         return known.OrderBy(n => n.Node.Value);
     }
 
@@ -98,7 +98,7 @@ internal sealed class ClusterDescriber(LocalNode self, LogEnvironment logs, Peer
     {
         if (self.Settings.Cluster is not { } settings)
         {
-            return [new NodeDescription(self.Id, null, "", IsHeard: true, SilentMs: 0, IsDraining: false)];
+            return [new NodeDescription(self.Id, null, "", IsReachable: true, SilentMs: 0, IsDraining: false)];
         }
 
         NodeLiveness liveness = peers.Liveness!;

@@ -40,7 +40,7 @@ internal sealed class ClusterSearch
     {
         _ticks++;
         _cluster.Obstacle = Obstacle();
-        if (Nodes.Roster is not { } roster)
+        if (Nodes.StoredMembers is not { } members)
         {
             LogRefusal();
             if (_ticks % JoinTicks == 1)
@@ -53,18 +53,18 @@ internal sealed class ClusterSearch
 
         if (_ticks % AddressTicks == 0)
         {
-            LogOutdatedAddresses(roster);
+            LogOutdatedAddresses(members);
         }
 
         NodeId controller = _cluster.MetadataIfFormed?.Replica.View.Leader ?? NodeId.None;
         if (controller != NodeId.None && _peers.IsReachable(controller))
         {
             _lostTicks = 0;
-            LogNonMembersOnce(roster);
+            LogNonMembersOnce(members);
         }
         else if (++_lostTicks % LostTicks == 0 && !Nodes.IsRemoved)
         {
-            Probe(Settings.Join.Union(Settings.Nodes.Where(n => !roster.Has(n.Node)).Select(n => n.PeerAddress)));
+            Probe(Settings.Join.Union(Settings.Nodes.Where(n => !members.Has(n.Node)).Select(n => n.PeerAddress)));
         }
     }
 
@@ -78,7 +78,7 @@ internal sealed class ClusterSearch
 
     private string? Obstacle()
     {
-        if (Nodes.Roster is not { } roster)
+        if (Nodes.StoredMembers is not { } members)
         {
             return Nodes.Excluding?.RefusalOf(_self.Id, _self.Directory) ?? (Settings.Join.Count == 0
                 ? null
@@ -97,8 +97,8 @@ internal sealed class ClusterSearch
 
         // A replica that has just found its leader has no high watermark yet, and would mistake its empty log for the complete one.
         _hasArrived = _hasArrived || (_cluster.MetadataIfFormed is { } metadata
-            && (!roster.IsChangeable || (metadata.Applied.Value >= roster.Version && IsRegistered)));
-        return _hasArrived || (!roster.IsChangeable && Settings.Join.Count == 0)
+            && (!members.IsChangeable || (metadata.Applied.Value >= members.Version && IsRegistered)));
+        return _hasArrived || (!members.IsChangeable && Settings.Join.Count == 0)
             ? null
             : $"the metadata of the cluster is not known yet: node {_self.Id} reads it from the controller";
     }
@@ -115,11 +115,11 @@ internal sealed class ClusterSearch
     }
 
     /// <summary>Warns of a node that has moved and has not announced that here.</summary>
-    private void LogOutdatedAddresses(Roster roster)
+    private void LogOutdatedAddresses(ClusterMembers members)
     {
         foreach (ClusterNode node in Settings.Nodes.Where(n => !_peers.IsReachable(n.Node) && Nodes.Peers.MovedTo(n.Node) is null))
         {
-            string logged = roster.AddressOf(node.Node);
+            string logged = members.AddressOf(node.Node);
             if (logged.Length > 0 && logged != node.PeerAddress && _loggedAddresses.Add(node with { PeerAddress = logged }))
             {
                 MembershipLog.OtherAddress(_self.Log, node.Node.Value, node.PeerAddress, logged);
@@ -128,7 +128,7 @@ internal sealed class ClusterSearch
     }
 
     /// <summary>Warns of configured nodes that are not members: the operator may expect that configuring a node adds it.</summary>
-    private void LogNonMembersOnce(Roster roster)
+    private void LogNonMembersOnce(ClusterMembers members)
     {
         if (_hasReachedController)
         {
@@ -136,7 +136,7 @@ internal sealed class ClusterSearch
         }
 
         _hasReachedController = true;
-        foreach (ClusterNode node in Settings.Nodes.Where(n => !roster.Has(n.Node) && !roster.IsRemoved(n.Node, default)))
+        foreach (ClusterNode node in Settings.Nodes.Where(n => !members.Has(n.Node) && !members.IsRemoved(n.Node, default)))
         {
             MembershipLog.ConfiguredNonMember(_self.Log, node.Node.Value, node.Node.Value, node.PeerAddress);
         }

@@ -19,7 +19,7 @@ internal sealed class Membership(
     private const int ResponseTicksMax = 40;
 
     private readonly Dictionary<NodeId, (DirectoryId Directory, long Tick)> _emptyPeers = [];
-    private readonly RosterKeeper _keeper = new(self, logs, peers, threads, directory, changes, cluster);
+    private readonly MembersKeeper _keeper = new(self, logs, peers, threads, directory, changes, cluster);
     private readonly ClusterSearch _search = new(self, peers, cluster);
     private int _isRegistering;
     private long _ticks;
@@ -32,15 +32,15 @@ internal sealed class Membership(
 
     /// <summary>True for an empty node that knows of no cluster and has waited long enough to be contacted by one.</summary>
     private bool MayForm => Settings.Join.Count == 0
-        && Nodes is { Roster: null, Excluding: null }
-        && Volatile.Read(ref _ticks) >= Settings.FormingWaitTicks;
+        && Nodes is { StoredMembers: null, Excluding: null }
+        && Volatile.Read(ref _ticks) >= Settings.BootstrapWaitTicks;
 
     /// <summary>Called when a peer connects. A node without a cluster queries the peer immediately.</summary>
     public void LinkUp(PeerIdentity peer)
     {
         if (cluster.MetadataIfFormed is null)
         {
-            peers.Send(peer.Node, new FormingAsked());
+            peers.Send(peer.Node, new BootstrapQuery());
         }
     }
 
@@ -50,16 +50,16 @@ internal sealed class Membership(
         MetaFile meta = directory.Meta;
         switch (message)
         {
-            case FormingAsked when Nodes.Roster is { IsChangeable: true } roster:
-                peers.Send(from.Node, new RosterTold(roster));
+            case BootstrapQuery when Nodes.StoredMembers is { IsChangeable: true } members:
+                peers.Send(from.Node, new MemberListUpdate(members));
                 break;
-            case FormingAsked when meta.IsFormed:
+            case BootstrapQuery when meta.IsFormed:
                 peers.Send(from.Node, new ClusterOffered(meta.ClusterId, meta.FormedWith));
                 break;
-            case FormingAsked when MayForm:
-                peers.Send(from.Node, new FormingAnswered(IsEmpty: true, null));
+            case BootstrapQuery when MayForm:
+                peers.Send(from.Node, new BootstrapReport(IsEmpty: true, null));
                 break;
-            case FormingAnswered { IsEmpty: true } when MayForm && Lowest == self.Id:
+            case BootstrapReport { IsEmpty: true } when MayForm && Lowest == self.Id:
                 threads.Start(() => OnPeerEmpty(from));
                 break;
             case ClusterOffered offer when !meta.IsFormed:
@@ -87,7 +87,7 @@ internal sealed class Membership(
                 OfferRegistration(log.Replica.View.Leader);
             }
         }
-        else if (Nodes.Roster is null)
+        else if (Nodes.StoredMembers is null)
         {
             QueryEmptyPeers();
         }
@@ -99,7 +99,7 @@ internal sealed class Membership(
 
     private void QueryEmptyPeers()
     {
-        bool isWaitOver = _ticks == Settings.FormingWaitTicks;
+        bool isWaitOver = _ticks == Settings.BootstrapWaitTicks;
         if (_ticks % QueryTicks != 1 && !isWaitOver)
         {
             return;
@@ -107,7 +107,7 @@ internal sealed class Membership(
 
         foreach (ClusterNode node in Nodes.Peers.Others)
         {
-            peers.Send(node.Node, new FormingAsked());
+            peers.Send(node.Node, new BootstrapQuery());
         }
 
         if (MayForm && Settings.Nodes.Count == 1)
@@ -116,7 +116,7 @@ internal sealed class Membership(
         }
         else if (MayForm && isWaitOver && Lowest != self.Id)
         {
-            peers.Send(Lowest, new FormingAnswered(IsEmpty: true, null)); // its earlier requests got no response
+            peers.Send(Lowest, new BootstrapReport(IsEmpty: true, null)); // its earlier requests got no response
         }
     }
 
@@ -229,7 +229,7 @@ internal sealed class Membership(
     {
         NodeId[] configured = [.. Settings.Nodes.Select(n => n.Node).Order(ById)];
         bool isOurs = offer.FormedWith.Select(v => v.Node).Order(ById).SequenceEqual(configured);
-        if (Nodes is not { Roster: null, Excluding: null })
+        if (Nodes is not { StoredMembers: null, Excluding: null })
         {
             return;
         }
@@ -256,12 +256,12 @@ internal sealed class Membership(
         }
     });
 
-    private void LogJoined(Roster roster)
+    private void LogJoined(ClusterMembers members)
     {
-        ControlLog.Joined(self.Log, roster.Cluster.ToString(), string.Join(", ", roster.Members.Select(m => m.Node)));
-        if (roster.FormedWith.Any(v => v.Node == self.Id && v.Directory != self.Disk))
+        ControlLog.Joined(self.Log, members.Cluster.ToString(), string.Join(", ", members.Members.Select(m => m.Node)));
+        if (members.FormedWith.Any(v => v.Node == self.Id && v.Directory != self.Disk))
         {
-            ControlLog.JoinedWiped(self.Log, roster.Cluster.ToString());
+            ControlLog.JoinedWiped(self.Log, members.Cluster.ToString());
         }
     }
 
@@ -271,13 +271,13 @@ internal sealed class Membership(
     /// Persists this node's membership before it hosts any of the cluster's data. The member list is stored first, so that of any two
     /// members, the one that joined later can always dial the other.
     /// </summary>
-    private async Task<Roster> PersistMembership()
+    private async Task<ClusterMembers> PersistMembership()
     {
-        Roster roster = Nodes.Roster!;
+        ClusterMembers members = Nodes.StoredMembers!;
         try
         {
-            _keeper.Store(roster);
-            directory.Join(roster.Cluster, roster.FormedWith);
+            _keeper.Store(members);
+            directory.Join(members.Cluster, members.FormedWith);
         }
         catch (DiskException e)
         {
@@ -285,12 +285,12 @@ internal sealed class Membership(
             throw;
         }
 
-        peers.Joined(roster.Cluster);
+        peers.Joined(members.Cluster);
         if (await metadata.Begin(null, CancellationToken.None) is { } error)
         {
             ControlLog.MetadataUnreadable(self.Log, error.Message);
         }
 
-        return roster;
+        return members;
     }
 }

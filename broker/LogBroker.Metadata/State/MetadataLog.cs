@@ -47,12 +47,12 @@ internal sealed class MetadataLog(PartitionReplica replica, IBrokerThreads threa
             return tooLarge;
         }
 
-        var sink = new OneOutcome();
+        var callback = new OneOutcome();
         int timeoutMs = settings.Cluster is null ? int.MaxValue : CommitMsMax;
         var command = new ProduceCommand(replica.Name, 0, RequiredAcks.Quorum, timeoutMs, Epoch.None);
-        await replica.Produce(command, BatchBuffer.CopyOf(new ReadOnlySequence<byte>(batch)), sink, isInternal: true);
-        await threads.Until(sink.Done);
-        ProduceOutcome outcome = await sink.Done;
+        await replica.Produce(command, BatchBuffer.CopyOf(new ReadOnlySequence<byte>(batch)), callback, isInternal: true);
+        await threads.Until(callback.Done);
+        ProduceOutcome outcome = await callback.Done;
         return outcome.Error ?? CatchUp();
     }
 

@@ -18,18 +18,19 @@ internal static class Placement
     /// <param name="replicas">Replicas of each; at most <see cref="MetadataState.Seats"/>.</param>
     public static IReadOnlyList<PartitionPlacement> Choose(MetadataState state, Func<NodeId, bool> isReachable, int count, int replicas)
     {
-        Seat[] seats = [.. state.Seats.Select(n => new Seat(n, isReachable(n.Node), state.Draining.Contains(n.Node)))];
-        Invariant.Require(replicas > 0 && replicas <= seats.Length);
-        Dictionary<NodeId, Seat> seatOf = seats.ToDictionary(s => s.Node.Node);
+        NodeCandidate[] candidates =
+            [.. state.Seats.Select(n => new NodeCandidate(n, isReachable(n.Node), state.Draining.Contains(n.Node)))];
+        Invariant.Require(replicas > 0 && replicas <= candidates.Length);
+        Dictionary<NodeId, NodeCandidate> seatOf = candidates.ToDictionary(s => s.Node.Node);
         foreach (IReadOnlyList<NodeId> nodes in state.Catalog.Topics.SelectMany(PartitionInfo.AllOf).Select(p => p.Wanted))
         {
             for (int i = 0; i < nodes.Count; i++)
             {
-                if (seatOf.TryGetValue(nodes[i], out Seat? seat))
+                if (seatOf.TryGetValue(nodes[i], out NodeCandidate? candidate))
                 {
-                    seat.Replicas++;
-                    seat.Leaders += i == 0 ? 1 : 0;
-                    seat.Seconds += i == 1 ? 1 : 0;
+                    candidate.Replicas++;
+                    candidate.Leaders += i == 0 ? 1 : 0;
+                    candidate.Seconds += i == 1 ? 1 : 0;
                 }
             }
         }
@@ -37,7 +38,7 @@ internal static class Placement
         var placements = new PartitionPlacement[count];
         for (int i = 0; i < count; i++)
         {
-            placements[i] = ChooseOne(seats, replicas);
+            placements[i] = ChooseOne(candidates, replicas);
         }
 
         return placements;
@@ -47,10 +48,10 @@ internal static class Placement
     public static IReadOnlyList<PartitionPlacement> Given(MetadataState state, IReadOnlyList<IReadOnlyList<NodeId>> replicas) =>
         [.. replicas.Select(r => new PartitionPlacement([.. r.Select(n => new FormedVoter(n, state.Node(n)!.Directory))]))];
 
-    private static PartitionPlacement ChooseOne(Seat[] seats, int replicas)
+    private static PartitionPlacement ChooseOne(NodeCandidate[] candidates, int replicas)
     {
-        var chosen = new List<Seat>(replicas);
-        Seat leader = seats.OrderBy(s => s.IsHeard ? 0 : 1).ThenBy(s => s.IsDraining ? 1 : 0)
+        var chosen = new List<NodeCandidate>(replicas);
+        NodeCandidate leader = candidates.OrderBy(s => s.IsReachable ? 0 : 1).ThenBy(s => s.IsDraining ? 1 : 0)
             .ThenBy(s => s.Leaders).ThenBy(s => s.Replicas).ThenBy(s => s.Node.Node.Value).First();
         leader.Leaders++;
         chosen.Add(leader);
@@ -58,8 +59,8 @@ internal static class Placement
         {
             // The second replica takes over when the leader fails, so spread those too.
             bool isSecond = chosen.Count == 1;
-            chosen.Add(seats.Except(chosen)
-                .OrderBy(s => s.IsHeard ? 0 : 1)
+            chosen.Add(candidates.Except(chosen)
+                .OrderBy(s => s.IsReachable ? 0 : 1)
                 .ThenBy(s => chosen.Count(c => c.Node.Rack == s.Node.Rack && s.Node.Rack.Length > 0))
                 .ThenBy(s => isSecond ? s.Seconds : 0)
                 .ThenBy(s => s.Replicas).ThenBy(s => s.Leaders).ThenBy(s => s.Node.Node.Value).First());
@@ -70,19 +71,19 @@ internal static class Placement
             chosen[1].Seconds++;
         }
 
-        foreach (Seat seat in chosen)
+        foreach (NodeCandidate candidate in chosen)
         {
-            seat.Replicas++;
+            candidate.Replicas++;
         }
 
         return new PartitionPlacement([.. chosen.Select(c => new FormedVoter(c.Node.Node, c.Node.Directory))]);
     }
 
-    private sealed class Seat(NodeRecord node, bool isReachable, bool isDraining)
+    private sealed class NodeCandidate(NodeRecord node, bool isReachable, bool isDraining)
     {
         public NodeRecord Node => node;
 
-        public bool IsHeard => isReachable;
+        public bool IsReachable => isReachable;
 
         public bool IsDraining => isDraining;
 

@@ -292,11 +292,11 @@ internal sealed class TopicCommands(
     private BrokerError? TooFewNodes(TopicInfo topic)
     {
         MetadataState state = cluster.Metadata.State;
-        int seats = state.Seats.Count;
+        int candidates = state.Seats.Count;
         int staying = state.Members.CountStaying(state.Nodes);
         string needs = $"topic {ShownValue.Of(topic.Name)} needs {topic.ReplicationFactor} nodes";
-        return self.IsAlone || topic.ReplicationFactor <= seats ? null
-            : topic.ReplicationFactor <= staying ? new BrokerError(ErrorCode.NotLeader, $"{needs}; {seats} have registered so far")
+        return self.IsAlone || topic.ReplicationFactor <= candidates ? null
+            : topic.ReplicationFactor <= staying ? new BrokerError(ErrorCode.NotLeader, $"{needs}; {candidates} have registered so far")
             : new BrokerError(ErrorCode.InvalidReplicationFactor, $"{needs}; the cluster has {staying} that are not being removed");
     }
 

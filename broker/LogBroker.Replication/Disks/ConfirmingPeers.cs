@@ -10,18 +10,18 @@ namespace LogBroker.Replication;
 internal readonly record struct ConfirmingPeers(
     NodeId Self, IReadOnlyList<ClusterNode> Others, IReadOnlyList<NodeId> Voters, NodeId Controller)
 {
-    public bool AreAll(HashSet<NodeId> answered) => Others.All(n => answered.Contains(n.Node));
+    public bool AreAll(HashSet<NodeId> completed) => Others.All(n => completed.Contains(n.Node));
 
     /// <summary>
     /// True when as many nodes have responded as an election needs: a majority of the members or of the metadata log's voters, or its
     /// leader, which has such a majority. So added nodes that are dead or were never started do not block a restart.
     /// </summary>
-    public bool AreEnough(HashSet<NodeId> answered)
+    public bool AreEnough(HashSet<NodeId> completed)
     {
         NodeId self = Self;
-        int members = 1 + Others.Count(n => answered.Contains(n.Node));
-        int voters = Voters.Count(v => v == self || answered.Contains(v));
+        int members = 1 + Others.Count(n => completed.Contains(n.Node));
+        int voters = Voters.Count(v => v == self || completed.Contains(v));
         bool isAllVoters = Voters.Count == Others.Count + 1 && Others.Select(n => n.Node).Append(self).All(Voters.Contains);
-        return 2 * members > Others.Count + 1 || (!isAllVoters && (2 * voters > Voters.Count || answered.Contains(Controller)));
+        return 2 * members > Others.Count + 1 || (!isAllVoters && (2 * voters > Voters.Count || completed.Contains(Controller)));
     }
 }

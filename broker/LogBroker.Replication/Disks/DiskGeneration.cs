@@ -57,4 +57,4 @@ public readonly record struct DiskGeneration(DirectoryId Directory, long Generat
 /// <summary>A node's response to a peer about that peer's data directory.</summary>
 /// <param name="Disk">The directory, and the generation stored for it; 0 while none is stored.</param>
 /// <param name="IsStale">The directory is stale: a later generation was seen, or another directory has replaced it.</param>
-public readonly record struct DiskNote(DiskGeneration Disk, bool IsStale);
+public readonly record struct StoredGeneration(DiskGeneration Disk, bool IsStale);

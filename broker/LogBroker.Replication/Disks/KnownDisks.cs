@@ -77,12 +77,12 @@ internal sealed class KnownDisks
     }
 
     /// <summary>The response to one run of a peer about its data directory.</summary>
-    public DiskNote NoteFor(NodeId peer, BootId boot)
+    public StoredGeneration NoteFor(NodeId peer, BootId boot)
     {
         lock (_lock)
         {
             return _last.TryGetValue(peer, out (BootId Boot, DirectoryId Disk, bool IsOldCopy) last) && last.Boot == boot
-                ? new DiskNote(new DiskGeneration(last.Disk, last.IsOldCopy ? 0 : _disks[last.Disk].Stored), last.IsOldCopy)
+                ? new StoredGeneration(new DiskGeneration(last.Disk, last.IsOldCopy ? 0 : _disks[last.Disk].Stored), last.IsOldCopy)
                 : default;
         }
     }

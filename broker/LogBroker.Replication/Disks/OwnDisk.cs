@@ -87,7 +87,7 @@ internal sealed class OwnDisk
         lock (_lock)
         {
             _heard.Add(from);
-            DiskNote note = heartbeat.Noted;
+            StoredGeneration note = heartbeat.Noted;
             bool isOfThis = heartbeat.EchoBoot == _boot && note.Disk.Directory == _age.Directory;
             if (isOfThis && note.IsStale)
             {

@@ -70,7 +70,7 @@ internal sealed class LearnerCopies(ReplicaContext replica)
 
         if (wantsSlot && _slot is null && !replica.IsMetadata)
         {
-            _slot = new CopySlot(change, replica.Number, replica.Turns.Schedule);
+            _slot = new CopySlot(change, replica.Number, replica.Scheduler.Schedule);
             replica.Env.Learners.Slots.Add(_slot);
         }
 

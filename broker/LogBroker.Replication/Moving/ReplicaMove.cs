@@ -3,10 +3,10 @@ namespace LogBroker.Replication;
 /// <summary>The components of one replica that take part in a move, as leader or learner. Owned by the partition's loop.</summary>
 internal sealed class ReplicaMove
 {
-    public ReplicaMove(ReplicaContext replica, LeadershipTransfer handOver)
+    public ReplicaMove(ReplicaContext replica, LeadershipTransfer transfer)
     {
         Copies = new LearnerCopies(replica);
-        Change = new VoterChange(replica, Copies, handOver);
+        Change = new VoterChange(replica, Copies, transfer);
         Pace = new LearnerPace(replica);
     }
 

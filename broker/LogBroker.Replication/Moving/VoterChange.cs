@@ -12,27 +12,27 @@ namespace LogBroker.Replication;
 internal sealed class VoterChange
 {
     /// <summary>How long producers wait for a successor to catch up.</summary>
-    private const int HandOverWaitMs = 500;
+    private const int TransferWaitMs = 500;
 
     /// <summary>Delay before a failed leadership transfer is retried.</summary>
-    private const int HandOverEveryMs = 1_000;
+    private const int TransferEveryMs = 1_000;
 
     private readonly ReplicaContext _replica;
     private readonly LearnerCopies _copies;
-    private readonly LeadershipTransfer _handOver;
+    private readonly LeadershipTransfer _transfer;
     private readonly MoveReport _report;
     private readonly ProducersFirst _producersFirst;
     private volatile SettledVoters? _settled;
     private TargetReadiness? _readiness;
     private (Epoch Epoch, NodeId To, long AtMs) _handedOver;
     private TopicInfo? _seenTopic;
-    private (Epoch Epoch, bool IsInOffice, bool IsRowCommitted) _seenLeaderState;
+    private (Epoch Epoch, bool HoldsLeadership, bool IsMarkerCommitted) _seenLeaderState;
 
-    public VoterChange(ReplicaContext replica, LearnerCopies copies, LeadershipTransfer handOver)
+    public VoterChange(ReplicaContext replica, LearnerCopies copies, LeadershipTransfer transfer)
     {
         _replica = replica;
         _copies = copies;
-        _handOver = handOver;
+        _transfer = transfer;
         _report = new MoveReport(replica, copies);
         _producersFirst = new ProducersFirst(replica);
     }
@@ -128,7 +128,7 @@ internal sealed class VoterChange
             _copies.Reset();
         }
 
-        if (_handOver.IsUnderWay && _handedOver.Epoch == core.Epoch)
+        if (_transfer.IsUnderWay && _handedOver.Epoch == core.Epoch)
         {
             return (MoveCause.HandingOver, _handedOver.To);
         }
@@ -178,7 +178,7 @@ internal sealed class VoterChange
         }
 
         bool hasFailed = _handedOver.Epoch == _replica.Core.Epoch;
-        if (hasFailed && nowMs - _handedOver.AtMs < HandOverEveryMs)
+        if (hasFailed && nowMs - _handedOver.AtMs < TransferEveryMs)
         {
             return (MoveCause.Changing, NodeId.None);
         }
@@ -198,7 +198,7 @@ internal sealed class VoterChange
     private (MoveCause, NodeId) HandOverTo(NodeId successor, long nowMs)
     {
         _handedOver = (_replica.Core.Epoch, successor, nowMs);
-        _handOver.BeginNow(successor, HandOverWaitMs);
+        _transfer.BeginNow(successor, TransferWaitMs);
         return (MoveCause.HandingOver, successor);
     }
 

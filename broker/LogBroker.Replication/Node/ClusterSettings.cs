@@ -29,7 +29,7 @@ public sealed record ClusterSettings
     /// Ticks that an empty node waits before it takes part in a cluster bootstrap. It may be a member that lost its disk, and nodes that
     /// were added later need this long to dial it.
     /// </summary>
-    public int FormingWaitTicks { get; init; }
+    public int BootstrapWaitTicks { get; init; }
 
     /// <summary>
     /// Called once, with a message for the operator, when this node learns that it was removed. The node has no connections from then on,

@@ -39,7 +39,8 @@ internal sealed class LocalNode(TimeProvider time)
             DeletionClock clock = LazyInitializer.EnsureInitialized(
                 ref _deletionClock,
                 () => new DeletionClock(
-                    _wallAtStartMs, Settings.ClockJumpHoldMs, (byMs, heldMs) => ReplicationLog.ClockJumped(Log, byMs / 1000, heldMs / 1000)));
+                    _wallAtStartMs, Settings.ClockJumpHoldMs,
+                    (byMs, heldMs) => ReplicationLog.ClockJumped(Log, byMs / 1000, heldMs / 1000)));
             return clock.At(WallClockMs, RunningMs);
         }
     }

@@ -28,7 +28,7 @@ internal sealed class AwakeReplicas
         foreach (PartitionReplica replica in _visiting)
         {
             // Register before the visit, so that a poll that the visit misses wakes the replica again.
-            replica.Turns.AfterNextPoll(() => _woken.Enqueue(replica));
+            replica.Scheduler.AfterNextPoll(() => _woken.Enqueue(replica));
             if (!replica.IsStopped && staysAwake(replica))
             {
                 _awake.Add(replica);

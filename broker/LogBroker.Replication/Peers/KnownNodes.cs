@@ -16,28 +16,28 @@ internal sealed class KnownNodes
     private readonly Lock _lock = new();
     private readonly Dictionary<NodeId, string> _announced = [];
     private Action<PeerList>? _watcher;
-    private Roster? _ofFounders; // received by a bootstrap node that has not joined yet
-    private volatile Roster? _roster;
-    private volatile Roster? _excluding;
+    private ClusterMembers? _ofFounders; // received by a bootstrap node that has not joined yet
+    private volatile ClusterMembers? _members;
+    private volatile ClusterMembers? _excluding;
     private volatile PeerList _peers;
     private volatile bool _isRemoved;
     private volatile RecoveryState _recovery = RecoveryState.None;
 
     /// <summary>Starts with the data directory's member list; null while it belongs to no cluster.</summary>
-    public KnownNodes(ClusterSettings settings, NodeId self, DirectoryId directory, Roster? roster)
+    public KnownNodes(ClusterSettings settings, NodeId self, DirectoryId directory, ClusterMembers? members)
     {
         _settings = settings;
         _self = self;
         _directory = directory;
-        _roster = roster is null ? null : WithAddresses(roster);
+        _members = members is null ? null : WithAddresses(members);
         _peers = PeersNow();
     }
 
     /// <summary>The newest member list; null until the node belongs to a cluster or is about to join one.</summary>
-    public Roster? Roster => _roster;
+    public ClusterMembers? StoredMembers => _members;
 
     /// <summary>The member list of a running cluster that does not include this empty node, or null.</summary>
-    public Roster? Excluding => _excluding;
+    public ClusterMembers? Excluding => _excluding;
 
     /// <summary>The peers to keep links to; a new object after each change.</summary>
     public PeerList Peers => _peers;
@@ -46,7 +46,7 @@ internal sealed class KnownNodes
     public bool IsRemoved => _isRemoved;
 
     /// <summary>The removal or fencing message for the operator, or null.</summary>
-    public string? WhyRemoved => !_isRemoved ? null : _roster!.RefusalOf(_self, _directory) ?? RecoveryState.FencedMessage(_self);
+    public string? WhyRemoved => !_isRemoved ? null : _members!.RefusalOf(_self, _directory) ?? RecoveryState.FencedMessage(_self);
 
     /// <summary>This node's progress in a recovery from a lost majority.</summary>
     public RecoveryState Recovery
@@ -61,7 +61,7 @@ internal sealed class KnownNodes
         {
             // Read the request first: a card without a request must carry the recovered member list.
             Guid? request = _recovery.Request?.Id.ToId();
-            return new PeerCard(Configured(_self), _roster is { } roster ? roster with { FencedAt = Epoch.None } : null)
+            return new PeerCard(Configured(_self), _members is { } members ? members with { FencedAt = Epoch.None } : null)
             {
                 RecoveryRequest = request,
             };
@@ -69,7 +69,7 @@ internal sealed class KnownNodes
     }
 
     /// <summary>The member list of a cluster whose membership has not changed since bootstrap.</summary>
-    public static Roster OfBootstrap(ClusterId cluster, IReadOnlyList<FormedVoter> formedWith) =>
+    public static ClusterMembers OfBootstrap(ClusterId cluster, IReadOnlyList<FormedVoter> formedWith) =>
         new(cluster, formedWith, [.. formedWith.Select(v => new ClusterNode(v.Node, ""))], [], 0);
 
     /// <summary>HOST:PORT at which a node is dialed, also this one; "" when that is not known.</summary>
@@ -98,7 +98,7 @@ internal sealed class KnownNodes
 
             if (card.Roster is { } shown)
             {
-                if (_roster?.ConflictWith(shown, _self, peer.Node) is { } conflict)
+                if (_members?.ConflictWith(shown, _self, peer.Node) is { } conflict)
                 {
                     return conflict;
                 }
@@ -111,8 +111,8 @@ internal sealed class KnownNodes
                 return WhyRemoved;
             }
 
-            string? refusal = _roster?.RefusalOf(peer.Node, peer.Directory);
-            if (refusal is null && _roster is not null && card.Address != _announced.GetValueOrDefault(peer.Node, ""))
+            string? refusal = _members?.RefusalOf(peer.Node, peer.Directory);
+            if (refusal is null && _members is not null && card.Address != _announced.GetValueOrDefault(peer.Node, ""))
             {
                 _announced[peer.Node] = card.Address;
                 Publish();
@@ -123,47 +123,47 @@ internal sealed class KnownNodes
     }
 
     /// <summary>Handles a member list sent by a peer.</summary>
-    public void Told(Roster roster)
+    public void Receive(ClusterMembers members)
     {
         lock (_lock)
         {
-            Take(roster, NodeId.None);
+            Take(members, NodeId.None);
         }
     }
 
     /// <summary>Handles a member list from the local metadata log.</summary>
-    public void Applied(Roster roster)
+    public void Applied(ClusterMembers members)
     {
         lock (_lock)
         {
-            if (!_isRemoved && roster.Version >= _roster!.Version && IsAboutThisNode(roster))
+            if (!_isRemoved && members.Version >= _members!.Version && IsAboutThisNode(members))
             {
-                Set(roster with { Restores = _roster.Restores, Recovery = _roster.Recovery });
+                Set(members with { Restores = _members.Restores, Recovery = _members.Recovery });
             }
         }
     }
 
     /// <summary>Called before this node bootstraps a cluster or joins as a bootstrap node. False if it has found one meanwhile.</summary>
-    public bool TryBegin(Roster roster)
+    public bool TryBegin(ClusterMembers members)
     {
         lock (_lock)
         {
-            if (_roster is not null || _excluding is not null)
+            if (_members is not null || _excluding is not null)
             {
                 return false;
             }
 
-            Set(_ofFounders?.Cluster == roster.Cluster ? roster with { Restores = _ofFounders.Restores } : roster);
+            Set(_ofFounders?.Cluster == members.Cluster ? members with { Restores = _ofFounders.Restores } : members);
             return true;
         }
     }
 
     /// <summary>This survivor has applied its recovery and stored this member list.</summary>
-    public void Recovered(Roster roster)
+    public void Recovered(ClusterMembers members)
     {
         lock (_lock)
         {
-            Set(roster);
+            Set(members);
             _recovery = _recovery with { Request = null };
         }
     }
@@ -171,7 +171,7 @@ internal sealed class KnownNodes
     /// <summary>R49: no link crosses a recovery, and a directory that was left out of one is fenced.</summary>
     private string? RefusalOfRecovery(NodeId peer, PeerCard card)
     {
-        if (_roster is not { } own)
+        if (_members is not { } own)
         {
             // An empty node joins when the recovery is over, and forms no cluster meanwhile.
             _excluding ??= card.RecoveryRequest is null ? null : card.Roster;
@@ -186,9 +186,9 @@ internal sealed class KnownNodes
         return _recovery.RefusalOf(_self, own, peer, card);
     }
 
-    private void Take(Roster shown, NodeId from)
+    private void Take(ClusterMembers shown, NodeId from)
     {
-        if (_roster is { } own)
+        if (_members is { } own)
         {
             TakeNewer(own, shown);
             return;
@@ -224,7 +224,7 @@ internal sealed class KnownNodes
         }
     }
 
-    private void TakeNewer(Roster own, Roster shown)
+    private void TakeNewer(ClusterMembers own, ClusterMembers shown)
     {
         if (_isRemoved || !own.IsComparableTo(shown))
         {
@@ -240,27 +240,27 @@ internal sealed class KnownNodes
     }
 
     /// <summary>False for a member list from before this node was added.</summary>
-    private bool IsAboutThisNode(Roster roster) => roster.Has(_self) || roster.IsRemoved(_self, _directory);
+    private bool IsAboutThisNode(ClusterMembers members) => members.Has(_self) || members.IsRemoved(_self, _directory);
 
-    private void Set(Roster roster)
+    private void Set(ClusterMembers members)
     {
-        roster = WithAddresses(roster);
-        foreach (NodeId node in _announced.Keys.Where(n => Configured(n) == "" && roster.AddressOf(n) != _roster?.AddressOf(n)).ToArray())
+        members = WithAddresses(members);
+        foreach (NodeId node in _announced.Keys.Where(n => Configured(n) == "" && members.AddressOf(n) != _members?.AddressOf(n)).ToArray())
         {
             _announced.Remove(node);
         }
 
-        _roster = roster;
-        _isRemoved = roster.IsRemoved(_self, _directory) || (roster.FencedAt != Epoch.None && _recovery.Request is null);
+        _members = members;
+        _isRemoved = members.IsRemoved(_self, _directory) || (members.FencedAt != Epoch.None && _recovery.Request is null);
         Publish();
     }
 
     /// <summary>The metadata log has no address for a bootstrap node that has not registered yet.</summary>
-    private Roster WithAddresses(Roster roster) => roster with
+    private ClusterMembers WithAddresses(ClusterMembers members) => members with
     {
         Members =
         [
-            .. roster.Members.Select(m => m with { PeerAddress = First(m.PeerAddress, Configured(m.Node), _roster?.AddressOf(m.Node)) }),
+            .. members.Members.Select(m => m with { PeerAddress = First(m.PeerAddress, Configured(m.Node), _members?.AddressOf(m.Node)) }),
         ],
     };
 
@@ -276,9 +276,9 @@ internal sealed class KnownNodes
 
     private PeerList PeersNow()
     {
-        IReadOnlyList<ClusterNode> nodes = _isRemoved ? [] : _roster?.Members ?? _settings.Nodes;
+        IReadOnlyList<ClusterNode> nodes = _isRemoved ? [] : _members?.Members ?? _settings.Nodes;
         return new PeerList(
-            First(Configured(_self), _roster?.AddressOf(_self), _peers?.OwnAddress),
+            First(Configured(_self), _members?.AddressOf(_self), _peers?.OwnAddress),
             [
                 .. nodes.Where(n => n.Node != _self).OrderBy(n => n.Node.Value)
                     .Select(n => n with { PeerAddress = First(Configured(n.Node), _announced.GetValueOrDefault(n.Node), n.PeerAddress) }),

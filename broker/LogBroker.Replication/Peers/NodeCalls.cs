@@ -37,7 +37,7 @@ internal sealed class NodeCalls(LocalNode self, PeerRouter peers, ChangeLock cha
         _waiting[id] = response;
         try
         {
-            peers.Send(node, new DoorAsked(id, request));
+            peers.Send(node, new ForwardedRequest(id, request));
             return await response.Task.WaitAsync(TimeSpan.FromMilliseconds(WaitMsMax), self.Time, cancellation);
         }
         catch (TimeoutException)
@@ -57,29 +57,29 @@ internal sealed class NodeCalls(LocalNode self, PeerRouter peers, ChangeLock cha
         Volatile.Write(ref _handler, response);
 
     /// <summary>Handles another node's request in the background, because it may take a while.</summary>
-    public void Take(NodeId from, DoorAsked asked)
+    public void Take(NodeId from, ForwardedRequest requested)
     {
         if (Volatile.Read(ref _handler) is { } response)
         {
-            _ = Task.Run(() => Respond(from, asked, response));
+            _ = Task.Run(() => Respond(from, requested, response));
         }
         else
         {
-            peers.Send(from, new DoorAnswered(asked.Id, ReadOnlyMemory<byte>.Empty));
+            peers.Send(from, new ForwardedResponse(requested.Id, ReadOnlyMemory<byte>.Empty));
         }
     }
 
     /// <summary>Completes a pending request. A late response is dropped.</summary>
-    public void Take(DoorAnswered answered)
+    public void Take(ForwardedResponse completed)
     {
-        if (_waiting.TryRemove(answered.Id, out TaskCompletionSource<ReadOnlyMemory<byte>>? waiting))
+        if (_waiting.TryRemove(completed.Id, out TaskCompletionSource<ReadOnlyMemory<byte>>? waiting))
         {
-            _ = waiting.TrySetResult(answered.Answer);
+            _ = waiting.TrySetResult(completed.Payload);
         }
     }
 
     private async Task Respond(
-        NodeId from, DoorAsked asked, Func<ReadOnlyMemory<byte>, CancellationToken, Task<ReadOnlyMemory<byte>>> response)
+        NodeId from, ForwardedRequest requested, Func<ReadOnlyMemory<byte>, CancellationToken, Task<ReadOnlyMemory<byte>>> response)
     {
         // Requests over the limit are dropped: the sender retries or reports an unknown outcome.
         if (Interlocked.Increment(ref _inFlight) <= InFlightMax)
@@ -87,10 +87,10 @@ internal sealed class NodeCalls(LocalNode self, PeerRouter peers, ChangeLock cha
             using var timeout = new CancellationTokenSource(TimeSpan.FromMilliseconds(WaitMsMax), self.Time);
             try
             {
-                ReadOnlyMemory<byte> bytes = await response(asked.Question, timeout.Token);
+                ReadOnlyMemory<byte> bytes = await response(requested.Payload, timeout.Token);
                 if (!changes.IsStopping)
                 {
-                    peers.Send(from, new DoorAnswered(asked.Id, bytes));
+                    peers.Send(from, new ForwardedResponse(requested.Id, bytes));
                 }
             }
             catch (OperationCanceledException)

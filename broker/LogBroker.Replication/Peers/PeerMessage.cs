@@ -48,7 +48,7 @@ public sealed record Heartbeat(
     public DiskGeneration Disk { get; init; }
 
     /// <summary>The sender's stored record of the data directory of the run <see cref="EchoBoot"/>.</summary>
-    public DiskNote Noted { get; init; }
+    public StoredGeneration Noted { get; init; }
 
     /// <summary>A digest over <see cref="LedPartition.Lagging"/> of all that the sender leads; 0 when all replicas are in sync.</summary>
     public ulong LaggingDigest { get; init; }
@@ -70,36 +70,36 @@ public readonly record struct LedPartition(PartitionId Partition, Epoch Epoch)
 public sealed record LedPartitions(IReadOnlyList<LedPartition> Partitions) : PeerMessage;
 
 /// <summary>Requests a <see cref="LedPartitions"/>, because a heartbeat's digest does not match the known list.</summary>
-public sealed record LedPartitionsAsked : PeerMessage;
+public sealed record LedPartitionsQuery : PeerMessage;
 
 /// <summary>Cluster bootstrap: the configured node with the lowest id asks each peer whether it is empty (R27).</summary>
-public sealed record FormingAsked : PeerMessage;
+public sealed record BootstrapQuery : PeerMessage;
 
 /// <summary>The response: whether the sender is empty; else the cluster that it belongs to.</summary>
-public sealed record FormingAnswered(bool IsEmpty, ClusterId? Cluster) : PeerMessage;
+public sealed record BootstrapReport(bool IsEmpty, ClusterId? Cluster) : PeerMessage;
 
 /// <summary>Announces a bootstrapped cluster to its members and to nodes that want to join (R27).</summary>
 public sealed record ClusterOffered(ClusterId Cluster, IReadOnlyList<FormedVoter> FormedWith) : PeerMessage;
 
 /// <summary>The current member list. Sent only if the cluster uses <see cref="ClusterFeature.Membership"/>.</summary>
-public sealed record RosterTold(Roster Roster) : PeerMessage;
+public sealed record MemberListUpdate(ClusterMembers Roster) : PeerMessage;
 
 /// <summary>Registers a node with the controller; repeated until the metadata contains the registration.</summary>
 public sealed record NodeRegistration(NodeRecord Node) : PeerMessage;
 
 /// <summary>Asks the controller to create the offsets topic if it is missing; repeated until it exists.</summary>
-public sealed record OffsetsTopicAsked : PeerMessage;
+public sealed record OffsetsTopicRequest : PeerMessage;
 
 /// <summary>Asks the controller to mark a feature as in use; repeated until it is. Sent only to nodes known to support it.</summary>
-public sealed record FeatureAsked(ClusterFeature Feature) : PeerMessage;
+public sealed record FeatureRequest(ClusterFeature Feature) : PeerMessage;
 
 /// <summary>
 /// A group coordinator's request for the end offsets of partitions that the receiver leads. It travels in the frame of
-/// <see cref="LedPartitionsAsked"/>, so older nodes respond to it as to that message.
+/// <see cref="LedPartitionsQuery"/>, so older nodes respond to it as to that message.
 /// </summary>
 /// <param name="Round">Chosen by the sender; the response echoes it.</param>
 /// <param name="Places">The groups' positions; at most <see cref="PlacesMax"/>.</param>
-public sealed record PartitionEndsAsked(long Round, IReadOnlyList<GroupPlace> Places) : PeerMessage
+public sealed record PartitionEndsQuery(long Round, IReadOnlyList<LagPosition> Places) : PeerMessage
 {
     /// <summary>Maximum positions in one message: the receiver may read a piece of a log for each.</summary>
     public const int PlacesMax = 2_000;
@@ -108,12 +108,12 @@ public sealed record PartitionEndsAsked(long Round, IReadOnlyList<GroupPlace> Pl
 /// <summary>A group's position in a partition.</summary>
 /// <param name="Partition">The partition.</param>
 /// <param name="Next">The offset that the group reads next; <see cref="Offset.None"/> where it has committed nothing.</param>
-public readonly record struct GroupPlace(PartitionId Partition, Offset Next);
+public readonly record struct LagPosition(PartitionId Partition, Offset Next);
 
-/// <summary>The response to a <see cref="PartitionEndsAsked"/>.</summary>
+/// <summary>The response to a <see cref="PartitionEndsQuery"/>.</summary>
 /// <param name="Round">From the request.</param>
 /// <param name="Ends">One for each position, in the same order.</param>
-public sealed record PartitionEndsTold(long Round, IReadOnlyList<PartitionEnd> Ends) : PeerMessage;
+public sealed record PartitionEndsReport(long Round, IReadOnlyList<PartitionEnd> Ends) : PeerMessage;
 
 /// <summary>A partition's offsets, for computing a group's lag.</summary>
 /// <param name="LogStart">The first offset kept; <see cref="Offset.None"/> when the sender does not lead the partition.</param>
@@ -127,13 +127,13 @@ public readonly record struct PartitionEnd(Offset LogStart, Offset HighWatermark
 
 /// <summary>
 /// A request forwarded by another node's listener (<see cref="INodeCalls"/>). It travels in the frame of
-/// <see cref="LedPartitionsAsked"/>, so older nodes respond to it as to that message.
+/// <see cref="LedPartitionsQuery"/>, so older nodes respond to it as to that message.
 /// </summary>
 /// <param name="Id">Chosen by the sender; the response echoes it.</param>
-/// <param name="Question">The request payload; at least one byte.</param>
-public sealed record DoorAsked(Guid Id, ReadOnlyMemory<byte> Question) : PeerMessage;
+/// <param name="Payload">The request payload; at least one byte.</param>
+public sealed record ForwardedRequest(Guid Id, ReadOnlyMemory<byte> Payload) : PeerMessage;
 
-/// <summary>The response to a <see cref="DoorAsked"/>.</summary>
+/// <summary>The response to a <see cref="ForwardedRequest"/>.</summary>
 /// <param name="Id">From the request.</param>
-/// <param name="Answer">The response payload.</param>
-public sealed record DoorAnswered(Guid Id, ReadOnlyMemory<byte> Answer) : PeerMessage;
+/// <param name="Payload">The response payload.</param>
+public sealed record ForwardedResponse(Guid Id, ReadOnlyMemory<byte> Payload) : PeerMessage;

@@ -66,7 +66,7 @@ internal sealed class PeerRouter : IPeerReceiver
         _node = node;
         Nodes?.Watch(Follow);
         _transport.Start(self, cluster, this);
-        if (Nodes?.Roster is { IsChangeable: true })
+        if (Nodes?.StoredMembers is { IsChangeable: true })
         {
             Require(ClusterFeature.Membership);
         }
@@ -204,15 +204,15 @@ internal sealed class PeerRouter : IPeerReceiver
             case Heartbeat heartbeat:
                 Received(from, heartbeat);
                 break;
-            case LedPartitionsAsked:
+            case LedPartitionsQuery:
                 RefreshLed();
                 _transport.Send(from.Node, Volatile.Read(ref _led));
                 break;
             case LedPartitions led:
                 Received(from, led);
                 break;
-            case RosterTold told:
-                Nodes?.Told(told.Roster);
+            case MemberListUpdate told:
+                Nodes?.Receive(told.Roster);
                 break;
             default:
                 _node?.Received(from, message);
@@ -343,7 +343,7 @@ internal sealed class PeerRouter : IPeerReceiver
 
         if (heard.IsListDue)
         {
-            _transport.Send(from.Node, new LedPartitionsAsked());
+            _transport.Send(from.Node, new LedPartitionsQuery());
         }
     }
 

@@ -18,7 +18,7 @@ internal sealed record RecoveryState(RecoveryRequest? Request, RecoveryDecision?
     /// Reads the files at startup. With a request, the operator has declared the survivors' data directories current: none counts as
     /// stale, and this one is no longer fenced.
     /// </summary>
-    public static Result<RecoveryState> Load(IDisk disk, DataDirectory directory, IStateStore state, ref Roster roster)
+    public static Result<RecoveryState> Load(IDisk disk, DataDirectory directory, IStateStore state, ref ClusterMembers members)
     {
         var files = new RecoveryFiles(disk, directory.Path);
         var loaded = new RecoveryState(files.ReadRequest(), files.ReadDecision());
@@ -27,14 +27,14 @@ internal sealed record RecoveryState(RecoveryRequest? Request, RecoveryDecision?
             return new BrokerError(ErrorCode.InvalidConfig, $"{files.RequestPath} is damaged: run {Command} again on every survivor");
         }
 
-        if (loaded.Request is null && roster.FencedAt != Epoch.None)
+        if (loaded.Request is null && members.FencedAt != Epoch.None)
         {
             return new BrokerError(ErrorCode.InvalidConfig, $"{directory.Path}: {FencedMessage(directory.Meta.NodeId)}");
         }
 
-        if (roster.Recovery == default && RecoveryMark.Load(state, RecoveryMark.NodeKey) is var stored && stored != default)
+        if (members.Recovery == default && RecoveryMark.Load(state, RecoveryMark.NodeKey) is var stored && stored != default)
         {
-            roster = roster with { Recovery = stored, Version = 1 };
+            members = members with { Recovery = stored, Version = 1 };
         }
 
         if (loaded != None)
@@ -59,11 +59,11 @@ internal sealed record RecoveryState(RecoveryRequest? Request, RecoveryDecision?
     public static string WaitingMessage(NodeId node) => $"node {node} is recovering from a lost majority, and links only to the survivors";
 
     /// <summary>True if a peer shows that the cluster was recovered without this node's directory.</summary>
-    public bool IsFencedBy(Roster own, PeerCard peer) =>
+    public bool IsFencedBy(ClusterMembers own, PeerCard peer) =>
         Request is null && peer is { RecoveryRequest: null, Roster: { } shown } && shown.Recovery.Epoch > own.Recovery.Epoch;
 
     /// <summary>The error and remedy for a rejected peer; null if no recovery separates the two nodes.</summary>
-    public string? RefusalOf(NodeId self, Roster own, NodeId peer, PeerCard card)
+    public string? RefusalOf(NodeId self, ClusterMembers own, NodeId peer, PeerCard card)
     {
         if (Request is not null)
         {

@@ -19,20 +19,20 @@ internal static class RestoredCluster
     private static readonly byte[] UnderWayKey = StateKey.OfNode("restoring"u8);
 
     /// <summary>Performs the restore if the signal file exists, and returns whether it did. Repeated after a crash.</summary>
-    public static bool TakeSignal(IDisk disk, DataDirectory directory, IStateStore state, ref Roster? roster)
+    public static bool TakeSignal(IDisk disk, DataDirectory directory, IStateStore state, ref ClusterMembers? members)
     {
         bool isRestored = directory.IsRestored;
         if (isRestored)
         {
             int restores = state.Get(UnderWayKey) is { Length: sizeof(int) } stored
                 ? BinaryPrimitives.ReadInt32BigEndian(stored)
-                : (roster?.Restores ?? 0) + 1;
+                : (members?.Restores ?? 0) + 1;
             ResetState(state, restores);
-            if (roster is not null)
+            if (members is not null)
             {
                 // The restored metadata log may end before this member list's version, and must take precedence.
-                roster = roster with { Version = Math.Min(roster.Version, 1), Restores = restores };
-                RosterFile.Write(disk, directory, roster);
+                members = members with { Version = Math.Min(members.Version, 1), Restores = restores };
+                MembersFile.Write(disk, directory, members);
             }
 
             directory.RestoreDone();

@@ -20,9 +20,9 @@ internal sealed class EarlierRefusals
     /// Adds a rejection to those of the same producer epoch. Drops those of another epoch, and those before this batch if the producer has
     /// restarted sending from it: the producer has settled the batches that it does not resend.
     /// </summary>
-    public void Add(IProduceCallback sink, TopicPartition partition, in ProducerBatch batch)
+    public void Add(IProduceCallback callback, TopicPartition partition, in ProducerBatch batch)
     {
-        RefusedOfStream stream = _streams.GetOrCreateValue(sink);
+        RefusedOfStream stream = _streams.GetOrCreateValue(callback);
         lock (stream.Lock)
         {
             var key = new Key(partition, batch.Id.Value);
@@ -47,10 +47,10 @@ internal sealed class EarlierRefusals
     }
 
     /// <summary>Finds the sequence of the producer's earliest rejected batch on the stream; false unless it precedes this batch.</summary>
-    public bool TryFind(IProduceCallback sink, TopicPartition partition, in ProducerBatch batch, out int sequence)
+    public bool TryFind(IProduceCallback callback, TopicPartition partition, in ProducerBatch batch, out int sequence)
     {
         sequence = -1;
-        if (!_isUsed || !_streams.TryGetValue(sink, out RefusedOfStream? stream))
+        if (!_isUsed || !_streams.TryGetValue(callback, out RefusedOfStream? stream))
         {
             return false;
         }
@@ -73,9 +73,9 @@ internal sealed class EarlierRefusals
     /// Clears the rejections up to an accepted batch. Later rejections remain: those batches have not been resent yet, or were rejected
     /// while this one was in the partition's queue.
     /// </summary>
-    public void Clear(IProduceCallback sink, TopicPartition partition, in ProducerBatch batch)
+    public void Clear(IProduceCallback callback, TopicPartition partition, in ProducerBatch batch)
     {
-        if (!_isUsed || !_streams.TryGetValue(sink, out RefusedOfStream? stream))
+        if (!_isUsed || !_streams.TryGetValue(callback, out RefusedOfStream? stream))
         {
             return;
         }

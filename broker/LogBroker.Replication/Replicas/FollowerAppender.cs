@@ -15,7 +15,7 @@ internal sealed class FollowerAppender(
     SentProducers sentProducers,
     ReplicaReads reads,
     ReplicaConsistency consistency,
-    FollowerLag distance,
+    FollowerLag lag,
     ReplicaLogStart logStart,
     PeerFaults faults,
     FetchPace pace)
@@ -38,7 +38,7 @@ internal sealed class FollowerAppender(
         if (received is not { Length: > 0 } items || SentProducers.AreCarriedBy(result))
         {
             replica.Core.EntriesAppended(result, NoMarkers, replica.Core.End, isRefused: false);
-            distance.OnResponse(result.HighWatermark);
+            lag.OnResponse(result.HighWatermark);
             consistency.OnEntries([]);
             return true;
         }
@@ -82,7 +82,7 @@ internal sealed class FollowerAppender(
             producers.Store(sent, ProducerSnapshot.UpToOf(sent)); // durable with the reset
         }
 
-        distance.Forget();
+        lag.Forget();
         replica.Hooks.Each(static hook => hook.BeforeTruncate(Offset.None));
         replica.Log.Reset(start, lists);
         producers.Forget(start.Offset);
@@ -119,7 +119,7 @@ internal sealed class FollowerAppender(
         Offset end = outcome.Position.Offset;
         bool hasMarker = rows.Length > before.Length;
         replica.Core.EntriesAppended(result, hasMarker ? [.. rows.Skip(before.Length)] : NoMarkers, end, outcome.Error is not null);
-        distance.OnResponse(result.HighWatermark);
+        lag.OnResponse(result.HighWatermark);
         consistency.OnEntries(items.Span);
         replica.Env.Metrics.ReplicatedBytes.Add(items.Length);
         pace.OnReceived(items.Length, result.HighWatermark);

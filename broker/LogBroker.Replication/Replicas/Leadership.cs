@@ -16,7 +16,7 @@ internal sealed class Leadership(
     PendingAcks acks,
     ReplicaConsistency consistency,
     ReplicaLogStart logStart,
-    FollowerLag distance)
+    FollowerLag lag)
 {
     private readonly TaskCompletionSource _served = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private EpochRow? _pendingMarker; // waits while the disk is full
@@ -94,7 +94,7 @@ internal sealed class Leadership(
         producers.OnLeadershipLost();
         if (replica.HasServed)
         {
-            distance.OnLeadershipLost();
+            lag.OnLeadershipLost();
         }
 
         replica.HasServed = false;
@@ -146,7 +146,7 @@ internal sealed class Leadership(
         }
 
         replica.HasServed = true;
-        distance.OnAllCommitted();
+        lag.OnAllCommitted();
         Array.ForEach(replica.Hooks.Checks, static check => check.Begin());
         replica.Publish(new ReplicaView(replica.Self.Id, replica.Core.Epoch, true, "") { ServesSince = replica.Core.Epoch });
         _served.TrySetResult();

@@ -15,7 +15,7 @@ internal sealed class LeadershipChecks(ReplicaContext replica)
     public Task<bool> Request()
     {
         var done = new TaskCompletionSource<bool>(TaskCreationOptions.RunContinuationsAsynchronously);
-        replica.Turns.Post(() =>
+        replica.Scheduler.Post(() =>
         {
             bool leads = replica.Core.MayServe || (replica.Core.HoldsLeadership && replica.HasServed); // R33: also between epochs
             if (replica.Life == ReplicaLife.Stopped || !leads)

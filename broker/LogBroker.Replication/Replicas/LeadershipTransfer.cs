@@ -35,7 +35,7 @@ internal sealed class LeadershipTransfer(ReplicaContext replica)
     public Task<bool> Begin(NodeId to, int waitMs, bool must)
     {
         var done = new TaskCompletionSource<bool>(TaskCreationOptions.RunContinuationsAsynchronously);
-        replica.Turns.Post(() =>
+        replica.Scheduler.Post(() =>
         {
             if (replica.Life == ReplicaLife.Stopped || !replica.Core.HoldsLeadership || _pending is not null || replica.Voters.Count == 1)
             {

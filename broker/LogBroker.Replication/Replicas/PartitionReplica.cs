@@ -122,13 +122,13 @@ internal sealed class PartitionReplica
     public bool HasLeader => _replica.HasLeader;
 
     /// <summary>Schedules this replica's polls. Any thread.</summary>
-    public ReplicaScheduler Turns => _replica.Turns;
+    public ReplicaScheduler Scheduler => _replica.Scheduler;
 
     /// <summary>Runs an action in the next poll. Any thread.</summary>
-    public void Post(Action action) => Turns.Post(action);
+    public void Post(Action action) => Scheduler.Post(action);
 
     /// <summary>Schedules a poll. Any thread.</summary>
-    public void Schedule() => Turns.Schedule();
+    public void Schedule() => Scheduler.Schedule();
 
     /// <summary>Receives peer messages and durability notifications. Any thread.</summary>
     public ReplicaInbox Inbox { get; }
@@ -184,20 +184,20 @@ internal sealed class PartitionReplica
     public int ProducersRemembered => _producers.Table.Count;
 
     /// <summary>Accepts a batch; the result goes to the callback. Completes when the queue has capacity for more. Any thread.</summary>
-    public ValueTask Produce(in ProduceCommand command, BatchBuffer batch, IProduceCallback sink, bool isInternal) =>
-        _appends.Produce(command, batch, sink, isInternal);
+    public ValueTask Produce(in ProduceCommand command, BatchBuffer batch, IProduceCallback callback, bool isInternal) =>
+        _appends.Produce(command, batch, callback, isInternal);
 
     /// <summary>An election tick. Any thread.</summary>
-    public void Tick(bool isLeaderHeard) => Inbox.Tick(isLeaderHeard);
+    public void Tick(bool isLeaderReachable) => Inbox.Tick(isLeaderReachable);
 
     /// <summary>Durably stores the id of a later reassignment that includes this replica (R39). Any thread.</summary>
     public Task KeepFor(long change) => _vote.KeepFor(change);
 
     /// <summary>If there has never been a leader, lets the preferred one campaign before the election timeout. Any thread.</summary>
-    public void BeginWithoutLeader() => Turns.Post(Core.CampaignSoon);
+    public void BeginWithoutLeader() => Scheduler.Post(Core.CampaignSoon);
 
     /// <summary>Resends the current fetch, to recover from silently lost messages. Any thread.</summary>
-    public void Refresh() => Turns.Post(() =>
+    public void Refresh() => Scheduler.Post(() =>
     {
         Lag.OnIdle();
         Core.Refresh();
@@ -213,16 +213,16 @@ internal sealed class PartitionReplica
     public Task<bool> Leave(NodeId to, int waitMs, bool must) => _leadership.Transfer.Begin(to, waitMs, must);
 
     /// <summary>Schedules an update of <see cref="Progress"/>. Any thread.</summary>
-    public void UpdateProgress() => Turns.Post(_leadership.Progress.Update);
+    public void UpdateProgress() => Scheduler.Post(_leadership.Progress.Update);
 
     /// <summary>Schedules retention, expiry and snapshot checks. Any thread.</summary>
-    public void Maintain() => Turns.Post(_maintenance.Maintain);
+    public void Maintain() => Scheduler.Post(_maintenance.Maintain);
 
     /// <summary>Stores the high watermark, a hint for the next start. Any thread.</summary>
-    public void StoreHighWatermark() => Turns.Post(_maintenance.StoreHighWatermark);
+    public void StoreHighWatermark() => Scheduler.Post(_maintenance.StoreHighWatermark);
 
     /// <summary>Applies a new configuration, partition count or target assignment. Any thread.</summary>
-    public void Configure(TopicInfo topic) => Turns.Post(() =>
+    public void Configure(TopicInfo topic) => Scheduler.Post(() =>
     {
         if (IsStopped)
         {
@@ -248,7 +248,7 @@ internal sealed class PartitionReplica
     /// <summary>Rejects new batches; completes when all pending ones have a result. Any thread.</summary>
     public Task Drain()
     {
-        Turns.Post(() =>
+        Scheduler.Post(() =>
         {
             _replica.Life = _replica.Life == ReplicaLife.Running ? ReplicaLife.Stopping : _replica.Life;
             if (IsStopped)
@@ -277,7 +277,7 @@ internal sealed class PartitionReplica
         Stop("the node is stopping");
         Log.Close();
         _producers.StoreAtClose(hasServed);
-        Turns.Close();
+        Scheduler.Close();
     }
 
     /// <summary>Releases everything immediately. Completes when only outstanding slices still hold files. Any thread.</summary>
@@ -285,7 +285,7 @@ internal sealed class PartitionReplica
     public Task Retire(string? reason = null)
     {
         var done = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
-        Turns.Post(() =>
+        Scheduler.Post(() =>
         {
             _replica.IsTopicDeleted = reason is null;
             if (!IsStopped)
@@ -298,7 +298,7 @@ internal sealed class PartitionReplica
                 Log.Dispose();
             }
 
-            Turns.Close();
+            Scheduler.Close();
             _drained.TrySetResult();
             done.SetResult();
         });
@@ -321,7 +321,7 @@ internal sealed class PartitionReplica
         }
 
         _sentProducers.Drop();
-        Turns.RunPosted();
+        Scheduler.RunPosted();
         Hooks.Each(static hook => hook.OnPoll());
         if (!_leadership.IsHolding())
         {

@@ -25,12 +25,12 @@ internal sealed class ReplicaAppends(ReplicaContext replica, ReplicaProducers pr
     private Memory<byte>[] _batches = new Memory<byte>[16];
 
     /// <summary>Validates a batch in place and queues it. Any thread; the result goes to the callback.</summary>
-    public ValueTask Produce(in ProduceCommand command, BatchBuffer batch, IProduceCallback sink, bool isInternal)
+    public ValueTask Produce(in ProduceCommand command, BatchBuffer batch, IProduceCallback callback, bool isInternal)
     {
         TopicInfo topic = replica.Topic;
         var entry = new ProduceEntry
         {
-            Sink = sink,
+            Sink = callback,
             CorrelationId = command.CorrelationId,
             Acks = command.Acks,
             LeaderEpoch = command.LeaderEpoch,
@@ -65,11 +65,11 @@ internal sealed class ReplicaAppends(ReplicaContext replica, ReplicaProducers pr
         _queue.Put(entry);
         if (command.IsOnlyInFlight && entry.Buffer.Length <= InlineBytesMax)
         {
-            replica.Turns.PollOrSchedule();
+            replica.Scheduler.PollOrSchedule();
         }
         else
         {
-            replica.Turns.ScheduleSubmitted();
+            replica.Scheduler.ScheduleSubmitted();
         }
 
         return _queue.WhenCapacity();

@@ -19,11 +19,11 @@ internal sealed class ReplicaConsistency(ReplicaContext replica)
         new Offset(Volatile.Read(ref _consistentFrom)), Offset.Min(replica.Log.SupersededUpto, replica.Log.Bounds.End));
 
     /// <summary>Requests the leader's high watermark if this follower does not know that it has all committed records.</summary>
-    public void RequestWatermark() => replica.Turns.Post(() =>
+    public void RequestWatermark() => replica.Scheduler.Post(() =>
     {
         if (replica.Life == ReplicaLife.Running && !replica.Core.IsLeader && _consistentFrom == long.MaxValue)
         {
-            replica.Core.AskForWatermark();
+            replica.Core.RequestWatermark();
         }
     });
 

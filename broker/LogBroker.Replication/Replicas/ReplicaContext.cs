@@ -7,10 +7,10 @@ namespace LogBroker.Replication;
 /// <summary>
 /// State shared by the components of one replica: its log, Raft core, topic and published leader state. Each component owns the rest.
 /// Ownership: <see cref="Core"/> and all mutations belong to the partition's loop. Any thread may read the topic, the leader state, the
-/// voters, the lifecycle stage and what the log publishes, and may use <see cref="Turns"/>.
+/// voters, the lifecycle stage and what the log publishes, and may use <see cref="Scheduler"/>.
 /// </summary>
 internal sealed class ReplicaContext(
-    ReplicaEnvironment env, ReplicaScheduler turns, PartitionLog log, RaftCore core, ReplicaIdentity identity)
+    ReplicaEnvironment env, ReplicaScheduler scheduler, PartitionLog log, RaftCore core, ReplicaIdentity identity)
 {
     private ReplicaView _view = ReplicaView.Starting;
     private TopicInfo _topic = null!;
@@ -22,7 +22,7 @@ internal sealed class ReplicaContext(
 
     public LocalNode Self { get; } = env.Self;
 
-    public ReplicaScheduler Turns => turns;
+    public ReplicaScheduler Scheduler => scheduler;
 
     public PartitionLog Log => log;
 
@@ -125,25 +125,25 @@ internal sealed class ReplicaContext(
 
     /// <summary>The error for a leader-only request, or null if this replica may serve it.</summary>
     /// <param name="view">The leader state on which the response is based.</param>
-    /// <param name="asked">The leader epoch that the caller expects, or none.</param>
-    public BrokerError? RefusalOfLeader(ReplicaView view, Epoch asked)
+    /// <param name="requested">The leader epoch that the caller expects, or none.</param>
+    public BrokerError? RefusalOfLeader(ReplicaView view, Epoch requested)
     {
         if (log.Damage is not null)
         {
             return Quarantined();
         }
 
-        return view.Serves ? PartitionErrors.CheckEpoch(Name, asked, view) : NotLeader(view);
+        return view.Serves ? PartitionErrors.CheckEpoch(Name, requested, view) : NotLeader(view);
     }
 
     /// <summary>
     /// The error for a read, or null. Records below any replica's high watermark are committed (R29), so a new leader serves them
     /// immediately, and a follower does if the caller allows it.
     /// </summary>
-    public BrokerError? RefusalOfRead(ReplicaView view, Epoch asked, bool allowsFollower)
+    public BrokerError? RefusalOfRead(ReplicaView view, Epoch requested, bool allowsFollower)
     {
         bool mayRead = view.Serves || view.Leader == env.Self.Id || (allowsFollower && Life == ReplicaLife.Running);
-        return !mayRead || log.Damage is not null ? RefusalOfLeader(view, asked) : PartitionErrors.CheckEpoch(Name, asked, view);
+        return !mayRead || log.Damage is not null ? RefusalOfLeader(view, requested) : PartitionErrors.CheckEpoch(Name, requested, view);
     }
 
     public BrokerError NotLeader(ReplicaView view) => PartitionErrors.NotLeader(Name, view, env.ClientAddressOf(view.Leader));

@@ -20,7 +20,7 @@ internal sealed class ReplicaInbox(ReplicaContext replica) : IFlushListener
     private FlushMark? _flushed;
     private int _mailCount;
     private int _tickIsDue;
-    private bool _isLeaderHeard;
+    private bool _isLeaderReachable;
 
     /// <summary>Queues a peer message, and takes ownership of its buffer.</summary>
     public void Deliver(PeerIdentity from, PartitionMessage message)
@@ -33,14 +33,14 @@ internal sealed class ReplicaInbox(ReplicaContext replica) : IFlushListener
         }
 
         _mail.Enqueue(new PeerMail(from, message));
-        replica.Turns.ScheduleSubmitted();
+        replica.Scheduler.ScheduleSubmitted();
     }
 
     /// <summary>A hard state of this replica is durable. On the thread that wrote it.</summary>
     public void HardStateWritten(HardState state)
     {
         _written.Enqueue(state);
-        replica.Turns.Schedule();
+        replica.Scheduler.Schedule();
     }
 
     /// <summary>A group commit made the log durable up to a mark. On the flush thread; a later mark supersedes an earlier one.</summary>
@@ -51,22 +51,22 @@ internal sealed class ReplicaInbox(ReplicaContext replica) : IFlushListener
             _flushed = mark;
         }
 
-        replica.Turns.Schedule();
+        replica.Scheduler.Schedule();
     }
 
     /// <summary>An election tick. Ticks that the loop misses are dropped, so a starved loop causes no elections.</summary>
-    public void Tick(bool isLeaderHeard)
+    public void Tick(bool isLeaderReachable)
     {
-        Volatile.Write(ref _isLeaderHeard, isLeaderHeard);
+        Volatile.Write(ref _isLeaderReachable, isLeaderReachable);
         Volatile.Write(ref _tickIsDue, 1);
-        replica.Turns.Schedule();
+        replica.Scheduler.Schedule();
     }
 
     /// <summary>A node that may lead the partition has become unreachable.</summary>
-    public void LeaderGone(NodeId node) => replica.Turns.Post(() => replica.Core.LeaderGone(node));
+    public void LeaderGone(NodeId node) => replica.Scheduler.Post(() => replica.Core.LeaderGone(node));
 
     /// <summary>A node reports that it leads the partition.</summary>
-    public void LeaderHeard(NodeId leader, Epoch epoch) => replica.Turns.Post(() => replica.Core.OnLeaderClaim(leader, epoch));
+    public void LeaderHeard(NodeId leader, Epoch epoch) => replica.Scheduler.Post(() => replica.Core.OnLeaderClaim(leader, epoch));
 
     /// <summary>The link to a peer was reconnected; messages in flight in either direction may be lost.</summary>
     public void LinkUp(NodeId peer)
@@ -77,7 +77,7 @@ internal sealed class ReplicaInbox(ReplicaContext replica) : IFlushListener
             return;
         }
 
-        replica.Turns.Post(() =>
+        replica.Scheduler.Post(() =>
         {
             replica.Core.PeerLost(peer);
             if (replica.Core.Leader == peer)
@@ -120,7 +120,7 @@ internal sealed class ReplicaInbox(ReplicaContext replica) : IFlushListener
 
         VoterLists lists = replica.Core.Lists;
         PeerRouter peers = replica.Env.Peers;
-        return new RaftTick(Volatile.Read(ref _isLeaderHeard), peers.CountReachable(lists.Voters), peers.CountReachable(lists.Next));
+        return new RaftTick(Volatile.Read(ref _isLeaderReachable), peers.CountReachable(lists.Voters), peers.CountReachable(lists.Next));
     }
 }
 

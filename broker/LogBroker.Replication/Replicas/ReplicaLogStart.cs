@@ -43,7 +43,7 @@ internal sealed class ReplicaLogStart(ReplicaContext replica, ReplicaProducers p
     public Task<Result<Offset>> DeleteRecords(Offset before, bool validateOnly)
     {
         var done = new TaskCompletionSource<Result<Offset>>(TaskCreationOptions.RunContinuationsAsynchronously);
-        replica.Turns.Post(() =>
+        replica.Scheduler.Post(() =>
         {
             Offset wanted = before == Offset.None ? replica.Core.HighWatermark : before;
             BrokerError? error = RefusalOf(wanted, validateOnly);

@@ -96,7 +96,7 @@ internal sealed class ReplicaOutbox(ReplicaContext replica, SentProducers produc
 
         if (!replica.Env.Peers.HasCapacity(peer.Voter, isCatchUp))
         {
-            replica.Env.Peers.WaitForCapacity(peer.Voter, replica.Turns);
+            replica.Env.Peers.WaitForCapacity(peer.Voter, replica.Scheduler);
             return;
         }
 
@@ -139,7 +139,7 @@ internal sealed class ReplicaOutbox(ReplicaContext replica, SentProducers produc
                 taken = () => EndColdRead(request, e);
             }
 
-            replica.Turns.Post(taken);
+            replica.Scheduler.Post(taken);
             return true;
         });
     }

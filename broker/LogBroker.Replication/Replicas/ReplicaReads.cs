@@ -76,7 +76,7 @@ internal sealed class ReplicaReads(ReplicaContext replica)
     }
 
     /// <summary>Resolves a position in this partition to an offset.</summary>
-    public Result<OffsetAnswer> FindOffset(LogQuery query)
+    public Result<FoundOffset> FindOffset(LogQuery query)
     {
         ReplicaView view = replica.View;
         if (replica.RefusalOfLeader(view, query.LeaderEpoch) is { } error)
@@ -84,7 +84,7 @@ internal sealed class ReplicaReads(ReplicaContext replica)
             return error;
         }
 
-        Result<OffsetAnswer> found = FindOffset(query, view);
+        Result<FoundOffset> found = FindOffset(query, view);
         return found.IsOk ? found.Value with { RecordEpoch = replica.Log.Epochs.At(found.Value.Offset) } : found;
     }
 
@@ -170,7 +170,7 @@ internal sealed class ReplicaReads(ReplicaContext replica)
             : new EpochEnd(epoch, epochs.Markers.IsEmpty ? logEnd : epochs.Markers[0].Start);
     }
 
-    private Result<OffsetAnswer> FindOffset(LogQuery query, ReplicaView view)
+    private Result<FoundOffset> FindOffset(LogQuery query, ReplicaView view)
     {
         LogBounds bounds = replica.Log.Bounds;
         Offset start = bounds.LogStart;
@@ -178,11 +178,11 @@ internal sealed class ReplicaReads(ReplicaContext replica)
         switch (query.Kind)
         {
             case LogQueryKind.AfterStart when query.Value >= 0:
-                return new OffsetAnswer(query.Value < end - start ? start + query.Value : end, -1, view.Epoch);
+                return new FoundOffset(query.Value < end - start ? start + query.Value : end, -1, view.Epoch);
             case LogQueryKind.BeforeEnd when query.Value >= 0:
-                return new OffsetAnswer(query.Value < end - start ? end - query.Value : start, -1, view.Epoch);
+                return new FoundOffset(query.Value < end - start ? end - query.Value : start, -1, view.Epoch);
             case LogQueryKind.Offset when query.Value >= start.Value && query.Value <= end.Value:
-                return new OffsetAnswer(new Offset(query.Value), -1, view.Epoch);
+                return new FoundOffset(new Offset(query.Value), -1, view.Epoch);
             case LogQueryKind.Offset:
                 return PartitionErrors.OutOfRange(replica.Name, query.Value, start, end);
             case LogQueryKind.Timestamp:
@@ -190,14 +190,14 @@ internal sealed class ReplicaReads(ReplicaContext replica)
             case LogQueryKind.LargestTimestamp:
                 Result<TimestampHit?> largest = replica.Log.FindLargestTimestamp(end);
                 return largest.IsOk
-                    ? new OffsetAnswer(largest.Value?.Offset ?? Offset.None, largest.Value?.TimestampMs ?? -1, view.Epoch)
+                    ? new FoundOffset(largest.Value?.Offset ?? Offset.None, largest.Value?.TimestampMs ?? -1, view.Epoch)
                     : largest.Error;
             default:
                 return new BrokerError(ErrorCode.InvalidArgument, $"position: {query.Value} records must not be negative");
         }
     }
 
-    private Result<OffsetAnswer> FindTimestamp(long timestampMs, Offset end, ReplicaView view)
+    private Result<FoundOffset> FindTimestamp(long timestampMs, Offset end, ReplicaView view)
     {
         Result<TimestampHit?> found = replica.Log.FindTimestamp(timestampMs, end);
         if (!found.IsOk)
@@ -207,10 +207,10 @@ internal sealed class ReplicaReads(ReplicaContext replica)
 
         if (found.Value is { } hit)
         {
-            return new OffsetAnswer(hit.Offset, hit.TimestampMs, view.Epoch);
+            return new FoundOffset(hit.Offset, hit.TimestampMs, view.Epoch);
         }
 
         // A log that was closed meanwhile has nothing either.
-        return replica.RefusalOfLeader(replica.View, Epoch.None) is { } error ? error : new OffsetAnswer(end, -1, view.Epoch);
+        return replica.RefusalOfLeader(replica.View, Epoch.None) is { } error ? error : new FoundOffset(end, -1, view.Epoch);
     }
 }

@@ -34,7 +34,7 @@ internal sealed class ReplicaVote(ReplicaContext replica, ReplicaProducers produ
     public Task KeepFor(long change)
     {
         var done = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
-        replica.Turns.Post(() =>
+        replica.Scheduler.Post(() =>
         {
             if (replica.Life == ReplicaLife.Stopped || change <= _madeFor)
             {
@@ -43,7 +43,7 @@ internal sealed class ReplicaVote(ReplicaContext replica, ReplicaProducers produ
             }
 
             Write(Math.Max(change, _written.MadeFor));
-            replica.Env.Threads.HardStates.RequestSync(() => replica.Turns.Post(() =>
+            replica.Env.Threads.HardStates.RequestSync(() => replica.Scheduler.Post(() =>
             {
                 _madeFor = Math.Max(change, _madeFor);
                 replica.Core.KeptFor(_madeFor);

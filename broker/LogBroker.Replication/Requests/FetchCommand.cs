@@ -36,7 +36,7 @@ public readonly record struct FetchedItem(
     Epoch LeaderEpoch);
 
 /// <summary>A fetch response, in request order. Dispose it when its bytes were written.</summary>
-public sealed class FetchAnswer(FetchedItem[] items) : IDisposable
+public sealed class FetchedSlices(FetchedItem[] items) : IDisposable
 {
     /// <summary>One per partition of the request.</summary>
     public ReadOnlySpan<FetchedItem> Items => items;

@@ -36,7 +36,7 @@ public readonly record struct LogQuery(LogQueryKind Kind, long Value)
 /// <param name="Offset">The offset.</param>
 /// <param name="TimestampMs">The timestamp of the record there when a time was asked for, else -1.</param>
 /// <param name="LeaderEpoch">The epoch of the leader that responded.</param>
-public readonly record struct OffsetAnswer(Offset Offset, long TimestampMs, Epoch LeaderEpoch)
+public readonly record struct FoundOffset(Offset Offset, long TimestampMs, Epoch LeaderEpoch)
 {
     /// <summary>If requested, the milliseconds since the first record at or after the offset was appended; 0 if there is none.</summary>
     public long AgeMs { get; init; }

@@ -48,17 +48,17 @@ internal sealed record BrokerOptions
     /// <summary>One sentence for each port that other machines can reach without encryption or authentication.</summary>
     public IReadOnlyList<string> OpenPorts =>
     [
-        .. from port in ((IEnumerable<(ListenerKind Door, Listener Listener, IReadOnlyList<IPEndPoint> At)>)
+        .. from port in ((IEnumerable<(ListenerKind Kind, Listener Listener, IReadOnlyList<IPEndPoint> At)>)
                [
                    (ListenerKind.Grpc, Security.DefaultListener, GrpcEndPoints),
                    (ListenerKind.Kafka, Security.DefaultListener, KafkaEndPoints),
                    (ListenerKind.Http, Security.DefaultListener, HttpEndPoints),
-                   .. ListenerPorts.Select(named => (named.Door, named.Listener, named.EndPoints)),
+                   .. ListenerPorts.Select(named => (named.Kind, named.Listener, named.EndPoints)),
                ])
            from at in port.At
            let security = port.Listener.Security
            where (security.AllowsAnonymous || !security.UsesTls) && !IPAddress.IsLoopback(at.Address)
-           select $"the {port.Door.Name} port {at} has no "
+           select $"the {port.Kind.Name} port {at} has no "
                + (security.UsesTls ? "authentication" : security.AllowsAnonymous ? "TLS and no authentication" : "TLS"),
         .. OpenPeerPorts(Cluster?.EndPoints ?? []),
     ];

@@ -3,16 +3,16 @@ using LogBroker.Protocol;
 namespace LogBroker.Server;
 
 /// <summary>The state of the client of one connection.</summary>
-/// <param name="visit">The connection.</param>
+/// <param name="connection">The connection.</param>
 /// <param name="tls">The TLS peer, or null.</param>
 /// <param name="names">Cache of strings that recur in requests.</param>
-internal sealed class KafkaClient(ClientConnection visit, TlsPeer? tls, NameCache names)
+internal sealed class KafkaClient(ClientConnection connection, TlsPeer? tls, NameCache names)
 {
     /// <summary>The client's address in Kafka's format, with a leading slash.</summary>
-    public string Host { get; } = "/" + visit.Host;
+    public string Host { get; } = "/" + connection.Host;
 
     /// <summary>The authentication state.</summary>
-    public KafkaAuthentication Auth { get; } = new(visit, tls);
+    public KafkaAuthentication Auth { get; } = new(connection, tls);
 
     /// <summary>Cache of strings that recur in requests.</summary>
     public NameCache Names => names;

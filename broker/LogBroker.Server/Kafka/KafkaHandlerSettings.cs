@@ -12,7 +12,7 @@ internal sealed record KafkaHandlerSettings
     public required EffectiveConfig Config { get; init; }
 
     /// <summary>Authenticates callers.</summary>
-    public required Authenticator Gate { get; init; }
+    public required Authenticator Authenticator { get; init; }
 
     /// <summary>The name of the listener whose clients the handlers serve.</summary>
     public string ListenerName { get; init; } = Listener.DefaultName;

@@ -10,7 +10,7 @@ namespace LogBroker.Server;
 /// </summary>
 internal sealed class GrpcPorts(BrokerOptions options, Authenticator gate)
 {
-    private volatile ListenerPort[] _named = [.. options.ListenerPorts.Where(port => port.Door == ListenerKind.Grpc)];
+    private volatile ListenerPort[] _named = [.. options.ListenerPorts.Where(port => port.Kind == ListenerKind.Grpc)];
 
     /// <summary>Where the default listener listens.</summary>
     public IReadOnlyList<IPEndPoint> Default { get; private set; } = options.GrpcEndPoints;

@@ -5,16 +5,16 @@ using LogBroker.Replication;
 namespace LogBroker.Server;
 
 /// <summary>The gRPC or Kafka port of a named listener, as configured and checked. Immutable.</summary>
-/// <param name="Door">The API that it serves.</param>
+/// <param name="Kind">The API that it serves.</param>
 /// <param name="Listener">Its name and security.</param>
 /// <param name="EndPoints">Where it listens.</param>
 /// <param name="Advertised">The address for clients. Port 0 stands for the port that will be bound.</param>
-internal sealed record ListenerPort(ListenerKind Door, Listener Listener, IReadOnlyList<IPEndPoint> EndPoints, HostPort Advertised)
+internal sealed record ListenerPort(ListenerKind Kind, Listener Listener, IReadOnlyList<IPEndPoint> EndPoints, HostPort Advertised)
 {
     private const int NameCharsMax = 32;
 
     /// <summary>The key that configures it.</summary>
-    public ConfigKey Key => Door == ListenerKind.Grpc ? ListenerKeys.Grpc : ListenerKeys.Kafka;
+    public ConfigKey Key => Kind == ListenerKind.Grpc ? ListenerKeys.Grpc : ListenerKeys.Kafka;
 
     /// <summary>The same port after it was bound.</summary>
     public ListenerPort BoundTo(IReadOnlyList<IPEndPoint> bound) =>
@@ -22,7 +22,7 @@ internal sealed record ListenerPort(ListenerKind Door, Listener Listener, IReadO
 
     /// <summary>The addresses that a node registers for these ports.</summary>
     public static ListenerAddresses AddressesOf(IEnumerable<ListenerPort> ports) => ports.Aggregate(
-        default(ListenerAddresses), (addresses, port) => addresses.With(port.Door.Name, port.Listener.Name, $"{port.Advertised}"));
+        default(ListenerAddresses), (addresses, port) => addresses.With(port.Kind.Name, port.Listener.Name, $"{port.Advertised}"));
 
     /// <summary>Reads the ports of all named listeners. They must differ from each other and from <paramref name="taken"/>.</summary>
     public static ListenerPort[] From(EffectiveConfig config, IEnumerable<IPEndPoint> taken, List<ConfigFault> faults)

@@ -12,20 +12,20 @@ internal static class MemberListTranslation
     public static Wire.Card ToWire(PeerCard card) => new()
     {
         Address = card.Address,
-        Roster = card.Roster is { } roster ? ToWire(roster) : null,
+        Roster = card.Roster is { } members ? ToWire(members) : null,
         RecoveryRequest = card.RecoveryRequest is { } request ? PeerTranslation.ToWire(request) : ByteString.Empty,
     };
 
-    public static Wire.Roster ToWire(Roster roster) => new()
+    public static Wire.Roster ToWire(ClusterMembers members) => new()
     {
-        ClusterId = PeerTranslation.ToWire(roster.Cluster.Value),
-        FormedWith = { roster.FormedWith.Select(v => ToWire(v.Node, v.Directory)) },
-        Members = { roster.Members.Select(m => new Wire.Roster.Types.Member { NodeId = m.Node.Value, Address = m.PeerAddress }) },
-        Removed = { roster.Removed.Select(r => ToWire(r.Node, r.Directory)) },
-        Version = roster.Version,
-        History = roster.Restores + 1 ?? 0,
-        RecoveryEpoch = roster.Recovery.Epoch.Value,
-        RecoveryId = roster.Recovery == default ? ByteString.Empty : PeerTranslation.ToWire(roster.Recovery.Id),
+        ClusterId = PeerTranslation.ToWire(members.Cluster.Value),
+        FormedWith = { members.FormedWith.Select(v => ToWire(v.Node, v.Directory)) },
+        Members = { members.Members.Select(m => new Wire.Roster.Types.Member { NodeId = m.Node.Value, Address = m.PeerAddress }) },
+        Removed = { members.Removed.Select(r => ToWire(r.Node, r.Directory)) },
+        Version = members.Version,
+        History = members.Restores + 1 ?? 0,
+        RecoveryEpoch = members.Recovery.Epoch.Value,
+        RecoveryId = members.Recovery == default ? ByteString.Empty : PeerTranslation.ToWire(members.Recovery.Id),
     };
 
     public static WireVoter ToWire(NodeId node, DirectoryId directory) =>
@@ -34,24 +34,24 @@ internal static class MemberListTranslation
     /// <summary>Reads a peer's card and checks it against the cluster id that the peer reported, if any.</summary>
     public static PeerCard ToCard(Wire.Card card, ClusterId? cluster)
     {
-        Roster? roster = card.Roster is null ? null : ToRoster(card.Roster);
+        ClusterMembers? members = card.Roster is null ? null : ToRoster(card.Roster);
         Guid? request = card.RecoveryRequest.IsEmpty ? null : PeerTranslation.Id(card.RecoveryRequest, "recovery_request");
-        return roster is null || cluster is null || roster.Cluster == cluster
-            ? new PeerCard(PeerChecks.Text(card.Address, "address"), roster) { RecoveryRequest = request }
-            : throw PeerViolation.Because($"the member list of cluster {roster.Cluster} as a node of cluster {cluster}");
+        return members is null || cluster is null || members.Cluster == cluster
+            ? new PeerCard(PeerChecks.Text(card.Address, "address"), members) { RecoveryRequest = request }
+            : throw PeerViolation.Because($"the member list of cluster {members.Cluster} as a node of cluster {cluster}");
     }
 
-    public static Roster ToRoster(Wire.Roster wire)
+    public static ClusterMembers ToRoster(Wire.Roster wire)
     {
-        var roster = new Roster(
+        var roster = new ClusterMembers(
             new ClusterId(PeerTranslation.Id(wire.ClusterId, "cluster_id")),
             ToVoters(wire.FormedWith),
             [
-                .. PeerChecks.AtMost(wire.Members, "members", Roster.NodesMax)
+                .. PeerChecks.AtMost(wire.Members, "members", ClusterMembers.NodesMax)
                     .Select(m => new ClusterNode(PeerChecks.SomeNode(m.NodeId), PeerChecks.Text(m.Address, "address"))),
             ],
             [
-                .. PeerChecks.AtMost(wire.Removed, "removed", Roster.NodesMax)
+                .. PeerChecks.AtMost(wire.Removed, "removed", ClusterMembers.NodesMax)
                     .Select(r => new RemovedDisk(PeerChecks.SomeNode(r.NodeId), DirectoryOf(r))),
             ],
             PeerChecks.Count(wire.Version, "version"))

@@ -9,7 +9,7 @@ namespace LogBroker.Server;
 /// <summary>Converts reassignment messages to and from protobuf, and validates what it reads. Pure.</summary>
 internal static class MoveTranslation
 {
-    public static Wire.VotersTold ToWire(VotersTold told) => new()
+    public static Wire.VotersTold ToWire(VotersReport told) => new()
     {
         Outcomes =
         {
@@ -24,14 +24,14 @@ internal static class MoveTranslation
         },
     };
 
-    public static VotersTold ToMessage(Wire.VotersTold told) => new(
+    public static VotersReport ToMessage(Wire.VotersTold told) => new(
     [
-        .. PeerChecks.AtMost(told.Outcomes, "outcomes", VotersTold.OutcomesMax).Select(o => new ReportedVoters(
+        .. PeerChecks.AtMost(told.Outcomes, "outcomes", VotersReport.OutcomesMax).Select(o => new ReportedVoters(
             PeerTranslation.Partition(o.TopicId, o.Partition),
             new SettledVoters(PeerChecks.Epoch(o.Epoch), new ReplicaAssignment(ListOf(o.Nodes), PeerChecks.Change(o.Change))))),
     ]);
 
-    public static Wire.LoadsTold ToWire(LoadsTold told) => new()
+    public static Wire.LoadsTold ToWire(LoadsReport told) => new()
     {
         Round = told.Round,
         Last = told.IsLast,
@@ -48,10 +48,10 @@ internal static class MoveTranslation
         },
     };
 
-    public static LoadsTold ToMessage(Wire.LoadsTold told) => new(
+    public static LoadsReport ToMessage(Wire.LoadsTold told) => new(
         told.Round,
         [
-            .. PeerChecks.AtMost(told.Loads, "loads", LoadsTold.LoadsMax).Select(l => new PartitionLoad(
+            .. PeerChecks.AtMost(told.Loads, "loads", LoadsReport.LoadsMax).Select(l => new PartitionLoad(
                 PeerTranslation.Partition(l.TopicId, l.Partition), Math.Max(0, l.Bytes), l.InSync, l.Move is null ? null : ToMove(l.Move))),
         ],
         told.Last);

@@ -18,37 +18,37 @@ internal static class PeerTranslation
     {
         PartitionMessage replica => new PeerFrame(PeerFrameKind.Replica, message, ToWire(replica)),
         LedPartitions led => new PeerFrame(PeerFrameKind.Led, message, ToWire(led)),
-        LedPartitionsAsked => new PeerFrame(PeerFrameKind.LedAsked, message, new Wire.LedAsked()),
-        PartitionEndsAsked asked => new PeerFrame(PeerFrameKind.LedAsked, message, ToWire(asked)),
-        PartitionEndsTold told => new PeerFrame(PeerFrameKind.EndsTold, message, ToWire(told)),
-        DoorAsked asked => new PeerFrame(PeerFrameKind.LedAsked, message, new Wire.LedAsked
+        LedPartitionsQuery => new PeerFrame(PeerFrameKind.LedAsked, message, new Wire.LedAsked()),
+        PartitionEndsQuery requested => new PeerFrame(PeerFrameKind.LedAsked, message, ToWire(requested)),
+        PartitionEndsReport told => new PeerFrame(PeerFrameKind.EndsTold, message, ToWire(told)),
+        ForwardedRequest requested => new PeerFrame(PeerFrameKind.LedAsked, message, new Wire.LedAsked
         {
-            DoorId = ToWire(asked.Id),
-            DoorQuestion = ByteString.CopyFrom(asked.Question.Span),
+            DoorId = ToWire(requested.Id),
+            DoorQuestion = ByteString.CopyFrom(requested.Payload.Span),
         }),
-        DoorAnswered answered => new PeerFrame(PeerFrameKind.DoorAnswered, message, new Wire.DoorAnswered
+        ForwardedResponse completed => new PeerFrame(PeerFrameKind.DoorAnswered, message, new Wire.DoorAnswered
         {
-            Id = ToWire(answered.Id),
-            Answer = ByteString.CopyFrom(answered.Answer.Span),
+            Id = ToWire(completed.Id),
+            Answer = ByteString.CopyFrom(completed.Payload.Span),
         }),
-        FormingAsked => new PeerFrame(PeerFrameKind.FormingAsked, message, new Wire.FormingAsked()),
-        OffsetsTopicAsked => new PeerFrame(PeerFrameKind.OffsetsTopicAsked, message, new Wire.OffsetsTopicAsked()),
-        FeatureAsked asked => new PeerFrame(
-            PeerFrameKind.FeatureAsked, message, new Wire.FeatureAsked { Feature = ClusterFeatureName.Of(asked.Feature) }),
-        FormingAnswered answered => new PeerFrame(PeerFrameKind.FormingAnswered, message, new Wire.FormingAnswered
+        BootstrapQuery => new PeerFrame(PeerFrameKind.FormingAsked, message, new Wire.FormingAsked()),
+        OffsetsTopicRequest => new PeerFrame(PeerFrameKind.OffsetsTopicAsked, message, new Wire.OffsetsTopicAsked()),
+        FeatureRequest requested => new PeerFrame(
+            PeerFrameKind.FeatureAsked, message, new Wire.FeatureAsked { Feature = ClusterFeatureName.Of(requested.Feature) }),
+        BootstrapReport completed => new PeerFrame(PeerFrameKind.FormingAnswered, message, new Wire.FormingAnswered
         {
-            Empty = answered.IsEmpty,
-            ClusterId = answered.Cluster is { } cluster ? ToWire(cluster.Value) : ByteString.Empty,
+            Empty = completed.IsEmpty,
+            ClusterId = completed.Cluster is { } cluster ? ToWire(cluster.Value) : ByteString.Empty,
         }),
         ClusterOffered offered => new PeerFrame(PeerFrameKind.ClusterOffered, message, ToWire(offered)),
         NodeRegistration registration => new PeerFrame(PeerFrameKind.Registration, message, ToWire(registration.Node)),
-        RosterTold told => new PeerFrame(PeerFrameKind.Roster, message, MemberListTranslation.ToWire(told.Roster)),
-        VotersTold told => new PeerFrame(PeerFrameKind.VotersTold, message, MoveTranslation.ToWire(told)),
-        LoadsAsked asked => new PeerFrame(
-            PeerFrameKind.LoadsAsked, message, new Wire.LoadsAsked { Round = asked.Round, OnlyMoving = asked.OnlyMoving }),
+        MemberListUpdate told => new PeerFrame(PeerFrameKind.Roster, message, MemberListTranslation.ToWire(told.Roster)),
+        VotersReport told => new PeerFrame(PeerFrameKind.VotersTold, message, MoveTranslation.ToWire(told)),
+        LoadsQuery requested => new PeerFrame(
+            PeerFrameKind.LoadsAsked, message, new Wire.LoadsAsked { Round = requested.Round, OnlyMoving = requested.OnlyMoving }),
         RecoveryReported reported => new PeerFrame(PeerFrameKind.RecoveryReport, message, reported.Report),
         RecoveryDecided decided => new PeerFrame(PeerFrameKind.RecoveryDecision, message, decided.Decision),
-        LoadsTold told => new PeerFrame(PeerFrameKind.LoadsTold, message, MoveTranslation.ToWire(told)),
+        LoadsReport told => new PeerFrame(PeerFrameKind.LoadsTold, message, MoveTranslation.ToWire(told)),
         _ => throw new ArgumentException($"{message.GetType()} has no form on the wire", nameof(message)),
     };
 
@@ -65,22 +65,23 @@ internal static class PeerTranslation
                 Lagging = [.. p.LaggingNodes.Select(PeerChecks.SomeNode)],
             }),
         ]),
-        Wire.LedAsked { Places.Count: > 0 } asked => ToMessage(asked),
-        Wire.LedAsked { DoorQuestion.Length: > 0 } asked => new DoorAsked(Id(asked.DoorId, "door_id"), asked.DoorQuestion.Memory),
-        Wire.LedAsked => new LedPartitionsAsked(),
+        Wire.LedAsked { Places.Count: > 0 } requested => ToMessage(requested),
+        Wire.LedAsked { DoorQuestion.Length: > 0 } requested =>
+            new ForwardedRequest(Id(requested.DoorId, "door_id"), requested.DoorQuestion.Memory),
+        Wire.LedAsked => new LedPartitionsQuery(),
         Wire.EndsTold told => ToMessage(told),
-        Wire.DoorAnswered answered => new DoorAnswered(Id(answered.Id, "id"), answered.Answer.Memory),
-        Wire.FormingAsked => new FormingAsked(),
-        Wire.OffsetsTopicAsked => new OffsetsTopicAsked(),
-        Wire.FeatureAsked asked => new FeatureAsked(
-            ClusterFeatureName.Find(asked.Feature)
-                ?? throw PeerViolation.Because($"the feature {PeerChecks.Text(asked.Feature, "feature")}")),
-        Wire.FormingAnswered answered => new FormingAnswered(answered.Empty, OptionalCluster(answered.ClusterId)),
+        Wire.DoorAnswered completed => new ForwardedResponse(Id(completed.Id, "id"), completed.Answer.Memory),
+        Wire.FormingAsked => new BootstrapQuery(),
+        Wire.OffsetsTopicAsked => new OffsetsTopicRequest(),
+        Wire.FeatureAsked requested => new FeatureRequest(
+            ClusterFeatureName.Find(requested.Feature)
+                ?? throw PeerViolation.Because($"the feature {PeerChecks.Text(requested.Feature, "feature")}")),
+        Wire.FormingAnswered completed => new BootstrapReport(completed.Empty, OptionalCluster(completed.ClusterId)),
         Wire.ClusterOffered offered => ToMessage(offered),
         Wire.Registration registration => new NodeRegistration(ToMessage(registration)),
-        Wire.Roster roster => new RosterTold(MemberListTranslation.ToRoster(roster)),
+        Wire.Roster members => new MemberListUpdate(MemberListTranslation.ToRoster(members)),
         Wire.VotersTold told => MoveTranslation.ToMessage(told),
-        Wire.LoadsAsked asked => new LoadsAsked(asked.Round, asked.OnlyMoving),
+        Wire.LoadsAsked requested => new LoadsQuery(requested.Round, requested.OnlyMoving),
         Wire.RecoveryReport report when RecoveryMessages.IsValid(report) => new RecoveryReported(report),
         Wire.RecoveryDecision decision when RecoveryMessages.IsValid(decision) => new RecoveryDecided(decision),
         Wire.LoadsTold told => MoveTranslation.ToMessage(told),
@@ -201,12 +202,12 @@ internal static class PeerTranslation
         return wire;
     }
 
-    private static Wire.LedAsked ToWire(PartitionEndsAsked asked) => new()
+    private static Wire.LedAsked ToWire(PartitionEndsQuery requested) => new()
     {
-        Round = asked.Round,
+        Round = requested.Round,
         Places =
         {
-            asked.Places.Select(p => new Wire.LedAsked.Types.Place
+            requested.Places.Select(p => new Wire.LedAsked.Types.Place
             {
                 TopicId = ToWire(p.Partition.Topic.Value),
                 Partition = p.Partition.Index,
@@ -215,14 +216,14 @@ internal static class PeerTranslation
         },
     };
 
-    private static PartitionEndsAsked ToMessage(Wire.LedAsked asked) => new(
-        PeerChecks.Count(asked.Round, "round"),
+    private static PartitionEndsQuery ToMessage(Wire.LedAsked requested) => new(
+        PeerChecks.Count(requested.Round, "round"),
         [
-            .. PeerChecks.AtMost(asked.Places, "places", PartitionEndsAsked.PlacesMax).Select(p => new GroupPlace(
+            .. PeerChecks.AtMost(requested.Places, "places", PartitionEndsQuery.PlacesMax).Select(p => new LagPosition(
                 Partition(p.TopicId, p.Partition), PeerChecks.Offset(new Offset(p.Next)))),
         ]);
 
-    private static Wire.EndsTold ToWire(PartitionEndsTold told) => new()
+    private static Wire.EndsTold ToWire(PartitionEndsReport told) => new()
     {
         Round = told.Round,
         Ends =
@@ -236,10 +237,10 @@ internal static class PeerTranslation
         },
     };
 
-    private static PartitionEndsTold ToMessage(Wire.EndsTold told) => new(
+    private static PartitionEndsReport ToMessage(Wire.EndsTold told) => new(
         PeerChecks.Count(told.Round, "round"),
         [
-            .. PeerChecks.AtMost(told.Ends, "ends", PartitionEndsAsked.PlacesMax).Select(e => new PartitionEnd(
+            .. PeerChecks.AtMost(told.Ends, "ends", PartitionEndsQuery.PlacesMax).Select(e => new PartitionEnd(
                 PeerChecks.Offset(new Offset(e.LogStart)),
                 PeerChecks.Offset(new Offset(e.HighWatermark)),
                 Math.Max(0, e.FirstMs))),

@@ -60,7 +60,7 @@ internal sealed record PeerTransportSettings
 
     /// <summary>
     /// The longest wait once nodes may have been added. An initial node that lost its data directory does not know those, and one of them
-    /// must dial it before it bootstraps another cluster (<see cref="ClusterSettings.FormingWaitTicks"/>).
+    /// must dial it before it bootstraps another cluster (<see cref="ClusterSettings.BootstrapWaitTicks"/>).
     /// </summary>
     public TimeSpan BackoffMaxChangeable { get; init; } = TimeSpan.FromMilliseconds(250);
 

@@ -25,7 +25,7 @@ internal static class PeerWiring
             Join = cluster.Join,
             MetadataVoters = (int)options.Config.Number(ClusterKeys.MetadataVoters),
             AutoBalance = options.Config.Number(ClusterKeys.AutoBalance) != 0,
-            FormingWaitTicks = cluster.Nodes.Count == 1 ? SingleBootstrapWaitTicks : BootstrapWaitTicks,
+            BootstrapWaitTicks = cluster.Nodes.Count == 1 ? SingleBootstrapWaitTicks : BootstrapWaitTicks,
             Removed = removed,
             ClientAddress = clientAddress,
             Rack = options.Config.Text(ConfigTable.NodeRack),

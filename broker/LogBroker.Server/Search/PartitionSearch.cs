@@ -43,7 +43,7 @@ internal sealed class PartitionSearch(IBroker broker, SearchRequest request, Sea
         }
 
         var command = new FetchCommand([new FetchItem(_partition, _next, bytesMax, Epoch.None)], 1, bytesMax, WaitMsMax: 0);
-        Result<FetchAnswer> response = await broker.Fetch(command, cancellation);
+        Result<FetchedSlices> response = await broker.Fetch(command, cancellation);
         if (!response.IsOk)
         {
             Fail(response.Error);
@@ -95,7 +95,7 @@ internal sealed class PartitionSearch(IBroker broker, SearchRequest request, Sea
     /// </summary>
     private async ValueTask<bool> FindEndAsync(CancellationToken cancellation)
     {
-        Result<OffsetAnswer> end = await broker.FindOffset(_partition, new LogQuery(LogQueryKind.BeforeEnd, 0), cancellation);
+        Result<FoundOffset> end = await broker.FindOffset(_partition, new LogQuery(LogQueryKind.BeforeEnd, 0), cancellation);
         if (!end.IsOk)
         {
             Fail(end.Error);

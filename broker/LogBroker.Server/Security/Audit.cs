@@ -43,21 +43,21 @@ internal sealed class Audit(string path, SecurityMetrics metrics, TimeProvider t
 
     private void Record(string name, ClientConnection client, Identity? identity, string? detail, BrokerError? error = null)
     {
-        metrics.Audited(name, client.Door);
+        metrics.Audited(name, client.Kind);
         _file?.Append(LineOf(name, client, identity, detail, error));
     }
 
     private void RecordOnce(string name, ClientConnection client, Identity? identity, string? why, BrokerError? error = null)
     {
-        if (!IsNew(name, $"{client.Door.Name} {client.Host} {identity?.User} {identity?.Method} {why}"))
+        if (!IsNew(name, $"{client.Kind.Name} {client.Host} {identity?.User} {identity?.Method} {why}"))
         {
-            metrics.Audited(name, client.Door);
+            metrics.Audited(name, client.Kind);
             return;
         }
 
         if (why is not null)
         {
-            SecurityLog.Refused(log, client.Door.Name, client.Host.ToString(), why);
+            SecurityLog.Refused(log, client.Kind.Name, client.Host.ToString(), why);
         }
 
         Record(name, client, identity, why, error);
@@ -86,7 +86,7 @@ internal sealed class Audit(string path, SecurityMetrics metrics, TimeProvider t
         (string Key, string? Value)[] fields =
         [
             ("event", name),
-            ("door", client.Door.Name),
+            ("door", client.Kind.Name),
             ("host", client.Host.ToString()),
             ("principal", identity?.Principal),
             ("method", identity?.Method),

@@ -56,7 +56,7 @@ internal readonly struct AuditedChanges(IBroker broker, Caller caller, Cancellat
     public async Task<Result<AccessChange[]>> ChangeAccess(Func<AccessState, IEnumerable<AccessChange>> plan)
     {
         AccessChange[] planned = [];
-        PrincipalChecks principals = caller.Connection.Gate.Principals;
+        PrincipalChecks principals = caller.Connection.Authenticator.Principals;
         BrokerError? refusal = null;
         AccessChange[] CheckedPlan(AccessState state)
         {

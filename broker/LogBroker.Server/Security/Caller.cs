@@ -12,7 +12,7 @@ internal sealed class Caller(ClientConnection connection, Identity identity)
 {
     private const int DecisionsMax = 4_096;
 
-    private readonly Authenticator _gate = connection.Gate;
+    private readonly Authenticator _gate = connection.Authenticator;
     private volatile Decisions? _decisions;
 
     public ClientConnection Connection => connection;
@@ -20,8 +20,8 @@ internal sealed class Caller(ClientConnection connection, Identity identity)
     public Identity Identity => identity;
 
     /// <summary>True for a super user, and for every client of a node without authentication.</summary>
-    public bool IsUnrestricted { get; } = !connection.Gate.Options.Authenticates
-        || connection.Gate.Options.SuperUsers.Contains(identity.User);
+    public bool IsUnrestricted { get; } = !connection.Authenticator.Options.Authenticates
+        || connection.Authenticator.Options.SuperUsers.Contains(identity.User);
 
     /// <summary>Why the identity is no longer valid, or null.</summary>
     public string? WhyEnded =>

@@ -18,9 +18,9 @@ internal sealed class ClientConnection(Authenticator gate, ListenerKind listener
     public static Proof NotReady { get; } =
         Proof.Failed("the node has not caught up with the users and ACLs of its cluster yet") with { IsRetriable = true };
 
-    public Authenticator Gate => gate;
+    public Authenticator Authenticator => gate;
 
-    public ListenerKind Door => listener;
+    public ListenerKind Kind => listener;
 
     public IPAddress Host => host;
 

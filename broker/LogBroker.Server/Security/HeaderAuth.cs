@@ -23,7 +23,7 @@ internal static class HeaderAuth
     public static ValueTask<Result<Caller>> CallerOfAsync(IFeatureCollection request)
     {
         ClientConnection connection = request.GetRequiredFeature<ClientConnection>();
-        string header = connection.Gate.Options.Authenticates
+        string header = connection.Authenticator.Options.Authenticates
             ? request.GetRequiredFeature<IHttpRequestFeature>().Headers.Authorization.ToString()
             : "";
         return connection.Accepted?.CallerOf(header) is { } known ? new(known) : AuthenticateAsync(request, connection, header);
@@ -51,7 +51,7 @@ internal static class HeaderAuth
         }
 
         string[] words = header.Split(' ', 2, StringSplitOptions.TrimEntries);
-        switch (words[0].ToUpperInvariant(), words[^1], connection.Gate)
+        switch (words[0].ToUpperInvariant(), words[^1], connection.Authenticator)
         {
             case ("BEARER", var token, { Tokens: { } tokens }):
                 return await tokens.CheckAsync(token, cancellation);

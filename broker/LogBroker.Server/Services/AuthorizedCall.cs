@@ -63,7 +63,7 @@ internal sealed class AuthorizedCall(Caller caller, string clientId) : IAuthoriz
     /// <summary>Authorizes a request. Returns the denial, or null.</summary>
     public BrokerError? Check(object request)
     {
-        AccessRules rules = caller.Connection.Gate.State.Rules;
+        AccessRules rules = caller.Connection.Authenticator.State.Rules;
         BrokerError? denied = CallPermissions.Check(caller, request);
         _allowed = denied is null ? new Allowed(request) { Rules = rules } : null;
         return denied;
@@ -86,7 +86,7 @@ internal sealed class AuthorizedCall(Caller caller, string clientId) : IAuthoriz
     /// <summary>Checks the last request that was allowed, if the ACLs have changed since.</summary>
     private BrokerError? CheckAgain()
     {
-        AccessRules rules = caller.Connection.Gate.State.Rules;
+        AccessRules rules = caller.Connection.Authenticator.State.Rules;
         if (_allowed is not { } allowed || allowed.Rules == rules)
         {
             return null;

@@ -21,7 +21,7 @@ internal static class ClusterMessages
     public static NodeInfo ToInfo(NodeDescription node, Node? self, GrpcAddresses addresses) => new()
     {
         NodeId = node.Node.Value,
-        State = node.IsHeard ? NodeInfo.Types.State.Heard
+        State = node.IsReachable ? NodeInfo.Types.State.Heard
             : node.SilentMs < 0 ? NodeInfo.Types.State.NeverHeard : NodeInfo.Types.State.Silent,
         GrpcAddress = self?.GrpcAddress ?? addresses.Of(node.Registered),
         PeerAddress = node.PeerAddress,
@@ -29,7 +29,7 @@ internal static class ClusterMessages
         Version = self?.Version ?? node.Registered?.Version ?? "",
         DirectoryId = node.Registered?.Directory.ToString() ?? "",
         Draining = node.IsDraining,
-        SilentMs = node.IsHeard ? 0 : node.SilentMs,
+        SilentMs = node.IsReachable ? 0 : node.SilentMs,
         BeingRemoved = node.IsBeingRemoved,
     };
 

@@ -67,7 +67,7 @@ internal static class ClusterProblems
     private static void AddCluster(List<Problem> problems, BrokerStatus status, ClusterDescription cluster)
     {
         const Problem.Types.Scope Scope = Problem.Types.Scope.Cluster;
-        NodeId[] unreachable = [.. cluster.Nodes.Where(node => !node.IsHeard).Select(node => node.Node)];
+        NodeId[] unreachable = [.. cluster.Nodes.Where(node => !node.IsReachable).Select(node => node.Node)];
         if (cluster.Cluster is null)
         {
             Add(problems, Scope, true, NodesCommand, unreachable.Length == 0

@@ -105,7 +105,8 @@ internal sealed class ClusterService(IBroker broker, NodeFacts facts)
     {
         var status = broker.Status;
         var cluster = broker.DescribeCluster();
-        var problems = ClusterProblems.Of(status, cluster, facts.DiskLowPercent, context.Caller.Connection.Gate.CertificateProblem);
+        var problems = ClusterProblems.Of(
+            status, cluster, facts.DiskLowPercent, context.Caller.Connection.Authenticator.CertificateProblem);
         problems.InsertRange(0, ClusterProblems.OfNode(broker)); // these may explain the others
         var response = new GetStatusResponse
         {
@@ -126,7 +127,7 @@ internal sealed class ClusterService(IBroker broker, NodeFacts facts)
             ControllerNodeId = cluster.Controller.Value,
             PartitionsUnderReplicated = cluster.Partitions.Count(ClusterMessages.IsUnderReplicated),
         };
-        response.NodeIdsUnheard.Add(cluster.Nodes.Where(node => !node.IsHeard).Select(node => node.Node.Value));
+        response.NodeIdsUnheard.Add(cluster.Nodes.Where(node => !node.IsReachable).Select(node => node.Node.Value));
         response.Nodes.Add(KnownNodes(cluster, context.Addresses));
         response.Problems.Add(problems);
         response.OpenPorts.Add(facts.OpenPorts);

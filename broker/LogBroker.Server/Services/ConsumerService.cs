@@ -80,7 +80,7 @@ internal sealed class ConsumerService(IBroker broker, StreamLimits limits)
         }
     }
 
-    private static FetchOut ResponseOf(FetchRequest request, FetchAnswer answer, GrpcAddresses addresses)
+    private static FetchOut ResponseOf(FetchRequest request, FetchedSlices answer, GrpcAddresses addresses)
     {
         var response = new FetchOut { Addresses = addresses };
         for (int i = 0; i < request.Partitions.Count; i++)

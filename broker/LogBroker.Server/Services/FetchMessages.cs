@@ -77,7 +77,7 @@ internal sealed class ReadOut
 {
     public ReadFrameHead Head { get; init; }
 
-    public FetchAnswer? Fetched { get; init; }
+    public FetchedSlices? Fetched { get; init; }
 
     public ReadEvent? Other { get; init; }
 

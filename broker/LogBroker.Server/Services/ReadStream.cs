@@ -98,7 +98,7 @@ internal sealed class ReadStream(
         return null;
     }
 
-    private async ValueTask<Result<OffsetAnswer>> Find(Position? position, string field)
+    private async ValueTask<Result<FoundOffset>> Find(Position? position, string field)
     {
         var query = ConsumerService.QueryOf(position, field);
         if (!query.IsOk)
@@ -112,7 +112,7 @@ internal sealed class ReadStream(
     }
 
     /// <summary>Resolves a position from the local replica's own bounds; the replica may be a follower.</summary>
-    private async ValueTask<Result<OffsetAnswer>> FindHere(LogQuery query)
+    private async ValueTask<Result<FoundOffset>> FindHere(LogQuery query)
     {
         bool isOffset = query.Kind == LogQueryKind.Offset;
         var result = await broker.Fetch(CommandAt(isOffset ? new Offset(query.Value) : Offset.Zero, waitMs: 0), context.CancellationToken);
@@ -137,7 +137,7 @@ internal sealed class ReadStream(
             LogQueryKind.BeforeEnd => query.Value < end - start ? end - query.Value : start,
             _ => query.Value,
         };
-        return new OffsetAnswer(new Offset(found), -1, item.LeaderEpoch);
+        return new FoundOffset(new Offset(found), -1, item.LeaderEpoch);
     }
 
     private FetchCommand CommandAt(Offset offset, int waitMs) =>
@@ -170,7 +170,7 @@ internal sealed class ReadStream(
         return item.Error is null ? await SendIdleEvent(item) : await ResumeAfter(item);
     }
 
-    private async ValueTask SendFrame(FetchAnswer response, FetchedItem item)
+    private async ValueTask SendFrame(FetchedSlices response, FetchedItem item)
     {
         _throttle.Charge(QuotaKeys.ConsumerByteRate, item.Slice.Length);
         _next = item.Slice.NextOffset;

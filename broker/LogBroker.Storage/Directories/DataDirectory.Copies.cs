@@ -26,7 +26,7 @@ public sealed partial class DataDirectory
     /// </summary>
     public void RenewIdentity(IStateStore state)
     {
-        Invariant.Require(!IsNew && !Meta.IsLoneVoter);
+        Invariant.Require(!IsNew && !Meta.IsSingleNode);
         state.Write(new StateBatch().Delete(DirectoryIdKey), sync: true);
         TakeNewDirectoryId();
         var batch = new StateBatch();

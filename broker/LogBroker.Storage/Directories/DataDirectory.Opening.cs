@@ -31,7 +31,7 @@ public sealed partial class DataDirectory
             options.ClusterId ?? (options.IsStandalone ? new ClusterId(options.NewId()) : default),
             options.NodeId,
             new DirectoryId(options.NewId()),
-            IsLoneVoter: options.IsStandalone);
+            IsSingleNode: options.IsStandalone);
         return new DataDirectory(disk, path, fileLock, fresh, options, isNew: true, wasClean: true);
     }
 
@@ -83,7 +83,7 @@ public sealed partial class DataDirectory
     private static BrokerError? RefusalOfVoters(string path, MetaFile meta, DataDirectoryOptions options)
     {
         string file = $"{path}/{MetaFile.FileName}";
-        if (meta.IsLoneVoter)
+        if (meta.IsSingleNode)
         {
             string wanted = options.Joins ? "join a cluster" : $"be started as one of the nodes {string.Join(", ", options.Voters)}";
             return options.IsStandalone || options.IsClusterOfOne ? null : MetaFile.Refusal(

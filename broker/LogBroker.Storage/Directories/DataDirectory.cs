@@ -209,7 +209,7 @@ public sealed partial class DataDirectory : IDisposable
         byte[] own = Meta.DirectoryId.Value.ToByteArray(bigEndian: true);
         bool isIntact = state.Get(DirectoryIdKey) is { } stored && stored.AsSpan().SequenceEqual(own);
         var batch = new StateBatch();
-        if (!isIntact && !IsNew && !Meta.IsLoneVoter)
+        if (!isIntact && !IsNew && !Meta.IsSingleNode)
         {
             // R23: the votes are lost, so the directory needs a new id. The id changes first, so a crash in between is detected again.
             TakeNewDirectoryId();
@@ -235,7 +235,7 @@ public sealed partial class DataDirectory : IDisposable
             return StateCondition.New;
         }
 
-        if (Meta.IsLoneVoter && _options.IsClusterOfOne)
+        if (Meta.IsSingleNode && _options.IsClusterOfOne)
         {
             BecomeClusterOfOne();
         }
@@ -251,7 +251,7 @@ public sealed partial class DataDirectory : IDisposable
     /// <summary>The node belongs to a cluster from now on (R27); durable when it returns.</summary>
     public void Join(ClusterId cluster, IReadOnlyList<FormedVoter> formedWith)
     {
-        Invariant.Require(!Meta.IsFormed && !Meta.IsLoneVoter && !IsNew);
+        Invariant.Require(!Meta.IsFormed && !Meta.IsSingleNode && !IsNew);
         ChangeMeta(meta => meta with { ClusterId = cluster, FormedWith = [.. formedWith] });
     }
 
@@ -391,7 +391,7 @@ public sealed partial class DataDirectory : IDisposable
     private void BecomeClusterOfOne() => ChangeMeta(meta => meta with
     {
         FormatVersion = MetaFile.MembershipFormatVersion,
-        IsLoneVoter = false,
+        IsSingleNode = false,
         FormedWith = [new FormedVoter(meta.NodeId, meta.DirectoryId)],
     });
 }

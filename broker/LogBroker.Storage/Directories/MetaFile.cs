@@ -18,8 +18,8 @@ namespace LogBroker.Storage;
 /// <param name="ClusterId">The cluster.</param>
 /// <param name="NodeId">The node.</param>
 /// <param name="DirectoryId">This directory: a wiped node has another one.</param>
-/// <param name="IsLoneVoter">True while this node alone is the voter set, so that it may rebuild lost state from its log (R30).</param>
-public sealed record MetaFile(int FormatVersion, ClusterId ClusterId, NodeId NodeId, DirectoryId DirectoryId, bool IsLoneVoter)
+/// <param name="IsSingleNode">True while this node alone is the voter set, so that it may rebuild lost state from its log (R30).</param>
+public sealed record MetaFile(int FormatVersion, ClusterId ClusterId, NodeId NodeId, DirectoryId DirectoryId, bool IsSingleNode)
 {
     /// <summary>The voters and their directory ids at cluster bootstrap (R27), ordered by id; empty for a standalone node.</summary>
     public IReadOnlyList<FormedVoter> FormedWith { get; init; } = [];
@@ -65,7 +65,7 @@ public sealed record MetaFile(int FormatVersion, ClusterId ClusterId, NodeId Nod
             json.WriteString("clusterId", ClusterId.ToString());
             json.WriteNumber("nodeId", NodeId.Value);
             json.WriteString("directoryId", DirectoryId.ToString());
-            json.WriteBoolean("loneVoter", IsLoneVoter);
+            json.WriteBoolean("loneVoter", IsSingleNode);
             if (FormedWith.Count > 0)
             {
                 WriteVoters(json);

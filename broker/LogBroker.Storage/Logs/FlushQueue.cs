@@ -25,7 +25,7 @@ public sealed class FlushQueue : IWorker, IDisposable
     private readonly AutoResetEvent _wake = new(false);
     private readonly ManualResetEvent _pause = new(false);
     private readonly Thread? _thread;
-    private readonly FsyncPool _crew;
+    private readonly FsyncPool _pool;
 
     // Guarded by _gate.
     private List<PartitionLog> _wanting = [];
@@ -66,7 +66,7 @@ public sealed class FlushQueue : IWorker, IDisposable
         _env = env;
         _checkpointSyncedAt = env.Time.GetTimestamp();
         _syncOne = SyncOne;
-        _crew = new FsyncPool(withThread ? SyncThreads : 0);
+        _pool = new FsyncPool(withThread ? SyncThreads : 0);
         if (withThread)
         {
             _thread = new Thread(Serve) { IsBackground = true, Name = "flush" };
@@ -169,7 +169,7 @@ public sealed class FlushQueue : IWorker, IDisposable
             _thread.Join();
         }
 
-        _crew.Dispose();
+        _pool.Dispose();
         _wake.Dispose();
         _pause.Dispose();
     }
@@ -198,7 +198,7 @@ public sealed class FlushQueue : IWorker, IDisposable
                 _marks = new FlushMark?[_turn.Count * 2];
             }
 
-            _crew.Run(_turn.Count, _syncOne);
+            _pool.Run(_turn.Count, _syncOne);
             for (int i = 0; i < _turn.Count; i++)
             {
                 int before = _checkpoints.Count;

@@ -347,8 +347,8 @@ internal sealed class Segment
         }
 
         long end = Math.Min(at + bytes + ReadAheadBytes, Bytes);
-        long asked = Volatile.Read(ref _readAheadEnd);
-        long from = asked > at && asked <= end ? asked : at;
+        long requested = Volatile.Read(ref _readAheadEnd);
+        long from = requested > at && requested <= end ? requested : at;
         if (from > at && end - from < ReadAheadBytes / 2 && end < Bytes)
         {
             return;

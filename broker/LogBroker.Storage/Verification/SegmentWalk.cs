@@ -15,7 +15,7 @@ internal sealed class SegmentWalk
     private readonly Offset _base;
     private readonly EpochRow? _reached;
     private readonly List<BatchPlace> _places = [];
-    private EpochRow _lastRow;
+    private EpochRow _lastMarker;
     private EpochRow _recordsRow; // of the last record
 
     /// <param name="path">The segment file.</param>
@@ -27,7 +27,7 @@ internal sealed class SegmentWalk
         _base = baseOffset;
         _reached = reached;
         NextOffset = baseOffset;
-        _lastRow = _recordsRow = reached ?? default;
+        _lastMarker = _recordsRow = reached ?? default;
     }
 
     public List<VerifyFinding> Findings { get; } = [];
@@ -37,9 +37,9 @@ internal sealed class SegmentWalk
 
     public Offset NextOffset { get; private set; }
 
-    public Epoch LastEpoch => _lastRow.Epoch;
+    public Epoch LastEpoch => _lastMarker.Epoch;
 
-    public VoterLists? LastLists => _lastRow.Lists;
+    public VoterLists? LastLists => _lastMarker.Lists;
 
     public long Bytes { get; private set; }
 
@@ -80,7 +80,7 @@ internal sealed class SegmentWalk
         long recordsEnd = _places.Count > 0 ? _places[^1].End : 0;
         if (nextBase == NextOffset && (fault is not null || Bytes > recordsEnd))
         {
-            _lastRow = _recordsRow;
+            _lastMarker = _recordsRow;
             Findings.Add(new VerifyFinding(
                 VerifySeverity.Note,
                 _path,
@@ -132,7 +132,7 @@ internal sealed class SegmentWalk
         }
 
         _places.Add(new BatchPlace(batch.LastOffset, position, position + batch.TotalBytes, batch.MaxTimestampMs));
-        _recordsRow = _lastRow;
+        _recordsRow = _lastMarker;
         Batches++;
         Records += batch.RecordsCount;
         MaxTimestampMs = Math.Max(MaxTimestampMs, batch.MaxTimestampMs);
@@ -162,7 +162,7 @@ internal sealed class SegmentWalk
             return $"an epoch marker without voter sets after one with {LastLists}";
         }
 
-        _lastRow = row;
+        _lastMarker = row;
         EpochRows++;
         return null;
     }

@@ -67,7 +67,7 @@ internal sealed class AppendConditions(PartitionReplica replica, ReplicaTable ta
         if (!view.IsReady || view.Applied < _tail.From)
         {
             view.Advance();
-            return TableErrors.TableBehind(replica.Name, view);
+            return TableErrors.TableLagging(replica.Name, view);
         }
 
         try
@@ -77,7 +77,7 @@ internal sealed class AppendConditions(PartitionReplica replica, ReplicaTable ta
         }
         catch (Exception e) when (e is IOException or ObjectDisposedException)
         {
-            return TableErrors.TableBehind(replica.Name, view);
+            return TableErrors.TableLagging(replica.Name, view);
         }
     }
 

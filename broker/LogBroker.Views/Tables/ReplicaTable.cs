@@ -81,7 +81,7 @@ internal sealed class ReplicaTable(PartitionReplica replica, TableHost host) : I
         Task<bool> reached = View.Reached(replica.Log.Bounds.HighWatermark);
         return await Waiting.InTime(reached, timeMax, replica.Self.Time) && reached.Result
             ? null
-            : TableErrors.TableBehind(replica.Name, View);
+            : TableErrors.TableLagging(replica.Name, View);
     }
 
     /// <inheritdoc/>

@@ -30,7 +30,7 @@ internal static class TableErrors
         ErrorCode.InvalidArgument,
         $"expected_key_version: the batch must have exactly one record, with a key; it has {records}");
 
-    public static BrokerError TableBehind(TopicPartition partition, TableView table)
+    public static BrokerError TableLagging(TopicPartition partition, TableView table)
     {
         TableFreshness freshness = table.Freshness;
         return With(

@@ -88,7 +88,7 @@ internal sealed class TableReader(LocalNode self, TableHost host, ChangeLock cha
 
         return await Waiting.InTime(ready, CatchUpMax, self.Time) && ready.Result
             ? null
-            : TableErrors.TableBehind(replica.Name, ReplicaTable.Of(replica).View);
+            : TableErrors.TableLagging(replica.Name, ReplicaTable.Of(replica).View);
     }
 
     private Result<TableGetResult> GetNow(PartitionReplica replica, TableGet query)
@@ -118,7 +118,7 @@ internal sealed class TableReader(LocalNode self, TableHost host, ChangeLock cha
 
             if (!table.IsReady)
             {
-                return TableErrors.TableBehind(query.Partition, table); // the log was reset during the read
+                return TableErrors.TableLagging(query.Partition, table); // the log was reset during the read
             }
 
             host.Metrics.TableGets.Add(entries.Length, replica.TopicTag);
@@ -147,7 +147,7 @@ internal sealed class TableReader(LocalNode self, TableHost host, ChangeLock cha
             TablePage page = table.Scan(store, query.Prefix.Span, query.After, query.EntriesMax);
             if (!table.IsReady)
             {
-                return TableErrors.TableBehind(query.Partition, table);
+                return TableErrors.TableLagging(query.Partition, table);
             }
 
             host.Metrics.TableScans.Add(1, replica.TopicTag);

@@ -38,7 +38,7 @@ internal sealed class Exchange(HttpContext context)
             ?? throw new ArgumentException("the body of the request is null; it must be an object");
     }
 
-    public Task AnswerAsync(object response) => WriteAsync("application/json", response, context.RequestAborted);
+    public Task RespondAsync(object response) => WriteAsync("application/json", response, context.RequestAborted);
 
     /// <summary>Sends one line of a stream immediately.</summary>
     public Task SendAsync(object line, CancellationToken cancellation) => WriteAsync(Lines, line, cancellation);
@@ -47,17 +47,17 @@ internal sealed class Exchange(HttpContext context)
     public Task FailAsync(BrokerError error)
     {
         ErrorCatalogueEntry entry = ErrorCatalogue.Get(error.Code);
-        var told = new { Error = error.Message, Code = entry.Reason };
+        var body = new { Error = error.Message, Code = entry.Reason };
         if (!context.Response.HasStarted)
         {
             context.Response.Headers.ContentDisposition = default;
             context.Response.StatusCode = StatusOf(entry);
-            return AnswerAsync(told);
+            return RespondAsync(body);
         }
 
         if (context.Response.ContentType == Lines)
         {
-            return SendAsync(told, context.RequestAborted);
+            return SendAsync(body, context.RequestAborted);
         }
 
         context.Abort();

@@ -7,7 +7,7 @@ namespace LogBroker.WebConsole;
 internal static class GroupsApi
 {
     private const int ListedMax = 100;
-    private const int AskedAtOnce = 8;
+    private const int LagConcurrency = 8;
     private const int PlanBytesMax = 4 * 1024 * 1024;
 
     /// <summary>Lists the first groups whose ids contain the filter. Lag costs calls for each group, so the list is capped.</summary>
@@ -17,7 +17,7 @@ internal static class GroupsApi
         GroupSummary[] all =
             [.. (await call.Client.Groups.ListAsync(call.Over)).Where(g => g.Group.Contains(filter, StringComparison.OrdinalIgnoreCase))];
         var rows = new object[Math.Min(all.Length, ListedMax)];
-        var few = new ParallelOptions { MaxDegreeOfParallelism = AskedAtOnce, CancellationToken = call.Over };
+        var few = new ParallelOptions { MaxDegreeOfParallelism = LagConcurrency, CancellationToken = call.Over };
         long begun = call.Time.GetTimestamp();
         await Parallel.ForAsync(0, rows.Length, few, async (i, _) =>
         {

@@ -35,5 +35,5 @@ internal static class Routes
     }.ToFrozenDictionary();
 
     private static Route Once(Func<ApiCall, Task<object>> response) =>
-        new(async call => await call.Exchange.AnswerAsync(await response(call)), IsStream: false);
+        new(async call => await call.Exchange.RespondAsync(await response(call)), IsStream: false);
 }

@@ -20,7 +20,7 @@ internal static class TopicsApi
         TopicDescription topic = await call.Session.Topics.GetAsync(call.Topic, call.Over);
         ClusterMetadata cluster = await call.Client.Cluster.GetMetadataAsync(cancellationToken: call.Over);
         var leaders = cluster.Nodes.Where(node => node.Address.Length > 0 && topic.Partitions.Any(p => p.LeaderNodeId == node.NodeId));
-        var said = await Task.WhenAll(leaders.Select(async node =>
+        var reported = await Task.WhenAll(leaders.Select(async node =>
         {
             try
             {
@@ -31,7 +31,7 @@ internal static class TopicsApi
                 return [];
             }
         }));
-        var led = said.SelectMany(partitions => partitions).Where(p => p.Replicas.Count > 0).ToLookup(p => p.Partition);
+        var led = reported.SelectMany(partitions => partitions).Where(p => p.Replicas.Count > 0).ToLookup(p => p.Partition);
         return topic.Partitions.Select(p => new
         {
             p.Partition,

@@ -17,7 +17,7 @@ internal sealed record Continuation(Dictionary<int, long>? Cursor = null)
 internal static class RecordPage
 {
     private const int Rows = 50;
-    private const int ReadAtOnce = 8;
+    private const int ReadConcurrency = 8;
 
     public static async Task<object> ReadAsync(ApiCall call)
     {
@@ -51,9 +51,9 @@ internal static class RecordPage
     public static async Task<(int[] Online, PartitionDescription[] Offline)> PartitionsAsync(ApiCall call)
     {
         TopicDescription topic = await call.Session.Topics.GetAsync(call.Topic, call.Over);
-        int[]? asked = call.Partitions;
-        PartitionDescription[] all = [.. topic.Partitions.Where(p => asked is null || asked.Contains(p.Partition))];
-        return asked is [var one] && all.Length == 0
+        int[]? requested = call.Partitions;
+        PartitionDescription[] all = [.. topic.Partitions.Where(p => requested is null || requested.Contains(p.Partition))];
+        return requested is [var one] && all.Length == 0
             ? throw new LogBrokerException(
                 ErrorCode.UnknownTopicOrPartition, $"{topic.Name} has no partition {one}; its last is {topic.Partitions.Count - 1}")
             : ([.. all.Where(IsOnline).Select(p => p.Partition)], [.. all.Where(p => !IsOnline(p))]);
@@ -69,7 +69,7 @@ internal static class RecordPage
     {
         // With many partitions, most contribute no row to the page, so read only enough of each to find that out.
         int first = Math.Clamp(4 * Rows / Math.Max(1, lanes.Length), 1, Rows);
-        var few = new ParallelOptions { MaxDegreeOfParallelism = ReadAtOnce, CancellationToken = cancellation };
+        var few = new ParallelOptions { MaxDegreeOfParallelism = ReadConcurrency, CancellationToken = cancellation };
         await Parallel.ForEachAsync(lanes, few, async (lane, _) => await lane.FillAsync(first));
         var rows = new List<RecordRow>(Rows);
         while (rows.Count < Rows && lanes.Where(l => l.Head is not null).MinBy(l => isBackward ? -l.Head!.Time : l.Head!.Time) is { } next)

@@ -5,7 +5,7 @@ namespace LogBroker.WebConsole;
 /// <summary>Passes on the matches and the progress of a search by the brokers. It has no time limit: the browser ends it.</summary>
 internal static class RecordSearch
 {
-    private const int MatchesAtOnce = 100;
+    private const int MatchesPerPage = 100;
 
     /// <summary>Builds the query from a call's parameters. Without a text or a condition, it matches every record.</summary>
     public static SearchQuery QueryOf(ApiCall call) => new()
@@ -24,7 +24,7 @@ internal static class RecordSearch
         Dictionary<int, long> cursor = (await call.Exchange.ReadAsync<Continuation>(Continuation.BytesMax)).Cursor ?? [];
         SearchQuery query = QueryOf(call);
         (int[] online, PartitionDescription[] offline) = await RecordPage.PartitionsAsync(call);
-        query = query with { Partitions = online, FromOffsets = cursor, Limit = MatchesAtOnce };
+        query = query with { Partitions = online, FromOffsets = cursor, Limit = MatchesPerPage };
         IAsyncEnumerable<SearchEvent> events = call.Client.SearchEventsAsync(call.Topic, query, call.Over);
         await call.Exchange.SendAsync(new { Offline = offline.Select(p => new { p.Partition, p.State }) }, call.Over);
         await foreach ((ConsumedRecord? match, SearchProgress progress) in events)

@@ -4,7 +4,7 @@ using LogBroker.Protocol;
 namespace LogBroker.WebConsole;
 
 /// <summary>The calls that need no session: current user, sign-in and sign-out.</summary>
-internal sealed class SignInApi(IConsoleHost host, SessionBook sessions)
+internal sealed class SignInApi(IConsoleHost host, SessionStore sessions)
 {
     /// <summary>False when the call is none of these.</summary>
     public async Task<bool> TryServeAsync(string name, Exchange exchange)
@@ -19,7 +19,7 @@ internal sealed class SignInApi(IConsoleHost host, SessionBook sessions)
                 return true;
             case "DELETE session" when host.Methods.Count > 0:
                 sessions.SignOut(exchange.Context);
-                await exchange.AnswerAsync(new { });
+                await exchange.RespondAsync(new { });
                 return true;
             default:
                 return false;
@@ -40,7 +40,7 @@ internal sealed class SignInApi(IConsoleHost host, SessionBook sessions)
 
         // Only users with access see the version.
         bool isIn = user is not null || host.Methods.Count == 0;
-        return exchange.AnswerAsync(new { user, host.Methods, host.NodeId, Version = isIn ? host.Version : null });
+        return exchange.RespondAsync(new { user, host.Methods, host.NodeId, Version = isIn ? host.Version : null });
     }
 
     private async Task SignInAsync(Exchange exchange)
@@ -54,7 +54,7 @@ internal sealed class SignInApi(IConsoleHost host, SessionBook sessions)
         }
 
         sessions.SignIn(exchange.Context, user.Value, credentials);
-        await exchange.AnswerAsync(new { });
+        await exchange.RespondAsync(new { });
     }
 
     private sealed record Form(string User = "", string Password = "", string? Token = null);

@@ -9,19 +9,19 @@ namespace LogBroker.Cli;
 internal static class ClusterMerge
 {
     /// <summary>Builds the cluster's state from the responses, of which there must be at least one.</summary>
-    public static ClusterView Merge(IReadOnlyList<NodeAnswer> responses, IReadOnlyList<NodeSilence> silences)
+    public static ClusterView Merge(IReadOnlyList<NodeReport> responses, IReadOnlyList<NodeSilence> silences)
     {
         // Use the most common cluster id, on a tie that of the first node queried. Responses from other clusters are not merged.
         string clusterId = responses.Where(a => a.Nodes.ClusterId.Length > 0).GroupBy(a => a.Nodes.ClusterId)
             .OrderByDescending(g => g.Count()).FirstOrDefault()?.Key ?? "";
-        NodeAnswer[] own =
+        NodeReport[] own =
         [
             .. responses.Where(a => a.Nodes.ClusterId.Length == 0 || a.Nodes.ClusterId == clusterId).DistinctBy(a => a.NodeId)
                 .OrderBy(a => a.NodeId),
         ];
         HashSet<int> removed = Removed(own);
         own = own.All(a => removed.Contains(a.NodeId)) ? own : [.. own.Where(a => !removed.Contains(a.NodeId))];
-        NodeAnswer[] members = [.. own.Where(a => a.Nodes.ClusterId == clusterId)];
+        NodeReport[] members = [.. own.Where(a => a.Nodes.ClusterId == clusterId)];
         PartitionView[] partitions = Partitions(members);
         int controller = Controller(members, partitions);
         NodeView[] nodes = [.. Nodes(own, silences, clusterId, controller, partitions).Where(n => !removed.Contains(n.NodeId))];
@@ -38,45 +38,45 @@ internal static class ClusterMerge
     }
 
     /// <summary>Removed nodes according to the controller, else to any node. A removed node may still respond or be listed.</summary>
-    private static HashSet<int> Removed(NodeAnswer[] responses) =>
+    private static HashSet<int> Removed(NodeReport[] responses) =>
         [.. Array.Find(responses, a => a.Nodes.ControllerNodeId == a.NodeId)?.Nodes.RemovedNodeIds
             ?? responses.SelectMany(a => a.Nodes.RemovedNodeIds)];
 
     /// <summary>The leader of the metadata partition, else the controller that most nodes report.</summary>
-    private static int Controller(NodeAnswer[] members, PartitionView[] partitions) =>
+    private static int Controller(NodeReport[] members, PartitionView[] partitions) =>
         Array.Find(partitions, p => p.Topic == ClusterView.MetadataTopic)?.LeaderNodeId
         ?? members.Where(a => a.Nodes.ControllerNodeId != 0).GroupBy(a => a.Nodes.ControllerNodeId)
             .OrderByDescending(g => g.Count()).FirstOrDefault()?.Key ?? 0;
 
     private static IEnumerable<NodeView> Nodes(
-        NodeAnswer[] responses, IReadOnlyList<NodeSilence> silences, string clusterId, int controller, PartitionView[] partitions)
+        NodeReport[] responses, IReadOnlyList<NodeSilence> silences, string clusterId, int controller, PartitionView[] partitions)
     {
         int[] ids = [.. responses.SelectMany(a => a.Nodes.Nodes.Select(n => n.NodeId).Append(a.NodeId)).Distinct().Order()];
         foreach (int id in ids)
         {
-            NodeAnswer? itself = Array.Find(responses, a => a.NodeId == id);
-            NodeAnswer[] others = [.. responses.Where(a => a.NodeId != id && Says(a, id) is not null)];
-            int[] deaf = [.. others.Where(a => Says(a, id)!.State != NodeState.Heard).Select(a => a.NodeId)];
-            bool isHeard = others.Length > deaf.Length;
+            NodeReport? itself = Array.Find(responses, a => a.NodeId == id);
+            NodeReport[] others = [.. responses.Where(a => a.NodeId != id && ReportOn(a, id) is not null)];
+            int[] deaf = [.. others.Where(a => ReportOn(a, id)!.State != NodeState.Heard).Select(a => a.NodeId)];
+            bool isReachable = others.Length > deaf.Length;
             NodeDescription described = Described(id, itself, others);
 
             // In a multi-node cluster, a node must be registered in the metadata before topics are placed on it.
             bool isRegistered = ids.Length == 1 || described.DirectoryId.Length > 0;
 
             // Bootstrap completes only once all nodes were reachable, so a node that never was reachable was added later.
-            bool isUnstarted = clusterId.Length > 0 && !isRegistered && others.All(a => Says(a, id)!.Silence is null);
+            bool isUnstarted = clusterId.Length > 0 && !isRegistered && others.All(a => ReportOn(a, id)!.Silence is null);
             yield return new NodeView
             {
                 NodeId = id,
                 Presence = itself is not null ? (deaf.Length == 0 ? NodePresence.Online : NodePresence.Partial)
-                    : isHeard ? NodePresence.Unreachable
+                    : isReachable ? NodePresence.Unreachable
                     : isUnstarted ? NodePresence.Admitted : NodePresence.Silent,
                 Described = described with
                 {
                     // The controller is the first to know of it.
-                    IsDraining = Says(Array.Find(responses, a => a.NodeId == controller), id)?.IsDraining ?? described.IsDraining,
-                    Silence = itself is not null || isHeard ? TimeSpan.Zero
-                        : others.Select(a => Says(a, id)!.Silence).Where(s => s is not null).Min(),
+                    IsDraining = ReportOn(Array.Find(responses, a => a.NodeId == controller), id)?.IsDraining ?? described.IsDraining,
+                    Silence = itself is not null || isReachable ? TimeSpan.Zero
+                        : others.Select(a => ReportOn(a, id)!.Silence).Where(s => s is not null).Min(),
                 },
                 Status = itself?.Status,
                 Failure = itself is not null ? null
@@ -90,12 +90,12 @@ internal static class ClusterMerge
         }
     }
 
-    private static NodeDescription? Says(NodeAnswer? response, int id) => response?.Nodes.Nodes.FirstOrDefault(n => n.NodeId == id);
+    private static NodeDescription? ReportOn(NodeReport? response, int id) => response?.Nodes.Nodes.FirstOrDefault(n => n.NodeId == id);
 
     /// <summary>A node's own description, with gaps filled from other nodes: it may not have seen its registration yet.</summary>
-    private static NodeDescription Described(int id, NodeAnswer? itself, NodeAnswer[] others)
+    private static NodeDescription Described(int id, NodeReport? itself, NodeReport[] others)
     {
-        NodeDescription[] all = [.. new[] { Says(itself, id) }.Concat(others.Select(a => Says(a, id))).OfType<NodeDescription>()];
+        NodeDescription[] all = [.. new[] { ReportOn(itself, id) }.Concat(others.Select(a => ReportOn(a, id))).OfType<NodeDescription>()];
         NodeDescription first = all.FirstOrDefault()
             ?? new NodeDescription(id, NodeState.Heard, itself?.Server ?? "", "", "", "", "", false, TimeSpan.Zero);
         return first with
@@ -108,41 +108,41 @@ internal static class ClusterMerge
         };
     }
 
-    private static PartitionView[] Partitions(NodeAnswer[] members) =>
+    private static PartitionView[] Partitions(NodeReport[] members) =>
     [
-        .. members.SelectMany(a => a.Partitions.Select(p => (Answer: a, Said: p)))
-            .GroupBy(s => (s.Said.Topic, s.Said.Partition))
+        .. members.SelectMany(a => a.Partitions.Select(p => (Answer: a, Reported: p)))
+            .GroupBy(s => (s.Reported.Topic, s.Reported.Partition))
             .OrderBy(g => g.Key.Topic, StringComparer.Ordinal).ThenBy(g => g.Key.Partition)
             .Select(g => Partition(g.Key.Topic, g.Key.Partition, [.. g], members)),
     ];
 
     private static PartitionView Partition(
-        string topic, int partition, (NodeAnswer Answer, ClusterPartition Said)[] sayings, NodeAnswer[] members)
+        string topic, int partition, (NodeReport Answer, ClusterPartition Reported)[] reports, NodeReport[] members)
     {
-        (NodeAnswer Answer, ClusterPartition Said)[] claims =
-            [.. sayings.Where(s => s.Said.LeaderNodeId == s.Answer.NodeId).OrderByDescending(s => s.Said.LeaderEpoch)];
-        ClusterPartition newest = sayings.MaxBy(s => s.Said.LeaderEpoch).Said;
-        ClusterPartition? leader = claims.Length > 0 ? claims[0].Said : null;
-        ClusterPartition? hearsay = leader is null ? Hearsay(sayings, members) : null;
-        int[] damaged = [.. sayings.Where(s => s.Said.State == PartitionState.Quarantined).Select(s => s.Answer.NodeId)];
-        int leaderId = leader?.LeaderNodeId ?? hearsay?.LeaderNodeId ?? 0;
-        string said = leader is not null ? leader.Detail
-            : sayings.Select(s => s.Said.Detail).FirstOrDefault(d => d.Length > 0) ?? "";
+        (NodeReport Answer, ClusterPartition Reported)[] claims =
+            [.. reports.Where(s => s.Reported.LeaderNodeId == s.Answer.NodeId).OrderByDescending(s => s.Reported.LeaderEpoch)];
+        ClusterPartition newest = reports.MaxBy(s => s.Reported.LeaderEpoch).Reported;
+        ClusterPartition? leader = claims.Length > 0 ? claims[0].Reported : null;
+        ClusterPartition? indirect = leader is null ? IndirectReport(reports, members) : null;
+        int[] damaged = [.. reports.Where(s => s.Reported.State == PartitionState.Quarantined).Select(s => s.Answer.NodeId)];
+        int leaderId = leader?.LeaderNodeId ?? indirect?.LeaderNodeId ?? 0;
+        string detail = leader is not null ? leader.Detail
+            : reports.Select(s => s.Reported.Detail).FirstOrDefault(d => d.Length > 0) ?? "";
         return new PartitionView
         {
             Topic = topic,
             Partition = partition,
             LeaderNodeId = leaderId,
-            LeaderEpoch = (leader ?? hearsay ?? newest).LeaderEpoch,
+            LeaderEpoch = (leader ?? indirect ?? newest).LeaderEpoch,
             ReplicaNodeIds = (leader ?? newest).ReplicaNodeIds,
             Progress = leader?.Replicas ?? [],
             State = damaged.Length > 0 && (leaderId == 0 || damaged.Contains(leaderId)) ? PartitionState.Quarantined
                 : leaderId == 0 ? PartitionState.Leaderless : PartitionState.Online,
-            Detail = said.Length > 0 ? said
+            Detail = detail.Length > 0 ? said
                 : leaderId == 0 && newest.LeaderNodeId != 0 ? $"node {newest.LeaderNodeId} was the leader and does not respond"
-                : hearsay is not null ? $"node {leaderId} does not respond: replica progress is unknown" : "",
+                : indirect is not null ? $"node {leaderId} does not respond: replica progress is unknown" : "",
             QuarantinedOn = damaged,
-            Claims = claims.Length > 1 ? [.. claims.Select(c => (c.Answer.NodeId, c.Said.LeaderEpoch))] : [],
+            Claims = claims.Length > 1 ? [.. claims.Select(c => (c.Answer.NodeId, c.Reported.LeaderEpoch))] : [],
         };
     }
 
@@ -150,11 +150,12 @@ internal static class ClusterMerge
     /// Finds the leader when no node claims the partition: the newest leader that some node reports and can reach, and that did not respond
     /// to this client. A node that responded without claiming the partition is not its leader.
     /// </summary>
-    private static ClusterPartition? Hearsay((NodeAnswer Answer, ClusterPartition Said)[] sayings, NodeAnswer[] members) => sayings
-        .Where(s => s.Said.LeaderNodeId != 0
-            && members.All(a => a.NodeId != s.Said.LeaderNodeId)
-            && Says(s.Answer, s.Said.LeaderNodeId) is { State: NodeState.Heard })
-        .OrderByDescending(s => s.Said.LeaderEpoch)
-        .Select(s => s.Said)
+    private static ClusterPartition? IndirectReport((NodeReport Answer, ClusterPartition Reported)[] reports, NodeReport[] members) =>
+        reports
+        .Where(s => s.Reported.LeaderNodeId != 0
+            && members.All(a => a.NodeId != s.Reported.LeaderNodeId)
+            && ReportOn(s.Answer, s.Reported.LeaderNodeId) is { State: NodeState.Heard })
+        .OrderByDescending(s => s.Reported.LeaderEpoch)
+        .Select(s => s.Reported)
         .FirstOrDefault();
 }

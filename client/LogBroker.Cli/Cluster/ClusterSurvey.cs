@@ -18,13 +18,13 @@ internal static partial class ClusterSurvey
     public static async Task<ClusterView> TakeAsync(
         LogBrokerClient quick, LogBrokerClient patient, string? topic, CancellationToken ct, ClusterView? before = null)
     {
-        (List<NodeAnswer> responses, List<NodeSilence> silences) =
-            await AskAllAsync(quick, topic, before?.Nodes.Select(n => n.Described) ?? [], ct);
+        (List<NodeReport> responses, List<NodeSilence> silences) =
+            await QueryAllAsync(quick, topic, before?.Nodes.Select(n => n.Described) ?? [], ct);
         if (responses.Count == 0)
         {
             ClusterNodes known = await patient.Cluster.ListNodesAsync(server: null, ct);
             await patient.Cluster.ListPartitionsAsync(topic, server: null, ct);
-            (responses, silences) = await AskAllAsync(quick, topic, known.Nodes.Where(n => n.NodeId == known.NodeId), ct);
+            (responses, silences) = await QueryAllAsync(quick, topic, known.Nodes.Where(n => n.NodeId == known.NodeId), ct);
         }
 
         return responses.Count > 0
@@ -32,18 +32,18 @@ internal static partial class ClusterSurvey
             : throw new ServerUnreachableException($"cannot reach {silences[0].Server}: {silences[0].Reason}");
     }
 
-    private static async Task<(List<NodeAnswer> Answers, List<NodeSilence> Silences)> AskAllAsync(
+    private static async Task<(List<NodeReport> Answers, List<NodeSilence> Silences)> QueryAllAsync(
         LogBrokerClient client, string? topic, IEnumerable<NodeDescription> more, CancellationToken ct)
     {
-        var responses = new List<NodeAnswer>();
+        var responses = new List<NodeReport>();
         var silences = new List<NodeSilence>();
-        var asked = new HashSet<string>(StringComparer.OrdinalIgnoreCase);
+        var requested = new HashSet<string>(StringComparer.OrdinalIgnoreCase);
         string[] next = [.. client.Cluster.Servers.Union(more.Select(n => n.Address).Where(a => a.Length > 0))];
         while (next.Length > 0)
         {
-            asked.UnionWith(next);
-            (string, NodeAnswer?, string)[] said = await Task.WhenAll(next.Select(s => AskAsync(client, s, topic, ct)));
-            foreach ((string server, NodeAnswer? response, string reason) in said)
+            requested.UnionWith(next);
+            (string, NodeReport?, string)[] said = await Task.WhenAll(next.Select(s => AskAsync(client, s, topic, ct)));
+            foreach ((string server, NodeReport? response, string reason) in said)
             {
                 if (response is not null)
                 {
@@ -59,15 +59,15 @@ internal static partial class ClusterSurvey
             next =
             [
                 .. responses.SelectMany(a => a.Nodes.Nodes)
-                    .Where(n => n.Address.Length > 0 && !known.Contains(n.NodeId) && !asked.Contains(n.Address))
-                    .Select(n => n.Address).Distinct(StringComparer.OrdinalIgnoreCase).Take(ServersMax - asked.Count),
+                    .Where(n => n.Address.Length > 0 && !known.Contains(n.NodeId) && !requested.Contains(n.Address))
+                    .Select(n => n.Address).Distinct(StringComparer.OrdinalIgnoreCase).Take(ServersMax - requested.Count),
             ];
         }
 
         return (responses, silences);
     }
 
-    private static async Task<(string Server, NodeAnswer? Answer, string Reason)> AskAsync(
+    private static async Task<(string Server, NodeReport? Answer, string Reason)> AskAsync(
         LogBrokerClient client, string server, string? topic, CancellationToken ct)
     {
         try
@@ -76,7 +76,7 @@ internal static partial class ClusterSurvey
             Task<IReadOnlyList<ClusterPartition>> partitions = client.Cluster.ListPartitionsAsync(topic, server, ct);
             Task<ClusterStatus> status = client.Cluster.GetStatusAsync(server, ct);
             await Task.WhenAll(nodes, partitions, status);
-            return (server, new NodeAnswer(server, await nodes, await partitions, await status), "");
+            return (server, new NodeReport(server, await nodes, await partitions, await status), "");
         }
         catch (LogBrokerException e)
         {

@@ -115,7 +115,7 @@ internal sealed record ClusterView
     public required IReadOnlyList<PartitionView> Partitions { get; init; }
 
     /// <summary>Nodes that respond but belong to another cluster.</summary>
-    public required IReadOnlyList<NodeAnswer> Strangers { get; init; }
+    public required IReadOnlyList<NodeReport> Strangers { get; init; }
 
     /// <summary>Servers that did not respond and whose address matches no known node.</summary>
     public required IReadOnlyList<NodeSilence> SilentServers { get; init; }

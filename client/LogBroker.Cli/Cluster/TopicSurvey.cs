@@ -33,7 +33,7 @@ internal sealed partial class TopicSurvey : IAsyncDisposable
 
         TopicDescription?[] said =
             await Task.WhenAll(leaders.Select(node => OrNullAsync(() => _quick.Topics.GetAsync(topic, addresses[node], ct))));
-        return Merge(first, leaders.Zip(said, (node, words) => (node, words)));
+        return Merge(first, leaders.Zip(said, (node, reports) => (node, words)));
     }
 
     /// <summary>All topics by name.</summary>
@@ -58,11 +58,11 @@ internal sealed partial class TopicSurvey : IAsyncDisposable
     public ValueTask DisposeAsync() => _quick.DisposeAsync();
 
     /// <summary>Replaces each partition's description with the one from the node that claims to lead it.</summary>
-    internal static TopicDescription Merge(TopicDescription first, IEnumerable<(int Node, TopicDescription? Said)> words)
+    internal static TopicDescription Merge(TopicDescription first, IEnumerable<(int Node, TopicDescription? Reported)> reports)
     {
-        ILookup<int, PartitionDescription> leaders = words
-            .Where(w => w.Said is not null && w.Said.TopicId == first.TopicId)
-            .SelectMany(w => w.Said!.Partitions.Where(p => p.LeaderNodeId == w.Node))
+        ILookup<int, PartitionDescription> leaders = reports
+            .Where(w => w.Reported is not null && w.Reported.TopicId == first.TopicId)
+            .SelectMany(w => w.Reported!.Partitions.Where(p => p.LeaderNodeId == w.Node))
             .ToLookup(p => p.Partition);
         return first with
         {

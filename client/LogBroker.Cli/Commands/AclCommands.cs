@@ -121,8 +121,8 @@ internal static class AclCommands
 
     private static async Task<AccessRule[]> FindAsync(LogBrokerClient client, AccessRuleFilter[] filters, CancellationToken ct)
     {
-        AccessRuleFilter asked = filters is [var only] ? only : new AccessRuleFilter { Principal = filters[0].Principal };
-        IReadOnlyList<AccessRule> rules = await client.Access.ListRulesAsync(asked, ct);
+        AccessRuleFilter requested = filters is [var only] ? only : new AccessRuleFilter { Principal = filters[0].Principal };
+        IReadOnlyList<AccessRule> rules = await client.Access.ListRulesAsync(requested, ct);
         return [.. rules.Where(rule => filters.Length == 1 || filters.Any(filter => filter.Matches(rule)))];
     }
 

@@ -8,7 +8,7 @@ namespace LogBroker.Cli;
 internal static class CompletionCommand
 {
     /// <summary>The first argument of a completion request. It is not in the command tree, so it is never shown or suggested.</summary>
-    public const string Question = "__complete";
+    public const string HiddenCommand = "__complete";
 
     private static readonly string[] Shells = ["bash", "zsh", "fish", "powershell"];
 

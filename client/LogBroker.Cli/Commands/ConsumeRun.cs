@@ -238,7 +238,7 @@ internal sealed class ConsumeRun(
                 var changes = new Dictionary<string, string?>
                 {
                     ["--from"] = ResumeFrom(next, _partitionCounts.GetValueOrDefault(topic), plan.From) ?? plan.From.ToString(),
-                    ["--until"] = plan.SaidUntil?.ToString(),
+                    ["--until"] = plan.GivenUntil?.ToString(),
                     ["--count"] = countMax is { } count ? OutputText.Plain(count - sink.Count) : null,
                 };
                 context.Note(

@@ -45,7 +45,7 @@ internal static class DevUpCommand
                 DevState state = Start(context, root, count, port, context.Arguments.GetValue(server), out int started);
                 context.UseServers(state.Servers);
                 string summary = await WaitAsync(context, root, state, ct);
-                Say(context, root, DevState.Load(root) ?? state, summary, started);
+                Report(context, root, DevState.Load(root) ?? state, summary, started);
                 return ExitCode.Ok;
             },
         };
@@ -55,11 +55,11 @@ internal static class DevUpCommand
     {
         using DevCluster cluster = DevCluster.OpenOrCreate(
             root, () => new DevState(FindServer(context, serverPath), DevPorts.Choose(count ?? NodesDefault, basePort, root)));
-        if (count is { } asked && asked != cluster.State.Nodes.Count)
+        if (count is { } requested && requested != cluster.State.Nodes.Count)
         {
             throw new CliException(
                 ExitCode.Conflict,
-                $"the cluster in {root} has {HumanSize.Counted(cluster.State.Nodes.Count, "node")}, not {asked}",
+                $"the cluster in {root} has {HumanSize.Counted(cluster.State.Nodes.Count, "node")}, not {requested}",
                 "remove it with logbroker dev down --wipe, or choose another --dir");
         }
 
@@ -94,7 +94,7 @@ internal static class DevUpCommand
         (_, ClusterHealth health) = await ClusterWatch.UntilAsync(
             context,
             "is not ready",
-            (view, _) => IsWhole(view, state.Nodes.Count),
+            (view, _) => IsReady(view, state.Nodes.Count),
             (_, h) => h.Summary,
             ct,
             () => RequireRunning(root, state));
@@ -104,7 +104,7 @@ internal static class DevUpCommand
     /// <summary>
     /// Whether all nodes have joined and all partitions are in sync. Unlike the health check, ignores a nearly full disk.
     /// </summary>
-    internal static bool IsWhole(ClusterView view, int nodes) =>
+    internal static bool IsReady(ClusterView view, int nodes) =>
         view.IsFormed && view.Nodes.Count == nodes && view.Nodes.All(n => n is { Presence: NodePresence.Online, HasJoined: true })
         && view.ControllerNodeId != 0 && view.Partitions.All(p => !p.IsLeaderless && !p.IsUnderReplicated);
 
@@ -115,10 +115,10 @@ internal static class DevUpCommand
             switch (node.Condition)
             {
                 case ProcessCondition.Gone:
-                    string said = string.Join('\n', DevCluster.LastLines(root, node.NodeId, LogLinesShown).Select(line => "  " + line));
+                    string logTail = string.Join('\n', DevCluster.LastLines(root, node.NodeId, LogLinesShown).Select(line => "  " + line));
                     throw new CliException(
                         ExitCode.Unexpected,
-                        $"node {node.NodeId} exited; the last lines of {DevCluster.LogFile(root, node.NodeId)}:\n{said}",
+                        $"node {node.NodeId} exited; the last lines of {DevCluster.LogFile(root, node.NodeId)}:\n{logTail}",
                         "the other nodes keep running; stop them with: logbroker dev down");
                 case ProcessCondition.Paused:
                     throw new CliException(
@@ -127,7 +127,7 @@ internal static class DevUpCommand
         }
     }
 
-    private static void Say(CommandContext context, string root, DevState state, string summary, int started)
+    private static void Report(CommandContext context, string root, DevState state, string summary, int started)
     {
         if (context.HasOutputFormat)
         {

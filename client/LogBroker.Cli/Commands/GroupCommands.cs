@@ -61,7 +61,7 @@ internal static class GroupCommands
                 await using LogBrokerClient client = context.CreateClient();
                 if (!context.Arguments.GetValue(watch))
                 {
-                    context.Output.Single(await LookAsync(client, name, ct));
+                    context.Output.Single(await DescribeAsync(client, name, ct));
                     return ExitCode.Ok;
                 }
 
@@ -114,7 +114,7 @@ internal static class GroupCommands
         }
     }
 
-    private static async Task<OutputRecord> LookAsync(LogBrokerClient client, string group, CancellationToken ct)
+    private static async Task<OutputRecord> DescribeAsync(LogBrokerClient client, string group, CancellationToken ct)
     {
         GroupDescription described = await client.Groups.DescribeAsync(group, ct);
         GroupLag lag = await client.Groups.GetLagAsync(group, withTime: true, ct);

@@ -80,14 +80,14 @@ internal sealed class GroupConsumeRun(
             if (sink.Count >= countMax)
             {
                 // The next poll marks the written records as processed and ends the loop.
-                await GiveBackAsync(consumer, batch.Skip(written));
+                await SeekBackAsync(consumer, batch.Skip(written));
                 await stop.CancelAsync();
             }
         }
     }
 
     /// <summary>Seeks back when the count ends within a batch, so that the rest of the batch is not committed.</summary>
-    private static async Task GiveBackAsync(Consumer consumer, IEnumerable<ConsumedRecord> rest)
+    private static async Task SeekBackAsync(Consumer consumer, IEnumerable<ConsumedRecord> rest)
     {
         var from = new Dictionary<TopicPartition, long>();
         foreach (ConsumedRecord record in rest)

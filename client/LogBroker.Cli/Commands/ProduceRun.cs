@@ -33,26 +33,26 @@ internal sealed class ProduceRun(
         CliException? badInput = null;
         using (ProgressLine? progress = input.IsTyped ? null : ProgressLine.Start(context, ProgressState))
         {
-            Task checkpoints = KeepPlaceAsync(producer, stop);
+            Task checkpoints = CheckpointAsync(producer, stop);
             try
             {
-                badInput = await HandOverAsync(producer, rate, stop.Token);
+                badInput = await EnqueueAsync(producer, rate, stop.Token);
             }
             catch (OperationCanceledException) when (stop.IsCancellationRequested)
             {
                 // Interrupted, or stopped by a failure that the tally recorded. Records already enqueued are still flushed.
             }
 
-            bool isAnswered = await FlushAsync(producer, ct);
+            bool isFlushed = await FlushAsync(producer, ct);
             if (_followed is not null)
             {
                 await stop.CancelAsync();
                 await checkpoints;
-                Answered(isAnswered ? _followed.Place : null);
+                SavePosition(isFlushed ? _followed.Place : null);
             }
         }
 
-        if (badInput is null && !stop.IsCancellationRequested && _tally.Summary().HandedOver == 0)
+        if (badInput is null && !stop.IsCancellationRequested && _tally.Summary().Enqueued == 0)
         {
             _ = await client.Topics.GetAsync(topic, ct); // no record was sent, so check that the topic exists
         }
@@ -69,11 +69,11 @@ internal sealed class ProduceRun(
     /// <summary>Waits for all acknowledgements, or only a few seconds after Ctrl-C. Returns false if some are missing.</summary>
     public static async Task<bool> FlushAsync(Producer producer, CancellationToken interrupted)
     {
-        using var patience = new CancellationTokenSource();
-        await using CancellationTokenRegistration hurry = interrupted.Register(() => patience.CancelAfter(InterruptGrace));
+        using var grace = new CancellationTokenSource();
+        await using CancellationTokenRegistration hurry = interrupted.Register(() => grace.CancelAfter(InterruptGrace));
         try
         {
-            await producer.FlushAsync(patience.Token);
+            await producer.FlushAsync(grace.Token);
             return true;
         }
         catch (Exception e) when (e is OperationCanceledException or LogBrokerException)
@@ -83,7 +83,7 @@ internal sealed class ProduceRun(
         }
     }
 
-    private Task KeepPlaceAsync(Producer producer, CancellationTokenSource stop)
+    private Task CheckpointAsync(Producer producer, CancellationTokenSource stop)
     {
         if (_followed is null)
         {
@@ -91,10 +91,10 @@ internal sealed class ProduceRun(
         }
 
         _tally.Refused = error => context.Error($"{input.Path}: skipped: {error.Message}", null);
-        return Checkpoints.KeepAsync(producer, () => _followed.Place, Answered, context.Host.Time, stop);
+        return Checkpoints.KeepAsync(producer, () => _followed.Place, SavePosition, context.Host.Time, stop);
     }
 
-    private void Answered(FollowState? place)
+    private void SavePosition(FollowState? place)
     {
         // If the broker rejected every record, the command is probably wrong. Keep the position so that a corrected run resends them.
         bool areAllRefused = _tally.Summary() is { Acknowledged: 0, Failed: > 0 };
@@ -103,7 +103,7 @@ internal sealed class ProduceRun(
     }
 
     /// <summary>Enqueues all records. Returns the input error, or null.</summary>
-    private async Task<CliException?> HandOverAsync(Producer producer, RecordRate? rate, CancellationToken ct)
+    private async Task<CliException?> EnqueueAsync(Producer producer, RecordRate? rate, CancellationToken ct)
     {
         RecordPacer? pacer = rate is { } some ? new RecordPacer(some, context.Host.Time) : null;
         for (long number = 1; ; number++)
@@ -125,7 +125,7 @@ internal sealed class ProduceRun(
                     await pacer.WaitAsync(ct);
                 }
 
-                await HandOverAsync(producer, record, number, ct);
+                await EnqueueAsync(producer, record, number, ct);
             }
             catch (LogBrokerException e)
             {
@@ -145,16 +145,16 @@ internal sealed class ProduceRun(
         }
     }
 
-    private async ValueTask HandOverAsync(Producer producer, ProducerRecord record, long number, CancellationToken ct)
+    private async ValueTask EnqueueAsync(Producer producer, ProducerRecord record, long number, CancellationToken ct)
     {
-        _tally.HandedOver();
+        _tally.OnEnqueued();
         try
         {
             await producer.EnqueueAsync(topic, record, _tally.OnDelivered, new ProducedRecord(number, Size(record)), ct);
         }
         catch (OperationCanceledException)
         {
-            _tally.NotTaken();
+            _tally.OnNotEnqueued();
             throw;
         }
     }
@@ -180,9 +180,9 @@ internal sealed class ProduceRun(
 
         if (sum.Failure is { } failure)
         {
-            string which = sum.Acknowledged == 0 && sum.Failed == sum.HandedOver
+            string which = sum.Acknowledged == 0 && sum.Failed == sum.Enqueued
                 ? ""
-                : $"{HumanSize.Count(sum.Failed)} of {HumanSize.Counted(sum.HandedOver, "record")} failed; "
+                : $"{HumanSize.Count(sum.Failed)} of {HumanSize.Counted(sum.Enqueued, "record")} failed; "
                     + $"the first was record {sum.FailedRecord}: ";
             context.Error(which + ErrorText.Of(failure, context), ErrorText.HintOf(failure, context));
         }
@@ -190,9 +190,9 @@ internal sealed class ProduceRun(
         if (badInput is not null)
         {
             context.Error(badInput.Message, badInput.Hint);
-            if (!isInterrupted && sum is { Failure: null, Unanswered: 0, Acknowledged: > 0 })
+            if (!isInterrupted && sum is { Failure: null, InFlight: 0, Acknowledged: > 0 })
             {
-                context.Note("the records before it were written; fix the input, then " + GoOn(sum));
+                context.Note("the records before it were written; fix the input, then " + ResumeHint(sum));
             }
         }
 
@@ -210,17 +210,17 @@ internal sealed class ProduceRun(
 
     private void WriteResumeHint(ProduceSummary sum)
     {
-        if (sum.Unanswered > 0)
+        if (sum.InFlight > 0)
         {
-            context.Note($"interrupted: {HumanSize.Counted(sum.Unanswered, "record")} not acknowledged and possibly written");
+            context.Note($"interrupted: {HumanSize.Counted(sum.InFlight, "record")} not acknowledged and possibly written");
         }
-        else if (_followed is not null ? !_tally.HasStopped : sum.Failed == 0 && input.CanComeAgain)
+        else if (_followed is not null ? !_tally.HasStopped : sum.Failed == 0 && input.IsResumable)
         {
-            context.Note("interrupted; " + GoOn(sum));
+            context.Note("interrupted; " + ResumeHint(sum));
         }
     }
 
-    private string GoOn(ProduceSummary sum)
+    private string ResumeHint(ProduceSummary sum)
     {
         var changes = new Dictionary<string, string?> { ["--skip"] = OutputText.Plain(skipped + sum.Acknowledged) };
         if (_followed is { Plan.StatePath: null, Place: { } place })
@@ -242,7 +242,7 @@ internal sealed class ProduceRun(
         ProduceSummary sum = _tally.Summary();
         double seconds = Math.Max(0.001, context.Host.Time.GetElapsedTime(_startedAt).TotalSeconds);
         double? share = input.Length is { } length and > 0 ? (double)source.BytesRead / length : null;
-        string waiting = sum.Unanswered > 0 ? $", {HumanSize.Count(sum.Unanswered)} in flight" : "";
+        string waiting = sum.InFlight > 0 ? $", {HumanSize.Count(sum.InFlight)} in flight" : "";
         string rate = HumanSize.Count((long)(sum.Acknowledged / seconds));
         return (share, $"{HumanSize.Counted(sum.Acknowledged, "record")} acknowledged{waiting}, {rate}/s");
     }

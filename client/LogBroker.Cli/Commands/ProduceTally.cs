@@ -12,7 +12,7 @@ internal sealed record ProducedRecord(long Number, int Bytes);
 internal sealed record ProduceSummary
 {
     /// <summary>Records enqueued in the producer.</summary>
-    public long HandedOver { get; init; }
+    public long Enqueued { get; init; }
 
     /// <summary>Records acknowledged.</summary>
     public long Acknowledged { get; init; }
@@ -33,7 +33,7 @@ internal sealed record ProduceSummary
     public IReadOnlyList<(int Partition, long Records, long First, long Last)> Partitions { get; init; } = [];
 
     /// <summary>Records still in flight.</summary>
-    public long Unanswered => HandedOver - Acknowledged - Failed;
+    public long InFlight => Enqueued - Acknowledged - Failed;
 
     /// <summary>Returns the summary for <c>-o json</c>.</summary>
     public OutputRecord ToRecord(string topic, TimeSpan elapsed) => new()
@@ -65,7 +65,7 @@ internal sealed class ProduceTally(CommandContext context)
     private readonly Lock _lock = new();
     private readonly SortedDictionary<int, (long Records, long First, long Last)> _partitions = [];
     private readonly bool _writesReceipts = context is { HasOutputFormat: true, Format: not (OutputFormat.Table or OutputFormat.Json) };
-    private long _handedOver;
+    private long _enqueued;
     private long _acknowledged;
     private long _failed;
     private long _bytes;
@@ -82,10 +82,10 @@ internal sealed class ProduceTally(CommandContext context)
     public Action<LogBrokerException>? Refused { get; set; }
 
     /// <summary>Counts a record that is about to be enqueued.</summary>
-    public void HandedOver() => Interlocked.Increment(ref _handedOver);
+    public void OnEnqueued() => Interlocked.Increment(ref _enqueued);
 
     /// <summary>Undoes the last count, because the record was not enqueued.</summary>
-    public void NotTaken() => Interlocked.Decrement(ref _handedOver);
+    public void OnNotEnqueued() => Interlocked.Decrement(ref _enqueued);
 
     /// <summary>The delivery callback.</summary>
     public void OnDelivered(object? state, in ProduceReceipt receipt, LogBrokerException? error)
@@ -151,7 +151,7 @@ internal sealed class ProduceTally(CommandContext context)
         {
             return new ProduceSummary
             {
-                HandedOver = Interlocked.Read(ref _handedOver),
+                Enqueued = Interlocked.Read(ref _enqueued),
                 Acknowledged = _acknowledged,
                 Failed = _failed,
                 Bytes = _bytes,

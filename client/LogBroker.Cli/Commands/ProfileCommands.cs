@@ -46,7 +46,7 @@ internal static class ProfileCommands
                     ? "it is the current one"
                     : $"use it with --profile {chosen}, or from now on: logbroker profile use {chosen}";
                 context.Outcome(RecordOf(file, chosen), $"saved profile {chosen} in {file.Location}; {use}");
-                NoteVariables(context);
+                WarnOfOverrides(context);
                 return ExitCode.Ok;
             },
         };
@@ -97,7 +97,7 @@ internal static class ProfileCommands
                 file.Current = Existing(file, context.Arguments.GetRequiredValue(name));
                 Save(file);
                 context.Outcome(RecordOf(file, file.Current), $"the current profile is {file.Current}");
-                NoteVariables(context);
+                WarnOfOverrides(context);
                 return Task.FromResult(ExitCode.Ok);
             },
         };
@@ -156,7 +156,7 @@ internal static class ProfileCommands
         ? name
         : throw new CliException(ExitCode.NotFound, $"there is no profile {ShownValue.Of(name)}", "see: logbroker profile list");
 
-    private static void NoteVariables(CommandContext context)
+    private static void WarnOfOverrides(CommandContext context)
     {
         string[] variables = ["LOGBROKER_SERVERS", "LOGBROKER_PROFILE"];
         foreach (string variable in variables.Where(v => !string.IsNullOrWhiteSpace(context.Host.Environment(v))))

@@ -32,8 +32,8 @@ internal static class QuotaCommands
             ],
             Run = async (context, ct) =>
             {
-                var said = QuotaWords.Parse(context.Arguments.GetRequiredValue(words));
-                var quota = new QuotaDescription(said.Entity, said.Values());
+                var parsed = QuotaWords.Parse(context.Arguments.GetRequiredValue(words));
+                var quota = new QuotaDescription(parsed.Entity, parsed.Values());
                 await using LogBrokerClient client = context.CreateClient();
                 await client.Access.AlterQuotasAsync(quota.Entity, quota.Values, [], ct);
                 UserNames.WarnOf(context, quota.Entity.User);
@@ -63,20 +63,20 @@ internal static class QuotaCommands
             Examples = [("quota delete user=shop", "all of them"), ("quota delete user=shop producer_byte_rate", "one")],
             Run = async (context, ct) =>
             {
-                var said = QuotaWords.Parse(context.Arguments.GetRequiredValue(words));
+                var parsed = QuotaWords.Parse(context.Arguments.GetRequiredValue(words));
                 await using LogBrokerClient client = context.CreateClient();
                 Dictionary<string, double> values = (await client.Access.ListQuotasAsync(ct))
-                    .Where(q => q.Entity == said.Entity)
+                    .Where(q => q.Entity == parsed.Entity)
                     .SelectMany(q => q.Values)
-                    .Where(limit => said.Limits.Count == 0 || said.Limits.ContainsKey(limit.Key))
+                    .Where(limit => parsed.Limits.Count == 0 || parsed.Limits.ContainsKey(limit.Key))
                     .ToDictionary();
                 if (values.Count == 0)
                 {
-                    throw new CliException(ExitCode.NotFound, $"{said.Entity} has no such quota", "see: logbroker quota list");
+                    throw new CliException(ExitCode.NotFound, $"{parsed.Entity} has no such quota", "see: logbroker quota list");
                 }
 
-                await client.Access.AlterQuotasAsync(said.Entity, [], values.Keys, ct);
-                var quota = new QuotaDescription(said.Entity, values);
+                await client.Access.AlterQuotasAsync(parsed.Entity, [], values.Keys, ct);
+                var quota = new QuotaDescription(parsed.Entity, values);
                 context.Outcome(new OutputRecord { { "quotas", RecordsOf(quota) } }, "removed " + Sentence(quota));
                 return ExitCode.Ok;
             },

@@ -52,7 +52,7 @@ internal static class SearchCommand
         string topic = arguments.GetRequiredValue(words.Topic);
         string text = arguments.GetValue(words.Text) ?? "";
         string[] where = arguments.GetRequiredValue(words.Where);
-        CheckQuestion(topic, text, where);
+        CheckQuery(topic, text, where);
 
         ConsumePlan plan = words.Range.Read(context, follows: false);
         var query = new SearchQuery
@@ -75,7 +75,7 @@ internal static class SearchCommand
         return new SearchRun(context, topic, query, words.Csv.Sink(context) ?? sink).RunAsync(ct);
     }
 
-    private static void CheckQuestion(string topic, string text, string[] where)
+    private static void CheckQuery(string topic, string text, string[] where)
     {
         int conditions = where.Sum(CountConditions);
         if (text.Length == 0 && conditions == 0)

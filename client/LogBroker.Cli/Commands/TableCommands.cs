@@ -65,14 +65,14 @@ internal static class TableCommands
                 {
                     Partitioner = StockPartitioners.Find(context.Arguments.GetValue(partitioner)),
                 };
-                string[] asked = context.Arguments.GetRequiredValue(keys);
-                ReadOnlyMemory<byte>[] wanted = [.. asked.Select(k => Bytes(k, context.Arguments.GetValue(hex)))];
+                string[] keyTexts = context.Arguments.GetRequiredValue(keys);
+                ReadOnlyMemory<byte>[] wanted = [.. keyTexts.Select(k => Bytes(k, context.Arguments.GetValue(hex)))];
                 await using LogBrokerClient client = context.CreateClient();
                 await using Table<ReadOnlyMemory<byte>, byte[]?> table =
                     client.OpenTable(context.Arguments.GetRequiredValue(topic), Serde.Memory, Serde.Bytes, options);
                 IReadOnlyList<TableEntry<ReadOnlyMemory<byte>, byte[]?>> found = await table.GetManyAsync(wanted, cancellationToken: ct);
                 context.Output.List("entries", found.Where(e => e.HasValue).Select(Entry));
-                string[] missing = [.. asked.Zip(found).Where(p => !p.Second.HasValue).Select(p => p.First)];
+                string[] missing = [.. keyTexts.Zip(found).Where(p => !p.Second.HasValue).Select(p => p.First)];
                 foreach (string key in missing)
                 {
                     context.Note($"there is no key {ShownValue.Of(key)}");

@@ -63,10 +63,10 @@ internal static class TopCommand
         var screen = new TopScreen(context);
         ExitCode exit = ExitCode.Ok;
         await sampler.TakeAsync(ct); // the first sample had to connect, so its timestamp is too early
-        for (long look = 0; look < count; look++)
+        for (long taken = 0; taken < count; taken++)
         {
             TopSample sample = await NextAsync(context, sampler, interval, ct);
-            context.Host.Stdout.Write(look > 0 && context.Format == OutputFormat.Table ? "\n"u8 : []);
+            context.Host.Stdout.Write(taken > 0 && context.Format == OutputFormat.Table ? "\n"u8 : []);
             context.Output.Single(screen.Record(sample));
             context.Host.Stdout.Flush();
             foreach ((string name, TopList list) in new[] { ("topics", sample.Topics), ("groups", sample.Groups), ("nodes", sample.Nodes) })

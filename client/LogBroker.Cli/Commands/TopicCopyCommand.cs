@@ -96,8 +96,8 @@ internal sealed class TopicCopyCommand
 
         var run = new CopyRun(context, client, source, plan, target) { Pacer = pacer, StatePath = statePath };
         await run.PlanAsync(ct);
-        bool goesOn = plan.Offsets.Count > 0;
-        await target.PrepareAsync(source, (await client.Cluster.GetMetadataAsync(null, ct)).ClusterId, goesOn || given.GetValue(_yes), ct);
+        bool resumes = plan.Offsets.Count > 0;
+        await target.PrepareAsync(source, (await client.Cluster.GetMetadataAsync(null, ct)).ClusterId, resumes || given.GetValue(_yes), ct);
         return await run.RunAsync(options, ct);
     }
 

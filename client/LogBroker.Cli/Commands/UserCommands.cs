@@ -17,7 +17,7 @@ internal static class UserCommands
         Run = async (context, ct) =>
         {
             await using LogBrokerClient client = context.CreateClient();
-            CallerDescription caller = await AskAsync(context, client, ct);
+            CallerDescription caller = await WhoAmIAsync(context, client, ct);
             context.Output.Single(new OutputRecord
             {
                 { "principal", caller.Principal },
@@ -35,7 +35,7 @@ internal static class UserCommands
         LogBrokerClient client = context.CreateClient();
         try
         {
-            await AskAsync(context, client, ct);
+            await WhoAmIAsync(context, client, ct);
             return client;
         }
         catch
@@ -45,7 +45,7 @@ internal static class UserCommands
         }
     }
 
-    private static async Task<CallerDescription> AskAsync(CommandContext context, LogBrokerClient client, CancellationToken ct)
+    private static async Task<CallerDescription> WhoAmIAsync(CommandContext context, LogBrokerClient client, CancellationToken ct)
     {
         CallerDescription caller = await client.Access.WhoAmIAsync(ct);
         if (caller.Method == "none")

@@ -14,7 +14,7 @@ namespace LogBroker.Cli;
 /// <param name="connection">The connection options typed so far.</param>
 internal sealed class ValueCompletion(CliHost host, CommandTree tree, Command command, IReadOnlyList<string> connection)
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan FetchTimeout = TimeSpan.FromSeconds(1);
 
     /// <summary>Returns the values for a symbol with the given <paramref name="helpName"/>.</summary>
     public async Task<Offer> OfAsync(Symbol symbol, string? helpName, CancellationToken ct)
@@ -27,11 +27,12 @@ internal sealed class ValueCompletion(CliHost host, CommandTree tree, Command co
             "DIR" => new Offer(command.Name == "dump" ? "files" : "directories", []),
             "POSITION" => Offer.Of(["start", "end"]),
             "NAME" when isProfile => Offer.Of(Profiles()),
-            "NAME" when symbol is Argument && group == "user" => Offer.Of(await AskAsync(UsersAsync, ct)),
-            "TOPIC" or "SOURCE" or "TARGET" when group != "storage" => Offer.Of(await AskAsync(TopicsAsync, ct)),
-            "GROUP" => Offer.Of(await AskAsync(GroupsAsync, ct)),
-            "KEY=VALUE" when group == "topic" => Offer.Of((await AskAsync(TopicKeysAsync, ct)).Select(k => k + "=")) with { Kind = "keys" },
-            "KEY" when group is "topic" or "config" => Offer.Of(await AskAsync(TopicKeysAsync, ct)),
+            "NAME" when symbol is Argument && group == "user" => Offer.Of(await FetchAsync(UsersAsync, ct)),
+            "TOPIC" or "SOURCE" or "TARGET" when group != "storage" => Offer.Of(await FetchAsync(TopicsAsync, ct)),
+            "GROUP" => Offer.Of(await FetchAsync(GroupsAsync, ct)),
+            "KEY=VALUE" when group == "topic" =>
+                Offer.Of((await FetchAsync(TopicKeysAsync, ct)).Select(k => k + "=")) with { Kind = "keys" },
+            "KEY" when group is "topic" or "config" => Offer.Of(await FetchAsync(TopicKeysAsync, ct)),
             _ => Offer.Of(symbol.GetCompletions(CompletionContext.Empty).Select(c => c.Label)),
         };
     }
@@ -63,19 +64,19 @@ internal sealed class ValueCompletion(CliHost host, CommandTree tree, Command co
         }
     }
 
-    private async Task<IEnumerable<string>> AskAsync(
-        Func<LogBrokerClient, CancellationToken, Task<IEnumerable<string>>> ask, CancellationToken ct)
+    private async Task<IEnumerable<string>> FetchAsync(
+        Func<LogBrokerClient, CancellationToken, Task<IEnumerable<string>>> fetch, CancellationToken ct)
     {
         // No terminal, so that there is no password prompt.
         var silent = new CliHost { Stdout = Stream.Null, Stderr = TextWriter.Null, Stdin = Stream.Null, Environment = host.Environment };
         try
         {
             var context = new CommandContext(silent, tree.Root.Parse(connection, CliApp.Parsing), tree.Globals);
-            TimeSpan patience = context.Arguments.GetValue(tree.Globals.Timeout) is null ? Patience : context.Timeout!.Value;
-            await using LogBrokerClient client = context.CreateClient(patience);
+            TimeSpan timeout = context.Arguments.GetValue(tree.Globals.Timeout) is null ? FetchTimeout : context.Timeout!.Value;
+            await using LogBrokerClient client = context.CreateClient(timeout);
             using var late = CancellationTokenSource.CreateLinkedTokenSource(ct);
-            late.CancelAfter(patience);
-            return (await ask(client, late.Token)).Order(StringComparer.Ordinal);
+            late.CancelAfter(timeout);
+            return (await fetch(client, late.Token)).Order(StringComparer.Ordinal);
         }
         catch (Exception e) when (e is LogBrokerException or CliException or OperationCanceledException or InvalidOperationException)
         {

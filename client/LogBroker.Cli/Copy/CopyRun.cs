@@ -236,7 +236,7 @@ internal sealed class CopyRun(CommandContext context, LogBrokerClient client, To
             from += IsBetweenTimes ? $",{plan.From}" : plan.Until is null && CopiesAll ? ",start" : "";
             Dictionary<string, string?> changes = StatePath is not null
                 ? []
-                : new() { ["--from"] = from, ["--until"] = plan.SaidUntil?.ToString(), ["--alter-target"] = target.MayAlter ? "" : null };
+                : new() { ["--from"] = from, ["--until"] = plan.GivenUntil?.ToString(), ["--alter-target"] = target.MayAlter ? "" : null };
             context.Note(
                 (isExact ? "" : "some records may be copied twice when you ")
                 + $"resume with: {RepeatedCommand.Of(context, [Topic, target.Name], changes)}");

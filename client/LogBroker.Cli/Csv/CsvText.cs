@@ -16,7 +16,7 @@ internal sealed class CsvText(Stream input, CsvDecoder decoder, int rowCharsMax 
     private ReadOnlyMemory<char> _pending;
     private ReadOnlyMemory<char> _returned;
     private long _rowBeganAt;
-    private long _handedOn;
+    private long _passedOn;
     private bool _isInLongRow;
     private bool _isAtEnd;
     private bool _isAfterReturn;
@@ -38,7 +38,7 @@ internal sealed class CsvText(Stream input, CsvDecoder decoder, int rowCharsMax 
         bool isQuoted = false;
         while (await FillAsync().ConfigureAwait(false))
         {
-            CheckRoom(rowCharsMax - row.Length);
+            CheckCapacity(rowCharsMax - row.Length);
             char c = _pending.Span[0];
             _pending = _pending[1..];
             _isAfterReturn = c == '\r' && !isQuoted;
@@ -71,19 +71,19 @@ internal sealed class CsvText(Stream input, CsvDecoder decoder, int rowCharsMax 
     }
 
     /// <summary>Lets a new parser begin with these rows.</summary>
-    public void Return(string rows) => (_returned, _handedOn) = ((rows + "\n").AsMemory(), 0);
+    public void Return(string rows) => (_returned, _passedOn) = ((rows + "\n").AsMemory(), 0);
 
     /// <inheritdoc/>
     /// <exception cref="InvalidDataException">The row is too long. The next read begins in the next line.</exception>
     public override async Task<int> ReadAsync(char[] buffer, int index, int count)
     {
         // The limit is exact to the character, so that a later run counts the same rows however the input arrives.
-        int room = (int)Math.Min(count, _rowBeganAt + rowCharsMax - _handedOn);
-        CheckRoom(room);
-        int moved = !_returned.IsEmpty ? Move(ref _returned, buffer.AsSpan(index, room))
-            : await FillAsync().ConfigureAwait(false) ? Move(ref _pending, buffer.AsSpan(index, room))
+        int capacity = (int)Math.Min(count, _rowBeganAt + rowCharsMax - _passedOn);
+        CheckCapacity(capacity);
+        int moved = !_returned.IsEmpty ? Move(ref _returned, buffer.AsSpan(index, capacity))
+            : await FillAsync().ConfigureAwait(false) ? Move(ref _pending, buffer.AsSpan(index, capacity))
             : 0;
-        _handedOn += moved;
+        _passedOn += moved;
         return moved;
     }
 
@@ -106,9 +106,9 @@ internal sealed class CsvText(Stream input, CsvDecoder decoder, int rowCharsMax 
         return _isAtEnd && start < text.Length ? [.. rows, text[start..]] : rows;
     }
 
-    private void CheckRoom(int room)
+    private void CheckCapacity(int capacity)
     {
-        if (room <= 0)
+        if (capacity <= 0)
         {
             _isInLongRow = true;
             throw new InvalidDataException($"is longer than {HumanSize.Bytes(rowCharsMax)}");

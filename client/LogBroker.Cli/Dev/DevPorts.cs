@@ -22,10 +22,10 @@ internal static class DevPorts
     {
         if (basePort is { } chosen)
         {
-            IReadOnlyList<DevNode> asked = From(chosen, nodes);
-            return asked.SelectMany(Ports).Where(p => !IsFree(p)).Cast<int?>().FirstOrDefault() is { } taken
+            IReadOnlyList<DevNode> requested = From(chosen, nodes);
+            return requested.SelectMany(Ports).Where(p => !IsFree(p)).Cast<int?>().FirstOrDefault() is { } taken
                 ? throw new CliException(ExitCode.Conflict, $"port {taken} is taken", "choose others with --base-port")
-                : asked;
+                : requested;
         }
 
         int places = (Last - First) / Step;

@@ -8,10 +8,10 @@ namespace LogBroker.Cli;
 /// </summary>
 internal sealed class FollowedFile : InputStream
 {
-    private static readonly TimeSpan LookEvery = TimeSpan.FromMilliseconds(100);
+    private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(100);
 
     /// <summary>A writer may still append to a renamed file, so this many polls must find nothing new.</summary>
-    private const int QuietLooks = 10;
+    private const int QuietPolls = 10;
 
     private const int RewrittenBytesMin = 1024;
 
@@ -105,12 +105,12 @@ internal sealed class FollowedFile : InputStream
         && name[own.Length] is '.' or '-';
 
     /// <summary>Waits one poll interval.</summary>
-    public static Task PauseAsync(CommandContext context, CancellationToken ct) => Task.Delay(LookEvery, context.Host.Time, ct);
+    public static Task PauseAsync(CommandContext context, CancellationToken ct) => Task.Delay(PollInterval, context.Host.Time, ct);
 
     /// <inheritdoc/>
     public override async ValueTask<int> ReadAsync(Memory<byte> buffer, CancellationToken cancellationToken = default)
     {
-        for (int looks = 0; !_isOver;)
+        for (int polls = 0; !_isOver;)
         {
             cancellationToken.ThrowIfCancellationRequested();
             IsBeyondOld |= Mark.Bytes >= OldBytes;
@@ -122,7 +122,7 @@ internal sealed class FollowedFile : InputStream
             {
                 if (!await IsRewrittenAsync(cancellationToken).ConfigureAwait(false))
                 {
-                    GoOnInCopy();
+                    ContinueInCopy();
                 }
             }
             else if (read > 0)
@@ -138,8 +138,8 @@ internal sealed class FollowedFile : InputStream
             else
             {
                 IsBeyondOld = true;
-                looks = HasSuccessor() ? looks + 1 : 0;
-                _isOver = _isCopy || (looks > QuietLooks && !TryContinueInReplacement());
+                polls = HasSuccessor() ? polls + 1 : 0;
+                _isOver = _isCopy || (polls > QuietPolls && !TryContinueInReplacement());
                 await PauseAsync(_context, cancellationToken).ConfigureAwait(false);
             }
         }
@@ -202,7 +202,7 @@ internal sealed class FollowedFile : InputStream
             return false;
         }
 
-        for (int looks = 0; looks < QuietLooks && RandomAccess.GetLength(_file) < Mark.Bytes; looks++)
+        for (int polls = 0; polls < QuietPolls && RandomAccess.GetLength(_file) < Mark.Bytes; polls++)
         {
             await PauseAsync(_context, ct).ConfigureAwait(false);
         }
@@ -219,7 +219,7 @@ internal sealed class FollowedFile : InputStream
     }
 
     /// <summary>Handles truncation. If the file was copied first (copytruncate), continues with the unread rest in the copy.</summary>
-    private void GoOnInCopy()
+    private void ContinueInCopy()
     {
         if (!_isCopy && OpenRotated(_path, Mark) is var (copy, name))
         {

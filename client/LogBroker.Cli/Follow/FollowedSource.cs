@@ -207,14 +207,14 @@ internal sealed class FollowedSource(CommandContext context, FollowPlan plan, Fu
 
     private async Task<SafeFileHandle> OpenAsync(CancellationToken ct)
     {
-        for (bool isSaid = false; ; isSaid = true)
+        for (bool isLogged = false; ; isLogged = true)
         {
             if (FollowedFile.Open(plan.Path) is { } file)
             {
                 return file;
             }
 
-            if (!isSaid)
+            if (!isLogged)
             {
                 context.Note($"there is no file {plan.Path}; waiting for it");
             }

@@ -69,7 +69,8 @@ internal static partial class GroupRecords
         { "before", change.Before, change.Before < 0 ? "-" : null },
         {
             "after", change.After, change.After < 0 ? "-"
-                : change.DeletedOffset is { } asked ? OutputText.Plain(change.After) + $" (log start; {OutputText.Plain(asked)} is deleted)"
+                : change.DeletedOffset is { } requested
+                    ? OutputText.Plain(change.After) + $" (log start; {OutputText.Plain(requested)} is deleted)"
                 : null
         },
         {

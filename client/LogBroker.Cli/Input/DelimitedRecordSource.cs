@@ -45,7 +45,7 @@ internal sealed class DelimitedRecordSource(
             }
         }
 
-        notes?.Look(chunks.Count, piece.Span);
+        notes?.Check(chunks.Count, piece.Span);
         return Record(piece);
     }
 

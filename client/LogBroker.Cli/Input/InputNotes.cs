@@ -10,10 +10,10 @@ internal sealed class InputNotes(CommandContext context, SavedInput input, byte[
 {
     private readonly bool _isLines = delimiter is [.., (byte)'\n'];
     private readonly bool _keepsReturns = !delimiter.Contains((byte)'\r');
-    private bool _hasSaidJoined;
-    private bool _hasSaidReturn;
-    private bool _hasSaidEmpty;
-    private bool _hasSaidBinary;
+    private bool _hasNotedJoined;
+    private bool _hasNotedReturn;
+    private bool _hasNotedEmpty;
+    private bool _hasNotedBinary;
 
     /// <summary>False when empty lines are skipped.</summary>
     public bool WritesEmptyLines { get; init; }
@@ -21,7 +21,7 @@ internal sealed class InputNotes(CommandContext context, SavedInput input, byte[
     /// <summary>True, with a note, when the rest of the input is text that ends in the end-of-file mark of DOS.</summary>
     public bool DropsCtrlZ(ReadOnlySpan<byte> rest)
     {
-        bool drops = _isLines && !_hasSaidBinary && rest is [.., (byte)CsvDecoder.CtrlZ]
+        bool drops = _isLines && !_hasNotedBinary && rest is [.., (byte)CsvDecoder.CtrlZ]
             && OutputText.IsText(rest) && !rest.ContainsAnyInRange((byte)1, (byte)8);
         if (drops)
         {
@@ -32,21 +32,21 @@ internal sealed class InputNotes(CommandContext context, SavedInput input, byte[
     }
 
     /// <summary>Checks a record as split from the input. <paramref name="number"/> counts from 1.</summary>
-    public void Look(long number, ReadOnlySpan<byte> record)
+    public void Check(long number, ReadOnlySpan<byte> record)
     {
         if (number == 1 && input.Form is { } form)
         {
             context.Note($"the input is {form}: it is read as text, without marks and with plain line ends; -i bytes takes it as it is");
         }
 
-        if (_isLines && !_hasSaidBinary)
+        if (_isLines && !_hasNotedBinary)
         {
             CheckLine(number, record);
         }
 
-        if (!_hasSaidJoined && record.StartsWith(SavedText.Utf8Mark) && RecordJson.IsText(record))
+        if (!_hasNotedJoined && record.StartsWith(SavedText.Utf8Mark) && RecordJson.IsText(record))
         {
-            _hasSaidJoined = true;
+            _hasNotedJoined = true;
             context.Note($"record {number} begins with a byte-order mark, which stays in it: was another file joined there?");
         }
     }
@@ -56,14 +56,14 @@ internal sealed class InputNotes(CommandContext context, SavedInput input, byte[
         bool isPlain = !record.ContainsAnyExceptInRange((byte)' ', (byte)'~');
         if (!isPlain && !OutputText.IsText(record))
         {
-            _hasSaidBinary = true;
+            _hasNotedBinary = true;
             context.Note(record.StartsWith(GzipInput.Magic)
                 ? $"warning: record {number} is compressed with gzip, and is written as it is; for its lines, {GzipInput.PipeHint}"
                 : $"record {number} is not UTF-8 text, and is written as it is: is the input compressed, or in another encoding?");
         }
-        else if (!isPlain && _keepsReturns && !_hasSaidReturn && record.Contains((byte)'\r'))
+        else if (!isPlain && _keepsReturns && !_hasNotedReturn && record.Contains((byte)'\r'))
         {
-            _hasSaidReturn = true;
+            _hasNotedReturn = true;
             string ends = string.Concat(Enumerable.Repeat("\\r\\n", delimiter.Count(b => b == '\n')));
             context.Note(
                 record[..^1].Contains((byte)'\r') && record.IndexOf("\r\n"u8) < 0
@@ -72,14 +72,14 @@ internal sealed class InputNotes(CommandContext context, SavedInput input, byte[
                     ? $"the lines of the input end in \\r\\n, as in Windows, and the \\r stays in the records; -D '{ends}' removes it"
                     : $"the input has mixed line ends: record {number} is the first with \\r\\n, and the \\r stays in it");
         }
-        else if (!isPlain && !_hasSaidReturn && delimiter is [(byte)'\r', (byte)'\n'] && record.Contains((byte)'\n'))
+        else if (!isPlain && !_hasNotedReturn && delimiter is [(byte)'\r', (byte)'\n'] && record.Contains((byte)'\n'))
         {
-            _hasSaidReturn = true;
+            _hasNotedReturn = true;
             context.Note($"the input has mixed line ends: record {number} has several lines, because \\n alone does not end it");
         }
-        else if (WritesEmptyLines && !_hasSaidEmpty && !record.ContainsAnyExcept(" \t\r"u8))
+        else if (WritesEmptyLines && !_hasNotedEmpty && !record.ContainsAnyExcept(" \t\r"u8))
         {
-            _hasSaidEmpty = true;
+            _hasNotedEmpty = true;
             context.Note($"record {number} is a blank line; blank lines are records too");
         }
     }

@@ -15,5 +15,5 @@ internal sealed record ProduceInput(Stream? Stream, long? Length)
     public bool IsTyped { get; init; }
 
     /// <summary>True when a later run can resume in this input.</summary>
-    public bool CanComeAgain => Stream is not null && !IsTyped;
+    public bool IsResumable => Stream is not null && !IsTyped;
 }

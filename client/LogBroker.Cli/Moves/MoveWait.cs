@@ -28,7 +28,7 @@ internal sealed class MoveWait(CommandContext context, LogBrokerClient client)
     /// <summary>Waits until no partition in scope is moving, and each reassigned partition is on its target nodes.</summary>
     /// <exception cref="CliException">The wait timed out, or some partitions ended up on other nodes.</exception>
     public Task ForMovesAsync(IReadOnlyCollection<WantedNodes> wanted, Func<PartitionMove, bool> scope, CancellationToken ct) =>
-        RunAsync(scope, report => !report.Moves.Any(move => !move.HasEnded && scope(move)), () => AstrayAsync(wanted, ct), ct);
+        RunAsync(scope, report => !report.Moves.Any(move => !move.HasEnded && scope(move)), () => MisplacedAsync(wanted, ct), ct);
 
     /// <summary>Waits until a node is removed.</summary>
     /// <exception cref="CliException">The wait timed out, or the removal was cancelled.</exception>
@@ -56,7 +56,7 @@ internal sealed class MoveWait(CommandContext context, LogBrokerClient client)
         {
             for (TimeSpan interval = IntervalFirst; ; interval = interval * 1.25 < IntervalMax ? interval * 1.25 : IntervalMax)
             {
-                (bool hasEnded, string? wrong) = await LookAsync(scope, isOver, fault, ct);
+                (bool hasEnded, string? wrong) = await PollAsync(scope, isOver, fault, ct);
                 if (hasEnded && wrong is null)
                 {
                     return;
@@ -90,7 +90,7 @@ internal sealed class MoveWait(CommandContext context, LogBrokerClient client)
         }
     }
 
-    private async Task<(bool HasEnded, string? Wrong)> LookAsync(
+    private async Task<(bool HasEnded, string? Wrong)> PollAsync(
         Func<PartitionMove, bool> scope, Func<MovesReport, bool> isOver, Func<Task<string?>> fault, CancellationToken ct)
     {
         try
@@ -107,7 +107,7 @@ internal sealed class MoveWait(CommandContext context, LogBrokerClient client)
     }
 
     /// <summary>Describes the partitions that are not on their target nodes, or returns null. Ignores deleted partitions.</summary>
-    private async Task<string?> AstrayAsync(IReadOnlyCollection<WantedNodes> wanted, CancellationToken ct)
+    private async Task<string?> MisplacedAsync(IReadOnlyCollection<WantedNodes> wanted, CancellationToken ct)
     {
         // Listing all topics at once needs a permission on all of them, which a user who names only a few may lack.
         const int SinglyMax = 20;
@@ -128,12 +128,12 @@ internal sealed class MoveWait(CommandContext context, LogBrokerClient client)
             }
         }
 
-        string[] astray =
+        string[] misplaced =
         [
             .. wanted
                 .Where(w => places.TryGetValue((w.Topic, w.Partition), out var nodes) && !nodes.Order().SequenceEqual(w.NodeIds.Order()))
                 .Select(w => $"{w.Topic}/{w.Partition}"),
         ];
-        return astray.Length == 0 ? null : $"another request cancelled or changed the move of {ClusterHealth.Names(astray)}";
+        return misplaced.Length == 0 ? null : $"another request cancelled or changed the move of {ClusterHealth.Names(misplaced)}";
     }
 }

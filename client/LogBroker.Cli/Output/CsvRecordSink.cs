@@ -24,7 +24,7 @@ internal sealed partial class CsvRecordSink : RecordSink
 
     private readonly CommandContext _context;
     private readonly CsvRows _rows;
-    private readonly string[] _asked;
+    private readonly string[] _requested;
     private readonly HashSet<string> _notes = [];
     private readonly HashSet<string> _unseen;
     private readonly JsonFields _fields = new();
@@ -41,8 +41,8 @@ internal sealed partial class CsvRecordSink : RecordSink
     {
         _context = context;
         _rows = new CsvRows(separator, context.IsForSpreadsheet);
-        _asked = [.. Column().Matches(columns ?? "%t,%p,%o,%d,%k,%v,%h").Select(m => m.Value.Trim())];
-        _unseen = [.. _asked.Where(c => c != AllFields && !Parts.ContainsKey(c))];
+        _requested = [.. Column().Matches(columns ?? "%t,%p,%o,%d,%k,%v,%h").Select(m => m.Value.Trim())];
+        _unseen = [.. _requested.Where(c => c != AllFields && !Parts.ContainsKey(c))];
         if (_unseen.FirstOrDefault(c => c is "" or ['%', _]) is { } wrong)
         {
             throw CliException.Usage(
@@ -58,7 +58,7 @@ internal sealed partial class CsvRecordSink : RecordSink
         ShownRecord shown = record;
         if (Count == 1)
         {
-            _firstFields = _asked.Contains(AllFields) ? [.. FieldsOf(shown)] : null;
+            _firstFields = _requested.Contains(AllFields) ? [.. FieldsOf(shown)] : null;
             WriteHeader(_firstFields is null ? [] : FieldsOf(shown).Distinct());
         }
         else if (_firstFields is { } known && FieldsOf(shown).Find(name => !known.Contains(name)) is { } other)
@@ -94,10 +94,10 @@ internal sealed partial class CsvRecordSink : RecordSink
     {
         _columns =
         [
-            .. _asked.SelectMany(c => c == AllFields ? fields.Except(_asked).Select(name => Field(name, _fields.AddName(name)))
+            .. _requested.SelectMany(c => c == AllFields ? fields.Except(_requested).Select(name => Field(name, _fields.AddName(name)))
                 : [Parts.TryGetValue(c, out (string, Func<ShownRecord, string>) part) ? part : Field(c, _paths[c])]),
         ];
-        _firstFields?.UnionWith(_asked);
+        _firstFields?.UnionWith(_requested);
         if (_columns.Length > 0)
         {
             _rows.Write(_columns.Select(c => c.Name), Pending);

@@ -162,15 +162,15 @@ internal sealed class TableRecordSink(CliHost host, bool showsTopic) : RecordSin
             OutputText.Plain(record.Partition),
             OutputText.Plain(record.Offset),
             time,
-            Cut(Shown(record.Key), KeyColumns),
+            Truncate(Shown(record.Key), KeyColumns),
             value);
-        Put(host.StdoutIsTerminal ? Cut(line, Math.Max(40, host.TerminalColumns)) : line);
+        Put(host.StdoutIsTerminal ? Truncate(line, Math.Max(40, host.TerminalColumns)) : line);
     }
 
     private static string Line(string? topic, string partition, string offset, string time, string key, string value) =>
         $"{(topic is null ? "" : $"{topic,-16}  ")}{partition,4}  {offset,9}  {time,-24}  {key,-KeyColumns}  {value}";
 
-    private static string Cut(string text, int columns) => text.Length <= columns ? text : text[..(columns - 1)] + "…";
+    private static string Truncate(string text, int columns) => text.Length <= columns ? text : text[..(columns - 1)] + "…";
 
     private static string Shown(ReadOnlyMemory<byte>? bytes) => bytes switch
     {

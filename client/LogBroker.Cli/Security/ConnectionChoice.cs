@@ -59,8 +59,8 @@ internal static class ConnectionChoice
                 throw;
             }
 
-            bool saysHow = alone != new ClientProfile { Servers = servers };
-            if (!saysHow && !servers.Split(',', StringSplitOptions.TrimEntries).All(IsLoopback))
+            bool hasSecurity = alone != new ClientProfile { Servers = servers };
+            if (!hasSecurity && !servers.Split(',', StringSplitOptions.TrimEntries).All(IsLoopback))
             {
                 throw CliException.Usage(
                     e.Message,

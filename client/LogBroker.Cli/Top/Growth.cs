@@ -8,14 +8,14 @@ internal sealed class Growth(TimeProvider time, bool mayShrink)
     private readonly Lock _lock = new();
     private Dictionary<(string, string, int), (long Value, long At)> _last = [];
     private Dictionary<(string, string, int), (long Value, long At)> _now = [];
-    private long _lookedAt;
+    private long _sampledAt;
 
     /// <summary>Starts a sample. Values are timestamped now: leaders respond promptly, even if the sample waits for a dead node.</summary>
-    public void BeginLook()
+    public void BeginSample()
     {
         lock (_lock)
         {
-            (_last, _now, _lookedAt) = (_now, [], time.GetTimestamp());
+            (_last, _now, _sampledAt) = (_now, [], time.GetTimestamp());
         }
     }
 
@@ -25,7 +25,7 @@ internal sealed class Growth(TimeProvider time, bool mayShrink)
         double? sum = null;
         lock (_lock)
         {
-            long now = _lookedAt;
+            long now = _sampledAt;
             foreach (((string, string, int) key, long value) in numbers.Where(n => n.Value >= 0))
             {
                 bool isKnown = _last.TryGetValue(key, out (long Value, long At) last) && now > last.At;

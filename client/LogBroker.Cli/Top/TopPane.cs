@@ -81,7 +81,7 @@ internal sealed class TopPane(string noun, string[] titles, int sortedBy)
 
     private static string Line(string[] cells, int[] widths, OutputRecord[] rows, int width)
     {
-        string line = TopScreen.Cut(cells[0], widths[0]).PadRight(widths[0]);
+        string line = TopScreen.Truncate(cells[0], widths[0]).PadRight(widths[0]);
         for (int i = 1; i < cells.Length && line.Length + Gap + widths[i] <= width; i++)
         {
             line += new string(' ', Gap) + (IsAmount(rows, i) ? cells[i].PadLeft(widths[i]) : cells[i].PadRight(widths[i]));

@@ -37,7 +37,7 @@ internal sealed class TopSampler : IAsyncDisposable
     public async Task<TopSample> TakeAsync(CancellationToken ct)
     {
         ClusterHealth? health = null;
-        Array.ForEach([_records, _bytes, _commits], growth => growth.BeginLook());
+        Array.ForEach([_records, _bytes, _commits], growth => growth.BeginSample());
         TopList[] lists = await Task.WhenAll(
             ListAsync(() => TopicsAsync(ct)),
             ListAsync(() => GroupsAsync(ct)),

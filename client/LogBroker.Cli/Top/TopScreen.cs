@@ -23,7 +23,7 @@ internal sealed class TopScreen(CommandContext context)
     private int _chosen;
 
     /// <summary>Truncates text to a number of columns.</summary>
-    public static string Cut(string text, int columns) => text.Length <= columns ? text : text[..Math.Max(0, columns - 1)] + "…";
+    public static string Truncate(string text, int columns) => text.Length <= columns ? text : text[..Math.Max(0, columns - 1)] + "…";
 
     /// <summary>Converts a sample to an output record, in screen order.</summary>
     public OutputRecord Record(TopSample sample) => new()
@@ -54,18 +54,19 @@ internal sealed class TopScreen(CommandContext context)
         TopList[] lists = [sample.Topics, sample.Groups, sample.Nodes];
         int[] shown = height >= FrameLines + (_panes.Length * (PaneLines + 2)) ? [0, 1, 2] : [_chosen];
         int[] heights = Share(height - FrameLines - (shown.Length * PaneLines), [.. shown.Select(i => Math.Max(1, lists[i].Rows.Length))]);
-        string top = Cut($"{sample.Time.ToString("HH:mm:ss", CultureInfo.InvariantCulture)}  {OutputText.Visible(Summary(sample))}", width);
+        string top = Truncate(
+            $"{sample.Time.ToString("HH:mm:ss", CultureInfo.InvariantCulture)}  {OutputText.Visible(Summary(sample))}", width);
         List<string> lines = [Styled(top, sample.Health?.Worst switch { Severity.Note => "32", Severity.Warning => "33", _ => "31" })];
         foreach ((int i, int rows) in shown.Zip(heights))
         {
             string? failure = lists[i].Failure is { } e ? ErrorText.Of(e, context) : null;
-            string[] pane = [.. _panes[i].Lines(lists[i].Rows, failure, width, rows).Select(line => Cut(line, width))];
+            string[] pane = [.. _panes[i].Lines(lists[i].Rows, failure, width, rows).Select(line => Truncate(line, width))];
 
             // Reverse video is not a colour, so it is always used: it shows which list has the focus.
             lines.AddRange(["", i == _chosen ? $"\e[7m{pane[0].PadRight(width)}\e[0m" : Styled(pane[0], "1"), .. pane[1..]]);
         }
 
-        return [.. lines.Concat(Enumerable.Repeat("", height)).Take(height - 1), Styled(Cut(Keys, width), "2")];
+        return [.. lines.Concat(Enumerable.Repeat("", height)).Take(height - 1), Styled(Truncate(Keys, width), "2")];
     }
 
     /// <summary>Each list gets an equal part of the lines; what a short one does not need goes to the others.</summary>

@@ -122,14 +122,14 @@ internal sealed partial class GroupsCalls
         string group,
         Dictionary<TopicPartition, long> before,
         IReadOnlyDictionary<TopicPartition, long> after,
-        IReadOnlyDictionary<TopicPartition, long>? asked = null) => new(
+        IReadOnlyDictionary<TopicPartition, long>? requested = null) => new(
         this,
         group,
         [
             .. after.OrderBy(static a => a.Key.Topic, StringComparer.Ordinal).ThenBy(static a => a.Key.Partition)
                 .Select(a => new OffsetChange(a.Key.Topic, a.Key.Partition, before.GetValueOrDefault(a.Key, -1), a.Value)
                 {
-                    DeletedOffset = asked is not null && asked[a.Key] != a.Value ? asked[a.Key] : null,
+                    DeletedOffset = requested is not null && requested[a.Key] != a.Value ? requested[a.Key] : null,
                 }),
         ]);
 

@@ -161,11 +161,11 @@ internal sealed class MetadataCache(BrokerCalls calls, ClusterCalls cluster)
             TopicMetadata? found = null;
             string server = string.Empty;
             int nodes = 1;
-            for (int asked = 0; found is null && asked < nodes; asked++)
+            for (int requested = 0; found is null && requested < nodes; requested++)
             {
                 // A node that has just started or is isolated may not know the topic or the other nodes yet.
                 (ClusterMetadata metadata, server) = await cluster.LoadMetadataAsync(
-                    [topic], CancellationToken.None, isElsewhere || asked > 0).ConfigureAwait(false);
+                    [topic], CancellationToken.None, isElsewhere || requested > 0).ConfigureAwait(false);
                 found = metadata.Topics.FirstOrDefault(t => t.Name == topic);
                 nodes = Math.Min(Math.Max(metadata.Nodes.Count, calls.Servers.Bootstrap.Count), 5);
             }

@@ -17,6 +17,6 @@ internal sealed class RetryPolicy(TimeSpan min, TimeSpan max, Func<double> rando
         int doublings = Math.Clamp(failedAttempts - 1, 0, 30);
         double full = Math.Min(max.Ticks, min.Ticks * (double)(1L << doublings));
         var wait = new TimeSpan((long)(full * (0.5 + (0.5 * random()))));
-        return retryAfter is { } asked && asked > wait ? asked : wait;
+        return retryAfter is { } requested && requested > wait ? requested : wait;
     }
 }

@@ -104,7 +104,7 @@ internal sealed class Membership
         int hops = 0;
         while (!stop.IsCancellationRequested)
         {
-            (LogBrokerException? why, bool wasHeard) = await ServeOnceAsync(stop).ConfigureAwait(false);
+            (LogBrokerException? why, bool wasReachable) = await ServeOnceAsync(stop).ConfigureAwait(false);
             if (stop.IsCancellationRequested)
             {
                 return;
@@ -116,8 +116,8 @@ internal sealed class Membership
                 return;
             }
 
-            attempt = wasHeard ? 1 : attempt + 1;
-            hops = wasHeard ? 0 : hops;
+            attempt = wasReachable ? 1 : attempt + 1;
+            hops = wasReachable ? 0 : hops;
             bool isFenced = why.Reason is ErrorCode.FencedMemberEpoch or ErrorCode.UnknownMember;
             if (IsOutTooLong(why) || (!isFenced && !CoordinatorCalls.MayRepeat(why) && why.Reason != ErrorCode.ShuttingDown))
             {
@@ -166,7 +166,7 @@ internal sealed class Membership
     /// <summary>Runs one stream. Returns why it ended (null if it was stopped) and whether the coordinator sent anything.</summary>
     private async Task<(LogBrokerException? Why, bool WasHeard)> ServeOnceAsync(CancellationToken stop)
     {
-        bool wasHeard = false;
+        bool wasReachable = false;
         string? server = null;
         using var open = CancellationTokenSource.CreateLinkedTokenSource(stop);
         SetOpen(open);
@@ -177,7 +177,7 @@ internal sealed class Membership
                 .ConfigureAwait(false);
             while (await stream.ReadAsync(SilenceMax()).ConfigureAwait(false) is { } message)
             {
-                wasHeard = true;
+                wasReachable = true;
                 _outage.OnResponse(server, Silence);
                 Volatile.Write(ref _respondedAt, Clock.GetTimestamp());
                 if (message.GoAway is not null)
@@ -185,30 +185,30 @@ internal sealed class Membership
                     // The coordinator is about to move. Look for the new one immediately, ignoring any delay that this one requests.
                     return (
                         new LogBrokerException(ErrorCode.NotCoordinator, $"{server} is about to end the stream") { Endpoint = server },
-                        wasHeard);
+                        wasReachable);
                 }
 
                 Take(stream, message);
             }
 
-            return (new ServerUnreachableException($"{server} ended the stream of the group") { Endpoint = server }, wasHeard);
+            return (new ServerUnreachableException($"{server} ended the stream of the group") { Endpoint = server }, wasReachable);
         }
         catch (LogBrokerException e)
         {
-            return (e, wasHeard);
+            return (e, wasReachable);
         }
         catch (RpcException e)
         {
-            return (CallErrors.ToException(e, default), wasHeard);
+            return (CallErrors.ToException(e, default), wasReachable);
         }
         catch (OperationCanceledException) when (open.IsCancellationRequested && !stop.IsCancellationRequested)
         {
             string what = $"{server ?? "the coordinator"} has sent nothing for a whole session";
-            return (new ServerUnreachableException(what) { Endpoint = server }, wasHeard);
+            return (new ServerUnreachableException(what) { Endpoint = server }, wasReachable);
         }
         catch (Exception e) when (e is OperationCanceledException or ObjectDisposedException)
         {
-            return (null, wasHeard);
+            return (null, wasReachable);
         }
         finally
         {

@@ -268,22 +268,22 @@ internal sealed class ProduceStream
         }
 
         ProduceAckView ack = message.Ack;
-        (ProducerBatch Batch, int Attempt, int Bytes) answered;
+        (ProducerBatch Batch, int Attempt, int Bytes) completed;
         TaskCompletionSource? room;
         lock (_lock)
         {
-            if (!_outstanding.Remove(ack.CorrelationId, out answered))
+            if (!_outstanding.Remove(ack.CorrelationId, out completed))
             {
                 return;
             }
 
-            _outstandingBytes -= answered.Bytes;
+            _outstandingBytes -= completed.Bytes;
             room = _room;
             _room = null;
         }
 
         room?.TrySetResult();
-        ProducerBatch batch = answered.Batch;
+        ProducerBatch batch = completed.Batch;
         if (ack.Error is null)
         {
             if (ack.NextLeaderNodeId != 0 && (_nextLeaders ??= []).Add(ack.NextLeaderNodeId))
@@ -291,11 +291,11 @@ internal sealed class ProduceStream
                 _ = _core.Routes.ConnectAheadAsync(ack.NextLeaderNodeId, batch.Owner.Topic);
             }
 
-            batch.Owner.OnAck(batch, answered.Attempt, ack);
+            batch.Owner.OnAck(batch, completed.Attempt, ack);
         }
         else
         {
-            batch.Owner.OnRejected(batch, answered.Attempt, CallErrors.ToException(ack.Error, new CallInfo(_server)));
+            batch.Owner.OnRejected(batch, completed.Attempt, CallErrors.ToException(ack.Error, new CallInfo(_server)));
         }
 
         _core.Batches.Drop(batch);

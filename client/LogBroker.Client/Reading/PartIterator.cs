@@ -10,7 +10,7 @@ namespace LogBroker.Client;
 /// </summary>
 internal sealed class PartIterator(int inflatedBytesMax)
 {
-    private readonly RecordMemory _inflated = new();
+    private readonly RecordMemory _decompressed = new();
     private PartitionCursor? _cursor;
     private ReadOnlyMemory<byte> _rest;
     private RecordReader _records;
@@ -47,7 +47,7 @@ internal sealed class PartIterator(int inflatedBytesMax)
         FetchedPart part = Part!;
         Part = null;
         _isInBatch = false;
-        _inflated.Dispose();
+        _decompressed.Dispose();
         return part;
     }
 
@@ -82,7 +82,7 @@ internal sealed class PartIterator(int inflatedBytesMax)
         _isInBatch = false;
         while (!_rest.IsEmpty)
         {
-            BrokerError? error = RecordReader.TryOpen(_rest, inflatedBytesMax, _inflated, out _records);
+            BrokerError? error = RecordReader.TryOpen(_rest, inflatedBytesMax, _decompressed, out _records);
             if (error is not null)
             {
                 throw Damaged(error, OffsetAfter(_rest.Span));

@@ -8,10 +8,10 @@ internal sealed class KeyFinder(TableCalls calls, string topic, IPartitioner own
 {
     private static readonly TableReadOptions Newest = new() { Linearizable = true };
 
-    public async ValueTask<TableAnswer> GetAsync(byte[] key, TableReadOptions options, CancellationToken cancellation)
+    public async ValueTask<TableLookup> GetAsync(byte[] key, TableReadOptions options, CancellationToken cancellation)
     {
         int count = await calls.PartitionCountAsync(topic, cancellation).ConfigureAwait(false);
-        TableAnswer first =
+        TableLookup first =
             await calls.LookupsOf(topic, FirstOf(key, count, options), options).GetAsync(key, cancellation).ConfigureAwait(false);
         return first.Entry.Found
             ? first
@@ -19,10 +19,10 @@ internal sealed class KeyFinder(TableCalls calls, string topic, IPartitioner own
     }
 
     /// <summary>One result per key, in order.</summary>
-    public async Task<TableAnswer[]> GetManyAsync(byte[][] keys, TableReadOptions options, CancellationToken cancellation)
+    public async Task<TableLookup[]> GetManyAsync(byte[][] keys, TableReadOptions options, CancellationToken cancellation)
     {
         int count = await calls.PartitionCountAsync(topic, cancellation).ConfigureAwait(false);
-        TableAnswer[] results = await calls.GetAsync(
+        TableLookup[] results = await calls.GetAsync(
             topic, [.. keys.Select(key => (key, FirstOf(key, count, options)))], options, cancellation).ConfigureAwait(false);
         (int At, int Partition)[] others =
         [
@@ -30,9 +30,9 @@ internal sealed class KeyFinder(TableCalls calls, string topic, IPartitioner own
                 .Where(at => !results[at].Entry.Found)
                 .SelectMany(at => OthersOf(keys[at], count, options), static (at, partition) => (at, partition)),
         ];
-        TableAnswer[] elsewhere = await calls.GetAsync(
+        TableLookup[] elsewhere = await calls.GetAsync(
             topic, [.. others.Select(other => (keys[other.At], other.Partition))], options, cancellation).ConfigureAwait(false);
-        foreach (((int at, _), TableAnswer result) in others.Zip(elsewhere))
+        foreach (((int at, _), TableLookup result) in others.Zip(elsewhere))
         {
             results[at] = result.Entry.Found && !results[at].Entry.Found ? result : results[at];
         }
@@ -47,10 +47,10 @@ internal sealed class KeyFinder(TableCalls calls, string topic, IPartitioner own
         return (await FindElsewhereAsync(key, count, Newest, cancellation).ConfigureAwait(false)).Select(static found => found.Partition);
     }
 
-    private async Task<IEnumerable<TableAnswer>> FindElsewhereAsync(
+    private async Task<IEnumerable<TableLookup>> FindElsewhereAsync(
         byte[] key, int count, TableReadOptions options, CancellationToken cancellation)
     {
-        TableAnswer[] results = await Task.WhenAll(OthersOf(key, count, options)
+        TableLookup[] results = await Task.WhenAll(OthersOf(key, count, options)
             .Select(partition => calls.LookupsOf(topic, partition, options).GetAsync(key, cancellation))).ConfigureAwait(false);
         return results.Where(static result => result.Entry.Found);
     }

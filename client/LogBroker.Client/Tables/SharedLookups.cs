@@ -4,7 +4,7 @@ using LogBroker.Protocol;
 namespace LogBroker.Client;
 
 /// <summary>Requests keys of one partition. <paramref name="begin"/> is the timestamp from which the request timeout counts.</summary>
-internal delegate Task<TableAnswer[]> KeysRequest(byte[][] keys, long begin, CancellationToken cancellation);
+internal delegate Task<TableLookup[]> KeysRequest(byte[][] keys, long begin, CancellationToken cancellation);
 
 /// <summary>
 /// Coalesces concurrent look-ups in one partition. A look-up is sent immediately if no request is in flight; otherwise it waits for that
@@ -21,7 +21,7 @@ internal sealed class SharedLookups(KeysRequest request, TimeProvider clock)
     private bool _isInFlight;
 
     /// <summary>Looks up one key. Cancelling it does not affect the look-ups that share its request.</summary>
-    public Task<TableAnswer> GetAsync(byte[] key, CancellationToken cancellation)
+    public Task<TableLookup> GetAsync(byte[] key, CancellationToken cancellation)
     {
         long begin = clock.GetTimestamp();
         lock (_lock)
@@ -39,7 +39,7 @@ internal sealed class SharedLookups(KeysRequest request, TimeProvider clock)
         return GetAloneAsync(key, begin, cancellation);
     }
 
-    private async Task<TableAnswer> GetAloneAsync(byte[] key, long begin, CancellationToken cancellation)
+    private async Task<TableLookup> GetAloneAsync(byte[] key, long begin, CancellationToken cancellation)
     {
         try
         {
@@ -75,7 +75,7 @@ internal sealed class SharedLookups(KeysRequest request, TimeProvider clock)
         try
         {
             byte[][] keys = [.. lookups.Select(static l => l.Key)];
-            foreach (TableAnswer found in await request(keys, begin, CancellationToken.None).ConfigureAwait(false))
+            foreach (TableLookup found in await request(keys, begin, CancellationToken.None).ConfigureAwait(false))
             {
                 lookups[ended++].Succeed(found);
             }
@@ -116,7 +116,7 @@ internal sealed class SharedLookups(KeysRequest request, TimeProvider clock)
         }
     }
 
-    private sealed class Lookup : TaskCompletionSource<TableAnswer>
+    private sealed class Lookup : TaskCompletionSource<TableLookup>
     {
         private readonly CancellationTokenRegistration _cancellation;
 
@@ -131,7 +131,7 @@ internal sealed class SharedLookups(KeysRequest request, TimeProvider clock)
 
         public long Begin { get; }
 
-        public void Succeed(TableAnswer found)
+        public void Succeed(TableLookup found)
         {
             _cancellation.Unregister();
             TrySetResult(found);

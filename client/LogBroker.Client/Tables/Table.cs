@@ -51,7 +51,7 @@ public sealed class Table<TKey, TValue> : ITable<TKey, TValue>, IAsyncDisposable
     {
         TableReadOptions chosen = options ?? _options;
         chosen.Validate();
-        TableAnswer found = await _finder.GetAsync(Bytes(key), chosen, cancellationToken).ConfigureAwait(false);
+        TableLookup found = await _finder.GetAsync(Bytes(key), chosen, cancellationToken).ConfigureAwait(false);
         return Entry(key, found.Partition, found.Entry, found.Freshness);
     }
 
@@ -67,7 +67,7 @@ public sealed class Table<TKey, TValue> : ITable<TKey, TValue>, IAsyncDisposable
         TableReadOptions chosen = options ?? _options;
         chosen.Validate();
         byte[][] bytes = [.. keys.Select(Bytes)];
-        TableAnswer[] responses = await _finder.GetManyAsync(bytes, chosen, cancellationToken).ConfigureAwait(false);
+        TableLookup[] responses = await _finder.GetManyAsync(bytes, chosen, cancellationToken).ConfigureAwait(false);
         return [.. responses.Select((a, i) => Entry(keys[i], a.Partition, a.Entry, a.Freshness))];
     }
 
@@ -86,7 +86,7 @@ public sealed class Table<TKey, TValue> : ITable<TKey, TValue>, IAsyncDisposable
     {
         TableReadOptions chosen = options ?? _options;
         chosen.Validate();
-        await foreach (TableAnswer response in _calls.ScanAsync(Topic, prefix, chosen, cancellationToken).ConfigureAwait(false))
+        await foreach (TableLookup response in _calls.ScanAsync(Topic, prefix, chosen, cancellationToken).ConfigureAwait(false))
         {
             TKey key = Key(response.Entry, response.Partition);
             yield return Entry(key, response.Partition, response.Entry, response.Freshness);

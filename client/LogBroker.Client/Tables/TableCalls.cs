@@ -10,7 +10,7 @@ using WireFreshness = LogBroker.Protocol.V1.TableFreshness;
 namespace LogBroker.Client;
 
 /// <summary>An entry of a partition's materialized table.</summary>
-internal readonly record struct TableAnswer(int Partition, WireEntry Entry, WireFreshness Freshness);
+internal readonly record struct TableLookup(int Partition, WireEntry Entry, WireFreshness Freshness);
 
 /// <summary>Queries the materialized tables of partitions at their leaders or followers. One per client. Thread-safe.</summary>
 internal sealed class TableCalls(BrokerCalls calls, MetadataCache metadata)
@@ -36,17 +36,17 @@ internal sealed class TableCalls(BrokerCalls calls, MetadataCache metadata)
         (Self: this, Options: options));
 
     /// <summary>One result per key, in order.</summary>
-    public async Task<TableAnswer[]> GetAsync(
+    public async Task<TableLookup[]> GetAsync(
         string topic, (byte[] Key, int Partition)[] keys, TableReadOptions options, CancellationToken cancellation)
     {
         long begin = Clock.GetTimestamp();
-        var responses = new TableAnswer[keys.Length];
+        var responses = new TableLookup[keys.Length];
         await Task.WhenAll(Enumerable.Range(0, keys.Length)
             .GroupBy(i => keys[i].Partition)
             .SelectMany(static p => p.Chunk(KeysMax).Select(some => (Partition: p.Key, Some: some)))
             .Select(async ask =>
             {
-                TableAnswer[] part = await GetInPartsAsync(
+                TableLookup[] part = await GetInPartsAsync(
                     new(topic, ask.Partition), [.. ask.Some.Select(i => keys[i].Key)], options, begin, cancellation).ConfigureAwait(false);
                 for (int i = 0; i < part.Length; i++)
                 {
@@ -57,7 +57,7 @@ internal sealed class TableCalls(BrokerCalls calls, MetadataCache metadata)
     }
 
     /// <summary>Reads all partitions, one after the other. When a server is lost it continues after the last key.</summary>
-    public async IAsyncEnumerable<TableAnswer> ScanAsync(
+    public async IAsyncEnumerable<TableLookup> ScanAsync(
         string topic, ReadOnlyMemory<byte> prefix, TableReadOptions options, [EnumeratorCancellation] CancellationToken cancellation)
     {
         TopicMetadata known = await metadata.RefreshAsync(topic, cancellation).ConfigureAwait(false);
@@ -71,14 +71,14 @@ internal sealed class TableCalls(BrokerCalls calls, MetadataCache metadata)
                 Linearizable = options.Linearizable,
                 AllowFollower = options.AllowFollowers,
             };
-            await foreach (TableAnswer response in ScanOneAsync(request, options, cancellation).ConfigureAwait(false))
+            await foreach (TableLookup response in ScanOneAsync(request, options, cancellation).ConfigureAwait(false))
             {
                 yield return response;
             }
         }
     }
 
-    private async IAsyncEnumerable<TableAnswer> ScanOneAsync(
+    private async IAsyncEnumerable<TableLookup> ScanOneAsync(
         TableScanRequest request, TableReadOptions options, [EnumeratorCancellation] CancellationToken cancellation)
     {
         var walk = new Walk(this, new TopicPartition(request.Topic, request.Partition), options, Clock.GetTimestamp(), cancellation);
@@ -111,14 +111,14 @@ internal sealed class TableCalls(BrokerCalls calls, MetadataCache metadata)
                 foreach (WireEntry entry in response.Entries)
                 {
                     request.After = entry.Key;
-                    yield return new TableAnswer(request.Partition, entry, response.Freshness ?? new WireFreshness());
+                    yield return new TableLookup(request.Partition, entry, response.Freshness ?? new WireFreshness());
                 }
             }
         }
     }
 
     /// <summary>Splits the keys in half while the response is too large. Only the server knows whether all values fit.</summary>
-    private async Task<TableAnswer[]> GetInPartsAsync(
+    private async Task<TableLookup[]> GetInPartsAsync(
         TopicPartition partition, byte[][] keys, TableReadOptions options, long begin, CancellationToken cancellation)
     {
         try
@@ -128,15 +128,15 @@ internal sealed class TableCalls(BrokerCalls calls, MetadataCache metadata)
         catch (LogBrokerException e) when (e.Reason == ErrorCode.LimitExceeded && keys.Length > 1)
         {
             int half = keys.Length / 2;
-            TableAnswer[] front = await GetInPartsAsync(partition, keys[..half], options, Clock.GetTimestamp(), cancellation)
+            TableLookup[] front = await GetInPartsAsync(partition, keys[..half], options, Clock.GetTimestamp(), cancellation)
                 .ConfigureAwait(false);
-            TableAnswer[] back = await GetInPartsAsync(partition, keys[half..], options, Clock.GetTimestamp(), cancellation)
+            TableLookup[] back = await GetInPartsAsync(partition, keys[half..], options, Clock.GetTimestamp(), cancellation)
                 .ConfigureAwait(false);
             return [.. front, .. back];
         }
     }
 
-    private async Task<TableAnswer[]> FetchAsync(
+    private async Task<TableLookup[]> FetchAsync(
         TopicPartition partition, byte[][] keys, TableReadOptions options, long begin, CancellationToken cancellation)
     {
         var request = new TableGetRequest
@@ -165,7 +165,7 @@ internal sealed class TableCalls(BrokerCalls calls, MetadataCache metadata)
                 }
 
                 WireFreshness freshness = response.Freshness ?? new WireFreshness();
-                return [.. response.Entries.Select(e => new TableAnswer(partition.Partition, e, freshness))];
+                return [.. response.Entries.Select(e => new TableLookup(partition.Partition, e, freshness))];
             }
             catch (RpcException e)
             {

@@ -246,7 +246,7 @@ public sealed partial class BatchBuilder : IDisposable
         }
 
         ReadOnlySpan<byte> records = _buffer.AsSpan(BatchHeader.Bytes, _length - BatchHeader.Bytes);
-        _compressed.Room(BatchHeader.Bytes);
+        _compressed.Reserve(BatchHeader.Bytes);
         _compressed.Advance(BatchHeader.Bytes);
         codec.Deflate(records, _level, _compressed);
         if (_codec == CompressionCodec.Gzip)

@@ -14,7 +14,7 @@ public static class BatchMender
     /// </summary>
     public static BrokerError? Check(Span<byte> bytes, in BatchRules rules, out BatchFacts facts)
     {
-        BrokerError? error = BatchValidator.Check(bytes, rules, willMendHeader: true, out facts);
+        BrokerError? error = BatchValidator.Check(bytes, rules, willFixHeader: true, out facts);
         if (error is { Code: ErrorCode.CorruptBatch }
             && bytes.Length >= BatchHeader.Bytes
             && new RecordBatch(bytes).Codec == CompressionCodec.None
@@ -22,12 +22,12 @@ public static class BatchMender
             && rebuilt.Length == bytes.Length)
         {
             rebuilt.CopyTo(bytes);
-            error = BatchValidator.Check(bytes, rules, willMendHeader: true, out facts);
+            error = BatchValidator.Check(bytes, rules, willFixHeader: true, out facts);
         }
 
         if (error is null)
         {
-            MendHeader(bytes, ref facts);
+            FixHeader(bytes, ref facts);
         }
 
         return error;
@@ -39,12 +39,12 @@ public static class BatchMender
     /// </summary>
     public static byte[]? Rebuild(ReadOnlySpan<byte> bytes)
     {
-        using var inflated = new RecordMemory();
+        using var decompressed = new RecordMemory();
         using var renumbered = new RecordMemory();
         if (RecordBatch.TryParse(bytes, Limits.BatchBytesMax, out RecordBatch batch) != BatchFault.None
             || batch.TotalBytes != bytes.Length
             || batch.ComputeCrc() != batch.Crc
-            || RecordCodecs.Open(batch, InflationBounds.Of(batch.Records.Length), inflated, out ReadOnlySpan<byte> records) is not null
+            || RecordCodecs.Open(batch, InflationBounds.Of(batch.Records.Length), decompressed, out ReadOnlySpan<byte> records) is not null
             || !RecordRenumbering.TryWriteAll(records, batch.RecordsCount, renumbered)
             || records.SequenceEqual(renumbered.Written.Span))
         {
@@ -60,7 +60,7 @@ public static class BatchMender
         return rebuilt;
     }
 
-    private static void MendHeader(Span<byte> bytes, ref BatchFacts facts)
+    private static void FixHeader(Span<byte> bytes, ref BatchFacts facts)
     {
         // Without a producer id Kafka ignores epoch and sequence, and kafkajs, aiokafka and sarama leave zeros there.
         if (!facts.ProducerId.IsSome)

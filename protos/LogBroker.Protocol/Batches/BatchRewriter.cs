@@ -128,7 +128,7 @@ public sealed class BatchRewriter
         }
 
         _result.Dispose();
-        Span<byte> room = _result.Room(bytesMax);
+        Span<byte> room = _result.Reserve(bytesMax);
         int at = BatchHeader.Bytes;
         long maxTimestampMs = long.MinValue;
         foreach (KeptRecord record in _kept)
@@ -186,7 +186,7 @@ public sealed class BatchRewriter
         }
 
         ReadOnlySpan<byte> records = _result.Written.Span[BatchHeader.Bytes..];
-        _compressed.Room(BatchHeader.Bytes);
+        _compressed.Reserve(BatchHeader.Bytes);
         _compressed.Advance(BatchHeader.Bytes);
         codec.Deflate(records, level: null, _compressed);
         if (number == CompressionCodec.Gzip && isForFirstRelease)

@@ -60,13 +60,13 @@ public static class BatchValidator
     /// RecordWithoutKey. One that is the fault of some records names them (<see cref="RefusedRecords"/>).
     /// </summary>
     public static BrokerError? Check(ReadOnlySpan<byte> bytes, in BatchRules rules, out BatchFacts facts) =>
-        Check(bytes, rules, willMendHeader: false, out facts);
+        Check(bytes, rules, willFixHeader: false, out facts);
 
     /// <summary>
-    /// With <paramref name="willMendHeader"/> it accepts what <see cref="BatchMender"/> corrects in the header afterwards. The facts have
+    /// With <paramref name="willFixHeader"/> it accepts what <see cref="BatchMender"/> corrects in the header afterwards. The facts have
     /// the true largest timestamp then.
     /// </summary>
-    internal static BrokerError? Check(ReadOnlySpan<byte> bytes, in BatchRules rules, bool willMendHeader, out BatchFacts facts)
+    internal static BrokerError? Check(ReadOnlySpan<byte> bytes, in BatchRules rules, bool willFixHeader, out BatchFacts facts)
     {
         facts = default;
         BrokerError? error = CheckFrame(bytes, rules.BatchBytesMax);
@@ -83,12 +83,12 @@ public static class BatchValidator
         }
 
         long maxTimestampMs = long.MinValue;
-        error = CheckAttributes(batch, willMendHeader) ?? CheckCounts(batch) ?? CheckProducer(batch, willMendHeader);
-        error ??= willMendHeader ? null : CheckTimestamps(batch, rules);
+        error = CheckAttributes(batch, willFixHeader) ?? CheckCounts(batch) ?? CheckProducer(batch, willFixHeader);
+        error ??= willFixHeader ? null : CheckTimestamps(batch, rules);
         error ??= batch.Codec == CompressionCodec.None
             ? WalkRecords(batch.Records, batch, rules, out maxTimestampMs)
             : WalkCompressed(batch, rules, out maxTimestampMs);
-        error ??= willMendHeader ? null : CheckLargest(batch, rules, maxTimestampMs);
+        error ??= willFixHeader ? null : CheckLargest(batch, rules, maxTimestampMs);
         if (error is not null)
         {
             return RefusedRecords.Name(error, batch, rules);
@@ -142,9 +142,9 @@ public static class BatchValidator
             $"batchLength says {BatchErrors.Number(totalBytes)} bytes in all, but there are {BatchErrors.Number(bytes.Length)}");
     }
 
-    private static BrokerError? CheckAttributes(RecordBatch batch, bool willMendHeader)
+    private static BrokerError? CheckAttributes(RecordBatch batch, bool willFixHeader)
     {
-        if (!willMendHeader && (batch.Attributes & (BatchHeader.UnusedBits | BatchHeader.DeleteHorizonBit)) != 0)
+        if (!willFixHeader && (batch.Attributes & (BatchHeader.UnusedBits | BatchHeader.DeleteHorizonBit)) != 0)
         {
             return BatchErrors.Corrupt(BatchHeader.AttributesAt, "attribute bits 6 to 15 must be zero");
         }
@@ -164,7 +164,7 @@ public static class BatchValidator
             return BatchErrors.Codec((int)batch.Codec);
         }
 
-        return !willMendHeader && batch.TimestampType == TimestampType.LogAppendTime
+        return !willFixHeader && batch.TimestampType == TimestampType.LogAppendTime
             ? BatchErrors.Argument(ErrorCode.InvalidTimestamp, "attributes", "timestamp type LogAppendTime is set by the broker only")
             : null;
     }
@@ -197,10 +197,10 @@ public static class BatchValidator
             : null;
     }
 
-    private static BrokerError? CheckProducer(RecordBatch batch, bool willMendHeader)
+    private static BrokerError? CheckProducer(RecordBatch batch, bool willFixHeader)
     {
         long id = batch.ProducerId.Value;
-        if (willMendHeader && id < 0)
+        if (willFixHeader && id < 0)
         {
             return null;
         }
@@ -215,7 +215,7 @@ public static class BatchValidator
                     "is -1 (none), so producerEpoch and baseSequence must be -1 too");
         }
 
-        if (id <= 0 && !willMendHeader)
+        if (id <= 0 && !willFixHeader)
         {
             return BatchErrors.Argument(ErrorCode.InvalidArgument, "producerId", $"{BatchErrors.Number(id)} must be -1 or positive");
         }

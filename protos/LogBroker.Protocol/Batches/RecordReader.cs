@@ -114,7 +114,7 @@ public struct RecordReader
         bool isCompressed = error is null && batch.Codec != CompressionCodec.None;
         if (isCompressed)
         {
-            error = RecordCodecs.Inflate(batch, InflationBounds.Of(batch.Records.Length, inflatedBytesMax), memory);
+            error = RecordCodecs.Decompress(batch, InflationBounds.Of(batch.Records.Length, inflatedBytesMax), memory);
         }
 
         reader = error is not null ? default

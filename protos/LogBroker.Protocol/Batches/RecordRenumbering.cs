@@ -36,7 +36,7 @@ internal static class RecordRenumbering
         _ = Varint.TryRead(record, ref bodyAt, out int _);
         ReadOnlySpan<byte> body = record[bodyAt..];
 
-        Span<byte> head = output.Room((2 * Varint.Int32BytesMax) + 1 + Varint.Int64BytesMax);
+        Span<byte> head = output.Reserve((2 * Varint.Int32BytesMax) + 1 + Varint.Int64BytesMax);
         int at = Varint.Write(head, 1 + Varint.SizeOf(timestampDeltaMs) + Varint.SizeOf(offsetDelta) + body.Length);
         head[at++] = 0;
         at += Varint.Write(head[at..], timestampDeltaMs);

@@ -14,7 +14,7 @@ internal sealed class GzipCodec : IRecordCodec
     /// <summary>Initial buffer size per compressed byte, because the length in the trailer is untrusted.</summary>
     private const int FirstRatio = 32;
 
-    public unsafe BrokerError? Inflate(ReadOnlySpan<byte> compressed, int bytesMax, RecordMemory output)
+    public unsafe BrokerError? Decompress(ReadOnlySpan<byte> compressed, int bytesMax, RecordMemory output)
     {
         if (compressed.Length < HeaderBytes + TrailerBytes)
         {
@@ -32,7 +32,7 @@ internal sealed class GzipCodec : IRecordCodec
                 while (true)
                 {
                     // One byte more than allowed, to see whether there is one.
-                    Span<byte> room = output.Room(Math.Min(next, bytesMax - output.Length) + 1);
+                    Span<byte> room = output.Reserve(Math.Min(next, bytesMax - output.Length) + 1);
                     int read = gzip.Read(room[..Math.Min(room.Length, bytesMax - output.Length + 1)]);
                     if (read == 0)
                     {
@@ -85,7 +85,7 @@ internal sealed class GzipCodec : IRecordCodec
             return;
         }
 
-        output.Room(missing);
+        output.Reserve(missing);
         output.Advance(missing);
         Span<byte> member = output.Written.Span[start..];
         Invariant.Require(member[FlagsAt] == 0);

@@ -7,7 +7,7 @@ namespace LogBroker.Protocol;
 internal interface IRecordCodec
 {
     /// <summary>Decompresses everything into empty memory; CorruptBatch, or RecordTooLarge beyond the limit.</summary>
-    BrokerError? Inflate(ReadOnlySpan<byte> compressed, int bytesMax, RecordMemory output);
+    BrokerError? Decompress(ReadOnlySpan<byte> compressed, int bytesMax, RecordMemory output);
 
     /// <summary>Appends the compressed records.</summary>
     /// <param name="records">At least one byte.</param>

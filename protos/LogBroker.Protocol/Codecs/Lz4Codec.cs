@@ -24,7 +24,7 @@ internal sealed class Lz4Codec : IRecordCodec
     /// <summary>Magic, version 1 with independent blocks, blocks of 64 KiB, and the checksum of these two bytes.</summary>
     private static ReadOnlySpan<byte> FrameStart => [0x04, 0x22, 0x4D, 0x18, 0x60, 0x40, 0x82];
 
-    public BrokerError? Inflate(ReadOnlySpan<byte> compressed, int bytesMax, RecordMemory output)
+    public BrokerError? Decompress(ReadOnlySpan<byte> compressed, int bytesMax, RecordMemory output)
     {
         int at = 0;
         do
@@ -34,7 +34,7 @@ internal sealed class Lz4Codec : IRecordCodec
                 return BatchErrors.Corrupt(BatchHeader.Bytes, "lz4 data is malformed");
             }
 
-            if (!frame.IsSkipped && InflateBlocks(compressed, frame, ref at, bytesMax, output) is { } error)
+            if (!frame.IsSkipped && DecompressBlocks(compressed, frame, ref at, bytesMax, output) is { } error)
             {
                 return error;
             }
@@ -52,7 +52,7 @@ internal sealed class Lz4Codec : IRecordCodec
         while (!records.IsEmpty)
         {
             ReadOnlySpan<byte> block = records[..Math.Min(BlockBytes, records.Length)];
-            Span<byte> room = output.Room(sizeof(uint) + Lz4Block.MaximumOutputSize(block.Length));
+            Span<byte> room = output.Reserve(sizeof(uint) + Lz4Block.MaximumOutputSize(block.Length));
             int bytes = Lz4Block.Encode(block, room[sizeof(uint)..], chosen);
             bool isStored = bytes <= 0 || bytes >= block.Length;
             if (isStored)
@@ -69,7 +69,7 @@ internal sealed class Lz4Codec : IRecordCodec
         output.Write([0, 0, 0, 0]); // no more blocks
     }
 
-    private static BrokerError? InflateBlocks(
+    private static BrokerError? DecompressBlocks(
         ReadOnlySpan<byte> compressed, in Lz4FrameHeader frame, ref int at, int bytesMax, RecordMemory output)
     {
         int start = output.Length;
@@ -91,7 +91,7 @@ internal sealed class Lz4Codec : IRecordCodec
 
             ReadOnlySpan<byte> block = compressed.Slice(at, (int)bytes);
             at += block.Length + frame.BlockChecksumBytes;
-            if (!TryInflateBlock(block, (field & StoredBit) != 0, frame, start, output))
+            if (!TryDecompressBlock(block, (field & StoredBit) != 0, frame, start, output))
             {
                 return BatchErrors.Corrupt(BatchHeader.Bytes, "lz4 data is malformed");
             }
@@ -105,7 +105,7 @@ internal sealed class Lz4Codec : IRecordCodec
         return CutOff();
     }
 
-    private static bool TryInflateBlock(
+    private static bool TryDecompressBlock(
         ReadOnlySpan<byte> block, bool isStored, in Lz4FrameHeader frame, int frameStart, RecordMemory output)
     {
         if (isStored)
@@ -115,7 +115,7 @@ internal sealed class Lz4Codec : IRecordCodec
         }
 
         int roomBytes = (int)Math.Min(frame.BlockBytesMax, (long)block.Length * RatioMax);
-        Span<byte> room = output.Room(roomBytes)[..roomBytes];
+        Span<byte> room = output.Reserve(roomBytes)[..roomBytes];
         int windowFrom = frame.IsLinked ? Math.Max(frameStart, output.Length - WindowBytes) : output.Length;
         int bytes = Lz4Block.Decode(block, room, output.Written.Span[windowFrom..]);
         if (bytes < 0)

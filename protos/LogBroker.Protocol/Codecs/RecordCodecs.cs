@@ -13,7 +13,7 @@ internal static class RecordCodecs
     /// <summary>True for none, and for what <see cref="Find"/> finds.</summary>
     public static bool Knows(CompressionCodec codec) => codec == CompressionCodec.None || Find(codec) is not null;
 
-    /// <summary>Returns a batch's records: its own bytes, or the memory that <see cref="Inflate"/> decompressed them into.</summary>
+    /// <summary>Returns a batch's records: its own bytes, or the memory that <see cref="Decompress"/> decompressed them into.</summary>
     public static BrokerError? Open(RecordBatch batch, int bytesMax, RecordMemory memory, out ReadOnlySpan<byte> records)
     {
         if (batch.Codec == CompressionCodec.None)
@@ -22,7 +22,7 @@ internal static class RecordCodecs
             return null;
         }
 
-        BrokerError? error = Inflate(batch, bytesMax, memory);
+        BrokerError? error = Decompress(batch, bytesMax, memory);
         records = memory.Written.Span;
         return error;
     }
@@ -33,11 +33,11 @@ internal static class RecordCodecs
     /// <param name="batch">The batch.</param>
     /// <param name="bytesMax">Most bytes; see <see cref="InflationBounds"/>.</param>
     /// <param name="memory">Where to.</param>
-    public static BrokerError? Inflate(RecordBatch batch, int bytesMax, RecordMemory memory)
+    public static BrokerError? Decompress(RecordBatch batch, int bytesMax, RecordMemory memory)
     {
         memory.Clear();
         return Find(batch.Codec) is { } codec
-            ? codec.Inflate(batch.Records, bytesMax, memory)
+            ? codec.Decompress(batch.Records, bytesMax, memory)
             : BatchErrors.Codec((int)batch.Codec);
     }
 }

@@ -31,7 +31,7 @@ public sealed class RecordMemory : IDisposable
     internal void Clear() => Length = 0;
 
     /// <summary>Returns the free space, at least this many bytes; report the used part with <see cref="Advance"/>.</summary>
-    internal Span<byte> Room(int bytes)
+    internal Span<byte> Reserve(int bytes)
     {
         if (bytes > _array.Length - Length)
         {
@@ -58,7 +58,7 @@ public sealed class RecordMemory : IDisposable
     /// <summary>Appends bytes.</summary>
     internal void Write(ReadOnlySpan<byte> bytes)
     {
-        bytes.CopyTo(Room(bytes.Length));
+        bytes.CopyTo(Reserve(bytes.Length));
         Advance(bytes.Length);
     }
 }

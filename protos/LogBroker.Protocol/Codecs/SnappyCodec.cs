@@ -16,13 +16,13 @@ internal sealed class SnappyCodec : IRecordCodec
 
     private static ReadOnlySpan<byte> StreamMagic => [0x82, (byte)'S', (byte)'N', (byte)'A', (byte)'P', (byte)'P', (byte)'Y', 0];
 
-    public BrokerError? Inflate(ReadOnlySpan<byte> compressed, int bytesMax, RecordMemory output)
+    public BrokerError? Decompress(ReadOnlySpan<byte> compressed, int bytesMax, RecordMemory output)
     {
         try
         {
             return compressed.StartsWith(StreamMagic)
-                ? InflateStream(compressed, bytesMax, output)
-                : InflateBlock(compressed, compressed.Length, bytesMax, output);
+                ? DecompressStream(compressed, bytesMax, output)
+                : DecompressBlock(compressed, compressed.Length, bytesMax, output);
         }
         catch (InvalidDataException)
         {
@@ -31,9 +31,9 @@ internal sealed class SnappyCodec : IRecordCodec
     }
 
     public void Deflate(ReadOnlySpan<byte> records, int? level, RecordMemory output) =>
-        output.Advance(Snappy.Compress(records, output.Room(Snappy.GetMaxCompressedLength(records.Length))));
+        output.Advance(Snappy.Compress(records, output.Reserve(Snappy.GetMaxCompressedLength(records.Length))));
 
-    private static BrokerError? InflateStream(ReadOnlySpan<byte> compressed, int bytesMax, RecordMemory output)
+    private static BrokerError? DecompressStream(ReadOnlySpan<byte> compressed, int bytesMax, RecordMemory output)
     {
         ReadOnlySpan<byte> rest = compressed;
         while (!rest.IsEmpty)
@@ -50,7 +50,7 @@ internal sealed class SnappyCodec : IRecordCodec
             }
 
             int blockBytes = BinaryPrimitives.ReadInt32BigEndian(rest);
-            if (InflateBlock(rest.Slice(sizeof(int), blockBytes), compressed.Length, bytesMax, output) is { } error)
+            if (DecompressBlock(rest.Slice(sizeof(int), blockBytes), compressed.Length, bytesMax, output) is { } error)
             {
                 return error;
             }
@@ -61,7 +61,7 @@ internal sealed class SnappyCodec : IRecordCodec
         return null;
     }
 
-    private static BrokerError? InflateBlock(ReadOnlySpan<byte> block, int compressedBytes, int bytesMax, RecordMemory output)
+    private static BrokerError? DecompressBlock(ReadOnlySpan<byte> block, int compressedBytes, int bytesMax, RecordMemory output)
     {
         uint bytes = (uint)Snappy.GetUncompressedLength(block);
         if (bytes > (long)block.Length * RatioMax)
@@ -74,7 +74,7 @@ internal sealed class SnappyCodec : IRecordCodec
             return BatchErrors.InflatesTooMuch(compressedBytes, bytesMax);
         }
 
-        if (!Snappy.TryDecompress(block, output.Room((int)bytes)[..(int)bytes], out int written) || written != bytes)
+        if (!Snappy.TryDecompress(block, output.Reserve((int)bytes)[..(int)bytes], out int written) || written != bytes)
         {
             return BatchErrors.Corrupt(BatchHeader.Bytes, "snappy data is malformed");
         }

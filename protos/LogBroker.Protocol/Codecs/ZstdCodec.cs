@@ -8,7 +8,7 @@ internal sealed class ZstdCodec : IRecordCodec
     private readonly ContextPool<Compressor> _compressors = new(static () => new Compressor());
     private readonly ContextPool<Decompressor> _decompressors = new(static () => new Decompressor());
 
-    public BrokerError? Inflate(ReadOnlySpan<byte> compressed, int bytesMax, RecordMemory output)
+    public BrokerError? Decompress(ReadOnlySpan<byte> compressed, int bytesMax, RecordMemory output)
     {
         Decompressor decompressor = _decompressors.Rent();
         try
@@ -16,7 +16,7 @@ internal sealed class ZstdCodec : IRecordCodec
             // Exact for frames with a size; those without one are counted in blocks.
             ulong bound = Decompressor.GetDecompressedSize(compressed);
             int roomBytes = (int)Math.Min(bound, (ulong)bytesMax);
-            if (decompressor.TryUnwrap(compressed, output.Room(roomBytes)[..roomBytes], out int written))
+            if (decompressor.TryUnwrap(compressed, output.Reserve(roomBytes)[..roomBytes], out int written))
             {
                 output.Advance(written);
                 return null;
@@ -40,7 +40,7 @@ internal sealed class ZstdCodec : IRecordCodec
     {
         Compressor compressor = _compressors.Rent();
         compressor.Level = level ?? Compressor.DefaultCompressionLevel;
-        output.Advance(compressor.Wrap(records, output.Room(Compressor.GetCompressBound(records.Length))));
+        output.Advance(compressor.Wrap(records, output.Reserve(Compressor.GetCompressBound(records.Length))));
         _compressors.Return(compressor);
     }
 }

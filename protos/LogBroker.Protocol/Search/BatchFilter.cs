@@ -24,9 +24,9 @@ public sealed class BatchFilter(IRecordMatcher matcher, RecordRange range, Func<
     /// </summary>
     private const int BytesPerScan = 8 * 1024 * 1024;
 
-    private readonly RecordMemory _inflated = new();
+    private readonly RecordMemory _decompressed = new();
     private readonly RecordMemory _kept = new();
-    private long _inflatedBytes;
+    private long _decompressedBytes;
 
     /// <summary>The matches; good until the disposal.</summary>
     public ReadOnlyMemory<byte> Kept => _kept.Written;
@@ -45,8 +45,8 @@ public sealed class BatchFilter(IRecordMatcher matcher, RecordRange range, Func<
     public BrokerError? Look(ReadOnlySpan<byte> batches)
     {
         // Only the matches are held while they wait for a slow client.
-        using RecordMemory inflated = _inflated;
-        while (Bytes < batches.Length && Next < range.Until && _inflatedBytes < BytesPerScan)
+        using RecordMemory decompressed = _decompressed;
+        while (Bytes < batches.Length && Next < range.Until && _decompressedBytes < BytesPerScan)
         {
             if (RecordBatch.TryParse(batches[Bytes..], int.MaxValue, out RecordBatch batch) != BatchFault.None)
             {
@@ -73,7 +73,7 @@ public sealed class BatchFilter(IRecordMatcher matcher, RecordRange range, Func<
     /// <inheritdoc/>
     public void Dispose()
     {
-        _inflated.Dispose();
+        _decompressed.Dispose();
         _kept.Dispose();
     }
 
@@ -86,12 +86,12 @@ public sealed class BatchFilter(IRecordMatcher matcher, RecordRange range, Func<
         }
 
         int bytesMax = InflationBounds.Of(batch.Records.Length, InflationBounds.BytesMax);
-        if (RecordCodecs.Open(batch, bytesMax, _inflated, out ReadOnlySpan<byte> records) is { } error)
+        if (RecordCodecs.Open(batch, bytesMax, _decompressed, out ReadOnlySpan<byte> records) is { } error)
         {
             return error;
         }
 
-        _inflatedBytes += records.Length;
+        _decompressedBytes += records.Length;
         bool isWhole = batch.BaseOffset >= Next && batch.NextOffset == end;
         if (isWhole && !matcher.MayMatch(records))
         {

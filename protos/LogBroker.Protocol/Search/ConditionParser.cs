@@ -132,7 +132,7 @@ internal sealed class ConditionParser(string text)
             _at++;
         }
 
-        (SearchOperator asked, bool isNegated) = text[start.._at].ToUpperInvariant() switch
+        (SearchOperator requested, bool isNegated) = text[start.._at].ToUpperInvariant() switch
         {
             "EXISTS" => (SearchOperator.Exists, false),
             "MISSING" or "!EXISTS" => (SearchOperator.Exists, true),
@@ -146,8 +146,8 @@ internal sealed class ConditionParser(string text)
             ">=" => (SearchOperator.GreaterOrEqual, false),
             _ => throw Fault(start, "expected " + Operators),
         };
-        SearchCondition condition = field with { Operator = asked, IsNegated = isNegated };
-        return asked == SearchOperator.Exists ? condition : ReadOperand(condition);
+        SearchCondition condition = field with { Operator = requested, IsNegated = isNegated };
+        return requested == SearchOperator.Exists ? condition : ReadOperand(condition);
     }
 
     private SearchCondition ReadOperand(SearchCondition condition)

@@ -61,7 +61,7 @@ internal static class Exchange
             reader.SkipTags();
         }
 
-        var answer = T.Read(ref reader, version);
-        return reader.Remaining == 0 ? answer : throw new KafkaFormatException($"{reader.Remaining} bytes are left behind the answer");
+        var response = T.Read(ref reader, version);
+        return reader.Remaining == 0 ? response : throw new KafkaFormatException($"{reader.Remaining} bytes are left behind the answer");
     }
 }

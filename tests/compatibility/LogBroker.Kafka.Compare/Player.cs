@@ -25,7 +25,7 @@ internal static class Player
                 end = $"the scene ended early: {e.Message}";
             }
 
-            var text = new AnswerText(scene.Suffix, scene.BaseMs, scene.Stage.Ids);
+            var text = new ResponseText(scene.Suffix, scene.BaseMs, scene.Stage.Ids);
             steps.AddRange(scene.Steps.Select(step => new RecordedStep(
                 $"[{level.ToString().ToLowerInvariant()}] {step.What}: {step.Request}",
                 step.Answer is null ? [step.Outcome] : text.Of(step.Answer))));

@@ -29,20 +29,20 @@ internal sealed record Recording(string Scene, IReadOnlyList<RecordedStep> Steps
     public static Recording Parse(string scene, IEnumerable<string> lines)
     {
         var steps = new List<RecordedStep>();
-        var answer = new List<string>();
+        var response = new List<string>();
         foreach (string line in lines.Where(l => l.Length > 0))
         {
             if (!line.StartsWith(Indent, StringComparison.Ordinal))
             {
-                answer = [];
-                steps.Add(new RecordedStep(line, answer));
+                response = [];
+                steps.Add(new RecordedStep(line, response));
                 continue;
             }
 
             int end = line.IndexOf(PlaceEnd, StringComparison.Ordinal);
             string place = end < 0 ? "" : line[Indent.Length..(end + 1)] + ".";
             string fields = end < 0 ? line[Indent.Length..] : line[(end + PlaceEnd.Length)..];
-            answer.AddRange(fields.Split(Between).Select(field => place + field));
+            response.AddRange(fields.Split(Between).Select(field => place + field));
         }
 
         return new Recording(scene, steps);

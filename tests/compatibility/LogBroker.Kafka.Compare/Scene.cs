@@ -88,15 +88,15 @@ internal sealed class Scene : IAsyncDisposable
 
         try
         {
-            var answer = await Exchange.AskAsync<T>(await ConnectionAsync(on), request, asked, answerVersion ?? asked);
-            step.Answer = answer;
-            if (answer is null)
+            var response = await Exchange.AskAsync<T>(await ConnectionAsync(on), request, asked, answerVersion ?? asked);
+            step.Answer = response;
+            if (response is null)
             {
                 await CloseAsync(on);
                 step.Outcome = "closed without an answer";
             }
 
-            return answer ?? new T();
+            return response ?? new T();
         }
         catch (Exception e) when (e is OperationCanceledException or KafkaFormatException)
         {
@@ -130,9 +130,9 @@ internal sealed class Scene : IAsyncDisposable
 
         // Whoever is still there answers this; whoever closed the connection does not.
         await Exchange.TrySendAsync(connection, Exchange.FrameOf(new ApiVersionsRequest(), 0, Sign));
-        byte[]? answer = await connection.ReceiveFrameAsync();
-        step.Outcome = answer is null ? "closed without an answer"
-            : Exchange.CorrelationOf(answer) == Sign ? "no answer, and the connection goes on"
+        byte[]? response = await connection.ReceiveFrameAsync();
+        step.Outcome = response is null ? "closed without an answer"
+            : Exchange.CorrelationOf(response) == Sign ? "no answer, and the connection goes on"
             : "answered";
     }
 
@@ -146,13 +146,13 @@ internal sealed class Scene : IAsyncDisposable
             return new T();
         }
 
-        var answer = await Exchange.AskAsync<T>(await ConnectionAsync(Connection), request, version, version);
-        if (answer is null)
+        var response = await Exchange.AskAsync<T>(await ConnectionAsync(Connection), request, version, version);
+        if (response is null)
         {
             await CloseAsync(Connection);
         }
 
-        return answer ?? new T();
+        return response ?? new T();
     }
 
     /// <summary>Batches as a field of a request.</summary>

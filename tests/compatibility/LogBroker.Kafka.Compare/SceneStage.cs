@@ -56,8 +56,8 @@ internal sealed class SceneStage(Scene scene)
         };
         if (scene.IsOffered(KafkaApi.ListOffsets, ListOffsetsVersion))
         {
-            await TryUntilAsync(async () => (await scene.QuietAsync<ListOffsetsResponse>(ends, ListOffsetsVersion)).Topics is [var answer]
-                && answer.Partitions.Length == partitions && answer.Partitions.All(p => p.ErrorCode == 0));
+            await TryUntilAsync(async () => (await scene.QuietAsync<ListOffsetsResponse>(ends, ListOffsetsVersion)).Topics is [var response]
+                && response.Partitions.Length == partitions && response.Partitions.All(p => p.ErrorCode == 0));
         }
 
         return topic;
@@ -114,8 +114,8 @@ internal sealed class SceneStage(Scene scene)
     private async Task<MetadataResponse.MetadataResponseTopic?> LookAsync(string topic)
     {
         var request = new MetadataRequest { Topics = [new() { Name = topic }], AllowAutoTopicCreation = false };
-        var answer = await scene.QuietAsync<MetadataResponse>(request, MetadataVersion);
-        if (answer.Topics is not [{ ErrorCode: 0 } found])
+        var response = await scene.QuietAsync<MetadataResponse>(request, MetadataVersion);
+        if (response.Topics is not [{ ErrorCode: 0 } found])
         {
             return null;
         }

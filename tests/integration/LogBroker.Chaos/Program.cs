@@ -1,7 +1,7 @@
 using System.Globalization;
 using LogBroker.Chaos;
 
-if (args is [MemberOrder.Command, ..])
+if (args is [MemberArguments.Command, ..])
 {
     return await MemberProgram.RunAsync(args);
 }

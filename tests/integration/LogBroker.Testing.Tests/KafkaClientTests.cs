@@ -29,8 +29,8 @@ public sealed class KafkaClientTests
     private static async Task<string> ToldByAsync(string server)
     {
         await using KafkaConnection client = await KafkaConnection.OpenAsync(server);
-        MetadataResponse answer = await client.AskAsync<MetadataResponse>(new MetadataRequest { Topics = [] }, version: 9);
-        MetadataResponse.MetadataResponseBroker told = Assert.Single(answer.Brokers);
+        MetadataResponse response = await client.AskAsync<MetadataResponse>(new MetadataRequest { Topics = [] }, version: 9);
+        MetadataResponse.MetadataResponseBroker told = Assert.Single(response.Brokers);
         return $"{told.Host}:{told.Port}";
     }
 }

@@ -92,14 +92,14 @@ public sealed class ChangeTests(Chromium browser, Shop shop)
         await tab.Link(Group).ClickAsync();
         await tab.SeesAsync("Lag in records40");
 
-        foreach (string answer in (string[])["Cancel", "Reset offsets"])
+        foreach (string response in (string[])["Cancel", "Reset offsets"])
         {
             await tab.Button("Reset offsets…").ClickAsync();
             await tab.EnterAsync("To", "4");
             await Expect(tab.TableRow("reads 6 again")).ToHaveCountAsync(2);
             await tab.LookAsync("reset");
             Assert.All(await shop.Client.Groups.GetCommittedAsync(Group, Cancellation), offset => Assert.Equal(10, offset.Offset));
-            await tab.Button(answer).ClickAsync();
+            await tab.Button(response).ClickAsync();
         }
 
         await tab.SeesAsync("Lag in records52");

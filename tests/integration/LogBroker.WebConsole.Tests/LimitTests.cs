@@ -46,13 +46,13 @@ public sealed class LimitTests(Shop shop)
     {
         CancellationToken cancellation = TestContext.Current.CancellationToken;
         using var http = new HttpClient(new SocketsHttpHandler { MaxResponseDrainSize = 0 }) { BaseAddress = new(await shop.SiteAsync()) };
-        var answers = new List<HttpResponseMessage>();
+        var responses = new List<HttpResponseMessage>();
         async Task<bool> FollowsAsync()
         {
             using var request = new HttpRequestMessage(HttpMethod.Post, "/console/api/tail?topic=orders");
             request.Content = JsonContent.Create(new { });
-            answers.Add(await http.SendAsync(request, HttpCompletionOption.ResponseHeadersRead, cancellation));
-            return answers[^1].IsSuccessStatusCode;
+            responses.Add(await http.SendAsync(request, HttpCompletionOption.ResponseHeadersRead, cancellation));
+            return responses[^1].IsSuccessStatusCode;
         }
 
         try
@@ -63,14 +63,14 @@ public sealed class LimitTests(Shop shop)
             }
 
             Assert.False(await FollowsAsync());
-            Assert.Equal(HttpStatusCode.ServiceUnavailable, answers[^1].StatusCode);
+            Assert.Equal(HttpStatusCode.ServiceUnavailable, responses[^1].StatusCode);
             Assert.Contains("orders", await http.GetStringAsync("/console/api/topics", cancellation));
-            answers.First(answer => answer.IsSuccessStatusCode).Dispose();
+            responses.First(response => response.IsSuccessStatusCode).Dispose();
             await Wait.UntilAsync(FollowsAsync);
         }
         finally
         {
-            answers.ForEach(answer => answer.Dispose());
+            responses.ForEach(response => response.Dispose());
         }
     }
 
@@ -87,10 +87,10 @@ public sealed class LimitTests(Shop shop)
     private static async Task<bool> IsSignedInAsync(ConsoleApplication console, string cookie)
     {
         DefaultHttpContext call = SessionCall(HttpMethods.Get);
-        using var answer = new MemoryStream();
-        (call.Request.Headers.Cookie, call.Response.Body) = (cookie, answer);
+        using var response = new MemoryStream();
+        (call.Request.Headers.Cookie, call.Response.Body) = (cookie, response);
         await console.ServeAsync(call);
-        return Encoding.UTF8.GetString(answer.ToArray()).Contains("\"user\":\"", StringComparison.Ordinal);
+        return Encoding.UTF8.GetString(response.ToArray()).Contains("\"user\":\"", StringComparison.Ordinal);
     }
 
     private static DefaultHttpContext SessionCall(string method) => new() { Request = { Method = method, Path = "/console/api/session" } };

@@ -12,12 +12,12 @@ public sealed class PlantedStoryTests
     public void AnOldOutcomeDeletesNothing() => AssertIsFound(46, "VotersAreKept", () =>
     {
         var story = new MoveScript(nodes: 3, spares: 0);
-        story.Wish(1, 2);
+        story.Reassign(1, 2);
         story.UntilMoved();
         story.Script.Run(100);
         byte[] key = StateKey.Of(story.Metadata.Id, StateKind.HighWatermark);
         byte[] oldHint = story.Node(3).Store.Peek(key)!;
-        story.Wish(1, 3);
+        story.Reassign(1, 3);
         story.UntilMoved();
         story.Node(3).Kill(LossMode.KeepAll);
         story.Node(3).Store.Write(new StateBatch().Put(key, oldHint), sync: true);

@@ -33,7 +33,7 @@ public sealed class ControllerTests
     {
         var story = new MoveScript(nodes: 3, spares: 1);
         story.Ask<bool>(async m => await m.AddNode(new NodeId(4), "node-4:7071", CancellationToken.None) is { } e ? e : true);
-        story.Wish(1, 2, 4);
+        story.Reassign(1, 2, 4);
         story.Script.Run(500);
         foreach (SimNode node in story.Cluster.InService)
         {
@@ -72,7 +72,7 @@ public sealed class ControllerTests
         var story = new MoveScript(nodes: 3, spares: 1);
         story.Add(4);
         story.Script.Ask<bool>(async b => await b.SetDraining(new NodeId(3), true, CancellationToken.None) is { } e ? e : true);
-        story.Wish(3, 4);
+        story.Reassign(3, 4);
         story.UntilMoved();
         story.Until(() => story.Replica(4)?.View.Serves == true, "node 4 leads");
         Epoch epoch = story.Replica(4)!.View.Epoch;

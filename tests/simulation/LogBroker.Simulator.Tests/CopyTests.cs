@@ -13,7 +13,7 @@ public sealed class CopyTests
         story.Add(4);
         long rate = Fill(story, MoveScript.Name, 100) / 12;
         story.Throttle(rate);
-        story.Wish(1, 2, 4);
+        story.Reassign(1, 2, 4);
         story.Script.Run(1_000);
         long before = story.Replica(4)!.Log.SizeBytes;
         story.Script.Run(4_000);
@@ -31,7 +31,7 @@ public sealed class CopyTests
         var story = new MoveScript(nodes: 3, spares: 1);
         story.Add(4);
         story.Throttle(100);
-        story.Wish(1, 2, 4);
+        story.Reassign(1, 2, 4);
         story.Script.Run(3_000);
         MoveProgress move = story.Listed();
         Assert.Matches(@"^the throttle of 100 B/s is below the [\d.]+ (Ki)?B/s of new records", move.Reason);
@@ -93,7 +93,7 @@ public sealed class CopyTests
         var story = new MoveScript(nodes: 3, spares: 1);
         story.Add(4);
         story.Node(4).Pace = new SimPace { DiskTicksMin = SimScheduler.Ms(80), DiskTicksMax = SimScheduler.Ms(100) };
-        story.Wish(1, 2, 4);
+        story.Reassign(1, 2, 4);
         story.End("{1,2,4}");
     }
 
@@ -103,7 +103,7 @@ public sealed class CopyTests
         var story = new MoveScript(nodes: 3, spares: 0);
         story.Node(3).Kill(LossMode.LoseUnsynced);
         story.Script.Run(3_000);
-        story.Wish(1, 3);
+        story.Reassign(1, 3);
         story.Script.Run(3_000);
         Assert.Equal("the nodes 1, 3 have no majority without node 3, which is unreachable", story.Listed().Reason);
         Assert.Null(story.Replica(1)!.Core.Table.LastLists);
@@ -116,7 +116,7 @@ public sealed class CopyTests
     {
         var story = new MoveScript(nodes: 3, spares: 0);
         int[] order = [.. story.Replica(1)!.Voters.Select(v => v.Value).Reverse()];
-        story.Wish(order);
+        story.Reassign(order);
         story.Until(() => story.Replica(order[0])!.View.Serves, $"node {order[0]} leads");
         Assert.Equal(order, story.Replica(order[0])!.Voters.Select(v => v.Value));
         story.End("{1,2,3}");
@@ -132,7 +132,7 @@ public sealed class CopyTests
         story.EndWriting();
         story.Script.Run(ProducersFirst.LatelyMs);
         story.Throttle(1);
-        story.Wish(4, 5, 6);
+        story.Reassign(4, 5, 6);
         story.Script.Run(1_000);
         story.Throttle(0);
         story.UntilStep(() => story.Partition.Voters.InForce.IsJoint);
@@ -151,13 +151,13 @@ public sealed class CopyTests
     {
         var story = new MoveScript(nodes: 3, spares: 3);
         story.Add(4, 5, 6);
-        story.Wish(1, 2, 3);
+        story.Reassign(1, 2, 3);
         story.UntilMoved();
         story.Until(() => story.Replica(1)!.View.Serves, "node 1 leads");
         NodeId Named() => story.Script.Send(MoveScript.Name, story.Script.Batch(1)).NextLeader;
         Assert.Equal(NodeId.None, Named());
         story.Throttle(1);
-        story.Wish(nodes);
+        story.Reassign(nodes);
         story.Script.Run(500);
         Assert.Equal(next, Named().Value);
         story.Cancel();
@@ -203,7 +203,7 @@ public sealed class CopyTests
         story.EndWriting();
         story.Script.Send(MoveScript.Name, story.Script.Batch(1));
         story.Script.Run(idleMs);
-        story.Wish(4, 5, 6);
+        story.Reassign(4, 5, 6);
         story.UntilStep(() => story.Replica(4)?.View.Serves == true);
         story.Script.Run(200);
         Assert.Equal(isWaiting ? "{1,2,3>4,5,6}" : "{4,5,6}", story.Voters);
@@ -234,7 +234,7 @@ public sealed class CopyTests
         story.UntilMoved();
         story.EndWriting();
         PartitionReplica old = Enumerable.Range(1, 3).Select(story.Replica).Single(r => r!.View.Serves)!;
-        story.Wish(4, 5, 6);
+        story.Reassign(4, 5, 6);
         story.UntilStep(() => old.Core.IsRenewing);
         story.Script.Send(MoveScript.Name, story.Script.Batch(1), old.View.Leader);
         story.UntilStep(() => story.Replica(4)?.View.Serves == true);

@@ -45,11 +45,11 @@ public sealed class DeletionTests
         var stuck = new SimPace { DiskTicksMin = SimScheduler.Ms(200_000), DiskTicksMax = SimScheduler.Ms(200_000) };
         (script.Node(2).Pace, script.Node(3).Pace) = (stuck, stuck);
         script.Run(100); // turns that were begun at the old pace
-        Result<Offset>? answer = null;
-        script.Node(1).Call(async b => answer = await b.DeleteRecords(Topic, new Offset(100), false, CancellationToken.None));
+        Result<Offset>? response = null;
+        script.Node(1).Call(async b => response = await b.DeleteRecords(Topic, new Offset(100), false, CancellationToken.None));
         script.Run(15_000);
-        Assert.Null(answer);
+        Assert.Null(response);
         script.Run(10_000);
-        Assert.Equal(ErrorCode.OutcomeUnknown, answer?.Error?.Code);
+        Assert.Equal(ErrorCode.OutcomeUnknown, response?.Error?.Code);
     }
 }

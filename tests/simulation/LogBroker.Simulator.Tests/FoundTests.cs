@@ -201,8 +201,8 @@ public sealed class FoundTests
         script.RunUntil(() => script.Cluster.Checks.Find(new NodeId(1), id)!.Serves);
         script.Node(2).Kill(LossMode.KeepAll);
         script.Node(3).Kill(LossMode.KeepAll);
-        Result<Offset>? answer = script.AskOnce(1, b => b.DeleteRecords(partition, new Offset(before), false, CancellationToken.None));
-        Assert.Equal(refusal, answer!.Value.Error?.Code);
+        Result<Offset>? response = script.AskOnce(1, b => b.DeleteRecords(partition, new Offset(before), false, CancellationToken.None));
+        Assert.Equal(refusal, response!.Value.Error?.Code);
         script.Node(2).Start();
         script.Node(3).Start();
         script.Converge(); // with the log start that one of them had
@@ -234,8 +234,8 @@ public sealed class FoundTests
         script.RunUntil(() => script.Cluster.Nodes.Any(Waits));
         int leader = script.Cluster.Nodes.First(Waits).Id.Value;
         var ask = new TableGet(partition, ["k"u8.ToArray()]) { Linearizable = true };
-        Result<TableGetResult>? answer = script.AskOnce(leader, b => b.GetTable(ask, CancellationToken.None));
-        Assert.True(answer is not { IsOk: true } || answer.Value.Value.Entries[0].IsFound, "it shows a table from before the restart");
+        Result<TableGetResult>? response = script.AskOnce(leader, b => b.GetTable(ask, CancellationToken.None));
+        Assert.True(response is not { IsOk: true } || response.Value.Value.Entries[0].IsFound, "it shows a table from before the restart");
         Assert.True(script.Ask(b => b.GetTable(ask, CancellationToken.None)).Entries[0].IsFound);
     }
 

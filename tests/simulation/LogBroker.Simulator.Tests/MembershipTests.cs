@@ -13,7 +13,7 @@ public sealed class MembershipTests
         story.Script.Run(1_000);
         Assert.All(story.Cluster.InService, n => Assert.Equal(1, n.FormatVersion));
         story.Add(4, 5, 6);
-        story.Wish(4, 5, 6);
+        story.Reassign(4, 5, 6);
         story.UntilMoved();
         Assert.Equal(MoveState.Done, story.Listed().State);
         Assert.Equal(1, story.Partition.Voters.Finished);
@@ -36,14 +36,14 @@ public sealed class MembershipTests
         }
 
         story.Add(2, 3);
-        story.Wish(1, 2, 3);
+        story.Reassign(1, 2, 3);
         story.UntilMoved();
         Assert.Equal("{1,2,3}", MoveScript.VotersOf(story.Metadata));
         story.Node(1).Kill(LossMode.LoseUnsynced);
         story.UntilWritten();
         story.Node(1).Start();
 
-        story.Wish(3);
+        story.Reassign(3);
         foreach (int node in new[] { 1, 2 })
         {
             story.Remove(node);
@@ -85,16 +85,16 @@ public sealed class MembershipTests
         var story = new MoveScript(nodes: 3, spares: 3);
         story.Node(3).Kill(LossMode.LoseUnsynced);
         story.Add(4, 5, 6);
-        story.Wish(1, 2, 4);
+        story.Reassign(1, 2, 4);
         story.Until(() => story.Voters == "{1,2,4}", "node 4 has the place of 3");
-        story.Wish(4, 5, 6);
+        story.Reassign(4, 5, 6);
         foreach (int node in new[] { 1, 2 })
         {
             story.Remove(node);
             story.Destroy(node);
         }
 
-        story.Wish(last, 5, 6);
+        story.Reassign(last, 5, 6);
         story.Node(3).Start();
         story.End($"{{{last},5,6}}");
     }
@@ -106,7 +106,7 @@ public sealed class MembershipTests
         var story = new MoveScript(nodes: 3, spares: 2);
         story.Add(4, 5);
         story.UntilMoved();
-        story.Wish(1, 4, 5);
+        story.Reassign(1, 4, 5);
         story.UntilStep(() => story.Cluster.InService.Any(n => story.Replica(n.Id.Value) is { Lists.IsJoint: true }));
         story.Node(4).Kill(LossMode.LoseUnsynced);
         story.Node(5).Kill(LossMode.LoseUnsynced);
@@ -129,7 +129,7 @@ public sealed class MembershipTests
         story.Remove(1);
         story.Destroy(1);
         story.Add(1);
-        story.Wish(1, 2, 3);
+        story.Reassign(1, 2, 3);
         story.End("{1,2,3}");
     }
 
@@ -139,7 +139,7 @@ public sealed class MembershipTests
     {
         var story = new MoveScript(nodes: 5, spares: 1);
         story.Add(6);
-        story.Wish(1, 2, 3, 4, 5);
+        story.Reassign(1, 2, 3, 4, 5);
         story.UntilMoved();
         story.Destroy(5);
         story.Node(4).Kill(LossMode.KeepAll);
@@ -160,14 +160,14 @@ public sealed class MembershipTests
     {
         var story = new MoveScript(nodes: 3, spares: 1);
         story.Add(4);
-        story.Wish(4);
+        story.Reassign(4);
         story.UntilMoved();
         story.Node(4).Kill(LossMode.KeepAll);
         story.Node(4).Wipe(disk: false, store: true);
         story.Cluster.Checks.Excuse(new NodeId(4));
         story.Node(4).Start();
         story.UntilWritten();
-        story.Wish(1, 4);
+        story.Reassign(1, 4);
         story.End("{1,4}");
     }
 
@@ -203,13 +203,13 @@ public sealed class MembershipTests
         story.Until(() => story.Cluster.InService.All(n => n.Broker?.Supports(ClusterFeature.Membership) == false), "all know its version");
         WantedNodes[] wanted = [new(MoveScript.Name, [new NodeId(1), new NodeId(2)])];
         story.Script.Converge();
-        Result<MovePlan>? answer = story.Script.AskOnce(
+        Result<MovePlan>? response = story.Script.AskOnce(
             story.Node(1).Broker!.Controller.Value, b => new ValueTask<Result<MovePlan>>(b.Moves.Reassign(wanted, false, default)));
-        Assert.Equal(ErrorCode.UnsupportedVersion, answer?.Error?.Code);
+        Assert.Equal(ErrorCode.UnsupportedVersion, response?.Error?.Code);
         Assert.All(story.Cluster.InService, n => Assert.Equal(1, n.FormatVersion));
 
         Restart(story.Node(3), ClusterFeatureName.All);
-        story.Wish(1, 2);
+        story.Reassign(1, 2);
         story.End("{1,2}");
     }
 
@@ -231,7 +231,7 @@ public sealed class MembershipTests
                     story.Cluster.Scheduler.After(0, () => CutPower(story, node, operations));
                 }
             };
-            story.Wish(3);
+            story.Reassign(3);
             story.End("{3}");
             wasCut = left < 0;
             Assert.True(wasCut || step > 8, $"a move has only {step} steps");

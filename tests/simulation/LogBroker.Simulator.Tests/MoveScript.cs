@@ -57,7 +57,7 @@ internal sealed class MoveScript
         Until(() => ids.All(id => Node(id).Broker?.Nodes.Any(n => n.Node.Value == id) == true), "the new nodes have joined");
     }
 
-    public void Wish(params int[] nodes) =>
+    public void Reassign(params int[] nodes) =>
         Ask(m => m.Reassign([new WantedNodes(Name, [.. nodes.Select(n => new NodeId(n))])], false, CancellationToken.None));
 
     public void Cancel() => Ask(m => m.Cancel(null, CancellationToken.None));
@@ -104,7 +104,7 @@ internal sealed class MoveScript
     public void BeginWriting() => _producer = Script.KeepWriting(Name);
 
     /// <summary>Waits until every wish has its outcome, and the replicas that it leaves out are deleted.</summary>
-    public void UntilMoved() => Until(() => SimOutcomes.WhyNotReached(Cluster));
+    public void UntilMoved() => Until(() => SimAssignmentChecks.WhyNotReached(Cluster));
 
     /// <summary>The end of each story: all changes have ended, the partition takes records, and its voters have them all.</summary>
     public void End(string voters)

@@ -87,7 +87,7 @@ public sealed class PartsTests
         Script script = Script.Start(3);
         script.Create("t");
         script.Run(2_000);
-        Assert.All(script.Cluster.Nodes, n => Assert.All(n.Broker!.DescribeCluster().Nodes, other => Assert.True(other.IsHeard)));
+        Assert.All(script.Cluster.Nodes, n => Assert.All(n.Broker!.DescribeCluster().Nodes, other => Assert.True(other.IsReachable)));
         script.Cluster.Network.Cut(new NodeId(1), new NodeId(2), resets: false);
         script.Run(2_000);
         Assert.False(IsHeard(script, by: 2, node: 1));
@@ -129,7 +129,7 @@ public sealed class PartsTests
     }
 
     private static bool IsHeard(Script script, int by, int node) =>
-        script.Node(by).Broker!.DescribeCluster().Nodes.Single(n => n.Node == new NodeId(node)).IsHeard;
+        script.Node(by).Broker!.DescribeCluster().Nodes.Single(n => n.Node == new NodeId(node)).IsReachable;
 
     private static void RunFor(SimScheduler scheduler, double ms)
     {

@@ -15,7 +15,7 @@ public sealed class ReportedMoveTests
         var story = new MoveScript(nodes: 3, spares: 1);
         story.Add(4);
         story.Node(2).Kill(LossMode.LoseUnsynced);
-        story.Wish(1, 2, 4);
+        story.Reassign(1, 2, 4);
         story.Until(() => story.Listed().State == MoveState.Done && story.Replica(3) is null, "the move is done");
         story.UntilWritten();
         story.Node(2).Start();
@@ -37,7 +37,7 @@ public sealed class ReportedMoveTests
             story.Node(4).Pause();
         }
 
-        story.Wish(1, 4);
+        story.Reassign(1, 4);
         if (hasTwoLists)
         {
             story.UntilStep(() => story.Replica(1) is { Lists.IsJoint: true } || story.Replica(2) is { Lists.IsJoint: true });
@@ -57,9 +57,9 @@ public sealed class ReportedMoveTests
     public void S50_TheOnlyReplicaMovesAndItsNodeIsDestroyedAtOnce()
     {
         var story = new MoveScript(nodes: 3, spares: 0);
-        story.Wish(1);
+        story.Reassign(1);
         story.UntilMoved();
-        story.Wish(2);
+        story.Reassign(2);
         story.UntilStep(() => story.Cluster.InService.Any(n => n.Broker!.Topics.Find("t")!.AssignmentOf(0).Nodes is [{ Value: 2 }]));
         story.Destroy(1);
         story.Node(2).Kill(LossMode.LoseUnsynced);
@@ -143,7 +143,7 @@ public sealed class ReportedMoveTests
         var story = new MoveScript(nodes: 3, spares: 2);
         story.Add(4, 5);
         story.UntilMoved();
-        story.Wish(3, 4, 5);
+        story.Reassign(3, 4, 5);
         story.UntilStep(() => story.Partition.Voters.HasLists && story.Voters == committed);
         foreach (SimNode node in story.Cluster.Nodes)
         {
@@ -177,6 +177,6 @@ public sealed class ReportedMoveTests
         }
 
         story.Throttle(bytes / 15);
-        story.Wish(1, 2, 4);
+        story.Reassign(1, 2, 4);
     }
 }

@@ -79,10 +79,10 @@ internal sealed class Script
             bool isAnswered = false;
             bool isDone = false;
             Result<T> result = default;
-            _clients.Ask(_link, InTurn(turn), ask, (end, answer) =>
+            _clients.Ask(_link, InTurn(turn), ask, (end, response) =>
             {
-                isDone = end == CallEnd.Answered && answer.IsOk;
-                result = answer;
+                isDone = end == CallEnd.Answered && response.IsOk;
+                result = response;
                 isAnswered = true;
             });
             RunUntil(() => isAnswered);
@@ -103,9 +103,9 @@ internal sealed class Script
     {
         bool isOver = false;
         Result<T>? answered = null;
-        _clients.Ask(_link, new NodeId(node), ask, (end, answer) =>
+        _clients.Ask(_link, new NodeId(node), ask, (end, response) =>
         {
-            answered = end == CallEnd.Answered ? answer : default(Result<T>?);
+            answered = end == CallEnd.Answered ? response : default(Result<T>?);
             isOver = true;
         });
         RunUntil(() => isOver);
@@ -137,9 +137,9 @@ internal sealed class Script
         {
             ProduceOutcome? outcome = null;
             bool isAnswered = false;
-            _clients.Produce(_link, to ?? InTurn(turn), partition, batch, (end, answer) =>
+            _clients.Produce(_link, to ?? InTurn(turn), partition, batch, (end, response) =>
             {
-                outcome = end == CallEnd.Answered ? answer : null;
+                outcome = end == CallEnd.Answered ? response : null;
                 isAnswered = true;
             });
             RunUntil(() => isAnswered);

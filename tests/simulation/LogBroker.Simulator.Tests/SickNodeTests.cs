@@ -79,10 +79,10 @@ public sealed class SickNodeTests
 
         _script.RunUntil(() => _follower.Broker!.Health.ShouldBeAvoided);
         var fetch = new FetchCommand([new(Orders, Offset.Zero, 4096, Epoch.None)], 1, 4096, 0) { AllowsFollower = true };
-        using FetchAnswer stored = _script.AskOnce(_follower.Id.Value, b => b.Fetch(fetch, default))!.Value.Value;
+        using FetchedSlices stored = _script.AskOnce(_follower.Id.Value, b => b.Fetch(fetch, default))!.Value.Value;
         Assert.Null(stored.Items[0].Error);
         fetch = fetch with { Items = [new(Orders, new Offset(50), 4096, Epoch.None)] };
-        using FetchAnswer atEnd = _script.AskOnce(_follower.Id.Value, b => b.Fetch(fetch, default))!.Value.Value;
+        using FetchedSlices atEnd = _script.AskOnce(_follower.Id.Value, b => b.Fetch(fetch, default))!.Value.Value;
         Assert.Equal(ErrorCode.NotLeader, atEnd.Items[0].Error?.Code);
         Assert.Equal(ErrorCode.NotLeader, _follower.Broker!.DescribeTopic("made-meanwhile").Error?.Code);
         Assert.Equal(BrokerHealth.Good, _leader.Broker!.Health);

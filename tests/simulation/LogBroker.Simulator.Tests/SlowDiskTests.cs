@@ -50,8 +50,8 @@ public sealed class SlowDiskTests
         story.UntilStep(() => story.Replica(3)?.Log.Bounds.End.Value > 20 * BatchRecords);
         NodeId leader = story.Replica(3)!.View.Leader;
         ReplicaView before = story.Replica(leader.Value)!.View;
-        Result<NodeId>? answer = story.Script.AskOnce(leader.Value, b => b.TransferLeader(MoveScript.Name, new NodeId(3), default));
-        Assert.Contains("did not catch up", answer?.Error?.Message, StringComparison.Ordinal);
+        Result<NodeId>? response = story.Script.AskOnce(leader.Value, b => b.TransferLeader(MoveScript.Name, new NodeId(3), default));
+        Assert.Contains("did not catch up", response?.Error?.Message, StringComparison.Ordinal);
         Assert.Same(before, story.Replica(leader.Value)!.View);
     }
 

@@ -63,9 +63,9 @@ public sealed class TableFreshnessTests
             script.Run(1);
             for (int id = 1; id <= 3; id++)
             {
-                if (script.AskOnce(id, b => b.GetTable(ask, CancellationToken.None)) is { IsOk: true } answer)
+                if (script.AskOnce(id, b => b.GetTable(ask, CancellationToken.None)) is { IsOk: true } response)
                 {
-                    Assert.True(answer.Value.Entries[0].IsFound, $"node {id} knows no such key: {answer.Value.Freshness}");
+                    Assert.True(response.Value.Entries[0].IsFound, $"node {id} knows no such key: {response.Value.Freshness}");
                     found++;
                 }
             }

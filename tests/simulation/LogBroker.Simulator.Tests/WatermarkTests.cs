@@ -17,10 +17,10 @@ public sealed class WatermarkTests
     {
         Script script = Start();
         long fromTicks = script.Cluster.Scheduler.NowTicks;
-        int answers = AnswersWithoutItems(script, Follower(script));
+        int responses = AnswersWithoutItems(script, Follower(script));
         long ticks = (script.Cluster.Scheduler.NowTicks - fromTicks) / SimScheduler.Ms(TickMs);
         Assert.InRange(ticks, 1, Writes / 3);
-        Assert.InRange(answers, 0, ticks + 1);
+        Assert.InRange(responses, 0, ticks + 1);
     }
 
     [Fact]
@@ -66,9 +66,9 @@ public sealed class WatermarkTests
         Offset last = script.Send(Topic, script.Batch(1)).BaseOffset;
         long fromTicks = script.Cluster.Scheduler.NowTicks;
         var fetch = new FetchCommand([new FetchItem(Topic, last, 1024, Epoch.None)], 1, 1024, 2_000) { AllowsFollower = true };
-        using FetchAnswer answer = script.AskOnce(follower.Value, b => b.Fetch(fetch, CancellationToken.None))!.Value.Value;
-        Assert.Null(answer.Items[0].Error);
-        Assert.Equal(last + 1, answer.Items[0].Slice.NextOffset);
+        using FetchedSlices response = script.AskOnce(follower.Value, b => b.Fetch(fetch, CancellationToken.None))!.Value.Value;
+        Assert.Null(response.Items[0].Error);
+        Assert.Equal(last + 1, response.Items[0].Slice.NextOffset);
         Assert.InRange(script.Cluster.Scheduler.NowTicks - fromTicks, 0, SimScheduler.Ms(TickMs + 20));
     }
 
@@ -91,8 +91,8 @@ public sealed class WatermarkTests
     private static int AnswersWithoutItems(Script script, NodeId follower)
     {
         PartitionId id = script.Cluster.Checks.Find(Topic)!.Id;
-        int answers = 0;
-        script.Cluster.Network.Sending = (_, to, message) => answers +=
+        int responses = 0;
+        script.Cluster.Network.Sending = (_, to, message) => responses +=
             to == follower && message is PartitionMessage { Message: FetchResult, Items: null } sent && sent.Partition == id ? 1 : 0;
         for (int i = 0; i < Writes; i++)
         {
@@ -100,6 +100,6 @@ public sealed class WatermarkTests
             script.Run(3);
         }
 
-        return answers;
+        return responses;
     }
 }

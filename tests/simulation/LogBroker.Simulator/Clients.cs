@@ -57,7 +57,7 @@ internal sealed class Clients(SimCluster cluster, Swarm swarm, SimRandom random)
         var call = new Call<ProduceOutcome>(this, done);
         Send(call, link, to, node => node.Call(broker =>
         {
-            ulong body = SimShadow.BodyOf(batch);
+            ulong body = SimLogModel.BodyOf(batch);
             ProduceStream stream = link.StreamTo(node);
             ulong correlationId = stream.Add(outcome =>
             {
@@ -73,7 +73,7 @@ internal sealed class Clients(SimCluster cluster, Swarm swarm, SimRandom random)
     /// <summary>Sends a request to a node. The callback runs exactly once.</summary>
     public void Ask<T>(ClientLink link, NodeId to, Func<Broker, ValueTask<T>> ask, Action<CallEnd, T?> done)
     {
-        var call = new Call<T>(this, (end, answer) => done(end, answer));
+        var call = new Call<T>(this, (end, response) => done(end, response));
         Send(call, link, to, node => node.Call(async broker => Answer(call, await ask(broker))));
     }
 
@@ -110,15 +110,15 @@ internal sealed class Clients(SimCluster cluster, Swarm swarm, SimRandom random)
         });
     }
 
-    private void Answer<T>(Call<T> call, T answer)
+    private void Answer<T>(Call<T> call, T response)
     {
         if (IsLost())
         {
-            (answer as IDisposable)?.Dispose();
+            (response as IDisposable)?.Dispose();
             return;
         }
 
-        cluster.Scheduler.After(Way(), () => call.End(CallEnd.Answered, answer));
+        cluster.Scheduler.After(Way(), () => call.End(CallEnd.Answered, response));
     }
 
     /// <summary>Checks the response against the model right after the step that produced it.</summary>
@@ -161,17 +161,17 @@ internal sealed class Clients(SimCluster cluster, Swarm swarm, SimRandom random)
         public void Expire(long afterTicks) =>
             _expiry = clients.Cluster.Scheduler.After(afterTicks, () => End(CallEnd.NoAnswer, default));
 
-        public void End(CallEnd end, T? answer)
+        public void End(CallEnd end, T? response)
         {
             if (_isOver)
             {
-                (answer as IDisposable)?.Dispose();
+                (response as IDisposable)?.Dispose();
                 return;
             }
 
             _isOver = true;
             _expiry?.Cancel();
-            done(end, answer);
+            done(end, response);
         }
     }
 }

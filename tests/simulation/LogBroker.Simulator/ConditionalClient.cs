@@ -73,11 +73,11 @@ internal sealed class ConditionalClient(Clients clients, TopicPartition partitio
             return;
         }
 
-        clients.Ask(_link, _to, b => b.InitProducer(null, CancellationToken.None), (end, answer) =>
+        clients.Ask(_link, _to, b => b.InitProducer(null, CancellationToken.None), (end, response) =>
         {
-            bool isOk = end == CallEnd.Answered && answer.IsOk;
-            _identity = isOk ? answer.Value : _identity;
-            _to = isOk ? _to : clients.Next(end == CallEnd.Answered ? answer.Error : null);
+            bool isOk = end == CallEnd.Answered && response.IsOk;
+            _identity = isOk ? response.Value : _identity;
+            _to = isOk ? _to : clients.Next(end == CallEnd.Answered ? response.Error : null);
             Later(isOk ? Look : AskForIdentity);
         });
     }
@@ -103,16 +103,16 @@ internal sealed class ConditionalClient(Clients clients, TopicPartition partitio
     {
         byte[] key = [(byte)'c', (byte)clients.Random.Next(Counters)];
         var ask = new TableGet(partition, [key]) { Linearizable = clients.Random.Next(4) > 0 };
-        clients.Ask(_link, _to, b => b.GetTable(ask, CancellationToken.None), (end, answer) =>
+        clients.Ask(_link, _to, b => b.GetTable(ask, CancellationToken.None), (end, response) =>
         {
-            if (end != CallEnd.Answered || !answer.IsOk)
+            if (end != CallEnd.Answered || !response.IsOk)
             {
-                _to = clients.Next(end == CallEnd.Answered ? answer.Error : null);
+                _to = clients.Next(end == CallEnd.Answered ? response.Error : null);
                 Later(Look);
                 return;
             }
 
-            TableRecord record = answer.Value.Entries[0];
+            TableRecord record = response.Value.Entries[0];
             long count = record.IsFound ? BinaryPrimitives.ReadInt64LittleEndian(record.Value.Span) : 0;
             Send(key, count + 1, isTombstone: false, c => c with { ExpectedKeyVersion = record.Offset });
         });
@@ -121,16 +121,16 @@ internal sealed class ConditionalClient(Clients clients, TopicPartition partitio
     private void LookAtEnd()
     {
         var query = new LogQuery(LogQueryKind.BeforeEnd, 0);
-        clients.Ask(_link, _to, b => b.FindOffset(partition, query, CancellationToken.None), (end, answer) =>
+        clients.Ask(_link, _to, b => b.FindOffset(partition, query, CancellationToken.None), (end, response) =>
         {
-            if (end != CallEnd.Answered || !answer.IsOk)
+            if (end != CallEnd.Answered || !response.IsOk)
             {
-                _to = clients.Next(end == CallEnd.Answered ? answer.Error : null);
+                _to = clients.Next(end == CallEnd.Answered ? response.Error : null);
                 Later(Look);
                 return;
             }
 
-            long at = answer.Value.Offset.Value;
+            long at = response.Value.Offset.Value;
             byte[] key = [(byte)'s', (byte)clients.Random.Next(StepKeys)];
             Send(key, at, clients.Random.Next(6) == 0, c => c with { ExpectedOffset = at });
         });
@@ -168,7 +168,7 @@ internal sealed class ConditionalClient(Clients clients, TopicPartition partitio
         }
         else if (error?.Code is ErrorCode.OffsetMismatch or ErrorCode.KeyVersionMismatch)
         {
-            clients.Cluster.Checks.Find(partition)!.Refuse(SimShadow.BodyOf(batch));
+            clients.Cluster.Checks.Find(partition)!.Refuse(SimLogModel.BodyOf(batch));
             Refused++;
             _sent = null;
         }

@@ -93,11 +93,11 @@ internal sealed partial class GroupConsumer
         SimGroupOffset known = group.Of(holding.Partition);
         long answered = known.Answered;
         NodeId to = _stream?.Node ?? clients.Any();
-        clients.Ask(_link, to, b => b.Groups.FetchCommitted(group.Name, [holding.Partition], CancellationToken.None), (end, answer) =>
+        clients.Ask(_link, to, b => b.Groups.FetchCommitted(group.Name, [holding.Partition], CancellationToken.None), (end, response) =>
         {
-            if (end == CallEnd.Answered && answer.IsOk)
+            if (end == CallEnd.Answered && response.IsOk)
             {
-                StoredOffset stored = answer.Value[0];
+                StoredOffset stored = response.Value[0];
                 clients.Cluster.Trace.Note("group at", to.Value, stored.Offset, answered, text: holding.Partition.Topic);
                 known.Found(stored.Offset, answered, to);
                 Act(() =>
@@ -139,12 +139,12 @@ internal sealed partial class GroupConsumer
         var commit = new OffsetCommit(
             group.Name, member, epoch, [.. due.Select(h => new OffsetToStore(h.Partition, h.Next.Value, -1, once))]);
         NodeId to = _stream?.Node ?? clients.Any();
-        ClassicSeat? seat = _seat;
-        clients.Ask(_link, to, b => seat?.Commit(b, commit) ?? b.Groups.Commit(commit, CancellationToken.None), (end, answer) =>
+        ClassicMemberState? seat = _seat;
+        clients.Ask(_link, to, b => seat?.Commit(b, commit) ?? b.Groups.Commit(commit, CancellationToken.None), (end, response) =>
         {
             for (int i = 0; i < due.Length; i++)
             {
-                BrokerError? error = end != CallEnd.Answered ? null : answer.IsOk ? answer.Value[i] : answer.Error;
+                BrokerError? error = end != CallEnd.Answered ? null : response.IsOk ? response.Value[i] : response.Error;
                 bool isStored = end == CallEnd.Answered && error is null;
                 Note(member, epoch, due[i], at[i].Value, views[i], end, error);
                 due[i].Committed = isStored ? at[i] : due[i].Committed;
@@ -260,7 +260,7 @@ internal sealed partial class GroupConsumer
         Commit([.. _held.Values], () =>
         {
             (string member, int epoch, NodeId to) = (_member, _epoch, _stream?.Node ?? clients.Any());
-            ClassicSeat? seat = _seat;
+            ClassicMemberState? seat = _seat;
             clients.Cluster.Trace.Note("member leave", to.Value, epoch, text: member);
             Away(isSilent: false);
             clients.Ask(

@@ -27,8 +27,8 @@ internal sealed partial class GroupConsumer(
     private bool _isFrozen;
     private bool _isAway;
     private bool _isCalm;
-    private IMemberEnd? _stream;
-    private ClassicSeat? _seat;
+    private IMemberLink? _stream;
+    private ClassicMemberState? _seat;
     private MemberMessage.Assigned? _target;
     private bool _isApplying;
 
@@ -57,7 +57,7 @@ internal sealed partial class GroupConsumer(
     /// <summary>Stops injecting member faults.</summary>
     public void End() => _isCalm = true;
 
-    void IStreamReader.Assigned(IMemberEnd stream, MemberMessage.Assigned assignment) => Act(() =>
+    void IStreamReader.Assigned(IMemberLink stream, MemberMessage.Assigned assignment) => Act(() =>
     {
         if (stream == _stream)
         {
@@ -69,7 +69,7 @@ internal sealed partial class GroupConsumer(
         }
     });
 
-    void IStreamReader.Alive(IMemberEnd stream) => Act(() =>
+    void IStreamReader.Alive(IMemberLink stream) => Act(() =>
     {
         if (stream == _stream)
         {
@@ -77,7 +77,7 @@ internal sealed partial class GroupConsumer(
         }
     });
 
-    void IStreamReader.Ended(IMemberEnd stream, BrokerError? error) => Act(() =>
+    void IStreamReader.Ended(IMemberLink stream, BrokerError? error) => Act(() =>
     {
         if (stream != _stream || _isAway)
         {
@@ -98,7 +98,7 @@ internal sealed partial class GroupConsumer(
         Later(1, 100, () => Seek(error));
     });
 
-    void IStreamReader.Broken(IMemberEnd stream) => Act(() =>
+    void IStreamReader.Broken(IMemberLink stream) => Act(() =>
     {
         if (stream == _stream && !_isAway)
         {
@@ -112,7 +112,7 @@ internal sealed partial class GroupConsumer(
     {
         _member = $"m{number}-{++_births}";
         (_attempt, _epoch, _isAway) = (0, 0, false);
-        _seat = isClassic ? new ClassicSeat(isEager: _births % 2 == 0) : null;
+        _seat = isClassic ? new ClassicMemberState(isEager: _births % 2 == 0) : null;
         _heardTicks = Scheduler.NowTicks;
         Seek(null);
         Beat(_births);
@@ -191,11 +191,11 @@ internal sealed partial class GroupConsumer(
             Assignor = _births % 2 == 1 ? GroupAssignors.Range : GroupAssignors.Uniform, // the majority choice changes as members die
             SessionTimeoutMs = Swarm.SessionMs,
             RebalanceTimeoutMs = Swarm.SessionMs,
-            Held = MemberStreamEnd.HeldOf(held),
+            Held = MemberStreamLink.HeldOf(held),
         };
         _stream = _seat is null
-            ? new MemberStreamEnd(clients, group, _member, node, this)
-            : new ClassicMemberEnd(clients, _link, group, _member, node, _seat, this);
+            ? new MemberStreamLink(clients, group, _member, node, this)
+            : new ClassicMemberLink(clients, _link, group, _member, node, _seat, this);
         _stream.Open(opening, held);
     }
 
@@ -242,9 +242,9 @@ internal sealed partial class GroupConsumer(
         }
 
         _target = null;
-        HashSet<TopicPartition> partitions = [.. MemberStreamEnd.PartitionsOf(target)];
+        HashSet<TopicPartition> partitions = [.. MemberStreamLink.PartitionsOf(target)];
         Holding[] leaving = [.. _held.Values.Where(h => !partitions.Contains(h.Partition))];
-        IMemberEnd? stream = _stream;
+        IMemberLink? stream = _stream;
         if (leaving.Length > 0)
         {
             _isApplying = true;
@@ -262,7 +262,7 @@ internal sealed partial class GroupConsumer(
         }
     }
 
-    private void Take(MemberMessage.Assigned target, HashSet<TopicPartition> partitions, IMemberEnd? stream)
+    private void Take(MemberMessage.Assigned target, HashSet<TopicPartition> partitions, IMemberLink? stream)
     {
         if (_stream != stream || _stream is null)
         {

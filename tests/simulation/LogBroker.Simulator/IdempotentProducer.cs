@@ -43,16 +43,16 @@ internal sealed class IdempotentProducer(Clients clients, TopicPartition partiti
         }
 
         NodeId to = _to;
-        clients.Ask(_link, to, b => b.InitProducer(null, CancellationToken.None), (end, answer) =>
+        clients.Ask(_link, to, b => b.InitProducer(null, CancellationToken.None), (end, response) =>
         {
-            if (end == CallEnd.Answered && answer!.IsOk)
+            if (end == CallEnd.Answered && response!.IsOk)
             {
-                _identity = answer.Value;
+                _identity = response.Value;
                 Round();
                 return;
             }
 
-            _to = clients.Next(end == CallEnd.Answered ? answer!.Error : null);
+            _to = clients.Next(end == CallEnd.Answered ? response!.Error : null);
             Later(AskForIdentity);
         });
     }

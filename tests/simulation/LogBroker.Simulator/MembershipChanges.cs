@@ -58,5 +58,5 @@ internal sealed class MembershipChanges(Clients clients, MembershipMix mix, Faul
     }
 
     /// <summary>Describes a change that is still pending; null when all are complete.</summary>
-    public string? WhyNotEnded() => _moves.StillListed ?? _nodes.Condition ?? SimOutcomes.WhyNotReached(clients.Cluster);
+    public string? WhyNotEnded() => _moves.StillListed ?? _nodes.Condition ?? SimAssignmentChecks.WhyNotReached(clients.Cluster);
 }

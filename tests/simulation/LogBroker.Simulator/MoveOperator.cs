@@ -39,7 +39,7 @@ internal sealed class MoveOperator(Clients clients, MembershipMix mix, SimRandom
             return;
         }
 
-        Try(mix.WishesPerSecond, random.Next(8) == 0 ? Even : Wish);
+        Try(mix.WishesPerSecond, random.Next(8) == 0 ? Even : Reassign);
         Try(mix.CancelsPerSecond, Cancel);
         Try(mix.ThrottlesPerSecond, () => Throttle(random.Pick([0, 2_000, 20_000, 200_000])));
         Try(LooksPerSecond, Look);
@@ -57,7 +57,7 @@ internal sealed class MoveOperator(Clients clients, MembershipMix mix, SimRandom
         [.. clients.Cluster.Checks.Partitions.Where(p => !p.IsDeleted && p.Name.Topic != SimCluster.MetadataTopic)];
 
     /// <summary>Sets a target assignment for one partition, or for all partitions of a topic.</summary>
-    private void Wish()
+    private void Reassign()
     {
         SimPartition[] movable = Movable();
         SimPartition one = random.Pick(movable);

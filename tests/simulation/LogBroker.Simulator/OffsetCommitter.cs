@@ -59,10 +59,10 @@ internal sealed class OffsetCommitter(Clients clients, string group, TopicPartit
     {
         long number = _reset = ++_begun;
         OffsetTarget[] nothing = [new OffsetTarget(partition, -1)];
-        clients.Ask(_link, _to, b => b.Groups.Alter(group, nothing, false, CancellationToken.None), (end, answer) =>
+        clients.Ask(_link, _to, b => b.Groups.Alter(group, nothing, false, CancellationToken.None), (end, response) =>
         {
             clients.Cluster.Trace.Note("reset", _to.Value, number, (long)end);
-            Ended(number, end, end == CallEnd.Answered ? answer.Error : null);
+            Ended(number, end, end == CallEnd.Answered ? response.Error : null);
         });
     }
 
@@ -71,9 +71,9 @@ internal sealed class OffsetCommitter(Clients clients, string group, TopicPartit
         long number = ++_begun;
         var offset = new OffsetToStore(partition, 0, -1, number.ToString(CultureInfo.InvariantCulture));
         var commit = new OffsetCommit(group, "", 0, [offset]);
-        clients.Ask(_link, _to, b => b.Groups.Commit(commit, CancellationToken.None), (end, answer) =>
+        clients.Ask(_link, _to, b => b.Groups.Commit(commit, CancellationToken.None), (end, response) =>
         {
-            Ended(number, end, end != CallEnd.Answered ? null : answer.IsOk ? answer.Value[0] : answer.Error);
+            Ended(number, end, end != CallEnd.Answered ? null : response.IsOk ? response.Value[0] : response.Error);
         });
     }
 
@@ -93,15 +93,15 @@ internal sealed class OffsetCommitter(Clients clients, string group, TopicPartit
     private void Look()
     {
         long least = _answered;
-        clients.Ask(_link, _to, b => b.Groups.FetchCommitted(group, [partition], CancellationToken.None), (end, answer) =>
+        clients.Ask(_link, _to, b => b.Groups.FetchCommitted(group, [partition], CancellationToken.None), (end, response) =>
         {
-            if (end != CallEnd.Answered || !answer.IsOk)
+            if (end != CallEnd.Answered || !response.IsOk)
             {
-                Find(end == CallEnd.Answered ? answer.Error : null);
+                Find(end == CallEnd.Answered ? response.Error : null);
                 return;
             }
 
-            StoredOffset stored = answer.Value[0];
+            StoredOffset stored = response.Value[0];
             long found = stored.Offset < 0 ? _reset : long.Parse(stored.Metadata, CultureInfo.InvariantCulture);
             clients.Cluster.Trace.Note("committed", _to.Value, found, least, _begun);
             if (found < least || found > _begun)

@@ -13,16 +13,16 @@ internal sealed class OperatorCalls(Clients clients)
 
     /// <summary>Sends a command whose only result is an optional error.</summary>
     public void Give(string what, Func<IMoves, Task<BrokerError?>> command, Action<BrokerError?> done) =>
-        Give<bool>(what, async moves => await command(moves) is { } error ? error : true, answer => done(answer.Error));
+        Give<bool>(what, async moves => await command(moves) is { } error ? error : true, response => done(response.Error));
 
     /// <summary>Sends a command. The callback runs exactly once, with an unknown outcome if no response arrived.</summary>
     public void Give<T>(string what, Func<IMoves, Task<Result<T>>> command, Action<Result<T>> done, int tries = TriesMax)
     {
         NodeId to = _to;
         clients.Cluster.Trace.Note("command", to.Value, text: what);
-        clients.Ask(_link, to, b => new ValueTask<Result<T>>(command(b.Moves)), (end, answer) =>
+        clients.Ask(_link, to, b => new ValueTask<Result<T>>(command(b.Moves)), (end, response) =>
         {
-            Result<T> result = end == CallEnd.Answered ? answer : new BrokerError(ErrorCode.OutcomeUnknown, end.ToString());
+            Result<T> result = end == CallEnd.Answered ? response : new BrokerError(ErrorCode.OutcomeUnknown, end.ToString());
             BrokerError? error = result.Error;
             clients.Cluster.Trace.Note("command ended", to.Value, (long)(error?.Code ?? 0), details: $"{what}: {error?.Message ?? "done"}");
             if (error?.Code == ErrorCode.Internal)

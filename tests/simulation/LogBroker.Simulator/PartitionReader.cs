@@ -73,8 +73,8 @@ internal sealed class PartitionReader(Clients clients, TopicPartition partition,
                 {
                     AllowsFollower = allowsFollower,
                 };
-                Result<FetchAnswer> answer = await broker.Fetch(command, CancellationToken.None);
-                return answer.IsOk ? ReadItem.Of(answer.Value) : new ReadItem(answer.Error, [], Offset.None, Offset.None);
+                Result<FetchedSlices> response = await broker.Fetch(command, CancellationToken.None);
+                return response.IsOk ? ReadItem.Of(response.Value) : new ReadItem(response.Error, [], Offset.None, Offset.None);
             },
             done);
 
@@ -99,7 +99,7 @@ internal sealed class PartitionReader(Clients clients, TopicPartition partition,
             }
             else
             {
-                known.Read(batch.BaseOffset, SimShadow.BodyOf(batch.Bytes), from);
+                known.Read(batch.BaseOffset, SimLogModel.BodyOf(batch.Bytes), from);
             }
 
             next = batch.NextOffset;
@@ -137,11 +137,11 @@ internal sealed class PartitionReader(Clients clients, TopicPartition partition,
 /// <summary>A copy of the fetch response for one partition.</summary>
 internal sealed record ReadItem(BrokerError? Error, byte[] Bytes, Offset LogStart, Offset HighWatermark)
 {
-    public static ReadItem Of(FetchAnswer answer)
+    public static ReadItem Of(FetchedSlices response)
     {
-        using (answer)
+        using (response)
         {
-            FetchedItem item = answer.Items[0];
+            FetchedItem item = response.Items[0];
             var bytes = new byte[item.Slice.Length];
             item.Slice.CopyTo(0, bytes);
             return new ReadItem(item.Error, bytes, item.LogStart, item.HighWatermark);

@@ -33,7 +33,7 @@ internal sealed class PlainProducer(Clients clients, Func<TopicPartition?> anyPa
         }
 
         byte[] batch = newBatch((int)clients.Random.Between(1, 4));
-        ulong body = SimShadow.BodyOf(batch);
+        ulong body = SimLogModel.BodyOf(batch);
         NodeId to = _leaders.TryGetValue(partition, out NodeId leader) ? leader : clients.Any();
         clients.Produce(_link, to, partition, batch, (end, outcome) => Ended(partition, body, to, end, outcome));
     }

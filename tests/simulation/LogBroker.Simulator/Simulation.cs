@@ -365,11 +365,11 @@ internal sealed partial class Simulation
 
     private (CallEnd End, ReadItem? Item) ReadOnce(ClientLink link, NodeId node, TopicPartition partition, Offset from)
     {
-        (CallEnd End, ReadItem? Item) answer = (CallEnd.NoAnswer, null);
+        (CallEnd End, ReadItem? Item) response = (CallEnd.NoAnswer, null);
         bool isDone = false;
-        PartitionReader.Fetch(_clients, link, node, partition, from, 0, true, (end, item) => (answer, isDone) = ((end, item), true));
+        PartitionReader.Fetch(_clients, link, node, partition, from, 0, true, (end, item) => (response, isDone) = ((end, item), true));
         _cluster.RunUntil(() => isDone, SimScheduler.Ms(10_000));
-        return answer;
+        return response;
     }
 
     private Offset LogStartOf(NodeId node, SimPartition partition) =>

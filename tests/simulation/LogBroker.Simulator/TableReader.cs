@@ -65,15 +65,15 @@ internal sealed class TableReader(Clients clients, Func<TopicPartition> anyParti
         NodeId to = PlaceOf(name, isLinearizable);
         Offset least = LeastOf(partition, isLinearizable);
         var ask = new TableGet(name, [key]) { Linearizable = isLinearizable, AllowsFollower = !isLinearizable };
-        clients.Ask(_link, to, b => b.GetTable(ask, CancellationToken.None), (end, answer) =>
+        clients.Ask(_link, to, b => b.GetTable(ask, CancellationToken.None), (end, response) =>
         {
-            if (TakeError(name, end, end == CallEnd.Answered ? answer.Error : null))
+            if (TakeError(name, end, end == CallEnd.Answered ? response.Error : null))
             {
                 return;
             }
 
-            Offset applied = Take(partition, to, answer.Value.Freshness, DueOf(partition, least, losses), isLinearizable);
-            CheckAny(partition, fold => Check(name, to, fold, key, answer.Value.Entries[0], applied));
+            Offset applied = Take(partition, to, response.Value.Freshness, DueOf(partition, least, losses), isLinearizable);
+            CheckAny(partition, fold => Check(name, to, fold, key, response.Value.Entries[0], applied));
         });
     }
 
@@ -88,14 +88,14 @@ internal sealed class TableReader(Clients clients, Func<TopicPartition> anyParti
             Linearizable = isLinearizable,
             AllowsFollower = !isLinearizable,
         };
-        clients.Ask(_link, to, b => b.ScanTable(ask, CancellationToken.None), (end, answer) =>
+        clients.Ask(_link, to, b => b.ScanTable(ask, CancellationToken.None), (end, response) =>
         {
-            if (TakeError(name, end, end == CallEnd.Answered ? answer.Error : null))
+            if (TakeError(name, end, end == CallEnd.Answered ? response.Error : null))
             {
                 return;
             }
 
-            TablePage page = answer.Value;
+            TablePage page = response.Value;
             Offset applied = Take(partition, to, page.Freshness, DueOf(partition, least, losses), isLinearizable);
             CheckAny(partition, fold => CheckPage(name, to, fold, after, page, applied));
         });

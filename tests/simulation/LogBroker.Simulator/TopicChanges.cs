@@ -39,9 +39,9 @@ internal sealed class TopicChanges(Clients clients)
         }
 
         var command = new CreateTopicCommand(topic, partitions, 0, config, topic, false);
-        clients.Ask(_link, _to, b => b.CreateTopic(command, CancellationToken.None), (end, answer) =>
+        clients.Ask(_link, _to, b => b.CreateTopic(command, CancellationToken.None), (end, response) =>
         {
-            bool isMade = end == CallEnd.Answered && (answer!.IsOk || answer.Error!.Code == ErrorCode.TopicAlreadyExists);
+            bool isMade = end == CallEnd.Answered && (response!.IsOk || response.Error!.Code == ErrorCode.TopicAlreadyExists);
             if (isMade)
             {
                 into.AddRange(Enumerable.Range(0, partitions).Select(p => new TopicPartition(topic, p)));
@@ -49,7 +49,7 @@ internal sealed class TopicChanges(Clients clients)
                 return;
             }
 
-            Retry(end, end == CallEnd.Answered ? answer!.Error : null, () => Create(topic, partitions, config, into, made));
+            Retry(end, end == CallEnd.Answered ? response!.Error : null, () => Create(topic, partitions, config, into, made));
         });
     }
 
@@ -158,10 +158,10 @@ internal sealed class TopicChanges(Clients clients)
     private void Trim(TopicPartition partition, Offset before, NodeId to, Action<bool> done)
     {
         _trimmed[partition] = Offset.Max(before, TrimmedUpto(partition));
-        clients.Ask(_link, to, b => b.DeleteRecords(partition, before, false, CancellationToken.None), (end, answer) =>
+        clients.Ask(_link, to, b => b.DeleteRecords(partition, before, false, CancellationToken.None), (end, response) =>
         {
-            bool isDone = end == CallEnd.Answered && answer.IsOk;
-            LastRefusal = isDone ? LastRefusal : $"{partition} up to {before}: {end} {(end == CallEnd.Answered ? answer.Error : null)}";
+            bool isDone = end == CallEnd.Answered && response.IsOk;
+            LastRefusal = isDone ? LastRefusal : $"{partition} up to {before}: {end} {(end == CallEnd.Answered ? response.Error : null)}";
             if (isDone)
             {
                 _answered[partition] = Offset.Max(before, DeletedUpto(partition));
@@ -181,10 +181,10 @@ internal sealed class TopicChanges(Clients clients)
         }
 
         var command = new AddPartitionsCommand(topic, count, ValidateOnly: false);
-        clients.Ask(_link, _to, b => b.AddPartitions(command, CancellationToken.None), (end, answer) =>
+        clients.Ask(_link, _to, b => b.AddPartitions(command, CancellationToken.None), (end, response) =>
         {
             var added = new TopicPartition(topic, count - 1);
-            if (end == CallEnd.Answered && answer!.IsOk && !Partitions.Contains(added))
+            if (end == CallEnd.Answered && response!.IsOk && !Partitions.Contains(added))
             {
                 Partitions.Add(added);
             }
@@ -195,9 +195,9 @@ internal sealed class TopicChanges(Clients clients)
     {
         string topic = $"passing-{++_passing}";
         var command = new CreateTopicCommand(topic, 1, 0, new Dictionary<string, string>(), topic, false);
-        clients.Ask(_link, _to, b => b.CreateTopic(command, CancellationToken.None), (end, answer) =>
+        clients.Ask(_link, _to, b => b.CreateTopic(command, CancellationToken.None), (end, response) =>
         {
-            if (end == CallEnd.Answered && answer!.IsOk)
+            if (end == CallEnd.Answered && response!.IsOk)
             {
                 clients.Cluster.Scheduler.After(SimScheduler.Ms(clients.Random.Between(1, 1_000)), () => clients.Ask(
                     _link, _to, b => b.DeleteTopic(topic, null, false, CancellationToken.None), static (_, _) => { }));

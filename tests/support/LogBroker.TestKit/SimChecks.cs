@@ -252,7 +252,7 @@ internal sealed class SimChecks(SimCluster cluster)
         VoterLists lists = partition.Voters.InForce;
         bool IsOfMajority(Func<SimReplica, bool> holds) =>
             SimVoters.IsMajority(Those(partition, lists, holds, static (replica, test) => test(replica)), lists);
-        SimShadow?[] LogsOf(IReadOnlyList<NodeId> list) =>
+        SimLogModel?[] LogsOf(IReadOnlyList<NodeId> list) =>
             [.. list.Select(v => Find(v, partition.Id)).OfType<SimReplica>().Select(r => r.HasNoVote ? null : r.Log)];
         (LogPosition Position, ulong Chain) due = partition.Demanded;
         if (!IsOfMajority(r => r.HoldsInMemory(due)))

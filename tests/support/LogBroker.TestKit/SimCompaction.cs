@@ -49,12 +49,12 @@ internal sealed class SimCompaction(TopicPartition name)
     }
 
     /// <summary>Checks a batch that compaction has rewritten against the committed batches that it replaces.</summary>
-    public void Check(byte[] compacted, IReadOnlyList<SimItem> items, SimFold fold, string where)
+    public void Check(byte[] compacted, IReadOnlyList<SimLogEntry> items, SimFold fold, string where)
     {
         RecordBatch batch = new(compacted);
         Offset next = batch.BaseOffset;
         Dictionary<Offset, LogRecord> left = RecordsOf(compacted).ToDictionary(r => r.Offset);
-        foreach (SimItem item in items)
+        foreach (SimLogEntry item in items)
         {
             Require(item.BaseOffset == next && item.Position.Epoch == batch.LeaderEpoch, $"{item.BaseOffset} where {next} is due", where);
             next = item.Position.Offset;

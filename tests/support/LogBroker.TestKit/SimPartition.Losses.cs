@@ -8,7 +8,7 @@ internal sealed partial class SimPartition
 {
     private static readonly Epoch Open = new(int.MaxValue);
 
-    private readonly List<SimLine> _lost = [];
+    private readonly List<SimLogBranch> _lost = [];
     private bool _hasLateCommits;
     private readonly List<(LogPosition Floor, ulong Chain, Epoch Until)> _excuses = [];
 
@@ -44,11 +44,11 @@ internal sealed partial class SimPartition
 
     /// <summary>A power cut left committed records on a minority. Lowers the required prefix to what a majority still has.</summary>
     /// <param name="lists">The logs of each voter set, with null for an exempt voter.</param>
-    public void Risk(IEnumerable<IReadOnlyList<SimShadow?>> lists)
+    public void Risk(IEnumerable<IReadOnlyList<SimLogModel?>> lists)
     {
         int kept = lists.Min(
             logs => logs.Select(l => l is null ? _line.Records.Count : _line.CountIn(l)).OrderDescending().ElementAt(logs.Count / 2));
-        SimItem? last = kept == 0 ? null : _line.Records[kept - 1];
+        SimLogEntry? last = kept == 0 ? null : _line.Records[kept - 1];
         if (IsAtRisk)
         {
             _excuses.RemoveAt(_excuses.Count - 1);
@@ -71,7 +71,7 @@ internal sealed partial class SimPartition
     /// Handles a leader that commits records outside the current branch. If its epoch is the latest, its log becomes the branch. Otherwise
     /// it is a stale leader that counted records that a follower held before a power cut.
     /// </summary>
-    private bool IsElsewhere(SimShadow log, int count, Epoch leaderEpoch, NodeId leader)
+    private bool IsElsewhere(SimLogModel log, int count, Epoch leaderEpoch, NodeId leader)
     {
         Offset upto = log.Items[count - 1].Position.Offset;
         bool isNewest = leaderEpoch >= Committed.Position.Epoch;
@@ -90,7 +90,7 @@ internal sealed partial class SimPartition
         }
 
         int kept = _line.CountIn(log);
-        var line = new SimLine();
+        var line = new SimLogBranch();
         for (int i = 0; i < kept; i++)
         {
             AddTo(line, _line.Records[i]);
@@ -102,7 +102,7 @@ internal sealed partial class SimPartition
             return false;
         }
 
-        foreach (SimItem item in log.Items.Take(count).Where(i => !i.IsRow && i.BaseOffset >= line.End))
+        foreach (SimLogEntry item in log.Items.Take(count).Where(i => !i.IsRow && i.BaseOffset >= line.End))
         {
             AddTo(line, item);
         }
@@ -113,14 +113,14 @@ internal sealed partial class SimPartition
         return true;
     }
 
-    private void AddTo(SimLine line, SimItem item)
+    private void AddTo(SimLogBranch line, SimLogEntry item)
     {
         line.Add(item);
         Compaction?.Commit(item.Position, line.Fold);
     }
 
     /// <summary>Abandons the current branch where the next one diverges from it.</summary>
-    private void Leave(SimLine next, SimShadow log, Epoch leaderEpoch)
+    private void Leave(SimLogBranch next, SimLogModel log, Epoch leaderEpoch)
     {
         Losses++;
         BatchesLost += _line.Records.Count - next.Records.Count;
@@ -130,7 +130,7 @@ internal sealed partial class SimPartition
         _line = next;
         _bodies.Clear();
         _nextSequence.Clear();
-        foreach (SimItem item in next.Records)
+        foreach (SimLogEntry item in next.Records)
         {
             _bodies.Add(item.Body, item.BaseOffset);
             NoteSequence(item);

@@ -15,7 +15,7 @@ internal sealed partial class SimPartition(
     private readonly Dictionary<(ProducerId, short), int> _nextSequence = [];
     private readonly HashSet<ulong> _refused = [];
     private readonly SortedDictionary<int, (LogPosition Position, ulong Chain)> _committedIn = [];
-    private SimLine _line = new();
+    private SimLogBranch _line = new();
 
     public PartitionId Id => id;
 
@@ -67,7 +67,7 @@ internal sealed partial class SimPartition(
         ? chain
         : throw new SimViolation("LogMatching", $"{name}: {where} begins at {position}, where no log ever was");
 
-    public void Leads(Epoch epoch, NodeId node, int life, SimShadow log)
+    public void Leads(Epoch epoch, NodeId node, int life, SimLogModel log)
     {
         if (!_leaders.TryAdd(epoch, (node, life)) && _leaders[epoch] != (node, life))
         {
@@ -87,7 +87,7 @@ internal sealed partial class SimPartition(
 
     /// <summary>Records that a leader committed its log up to a position.</summary>
     /// <returns>True if that advanced the committed position.</returns>
-    public bool Commit(SimShadow log, LogPosition upto, Epoch leaderEpoch, NodeId leader)
+    public bool Commit(SimLogModel log, LogPosition upto, Epoch leaderEpoch, NodeId leader)
     {
         int count = log.CountUpto(upto);
         if (count <= 0)
@@ -137,7 +137,7 @@ internal sealed partial class SimPartition(
     }
 
     /// <summary>Checks that a node's records below its high watermark match the committed ones.</summary>
-    public void RequireSame(SimShadow log, NodeId node, Offset highWatermark)
+    public void RequireSame(SimLogModel log, NodeId node, Offset highWatermark)
     {
         if (highWatermark <= log.Start.Offset)
         {
@@ -180,10 +180,10 @@ internal sealed partial class SimPartition(
     }
 
     /// <summary>Checks a compacted batch, which may differ between replicas, and returns the committed batches it replaces.</summary>
-    public IReadOnlyList<SimItem> Compacted(RecordBatch batch, string where)
+    public IReadOnlyList<SimLogEntry> Compacted(RecordBatch batch, string where)
     {
         byte[] bytes = batch.Bytes.ToArray();
-        foreach (SimLine lost in _lost)
+        foreach (SimLogBranch lost in _lost)
         {
             try
             {
@@ -198,10 +198,10 @@ internal sealed partial class SimPartition(
         return Compacted(bytes, _line, where);
     }
 
-    private IReadOnlyList<SimItem> Compacted(byte[] bytes, SimLine line, string where)
+    private IReadOnlyList<SimLogEntry> Compacted(byte[] bytes, SimLogBranch line, string where)
     {
         RecordBatch batch = new(bytes);
-        List<SimItem> items = [];
+        List<SimLogEntry> items = [];
         for (int i = line.Records.Count - 1; i >= 0 && line.Records[i].BaseOffset >= batch.BaseOffset; i--)
         {
             if (line.Records[i].Position.Offset <= batch.NextOffset)
@@ -228,7 +228,7 @@ internal sealed partial class SimPartition(
         }
     }
 
-    private void Add(SimItem item, NodeId leader)
+    private void Add(SimLogEntry item, NodeId leader)
     {
         if (item.BaseOffset != CommittedEnd)
         {
@@ -253,7 +253,7 @@ internal sealed partial class SimPartition(
         Compaction?.Commit(item.Position, _line.Fold);
     }
 
-    private void NoteSequence(SimItem item)
+    private void NoteSequence(SimLogEntry item)
     {
         if (item.Producer.IsSome)
         {

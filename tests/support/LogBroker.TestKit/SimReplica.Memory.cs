@@ -6,10 +6,10 @@ namespace LogBroker.TestKit;
 /// <content>Tracks the unflushed records of durability=memory topics, and those that power cuts lost.</content>
 internal sealed partial class SimReplica
 {
-    private readonly List<SimShadow> _lostWithPower = [];
+    private readonly List<SimLogModel> _lostWithPower = [];
 
     /// <summary>The model of its log: current, or as of the end of its process.</summary>
-    public SimShadow? Log => _log;
+    public SimLogModel? Log => _log;
 
     public Epoch Epoch => _epoch;
 
@@ -27,13 +27,13 @@ internal sealed partial class SimReplica
     /// <summary>Makes it persist its high watermark, as it does when it stores producer state.</summary>
     public void StoreHighWatermark() => node.Enter(() => Live?.StoreHighWatermark());
 
-    private static bool Has(SimShadow? log, (LogPosition Position, ulong Chain) prefix) =>
+    private static bool Has(SimLogModel? log, (LogPosition Position, ulong Chain) prefix) =>
         log is not null && log.Position >= prefix.Position && log.Has(prefix.Position, prefix.Chain);
 
     private bool HoldsItsPart() =>
         partition.IsDurable ? Holds(partition.Committed) : Holds(partition.Settled) && Has(_log, partition.Demanded);
 
-    private void NoteLost(SimShadow? before)
+    private void NoteLost(SimLogModel? before)
     {
         bool mayLose = !partition.IsDurable && node.LastLoss != LossMode.KeepAll;
         if (mayLose && before is not null && !Has(_log, (before.Position, before.Chain)))

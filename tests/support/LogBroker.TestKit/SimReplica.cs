@@ -7,8 +7,8 @@ namespace LogBroker.TestKit;
 /// <summary>The model of one replica, across all restarts of its node. Not thread-safe.</summary>
 internal sealed partial class SimReplica(SimCluster cluster, SimNode node, SimPartition partition)
 {
-    private readonly SimSeat _seat = new(node, partition);
-    private SimShadow? _log;
+    private readonly SimVoterChecks _seat = new(node, partition);
+    private SimLogModel? _log;
     private LogBounds? _bounds;
     private LogEpochs? _epochs;
     private LogPosition _durable;
@@ -56,12 +56,12 @@ internal sealed partial class SimReplica(SimCluster cluster, SimNode node, SimPa
     /// <summary>A process recovered it.</summary>
     public void Started(PartitionReplica replica)
     {
-        SimShadow? before = _log;
+        SimLogModel? before = _log;
         Live = replica;
         _bounds = replica.Log.Bounds;
         _epochs = replica.Log.Epochs;
         _compactions = 0;
-        _log = new SimShadow(node.Disk, replica.Log.Directory, partition);
+        _log = new SimLogModel(node.Disk, replica.Log.Directory, partition);
         _isUnreadable = partition.IsDeleted || (!TryRebuild(_bounds) && !TryGoOn(before, _bounds));
         NoteLost(before);
         if (before is not null && !IsExcused && !partition.IsDeleted)
@@ -245,7 +245,7 @@ internal sealed partial class SimReplica(SimCluster cluster, SimNode node, SimPa
     }
 
     /// <summary>After a bit flip, the replica still counts as holding the original records until the broker detects the damage.</summary>
-    private bool TryGoOn(SimShadow? before, LogBounds bounds)
+    private bool TryGoOn(SimLogModel? before, LogBounds bounds)
     {
         if (before is null || (before.Position > bounds.Appended && before.CountUpto(bounds.Appended) < 0))
         {
@@ -280,8 +280,8 @@ internal sealed partial class SimReplica(SimCluster cluster, SimNode node, SimPa
             return;
         }
 
-        SimShadow before = _log!;
-        _log = new SimShadow(node.Disk, log.Directory, partition);
+        SimLogModel before = _log!;
+        _log = new SimLogModel(node.Disk, log.Directory, partition);
         if (!TryRebuild(bounds))
         {
             _log = before;
@@ -305,7 +305,7 @@ internal sealed partial class SimReplica(SimCluster cluster, SimNode node, SimPa
             return;
         }
 
-        SimShadow shadow = _log!;
+        SimLogModel shadow = _log!;
         bool isReset = bounds.Start > shadow.Position;
         if (isReset)
         {
@@ -347,12 +347,12 @@ internal sealed partial class SimReplica(SimCluster cluster, SimNode node, SimPa
     /// <summary>
     /// The position up to which the log is unchanged: before any epoch marker missing from its table, and within its end.
     /// </summary>
-    private static LogPosition KeptOf(SimShadow shadow, LogEpochs epochs, LogBounds bounds)
+    private static LogPosition KeptOf(SimLogModel shadow, LogEpochs epochs, LogBounds bounds)
     {
         LogPosition kept = shadow.Position;
         for (int i = shadow.Items.Count - 1; i >= 0; i--)
         {
-            SimItem item = shadow.Items[i];
+            SimLogEntry item = shadow.Items[i];
             bool isGone = item.Position > bounds.Appended || (item.IsRow && !epochs.Has(item.Position.Epoch));
             if (isGone)
             {

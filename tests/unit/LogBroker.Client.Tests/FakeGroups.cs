@@ -72,14 +72,14 @@ internal sealed class FakeGroups
 
     /// <summary>Adds a method whose answers wait for <see cref="AnswerGate"/>.</summary>
     public static void Unary<TRequest, TResponse>(
-        GrpcServices services, FakeBroker broker, Rpc.Method<TRequest, TResponse> method, Func<TRequest, TResponse> answer)
+        GrpcServices services, FakeBroker broker, Rpc.Method<TRequest, TResponse> method, Func<TRequest, TResponse> response)
         where TRequest : class
         where TResponse : class =>
         services.Unary(method, async (request, context) =>
         {
             broker.Groups.Asked.Enqueue(method.Name);
             await broker.Groups.AnswerGate(method.Name).WaitAsync(context.CancellationToken);
-            return answer(request);
+            return response(request);
         });
 
     /// <summary>Runs something on a group under the lock; false when there is no such group.</summary>

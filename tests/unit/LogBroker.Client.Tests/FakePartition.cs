@@ -88,7 +88,7 @@ internal sealed class FakePartition(string topic, int partition, string topicId)
     {
         lock (_lock)
         {
-            var answer = new FetchedPartition
+            var response = new FetchedPartition
             {
                 Topic = topic,
                 Partition = partition,
@@ -98,9 +98,9 @@ internal sealed class FakePartition(string topic, int partition, string topicId)
             };
             if (offset < LogStart || offset > End)
             {
-                answer.Error = StatusDetails.ToStatus(new BrokerError(
+                response.Error = StatusDetails.ToStatus(new BrokerError(
                     ErrorCode.OffsetOutOfRange, $"offset {offset} is not in {LogStart}..{End}"));
-                return answer;
+                return response;
             }
 
             var bytes = new MemoryStream();
@@ -121,8 +121,8 @@ internal sealed class FakePartition(string topic, int partition, string topicId)
                 }
             }
 
-            answer.Batches = ByteString.CopyFrom(bytes.ToArray());
-            return answer;
+            response.Batches = ByteString.CopyFrom(bytes.ToArray());
+            return response;
         }
     }
 

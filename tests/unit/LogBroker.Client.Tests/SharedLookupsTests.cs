@@ -15,10 +15,10 @@ public sealed class SharedLookupsTests
     [Fact]
     public async Task Callers_that_wait_share_the_next_request_and_never_one_in_flight()
     {
-        Task<TableAnswer>[] found = [.. Enumerable.Range(1, 5).Select(bytes => Get(bytes))];
+        Task<TableLookup>[] found = [.. Enumerable.Range(1, 5).Select(bytes => Get(bytes))];
         (await NextAsync(keys: 1)).SetResult();
         TaskCompletionSource shared = await NextAsync(keys: 4);
-        Task<TableAnswer> late = Get(5);
+        Task<TableLookup> late = Get(5);
         shared.SetResult();
         Assert.Equal([1, 2, 3, 4, 5], (await Task.WhenAll(found)).Select(f => f.Partition));
         Assert.False(late.IsCompleted);
@@ -30,7 +30,7 @@ public sealed class SharedLookupsTests
     public async Task A_cancelled_caller_leaves_the_others_alone()
     {
         using var cancel = new CancellationTokenSource();
-        Task<TableAnswer>[] found = [Get(1), Get(2, cancel.Token), Get(3)];
+        Task<TableLookup>[] found = [Get(1), Get(2, cancel.Token), Get(3)];
         (await NextAsync(keys: 1)).SetResult();
         TaskCompletionSource shared = await NextAsync(keys: 2);
         await cancel.CancelAsync();
@@ -42,7 +42,7 @@ public sealed class SharedLookupsTests
     [Fact]
     public async Task A_huge_key_is_requested_alone_and_fails_alone()
     {
-        Task<TableAnswer>[] found = [Get(1), Get(100_000), Get(3)];
+        Task<TableLookup>[] found = [Get(1), Get(100_000), Get(3)];
         (await NextAsync(keys: 1)).SetResult();
         (await NextAsync(keys: 1)).SetException(new InvalidDataException());
         (await NextAsync(keys: 1)).SetResult();
@@ -53,9 +53,9 @@ public sealed class SharedLookupsTests
     [Fact]
     public async Task A_late_caller_does_not_fail_at_the_timeout_of_an_early_one()
     {
-        Task<TableAnswer>[] early = [Get(1), Get(2)];
+        Task<TableLookup>[] early = [Get(1), Get(2)];
         _clock.Advance(TimeSpan.FromSeconds(29));
-        Task<TableAnswer> late = Get(3);
+        Task<TableLookup> late = Get(3);
         var timeout = new LogBrokerException(Protocol.ErrorCode.Timeout, "the time is over");
         (await NextAsync(keys: 1)).SetException(timeout);
         (await NextAsync(keys: 2)).SetException(timeout);
@@ -64,7 +64,7 @@ public sealed class SharedLookupsTests
         Assert.Equal(3, (await late).Partition);
     }
 
-    private Task<TableAnswer> Get(int keyBytes, CancellationToken? cancel = null) =>
+    private Task<TableLookup> Get(int keyBytes, CancellationToken? cancel = null) =>
         _shared.GetAsync(new byte[keyBytes], cancel ?? default);
 
     private async Task<TaskCompletionSource> NextAsync(int keys)
@@ -74,11 +74,11 @@ public sealed class SharedLookupsTests
         return respond;
     }
 
-    private async Task<TableAnswer[]> RequestAsync(byte[][] keys, long begin, CancellationToken cancellation)
+    private async Task<TableLookup[]> RequestAsync(byte[][] keys, long begin, CancellationToken cancellation)
     {
         var respond = new TaskCompletionSource();
         _requests.Writer.TryWrite((keys.Length, respond));
         await respond.Task.WaitAsync(cancellation);
-        return [.. keys.Select(key => new TableAnswer(key.Length, new(), new()))];
+        return [.. keys.Select(key => new TableLookup(key.Length, new(), new()))];
     }
 }

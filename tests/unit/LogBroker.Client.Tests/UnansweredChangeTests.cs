@@ -26,7 +26,7 @@ public sealed class UnansweredChangeTests
 
         broker.Pause();
         await Assert.ThrowsAsync<OutcomeUnknownException>(() => client.Topics.CreateAsync("t"));
-        var question = await Assert.ThrowsAnyAsync<LogBrokerException>(() => client.Topics.CreateAsync("t", validateOnly: true));
-        Assert.Equal(ErrorCode.Timeout, question.Reason);
+        var request = await Assert.ThrowsAnyAsync<LogBrokerException>(() => client.Topics.CreateAsync("t", validateOnly: true));
+        Assert.Equal(ErrorCode.Timeout, request.Reason);
     }
 }

@@ -70,8 +70,8 @@ public sealed class AllocationTests
         for (int i = 0; i < Batches; i++)
         {
             var fetch = new FetchCommand([new FetchItem(partition, at, 1, Epoch.None)], 1, 1, 0); // one batch
-            using FetchAnswer answer = broker.Fetch(fetch, CancellationToken.None).GetAwaiter().GetResult().Value;
-            LogSlice slice = answer.Items[0].Slice;
+            using FetchedSlices response = broker.Fetch(fetch, CancellationToken.None).GetAwaiter().GetResult().Value;
+            LogSlice slice = response.Items[0].Slice;
             for (int position = 0; position < slice.Length; position += buffer.Length)
             {
                 slice.CopyTo(position, buffer.AsSpan(0, Math.Min(buffer.Length, slice.Length - position)));

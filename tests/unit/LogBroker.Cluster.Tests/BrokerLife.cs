@@ -145,10 +145,10 @@ internal sealed class BrokerLife : CrashableLife
         _sent.Add(sent);
         Outcome outcome = Node.Send(sent.Topic, sent.Partition, batch);
         Node.Pump();
-        ProduceOutcome answer = outcome.Answer;
-        Assert.Null(answer.Error);
-        sent.Offset = answer.BaseOffset.Value;
-        Assert.Equal(sent.Topic == Memory ? ReachedDurability.QuorumMemory : ReachedDurability.QuorumFsync, answer.Durability);
+        ProduceOutcome response = outcome.Answer;
+        Assert.Null(response.Error);
+        sent.Offset = response.BaseOffset.Value;
+        Assert.Equal(sent.Topic == Memory ? ReachedDurability.QuorumMemory : ReachedDurability.QuorumFsync, response.Durability);
     }
 
     private void CheckTopics()

@@ -87,9 +87,9 @@ public sealed class ConcurrencyTests
         Offset at = Offset.Zero;
         while (values.Count < atLeast - 50)
         {
-            using FetchAnswer answer = await broker.FetchOk("a", partition, at, waitMs: 60_000);
-            values.AddRange(TestBroker.Records(answer.Items[0].Slice).Select(r => BitConverter.ToInt32(r.Value)));
-            at = answer.Items[0].Slice.NextOffset;
+            using FetchedSlices response = await broker.FetchOk("a", partition, at, waitMs: 60_000);
+            values.AddRange(TestBroker.Records(response.Items[0].Slice).Select(r => BitConverter.ToInt32(r.Value)));
+            at = response.Items[0].Slice.NextOffset;
         }
 
         return values;

@@ -83,11 +83,11 @@ public sealed class DamagedStateTests : IDisposable
             for (Offset at = broker.DescribeTopic("orders").Value.Partitions[0].LogStart; at < new Offset(Records);)
             {
                 var command = new FetchCommand([new FetchItem(Orders, at, 1 << 20, Epoch.None)], 1, 1 << 20, 0);
-                using FetchAnswer answer = (await broker.Fetch(command, CancellationToken.None)).Value;
-                Assert.Null(answer.Items[0].Error);
-                Assert.NotEqual(0, answer.Items[0].Slice.Length);
-                found.AddRange(TestBroker.Records(answer.Items[0].Slice).Select(r => r.Offset).Where(o => o >= at.Value));
-                at = answer.Items[0].Slice.NextOffset;
+                using FetchedSlices response = (await broker.Fetch(command, CancellationToken.None)).Value;
+                Assert.Null(response.Items[0].Error);
+                Assert.NotEqual(0, response.Items[0].Slice.Length);
+                found.AddRange(TestBroker.Records(response.Items[0].Slice).Select(r => r.Offset).Where(o => o >= at.Value));
+                at = response.Items[0].Slice.NextOffset;
             }
 
             Assert.Equal(Enumerable.Range(Deleted, Records - Deleted).Select(i => (long)i), found);

@@ -11,15 +11,15 @@ public sealed class FetchTests
     {
         await using TestBroker broker = await TestBroker.Open();
         await broker.Create("a");
-        Task<FetchAnswer> poll = broker.FetchOk("a", 0, Offset.Zero, waitMs: 60_000);
+        Task<FetchedSlices> poll = broker.FetchOk("a", 0, Offset.Zero, waitMs: 60_000);
         var threads = (PumpedThreads)broker.Broker.Threads;
         broker.Send("a", 0, TestBatches.Of(3));
         Assert.True(threads.Step());
         Assert.False(poll.IsCompleted); // appended, not durable
         broker.Pump();
-        using FetchAnswer answer = await poll.WaitAsync(TimeSpan.FromSeconds(30));
-        Assert.Equal(3, TestBroker.Records(answer.Items[0].Slice).Count());
-        Assert.Equal(new Offset(3), answer.Items[0].HighWatermark);
+        using FetchedSlices response = await poll.WaitAsync(TimeSpan.FromSeconds(30));
+        Assert.Equal(3, TestBroker.Records(response.Items[0].Slice).Count());
+        Assert.Equal(new Offset(3), response.Items[0].HighWatermark);
     }
 
     [Fact]
@@ -31,13 +31,13 @@ public sealed class FetchTests
         var command = new FetchCommand(
             [.. Enumerable.Range(0, 3).Select(p => new FetchItem(new TopicPartition("a", p), Offset.Zero, 1 << 20, Epoch.None))],
             3 * batchBytes, 1 << 20, 60_000);
-        Task<Result<FetchAnswer>> poll = broker.Broker.Fetch(command, CancellationToken.None).AsTask();
+        Task<Result<FetchedSlices>> poll = broker.Broker.Fetch(command, CancellationToken.None).AsTask();
         await broker.ProduceOk("a", 0, TestBatches.Of(1, 100));
         await broker.ProduceOk("a", 2, TestBatches.Of(1, 100));
         Assert.False(poll.IsCompleted);
         await broker.ProduceOk("a", 0, TestBatches.Of(1, 100));
-        using FetchAnswer answer = (await poll.WaitAsync(TimeSpan.FromSeconds(30))).Value;
-        int[] lengths = [answer.Items[0].Slice.Length, answer.Items[1].Slice.Length, answer.Items[2].Slice.Length];
+        using FetchedSlices response = (await poll.WaitAsync(TimeSpan.FromSeconds(30))).Value;
+        int[] lengths = [response.Items[0].Slice.Length, response.Items[1].Slice.Length, response.Items[2].Slice.Length];
         Assert.Equal([2 * batchBytes, 0, batchBytes], lengths);
     }
 
@@ -51,10 +51,10 @@ public sealed class FetchTests
             await broker.ProduceOk("a", 0, TestBatches.Of(1, 30_000));
         }
 
-        Task<FetchAnswer> poll = broker.FetchOk("a", 0, Offset.Zero, waitMs: 60_000, bytesMin: 1 << 20);
+        Task<FetchedSlices> poll = broker.FetchOk("a", 0, Offset.Zero, waitMs: 60_000, bytesMin: 1 << 20);
         Assert.True(poll.IsCompleted);
-        using FetchAnswer answer = await poll;
-        FetchedItem item = answer.Items[0];
+        using FetchedSlices response = await poll;
+        FetchedItem item = response.Items[0];
         Assert.InRange(item.Slice.NextOffset.Value, 1, 5);
         Assert.Equal(new Offset(6), item.HighWatermark);
     }
@@ -67,10 +67,10 @@ public sealed class FetchTests
         await broker.ProduceOk("a", 0, TestBatches.Of(1));
         await broker.Restart();
         await broker.ProduceOk("a", 0, TestBatches.Of(1));
-        Task<FetchAnswer> poll = broker.FetchOk("a", 0, Offset.Zero, waitMs: 60_000, bytesMin: 1 << 20);
+        Task<FetchedSlices> poll = broker.FetchOk("a", 0, Offset.Zero, waitMs: 60_000, bytesMin: 1 << 20);
         Assert.True(poll.IsCompleted);
-        using FetchAnswer answer = await poll;
-        Assert.Equal(new Offset(1), answer.Items[0].Slice.NextOffset);
+        using FetchedSlices response = await poll;
+        Assert.Equal(new Offset(1), response.Items[0].Slice.NextOffset);
     }
 
     [Fact]
@@ -83,18 +83,18 @@ public sealed class FetchTests
         var both = new FetchCommand(
             [.. Enumerable.Range(0, 2).Select(p => new FetchItem(new TopicPartition("a", p), Offset.Zero, 1_500, Epoch.None))],
             1_500, 1_500, 60_000);
-        Task<Result<FetchAnswer>> other = broker.Broker.Fetch(both, CancellationToken.None).AsTask();
+        Task<Result<FetchedSlices>> other = broker.Broker.Fetch(both, CancellationToken.None).AsTask();
         Assert.True(other.IsCompleted); // the batch of the other partition
-        using (FetchAnswer answer = (await other).Value)
+        using (FetchedSlices response = (await other).Value)
         {
-            Assert.True(answer.Items[0].Slice.Length > 1_000);
-            Assert.Equal(0, answer.Items[1].Slice.Length);
+            Assert.True(response.Items[0].Slice.Length > 1_000);
+            Assert.Equal(0, response.Items[1].Slice.Length);
         }
 
         await broker.ProduceOk("a", 0, TestBatches.Of(1, 1_000));
-        Task<FetchAnswer> same = broker.FetchOk("a", 0, Offset.Zero, bytesMax: 1_500, waitMs: 60_000, bytesMin: 1_500);
+        Task<FetchedSlices> same = broker.FetchOk("a", 0, Offset.Zero, bytesMax: 1_500, waitMs: 60_000, bytesMin: 1_500);
         Assert.True(same.IsCompleted); // the next batch of the same partition
-        using FetchAnswer next = await same;
+        using FetchedSlices next = await same;
         Assert.Equal(new Offset(1), next.Items[0].Slice.NextOffset);
     }
 
@@ -103,13 +103,13 @@ public sealed class FetchTests
     {
         await using TestBroker broker = await TestBroker.Open();
         await broker.Create("a");
-        Task<FetchAnswer> poll = broker.FetchOk("a", 0, Offset.Zero, waitMs: 500);
+        Task<FetchedSlices> poll = broker.FetchOk("a", 0, Offset.Zero, waitMs: 500);
         broker.Time.Advance(TimeSpan.FromMilliseconds(499));
         Assert.False(poll.IsCompleted);
         broker.Time.Advance(TimeSpan.FromMilliseconds(1));
-        using FetchAnswer answer = await poll.WaitAsync(TimeSpan.FromSeconds(30));
-        Assert.Equal(0, answer.Items[0].Slice.Length);
-        Assert.Null(answer.Items[0].Error);
+        using FetchedSlices response = await poll.WaitAsync(TimeSpan.FromSeconds(30));
+        Assert.Equal(0, response.Items[0].Slice.Length);
+        Assert.Null(response.Items[0].Error);
     }
 
     [Fact]
@@ -120,12 +120,12 @@ public sealed class FetchTests
         await broker.Create("b");
         using var cancellation = new CancellationTokenSource();
         var command = new FetchCommand([new FetchItem(new TopicPartition("a", 0), Offset.Zero, 1, Epoch.None)], 1, 1, 60_000);
-        Task<Result<FetchAnswer>> cancelled = broker.Broker.Fetch(command, cancellation.Token).AsTask();
+        Task<Result<FetchedSlices>> cancelled = broker.Broker.Fetch(command, cancellation.Token).AsTask();
         await cancellation.CancelAsync();
         await Assert.ThrowsAnyAsync<OperationCanceledException>(() => cancelled);
 
-        Task<FetchAnswer> deleted = broker.FetchOk("a", 0, Offset.Zero, waitMs: 60_000);
-        Task<FetchAnswer> stopped = broker.FetchOk("b", 0, Offset.Zero, waitMs: 60_000);
+        Task<FetchedSlices> deleted = broker.FetchOk("a", 0, Offset.Zero, waitMs: 60_000);
+        Task<FetchedSlices> stopped = broker.FetchOk("b", 0, Offset.Zero, waitMs: 60_000);
         Assert.True((await broker.DeleteTopic("a")).IsOk);
         Assert.Equal(ErrorCode.UnknownTopicOrPartition, (await deleted.WaitAsync(TimeSpan.FromSeconds(30))).Items[0].Error!.Code);
         Assert.False(stopped.IsCompleted);
@@ -143,16 +143,16 @@ public sealed class FetchTests
             await broker.ProduceOk("a", i % 2, TestBatches.Of(1, 1_000));
         }
 
-        using (FetchAnswer one = await broker.FetchOk("a", 0, Offset.Zero, bytesMax: 1))
+        using (FetchedSlices one = await broker.FetchOk("a", 0, Offset.Zero, bytesMax: 1))
         {
             Assert.Equal(new Offset(1), one.Items[0].Slice.NextOffset);
         }
 
         var both = new FetchCommand(
             [.. Enumerable.Range(0, 2).Select(p => new FetchItem(new TopicPartition("a", p), Offset.Zero, 10, Epoch.None))], 1, 15, 0);
-        using FetchAnswer answer = (await broker.Broker.Fetch(both, CancellationToken.None)).Value;
-        Assert.True(answer.Items[0].Slice.Length > 1_000);
-        Assert.Equal(0, answer.Items[1].Slice.Length);
+        using FetchedSlices response = (await broker.Broker.Fetch(both, CancellationToken.None)).Value;
+        Assert.True(response.Items[0].Slice.Length > 1_000);
+        Assert.Equal(0, response.Items[1].Slice.Length);
     }
 
     [Fact]
@@ -162,9 +162,9 @@ public sealed class FetchTests
         await broker.Create("a");
         await broker.ProduceOk("a", 0, TestBatches.Of(10));
         await broker.ProduceOk("a", 0, TestBatches.Of(10));
-        using FetchAnswer answer = await broker.FetchOk("a", 0, new Offset(13));
-        Assert.Equal(new Offset(10), answer.Items[0].Slice.BaseOffset);
-        Assert.Equal(new Offset(20), answer.Items[0].Slice.NextOffset);
+        using FetchedSlices response = await broker.FetchOk("a", 0, new Offset(13));
+        Assert.Equal(new Offset(10), response.Items[0].Slice.BaseOffset);
+        Assert.Equal(new Offset(20), response.Items[0].Slice.NextOffset);
     }
 
     [Fact]
@@ -176,8 +176,8 @@ public sealed class FetchTests
         Assert.Equal(new Offset(4), (await broker.DeleteRecords("a", 4)).Value);
         foreach (long offset in new long[] { -5, 3, 11, long.MaxValue })
         {
-            using FetchAnswer answer = await broker.FetchOk("a", 0, new Offset(offset), waitMs: 60_000);
-            BrokerError error = answer.Items[0].Error!;
+            using FetchedSlices response = await broker.FetchOk("a", 0, new Offset(offset), waitMs: 60_000);
+            BrokerError error = response.Items[0].Error!;
             Assert.Equal(ErrorCode.OffsetOutOfRange, error.Code);
             Assert.Equal("4", error.Metadata["logStart"]);
             Assert.Equal("10", error.Metadata["highWatermark"]);
@@ -210,8 +210,8 @@ public sealed class FetchTests
         }
 
         Assert.True((await broker.Broker.Fetch(new FetchCommand([item], int.MaxValue, int.MaxValue, 0), CancellationToken.None)).IsOk);
-        Task<FetchAnswer> parked = broker.FetchOk("a", 0, Offset.Zero, waitMs: 60_000);
-        Result<FetchAnswer> second = await broker.Broker.Fetch(new FetchCommand([item], 1, 1_000, 60_000), CancellationToken.None);
+        Task<FetchedSlices> parked = broker.FetchOk("a", 0, Offset.Zero, waitMs: 60_000);
+        Result<FetchedSlices> second = await broker.Broker.Fetch(new FetchCommand([item], 1, 1_000, 60_000), CancellationToken.None);
         Assert.Equal(ErrorCode.Busy, second.Error!.Code);
         await broker.ProduceOk("a", 0, TestBatches.Of(1));
         (await parked.WaitAsync(TimeSpan.FromSeconds(30))).Dispose();
@@ -241,9 +241,9 @@ public sealed class FetchTests
         ];
         foreach ((LogQuery query, long offset, long timestampMs) in rows)
         {
-            Result<OffsetAnswer> answer = await broker.Broker.FindOffset(new TopicPartition("a", 0), query, CancellationToken.None);
-            Assert.True(answer.IsOk, $"{query}: {answer.Error}");
-            Assert.Equal((offset, timestampMs), (answer.Value.Offset.Value, answer.Value.TimestampMs));
+            Result<FoundOffset> response = await broker.Broker.FindOffset(new TopicPartition("a", 0), query, CancellationToken.None);
+            Assert.True(response.IsOk, $"{query}: {response.Error}");
+            Assert.Equal((offset, timestampMs), (response.Value.Offset.Value, response.Value.TimestampMs));
         }
 
         LogQuery[] wrong = [new(LogQueryKind.Offset, 1), new(LogQueryKind.Offset, 21), new(LogQueryKind.AfterStart, -1)];

@@ -24,9 +24,9 @@ public sealed class ForeignBatchTests
         Assert.Equal(ErrorCode.InvalidTimestamp, (await Produce(broker, batch, isFromKafka: false)).Error?.Code);
         Assert.Null((await Produce(broker, batch, isFromKafka: true)).Error);
         Assert.True((await Produce(broker, batch, isFromKafka: true)).IsDuplicate);
-        using FetchAnswer answer = await broker.FetchOk("a", 0, Offset.Zero);
-        var bytes = new byte[answer.Items[0].Slice.Length];
-        answer.Items[0].Slice.CopyTo(0, bytes);
+        using FetchedSlices response = await broker.FetchOk("a", 0, Offset.Zero);
+        var bytes = new byte[response.Items[0].Slice.Length];
+        response.Items[0].Slice.CopyTo(0, bytes);
         Assert.Equal(right.AsSpan(BatchHeader.MagicAt), bytes.AsSpan(BatchHeader.MagicAt));
     }
 
@@ -38,9 +38,9 @@ public sealed class ForeignBatchTests
         byte[] batch = TestBatches.Keyed([("a", new string('v', 900))], codec: CompressionCodec.Gzip, producer: 7, sequence: 0);
         Assert.Null((await Produce(broker, batch, isFromKafka: true)).Error);
         Assert.True((await Produce(broker, batch, isFromKafka: true)).IsDuplicate);
-        using FetchAnswer answer = await broker.FetchOk("a", 0, Offset.Zero);
+        using FetchedSlices response = await broker.FetchOk("a", 0, Offset.Zero);
         var header = new byte[BatchHeader.Bytes];
-        answer.Items[0].Slice.CopyTo(0, header);
+        response.Items[0].Slice.CopyTo(0, header);
         Assert.Equal(CompressionCodec.Lz4, new RecordBatch(header).Codec);
     }
 
@@ -85,8 +85,8 @@ public sealed class ForeignBatchTests
         (string, string?)[] records = [.. Enumerable.Range(0, 50).Select(i => ($"k{i}", (string?)new string('v', 100)))];
         await broker.ProduceOk("a", 0, TestBatches.Keyed(records, timestampMs: 1_000, codec));
         var query = new LogQuery(LogQueryKind.Timestamp, 1_007);
-        OffsetAnswer answer = (await broker.Broker.FindOffset(Topic, query, CancellationToken.None)).Value;
-        Assert.Equal((new Offset(7), 1_007), (answer.Offset, answer.TimestampMs));
+        FoundOffset response = (await broker.Broker.FindOffset(Topic, query, CancellationToken.None)).Value;
+        Assert.Equal((new Offset(7), 1_007), (response.Offset, response.TimestampMs));
     }
 
     private static async Task<ProduceOutcome> Produce(TestBroker broker, byte[] batch, bool isFromKafka)

@@ -179,10 +179,10 @@ public sealed class KeyVersionTests
         {
             Outcome outcome = broker.Send("t", 0, batch, expectsVersion: version);
             broker.Pump();
-            ProduceOutcome answer = await outcome.Value;
-            if (answer.Error is not { Code: ErrorCode.Busy })
+            ProduceOutcome response = await outcome.Value;
+            if (response.Error is not { Code: ErrorCode.Busy })
             {
-                return answer;
+                return response;
             }
         }
     }

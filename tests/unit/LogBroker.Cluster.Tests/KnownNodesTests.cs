@@ -27,7 +27,7 @@ public sealed class KnownNodesTests
         Assert.Contains("empty data directory", refusal, StringComparison.Ordinal);
         Assert.Contains("cluster add-node 9", one.OnHandshake(Peer(9), PeerCard.Blank), StringComparison.Ordinal);
         one.Applied(RosterOf(10, [1, 2, 3, 4]));
-        one.Told(RosterOf(30, [1, 7]) with { Cluster = new ClusterId(Guid.NewGuid()) });
+        one.Receive(RosterOf(30, [1, 7]) with { Cluster = new ClusterId(Guid.NewGuid()) });
         Assert.Same(before, one.Peers);
     }
 
@@ -44,7 +44,7 @@ public sealed class KnownNodesTests
     {
         KnownNodes three = Node(3, RosterOf(10, [1, 2, 3]), configured: [1, 2, 3]);
         Assert.NotNull(three.OnHandshake(Peer(1), new PeerCard("", RosterOf(20, [1, 2], removed: [3]).ForStranger(new NodeId(3)))));
-        three.Told(RosterOf(30, [1, 2, 3]));
+        three.Receive(RosterOf(30, [1, 2, 3]));
         Assert.True(three.IsRemoved);
         Assert.Empty(three.Peers.Others);
     }
@@ -80,14 +80,14 @@ public sealed class KnownNodesTests
         _ = four.OnHandshake(
             Peer(1), new PeerCard("", RosterOf(20, [1, 2, 3], removed: [4]) with { Removed = [new(new NodeId(4), default)] }));
         _ = four.OnHandshake(Peer(2), new PeerCard("", RosterOf(10, [1, 2, 3, 4])));
-        Assert.Null(four.Roster);
+        Assert.Null(four.StoredMembers);
 
         _ = four.OnHandshake(Peer(1), new PeerCard("", RosterOf(30, [1, 2, 3, 4])));
         Assert.Equal("logged-4", four.Peers.OwnAddress);
 
         // It reads the log from the beginning, where it was no member yet.
         four.Applied(KnownNodes.OfBootstrap(Ours, Founders));
-        Assert.Equal(30, four.Roster!.Version);
+        Assert.Equal(30, four.StoredMembers!.Version);
     }
 
     [Fact]
@@ -106,8 +106,8 @@ public sealed class KnownNodesTests
         _ = four.OnHandshake(Peer(2), new PeerCard("", RosterOf(30, [1, 2, 3, 4])));
 
         Assert.Contains("node 4 has data from before that", one.OnHandshake(Peer(4), four.Card), StringComparison.Ordinal);
-        one.Told(four.Roster!);
-        Assert.Equal(1, one.Roster!.Version);
+        one.Receive(four.StoredMembers!);
+        Assert.Equal(1, one.StoredMembers!.Version);
 
         // To add it again is not enough.
         one.Applied(RosterOf(40, [1, 2, 3, 4]));
@@ -121,12 +121,12 @@ public sealed class KnownNodesTests
         var card = new PeerCard("", KnownNodes.OfBootstrap(Ours, Founders) with { Restores = 2 });
         KnownNodes withoutRoster = Node(1, KnownNodes.OfBootstrap(Ours, Founders), configured: [1, 2, 3]);
         Assert.Null(withoutRoster.OnHandshake(Peer(2), card));
-        Assert.Equal(2, withoutRoster.Roster!.Restores);
+        Assert.Equal(2, withoutRoster.StoredMembers!.Restores);
 
         KnownNodes wiped = Node(1, null, configured: [1, 2, 3]);
         Assert.Null(wiped.OnHandshake(Peer(2), card));
         Assert.True(wiped.TryBegin(KnownNodes.OfBootstrap(Ours, Founders)));
-        Assert.Equal(2, wiped.Roster!.Restores);
+        Assert.Equal(2, wiped.StoredMembers!.Restores);
     }
 
     [Theory]
@@ -144,7 +144,7 @@ public sealed class KnownNodesTests
         Assert.Equal(isEnough, witnesses.AreEnough([.. Ids(answered)]));
     }
 
-    private static KnownNodes Node(int id, Roster? roster, int[]? configured = null)
+    private static KnownNodes Node(int id, ClusterMembers? roster, int[]? configured = null)
     {
         var settings = new ClusterSettings
         {
@@ -155,7 +155,7 @@ public sealed class KnownNodesTests
         return new KnownNodes(settings, new NodeId(id), DiskOf(id), roster);
     }
 
-    private static Roster RosterOf(long version, int[] members, int[]? removed = null) => new(
+    private static ClusterMembers RosterOf(long version, int[] members, int[]? removed = null) => new(
         Ours,
         Founders,
         [.. Ids(members).Select(n => new ClusterNode(n, $"logged-{n}"))],

@@ -80,14 +80,14 @@ public sealed class LogStartTests
             if (operation == "pread" && retired is null)
             {
                 retired = replica.Retire();
-                replica.Turns.Poll();
+                replica.Scheduler.Poll();
             }
 
             return null;
         };
-        Result<OffsetAnswer> answer = replica.Reads.FindOffset(query);
+        Result<FoundOffset> response = replica.Reads.FindOffset(query);
         Assert.True(retired?.IsCompleted);
-        Assert.Equal(ErrorCode.NotLeader, answer.Error?.Code);
+        Assert.Equal(ErrorCode.NotLeader, response.Error?.Code);
         broker.Disk.Fault = null;
     }
 

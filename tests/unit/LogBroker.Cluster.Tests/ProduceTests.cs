@@ -251,8 +251,8 @@ public sealed class ProduceTests
             broker.Pump();
             Assert.Equal(code, (await outcome.Value).Error?.Code);
             var fetch = new FetchCommand([new FetchItem(new TopicPartition("a", 0), Offset.Zero, 1000, new Epoch(epoch))], 1, 1000, 0);
-            using FetchAnswer answer = (await broker.Broker.Fetch(fetch, CancellationToken.None)).Value;
-            Assert.Equal(code, answer.Items[0].Error?.Code);
+            using FetchedSlices response = (await broker.Broker.Fetch(fetch, CancellationToken.None)).Value;
+            Assert.Equal(code, response.Items[0].Error?.Code);
         }
     }
 

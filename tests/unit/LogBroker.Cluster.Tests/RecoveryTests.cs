@@ -37,9 +37,9 @@ public sealed class RecoveryTests
         string file = broker.LogFile("a", "/0/00000000000000000000.log");
         broker.Disk.Corrupt(file, bytes => bytes[5_000] ^= 1);
         await broker.Open();
-        using (FetchAnswer answer = await broker.FetchOk("a", 0, Offset.Zero))
+        using (FetchedSlices response = await broker.FetchOk("a", 0, Offset.Zero))
         {
-            Assert.Equal(ErrorCode.PartitionQuarantined, answer.Items[0].Error!.Code);
+            Assert.Equal(ErrorCode.PartitionQuarantined, response.Items[0].Error!.Code);
         }
 
         Assert.Equal(ErrorCode.PartitionQuarantined, (await broker.Produce("a", 0, TestBatches.Of(1))).Error!.Code);

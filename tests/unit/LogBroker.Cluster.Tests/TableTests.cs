@@ -15,10 +15,10 @@ public sealed class TableTests
     {
         await using TestBroker broker = await Open();
         await broker.ProduceOk("t", 0, Keyed.Of(("a", "1"), ("b", "2"), ("a", "3"), ("c", "4"), ("b", null)));
-        TableGetResult answer = await Get(broker, "a", "b", "c", "d", "a");
-        Assert.Equal(["3", null, "4", null, "3"], answer.Entries.Select(Text));
-        Assert.Equal([2, -1, 3, -1, 2], answer.Entries.Select(e => e.Offset));
-        Assert.Equal(new TableFreshness(new Offset(5), new Offset(5), 0), answer.Freshness);
+        TableGetResult response = await Get(broker, "a", "b", "c", "d", "a");
+        Assert.Equal(["3", null, "4", null, "3"], response.Entries.Select(Text));
+        Assert.Equal([2, -1, 3, -1, 2], response.Entries.Select(e => e.Offset));
+        Assert.Equal(new TableFreshness(new Offset(5), new Offset(5), 0), response.Freshness);
         await broker.ProduceOk("t", 0, Keyed.Of(("d", "5"), ("a", "")));
         broker.Pump();
         Assert.Equal(["", "5"], (await Get(broker, "a", "d")).Entries.Select(Text));
@@ -42,8 +42,8 @@ public sealed class TableTests
     {
         await using TestBroker broker = await TestBroker.Open();
         await broker.Create("t");
-        Result<TableGetResult> answer = await broker.Broker.GetTable(new TableGet(Table, [new byte[1]]), CancellationToken.None);
-        Assert.Equal(ErrorCode.NotATable, answer.Error!.Code);
+        Result<TableGetResult> response = await broker.Broker.GetTable(new TableGet(Table, [new byte[1]]), CancellationToken.None);
+        Assert.Equal(ErrorCode.NotATable, response.Error!.Code);
         Result<TablePage> page = await broker.Broker.ScanTable(new TableScan(Table, default, default), CancellationToken.None);
         Assert.Equal(ErrorCode.NotATable, page.Error!.Code);
     }
@@ -74,8 +74,8 @@ public sealed class TableTests
 
         Assert.Equal(2, (await Get(broker, "a", "b")).Entries.Count);
         ReadOnlyMemory<byte>[] keys = ["a"u8.ToArray(), "b"u8.ToArray(), "c"u8.ToArray()];
-        Result<TableGetResult> answer = await broker.Broker.GetTable(new TableGet(Table, keys), CancellationToken.None);
-        Assert.Equal(ErrorCode.LimitExceeded, answer.Error!.Code);
+        Result<TableGetResult> response = await broker.Broker.GetTable(new TableGet(Table, keys), CancellationToken.None);
+        Assert.Equal(ErrorCode.LimitExceeded, response.Error!.Code);
     }
 
     [Fact]
@@ -371,14 +371,14 @@ public sealed class TableTests
     private static async Task<string?> ReadAtLeader(ThreeNodes cluster, ReadOnlyMemory<byte>[] keys)
     {
         var ask = new TableGet(Table, keys) { Linearizable = true };
-        Result<TableGetResult> answer = default;
+        Result<TableGetResult> response = default;
         await cluster.Until(async () =>
         {
-            answer = await cluster.Brokers[await cluster.UntilLed(Table)]!.GetTable(ask, CancellationToken.None);
-            return answer.Error?.Code is not (ErrorCode.NotLeader or ErrorCode.OffsetNotAvailable or ErrorCode.Busy);
+            response = await cluster.Brokers[await cluster.UntilLed(Table)]!.GetTable(ask, CancellationToken.None);
+            return response.Error?.Code is not (ErrorCode.NotLeader or ErrorCode.OffsetNotAvailable or ErrorCode.Busy);
         });
-        Assert.Null(answer.Error);
-        return Text(answer.Value.Entries[0]);
+        Assert.Null(response.Error);
+        return Text(response.Value.Entries[0]);
     }
 
     private static (string, string)[] Compacting =>
@@ -386,9 +386,9 @@ public sealed class TableTests
 
     private static async Task<bool> HasRecordAt(TestBroker broker, long offset)
     {
-        using FetchAnswer answer = await broker.FetchOk("t", 0, new Offset(offset));
-        var bytes = new byte[answer.Items[0].Slice.Length];
-        answer.Items[0].Slice.CopyTo(0, bytes);
+        using FetchedSlices response = await broker.FetchOk("t", 0, new Offset(offset));
+        var bytes = new byte[response.Items[0].Slice.Length];
+        response.Items[0].Slice.CopyTo(0, bytes);
         Assert.Null(RecordReader.TryOpen(bytes, Limits.BatchBytesMax, out RecordReader reader));
         bool isFound = false;
         while (reader.MoveNext())
@@ -412,9 +412,9 @@ public sealed class TableTests
     internal static async Task<TableGetResult> Get(TestBroker broker, params string[] keys)
     {
         ReadOnlyMemory<byte>[] asked = [.. keys.Select(k => (ReadOnlyMemory<byte>)Encoding.UTF8.GetBytes(k))];
-        ValueTask<Result<TableGetResult>> answer = broker.Broker.GetTable(new TableGet(Table, asked), CancellationToken.None);
+        ValueTask<Result<TableGetResult>> response = broker.Broker.GetTable(new TableGet(Table, asked), CancellationToken.None);
         broker.Pump();
-        Result<TableGetResult> got = await answer;
+        Result<TableGetResult> got = await response;
         Assert.Null(got.Error);
         return got.Value;
     }

@@ -162,8 +162,8 @@ internal sealed class TestBroker : IAsyncDisposable
         Offset at = from >= 0 ? new Offset(from) : Partition(topic, partition).LogStart;
         while (true)
         {
-            using FetchAnswer answer = await FetchOk(topic, partition, at);
-            FetchedItem item = answer.Items[0];
+            using FetchedSlices response = await FetchOk(topic, partition, at);
+            FetchedItem item = response.Items[0];
             Assert.Null(item.Error);
             if (item.Slice.Length == 0)
             {
@@ -182,13 +182,14 @@ internal sealed class TestBroker : IAsyncDisposable
         }
     }
 
-    public async Task<FetchAnswer> FetchOk(string topic, int partition, Offset at, int bytesMax = 1 << 20, int waitMs = 0, int bytesMin = 1)
+    public async Task<FetchedSlices> FetchOk(
+        string topic, int partition, Offset at, int bytesMax = 1 << 20, int waitMs = 0, int bytesMin = 1)
     {
         var item = new FetchItem(new TopicPartition(topic, partition), at, bytesMax, Epoch.None);
         var command = new FetchCommand([item], bytesMin, bytesMax, waitMs);
-        Result<FetchAnswer> answer = await Broker.Fetch(command, CancellationToken.None);
-        Assert.True(answer.IsOk, answer.Error?.ToString());
-        return answer.Value;
+        Result<FetchedSlices> response = await Broker.Fetch(command, CancellationToken.None);
+        Assert.True(response.IsOk, response.Error?.ToString());
+        return response.Value;
     }
 
     public async Task<Result<Offset>> DeleteRecords(string topic, long before, bool validateOnly = false) =>

@@ -188,7 +188,7 @@ public sealed class TopicTests
         await using TestBroker broker = await TestBroker.Open();
         TopicDescription first = await broker.Create("a", 2);
         await broker.ProduceOk("a", 0, ProducerBatches.Of(7, 0, 0));
-        using FetchAnswer held = await broker.FetchOk("a", 0, Offset.Zero);
+        using FetchedSlices held = await broker.FetchOk("a", 0, Offset.Zero);
         TopicId other = new(Guid.NewGuid());
         Assert.Equal(ErrorCode.UnknownTopicOrPartition, (await broker.DeleteTopic("a", other)).Error!.Code);
         Assert.Equal(first.Id, (await broker.DeleteTopic("a", first.Id)).Value);
@@ -237,7 +237,7 @@ public sealed class TopicTests
             for (int p = 0; p < 2 && broker.Disk.Fault is null; p++)
             {
                 var item = new FetchItem(new TopicPartition("late", 2 * p), Offset.Zero, 100, Epoch.None);
-                ValueTask<Result<FetchAnswer>> look = broker.Broker.Fetch(new FetchCommand([item], 1, 100, 0), CancellationToken.None);
+                ValueTask<Result<FetchedSlices>> look = broker.Broker.Fetch(new FetchCommand([item], 1, 100, 0), CancellationToken.None);
                 errors.Add((2 * p, look.Result.Value.Items[0].Error!.Code));
             }
 

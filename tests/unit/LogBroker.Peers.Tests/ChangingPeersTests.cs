@@ -28,12 +28,12 @@ public sealed class ChangingPeersTests
         };
         await using var two = await TestNode.StartAsync(_nodes[..2], 2);
         two.Receiver.Card = new PeerCard(two.Address, PeerSamples.Roster);
-        await one.Receiver.WaitAsync<ToldUp>(2);
-        await two.Receiver.WaitAsync<ToldUp>(2);
+        await one.Receiver.WaitAsync<LinkUpEvent>(2);
+        await two.Receiver.WaitAsync<LinkUpEvent>(2);
 
         one.Receiver.OnMeet = (_, _) => "node 2 was removed";
         one.Transport.Follow(new PeerList("", []));
-        await two.Receiver.WaitAsync<ToldDown>(2);
+        await two.Receiver.WaitAsync<LinkDownEvent>(2);
     }
 
     [Fact]
@@ -76,7 +76,7 @@ public sealed class ChangingPeersTests
             Assert.Contains("in use by another process", await two.Log.WaitAsync(1065), StringComparison.Ordinal);
             Assert.Empty(one.Receiver.All);
             two.Transport.Follow(new PeerList(_nodes[1].PeerAddress, [_nodes[0]]));
-            await one.Receiver.WaitAsync<ToldUp>(2);
+            await one.Receiver.WaitAsync<LinkUpEvent>(2);
         }
 
         Assert.Equal(_nodes[1].PeerAddress, two.Address);

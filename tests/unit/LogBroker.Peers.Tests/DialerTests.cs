@@ -32,10 +32,10 @@ public sealed class DialerTests
         {
             Assert.True(await stream.MoveNext(cancellationToken));
             var hello = Assert.IsType<Wire.Hello>(stream.Current.Body);
-            var answer = what == "an answer instead"
+            var response = what == "an answer instead"
                 ? PeerFrame.Of(PeerSamples.Answer(null))
                 : new PeerFrame(PeerFrameKind.Challenge, null, Challenge(what, hello));
-            await stream.WriteAsync(answer, WriteHint.Flush, cancellationToken);
+            await stream.WriteAsync(response, WriteHint.Flush, cancellationToken);
             // A dialer that is content would send its proof.
             Assert.False(await stream.MoveNext(cancellationToken));
         });
@@ -90,7 +90,7 @@ public sealed class DialerTests
             });
         await one.Log.WaitAsync(1055); // refused once: the next attempt would be in ten minutes
         await using var two = await TestNode.StartAsync(nodes, 2);
-        await one.Receiver.WaitAsync<ToldUp>(2);
+        await one.Receiver.WaitAsync<LinkUpEvent>(2);
     }
 
     [Fact]
@@ -135,7 +135,7 @@ public sealed class DialerTests
         });
         await using var one = await TestNode.StartAsync(nodes, 1);
         await again.Task.WaitAsync(TimeSpan.FromSeconds(60), TestContext.Current.CancellationToken);
-        await one.Receiver.WaitAsync<ToldDown>(2);
+        await one.Receiver.WaitAsync<LinkDownEvent>(2);
         Assert.Contains("wrong direction", Assert.Single(one.Log.Of(1058)), StringComparison.Ordinal);
         Assert.Empty(one.Receiver.Messages);
     }

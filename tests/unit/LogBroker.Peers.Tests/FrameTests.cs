@@ -31,7 +31,7 @@ public sealed class FrameTests
     [Fact]
     public void How_far_partitions_are_is_asked_in_a_frame_that_older_nodes_know()
     {
-        var asked = new PartitionEndsAsked(1, [new GroupPlace(PeerSamples.Partition, Offset.None)]);
+        var asked = new PartitionEndsQuery(1, [new LagPosition(PeerSamples.Partition, Offset.None)]);
         byte[] bytes = Write(PeerFrame.Of(asked));
         Assert.True(PeerFrameCodec.TryOpen(new ReadOnlySequence<byte>(bytes), out var kind, out _));
         Assert.Equal(PeerFrameKind.LedAsked, kind);
@@ -42,24 +42,24 @@ public sealed class FrameTests
     [Fact]
     public void A_time_before_1970_breaks_no_link()
     {
-        var told = new PartitionEndsTold(5, [new PartitionEnd(new Offset(3), new Offset(9), -5)]);
+        var told = new PartitionEndsReport(5, [new PartitionEnd(new Offset(3), new Offset(9), -5)]);
         byte[] bytes = Write(PeerFrame.Of(told));
-        var read = Assert.IsType<PartitionEndsTold>(Marshaller.Deserialize(new ReadOnlySequence<byte>(bytes)).Message);
+        var read = Assert.IsType<PartitionEndsReport>(Marshaller.Deserialize(new ReadOnlySequence<byte>(bytes)).Message);
         Assert.Equal(0, Assert.Single(read.Ends).FirstMs);
     }
 
     [Fact]
     public void A_reset_and_a_readmission_bring_bytes_and_other_answers_without_items_do_not()
     {
-        foreach (var answer in PeerSamples.Answers.OfType<PartitionMessage>().Where(a => a.Message is FetchResult))
+        foreach (var response in PeerSamples.Answers.OfType<PartitionMessage>().Where(a => a.Message is FetchResult))
         {
-            byte[] bytes = Write(PeerFrame.Of(answer with { Items = FakeSlice.Random(300) }));
-            if (((FetchResult)answer.Message).Outcome is FetchOutcome.Items or FetchOutcome.Reset)
+            byte[] bytes = Write(PeerFrame.Of(response with { Items = FakeSlice.Random(300) }));
+            if (((FetchResult)response.Message).Outcome is FetchOutcome.Items or FetchOutcome.Reset)
             {
                 var read = Marshaller.Deserialize(new ReadOnlySequence<byte>(bytes));
                 var message = (PartitionMessage)read.Message!;
                 Assert.NotNull(message.Received);
-                PeerSamples.Same(answer, message with { Received = null });
+                PeerSamples.Same(response, message with { Received = null });
                 read.Release();
             }
             else

@@ -76,7 +76,7 @@ public sealed class HandshakeTests : IAsyncLifetime
     {
         await using var first = new RawPeer(Node, node: 2);
         await first.ProveAsync();
-        await Node.Receiver.WaitAsync<ToldUp>();
+        await Node.Receiver.WaitAsync<LinkUpEvent>();
         await using var second = new RawPeer(Node, node: 2);
         var refused = await Assert.ThrowsAsync<RpcException>(() => second.ProveAsync());
         Assert.Equal(StatusCode.FailedPrecondition, refused.StatusCode);
@@ -92,11 +92,11 @@ public sealed class HandshakeTests : IAsyncLifetime
         await old.ProveAsync();
         await using var current = new RawPeer(Node, node: 3);
         await current.ProveAsync();
-        await Node.Receiver.WaitAsync<ToldUp>(2);
+        await Node.Receiver.WaitAsync<LinkUpEvent>(2);
         Node.Transport.Require(ClusterFeature.Codecs);
         var due = PeerRefusals.Unsupported(new NodeId(2), "codecs").Status;
         Assert.Equal(due, await old.EndAsync());
-        await Node.Receiver.WaitAsync<ToldDown>();
+        await Node.Receiver.WaitAsync<LinkDownEvent>();
 
         await using var again = new RawPeer(Node, node: 2) { Reads = [ClusterFeature.ClassicGroups] };
         var refused = await Assert.ThrowsAsync<RpcException>(() => again.ProveAsync());
@@ -112,14 +112,15 @@ public sealed class HandshakeTests : IAsyncLifetime
         await using var second = new RawPeer(Node, node: 2) { Self = first.Self };
         await second.ProveAsync();
         Assert.Equal(PeerRefusals.Replaced().Status, await first.EndAsync());
-        await Node.Receiver.WaitAsync<ToldUp>(2);
-        Assert.Equal([new ToldUp(first.Self), new ToldDown(new NodeId(2), false), new ToldUp(first.Self)], Node.Receiver.All);
+        await Node.Receiver.WaitAsync<LinkUpEvent>(2);
+        Assert.Equal(
+            [new LinkUpEvent(first.Self), new LinkDownEvent(new NodeId(2), false), new LinkUpEvent(first.Self)], Node.Receiver.All);
     }
 
     [Fact]
     public async Task Input44_what_comes_without_a_hello_goes_nowhere()
     {
-        foreach (var message in (PeerMessage[])[PeerSamples.Vote, PeerSamples.Fetch, new LedPartitionsAsked()])
+        foreach (var message in (PeerMessage[])[PeerSamples.Vote, PeerSamples.Fetch, new LedPartitionsQuery()])
         {
             await using var raw = new RawPeer(Node, node: 2);
             await raw.SayAsync(message);
@@ -216,7 +217,7 @@ public sealed class HandshakeTests : IAsyncLifetime
         await using var two = await TestNode.StartAsync(nodes, 2);
         var receiver = new RecordingReceiver();
         transport.Start(TestNode.Identity(1), null, receiver);
-        await receiver.WaitAsync<ToldUp>(2);
+        await receiver.WaitAsync<LinkUpEvent>(2);
     }
 
     [Fact]
@@ -225,7 +226,7 @@ public sealed class HandshakeTests : IAsyncLifetime
         var (one, two) = await TestNode.PairAsync(s => s with { Secret = null });
         await using var oneEnd = one;
         await using var twoEnd = two;
-        Assert.All(one.Receiver.All, told => Assert.Equal(new ToldUp(two.Self), told));
+        Assert.All(one.Receiver.All, told => Assert.Equal(new LinkUpEvent(two.Self), told));
     }
 
     [Fact]
@@ -251,9 +252,9 @@ public sealed class HandshakeTests : IAsyncLifetime
         await using var twoEnd = two;
         one.Transport.Joined(Ours);
         two.Transport.Joined(Theirs);
-        await one.Receiver.WaitAsync<ToldDown>(2);
-        await two.Receiver.WaitAsync<ToldDown>(2);
-        Assert.All(one.Receiver.All.OfType<ToldDown>(), down => Assert.False(down.IsGone));
+        await one.Receiver.WaitAsync<LinkDownEvent>(2);
+        await two.Receiver.WaitAsync<LinkDownEvent>(2);
+        Assert.All(one.Receiver.All.OfType<LinkDownEvent>(), down => Assert.False(down.IsGone));
     }
 
     [Fact]
@@ -266,9 +267,9 @@ public sealed class HandshakeTests : IAsyncLifetime
         two.Transport.Joined(Ours);
         one.Send(2, PeerSamples.Vote);
         two.Send(1, PeerSamples.Vote);
-        await one.Receiver.WaitAsync<ToldMessage>();
-        await two.Receiver.WaitAsync<ToldMessage>();
-        Assert.Empty(one.Receiver.All.OfType<ToldDown>());
-        Assert.Empty(two.Receiver.All.OfType<ToldDown>());
+        await one.Receiver.WaitAsync<MessageEvent>();
+        await two.Receiver.WaitAsync<MessageEvent>();
+        Assert.Empty(one.Receiver.All.OfType<LinkDownEvent>());
+        Assert.Empty(two.Receiver.All.OfType<LinkDownEvent>());
     }
 }

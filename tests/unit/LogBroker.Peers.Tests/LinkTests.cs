@@ -13,24 +13,24 @@ public sealed class LinkTests
         var (one, two) = await TestNode.PairAsync();
         await using var oneEnd = one;
         await using var twoEnd = two;
-        PeerMessage[] questions = [.. PeerSamples.Questions];
-        PeerMessage[] answers = [.. PeerSamples.Answers];
-        foreach (var message in questions)
+        PeerMessage[] requests = [.. PeerSamples.Questions];
+        PeerMessage[] responses = [.. PeerSamples.Answers];
+        foreach (var message in requests)
         {
             one.Send(2, message);
         }
 
-        foreach (var message in answers)
+        foreach (var message in responses)
         {
             two.Send(1, message);
         }
 
-        await two.Receiver.WaitAsync<ToldMessage>(questions.Length);
-        await one.Receiver.WaitAsync<ToldMessage>(answers.Length);
-        Assert.All(questions.Zip(two.Receiver.Messages), pair => PeerSamples.Same(pair.First, pair.Second));
-        Assert.All(answers.Zip(one.Receiver.Messages), pair => PeerSamples.Same(pair.First, pair.Second));
-        Assert.All(two.Receiver.All.OfType<ToldMessage>(), told => Assert.Equal(one.Self, told.From));
-        Assert.All(one.Receiver.All.OfType<ToldUp>(), told => Assert.Equal(two.Self, told.Peer));
+        await two.Receiver.WaitAsync<MessageEvent>(requests.Length);
+        await one.Receiver.WaitAsync<MessageEvent>(responses.Length);
+        Assert.All(requests.Zip(two.Receiver.Messages), pair => PeerSamples.Same(pair.First, pair.Second));
+        Assert.All(responses.Zip(one.Receiver.Messages), pair => PeerSamples.Same(pair.First, pair.Second));
+        Assert.All(two.Receiver.All.OfType<MessageEvent>(), told => Assert.Equal(one.Self, told.From));
+        Assert.All(one.Receiver.All.OfType<LinkUpEvent>(), told => Assert.Equal(two.Self, told.Peer));
     }
 
     [Theory]
@@ -46,12 +46,12 @@ public sealed class LinkTests
         await using var twoEnd = two;
         var slice = FakeSlice.Random(length);
         two.Send(1, PeerSamples.Answer(slice));
-        var told = await one.Receiver.WaitAsync<ToldMessage>();
+        var told = await one.Receiver.WaitAsync<MessageEvent>();
         var message = Assert.IsType<PartitionMessage>(told.Message);
         Assert.True(message.Received!.Value.Span.SequenceEqual(slice.ToArray()));
         message.Received.Value.Return();
         PeerSamples.Same(PeerSamples.Answer(null), message with { Received = null });
-        await two.Receiver.WaitAsync<ToldDrained>();
+        await two.Receiver.WaitAsync<DrainedEvent>();
         Assert.Equal((1, 0L), (slice.Disposed, two.Transport.QueuedBytes(new NodeId(1))));
     }
 
@@ -65,10 +65,10 @@ public sealed class LinkTests
         var good = FakeSlice.Random(1000);
         two.Send(1, PeerSamples.Answer(bad));
         two.Send(1, PeerSamples.Answer(good));
-        var told = await one.Receiver.WaitAsync<ToldMessage>();
+        var told = await one.Receiver.WaitAsync<MessageEvent>();
         Assert.Equal(good.Length, ((PartitionMessage)told.Message).Received!.Value.Length);
-        Assert.Single(one.Receiver.All.OfType<ToldMessage>());
-        Assert.Empty(one.Receiver.All.OfType<ToldDown>());
+        Assert.Single(one.Receiver.All.OfType<MessageEvent>());
+        Assert.Empty(one.Receiver.All.OfType<LinkDownEvent>());
         Assert.Equal(1, bad.Disposed);
         Assert.Single(two.Log.Of(1059));
     }
@@ -97,7 +97,7 @@ public sealed class LinkTests
         await using var one = await TestNode.StartAsync(nodes, 1);
         await using var raw = new RawPeer(one, node: 2);
         await raw.ProveAsync();
-        await one.Receiver.WaitAsync<ToldUp>();
+        await one.Receiver.WaitAsync<LinkUpEvent>();
         FakeSlice[] slices = [.. Enumerable.Range(0, 40).Select(_ => FakeSlice.Random(1024 * 1024))];
         foreach (var slice in slices)
         {
@@ -106,8 +106,8 @@ public sealed class LinkTests
 
         Assert.True(one.Transport.QueuedBytes(new NodeId(2)) > 16 * 1024 * 1024);
         raw.Break();
-        await one.Receiver.WaitAsync<ToldDown>();
-        await one.Receiver.WaitAsync<ToldDrained>();
+        await one.Receiver.WaitAsync<LinkDownEvent>();
+        await one.Receiver.WaitAsync<DrainedEvent>();
         Assert.Equal(0, one.Transport.QueuedBytes(new NodeId(2)));
         await one.DisposeAsync();
         while (slices.Any(slice => slice.Disposed == 0))
@@ -127,7 +127,7 @@ public sealed class LinkTests
         await using var one = await TestNode.StartAsync(nodes, 1, s => s with { EntryBytesMax = 8 * 1024 * 1024 });
         await using var raw = new RawPeer(one, node: 2);
         await raw.ProveAsync();
-        await one.Receiver.WaitAsync<ToldUp>();
+        await one.Receiver.WaitAsync<LinkUpEvent>();
         for (int i = 0; i < 80; i++)
         {
             one.Send(2, PeerSamples.Answer(FakeSlice.Random(512 * 1024)));
@@ -135,7 +135,7 @@ public sealed class LinkTests
 
         Assert.True(one.Transport.QueuedBytes(new NodeId(2)) > 8 * 1024 * 1024); // Nobody has read anything yet.
         var reading = raw.EndAsync();
-        await one.Receiver.WaitAsync<ToldDrained>(3); // at a half, at an eighth, and at nothing
+        await one.Receiver.WaitAsync<DrainedEvent>(3); // at a half, at an eighth, and at nothing
         raw.Break();
         await reading;
     }
@@ -147,7 +147,7 @@ public sealed class LinkTests
         await using var one = await TestNode.StartAsync(nodes, 1, s => s with { MessagesMax = 1000 });
         await using var raw = new RawPeer(one, node: 2);
         await raw.ProveAsync();
-        await one.Receiver.WaitAsync<ToldUp>();
+        await one.Receiver.WaitAsync<LinkUpEvent>();
         var slice = FakeSlice.Random(32 * 1024 * 1024); // Nobody reads it: the writer waits in its middle.
         one.Send(2, PeerSamples.Answer(slice));
         // What is light is written before items that nobody has begun with.
@@ -157,7 +157,7 @@ public sealed class LinkTests
             one.Send(2, PeerSamples.VoteResult);
         }
 
-        var down = await one.Receiver.WaitAsync<ToldDown>();
+        var down = await one.Receiver.WaitAsync<LinkDownEvent>();
         Assert.False(down.IsGone);
         Assert.Contains("more than 1000 messages", await one.Log.WaitAsync(1053), StringComparison.Ordinal);
         await one.DisposeAsync();
@@ -172,16 +172,16 @@ public sealed class LinkTests
         var directory = TestNode.Identity(2);
         await using (await TestNode.StartAsync(nodes, 2, self: directory))
         {
-            await one.Receiver.WaitAsync<ToldUp>(2);
+            await one.Receiver.WaitAsync<LinkUpEvent>(2);
         }
 
-        await one.Receiver.WaitAsync<ToldDown>(2);
+        await one.Receiver.WaitAsync<LinkDownEvent>(2);
         var reborn = directory with { Boot = new BootId(Guid.NewGuid()) };
         await using var two = await TestNode.StartAsync(nodes, 2, self: reborn);
-        await one.Receiver.WaitAsync<ToldUp>(2, up => up.Peer == reborn);
-        await two.Receiver.WaitAsync<ToldUp>(2); // What is sent before has no link yet and is dropped.
+        await one.Receiver.WaitAsync<LinkUpEvent>(2, up => up.Peer == reborn);
+        await two.Receiver.WaitAsync<LinkUpEvent>(2); // What is sent before has no link yet and is dropped.
         two.Send(1, PeerSamples.Fetch);
-        Assert.Equal(reborn, (await one.Receiver.WaitAsync<ToldMessage>()).From);
+        Assert.Equal(reborn, (await one.Receiver.WaitAsync<MessageEvent>()).From);
     }
 
     [Fact]
@@ -190,10 +190,10 @@ public sealed class LinkTests
         var nodes = TestNode.Nodes(2);
         await using var one = await TestNode.StartAsync(nodes, 1, Patient);
         using var child = await ChildNode.StartAsync(nodes);
-        await one.Receiver.WaitAsync<ToldUp>(2);
+        await one.Receiver.WaitAsync<LinkUpEvent>(2);
         child.Kill();
-        await one.Receiver.WaitAsync<ToldDown>(2);
-        Assert.All(one.Receiver.All.OfType<ToldDown>(), down => Assert.True(down.IsGone));
+        await one.Receiver.WaitAsync<LinkDownEvent>(2);
+        Assert.All(one.Receiver.All.OfType<LinkDownEvent>(), down => Assert.True(down.IsGone));
         await child.WaitForExitAsync(TestContext.Current.CancellationToken);
     }
 
@@ -206,9 +206,9 @@ public sealed class LinkTests
         listener.Start();
         await using var raw = new RawPeer(one, node: 2);
         await raw.ProveAsync();
-        await one.Receiver.WaitAsync<ToldUp>();
+        await one.Receiver.WaitAsync<LinkUpEvent>();
         raw.Break();
-        Assert.False((await one.Receiver.WaitAsync<ToldDown>()).IsGone);
+        Assert.False((await one.Receiver.WaitAsync<LinkDownEvent>()).IsGone);
     }
 
     [Fact]
@@ -218,9 +218,9 @@ public sealed class LinkTests
         await using var one = await TestNode.StartAsync(nodes, 1, Patient);
         await using var raw = new RawPeer(one, node: 2);
         await raw.ProveAsync();
-        await one.Receiver.WaitAsync<ToldUp>();
+        await one.Receiver.WaitAsync<LinkUpEvent>();
         raw.Break();
-        Assert.True((await one.Receiver.WaitAsync<ToldDown>()).IsGone); // nobody listens at the address of node 2
+        Assert.True((await one.Receiver.WaitAsync<LinkDownEvent>()).IsGone); // nobody listens at the address of node 2
     }
 
     /// <summary>On a loaded machine the answer may take a while.</summary>

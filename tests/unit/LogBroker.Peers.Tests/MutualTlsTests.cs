@@ -27,8 +27,8 @@ public sealed class MutualTlsTests : IDisposable
     {
         await using TestNode one = await StartAsync(1, _authority.Issue("one", Here, node: 1), first);
         await using TestNode two = await StartAsync(2, _authority.Issue("two", Here), second);
-        await one.Receiver.WaitAsync<ToldUp>(2);
-        await two.Receiver.WaitAsync<ToldUp>(2);
+        await one.Receiver.WaitAsync<LinkUpEvent>(2);
+        await two.Receiver.WaitAsync<LinkUpEvent>(2);
         Assert.Empty(one.Log.Of(1057).Concat(two.Log.Of(1057)));
     }
 
@@ -102,7 +102,7 @@ public sealed class MutualTlsTests : IDisposable
         });
         if (refusal is null)
         {
-            await Task.WhenAll(one.Receiver.WaitAsync<ToldUp>(2), two.Receiver.WaitAsync<ToldUp>(2));
+            await Task.WhenAll(one.Receiver.WaitAsync<LinkUpEvent>(2), two.Receiver.WaitAsync<LinkUpEvent>(2));
             return;
         }
 

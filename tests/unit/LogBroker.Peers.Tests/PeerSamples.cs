@@ -16,7 +16,7 @@ internal static class PeerSamples
 
     private static readonly MoveProgress Copying = new(MoveState.Copying, "node 4 copies", 1200, 1L << 40, 500, -1);
 
-    public static Roster Roster { get; } = new(
+    public static ClusterMembers Roster { get; } = new(
         new ClusterId(Guid.NewGuid()),
         [new FormedVoter(new NodeId(1), Directory), new FormedVoter(new NodeId(3), Directory)],
         [new ClusterNode(new NodeId(1), "one:7071"), new ClusterNode(new NodeId(2), "[::1]:7071")],
@@ -50,36 +50,36 @@ internal static class PeerSamples
         new Heartbeat(5, new BootId(Guid.NewGuid()), 4, ulong.MaxValue, 9, true)
         {
             Disk = new DiskGeneration(new DirectoryId(Guid.NewGuid()), 7),
-            Noted = new DiskNote(new DiskGeneration(new DirectoryId(Guid.NewGuid()), 8), true),
+            Noted = new StoredGeneration(new DiskGeneration(new DirectoryId(Guid.NewGuid()), 8), true),
             LaggingDigest = ulong.MaxValue,
         },
         new Heartbeat(1, default, 0, 0, 0, false),
         new LedPartitions(
             [new LedPartition(Partition, Seven) { Lagging = Ids(1, 70) }, new LedPartition(Partition with { Index = 0 }, new Epoch(1))]),
         new LedPartitions([]),
-        new LedPartitionsAsked(),
-        new FormingAsked(),
-        new OffsetsTopicAsked(),
-        new FeatureAsked(ClusterFeature.ClassicGroups),
-        new PartitionEndsAsked(5, [new GroupPlace(Partition, new Offset(7)), new GroupPlace(Partition with { Index = 0 }, Offset.None)]),
-        new PartitionEndsTold(5, [new PartitionEnd(new Offset(3), new Offset(9), 1_700_000_000_000), PartitionEnd.Unknown]),
-        new DoorAsked(Guid.NewGuid(), new byte[] { 0, 19, 0, 7 }),
-        new FormingAnswered(true, null),
-        new FormingAnswered(false, new ClusterId(Guid.NewGuid())),
+        new LedPartitionsQuery(),
+        new BootstrapQuery(),
+        new OffsetsTopicRequest(),
+        new FeatureRequest(ClusterFeature.ClassicGroups),
+        new PartitionEndsQuery(5, [new LagPosition(Partition, new Offset(7)), new LagPosition(Partition with { Index = 0 }, Offset.None)]),
+        new PartitionEndsReport(5, [new PartitionEnd(new Offset(3), new Offset(9), 1_700_000_000_000), PartitionEnd.Unknown]),
+        new ForwardedRequest(Guid.NewGuid(), new byte[] { 0, 19, 0, 7 }),
+        new BootstrapReport(true, null),
+        new BootstrapReport(false, new ClusterId(Guid.NewGuid())),
         new ClusterOffered(
             new ClusterId(Guid.NewGuid()), [new FormedVoter(new NodeId(1), Directory), new FormedVoter(new NodeId(2), Directory)]),
         new NodeRegistration(new NodeRecord(new NodeId(2), Directory, "host:7070", "host:7071", "räck", "1.2")),
-        new RosterTold(Roster),
-        new VotersTold([new ReportedVoters(Partition, new SettledVoters(Seven, new ReplicaAssignment(Ids(4, 2, 9), 812)))]),
-        new LoadsAsked(3, OnlyMoving: true),
-        new LoadsTold(3, [new PartitionLoad(Partition, 9, true, null), new PartitionLoad(Partition, 0, false, Copying)], IsLast: true),
+        new MemberListUpdate(Roster),
+        new VotersReport([new ReportedVoters(Partition, new SettledVoters(Seven, new ReplicaAssignment(Ids(4, 2, 9), 812)))]),
+        new LoadsQuery(3, OnlyMoving: true),
+        new LoadsReport(3, [new PartitionLoad(Partition, 9, true, null), new PartitionLoad(Partition, 0, false, Copying)], IsLast: true),
     ];
 
     public static IEnumerable<PeerMessage> Answers { get; } =
     [
         VoteResult,
-        new DoorAnswered(Guid.NewGuid(), new byte[] { 1, 2, 3 }),
-        new DoorAnswered(Guid.NewGuid(), ReadOnlyMemory<byte>.Empty),
+        new ForwardedResponse(Guid.NewGuid(), new byte[] { 1, 2, 3 }),
+        new ForwardedResponse(Guid.NewGuid(), ReadOnlyMemory<byte>.Empty),
         Answer(null),
         Of(new FetchResult(Seven, FetchOutcome.Diverging, default, Directory, new LogPosition(Seven, new Offset(9)), 1, Offset.Zero,
             new Offset(4), Readmit: true, new NodeId(2))),
@@ -107,37 +107,37 @@ internal static class PeerSamples
                 static (PartitionId, Epoch, string) Flat(LedPartition p) => (p.Partition, p.Epoch, string.Join(',', p.Lagging));
                 Assert.Equal(led.Partitions.Select(Flat), Assert.IsType<LedPartitions>(actual).Partitions.Select(Flat));
                 break;
-            case VotersTold told:
+            case VotersReport told:
                 static string Text(ReportedVoters o) =>
                     $"{o.Partition} {o.Settled.Epoch} {VoterLists.Of(o.Settled.Voters.Nodes)} {o.Settled.Voters.Change}";
-                Assert.Equal(told.Outcomes.Select(Text), Assert.IsType<VotersTold>(actual).Outcomes.Select(Text));
+                Assert.Equal(told.Outcomes.Select(Text), Assert.IsType<VotersReport>(actual).Outcomes.Select(Text));
                 break;
-            case RosterTold { Roster: var sent }:
-                Roster got = Assert.IsType<RosterTold>(actual).Roster;
+            case MemberListUpdate { Roster: var sent }:
+                ClusterMembers got = Assert.IsType<MemberListUpdate>(actual).Roster;
                 Assert.Equal(sent, got with { FormedWith = sent.FormedWith, Members = sent.Members, Removed = sent.Removed });
                 Assert.Equal(sent.FormedWith, got.FormedWith);
                 Assert.Equal(sent.Members, got.Members);
                 Assert.Equal(sent.Removed, got.Removed);
                 break;
-            case LoadsTold:
+            case LoadsReport:
                 Assert.IsType(expected.GetType(), actual);
                 Assert.Equivalent(expected, actual, strict: true);
                 break;
-            case PartitionEndsAsked asked:
-                Assert.Equal(asked.Round, Assert.IsType<PartitionEndsAsked>(actual).Round);
-                Assert.Equal(asked.Places, ((PartitionEndsAsked)actual).Places);
+            case PartitionEndsQuery asked:
+                Assert.Equal(asked.Round, Assert.IsType<PartitionEndsQuery>(actual).Round);
+                Assert.Equal(asked.Places, ((PartitionEndsQuery)actual).Places);
                 break;
-            case PartitionEndsTold told:
-                Assert.Equal(told.Round, Assert.IsType<PartitionEndsTold>(actual).Round);
-                Assert.Equal(told.Ends, ((PartitionEndsTold)actual).Ends);
+            case PartitionEndsReport told:
+                Assert.Equal(told.Round, Assert.IsType<PartitionEndsReport>(actual).Round);
+                Assert.Equal(told.Ends, ((PartitionEndsReport)actual).Ends);
                 break;
-            case DoorAsked asked:
-                Assert.Equal(asked.Id, Assert.IsType<DoorAsked>(actual).Id);
-                Assert.Equal(asked.Question.ToArray(), ((DoorAsked)actual).Question.ToArray());
+            case ForwardedRequest asked:
+                Assert.Equal(asked.Id, Assert.IsType<ForwardedRequest>(actual).Id);
+                Assert.Equal(asked.Payload.ToArray(), ((ForwardedRequest)actual).Payload.ToArray());
                 break;
-            case DoorAnswered answered:
-                Assert.Equal(answered.Id, Assert.IsType<DoorAnswered>(actual).Id);
-                Assert.Equal(answered.Answer.ToArray(), ((DoorAnswered)actual).Answer.ToArray());
+            case ForwardedResponse answered:
+                Assert.Equal(answered.Id, Assert.IsType<ForwardedResponse>(actual).Id);
+                Assert.Equal(answered.Payload.ToArray(), ((ForwardedResponse)actual).Payload.ToArray());
                 break;
             case ClusterOffered offered:
                 Assert.Equal(offered.Cluster, Assert.IsType<ClusterOffered>(actual).Cluster);

@@ -4,15 +4,15 @@ using LogBroker.Replication;
 namespace LogBroker.Peers.Tests;
 
 /// <summary>What a receiver was told.</summary>
-internal abstract record Told;
+internal abstract record PeerEvent;
 
-internal sealed record ToldMessage(PeerIdentity From, PeerMessage Message) : Told;
+internal sealed record MessageEvent(PeerIdentity From, PeerMessage Message) : PeerEvent;
 
-internal sealed record ToldUp(PeerIdentity Peer) : Told;
+internal sealed record LinkUpEvent(PeerIdentity Peer) : PeerEvent;
 
-internal sealed record ToldDown(NodeId Peer, bool IsGone) : Told;
+internal sealed record LinkDownEvent(NodeId Peer, bool IsGone) : PeerEvent;
 
-internal sealed record ToldDrained(NodeId To) : Told;
+internal sealed record DrainedEvent(NodeId To) : PeerEvent;
 
 /// <summary>Keeps what the transport says, in order; tests wait for what they expect. Thread-safe.</summary>
 internal sealed class RecordingReceiver : IPeerReceiver
@@ -20,10 +20,10 @@ internal sealed class RecordingReceiver : IPeerReceiver
     private static readonly TimeSpan WaitMax = TimeSpan.FromSeconds(60);
 
     private readonly Lock _lock = new();
-    private readonly List<Told> _told = [];
+    private readonly List<PeerEvent> _told = [];
     private TaskCompletionSource _changed = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
-    public IReadOnlyList<Told> All
+    public IReadOnlyList<PeerEvent> All
     {
         get
         {
@@ -34,7 +34,7 @@ internal sealed class RecordingReceiver : IPeerReceiver
         }
     }
 
-    public IEnumerable<PeerMessage> Messages => All.OfType<ToldMessage>().Select(t => t.Message);
+    public IEnumerable<PeerMessage> Messages => All.OfType<MessageEvent>().Select(t => t.Message);
 
     /// <summary>Called with each message after it was kept.</summary>
     public Action<PeerIdentity, PeerMessage>? OnMessage { get; set; }
@@ -48,19 +48,19 @@ internal sealed class RecordingReceiver : IPeerReceiver
 
     public void Received(PeerIdentity from, PeerMessage message)
     {
-        Keep(new ToldMessage(from, message));
+        Keep(new MessageEvent(from, message));
         OnMessage?.Invoke(from, message);
     }
 
-    public void LinkUp(PeerIdentity peer) => Keep(new ToldUp(peer));
+    public void LinkUp(PeerIdentity peer) => Keep(new LinkUpEvent(peer));
 
-    public void LinkDown(NodeId peer, bool isGone) => Keep(new ToldDown(peer, isGone));
+    public void LinkDown(NodeId peer, bool isGone) => Keep(new LinkDownEvent(peer, isGone));
 
-    public void Drained(NodeId to) => Keep(new ToldDrained(to));
+    public void Drained(NodeId to) => Keep(new DrainedEvent(to));
 
     /// <summary>The so-many-th thing of a kind, waiting for it.</summary>
     public async Task<T> WaitAsync<T>(int count = 1, Func<T, bool>? isIt = null)
-        where T : Told
+        where T : PeerEvent
     {
         using var deadline = new CancellationTokenSource(WaitMax);
         while (true)
@@ -80,7 +80,7 @@ internal sealed class RecordingReceiver : IPeerReceiver
         }
     }
 
-    private void Keep(Told told)
+    private void Keep(PeerEvent told)
     {
         TaskCompletionSource changed;
         lock (_lock)

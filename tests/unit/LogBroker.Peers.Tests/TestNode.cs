@@ -74,8 +74,8 @@ internal sealed class TestNode : IAsyncDisposable
         var nodes = Nodes(2);
         var one = await StartAsync(nodes, 1, change);
         var two = await StartAsync(nodes, 2, change);
-        await one.Receiver.WaitAsync<ToldUp>(2);
-        await two.Receiver.WaitAsync<ToldUp>(2);
+        await one.Receiver.WaitAsync<LinkUpEvent>(2);
+        await two.Receiver.WaitAsync<LinkUpEvent>(2);
         return (one, two);
     }
 

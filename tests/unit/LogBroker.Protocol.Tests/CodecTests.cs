@@ -136,14 +136,14 @@ public sealed class CodecTests
     private static byte[] Inflate(CompressionCodec codec, byte[] bytes)
     {
         using var memory = new RecordMemory();
-        Assert.Null(RecordCodecs.Find(codec)!.Inflate(bytes, 1_000_000, memory));
+        Assert.Null(RecordCodecs.Find(codec)!.Decompress(bytes, 1_000_000, memory));
         return memory.Written.ToArray();
     }
 
     private static ErrorCode? ErrorOf(CompressionCodec codec, byte[] bytes)
     {
         using var memory = new RecordMemory();
-        return RecordCodecs.Find(codec)!.Inflate(bytes, 1_000_000, memory)?.Code;
+        return RecordCodecs.Find(codec)!.Decompress(bytes, 1_000_000, memory)?.Code;
     }
 
     private static List<CompressionCodec> Codecs(ReadOnlySpan<byte> rest)

@@ -47,7 +47,7 @@ public sealed class PeerCodecTests
             IsPatient = patient,
         };
 
-    private static readonly Gen<PeerFetchAnswer> Answers =
+    private static readonly Gen<PeerFetchResult> Answers =
         from partition in Partitions
         from directory in Ids
         from epoch in Samples.Ints
@@ -62,7 +62,7 @@ public sealed class PeerCodecTests
         from readmit in Flags
         from appended in Samples.Longs
         from lists in Samples.Bytes
-        select new PeerFetchAnswer(
+        select new PeerFetchResult(
             partition, new DirectoryId(directory), new Epoch(epoch), (Wire.FetchAnswer.Types.Outcome)outcome, echoed,
             new DirectoryId(requester), target, round, new Offset(watermark), new Offset(start), new NodeId(leader), readmit)
         {
@@ -111,15 +111,15 @@ public sealed class PeerCodecTests
     public void Answers_are_written_and_read_as_the_generated_codec_does() =>
         Samples.Holds(Answers.SelectMany(a => Samples.Bytes.Select(b => (Answer: a, Items: b))), sample =>
         {
-            (PeerFetchAnswer answer, byte[] items) = sample;
+            (PeerFetchResult response, byte[] items) = sample;
             bool isIntact = items.Length % 2 == 0;
-            byte[] bytes = Written(answer, items, isIntact);
-            return bytes.SequenceEqual(new Wire.PeerFrame { FetchAnswer = Generated(answer, items, isIntact) }.ToByteArray())
+            byte[] bytes = Written(response, items, isIntact);
+            return bytes.SequenceEqual(new Wire.PeerFrame { FetchAnswer = Generated(response, items, isIntact) }.ToByteArray())
                 && PeerFrameCodec.TryOpen(Cut(bytes), out PeerFrameKind kind, out ReadOnlySequence<byte> body)
                 && kind == PeerFrameKind.FetchAnswer
-                && PeerFetchAnswerCodec.TryParse(body, out PeerFetchAnswer read, out ReadOnlySequence<byte> readItems, out bool readIntact)
-                && read with { TargetLists = answer.TargetLists } == answer
-                && read.TargetLists.Span.SequenceEqual(answer.TargetLists.Span)
+                && PeerFetchResultCodec.TryParse(body, out PeerFetchResult read, out ReadOnlySequence<byte> readItems, out bool readIntact)
+                && read with { TargetLists = response.TargetLists } == response
+                && read.TargetLists.Span.SequenceEqual(response.TargetLists.Span)
                 && readItems.ToArray().SequenceEqual(items)
                 && readIntact == (isIntact && items.Length > 0);
         }).Check(Runs);
@@ -172,14 +172,14 @@ public sealed class PeerCodecTests
             Enum.GetValues<PeerFrameKind>().Select(k => (int)k), Enum.GetValues<Wire.PeerFrame.FrameOneofCase>().Select(k => (int)k));
     }
 
-    private static byte[] Written(in PeerFetchAnswer answer, byte[] items, bool isIntact)
+    private static byte[] Written(in PeerFetchResult response, byte[] items, bool isIntact)
     {
-        var bytes = new byte[PeerFetchAnswerCodec.SizeOf(answer, items.Length)];
-        int headBytes = PeerFetchAnswerCodec.HeadBytes(answer, items.Length);
-        PeerFetchAnswerCodec.WriteHead(answer, items.Length, bytes.AsSpan(0, headBytes));
+        var bytes = new byte[PeerFetchResultCodec.SizeOf(response, items.Length)];
+        int headBytes = PeerFetchResultCodec.HeadBytes(response, items.Length);
+        PeerFetchResultCodec.WriteHead(response, items.Length, bytes.AsSpan(0, headBytes));
         items.CopyTo(bytes, headBytes);
-        PeerFetchAnswerCodec.WriteTail(isIntact, bytes.AsSpan(headBytes + items.Length, PeerFetchAnswerCodec.TailBytes(items.Length)));
-        PeerFetchAnswerCodec.WriteLists(answer, bytes.AsSpan(bytes.Length - PeerFetchAnswerCodec.ListsBytes(answer)));
+        PeerFetchResultCodec.WriteTail(isIntact, bytes.AsSpan(headBytes + items.Length, PeerFetchResultCodec.TailBytes(items.Length)));
+        PeerFetchResultCodec.WriteLists(response, bytes.AsSpan(bytes.Length - PeerFetchResultCodec.ListsBytes(response)));
         return bytes;
     }
 
@@ -187,13 +187,13 @@ public sealed class PeerCodecTests
     private static bool Agrees(byte[] bytes)
     {
         bool isFetch = PeerFetchCodec.TryParse(Cut(bytes), out PeerFetch fetch);
-        bool isAnswer = PeerFetchAnswerCodec.TryParse(
-            Cut(bytes), out PeerFetchAnswer answer, out ReadOnlySequence<byte> items, out bool isIntact);
+        bool isAnswer = PeerFetchResultCodec.TryParse(
+            Cut(bytes), out PeerFetchResult response, out ReadOnlySequence<byte> items, out bool isIntact);
         bool isHeartbeat = PeerHeartbeatCodec.TryParse(Cut(bytes), out PeerHeartbeat heartbeat);
         return Same(isFetch, Parsed(Wire.Fetch.Parser, bytes), f => Equals(Normal(f), Generated(fetch)))
             && Same(isAnswer, Parsed(Wire.FetchAnswer.Parser, bytes), a =>
             {
-                Wire.FetchAnswer ours = Generated(answer, items.ToArray(), isIntact);
+                Wire.FetchAnswer ours = Generated(response, items.ToArray(), isIntact);
                 ours.ClearItemsIntact();
                 bool isSameFlag = isIntact == a.ItemsIntact;
                 a.ClearItemsIntact();
@@ -263,9 +263,9 @@ public sealed class PeerCodecTests
         Patient = f.IsPatient,
     };
 
-    private static Wire.FetchAnswer Generated(PeerFetchAnswer a, byte[] items, bool isIntact)
+    private static Wire.FetchAnswer Generated(PeerFetchResult a, byte[] items, bool isIntact)
     {
-        var answer = new Wire.FetchAnswer
+        var response = new Wire.FetchAnswer
         {
             TopicId = Bytes(a.Partition.Topic.Value),
             Partition = a.Partition.Index,
@@ -288,10 +288,10 @@ public sealed class PeerCodecTests
         };
         if (items.Length > 0)
         {
-            answer.ItemsIntact = isIntact;
+            response.ItemsIntact = isIntact;
         }
 
-        return answer;
+        return response;
     }
 
     private static Wire.Heartbeat Generated(PeerHeartbeat h) => new()

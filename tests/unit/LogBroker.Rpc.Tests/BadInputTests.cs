@@ -99,8 +99,8 @@ public sealed class BadInputTests
         using var raw = await RawHttp2.OpenAsync(server.Port);
         var further = Enumerable.Range(0, 10_000).Select(i => ($"x-{i}", "v")).ToArray();
         await SendHeaderBlockAsync(raw, RawHttp2.RequestHeaders(UnaryPath, further));
-        var answer = await raw.ReadUntilAsync((type, _, stream) => type == RawHttp2.GoAway || stream == 1);
-        Assert.DoesNotContain(GrpcStatus, HeadersOf(answer));
+        var response = await raw.ReadUntilAsync((type, _, stream) => type == RawHttp2.GoAway || stream == 1);
+        Assert.DoesNotContain(GrpcStatus, HeadersOf(response));
         await AssertServesAsync(server);
     }
 
@@ -110,8 +110,8 @@ public sealed class BadInputTests
         await using var server = await TestServer.StartAsync();
         using var raw = await RawHttp2.OpenAsync(server.Port);
         await SendHeaderBlockAsync(raw, RawHttp2.RequestHeaders(UnaryPath, ("x-large", new string('x', 1 << 20))));
-        var answer = await raw.ReadUntilAsync((type, _, stream) => type == RawHttp2.GoAway || stream == 1);
-        Assert.DoesNotContain(GrpcStatus, HeadersOf(answer));
+        var response = await raw.ReadUntilAsync((type, _, stream) => type == RawHttp2.GoAway || stream == 1);
+        Assert.DoesNotContain(GrpcStatus, HeadersOf(response));
         await AssertServesAsync(server);
     }
 
@@ -123,9 +123,9 @@ public sealed class BadInputTests
         await using var server = await TestServer.StartAsync();
         using var raw = await RawHttp2.ConnectAsync(server.Port);
         await raw.SendAsync(Encoding.ASCII.GetBytes(request));
-        var answer = Encoding.ASCII.GetString(await raw.ReadToEndAsync());
-        Assert.StartsWith("HTTP/1.1 505 ", answer);
-        Assert.EndsWith("This port speaks gRPC: HTTP/2 with prior knowledge only.\r\n", answer);
+        var response = Encoding.ASCII.GetString(await raw.ReadToEndAsync());
+        Assert.StartsWith("HTTP/1.1 505 ", response);
+        Assert.EndsWith("This port speaks gRPC: HTTP/2 with prior knowledge only.\r\n", response);
     }
 
     [Theory]

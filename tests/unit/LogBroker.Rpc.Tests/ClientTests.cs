@@ -179,9 +179,9 @@ public sealed class ClientTests
         await ended.Task.WaitAsync(TimeSpan.FromSeconds(30));
     }
 
-    private static async Task<RpcException> AssertFailsAsync(StatusCode code, Microsoft.AspNetCore.Http.RequestDelegate answer)
+    private static async Task<RpcException> AssertFailsAsync(StatusCode code, Microsoft.AspNetCore.Http.RequestDelegate response)
     {
-        await using var server = await FakeServer.StartAsync(answer);
+        await using var server = await FakeServer.StartAsync(response);
         return await AssertFailsAsync(code, server);
     }
 

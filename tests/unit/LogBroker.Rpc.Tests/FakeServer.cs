@@ -20,14 +20,14 @@ internal sealed class FakeServer : IAsyncDisposable
 
     public GrpcChannel Channel { get; }
 
-    public static async Task<FakeServer> StartAsync(RequestDelegate answer, GrpcChannelOptions? options = null)
+    public static async Task<FakeServer> StartAsync(RequestDelegate response, GrpcChannelOptions? options = null)
     {
         var builder = WebApplication.CreateSlimBuilder();
         builder.Logging.ClearProviders();
         builder.WebHost.ConfigureKestrel(static kestrel =>
             kestrel.Listen(System.Net.IPAddress.Loopback, 0, static listen => listen.Protocols = HttpProtocols.Http2));
         var application = builder.Build();
-        application.Run(answer);
+        application.Run(response);
         await application.StartAsync();
         return new FakeServer(application, options);
     }

@@ -35,9 +35,9 @@ public sealed class ReflectionTests
         var message = await RunAsync(grpcurl, "-plaintext", address, "describe", "grpc.testing.SimpleRequest");
         Assert.Contains(".grpc.testing.EchoStatus response_status = 7;", message);
 
-        var answer = await RunAsync(
+        var response = await RunAsync(
             grpcurl, "-plaintext", "-d", """{"response_size": 3}""", address, "grpc.testing.TestService/UnaryCall");
-        Assert.Contains("\"body\": \"AAAA\"", answer);
+        Assert.Contains("\"body\": \"AAAA\"", response);
     }
 
     [Fact]

@@ -34,7 +34,7 @@ public sealed class ChangingNodesTests
     {
         var node = new Node();
         DataDirectory directory = node.Start(Joining);
-        Assert.False(directory.Meta.IsFormed || directory.Meta.IsLoneVoter);
+        Assert.False(directory.Meta.IsFormed || directory.Meta.IsSingleNode);
         FormedVoter[] founders = [new(new NodeId(7), new DirectoryId(Guid.NewGuid()))];
         directory.Join(new ClusterId(Guid.NewGuid()), founders);
         foreach (DataDirectoryOptions options in (DataDirectoryOptions[])[Joining, OfOne, OfThree])
@@ -68,7 +68,7 @@ public sealed class ChangingNodesTests
             MetaFile alone = node.Start(Alone).Meta;
             isDone = node.Survives(++crashes, mode, () => node.Start(OfOne));
             MetaFile meta = node.Start(OfOne).Meta;
-            Assert.Equal((alone.ClusterId, false, 2), (meta.ClusterId, meta.IsLoneVoter, meta.FormatVersion));
+            Assert.Equal((alone.ClusterId, false, 2), (meta.ClusterId, meta.IsSingleNode, meta.FormatVersion));
             Assert.Equal([new FormedVoter(Self, alone.DirectoryId)], meta.FormedWith);
             Assert.Equal(alone.DirectoryId, meta.DirectoryId);
             Assert.Contains("start with --cluster 1@HOST:PORT", node.Refusal(Alone), StringComparison.Ordinal);

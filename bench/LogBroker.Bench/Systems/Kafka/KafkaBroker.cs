@@ -101,7 +101,7 @@ internal sealed class KafkaBroker : IAsyncDisposable, INodes, IMovingNodes
                     return false;
                 }
 
-                IReadOnlyList<KafkaOffset> ends = await OffsetsAsync(metadata.Partitions, KafkaQuestions.LatestOffset, cancellationToken);
+                IReadOnlyList<KafkaOffset> ends = await OffsetsAsync(metadata.Partitions, KafkaRequests.LatestOffset, cancellationToken);
                 return ends.All(o => o.Offset != null);
             },
             cancellationToken);
@@ -109,7 +109,7 @@ internal sealed class KafkaBroker : IAsyncDisposable, INodes, IMovingNodes
 
     public async Task CreateTopicAsync(string topic, Scenario scenario, CancellationToken cancellationToken)
     {
-        await KafkaQuestions.CreateTopicAsync(
+        await KafkaRequests.CreateTopicAsync(
             AnyNode.Address, topic, scenario.Partitions, scenario.Replicas, TopicConfig, cancellationToken);
         await WaitAsync(
             partitions => partitions.Count(p => p.Topic == topic && p.Leader >= 0) >= scenario.Partitions, PollInterval, cancellationToken);
@@ -120,8 +120,8 @@ internal sealed class KafkaBroker : IAsyncDisposable, INodes, IMovingNodes
     public async Task<long> CountRecordsAsync(CancellationToken cancellationToken)
     {
         IReadOnlyList<KafkaPartition> partitions = await PartitionsAsync(cancellationToken);
-        IReadOnlyList<KafkaOffset> ends = await OffsetsAsync(partitions, KafkaQuestions.LatestOffset, cancellationToken);
-        IReadOnlyList<KafkaOffset> starts = await OffsetsAsync(partitions, KafkaQuestions.EarliestOffset, cancellationToken);
+        IReadOnlyList<KafkaOffset> ends = await OffsetsAsync(partitions, KafkaRequests.LatestOffset, cancellationToken);
+        IReadOnlyList<KafkaOffset> starts = await OffsetsAsync(partitions, KafkaRequests.EarliestOffset, cancellationToken);
         return ends.Sum(Known) - starts.Sum(Known);
 
         static long Known(KafkaOffset offset) =>
@@ -132,7 +132,7 @@ internal sealed class KafkaBroker : IAsyncDisposable, INodes, IMovingNodes
     public async Task<IReadOnlyList<long>> RecordsOfAsync(string topic, CancellationToken cancellationToken)
     {
         KafkaPartition[] partitions = [.. (await PartitionsAsync(cancellationToken)).Where(p => p.Topic == topic)];
-        return [.. (await OffsetsAsync(partitions, KafkaQuestions.LatestOffset, cancellationToken)).Select(o => o.Offset ?? 0)];
+        return [.. (await OffsetsAsync(partitions, KafkaRequests.LatestOffset, cancellationToken)).Select(o => o.Offset ?? 0)];
     }
 
     /// <summary>Finds a topic by prefix, because tools that create their own topics choose the suffix.</summary>
@@ -147,7 +147,7 @@ internal sealed class KafkaBroker : IAsyncDisposable, INodes, IMovingNodes
     public async Task WaitForStableGroupAsync(string group, Func<string?> outputOfEnded, CancellationToken cancellationToken)
     {
         var clock = Stopwatch.StartNew();
-        while (await KafkaQuestions.GroupStateAsync(AnyNode.Address, group, cancellationToken) != "Stable")
+        while (await KafkaRequests.GroupStateAsync(AnyNode.Address, group, cancellationToken) != "Stable")
         {
             string? output = outputOfEnded();
             if (output != null || clock.Elapsed > TimeSpan.FromMinutes(1))
@@ -193,9 +193,9 @@ internal sealed class KafkaBroker : IAsyncDisposable, INodes, IMovingNodes
 
     public async Task MoveAsync(IReadOnlyList<int[]> wanted, CancellationToken cancellationToken)
     {
-        await KafkaQuestions.ReassignAsync(AnyNode.Address, _watchedTopic!, wanted, cancellationToken);
+        await KafkaRequests.ReassignAsync(AnyNode.Address, _watchedTopic!, wanted, cancellationToken);
         var clock = Stopwatch.StartNew();
-        while (await KafkaQuestions.IsReassigningAsync(AnyNode.Address, cancellationToken))
+        while (await KafkaRequests.IsReassigningAsync(AnyNode.Address, cancellationToken))
         {
             if (clock.Elapsed > SettleLimit)
             {
@@ -221,7 +221,7 @@ internal sealed class KafkaBroker : IAsyncDisposable, INodes, IMovingNodes
         foreach (IGrouping<int, KafkaPartition> led in partitions.GroupBy(p => p.Leader))
         {
             KafkaNode leader = led.Key >= 1 && led.Key <= _nodes.Length ? _nodes[led.Key - 1] : AnyNode;
-            offsets.AddRange(await KafkaQuestions.OffsetsAsync(leader.Address, led, which, cancellationToken));
+            offsets.AddRange(await KafkaRequests.OffsetsAsync(leader.Address, led, which, cancellationToken));
         }
 
         return [.. offsets.OrderBy(o => o.Topic, StringComparer.Ordinal).ThenBy(o => o.Index)];
@@ -245,7 +245,7 @@ internal sealed class KafkaBroker : IAsyncDisposable, INodes, IMovingNodes
 
     private async Task<bool> AgreeAsync(Func<IReadOnlyList<KafkaPartition>, bool> isThere, CancellationToken cancellationToken)
     {
-        int answers = 0;
+        int responses = 0;
         foreach (KafkaNode node in _nodes.Where(n => n.IsRunning))
         {
             using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
@@ -257,7 +257,7 @@ internal sealed class KafkaBroker : IAsyncDisposable, INodes, IMovingNodes
                     return false;
                 }
 
-                answers++;
+                responses++;
             }
             catch (Exception e) when (e is SocketException or IOException or OperationCanceledException)
             {
@@ -265,6 +265,6 @@ internal sealed class KafkaBroker : IAsyncDisposable, INodes, IMovingNodes
             }
         }
 
-        return answers > 0;
+        return responses > 0;
     }
 }

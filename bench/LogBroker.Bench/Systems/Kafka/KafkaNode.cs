@@ -78,7 +78,7 @@ internal sealed class KafkaNode(NodeProgram program, int port, IProcessStarter p
     /// <exception cref="SocketException">Nothing listens.</exception>
     /// <exception cref="IOException">It closed the connection.</exception>
     public Task<KafkaMetadata> MetadataAsync(CancellationToken cancellationToken) =>
-        KafkaQuestions.MetadataAsync(Address, cancellationToken);
+        KafkaRequests.MetadataAsync(Address, cancellationToken);
 
     public async ValueTask DisposeAsync()
     {

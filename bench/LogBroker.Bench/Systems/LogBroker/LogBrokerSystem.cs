@@ -64,7 +64,7 @@ public sealed class LogBrokerSystem : IBenchedSystem
         if (scenario.IsSameClient)
         {
             (KafkaBroker broker, string configuration) =
-                await KafkaDoor.StartAsync(_serverFile!, Path.GetFullPath(dataDirectory), scenario, processes, cancellationToken);
+                await KafkaListenerNodes.StartAsync(_serverFile!, Path.GetFullPath(dataDirectory), scenario, processes, cancellationToken);
             return _clients.Attach(broker, "this checkout", configuration, Path.GetFullPath(dataDirectory), processes);
         }
 

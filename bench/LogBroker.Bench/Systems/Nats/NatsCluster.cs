@@ -73,8 +73,8 @@ internal sealed class NatsCluster : INodes, IAsyncDisposable
         await WaitAsync(
             async () =>
             {
-                IReadOnlyList<JsonElement> answers = await AskAsync([InfoSubject(0)], cancellationToken);
-                leader = answers.Count == 0 ? -1 : Leader(answers[0]);
+                IReadOnlyList<JsonElement> responses = await AskAsync([InfoSubject(0)], cancellationToken);
+                leader = responses.Count == 0 ? -1 : Leader(responses[0]);
                 return leader >= 0;
             },
             "do not tell the leader of a stream",

@@ -65,13 +65,13 @@ internal sealed class NatsConnection : IDisposable
     {
         int bytes = Encoding.UTF8.GetByteCount(json);
         await WriteAsync(string.Create(CultureInfo.InvariantCulture, $"PUB {subject} {Inbox} {bytes}\r\n{json}\r\n"), cancellationToken);
-        using JsonDocument answer = JsonDocument.Parse(await ReadMessageAsync(cancellationToken));
-        if (answer.RootElement.TryGetProperty("error", out JsonElement error))
+        using JsonDocument response = JsonDocument.Parse(await ReadMessageAsync(cancellationToken));
+        if (response.RootElement.TryGetProperty("error", out JsonElement error))
         {
             throw new BenchException($"nats-server refuses {subject}: {error}");
         }
 
-        return answer.RootElement.Clone();
+        return response.RootElement.Clone();
     }
 
     public void Dispose()
@@ -96,16 +96,16 @@ internal sealed class NatsConnection : IDisposable
 
         using var limited = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
         limited.CancelAfter(limit);
-        var answers = new List<JsonElement>();
+        var responses = new List<JsonElement>();
         try
         {
             await WriteAsync(request.ToString(), limited.Token);
             for (int i = 0; i < subjects.Count; i++)
             {
-                using JsonDocument answer = JsonDocument.Parse(await ReadMessageAsync(limited.Token));
-                if (!answer.RootElement.TryGetProperty("error", out _))
+                using JsonDocument response = JsonDocument.Parse(await ReadMessageAsync(limited.Token));
+                if (!response.RootElement.TryGetProperty("error", out _))
                 {
-                    answers.Add(answer.RootElement.Clone());
+                    responses.Add(response.RootElement.Clone());
                 }
             }
         }
@@ -118,7 +118,7 @@ internal sealed class NatsConnection : IDisposable
             throw new BenchException($"nats-server closed the connection: {e.Message}", e);
         }
 
-        return answers;
+        return responses;
     }
 
     private async Task<byte[]> ReadMessageAsync(CancellationToken cancellationToken)

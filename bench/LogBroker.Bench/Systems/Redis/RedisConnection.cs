@@ -32,8 +32,8 @@ internal sealed class RedisConnection : IDisposable
     /// <exception cref="BenchException">It returns another error.</exception>
     public async Task<bool> PingAsync(CancellationToken cancellationToken)
     {
-        string answer = await AskAsync("PING", cancellationToken);
-        return answer == "+PONG" || (answer.StartsWith("-LOADING", StringComparison.Ordinal) ? false : throw Refused("PING", answer));
+        string response = await AskAsync("PING", cancellationToken);
+        return response == "+PONG" || (response.StartsWith("-LOADING", StringComparison.Ordinal) ? false : throw Refused("PING", response));
     }
 
     /// <summary>Entries of a stream; 0 when it does not exist.</summary>
@@ -41,16 +41,16 @@ internal sealed class RedisConnection : IDisposable
     public async Task<long> StreamLengthAsync(string key, CancellationToken cancellationToken)
     {
         string command = "XLEN " + key;
-        string answer = await AskAsync(command, cancellationToken);
-        return answer.StartsWith(':') ? long.Parse(answer.AsSpan(1), CultureInfo.InvariantCulture) : throw Refused(command, answer);
+        string response = await AskAsync(command, cancellationToken);
+        return response.StartsWith(':') ? long.Parse(response.AsSpan(1), CultureInfo.InvariantCulture) : throw Refused(command, response);
     }
 
     /// <summary>Keys in the data set.</summary>
     /// <exception cref="BenchException">It returns an error.</exception>
     public async Task<long> KeysAsync(CancellationToken cancellationToken)
     {
-        string answer = await AskAsync("DBSIZE", cancellationToken);
-        return answer.StartsWith(':') ? long.Parse(answer.AsSpan(1), CultureInfo.InvariantCulture) : throw Refused("DBSIZE", answer);
+        string response = await AskAsync("DBSIZE", cancellationToken);
+        return response.StartsWith(':') ? long.Parse(response.AsSpan(1), CultureInfo.InvariantCulture) : throw Refused("DBSIZE", response);
     }
 
     /// <summary>Sets the keys that <c>redis-benchmark</c> derives from this many random numbers, all to one value without blanks.</summary>
@@ -60,10 +60,10 @@ internal sealed class RedisConnection : IDisposable
         string command = string.Create(
             CultureInfo.InvariantCulture,
             $"EVAL \"for i=0,{keys - 1} do redis.call('SET', string.format('key:%012d', i), ARGV[1]) end return 1\" 0 {value}");
-        string answer = await AskAsync(command, cancellationToken);
-        if (answer != ":1")
+        string response = await AskAsync(command, cancellationToken);
+        if (response != ":1")
         {
-            throw Refused("EVAL", answer);
+            throw Refused("EVAL", response);
         }
     }
 
@@ -73,7 +73,7 @@ internal sealed class RedisConnection : IDisposable
         _tcp.Dispose();
     }
 
-    private static BenchException Refused(string command, string answer) => new($"redis-server answers {command} with {answer}");
+    private static BenchException Refused(string command, string response) => new($"redis-server answers {command} with {response}");
 
     private async Task<string> AskAsync(string command, CancellationToken cancellationToken)
     {

@@ -47,7 +47,7 @@ internal sealed class AlterClientQuotasHandler(IBroker broker)
                 .Select(op => new AccessChange.OfQuota(entity.Value, op.Key, op.Remove ? null : op.Value)),
         ];
         return validateOnly
-            ? changes.Select(caller.Connection.Gate.Principals.Check).FirstOrDefault(error => error is not null)
+            ? changes.Select(caller.Connection.Authenticator.Principals.Check).FirstOrDefault(error => error is not null)
             : (await new AuditedChanges(Broker, caller, cancellation).ChangeAccess(_ => changes)).Error;
     }
 }

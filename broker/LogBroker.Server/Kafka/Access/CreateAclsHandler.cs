@@ -16,12 +16,13 @@ internal sealed class CreateAclsHandler(IBroker broker)
         AdminError denied = KafkaAcls.Refusal(caller, Permissions, refusal);
         AccessChange[] changes = [.. request.Creations.Select(acl => new AccessChange.OfRule(RuleOf(acl), true) { IsFromKafka = true })];
         BrokerError? failure = denied.IsError ? null : (await new AuditedChanges(Broker, caller, cancellation).ChangeAccess(
-            _ => changes.Where(change => caller.Connection.Gate.Principals.Check(change) is null))).Error;
+            _ => changes.Where(change => caller.Connection.Authenticator.Principals.Check(change) is null))).Error;
         return new CreateAclsResponse
         {
             Results = Array.ConvertAll(changes, change =>
             {
-                AdminError error = denied.IsError ? denied : AdminErrors.Of(caller.Connection.Gate.Principals.Check(change) ?? failure);
+                AdminError error = denied.IsError ? denied
+                    : AdminErrors.Of(caller.Connection.Authenticator.Principals.Check(change) ?? failure);
                 return new CreateAclsResponse.AclCreationResult { ErrorCode = error.Code, ErrorMessage = error.Message };
             }),
         };

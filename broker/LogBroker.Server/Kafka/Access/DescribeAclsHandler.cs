@@ -9,12 +9,12 @@ internal sealed class DescribeAclsHandler(IBroker broker)
     : KafkaHandler<DescribeAclsRequest, DescribeAclsResponse>(KafkaApi.DescribeAcls, 1, 3)
 {
     /// <inheritdoc/>
-    protected override ValueTask<DescribeAclsResponse?> RespondAsync(DescribeAclsRequest asked, KafkaCall call)
+    protected override ValueTask<DescribeAclsResponse?> RespondAsync(DescribeAclsRequest requested, KafkaCall call)
     {
         AdminError error = KafkaAcls.Refusal(call.Caller, Permissions, null);
         IEnumerable<AccessRule> rules = error.IsError ? [] : broker.Access.State.Rules.Find(KafkaAcls.FilterOf(
-            asked.ResourceTypeFilter, asked.ResourceNameFilter, asked.PatternTypeFilter,
-            asked.PrincipalFilter, asked.HostFilter, asked.Operation, asked.PermissionType));
+            requested.ResourceTypeFilter, requested.ResourceNameFilter, requested.PatternTypeFilter,
+            requested.PrincipalFilter, requested.HostFilter, requested.Operation, requested.PermissionType));
         return new(new DescribeAclsResponse
         {
             ErrorCode = error.Code,

@@ -27,14 +27,14 @@ internal sealed class DescribeClientQuotasHandler(IBroker broker)
         from quota in broker.Access.State.QuotasByEntity()
         let parts = KafkaQuotaEntities.PartsOf(quota.Entity)
         where !request.Strict || parts.Length == request.Components.Length
-        where request.Components.All(asked => parts.Any(part => Matches(asked, part.Type, part.Name)))
+        where request.Components.All(requested => parts.Any(part => Matches(requested, part.Type, part.Name)))
         select new DescribeClientQuotasResponse.EntryData
         {
             Entity = [.. parts.Select(p => new DescribeClientQuotasResponse.EntityData { EntityType = p.Type, EntityName = p.Name })],
             Values = [.. quota.Values.Select(v => new DescribeClientQuotasResponse.ValueData { Key = v.Key, Value = v.Value })],
         };
 
-    private static bool Matches(DescribeClientQuotasRequest.ComponentData asked, string type, string? name) =>
-        asked.EntityType == type && (asked.MatchType == AnyName
-            || name == (asked.MatchType == ExactName ? KafkaQuotaEntities.Normalize(type, asked.Match) : null));
+    private static bool Matches(DescribeClientQuotasRequest.ComponentData requested, string type, string? name) =>
+        requested.EntityType == type && (requested.MatchType == AnyName
+            || name == (requested.MatchType == ExactName ? KafkaQuotaEntities.Normalize(type, requested.Match) : null));
 }

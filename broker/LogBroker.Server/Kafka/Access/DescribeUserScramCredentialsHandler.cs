@@ -14,7 +14,8 @@ internal sealed class DescribeUserScramCredentialsHandler(IBroker broker)
     {
         AdminError error = AdminErrors.Of(Permissions.CheckCluster(call.Caller));
         AccessState state = broker.Access.State;
-        IEnumerable<string> users = error.IsError ? [] : request.Users is { Length: > 0 } asked ? asked.Select(u => u.Name) : state.Users();
+        IEnumerable<string> users = error.IsError ? [] : request.Users is { Length: > 0 } requested
+            ? requested.Select(u => u.Name) : state.Users();
         return new(new DescribeUserScramCredentialsResponse
         {
             ErrorCode = error.Code,

@@ -19,7 +19,7 @@ internal static class KafkaAcls
     /// error to mean that ACLs are off, and any other as a failure.
     /// </summary>
     public static AdminError Refusal(Caller caller, KafkaPermissions permissions, BrokerError? other) =>
-        caller.Connection.Gate.Options.Authenticates
+        caller.Connection.Authenticator.Options.Authenticates
             ? AdminErrors.Of(permissions.CheckCluster(caller) ?? other)
             : AdminErrors.Because(KafkaError.SecurityDisabled, "ACLs are disabled: without authentication, every client has full access");
 

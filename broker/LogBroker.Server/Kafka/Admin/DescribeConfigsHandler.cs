@@ -22,7 +22,7 @@ internal sealed class DescribeConfigsHandler(KafkaCluster cluster, KafkaTopicCon
         AdminError error = Permissions.CheckConfig(caller, resource.ResourceType, resource.ResourceName) is { } denied
             ? AdminErrors.Of(denied)
             : Find(resource, out entries);
-        HashSet<string>? keys = resource.ConfigurationKeys is { Length: > 0 } asked ? [.. asked] : null;
+        HashSet<string>? keys = resource.ConfigurationKeys is { Length: > 0 } requested ? [.. requested] : null;
         return new DescribeConfigsResponse.DescribeConfigsResult
         {
             ErrorCode = error.Code,

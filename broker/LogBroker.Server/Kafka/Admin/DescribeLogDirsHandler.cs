@@ -17,10 +17,10 @@ internal sealed class DescribeLogDirsHandler(KafkaCluster cluster, string direct
         }
 
         BrokerStatus status = cluster.Broker.Status;
-        IEnumerable<(string Name, int[]? Partitions)> asked = request.Topics is { } topics
+        IEnumerable<(string Name, int[]? Partitions)> requested = request.Topics is { } topics
             ? topics.GroupBy(t => t.Topic, StringComparer.Ordinal).Select(g => (g.Key, (int[]?)[.. g.SelectMany(t => t.Partitions)]))
             : cluster.TopicsOf(call.Caller).Select(t => (t.Name, (int[]?)null));
-        asked = asked.Where(topic => call.Caller.SeesTopic(topic.Name));
+        requested = requested.Where(topic => call.Caller.SeesTopic(topic.Name));
         return ValueTask.FromResult<DescribeLogDirsResponse?>(new DescribeLogDirsResponse
         {
             Results =
@@ -28,7 +28,7 @@ internal sealed class DescribeLogDirsHandler(KafkaCluster cluster, string direct
                 new DescribeLogDirsResponse.DescribeLogDirsResult
                 {
                     LogDir = directory,
-                    Topics = [.. asked.Select(a => Describe(a.Name, a.Partitions)).Where(t => t.Partitions.Length > 0)],
+                    Topics = [.. requested.Select(a => Describe(a.Name, a.Partitions)).Where(t => t.Partitions.Length > 0)],
                     TotalBytes = status.DiskTotalBytes,
                     UsableBytes = status.DiskFreeBytes,
                 },

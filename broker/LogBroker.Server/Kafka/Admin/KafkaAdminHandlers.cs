@@ -8,7 +8,7 @@ internal static class KafkaAdminHandlers
     {
         var cluster = new KafkaCluster(settings.Broker, settings.ListenerName);
         var topics = new KafkaTopicConfigs(settings.Config);
-        var node = new KafkaNodeConfigs(settings.Broker, settings.Config, topics, settings.Gate.Options);
+        var node = new KafkaNodeConfigs(settings.Broker, settings.Config, topics, settings.Authenticator.Options);
         var creation = new CreateTopicsHandler(settings.Broker, topics);
         IKafkaHandler[] handlers =
         [
@@ -37,7 +37,7 @@ internal static class KafkaAdminHandlers
         ];
         if (settings.ListenerName == Listener.DefaultName)
         {
-            ForwardedRequests.Serve(settings.Broker, settings.Gate, handlers);
+            ForwardedRequests.Serve(settings.Broker, settings.Authenticator, handlers);
         }
 
         return handlers;

@@ -18,7 +18,7 @@ internal sealed class ListConfigResourcesHandler(KafkaCluster cluster)
         }
 
         sbyte[] types = call.Version == 0 ? [(sbyte)KafkaResource.ClientMetrics]
-            : request.ResourceTypes is { Length: > 0 } asked ? [.. asked.Distinct()] : AllTypes;
+            : request.ResourceTypes is { Length: > 0 } requested ? [.. requested.Distinct()] : AllTypes;
         return ValueTask.FromResult<ListConfigResourcesResponse?>(types.Except(AllTypes).Any()
             ? new ListConfigResourcesResponse { ErrorCode = (short)KafkaError.UnsupportedVersion, ConfigResources = [] }
             : new ListConfigResourcesResponse

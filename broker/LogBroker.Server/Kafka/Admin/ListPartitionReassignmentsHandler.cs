@@ -20,20 +20,20 @@ internal sealed class ListPartitionReassignmentsHandler(KafkaCluster cluster)
             return new(new ListPartitionReassignmentsResponse { ErrorCode = AdminErrors.CodeOf(error), ErrorMessage = error.Message });
         }
 
-        Dictionary<string, HashSet<int>>? asked = request.Topics?.GroupBy(t => t.Name, StringComparer.Ordinal)
+        Dictionary<string, HashSet<int>>? requested = request.Topics?.GroupBy(t => t.Name, StringComparer.Ordinal)
             .ToDictionary(same => same.Key, same => same.SelectMany(t => t.PartitionIndexes).ToHashSet(), StringComparer.Ordinal);
         IEnumerable<OngoingTopicReassignment> topics = cluster.TopicsOf(caller)
-            .Where(topic => !topic.Assignments.IsEmpty && asked?.ContainsKey(topic.Name) != false)
-            .Select(topic => new OngoingTopicReassignment { Name = topic.Name, Partitions = [.. MovesOf(topic, asked?[topic.Name])] });
+            .Where(topic => !topic.Assignments.IsEmpty && requested?.ContainsKey(topic.Name) != false)
+            .Select(topic => new OngoingTopicReassignment { Name = topic.Name, Partitions = [.. MovesOf(topic, requested?[topic.Name])] });
         return new(new ListPartitionReassignmentsResponse { Topics = [.. topics.Where(topic => topic.Partitions.Length > 0)] });
     }
 
-    private IEnumerable<OngoingPartitionReassignment> MovesOf(TopicInfo topic, HashSet<int>? asked)
+    private IEnumerable<OngoingPartitionReassignment> MovesOf(TopicInfo topic, HashSet<int>? requested)
     {
         TopicPlaces? places = cluster.Locate(topic.Name);
         for (int partition = 0; partition < places?.Partitions.Count; partition++)
         {
-            if (asked?.Contains(partition) != false && KafkaMove.Of(places, partition) is { } move)
+            if (requested?.Contains(partition) != false && KafkaMove.Of(places, partition) is { } move)
             {
                 yield return new OngoingPartitionReassignment
                 {

@@ -50,16 +50,16 @@ internal sealed class MetadataHandler(KafkaCluster cluster, TopicAutoCreation? c
         // Deduplicate topics, or the response could grow much faster than the request.
         HashSet<(string?, Guid)>? seen = request.Topics.Length > 1 ? [] : null;
         var topics = new List<MetadataResponse.MetadataResponseTopic>(request.Topics.Length);
-        foreach (MetadataRequest.MetadataRequestTopic asked in request.Topics)
+        foreach (MetadataRequest.MetadataRequestTopic requested in request.Topics)
         {
-            if (seen?.Add((asked.Name, asked.TopicId)) == false)
+            if (seen?.Add((requested.Name, requested.TopicId)) == false)
             {
                 continue;
             }
 
-            MetadataResponse.MetadataResponseTopic topic = asked.TopicId != Guid.Empty || asked.Name is null
-                ? ById(asked.TopicId, call.Caller, nodes, isReady)
-                : ByName(asked.Name, call.Caller, nodes, isReady, request.AllowAutoTopicCreation);
+            MetadataResponse.MetadataResponseTopic topic = requested.TopicId != Guid.Empty || requested.Name is null
+                ? ById(requested.TopicId, call.Caller, nodes, isReady)
+                : ByName(requested.Name, call.Caller, nodes, isReady, request.AllowAutoTopicCreation);
             topic.Name ??= version < NullableNameVersion ? "" : null;
             topic.TopicAuthorizedOperations = call.Operations(withOperations, AccessResource.Topic, topic.Name ?? "");
             topics.Add(topic);

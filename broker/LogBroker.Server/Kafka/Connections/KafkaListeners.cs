@@ -12,7 +12,7 @@ internal sealed class KafkaListeners(
 {
     private readonly ILogger _log = loggers.CreateLogger<KafkaListeners>();
     private readonly KafkaCapacity _capacity = new(options.Config.Number(ConfigTable.MaxBytesInFlightTotal));
-    private readonly ListenerPort[] _named = [.. options.ListenerPorts.Where(port => port.Door == ListenerKind.Kafka)];
+    private readonly ListenerPort[] _named = [.. options.ListenerPorts.Where(port => port.Kind == ListenerKind.Kafka)];
     private readonly List<KafkaServer> _namedServers = [];
     private IReadOnlyList<IPEndPoint> _endPoints = options.KafkaEndPoints;
     private IReadOnlyList<IKafkaHandler>? _handlers;
@@ -32,7 +32,7 @@ internal sealed class KafkaListeners(
     /// <returns>Null, or why an explicitly configured address cannot be bound.</returns>
     public async Task<string?> OpenAsync(IBroker broker)
     {
-        var settings = new KafkaHandlerSettings { Broker = broker, Config = options.Config, Gate = gate };
+        var settings = new KafkaHandlerSettings { Broker = broker, Config = options.Config, Authenticator = gate };
         for (int i = _namedServers.Count; i < _named.Length; i++)
         {
             ListenerPort port = _named[i];
@@ -107,7 +107,7 @@ internal sealed class KafkaListeners(
         var limits = new KafkaServerOptions
         {
             EndPoints = endPoints,
-            Gate = gate,
+            Authenticator = gate,
             Listener = listener ?? gate.Options.DefaultListener,
             ConnectionsMax = (int)options.Config.Number(ConfigTable.MaxConnections),
             Capacity = _capacity,

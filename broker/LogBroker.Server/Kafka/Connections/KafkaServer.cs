@@ -31,7 +31,7 @@ internal sealed class KafkaServer : IAsyncDisposable
         {
             kestrel.Listen(endPoint, listen =>
             {
-                options.Gate.Guard(listen, ListenerKind.Kafka, options.Listener);
+                options.Authenticator.Guard(listen, ListenerKind.Kafka, options.Listener);
                 listen.Run(ServeAsync);
                 _listens.Add(listen);
             });

@@ -9,10 +9,10 @@ internal sealed record KafkaServerOptions
     public required IReadOnlyList<IPEndPoint> EndPoints { get; init; }
 
     /// <summary>Authenticates callers.</summary>
-    public required Authenticator Gate { get; init; }
+    public required Authenticator Authenticator { get; init; }
 
     /// <summary>The listener that it serves.</summary>
-    public Listener Listener { get => field ?? Gate.Options.DefaultListener; init; }
+    public Listener Listener { get => field ?? Authenticator.Options.DefaultListener; init; }
 
     /// <summary>The counters that it shares with other servers; null for its own, with <see cref="RequestsBytesMax"/>.</summary>
     public KafkaCapacity? Capacity { get; init; }

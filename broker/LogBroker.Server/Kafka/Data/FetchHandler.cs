@@ -43,7 +43,7 @@ internal sealed class FetchHandler(KafkaCluster cluster, FetchSessions sessions)
             FetchCommand command = CommandOf(request, session, call);
             int[]? near = _near.Find(command.Items, request.RackId);
             command = near is null ? command : command with { WaitMsMax = 0 };
-            Result<FetchAnswer> found = await FetchAsync(command, call);
+            Result<FetchedSlices> found = await FetchAsync(command, call);
             if (found.Error is { Code: ErrorCode.Busy })
             {
                 // Too many fetches are waiting already: throttle the client instead.
@@ -96,7 +96,7 @@ internal sealed class FetchHandler(KafkaCluster cluster, FetchSessions sessions)
     };
 
     /// <summary>Fetches from the broker. When shutdown begins, stops waiting and returns what is available.</summary>
-    private async ValueTask<Result<FetchAnswer>> FetchAsync(FetchCommand command, KafkaCall call)
+    private async ValueTask<Result<FetchedSlices>> FetchAsync(FetchCommand command, KafkaCall call)
     {
         if (command.WaitMsMax == 0)
         {

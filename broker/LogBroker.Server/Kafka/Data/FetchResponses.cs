@@ -17,7 +17,7 @@ internal sealed class FetchResponses(KafkaCluster cluster, FetchSession session,
     public int[]? NearReplicas { get; init; }
 
     /// <summary>Builds the response. An incremental fetch gets only the partitions that changed; a full fetch gets all.</summary>
-    public FetchResponse Of(FetchAnswer response)
+    public FetchResponse Of(FetchedSlices response)
     {
         bool isFull = request.SessionEpoch <= 0;
         var topics = new List<FetchResponse.FetchableTopicResponse>();
@@ -60,15 +60,15 @@ internal sealed class FetchResponses(KafkaCluster cluster, FetchSession session,
 
     private FetchResponse.PartitionData PartitionOf(int at, in FetchedItem found, KafkaError error)
     {
-        FetchItem asked = session.Items[at];
+        FetchItem requested = session.Items[at];
         if (error != KafkaError.None)
         {
-            return Refused(asked.Partition, error);
+            return Refused(requested.Partition, error);
         }
 
         var data = new FetchResponse.PartitionData
         {
-            PartitionIndex = asked.Partition.Partition,
+            PartitionIndex = requested.Partition.Partition,
             HighWatermark = found.HighWatermark.Value,
             LastStableOffset = found.HighWatermark.Value,
             LogStartOffset = found.LogStart.Value,
@@ -80,7 +80,7 @@ internal sealed class FetchResponses(KafkaCluster cluster, FetchSession session,
         data.PreferredReadReplica = NearReplicaOf(at);
         data.Records = data.PreferredReadReplica < 0 ? data.Records : KafkaRecords.Empty;
         int lastEpoch = session.LastFetchedEpochOf(at);
-        if (lastEpoch >= 0 && DivergenceOf(asked, lastEpoch) is { } diverging)
+        if (lastEpoch >= 0 && DivergenceOf(requested, lastEpoch) is { } diverging)
         {
             data.DivergingEpoch = diverging;
             data.Records = KafkaRecords.Empty;
@@ -91,17 +91,17 @@ internal sealed class FetchResponses(KafkaCluster cluster, FetchSession session,
 
     private int NearReplicaOf(int at) => NearReplicas?[at] ?? -1;
 
-    private KafkaError ErrorOf(in FetchItem asked, in FetchedItem found)
+    private KafkaError ErrorOf(in FetchItem requested, in FetchedItem found)
     {
         // Checked again after the wait, because the permission may have been revoked meanwhile.
-        if (asked.Partition.Topic is { Length: > 0 } topic && !KafkaPermissions.Of(KafkaApi.Fetch).AllowsTopic(caller, topic))
+        if (requested.Partition.Topic is { Length: > 0 } topic && !KafkaPermissions.Of(KafkaApi.Fetch).AllowsTopic(caller, topic))
         {
             return KafkaError.TopicAuthorizationFailed;
         }
 
         // A leader serves every epoch of its leadership, but Kafka's clients must not get records of a later epoch than they name:
         // librdkafka takes them for a sign that the log was truncated, and reads them again.
-        if (found.Error is null && asked.LeaderEpoch != Epoch.None && asked.LeaderEpoch < found.LeaderEpoch)
+        if (found.Error is null && requested.LeaderEpoch != Epoch.None && requested.LeaderEpoch < found.LeaderEpoch)
         {
             return KafkaError.FencedLeaderEpoch;
         }
@@ -109,11 +109,11 @@ internal sealed class FetchResponses(KafkaCluster cluster, FetchSession session,
         if (found.Error is null)
         {
             // A lagging replica or a new leader does not know the log end yet. The client retries, here or on another replica.
-            bool isBehind = asked.Offset > found.HighWatermark && version >= FirstVersionWithOffsetNotAvailable;
+            bool isBehind = requested.Offset > found.HighWatermark && version >= FirstVersionWithOffsetNotAvailable;
             return isBehind ? KafkaError.OffsetNotAvailable : KafkaError.None;
         }
 
-        bool isUnknownId = asked.Partition.Topic.Length == 0 && found.Error.Code == ErrorCode.UnknownTopicOrPartition;
+        bool isUnknownId = requested.Partition.Topic.Length == 0 && found.Error.Code == ErrorCode.UnknownTopicOrPartition;
         return isUnknownId ? KafkaError.UnknownTopicId : KafkaErrors.Of(found.Error);
     }
 
@@ -136,11 +136,11 @@ internal sealed class FetchResponses(KafkaCluster cluster, FetchSession session,
     }
 
     /// <summary>Where a replica's log diverges from this one, or null. Consumers do not request this.</summary>
-    private FetchResponse.EpochEndOffset? DivergenceOf(in FetchItem asked, int lastEpoch)
+    private FetchResponse.EpochEndOffset? DivergenceOf(in FetchItem requested, int lastEpoch)
     {
-        Result<EpochEnd> end = cluster.Broker.FindEpochEnd(asked.Partition, new Epoch(lastEpoch), asked.LeaderEpoch);
+        Result<EpochEnd> end = cluster.Broker.FindEpochEnd(requested.Partition, new Epoch(lastEpoch), requested.LeaderEpoch);
         bool isDiverging = end.IsOk && end.Value.End != Offset.None
-            && (end.Value.Epoch.Value < lastEpoch || end.Value.End < asked.Offset);
+            && (end.Value.Epoch.Value < lastEpoch || end.Value.End < requested.Offset);
         return isDiverging
             ? new FetchResponse.EpochEndOffset { Epoch = end.Value.Epoch.Value, EndOffset = end.Value.End.Value }
             : null;

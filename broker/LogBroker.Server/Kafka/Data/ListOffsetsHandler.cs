@@ -39,24 +39,24 @@ internal sealed class ListOffsetsHandler(IBroker broker)
     }
 
     private async ValueTask<ListOffsetsResponse.ListOffsetsPartitionResponse> FindAsync(
-        string topic, ListOffsetsRequest.ListOffsetsPartition asked, KafkaCall call)
+        string topic, ListOffsetsRequest.ListOffsetsPartition requested, KafkaCall call)
     {
-        var response = new ListOffsetsResponse.ListOffsetsPartitionResponse { PartitionIndex = asked.PartitionIndex };
+        var response = new ListOffsetsResponse.ListOffsetsPartitionResponse { PartitionIndex = requested.PartitionIndex };
         if (Permissions.CheckTopic(call.Caller, topic) is not null)
         {
             response.ErrorCode = (short)KafkaError.TopicAuthorizationFailed;
             return response;
         }
 
-        if (QueryOf(asked.Timestamp, call.Version) is not { } query)
+        if (QueryOf(requested.Timestamp, call.Version) is not { } query)
         {
             response.ErrorCode = (short)KafkaError.UnsupportedVersion;
             return response;
         }
 
-        var partition = new TopicPartition(topic, asked.PartitionIndex);
-        Result<OffsetAnswer> found = await broker.FindOffset(
-            partition, query with { LeaderEpoch = KafkaEpochs.Expected(asked.CurrentLeaderEpoch) }, call.Ends);
+        var partition = new TopicPartition(topic, requested.PartitionIndex);
+        Result<FoundOffset> found = await broker.FindOffset(
+            partition, query with { LeaderEpoch = KafkaEpochs.Expected(requested.CurrentLeaderEpoch) }, call.Ends);
         if (!found.IsOk)
         {
             response.ErrorCode = (short)CodeOf(found.Error, partition, call.Version);
@@ -64,13 +64,13 @@ internal sealed class ListOffsetsHandler(IBroker broker)
         }
 
         // Nothing is tiered; and for a time that no record has, an offset without a timestamp would stop Java clients.
-        OffsetAnswer at = found.Value;
+        FoundOffset at = found.Value;
         bool isByTime = query.Kind is LogQueryKind.Timestamp or LogQueryKind.LargestTimestamp;
-        if (asked.Timestamp is not (LatestTiered or EarliestNotTiered) && (!isByTime || at.TimestampMs >= 0))
+        if (requested.Timestamp is not (LatestTiered or EarliestNotTiered) && (!isByTime || at.TimestampMs >= 0))
         {
             response.Offset = at.Offset.Value;
             response.Timestamp = at.TimestampMs;
-            response.LeaderEpoch = (asked.Timestamp == Latest ? at.LeaderEpoch : at.RecordEpoch).Value;
+            response.LeaderEpoch = (requested.Timestamp == Latest ? at.LeaderEpoch : at.RecordEpoch).Value;
         }
 
         return response;

@@ -22,7 +22,7 @@ internal sealed class OffsetForLeaderEpochHandler(IBroker broker)
         });
 
     private OffsetForLeaderEpochResponse.EpochEndOffset EndOf(
-        TopicPartition partition, OffsetForLeaderEpochRequest.OffsetForLeaderPartition asked, Caller caller)
+        TopicPartition partition, OffsetForLeaderEpochRequest.OffsetForLeaderPartition requested, Caller caller)
     {
         var response = new OffsetForLeaderEpochResponse.EpochEndOffset { Partition = partition.Partition };
         if (Permissions.CheckTopic(caller, partition.Topic) is not null)
@@ -31,12 +31,13 @@ internal sealed class OffsetForLeaderEpochHandler(IBroker broker)
             return response;
         }
 
-        Result<EpochEnd> end = broker.FindEpochEnd(partition, new Epoch(asked.LeaderEpoch), KafkaEpochs.Expected(asked.CurrentLeaderEpoch));
+        Result<EpochEnd> end = broker.FindEpochEnd(
+            partition, new Epoch(requested.LeaderEpoch), KafkaEpochs.Expected(requested.CurrentLeaderEpoch));
         if (!end.IsOk)
         {
             response.ErrorCode = KafkaErrors.CodeOf(end.Error);
         }
-        else if (asked.LeaderEpoch >= 0 && end.Value.End != Offset.None)
+        else if (requested.LeaderEpoch >= 0 && end.Value.End != Offset.None)
         {
             response.LeaderEpoch = end.Value.Epoch.Value;
             response.EndOffset = end.Value.End.Value;

@@ -35,24 +35,25 @@ internal sealed class OffsetFetchHandler(IBroker broker) : KafkaHandler<OffsetFe
     }
 
     private async ValueTask<OffsetFetchResponse.OffsetFetchResponseGroup> OfAsync(
-        OffsetFetchRequest.OffsetFetchRequestGroup asked, KafkaCall call)
+        OffsetFetchRequest.OffsetFetchRequestGroup requested, KafkaCall call)
     {
         TopicCatalog topics = broker.Topics;
         bool hasIds = call.Version >= VersionWithIds;
-        Asked[]? partitions = asked.Topics is null ? null :
+        Asked[]? partitions = requested.Topics is null ? null :
         [
-            .. asked.Topics.Select(t => Authorize(
+            .. requested.Topics.Select(t => Authorize(
                     call.Caller, hasIds ? topics.Find(new TopicId(t.TopicId))?.Name : t.Name, t.TopicId, t.PartitionIndexes)),
         ];
-        Result<StoredOffset[]> stored = await FetchAsync(asked.GroupId, asked.MemberId ?? "", asked.MemberEpoch, partitions, call);
+        Result<StoredOffset[]> stored =
+            await FetchAsync(requested.GroupId, requested.MemberId ?? "", requested.MemberEpoch, partitions, call);
         if (!stored.IsOk)
         {
-            return new() { GroupId = asked.GroupId, ErrorCode = GroupCodes.CodeOf(stored.Error) };
+            return new() { GroupId = requested.GroupId, ErrorCode = GroupCodes.CodeOf(stored.Error) };
         }
 
         return new()
         {
-            GroupId = asked.GroupId,
+            GroupId = requested.GroupId,
             Topics = [.. ByTopic(partitions, stored.Value, topics).Select(t => new OffsetFetchResponse.OffsetFetchResponseTopics
             {
                 Name = t.Topic.Name ?? "",
@@ -116,9 +117,9 @@ internal sealed class OffsetFetchHandler(IBroker broker) : KafkaHandler<OffsetFe
 
     /// <summary>Groups the stored offsets in request order, or by topic when all were requested.</summary>
     private static IEnumerable<(Asked Topic, IEnumerable<StoredOffset> Offsets)> ByTopic(
-        Asked[]? asked, StoredOffset[] stored, TopicCatalog topics)
+        Asked[]? requested, StoredOffset[] stored, TopicCatalog topics)
     {
-        if (asked is null)
+        if (requested is null)
         {
             foreach (IGrouping<string, StoredOffset> topic in stored.GroupBy(o => o.Partition.Topic, StringComparer.Ordinal))
             {
@@ -129,7 +130,7 @@ internal sealed class OffsetFetchHandler(IBroker broker) : KafkaHandler<OffsetFe
         }
 
         int next = 0;
-        foreach (Asked topic in asked)
+        foreach (Asked topic in requested)
         {
             if (topic.Error != KafkaError.None)
             {

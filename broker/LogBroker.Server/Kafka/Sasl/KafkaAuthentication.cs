@@ -8,20 +8,20 @@ namespace LogBroker.Server;
 /// Authenticates a Kafka connection: by SASL, or by its certificate if the client does not start with SASL. A client with a token
 /// re-authenticates before it expires (KIP-368). Used by one request at a time; the properties are thread-safe.
 /// </summary>
-internal sealed class KafkaAuthentication(ClientConnection visit, TlsPeer? peer)
+internal sealed class KafkaAuthentication(ClientConnection connection, TlsPeer? peer)
 {
     private volatile Caller? _caller;
     private volatile SaslExchange? _exchange;
     private bool _isBare;
 
     /// <summary>The maximum request size before authentication.</summary>
-    public int PreAuthBytesMax => (32 * 1024) + visit.Gate.Options.TokenBytesMax;
+    public int PreAuthBytesMax => (32 * 1024) + connection.Authenticator.Options.TokenBytesMax;
 
     /// <summary>Null until the client is authenticated.</summary>
     public Caller? Caller => _caller;
 
     /// <summary>True while the client has yet to authenticate.</summary>
-    public bool NeedsAuthentication => _caller is null && !visit.Listener.Security.AllowsAnonymous && peer?.Certificate is null;
+    public bool NeedsAuthentication => _caller is null && !connection.Listener.Security.AllowsAnonymous && peer?.Certificate is null;
 
     /// <summary>True when the next frame is a SASL token without a header, as after version 0 of the handshake.</summary>
     public bool ExpectsBareToken => _isBare && _exchange is not null;
@@ -46,12 +46,12 @@ internal sealed class KafkaAuthentication(ClientConnection visit, TlsPeer? peer)
 
         if (_caller is null)
         {
-            bool isEarly = visit.Gate is { Options.Authenticates: true, IsStateKnown: false };
-            Result<Caller> admitted = visit.Admit(isEarly ? ClientConnection.NotReady : visit.ProofBy(peer));
+            bool isEarly = connection.Authenticator is { Options.Authenticates: true, IsStateKnown: false };
+            Result<Caller> admitted = connection.Admit(isEarly ? ClientConnection.NotReady : connection.ProofBy(peer));
             _caller = admitted.IsOk ? admitted.Value : throw new KafkaFormatException(admitted.Error.Message);
         }
 
-        if ((Review() ?? await visit.CountClientAsync(_caller, header.ClientId ?? "")) is { } why)
+        if ((Review() ?? await connection.CountClientAsync(_caller, header.ClientId ?? "")) is { } why)
         {
             throw new KafkaFormatException(why);
         }
@@ -63,24 +63,25 @@ internal sealed class KafkaAuthentication(ClientConnection visit, TlsPeer? peer)
     /// <summary>Begins an exchange.</summary>
     public SaslHandshakeResponse Begin(string mechanism, bool isBare)
     {
-        if (!visit.Listener.Security.UsesSasl || _caller is { Identity.ExpiresAt: null })
+        if (!connection.Listener.Security.UsesSasl || _caller is { Identity.ExpiresAt: null })
         {
             return new SaslHandshakeResponse { ErrorCode = (short)KafkaError.IllegalSaslState };
         }
 
         // Clients treat a SASL failure as fatal, but reconnect when the connection is closed.
-        if (!visit.Gate.IsStateKnown)
+        if (!connection.Authenticator.IsStateKnown)
         {
             throw new KafkaFormatException(ClientConnection.NotReady.Problem);
         }
 
-        SaslExchange[] offered = [.. SaslExchange.OfferedTo(visit)];
+        SaslExchange[] offered = [.. SaslExchange.OfferedTo(connection)];
         string[] names = Array.ConvertAll(offered, exchange => exchange.Mechanism);
         (_exchange, _isBare) = (Array.Find(offered, exchange => exchange.Mechanism == mechanism), isBare);
         if (_exchange is null)
         {
             HasFailed = true;
-            visit.Gate.Audit.Refused(visit, $"the SASL mechanism {ShownValue.Of(mechanism)} is none of [{string.Join(", ", names)}]");
+            connection.Authenticator.Audit.Refused(
+                connection, $"the SASL mechanism {ShownValue.Of(mechanism)} is none of [{string.Join(", ", names)}]");
         }
 
         return new SaslHandshakeResponse { ErrorCode = (short)(HasFailed ? KafkaError.UnsupportedSaslMechanism : 0), Mechanisms = names };
@@ -103,7 +104,7 @@ internal sealed class KafkaAuthentication(ClientConnection visit, TlsPeer? peer)
 
         _exchange = null;
         bool isAnother = _caller is { } before && proof.Identity is { } now && now.User != before.Identity.User;
-        Result<Caller> admitted = visit.Admit(isAnother ? Proof.Failed("the principal of a connection cannot change") : proof);
+        Result<Caller> admitted = connection.Admit(isAnother ? Proof.Failed("the principal of a connection cannot change") : proof);
         if (!admitted.IsOk)
         {
             HasFailed = true;
@@ -113,7 +114,7 @@ internal sealed class KafkaAuthentication(ClientConnection visit, TlsPeer? peer)
         }
 
         _caller = admitted.Value;
-        TimeSpan? left = _caller.Identity.ExpiresAt - visit.Gate.Time.GetUtcNow();
+        TimeSpan? left = _caller.Identity.ExpiresAt - connection.Authenticator.Time.GetUtcNow();
         response.SessionLifetimeMs = left is { } time ? (long)Math.Clamp(time.TotalMilliseconds, 1, int.MaxValue) : 0;
         return response;
     }

@@ -9,21 +9,21 @@ internal abstract class SaslExchange(string mechanism)
     public string Mechanism => mechanism;
 
     /// <summary>One exchange for each mechanism that the node supports.</summary>
-    public static IEnumerable<SaslExchange> OfferedTo(ClientConnection visit)
+    public static IEnumerable<SaslExchange> OfferedTo(ClientConnection connection)
     {
-        if (visit.Gate.Passwords is { } passwords)
+        if (connection.Authenticator.Passwords is { } passwords)
         {
             foreach (ScramMechanism scram in ScramMechanism.All)
             {
-                yield return new ScramExchange(scram, passwords, visit.Host);
+                yield return new ScramExchange(scram, passwords, connection.Host);
             }
 
-            yield return new Plain(passwords, visit);
+            yield return new Plain(passwords, connection);
         }
 
-        if (visit.Gate.Tokens is { } tokens)
+        if (connection.Authenticator.Tokens is { } tokens)
         {
-            yield return new Bearer(tokens, visit);
+            yield return new Bearer(tokens, connection);
         }
     }
 
@@ -41,16 +41,16 @@ internal abstract class SaslExchange(string mechanism)
         name.Replace("=2C", ",", StringComparison.Ordinal).Replace("=3D", "=", StringComparison.Ordinal);
 
     /// <summary>RFC 4616.</summary>
-    private sealed class Plain(Passwords passwords, ClientConnection visit) : SaslExchange("PLAIN")
+    private sealed class Plain(Passwords passwords, ClientConnection connection) : SaslExchange("PLAIN")
     {
         public override async Task<(string, Proof?)> StepAsync(string message, CancellationToken cancellation) =>
             message.Split('\0') is [var acting, var user, var password] && (acting.Length == 0 || acting == user)
-                ? ("", await passwords.CheckAsync(user, password, visit.Host, cancellation))
+                ? ("", await passwords.CheckAsync(user, password, connection.Host, cancellation))
                 : Malformed("NUL, the user, NUL and the password, for no other user");
     }
 
     /// <summary>RFC 7628. A bad token is answered with a status first, which the client acknowledges.</summary>
-    private sealed class Bearer(Tokens tokens, ClientConnection visit) : SaslExchange("OAUTHBEARER")
+    private sealed class Bearer(Tokens tokens, ClientConnection connection) : SaslExchange("OAUTHBEARER")
     {
         private const string TokenKey = "auth=Bearer ";
 
@@ -77,7 +77,7 @@ internal abstract class SaslExchange(string mechanism)
             }
 
             // Some clients hang up instead of acknowledging.
-            visit.Gate.Audit.Refused(visit, proof.Problem);
+            connection.Authenticator.Audit.Refused(connection, proof.Problem);
             _failure = proof;
             return ("""{"status":"invalid_token"}""", null);
         }

@@ -12,7 +12,7 @@ internal sealed class RevocationFile : IDisposable
 {
     private static readonly TimeSpan Period = TimeSpan.FromSeconds(1);
 
-    private readonly ConcurrentDictionary<ConnectionContext, (ListenerKind Door, TlsPeer Peer)> _connections = new();
+    private readonly ConcurrentDictionary<ConnectionContext, (ListenerKind Kind, TlsPeer Peer)> _connections = new();
     private readonly Lock _lock = new();
     private readonly TimeProvider _time;
     private readonly ILogger _log;
@@ -74,7 +74,7 @@ internal sealed class RevocationFile : IDisposable
                 if (_current != before)
                 {
                     SecurityLog.RevocationsInUse(_log, before.Path, _current.Count);
-                    Array.ForEach(_connections.ToArray(), open => CloseIfRevoked(open.Key, open.Value.Door, open.Value.Peer));
+                    Array.ForEach(_connections.ToArray(), open => CloseIfRevoked(open.Key, open.Value.Kind, open.Value.Peer));
                 }
             }
             catch (InvalidDataException e)

@@ -127,7 +127,7 @@ internal sealed class FetchStream(IBroker broker, ServerCallContext context)
             }
             else if (partitions is { Count: > 0 } && Volatile.Read(ref _creditBytes) > 0)
             {
-                using FetchAnswer? fetched = await FetchAsync(partitions, _interrupt.Token);
+                using FetchedSlices? fetched = await FetchAsync(partitions, _interrupt.Token);
                 if (fetched is not null)
                 {
                     Charge(partitions.Advance(fetched, _response));
@@ -154,7 +154,7 @@ internal sealed class FetchStream(IBroker broker, ServerCallContext context)
     }
 
     /// <summary>Waits for the caller's quotas and then for batches. Returns null when it was interrupted.</summary>
-    private async ValueTask<FetchAnswer?> FetchAsync(StreamedPartitions partitions, CancellationToken interrupt)
+    private async ValueTask<FetchedSlices?> FetchAsync(StreamedPartitions partitions, CancellationToken interrupt)
     {
         try
         {
@@ -162,13 +162,13 @@ internal sealed class FetchStream(IBroker broker, ServerCallContext context)
             await throttle.WaitAsync(QuotaKeys.ConsumerByteRate, interrupt);
             await throttle.WaitAsync(QuotaKeys.RequestPercentage, interrupt);
             int bytesMax = throttle.FetchBytesOf((int)Math.Min(Volatile.Read(ref _creditBytes), Limits.FetchBytesMax));
-            ValueTask<Result<FetchAnswer>> fetching;
+            ValueTask<Result<FetchedSlices>> fetching;
             using (throttle.TimeRequest())
             {
                 fetching = broker.Fetch(partitions.NextFetch(bytesMax), interrupt);
             }
 
-            Result<FetchAnswer> fetched = await fetching;
+            Result<FetchedSlices> fetched = await fetching;
             Require(fetched.Error);
             return fetched.Value;
         }

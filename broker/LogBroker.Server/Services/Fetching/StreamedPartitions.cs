@@ -82,7 +82,7 @@ internal sealed class StreamedPartitions(StreamFetchOptions options)
     }
 
     /// <summary>Fills a response with the result of the last fetch, and moves past it. Returns the bytes of its batches.</summary>
-    public long Advance(FetchAnswer fetched, FetchOut response)
+    public long Advance(FetchedSlices fetched, FetchOut response)
     {
         long bytes = 0;
         _isResponseDue = false;

@@ -141,7 +141,7 @@ internal static class AdminScenes
         return awaitedKey.Length == 0
             ? scene.AskAsync<DescribeConfigsResponse>(what, request)
             : scene.AskUntilAsync<DescribeConfigsResponse>(
-                what, request, answer => answer.Results.All(r => r.Configs.Any(c => c.Name == awaitedKey && c.Value == awaitedValue)));
+                what, request, response => response.Results.All(r => r.Configs.Any(c => c.Name == awaitedKey && c.Value == awaitedValue)));
     }
 
     private static Task QuotaAsync(Scene scene, string what, string type, string name, AlterClientQuotasRequest.OpData change) =>

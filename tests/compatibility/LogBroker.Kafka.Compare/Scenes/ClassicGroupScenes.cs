@@ -126,8 +126,8 @@ internal static class ClassicGroupScenes
         scene.AskUntilAsync<FindCoordinatorResponse>(
             what,
             new FindCoordinatorRequest { Key = group, CoordinatorKeys = [group], KeyType = kind },
-            answer => (KafkaError)answer.ErrorCode != KafkaError.CoordinatorNotAvailable
-                && answer.Coordinators.All(c => (KafkaError)c.ErrorCode != KafkaError.CoordinatorNotAvailable));
+            response => (KafkaError)response.ErrorCode != KafkaError.CoordinatorNotAvailable
+                && response.Coordinators.All(c => (KafkaError)c.ErrorCode != KafkaError.CoordinatorNotAvailable));
 
     public static Task DescribeAsync(Scene scene, string what, string group) => scene.AskAsync<DescribeGroupsResponse>(
         what, new DescribeGroupsRequest { Groups = [group], IncludeAuthorizedOperations = true });

@@ -25,19 +25,19 @@ internal sealed class ClassicMember(Scene scene, string group, string connection
     /// <summary>Joins. A broker that first names the member is asked a second time, as clients do.</summary>
     public async Task<JoinGroupResponse> JoinAsync(string what)
     {
-        var answer = await AskToJoinAsync(what);
-        if ((KafkaError)answer.ErrorCode == KafkaError.MemberIdRequired)
+        var response = await AskToJoinAsync(what);
+        if ((KafkaError)response.ErrorCode == KafkaError.MemberIdRequired)
         {
-            Id = answer.MemberId;
-            answer = await AskToJoinAsync($"{what}, with its id");
+            Id = response.MemberId;
+            response = await AskToJoinAsync($"{what}, with its id");
         }
 
-        if (answer.ErrorCode == 0)
+        if (response.ErrorCode == 0)
         {
-            (Id, Generation) = (answer.MemberId, answer.GenerationId);
+            (Id, Generation) = (response.MemberId, response.GenerationId);
         }
 
-        return answer;
+        return response;
     }
 
     /// <summary>Asks once.</summary>
@@ -83,7 +83,7 @@ internal sealed class ClassicMember(Scene scene, string group, string connection
     public Task<HeartbeatResponse> BeatAsync(string what, KafkaError error = KafkaError.None) => scene.AskUntilAsync<HeartbeatResponse>(
         what,
         new HeartbeatRequest { GroupId = group, MemberId = Id, GroupInstanceId = InstanceId, GenerationId = Generation },
-        answer => error == KafkaError.None || (KafkaError)answer.ErrorCode == error,
+        response => error == KafkaError.None || (KafkaError)response.ErrorCode == error,
         on: connection);
 
     public Task<LeaveGroupResponse> LeaveAsync(string what) => scene.AskAsync<LeaveGroupResponse>(

@@ -11,8 +11,8 @@ internal static class ConnectionScenes
         await scene.AskAsync<ApiVersionsResponse>("which versions there are", client, 0);
         foreach (short version in new short[] { 3, 4 })
         {
-            var answer = await scene.AskAsync<ApiVersionsResponse>("which features there are", client, version);
-            answer.ApiKeys = [.. answer.ApiKeys.Where(k => k.ApiKey == (short)KafkaApi.ApiVersions)];
+            var response = await scene.AskAsync<ApiVersionsResponse>("which features there are", client, version);
+            response.ApiKeys = [.. response.ApiKeys.Where(k => k.ApiKey == (short)KafkaApi.ApiVersions)];
         }
 
         await scene.AskAsync<ApiVersionsResponse>("a version that does not exist", client, 5, answerVersion: 0);

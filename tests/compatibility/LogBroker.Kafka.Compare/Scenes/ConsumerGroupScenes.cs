@@ -130,23 +130,23 @@ internal static class ConsumerGroupScenes
 
         await SceneStage.TryUntilAsync(async () =>
         {
-            var answer = await scene.QuietAsync<ConsumerGroupHeartbeatResponse>(beat, version);
-            beat.MemberEpoch = answer.ErrorCode == 0 ? answer.MemberEpoch : beat.MemberEpoch;
-            return answer.Assignment?.TopicPartitions is [{ Partitions.Length: 2 }];
+            var response = await scene.QuietAsync<ConsumerGroupHeartbeatResponse>(beat, version);
+            beat.MemberEpoch = response.ErrorCode == 0 ? response.MemberEpoch : beat.MemberEpoch;
+            return response.Assignment?.TopicPartitions is [{ Partitions.Length: 2 }];
         });
         return beat.MemberEpoch;
     }
 
     private static async Task<ConsumerGroupHeartbeatResponse> AskAsync(Scene scene, string what, ConsumerGroupHeartbeatRequest request)
     {
-        var answer = await scene.AskAsync<ConsumerGroupHeartbeatResponse>(what, request);
+        var response = await scene.AskAsync<ConsumerGroupHeartbeatResponse>(what, request);
         if (request.MemberEpoch == 0)
         {
             // Whether a newcomer has its partitions at once depends on how quick the assignor is.
-            answer.Assignment = null;
+            response.Assignment = null;
         }
 
-        return answer;
+        return response;
     }
 
     private static Task DescribeAsync(Scene scene, string what, string group) =>

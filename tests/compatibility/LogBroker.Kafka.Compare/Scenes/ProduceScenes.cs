@@ -94,7 +94,7 @@ internal static class ProduceScenes
         string topic = await scene.Stage.TopicAsync("orders");
         var init = new InitProducerIdRequest { TransactionTimeoutMs = 60_000 };
         var first = await scene.AskUntilAsync<InitProducerIdResponse>(
-            "a producer id", init, answer => (KafkaError)answer.ErrorCode != KafkaError.CoordinatorLoadInProgress);
+            "a producer id", init, response => (KafkaError)response.ErrorCode != KafkaError.CoordinatorLoadInProgress);
         var second = await scene.AskAsync<InitProducerIdResponse>("another one", init);
         await AskAsync(scene, "the first batch", topic, Batches.OfProducer(scene, first.ProducerId, 0, 0));
         await AskAsync(scene, "the second batch", topic, Batches.OfProducer(scene, first.ProducerId, 0, 2));

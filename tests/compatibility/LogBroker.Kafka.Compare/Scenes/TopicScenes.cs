@@ -148,11 +148,11 @@ internal static class TopicScenes
             scene.Stage.Remember(topic.Name);
         }
 
-        var answer = await scene.AskAsync<CreateTopicsResponse>(
+        var response = await scene.AskAsync<CreateTopicsResponse>(
             what, new CreateTopicsRequest { Topics = topics, TimeoutMs = 10_000, ValidateOnly = isTrial });
 
         // The defaults are another scene.
-        foreach (var topic in answer.Topics)
+        foreach (var topic in response.Topics)
         {
             topic.Configs = topic.Configs?.Where(c => c.ConfigSource == OfTopic).ToArray();
         }

@@ -50,14 +50,14 @@ internal sealed class NodeClient : IAsyncDisposable
     /// <exception cref="TimeoutException">No response arrived in time.</exception>
     public static async Task<T> AnswerAsync<T>(Func<Task<T>> ask, TimeSpan deadline)
     {
-        T? answer = default;
+        T? response = default;
         string said = "nothing";
         await Wait.UntilAsync(
             async () =>
             {
                 try
                 {
-                    answer = await ask();
+                    response = await ask();
                     return true;
                 }
                 catch (RpcException e)
@@ -68,7 +68,7 @@ internal sealed class NodeClient : IAsyncDisposable
             },
             deadline,
             () => $"there is an answer, but {said}");
-        return answer!;
+        return response!;
     }
 
     public Task<GetMetadataResponse> GetMetadataAsync(TimeSpan timeout, params string[] topics)

@@ -19,14 +19,14 @@ internal sealed class ClusterOperator(LoadContext context, MembershipTally tally
     /// <exception cref="TimeoutException">The call kept failing.</exception>
     public async Task<T> AskAsync<T>(string what, Func<ClusterAdmin, Task<T>> call)
     {
-        T? answer = default;
+        T? response = default;
         string said = "";
         await Wait.UntilAsync(
             async () =>
             {
                 try
                 {
-                    answer = await call(_client.Cluster);
+                    response = await call(_client.Cluster);
                     return true;
                 }
                 catch (LogBrokerException e)
@@ -39,7 +39,7 @@ internal sealed class ClusterOperator(LoadContext context, MembershipTally tally
             },
             Patience,
             () => $"the cluster takes \"{what}\"; it says {said}");
-        return answer!;
+        return response!;
     }
 
     /// <inheritdoc cref="AskAsync"/>

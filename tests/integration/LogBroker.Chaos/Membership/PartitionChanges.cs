@@ -19,7 +19,7 @@ internal sealed class PartitionChanges(
     public async Task MoveAsync()
     {
         WantedNodes[] first = Wishes(() => Replicas);
-        WantedNodes[] second = random.Next(2) == 0 ? [] : [.. first.Select(wish => wish with { NodeIds = Choose(Replicas) })];
+        WantedNodes[] second = random.Next(2) == 0 ? [] : [.. first.Select(target => target with { NodeIds = Choose(Replicas) })];
         var pause = TimeSpan.FromMilliseconds(random.Next(1000));
         await faults.DuringAsync(async () =>
         {
@@ -39,7 +39,7 @@ internal sealed class PartitionChanges(
         WantedNodes[] resized = Wishes(() => random.Next(1, Cluster.Nodes.Count + 1));
         await faults.DuringAsync(() => ReassignAsync(resized));
         await EndsOnAsync(resized);
-        WantedNodes[] back = [.. resized.Select(wish => wish with { NodeIds = Choose(Replicas) })];
+        WantedNodes[] back = [.. resized.Select(target => target with { NodeIds = Choose(Replicas) })];
         await faults.DuringAsync(() => ReassignAsync(back));
         await EndsOnAsync(back);
     }
@@ -75,15 +75,15 @@ internal sealed class PartitionChanges(
     public async Task CancelWithoutNewNodeAsync()
     {
         var before = await op.PlacementAsync();
-        var wish = ToNewNode(before, random.Next(context.PartitionsCount));
-        int node = wish.NodeIds.Except(before.Of(wish.Partition)).Single();
+        var target = ToNewNode(before, random.Next(context.PartitionsCount));
+        int node = target.NodeIds.Except(before.Of(target.Partition)).Single();
         await ThrottleAsync(SlowBytesPerSecond);
-        await ReassignAsync([wish]);
+        await ReassignAsync([target]);
         note($"kill -9 of node {node}");
         await Cluster.KillAsync(node);
         await op.UntilAsync($"the move waits for node {node}", report => report.IsFromController && report.Moves.Any(move =>
-            Is(move, wish) && (move.HasEnded || (move.State == MoveState.Waiting && Names(move.Reason, node)))));
-        var cancelled = await CancelAsync(before, wish);
+            Is(move, target) && (move.HasEnded || (move.State == MoveState.Waiting && Names(move.Reason, node)))));
+        var cancelled = await CancelAsync(before, target);
         await ThrottleAsync(0);
         if (cancelled is not null)
         {
@@ -97,19 +97,19 @@ internal sealed class PartitionChanges(
         await op.RestAsync();
     }
 
-    private static bool Is(PartitionMove move, WantedNodes wish) => move.Topic == wish.Topic && move.Partition == wish.Partition;
+    private static bool Is(PartitionMove move, WantedNodes target) => move.Topic == target.Topic && move.Partition == target.Partition;
 
     private static bool Names(string reason, int node) => reason.Split(' ', ',', ':', ';', '.').Contains($"{node}");
 
-    private static string Describe(WantedNodes wish) => $"{wish.Topic}/{wish.Partition} to {string.Join(',', wish.NodeIds)}";
+    private static string Describe(WantedNodes target) => $"{target.Topic}/{target.Partition} to {string.Join(',', target.NodeIds)}";
 
     /// <summary>Returns the expected final assignment, or null if the reassignment had completed or the call was a retry.</summary>
-    private async Task<WantedNodes?> CancelAsync(Placement before, WantedNodes wish)
+    private async Task<WantedNodes?> CancelAsync(Placement before, WantedNodes target)
     {
-        string command = $"cancel-moves of {wish.Topic}/{wish.Partition}";
+        string command = $"cancel-moves of {target.Topic}/{target.Partition}";
         note(command);
-        var plan = await op.AskAsync(command, admin => admin.CancelMovesAsync([new TopicPartition(wish.Topic, wish.Partition)]));
-        return plan.Moves.Count == 0 ? null : wish with { NodeIds = before.Of(wish.Partition) };
+        var plan = await op.AskAsync(command, admin => admin.CancelMovesAsync([new TopicPartition(target.Topic, target.Partition)]));
+        return plan.Moves.Count == 0 ? null : target with { NodeIds = before.Of(target.Partition) };
     }
 
     private Task ReassignAsync(WantedNodes[] wishes)
@@ -129,11 +129,11 @@ internal sealed class PartitionChanges(
     {
         await op.RestAsync();
         var after = await op.PlacementAsync();
-        foreach (var wish in wishes)
+        foreach (var target in wishes)
         {
-            if (after.Partitions[new TopicPartition(wish.Topic, wish.Partition)] is var nodes && !nodes.SequenceEqual(wish.NodeIds))
+            if (after.Partitions[new TopicPartition(target.Topic, target.Partition)] is var nodes && !nodes.SequenceEqual(target.NodeIds))
             {
-                context.AddProblem($"all moves have ended; the wish was {Describe(wish)}, and it is on {string.Join(',', nodes)}");
+                context.AddProblem($"all moves have ended; the wish was {Describe(target)}, and it is on {string.Join(',', nodes)}");
             }
         }
     }

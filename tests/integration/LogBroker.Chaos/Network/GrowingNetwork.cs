@@ -10,9 +10,9 @@ namespace LogBroker.Chaos;
 internal sealed class GrowingNetwork(bool servesKafka) : NodeNetwork
 {
     private readonly Lock _gate = new();
-    private readonly Dictionary<int, Plug> _plugs = [];
+    private readonly Dictionary<int, NodePortSet> _plugs = [];
 
-    private Plug[] Plugs
+    private NodePortSet[] Plugs
     {
         get
         {
@@ -74,17 +74,17 @@ internal sealed class GrowingNetwork(bool servesKafka) : NodeNetwork
         }
     }
 
-    private Plug Of(int node)
+    private NodePortSet Of(int node)
     {
         lock (_gate)
         {
-            return _plugs.TryGetValue(node, out var plug) ? plug : _plugs[node] = new Plug(ValveOfDialer);
+            return _plugs.TryGetValue(node, out var plug) ? plug : _plugs[node] = new NodePortSet(ValveOfDialer);
         }
     }
 
     private Valve? ValveOfDialer(int fromPort, int toPort)
     {
-        Plug[] running = [.. Plugs.Where(plug => plug.ProcessId != 0)];
+        NodePortSet[] running = [.. Plugs.Where(plug => plug.ProcessId != 0)];
         int dialer = SocketOwners.DialerOf(fromPort, toPort, running.Select(plug => plug.ProcessId));
         return dialer == 0 ? null : running.FirstOrDefault(plug => plug.ProcessId == dialer)?.Dialed;
     }
@@ -98,11 +98,11 @@ internal sealed class GrowingNetwork(bool servesKafka) : NodeNetwork
     }
 
     /// <summary>The ports of one node, and the valves of all its links.</summary>
-    private sealed class Plug : IAsyncDisposable
+    private sealed class NodePortSet : IAsyncDisposable
     {
         private readonly HeldPorts _ports = new(Enum.GetValues<Port>().Length);
 
-        public Plug(Func<int, int, Valve?> valveOfDialer)
+        public NodePortSet(Func<int, int, Valve?> valveOfDialer)
         {
             int port = _ports.Numbers[(int)Port.Proxy];
             Proxy = new TcpProxy(port, _ports.Numbers[(int)Port.Peer], fromPort => valveOfDialer(fromPort, port));

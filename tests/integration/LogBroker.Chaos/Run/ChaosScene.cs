@@ -11,14 +11,14 @@ internal sealed class ChaosScene : IAsyncDisposable
     private static readonly TimeSpan CatchUpTime = TimeSpan.FromSeconds(60);
 
     private readonly SceneSettings _settings;
-    private readonly ChaosStage _stage;
+    private readonly ChaosEnvironment _stage;
     private readonly bool _ownsStage;
     private readonly CancellationTokenSource _stopWriting = new();
     private readonly CancellationTokenSource _stopReading = new();
     private readonly List<Task> _writing = [];
     private readonly List<Task> _reading = [];
 
-    private ChaosScene(SceneSettings settings, ChaosStage stage, bool ownsStage)
+    private ChaosScene(SceneSettings settings, ChaosEnvironment stage, bool ownsStage)
     {
         _settings = settings;
         _stage = stage;
@@ -50,9 +50,9 @@ internal sealed class ChaosScene : IAsyncDisposable
     /// <summary>Creates the topic, starts the load and waits until it makes progress.</summary>
     /// <param name="settings">The scenario's settings.</param>
     /// <param name="stage">A shared cluster that outlives the scenario; null to start a private one.</param>
-    public static async Task<ChaosScene> StartAsync(SceneSettings settings, ChaosStage? stage = null)
+    public static async Task<ChaosScene> StartAsync(SceneSettings settings, ChaosEnvironment? stage = null)
     {
-        var scene = new ChaosScene(settings, stage ?? await ChaosStage.StartAsync(settings), ownsStage: stage is null);
+        var scene = new ChaosScene(settings, stage ?? await ChaosEnvironment.StartAsync(settings), ownsStage: stage is null);
         try
         {
             await scene.Load.MakeTopicAsync(settings.SegmentBytes, LeaderTime);

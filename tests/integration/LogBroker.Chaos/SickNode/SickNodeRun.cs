@@ -8,7 +8,7 @@ internal static class SickNodeRun
 
     private static readonly TimeSpan SettleTime = TimeSpan.FromSeconds(90);
 
-    private static readonly (string Name, Func<ChaosStage, int, Task> Begin)[] Faults =
+    private static readonly (string Name, Func<ChaosEnvironment, int, Task> Begin)[] Faults =
     [
         ("cut off", (stage, node) => stage.Cluster.Network.IsolateAsync(node)),
         ("disk full", (stage, node) => Task.Run(() => stage.SlowDisk!.Delay(node, SlowDisk.Full))),
@@ -26,7 +26,7 @@ internal static class SickNodeRun
             throw new InvalidOperationException($"--only {only}: the faults are {string.Join("; ", Faults.Select(f => f.Name))}");
         }
 
-        await using var stage = await ChaosStage.StartAsync(
+        await using var stage = await ChaosEnvironment.StartAsync(
             new SceneSettings { Network = new ProxyNetwork { ServesKafka = true }, HasSlowDisk = true, Directory = directory });
         await using var sdk = new SdkFlow(stage.Cluster);
         await using var kafka = new KafkaFlow(stage.Cluster);
@@ -58,7 +58,7 @@ internal static class SickNodeRun
     private static string PauseOf(RecordFlow flow) =>
         FormattableString.Invariant($"paused {flow.LongestPause.TotalSeconds:0.0} s, of {flow.PauseMax.TotalSeconds} s allowed");
 
-    private static async Task ReplaceDiskAsync(ChaosStage stage, int node)
+    private static async Task ReplaceDiskAsync(ChaosEnvironment stage, int node)
     {
         await stage.Cluster.WipeAsync(node);
         await stage.Cluster.Network.IsolateAsync(node);

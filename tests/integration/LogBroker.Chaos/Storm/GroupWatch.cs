@@ -93,7 +93,7 @@ internal sealed class GroupWatch(StormScene scene)
         foreach (var member in described.Members)
         {
             _epochs[member.MemberId] = Math.Max(member.Epoch, _epochs.GetValueOrDefault(member.MemberId));
-            scene.History.Add(new GroupEvent(askedNs, MemberOrder.NumberOf(member.ClientId), GroupEventKind.Heard)
+            scene.History.Add(new GroupEvent(askedNs, MemberArguments.NumberOf(member.ClientId), GroupEventKind.Heard)
             {
                 InvokedNs = askedNs - (long)member.Silence.TotalNanoseconds,
             });
@@ -128,8 +128,8 @@ internal sealed class GroupWatch(StormScene scene)
         try
         {
             await using var node = new NodeClient(scene.Cluster.Network.ClientAddress(described.CoordinatorNodeId));
-            var answer = await node.CommitOffsetsAsync(request, CallTime);
-            if (answer.Offsets[0].Error is { Code: not 0 } error)
+            var response = await node.CommitOffsetsAsync(request, CallTime);
+            if (response.Offsets[0].Error is { Code: not 0 } error)
             {
                 Count(error.Details.Select(d => d.Unpack<Google.Rpc.ErrorInfo>().Reason).FirstOrDefault("?"));
             }

@@ -12,14 +12,14 @@ internal sealed class KafkaMember
     private const int PauseMsMax = 30;
     private static readonly TimeSpan PollTime = TimeSpan.FromMilliseconds(50);
 
-    private readonly MemberVoice _voice;
+    private readonly MemberReporter _voice;
     private readonly ConsumerConfig _config;
     private readonly string _topic;
     private readonly Random _random;
     private readonly Dictionary<int, long> _ends = [];
     private int _uncommitted;
 
-    public KafkaMember(MemberOrder order, MemberVoice voice)
+    public KafkaMember(MemberArguments order, MemberReporter voice)
     {
         _voice = voice;
         _topic = order.Topic;

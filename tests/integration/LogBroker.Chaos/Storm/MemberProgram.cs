@@ -6,7 +6,7 @@ namespace LogBroker.Chaos;
 internal static class MemberProgram
 {
     /// <summary>Runs until stopped and returns the exit code.</summary>
-    /// <param name="words">Those of <see cref="MemberOrder.Words"/>.</param>
+    /// <param name="words">Those of <see cref="MemberArguments.Words"/>.</param>
     public static async Task<int> RunAsync(string[] words)
     {
         using var stop = new CancellationTokenSource();
@@ -21,8 +21,8 @@ internal static class MemberProgram
             Console.OpenStandardInput().ReadByte();
             stop.Cancel();
         });
-        var order = MemberOrder.Parse(words);
-        var voice = new MemberVoice();
+        var order = MemberArguments.Parse(words);
+        var voice = new MemberReporter();
         _ = Task.Run(() => voice.PulseAsync(TimeSpan.FromSeconds(order.SessionSeconds)));
         if (order.Kind is MemberKind.SdkAuto or MemberKind.SdkManual)
         {

@@ -7,14 +7,14 @@ internal sealed class StormMember
 {
     private const int BatchMax = 40;
 
-    private readonly MemberVoice _voice;
+    private readonly MemberReporter _voice;
     private readonly Dictionary<int, long> _committed = [];
     private readonly ConsumerOptions _options;
     private readonly string _servers;
     private readonly string _clientId;
     private readonly Random _random;
 
-    private StormMember(MemberOrder order, MemberVoice voice)
+    private StormMember(MemberArguments order, MemberReporter voice)
     {
         _voice = voice;
         _servers = order.Servers;
@@ -35,7 +35,7 @@ internal sealed class StormMember
     }
 
     /// <summary>Runs until stopped.</summary>
-    public static Task RunAsync(MemberOrder order, MemberVoice voice, CancellationToken stop) =>
+    public static Task RunAsync(MemberArguments order, MemberReporter voice, CancellationToken stop) =>
         new StormMember(order, voice).ConsumeAsync(stop);
 
     private async Task ConsumeAsync(CancellationToken stop)

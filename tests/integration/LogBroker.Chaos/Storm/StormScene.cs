@@ -96,7 +96,7 @@ internal sealed class StormScene : IAsyncDisposable
         int id = ++_lastMember;
         var kind = Settings.MemberKinds[id % Settings.MemberKinds.Count];
         string servers = kind is MemberKind.SdkAuto or MemberKind.SdkManual ? Cluster.Servers : Cluster.KafkaServers;
-        var order = new MemberOrder(kind, servers, Group, Topic, Settings.SessionSeconds, Settings.Seed + id, id);
+        var order = new MemberArguments(kind, servers, Group, Topic, Settings.SessionSeconds, Settings.Seed + id, id);
         var process = NodeProcess.Start(
             [Programs.Chaos, .. order.Words],
             new Dictionary<string, string>(),

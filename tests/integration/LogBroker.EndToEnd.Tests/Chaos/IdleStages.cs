@@ -9,10 +9,10 @@ namespace LogBroker.EndToEnd.Tests;
 public sealed class IdleStages : IAsyncDisposable
 {
     private static readonly Lock Gate = new();
-    private static readonly List<ChaosStage> Idle = [];
+    private static readonly List<ChaosEnvironment> Idle = [];
 
     /// <summary>One that suits, or a new one.</summary>
-    internal static async Task<ChaosStage> TakeAsync(SceneSettings settings)
+    internal static async Task<ChaosEnvironment> TakeAsync(SceneSettings settings)
     {
         lock (Gate)
         {
@@ -23,11 +23,11 @@ public sealed class IdleStages : IAsyncDisposable
             }
         }
 
-        return await ChaosStage.StartAsync(settings);
+        return await ChaosEnvironment.StartAsync(settings);
     }
 
     /// <summary>Only a scene that ended well gives its stage back.</summary>
-    internal static void GiveBack(ChaosStage stage)
+    internal static void GiveBack(ChaosEnvironment stage)
     {
         lock (Gate)
         {

@@ -52,9 +52,9 @@ public sealed class KilledNodesTests
         var value = new RecordValue(102, 0);
         using var builder = new BatchBuilder(Limits.BatchBytesMax);
         Assert.True(builder.TryAppend(0, ValueCoding.Key(value), ValueCoding.Value(value)));
-        var answer = await client.ProduceAsync(
+        var response = await client.ProduceAsync(
             new ProduceBatch { Topic = scene.Topic, Records = ByteString.CopyFrom(builder.Finish().Span) }, TimeSpan.FromSeconds(10));
-        Assert.Equal("NOT_LEADER", TestClient.Explain(answer.Error).Reason);
+        Assert.Equal("NOT_LEADER", TestClient.Explain(response.Error).Reason);
     }
 
     // Until the survivor has noticed, the outcome is unknown; from then on the refusal is definite. Acknowledged is nothing.

@@ -75,7 +75,7 @@ internal static class SceneTest
     }
 
     private static async Task PlayAsync(
-        SceneSettings settings, ChaosStage stage, int faults, int leaderChanges, Func<ChaosScene, Task> script)
+        SceneSettings settings, ChaosEnvironment stage, int faults, int leaderChanges, Func<ChaosScene, Task> script)
     {
         await using var scene = await ChaosScene.StartAsync(settings, stage);
         try

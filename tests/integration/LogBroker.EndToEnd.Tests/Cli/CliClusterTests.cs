@@ -208,7 +208,7 @@ public sealed class CliClusterTests : IAsyncLifetime
 
     private static LogBroker.Metadata.ClusterDescription Deaf(LogBroker.Metadata.ClusterDescription cluster) => cluster with
     {
-        Nodes = [.. cluster.Nodes.Select(n => n.Node.Value == 2 ? n with { IsHeard = false, SilentMs = 3_000 } : n)],
+        Nodes = [.. cluster.Nodes.Select(n => n.Node.Value == 2 ? n with { IsReachable = false, SilentMs = 3_000 } : n)],
     };
 
     private Task<CliRun> Run(params string[] args) => RunAt([1], args);

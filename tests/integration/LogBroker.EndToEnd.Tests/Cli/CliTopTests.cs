@@ -18,7 +18,7 @@ public sealed partial class CliTopTests(CliBroker broker)
         double? Look(params long[] ends)
         {
             time.Advance(TimeSpan.FromSeconds(2));
-            growth.BeginLook();
+            growth.BeginSample();
             return growth.PerSecond(ends.Select((end, partition) => (("t", "", partition), end)));
         }
 

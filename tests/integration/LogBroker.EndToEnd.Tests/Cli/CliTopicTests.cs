@@ -57,10 +57,10 @@ public sealed class CliTopicTests(CliBroker broker)
     [InlineData("yes\n", 0, "deleted 1 topic")]
     [InlineData("n\n", 1, "nothing was changed")]
     [InlineData("", 1, "nothing was changed")]
-    public async Task On_a_terminal_it_asks(string answer, int exitCode, string words)
+    public async Task On_a_terminal_it_asks(string response, int exitCode, string words)
     {
         string topic = await broker.NewTopic();
-        CliRun run = await CliRun.With(["topic", "delete", topic], answer, isTerminal: true, environment: broker.Environment);
+        CliRun run = await CliRun.With(["topic", "delete", topic], response, isTerminal: true, environment: broker.Environment);
         Assert.Equal(exitCode, run.ExitCode);
         Assert.Contains($"delete topic {topic} permanently? [y/N]", run.Error);
         Assert.Contains(words, run.Error);

@@ -125,7 +125,7 @@ public sealed class CliUsageTests
     [Theory]
     [InlineData("HTTP/1.1 400 Bad Request\r\n\r\n")]
     [InlineData("")]
-    public async Task A_server_that_is_no_broker_is_named_and_nothing_is_to_be_reported(string answer)
+    public async Task A_server_that_is_no_broker_is_named_and_nothing_is_to_be_reported(string response)
     {
         using var listener = new TcpListener(IPAddress.Loopback, 0);
         listener.Start();
@@ -138,14 +138,14 @@ public sealed class CliUsageTests
             if (await Task.WhenAny(running, accepting) == accepting)
             {
                 clients.Add(await accepting);
-                await clients[^1].GetStream().WriteAsync(Encoding.ASCII.GetBytes(answer), TestContext.Current.CancellationToken);
+                await clients[^1].GetStream().WriteAsync(Encoding.ASCII.GetBytes(response), TestContext.Current.CancellationToken);
             }
         }
 
         CliRun run = await running;
         clients.ForEach(static c => c.Dispose());
         string silent = $"logbroker: {address} did not respond in time\n";
-        string[] said = answer.Length > 0
+        string[] said = response.Length > 0
             ? [silent, $"logbroker: {address} does not speak gRPC\n", $"logbroker: cannot reach {address}: "]
             : [silent];
         Assert.Contains(said, s => run.Error.StartsWith(s, StringComparison.Ordinal));

@@ -23,10 +23,10 @@ public sealed class ClusterHealthTests
     [InlineData(4, "4 replicas survives the failure of only 1 node: orders/0")]
     public void What_an_even_number_of_replicas_survives_is_noted(int replicas, string expected)
     {
-        NodeAnswer[] answers = Sayings.Healthy;
+        NodeReport[] responses = Sayings.Healthy;
         ClusterPartition even = Sayings.Led("orders", 0, 1) with { ReplicaNodeIds = [.. Enumerable.Range(1, replicas)] };
-        answers[0] = Sayings.Answer(1, Sayings.Three, [Sayings.Metadata(1), even]);
-        ClusterHealth health = Sayings.HealthOf(answers);
+        responses[0] = Sayings.Answer(1, Sayings.Three, [Sayings.Metadata(1), even]);
+        ClusterHealth health = Sayings.HealthOf(responses);
         Assert.EndsWith(expected, health.Summary, StringComparison.Ordinal);
         Assert.Equal(ExitCode.Ok, health.Exit);
     }
@@ -34,9 +34,9 @@ public sealed class ClusterHealthTests
     [Fact]
     public void An_open_port_is_named_and_is_no_problem()
     {
-        NodeAnswer[] answers = Sayings.Healthy;
-        answers[1] = answers[1] with { Status = answers[1].Status with { OpenPorts = ["gRPC has no TLS"] } };
-        ClusterView view = ClusterMerge.Merge(answers, []);
+        NodeReport[] responses = Sayings.Healthy;
+        responses[1] = responses[1] with { Status = responses[1].Status with { OpenPorts = ["gRPC has no TLS"] } };
+        ClusterView view = ClusterMerge.Merge(responses, []);
         Assert.Equal([(2, "gRPC has no TLS")], ClusterRecords.OpenPorts(view));
         Assert.Equal(ExitCode.Ok, ClusterHealth.Of(view).Exit);
     }
@@ -44,10 +44,11 @@ public sealed class ClusterHealthTests
     [Fact]
     public void A_removed_node_that_still_answers_has_no_say()
     {
-        NodeAnswer[] answers = Sayings.Healthy;
-        answers[0] = answers[0] with { Nodes = answers[0].Nodes with { Nodes = [Sayings.Node(1), Sayings.Node(2)], RemovedNodeIds = [3] } };
-        answers[2] = Sayings.Answer(3, [Sayings.Node(1, NodeState.Silent, 900), Sayings.Node(3)], [Sayings.Led("orders", 0, 3)]);
-        Assert.Equal("healthy: 2 nodes, 1 topic, 2 partitions, all with a leader and in sync", Sayings.HealthOf(answers).Summary);
+        NodeReport[] responses = Sayings.Healthy;
+        responses[0] =
+            responses[0] with { Nodes = responses[0].Nodes with { Nodes = [Sayings.Node(1), Sayings.Node(2)], RemovedNodeIds = [3] } };
+        responses[2] = Sayings.Answer(3, [Sayings.Node(1, NodeState.Silent, 900), Sayings.Node(3)], [Sayings.Led("orders", 0, 3)]);
+        Assert.Equal("healthy: 2 nodes, 1 topic, 2 partitions, all with a leader and in sync", Sayings.HealthOf(responses).Summary);
     }
 
     [Fact]
@@ -184,15 +185,15 @@ public sealed class ClusterHealthTests
     [Fact]
     public void A_full_disk_is_told_by_its_node_and_what_a_node_sees_of_the_cluster_is_not_told_twice()
     {
-        NodeAnswer[] answers = Sayings.Healthy;
-        answers[1] = Sayings.Answer(
+        NodeReport[] responses = Sayings.Healthy;
+        responses[1] = Sayings.Answer(
             2,
             Sayings.Three,
-            [.. answers[1].Partitions],
+            [.. responses[1].Partitions],
             Sayings.Cluster,
             new ClusterProblem("the disk is full", "logbroker cluster nodes") { IsOfNode = true, IsCritical = true },
             new ClusterProblem("node 3 cannot be heard", "logbroker cluster nodes"));
-        ClusterHealth health = Sayings.HealthOf(answers);
+        ClusterHealth health = Sayings.HealthOf(responses);
         Assert.Equal("node 2: the disk is full; see: logbroker cluster nodes", health.Summary);
         Assert.Equal(ExitCode.CheckCritical, health.Exit);
         Assert.Single(health.Findings);
@@ -201,8 +202,8 @@ public sealed class ClusterHealthTests
     [Fact]
     public void What_is_whole_may_have_a_disk_that_is_nearly_full()
     {
-        Assert.True(DevUpCommand.IsWhole(ClusterMerge.Merge(Sayings.Healthy, []), 3));
-        Assert.False(DevUpCommand.IsWhole(ClusterMerge.Merge(Sayings.Healthy[..2], [Sayings.Silence(3)]), 3));
-        Assert.False(DevUpCommand.IsWhole(ClusterMerge.Merge(Sayings.Healthy, []), 4));
+        Assert.True(DevUpCommand.IsReady(ClusterMerge.Merge(Sayings.Healthy, []), 3));
+        Assert.False(DevUpCommand.IsReady(ClusterMerge.Merge(Sayings.Healthy[..2], [Sayings.Silence(3)]), 3));
+        Assert.False(DevUpCommand.IsReady(ClusterMerge.Merge(Sayings.Healthy, []), 4));
     }
 }

@@ -108,7 +108,7 @@ public sealed class ClusterMergeTests
     [Fact]
     public void One_node_asked_by_two_names_is_one_node()
     {
-        NodeAnswer first = Sayings.Healthy[0];
+        NodeReport first = Sayings.Healthy[0];
         ClusterView view = ClusterMerge.Merge([first, first with { Server = "localhost:7001" }], []);
         Assert.Equal(1, view.NodesAnswering);
         Assert.Equal(3, view.Nodes.Count);
@@ -139,7 +139,7 @@ public sealed class ClusterMergeTests
         NodeDescription[] nodes = [Sayings.Node(1), Sayings.Node(2) with { DirectoryId = "" }];
         ClusterView two = ClusterMerge.Merge([Sayings.Answer(1, nodes, []), Sayings.Answer(2, nodes, [])], []);
         Assert.Equal([true, false], two.Nodes.Select(n => n.HasJoined));
-        Assert.False(DevUpCommand.IsWhole(two, 2));
+        Assert.False(DevUpCommand.IsReady(two, 2));
         Assert.True(ClusterMerge.Merge([Sayings.Answer(1, [Sayings.Node(1) with { DirectoryId = "" }], [])], []).Nodes[0].HasJoined);
     }
 

@@ -50,7 +50,7 @@ internal static class Sayings
         : Followed(ClusterView.MetadataTopic, 0, leader);
 
     /// <summary>The words of a node.</summary>
-    public static NodeAnswer Answer(
+    public static NodeReport Answer(
         int self,
         NodeDescription[] nodes,
         ClusterPartition[] partitions,
@@ -82,7 +82,7 @@ internal static class Sayings
     public static NodeSilence Silence(int node, string reason = "Connection refused") => new($"127.0.0.1:{7000 + node}", reason);
 
     /// <summary>Three nodes, orders/0 led by node 1 and orders/1 by node 2, all well.</summary>
-    public static NodeAnswer[] Healthy =>
+    public static NodeReport[] Healthy =>
     [
         Answer(1, Three, [Metadata(1), Led("orders", 0, 1), Followed("orders", 1, 2)]),
         Answer(2, Three, [Metadata(2), Followed("orders", 0, 1), Led("orders", 1, 2)]),
@@ -90,6 +90,6 @@ internal static class Sayings
     ];
 
     /// <summary>Merged and judged.</summary>
-    public static ClusterHealth HealthOf(IReadOnlyList<NodeAnswer> answers, params NodeSilence[] silences) =>
-        ClusterHealth.Of(ClusterMerge.Merge(answers, silences));
+    public static ClusterHealth HealthOf(IReadOnlyList<NodeReport> responses, params NodeSilence[] silences) =>
+        ClusterHealth.Of(ClusterMerge.Merge(responses, silences));
 }

@@ -34,7 +34,7 @@ public sealed class SafeToStopTests
         Assert.Equal((int)ExitCode.NotFound, (await cluster.RunAsync("cluster safe-to-stop 7")).ExitCode);
 
         await cluster.KillAsync(2);
-        await cluster.UntilAsync(0, answer => answer.Brokers.Length == 2);
+        await cluster.UntilAsync(0, response => response.Brokers.Length == 2);
         CliRun refused = await cluster.RunAsync("cluster safe-to-stop 1 -o json");
         Assert.Equal((int)ExitCode.CheckWarning, refused.ExitCode);
         Assert.Contains("__cluster_metadata/0", refused.Output, StringComparison.Ordinal);

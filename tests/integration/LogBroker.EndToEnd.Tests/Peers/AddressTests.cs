@@ -23,7 +23,7 @@ public sealed class AddressTests
         // The moved node leads, so the others must fetch from its new address.
         (await cluster.RunAsync("cluster drain 1")).MustSucceed();
         await cluster.KillAsync(1);
-        await cluster.UntilAsync(0, answer => answer.Topics[0].Partitions is [{ LeaderId: 3 }], "t");
+        await cluster.UntilAsync(0, response => response.Topics[0].Partitions is [{ LeaderId: 3 }], "t");
         (await cluster.RunAsync("produce t", "kept\n")).MustSucceed();
 
         await Task.WhenAll(cluster.KillAsync(0), cluster.KillAsync(2));
@@ -65,7 +65,7 @@ public sealed class AddressTests
         await cluster.KillAsync(2);
         cluster.Flags = [];
         await cluster.StartAsync(2);
-        await cluster.UntilAsync(0, answer => answer.Brokers.Any(b => $"{b.Host}:{b.Port}" == cluster.Nodes[2]!.KafkaAddress));
+        await cluster.UntilAsync(0, response => response.Brokers.Any(b => $"{b.Host}:{b.Port}" == cluster.Nodes[2]!.KafkaAddress));
         Assert.Equal(kafka[..2], await BrokersAsync());
         Assert.Equal([grpc[0], grpc[1], ""], (await client.Cluster.ListNodesAsync(grpc[0])).Nodes.Select(node => node.Address));
     }

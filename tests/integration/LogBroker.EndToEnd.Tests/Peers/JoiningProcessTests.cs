@@ -135,8 +135,8 @@ public sealed class JoiningProcessTests : IAsyncDisposable
         return Wait.UntilAsync(
             async () =>
             {
-                using HttpResponseMessage answer = await _http.GetAsync(_nodes[node]!.HttpUri("/healthz/ready"));
-                return isIt(text = (await answer.Content.ReadAsStringAsync()).Trim());
+                using HttpResponseMessage response = await _http.GetAsync(_nodes[node]!.HttpUri("/healthz/ready"));
+                return isIt(text = (await response.Content.ReadAsStringAsync()).Trim());
             },
             WaitMax,
             () => $"node {node} answers: {text}");

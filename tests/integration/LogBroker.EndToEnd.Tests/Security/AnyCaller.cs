@@ -30,8 +30,9 @@ internal sealed partial class AnyCaller : IAsyncDisposable
 
     public async Task<CallOutcome> GetAsync(string path)
     {
-        using HttpResponseMessage answer = await _http.GetAsync(path);
-        return new(answer.StatusCode is HttpStatusCode.Unauthorized or HttpStatusCode.Forbidden, await answer.Content.ReadAsStringAsync());
+        using HttpResponseMessage response = await _http.GetAsync(path);
+        return new(response.StatusCode is HttpStatusCode.Unauthorized or HttpStatusCode.Forbidden,
+            await response.Content.ReadAsStringAsync());
     }
 
     /// <summary>On the wire every call is a stream in both directions. Reads to the status, where there is an end.</summary>

@@ -51,7 +51,7 @@ public sealed class ConsoleSessionTests(SecuredServer secured)
 
     private static async Task<HttpStatusCode> StatusAsync(HttpClient http, string call)
     {
-        using HttpResponseMessage answer = await http.GetAsync("/console/api/" + call, Cancellation);
-        return answer.StatusCode;
+        using HttpResponseMessage response = await http.GetAsync("/console/api/" + call, Cancellation);
+        return response.StatusCode;
     }
 }

@@ -93,8 +93,8 @@ public sealed class KafkaAccessTests(SecuredServer secured)
         foreach (string clientId in (string[])["fast", "slow"])
         {
             kafka.ClientId = clientId;
-            ProduceResponse answer = await kafka.AskAsync<ProduceResponse>(new ProduceRequest { Acks = 1 }, 9);
-            Assert.Equal(clientId == "slow", answer.ThrottleTimeMs > 0);
+            ProduceResponse response = await kafka.AskAsync<ProduceResponse>(new ProduceRequest { Acks = 1 }, 9);
+            Assert.Equal(clientId == "slow", response.ThrottleTimeMs > 0);
         }
     }
 

@@ -56,14 +56,14 @@ public sealed class PasswordTests(SecuredServer secured)
         await secured.UserAsync("mistyped");
         await using KafkaConnection kafka = await secured.KafkaAsync();
         long began = Stopwatch.GetTimestamp();
-        SaslAuthenticateResponse answer = await SecuredServer.SaslAsync(kafka, "PLAIN", $"\0{user}\0{Password}!");
+        SaslAuthenticateResponse response = await SecuredServer.SaslAsync(kafka, "PLAIN", $"\0{user}\0{Password}!");
 
         Assert.InRange(Stopwatch.GetElapsedTime(began).TotalMilliseconds, 90, double.MaxValue);
-        Assert.Equal((58, "the user name or the password is wrong"), (answer.ErrorCode, answer.ErrorMessage));
+        Assert.Equal((58, "the user name or the password is wrong"), (response.ErrorCode, response.ErrorMessage));
         Assert.Null(await kafka.ReceiveFrameAsync());
         await using LogBrokerClient client = secured.Client(Credentials.Password(user, Password + "!"));
         var refused = await Assert.ThrowsAnyAsync<LogBrokerException>(async () => await client.Access.WhoAmIAsync());
-        Assert.Contains(answer.ErrorMessage!, refused.Message, StringComparison.Ordinal);
+        Assert.Contains(response.ErrorMessage!, refused.Message, StringComparison.Ordinal);
         await secured.LoggedAsync("grpc port", cause, user);
     }
 
@@ -77,8 +77,8 @@ public sealed class PasswordTests(SecuredServer secured)
         {
             using var request = new HttpRequestMessage(HttpMethod.Get, "/metrics");
             request.Headers.TryAddWithoutValidation("authorization", header);
-            using HttpResponseMessage answer = await http.SendAsync(request);
-            Assert.Equal(header == headers[0] ? HttpStatusCode.Forbidden : HttpStatusCode.Unauthorized, answer.StatusCode);
+            using HttpResponseMessage response = await http.SendAsync(request);
+            Assert.Equal(header == headers[0] ? HttpStatusCode.Forbidden : HttpStatusCode.Unauthorized, response.StatusCode);
         }
     }
 

@@ -36,7 +36,7 @@ public sealed class QuotaTests(SecuredServer secured)
         Assert.Equal(1, (await other.ProduceAsync("k", "passes")).Offset);
 
         await secured.Admin.Access.DeleteQuotaAsync(new(user), QuotaKeys.ProducerByteRate);
-        IEnumerable<long> offsets = (await waiting).Select(answer => answer.Responses[0].PartitionResponses[0].BaseOffset);
+        IEnumerable<long> offsets = (await waiting).Select(response => response.Responses[0].PartitionResponses[0].BaseOffset);
         Assert.Equal([2, 3, 4], offsets.Append((await third).Offset).Order());
     }
 

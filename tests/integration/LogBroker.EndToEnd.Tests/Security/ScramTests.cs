@@ -21,8 +21,8 @@ public sealed class ScramTests
     [Fact]
     public async Task The_example_of_the_RFC()
     {
-        (string answer, Proof? proof) = await FinishAsync($"c=biws,r={Own}{Servers},p=dHzbZapWIk4jUhN+Ute9ytag9zjfMHgsqmmiz7AndVQ=");
-        Assert.Equal(("v=6rriTRBi23WpRR/wtup+mMhUZUn/dB5nLTJRsjl95G4=", "User:user"), (answer, proof!.Identity!.Principal));
+        (string response, Proof? proof) = await FinishAsync($"c=biws,r={Own}{Servers},p=dHzbZapWIk4jUhN+Ute9ytag9zjfMHgsqmmiz7AndVQ=");
+        Assert.Equal(("v=6rriTRBi23WpRR/wtup+mMhUZUn/dB5nLTJRsjl95G4=", "User:user"), (response, proof!.Identity!.Principal));
     }
 
     /// <summary>Nonce and header are checked (redpanda #3015), and old librdkafka may double its part (kcat #462).</summary>

@@ -17,11 +17,11 @@ public sealed class TlsTests(SecuredServer secured)
     [Theory]
     [InlineData(SslProtocols.Tls12)]
     [InlineData(SslProtocols.Tls13)]
-    public Task Every_door_speaks(SslProtocols version) => Assert.AllAsync(Doors, async door =>
+    public Task Every_door_speaks(SslProtocols version) => Assert.AllAsync(Doors, async listener =>
     {
         SslClientAuthenticationOptions tls = secured.Tls();
         tls.EnabledSslProtocols = version;
-        await using SslStream stream = await SecuredServer.ConnectAsync(secured.Server.Ready.Fields[door], tls);
+        await using SslStream stream = await SecuredServer.ConnectAsync(secured.Server.Ready.Fields[listener], tls);
         Assert.Equal(version, stream.SslProtocol);
     });
 
@@ -43,9 +43,9 @@ public sealed class TlsTests(SecuredServer secured)
         };
 
         using HttpClient http = secured.Http(bad);
-        using HttpResponseMessage answer = await http.GetAsync("/metrics");
-        Assert.Equal(HttpStatusCode.Unauthorized, answer.StatusCode);
-        Assert.Contains(fault, await answer.Content.ReadAsStringAsync(), StringComparison.Ordinal);
+        using HttpResponseMessage response = await http.GetAsync("/metrics");
+        Assert.Equal(HttpStatusCode.Unauthorized, response.StatusCode);
+        Assert.Contains(fault, await response.Content.ReadAsStringAsync(), StringComparison.Ordinal);
         await using KafkaConnection kafka = await secured.KafkaAsync(bad);
         await Assert.ThrowsAsync<EndOfStreamException>(() => kafka.AskAsync<MetadataResponse>(new MetadataRequest(), 12));
         await secured.LoggedAsync("kafka port", fault);
@@ -60,11 +60,11 @@ public sealed class TlsTests(SecuredServer secured)
     }
 
     [Fact]
-    public Task Plaintext_on_a_port_with_TLS_is_named() => Assert.AllAsync(Doors, async door =>
+    public Task Plaintext_on_a_port_with_TLS_is_named() => Assert.AllAsync(Doors, async listener =>
     {
-        await using NetworkStream stream = await SecuredServer.ConnectAsync(secured.Server.Ready.Fields[door]);
+        await using NetworkStream stream = await SecuredServer.ConnectAsync(secured.Server.Ready.Fields[listener]);
         await stream.WriteAsync("GET / HTTP/1.1\r\n\r\n"u8.ToArray());
-        await secured.LoggedAsync($"{door} port", "it speaks plaintext");
+        await secured.LoggedAsync($"{listener} port", "it speaks plaintext");
     });
 
     [Fact]
@@ -72,17 +72,18 @@ public sealed class TlsTests(SecuredServer secured)
     {
         await using ServerProcess plain = await ServerProcess.StartAsync();
         await Assert.AllAsync(
-            Doors, door => Assert.ThrowsAsync<IOException>(() => SecuredServer.ConnectAsync(plain.Ready.Fields[door], secured.Tls())));
+            Doors, listener =>
+                Assert.ThrowsAsync<IOException>(() => SecuredServer.ConnectAsync(plain.Ready.Fields[listener], secured.Tls())));
         await Wait.UntilAsync(() => plain.ErrorLines.Count(line => line.Contains("speaks TLS", StringComparison.Ordinal)) == 3);
     }
 
     [Fact]
-    public Task Half_a_handshake_is_ended_and_holds_nobody_up() => Task.WhenAll(Doors.Select(async door =>
+    public Task Half_a_handshake_is_ended_and_holds_nobody_up() => Task.WhenAll(Doors.Select(async listener =>
     {
-        await using NetworkStream stream = await SecuredServer.ConnectAsync(secured.Server.Ready.Fields[door]);
+        await using NetworkStream stream = await SecuredServer.ConnectAsync(secured.Server.Ready.Fields[listener]);
         await stream.WriteAsync(new byte[] { 0x16, 0x03, 0x01, 0x02, 0x00, 0x01 });
-        await using SslStream other = await SecuredServer.ConnectAsync(secured.Server.Ready.Fields[door], secured.Tls());
+        await using SslStream other = await SecuredServer.ConnectAsync(secured.Server.Ready.Fields[listener], secured.Tls());
         Assert.Equal(0, await stream.ReadAsync(new byte[1]).AsTask().WaitAsync(TestClient.CallTime));
-        await secured.LoggedAsync($"{door} port", "handshake was not completed");
+        await secured.LoggedAsync($"{listener} port", "handshake was not completed");
     }));
 }

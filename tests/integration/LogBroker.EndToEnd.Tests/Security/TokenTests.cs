@@ -107,7 +107,7 @@ public sealed class TokenTests(SecuredServer secured)
     {
         using HttpClient http = secured.Http();
         http.DefaultRequestHeaders.Authorization = new("Bearer", token);
-        using HttpResponseMessage answer = await http.GetAsync("/");
-        return answer.StatusCode;
+        using HttpResponseMessage response = await http.GetAsync("/");
+        return response.StatusCode;
     }
 }

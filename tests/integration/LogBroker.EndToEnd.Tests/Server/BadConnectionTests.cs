@@ -45,9 +45,9 @@ public sealed class BadConnectionTests(ServerFixture fixture) : IAsyncDisposable
     [Fact]
     public async Task Input21_compressed_messages_are_refused()
     {
-        using var answer = await PostAsync("/logbroker.v1.Topics/ListTopics", new byte[] { 1, 0, 0, 0, 0 }, "gzip");
-        Assert.Equal("12", Assert.Single(answer.Headers.GetValues("grpc-status")));
-        Assert.Equal("identity", Assert.Single(answer.Headers.GetValues("grpc-accept-encoding")));
+        using var response = await PostAsync("/logbroker.v1.Topics/ListTopics", new byte[] { 1, 0, 0, 0, 0 }, "gzip");
+        Assert.Equal("12", Assert.Single(response.Headers.GetValues("grpc-status")));
+        Assert.Equal("identity", Assert.Single(response.Headers.GetValues("grpc-accept-encoding")));
     }
 
     [Fact]
@@ -55,8 +55,8 @@ public sealed class BadConnectionTests(ServerFixture fixture) : IAsyncDisposable
     {
         long before = await WorkingSetAsync();
         byte[] prefix = [0, 0xFF, 0xFF, 0xFF, 0xFF];
-        using var answer = await PostAsync("/logbroker.v1.Topics/ListTopics", prefix, null);
-        Assert.Equal("8", Status(answer));
+        using var response = await PostAsync("/logbroker.v1.Topics/ListTopics", prefix, null);
+        Assert.Equal("8", Status(response));
         Assert.True(await WorkingSetAsync() - before < 256L << 20);
         await StillServesAsync();
     }
@@ -66,8 +66,8 @@ public sealed class BadConnectionTests(ServerFixture fixture) : IAsyncDisposable
     {
         byte[] request = new byte[5 + 10];
         BinaryPrimitives.WriteInt32BigEndian(request.AsSpan(1), 100);
-        using var answer = await PostAsync("/logbroker.v1.Topics/ListTopics", request, null);
-        Assert.NotEqual("0", Status(answer));
+        using var response = await PostAsync("/logbroker.v1.Topics/ListTopics", request, null);
+        Assert.NotEqual("0", Status(response));
         await StillServesAsync();
     }
 
@@ -85,8 +85,8 @@ public sealed class BadConnectionTests(ServerFixture fixture) : IAsyncDisposable
 
             try
             {
-                using var answer = await http.SendAsync(request);
-                Assert.NotEqual(HttpStatusCode.OK, answer.StatusCode);
+                using var response = await http.SendAsync(request);
+                Assert.NotEqual(HttpStatusCode.OK, response.StatusCode);
             }
             catch (HttpRequestException)
             {
@@ -99,10 +99,10 @@ public sealed class BadConnectionTests(ServerFixture fixture) : IAsyncDisposable
 
     public async ValueTask DisposeAsync() => await _client.DisposeAsync();
 
-    private static string Status(HttpResponseMessage answer) =>
-        answer.Headers.TryGetValues("grpc-status", out var early)
+    private static string Status(HttpResponseMessage response) =>
+        response.Headers.TryGetValues("grpc-status", out var early)
             ? early.Single()
-            : answer.TrailingHeaders.GetValues("grpc-status").Single();
+            : response.TrailingHeaders.GetValues("grpc-status").Single();
 
     private static async Task ClosesAsync(string address, byte[] bytes)
     {

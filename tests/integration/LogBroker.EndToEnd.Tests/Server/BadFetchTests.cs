@@ -117,11 +117,11 @@ public sealed class BadFetchTests(ServerFixture fixture) : IAsyncDisposable
             request.Partitions.Add(new FetchPartition { Topic = topic, Partition = partition });
         }
 
-        var answer = await _client.CallAsync(BrokerMethods.Fetch, request);
-        Assert.Equal([2, 7, 0], answer.Partitions.Select(p => p.Partition));
-        Assert.Equal("p2", TestClient.Records(answer.Partitions[0].Batches).Single().Value);
-        Assert.Equal("UNKNOWN_TOPIC_OR_PARTITION", TestClient.Explain(answer.Partitions[1].Error).Reason);
-        Assert.Equal("p0", TestClient.Records(answer.Partitions[2].Batches).Single().Value);
+        var response = await _client.CallAsync(BrokerMethods.Fetch, request);
+        Assert.Equal([2, 7, 0], response.Partitions.Select(p => p.Partition));
+        Assert.Equal("p2", TestClient.Records(response.Partitions[0].Batches).Single().Value);
+        Assert.Equal("UNKNOWN_TOPIC_OR_PARTITION", TestClient.Explain(response.Partitions[1].Error).Reason);
+        Assert.Equal("p0", TestClient.Records(response.Partitions[2].Batches).Single().Value);
     }
 
     [Fact]
@@ -136,8 +136,8 @@ public sealed class BadFetchTests(ServerFixture fixture) : IAsyncDisposable
 
         var request = Request(topic, r => r.MaxBytes = 16 << 20);
         request.Partitions[0].MaxBytes = 16 << 20;
-        var answer = await _client.CallAsync(BrokerMethods.Fetch, request);
-        Assert.Equal(Enumerable.Range(0, 5).Select(i => body + i), TestClient.Records(answer.Partitions[0].Batches).Select(r => r.Value));
+        var response = await _client.CallAsync(BrokerMethods.Fetch, request);
+        Assert.Equal(Enumerable.Range(0, 5).Select(i => body + i), TestClient.Records(response.Partitions[0].Batches).Select(r => r.Value));
     }
 
     [Fact]
@@ -195,9 +195,9 @@ public sealed class BadFetchTests(ServerFixture fixture) : IAsyncDisposable
             request.Partitions.Add(new ListOffsetsPartition { Topic = topic, Position = position });
         }
 
-        var answer = await _client.CallAsync(BrokerMethods.ListOffsets, request);
-        Assert.Equal([0L, 4L, 1L, 3L, 0L, 0L, 4L], answer.Partitions.Select(p => p.Offset));
-        Assert.All(answer.Partitions, p => Assert.Null(p.Error));
+        var response = await _client.CallAsync(BrokerMethods.ListOffsets, request);
+        Assert.Equal([0L, 4L, 1L, 3L, 0L, 0L, 4L], response.Partitions.Select(p => p.Offset));
+        Assert.All(response.Partitions, p => Assert.Null(p.Error));
     }
 
     public ValueTask DisposeAsync() => _client.DisposeAsync();

@@ -96,8 +96,8 @@ public sealed class BrokerAllocationTests : IAsyncLifetime
     {
         for (int i = 0; i < Batches; i++)
         {
-            FetchedPartition answer = await _client!.FetchAsync(topic, 0, (long)i * records, bytesMax: 1); // one batch
-            Assert.False(answer.Batches.IsEmpty);
+            FetchedPartition response = await _client!.FetchAsync(topic, 0, (long)i * records, bytesMax: 1); // one batch
+            Assert.False(response.Batches.IsEmpty);
         }
     }
 

@@ -65,8 +65,8 @@ public sealed class ClusterServiceTests : IAsyncLifetime
     {
         StubBroker broker = _cluster.Nodes[1].Broker;
         NodeDescription[] nodes = [.. broker.Cluster.Nodes];
-        nodes[0] = nodes[0] with { IsHeard = false, SilentMs = 1500, IsDraining = true };
-        nodes[2] = nodes[2] with { IsHeard = false, SilentMs = -1, Registered = null };
+        nodes[0] = nodes[0] with { IsReachable = false, SilentMs = 1500, IsDraining = true };
+        nodes[2] = nodes[2] with { IsReachable = false, SilentMs = -1, Registered = null };
         broker.Cluster = broker.Cluster with { Nodes = nodes };
         ListNodesResponse listed = await Call(BrokerMethods.ListNodes, new ListNodesRequest());
         Assert.Equal((StubCluster.Id.ToString(), 2, 1), (listed.ClusterId, listed.NodeId, listed.ControllerNodeId));
@@ -143,7 +143,7 @@ public sealed class ClusterServiceTests : IAsyncLifetime
         Assert.Equal([true, true, false], problems.Select(p => p.Critical));
         Assert.Equal(Problem.Types.Scope.Node, problems[1].Scope);
         Assert.Equal("3 problems: 2 partitions have no leader", ClusterProblems.Summary(problems, status));
-        NodeDescription[] nodes = [.. cluster.Nodes.Select(n => n with { IsHeard = n.Node == cluster.Self })];
+        NodeDescription[] nodes = [.. cluster.Nodes.Select(n => n with { IsReachable = n.Node == cluster.Self })];
         Assert.Equal(
             "the cluster is not formed: cannot reach node 1, 3",
             Assert.Single(ClusterProblems.Of(status, cluster with { Cluster = null, Nodes = nodes }, 10)).Sentence);

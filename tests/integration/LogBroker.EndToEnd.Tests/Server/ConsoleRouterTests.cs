@@ -64,10 +64,11 @@ public sealed class ConsoleRouterTests(ServerFixture fixture)
     {
         using var http = new HttpClient();
         using var body = new StringContent("{}".PadRight(bytes), null, type);
-        using HttpResponseMessage answer = await http.PostAsync(fixture.Server.HttpUri(path), body, TestContext.Current.CancellationToken);
+        using HttpResponseMessage response = await http.PostAsync(
+            fixture.Server.HttpUri(path), body, TestContext.Current.CancellationToken);
 
-        Assert.InRange((int)answer.StatusCode, 400, 499);
-        Assert.True(answer.Headers.ConnectionClose);
+        Assert.InRange((int)response.StatusCode, 400, 499);
+        Assert.True(response.Headers.ConnectionClose);
     }
 
     /// <summary>The advertised address is one where nobody listens, as behind the published port of a container.</summary>
@@ -127,7 +128,7 @@ public sealed class ConsoleRouterTests(ServerFixture fixture)
             http.DefaultRequestHeaders.TryAddWithoutValidation(header[0], header[1]);
         }
 
-        using HttpResponseMessage answer = await http.GetAsync(server.HttpUri(path));
-        return ((int)answer.StatusCode, await answer.Content.ReadAsStringAsync());
+        using HttpResponseMessage response = await http.GetAsync(server.HttpUri(path));
+        return ((int)response.StatusCode, await response.Content.ReadAsStringAsync());
     }
 }

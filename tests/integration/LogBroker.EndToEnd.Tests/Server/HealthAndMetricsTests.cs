@@ -44,9 +44,9 @@ public sealed class HealthAndMetricsTests(ServerFixture fixture) : IClassFixture
     [InlineData("/healthz/startup", "100%")]
     public async Task Probes_are_well(string path, string said)
     {
-        using var answer = await _http.GetAsync(fixture.Server.HttpUri(path));
-        Assert.Equal(HttpStatusCode.OK, answer.StatusCode);
-        Assert.Contains(said, await answer.Content.ReadAsStringAsync(), StringComparison.Ordinal);
+        using var response = await _http.GetAsync(fixture.Server.HttpUri(path));
+        Assert.Equal(HttpStatusCode.OK, response.StatusCode);
+        Assert.Contains(said, await response.Content.ReadAsStringAsync(), StringComparison.Ordinal);
     }
 
     [Fact]

@@ -18,7 +18,7 @@ public sealed class ProduceStreamTests
         Task third = stream.SubmitAsync(RefusedBatch(3), TestContext.Current.CancellationToken).AsTask();
         Assert.False(third.IsCompleted);
 
-        var written = new WrittenAnswers();
+        var written = new WrittenResponses();
         Task sending = stream.SendAsync(written, TestContext.Current.CancellationToken);
         await third.WaitAsync(TimeSpan.FromSeconds(30), TestContext.Current.CancellationToken);
         await stream.WhenAcknowledgedAsync(TestContext.Current.CancellationToken);
@@ -33,7 +33,7 @@ public sealed class ProduceStreamTests
         Head = new ProduceHead(id, "t", 0, (LogBroker.Protocol.V1.RequiredAcks)99, 0, 0),
     };
 
-    private sealed class WrittenAnswers : IServerStreamWriter<ProduceOut>
+    private sealed class WrittenResponses : IServerStreamWriter<ProduceOut>
     {
         public List<ulong> CorrelationIds { get; } = [];
 

@@ -11,7 +11,7 @@ public sealed class ProduceWarmUpTests
     [Fact]
     public void The_batch_passes_every_check_and_is_refused_for_its_leader()
     {
-        ProduceResponse answer = ProduceResponse.Parser.ParseFrom(ProduceWarmUp.Run().Span);
-        Assert.Equal(ErrorCode.NotLeader, StatusDetails.ToError(answer.Ack.Error).Code);
+        ProduceResponse response = ProduceResponse.Parser.ParseFrom(ProduceWarmUp.Run().Span);
+        Assert.Equal(ErrorCode.NotLeader, StatusDetails.ToError(response.Ack.Error).Code);
     }
 }

@@ -97,9 +97,10 @@ public sealed class SearchServiceTests(ServerFixture fixture)
         protected override object? Invoke(MethodInfo? targetMethod, object?[]? args) => targetMethod!.Name switch
         {
             nameof(IBroker.Fetch) =>
-                ValueTask.FromResult<Result<FetchAnswer>>(new FetchAnswer([new(null, LogSlice.Empty(new(900)), new(0), new(900), new(2))])),
+                ValueTask.FromResult<Result<FetchedSlices>>(
+                    new FetchedSlices([new(null, LogSlice.Empty(new(900)), new(0), new(900), new(2))])),
             nameof(IBroker.FindOffset) =>
-                ValueTask.FromResult<Result<OffsetAnswer>>(new BrokerError(ErrorCode.OffsetNotAvailable, "the epoch is not committed")),
+                ValueTask.FromResult<Result<FoundOffset>>(new BrokerError(ErrorCode.OffsetNotAvailable, "the epoch is not committed")),
             _ => throw new NotSupportedException(targetMethod.Name),
         };
     }

@@ -62,7 +62,7 @@ internal sealed class StubBroker(int nodeId) : IBroker
 
     public ClusterDescription DescribeCluster() => Cluster;
 
-    public IReadOnlyList<BrokerNode> Nodes => [.. Cluster.Nodes.Where(n => n.IsHeard).Select(n => new BrokerNode(n.Node, "", ""))];
+    public IReadOnlyList<BrokerNode> Nodes => [.. Cluster.Nodes.Where(n => n.IsReachable).Select(n => new BrokerNode(n.Node, "", ""))];
 
     public int ReplicationFactorDefault => 1;
 
@@ -90,9 +90,10 @@ internal sealed class StubBroker(int nodeId) : IBroker
     public ValueTask<bool> UntilLed(TopicPartition partition, int waitMs, CancellationToken cancellation) =>
         throw new NotSupportedException();
 
-    public ValueTask<Result<FetchAnswer>> Fetch(FetchCommand command, CancellationToken cancellation) => throw new NotSupportedException();
+    public ValueTask<Result<FetchedSlices>> Fetch(FetchCommand command, CancellationToken cancellation) =>
+        throw new NotSupportedException();
 
-    public ValueTask<Result<OffsetAnswer>> FindOffset(TopicPartition partition, LogQuery query, CancellationToken cancellation) =>
+    public ValueTask<Result<FoundOffset>> FindOffset(TopicPartition partition, LogQuery query, CancellationToken cancellation) =>
         throw new NotSupportedException();
 
     public ValueTask<Result<TableGetResult>> GetTable(TableGet ask, CancellationToken cancellation) => throw new NotSupportedException();

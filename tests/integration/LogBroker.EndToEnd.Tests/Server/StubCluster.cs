@@ -93,7 +93,7 @@ internal sealed class StubCluster : IAsyncDisposable
                 new NodeRecord(
                     n.Broker.NodeId, new DirectoryId(Guid.Empty), n.Address, $"127.0.0.1:{7100 + n.Broker.NodeId.Value}", "r", "1.0"),
                 $"127.0.0.1:{7100 + n.Broker.NodeId.Value}",
-                IsHeard: true,
+                IsReachable: true,
                 SilentMs: 0,
                 _draining.Contains(n.Broker.NodeId.Value))),
         ];

@@ -88,12 +88,12 @@ public sealed class TableServiceTests
             .ToDictionary(i => $"k{i:0000}", i => i % 3 == 0 ? $"w{i}" : $"v{i}");
         var ask = new TableGetRequest { Topic = "t", Linearizable = true };
         ask.Keys.AddRange(Enumerable.Range(records - 1_000, 1_000).Select(i => ByteString.CopyFromUtf8($"k{i:0000}")));
-        var answer = await client.CallAsync(Get, ask);
-        Assert.Equal(1_000, answer.Entries.Count);
-        Assert.All(answer.Entries, e => Assert.Equal(
+        var response = await client.CallAsync(Get, ask);
+        Assert.Equal(1_000, response.Entries.Count);
+        Assert.All(response.Entries, e => Assert.Equal(
             expected.GetValueOrDefault(e.Key.ToStringUtf8()), e.Found ? e.Value.ToStringUtf8() : null));
-        Assert.Equal(0, answer.Freshness.BehindMs);
-        Assert.Equal(answer.Freshness.HighWatermark, answer.Freshness.AppliedOffset);
+        Assert.Equal(0, response.Freshness.BehindMs);
+        Assert.Equal(response.Freshness.HighWatermark, response.Freshness.AppliedOffset);
         var scanned = await ScanAsync(client, new TableScanRequest { Topic = "t" });
         Assert.Equal(expected.OrderBy(e => e.Key, StringComparer.Ordinal), scanned);
         var few = new TableScanRequest

@@ -108,17 +108,17 @@ public sealed class KafkaMoveTests(FourNodes cluster)
                 },
             ],
         };
-        var answer = await AskAsync<AlterPartitionReassignmentsResponse>(request, 1);
-        return string.Join(' ', answer.Responses[0].Partitions.Select(p => p.ErrorCode));
+        var response = await AskAsync<AlterPartitionReassignmentsResponse>(request, 1);
+        return string.Join(' ', response.Responses[0].Partitions.Select(p => p.ErrorCode));
     }
 
     private async Task<string[]> ListAsync()
     {
-        var answer = await AskAsync<ListPartitionReassignmentsResponse>(new ListPartitionReassignmentsRequest { Topics = null }, 0);
-        Assert.Equal(0, answer.ErrorCode);
+        var response = await AskAsync<ListPartitionReassignmentsResponse>(new ListPartitionReassignmentsRequest { Topics = null }, 0);
+        Assert.Equal(0, response.ErrorCode);
         return
         [
-            .. answer.Topics.SelectMany(topic => topic.Partitions.Select(p => $"{topic.Name}/{p.PartitionIndex} on "
+            .. response.Topics.SelectMany(topic => topic.Partitions.Select(p => $"{topic.Name}/{p.PartitionIndex} on "
                 + $"{string.Join(',', p.Replicas)} +{string.Join(',', p.AddingReplicas)} -{string.Join(',', p.RemovingReplicas)}")),
         ];
     }

@@ -64,8 +64,8 @@ public sealed class ReleasedSurfaceTests
         var pages = new List<string>();
         foreach (string path in index.Split('\n').Where(line => line.StartsWith('/')).Append("/"))
         {
-            using HttpResponseMessage answer = await client.GetAsync(path, ServerTests.Cancellation);
-            pages.Add($"GET {path}: {answer.Content.Headers.ContentType}");
+            using HttpResponseMessage response = await client.GetAsync(path, ServerTests.Cancellation);
+            pages.Add($"GET {path}: {response.Content.Headers.ContentType}");
         }
 
         ReleasedList.IsKept("pages", pages);

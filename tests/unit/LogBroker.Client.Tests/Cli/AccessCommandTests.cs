@@ -13,7 +13,7 @@ public sealed class AccessCommandTests
         using var home = new UserHome();
         string line = $"user set shop -s {cluster.Node(1).Address}";
         Assert.Contains("not enforced", (await home.RunAsync(line, askHidden: _ => "password")).MustSucceed().Error);
-        Assert.Contains("differ", (await home.RunAsync(line, askHidden: question => question)).Error);
+        Assert.Contains("differ", (await home.RunAsync(line, askHidden: request => request)).Error);
         Assert.Equal("password", cluster.Node(3).Access.Passwords["shop"]);
     }
 

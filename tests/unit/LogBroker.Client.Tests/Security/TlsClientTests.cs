@@ -116,8 +116,8 @@ public sealed class TlsClientTests : IDisposable
         using TlsFront front = FrontOf(broker);
         string line = $"whoami -s {front.Address} --tls-ca ~/tls/ca.crt --user shop";
         Assert.Contains("no terminal", (await _home.RunAsync(line)).Error);
-        var answers = new Queue<string>(["pä:ss"]);
-        (await _home.RunAsync(line, askHidden: _ => answers.Dequeue())).MustSucceed();
+        var responses = new Queue<string>(["pä:ss"]);
+        (await _home.RunAsync(line, askHidden: _ => responses.Dequeue())).MustSucceed();
         Assert.Equal("Basic " + Convert.ToBase64String("shop:pä:ss"u8), broker.Access.Heard.Authorization);
     }
 

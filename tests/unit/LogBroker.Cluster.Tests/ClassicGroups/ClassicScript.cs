@@ -114,9 +114,9 @@ internal sealed class ClassicScript(GroupLimits? limits = null)
         var effects = new ClassicEffects();
         Machine.Apply(e, NowMs, effects);
         _wakeAtMs = effects.WakeAtMs;
-        foreach (ClassicResponse answer in effects.Responses)
+        foreach (ClassicResponse response in effects.Responses)
         {
-            _answers.Add(answer.Ask, answer);
+            _answers.Add(response.RequestId, response);
         }
 
         if (effects.Writes)

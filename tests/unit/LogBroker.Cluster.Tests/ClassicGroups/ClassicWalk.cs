@@ -144,11 +144,11 @@ internal sealed class ClassicWalk
         }
 
         WalkClient client = _random.Pick(waiting);
-        ClassicResponse answer = client.Inbox.Dequeue();
-        if (answer.Ask == client.Ask)
+        ClassicResponse response = client.Inbox.Dequeue();
+        if (response.RequestId == client.Ask)
         {
             client.Ask = 0;
-            client.Take(answer);
+            client.Take(response);
         }
 
         return true;
@@ -225,14 +225,14 @@ internal sealed class ClassicWalk
         _wakeAtMs = effects.WakeAtMs;
         Assert.True(_machine.Generation >= before, "the generation went back");
         Assert.True(_wakeAtMs is null || _wakeAtMs > _nowMs || e is not ClassicEvent.TimePassed, "it would wake for ever");
-        foreach (ClassicResponse answer in effects.Responses)
+        foreach (ClassicResponse response in effects.Responses)
         {
-            if (_asks.Remove(answer.Ask, out WalkClient? client))
+            if (_asks.Remove(response.RequestId, out WalkClient? client))
             {
-                client.Inbox.Enqueue(answer);
+                client.Inbox.Enqueue(response);
             }
 
-            Fenced += answer is ClassicResponse.Code { Error: KafkaError.FencedInstanceId } ? 1 : 0;
+            Fenced += response is ClassicResponse.Code { Error: KafkaError.FencedInstanceId } ? 1 : 0;
         }
 
         if (effects.Writes)
@@ -308,9 +308,9 @@ internal sealed class WalkClient(string? instanceId, int sessionMs, int rebalanc
 
     public bool IsSettled(ClassicGroupMachine machine) => HasSynced && !HasToJoin && Generation == machine.Generation;
 
-    public void Take(ClassicResponse answer)
+    public void Take(ClassicResponse response)
     {
-        switch (answer)
+        switch (response)
         {
             case ClassicResponse.Joined { Value: var joined }:
                 _id = joined.MemberId;

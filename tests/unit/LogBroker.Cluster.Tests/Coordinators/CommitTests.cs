@@ -80,18 +80,18 @@ public sealed class CommitTests
         await groups.CommitOk(Group, "t", 0, 1);
         int partition = CoordinatorKeys.PartitionOf(Group, 2);
         long before = broker.Partition(OffsetsTopic.Name, partition).SizeBytes;
-        var answers = new List<BrokerError?>();
+        var responses = new List<BrokerError?>();
         GroupCoordinator here = broker.Broker.Coordinators.ElementAt(partition);
         TopicId topic = broker.Broker.Topics.Find("t")!.Id;
         for (int i = 0; i < 100; i++)
         {
             OffsetToStore[] offsets = [new OffsetToStore(new TopicPartition("t", 0), i % 10, -1, "")];
-            here.Offsets.Commit(new OffsetCommit(Group, "", 0, offsets), [topic], [null], answers.Add);
+            here.Offsets.Commit(new OffsetCommit(Group, "", 0, offsets), [topic], [null], responses.Add);
         }
 
         broker.Pump();
-        Assert.Equal(100, answers.Count);
-        Assert.All(answers, Assert.Null);
+        Assert.Equal(100, responses.Count);
+        Assert.All(responses, Assert.Null);
         Assert.Equal(9, await groups.Committed(Group, "t", 0));
         long bytes = broker.Partition(OffsetsTopic.Name, partition).SizeBytes - before;
         Assert.InRange(bytes, 1, 100 * 100); // a batch of its own would have taken 61 bytes more for each
@@ -103,17 +103,17 @@ public sealed class CommitTests
         await using TestBroker broker = await Open(s => s with { Groups = s.Groups with { WaitingBytesMax = 1_000 } });
         GroupCoordinator here = broker.Broker.Coordinators.ElementAt(CoordinatorKeys.PartitionOf(Group, 2));
         TopicId topic = broker.Broker.Topics.Find("t")!.Id;
-        var answers = new List<BrokerError?>();
+        var responses = new List<BrokerError?>();
         for (int i = 0; i < 100; i++)
         {
             OffsetToStore[] offsets = [new OffsetToStore(new TopicPartition("t", 0), i % 10, -1, "")];
-            here.Offsets.Commit(new OffsetCommit(Group, "", 0, offsets), [topic], [null], answers.Add);
+            here.Offsets.Commit(new OffsetCommit(Group, "", 0, offsets), [topic], [null], responses.Add);
         }
 
         broker.Pump();
-        Assert.InRange(answers.Count(e => e is null), 5, 20);
-        Assert.All(answers.Where(e => e is not null), e => Assert.Equal(ErrorCode.Busy, e!.Code));
-        Assert.Equal(100, answers.Count);
+        Assert.InRange(responses.Count(e => e is null), 5, 20);
+        Assert.All(responses.Where(e => e is not null), e => Assert.Equal(ErrorCode.Busy, e!.Code));
+        Assert.Equal(100, responses.Count);
         await broker.Broker.Groups.CommitOk(Group, "t", 0, 3);
         Assert.Equal(3, await broker.Broker.Groups.Committed(Group, "t", 0));
     }

@@ -92,7 +92,7 @@ public sealed class GroupLagTests
         broker.Pump();
         Assert.Equal(8, Read(broker, "logbroker_consumer_group_lag_seconds"));
         var query = new LogQuery(LogQueryKind.Offset, 1) { WithAge = true };
-        Result<OffsetAnswer> found = await broker.Broker.FindOffset(new TopicPartition("t", 0), query, CancellationToken.None);
+        Result<FoundOffset> found = await broker.Broker.FindOffset(new TopicPartition("t", 0), query, CancellationToken.None);
         Assert.Equal((new Offset(1), 8_000), (found.Value.Offset, found.Value.AgeMs));
     }
 

@@ -60,14 +60,14 @@ public sealed class HeartbeatTests
         {
             _answer = null;
             WasAssigned = false;
-            broker.Broker.Coordinators.Single().Heartbeats.Handle(heartbeat, answer =>
+            broker.Broker.Coordinators.Single().Heartbeats.Handle(heartbeat, response =>
             {
-                _answer = answer;
-                if (!isLost && answer.IsOk)
+                _answer = response;
+                if (!isLost && response.IsOk)
                 {
-                    Epoch = answer.Value.MemberEpoch;
-                    WasAssigned = answer.Value.Assignment is not null;
-                    Take(answer.Value.Assignment);
+                    Epoch = response.Value.MemberEpoch;
+                    WasAssigned = response.Value.Assignment is not null;
+                    Take(response.Value.Assignment);
                 }
             });
             broker.Pump();

@@ -316,8 +316,8 @@ public sealed class MemberTests
         Result<DescribedGroup>? described = null;
         IReadOnlyList<GroupListing>? listed = null;
         _ = new TestMember(broker.Broker.Groups, Group, "a").Join("t");
-        coordinator.Descriptions.Describe(Group, _ => -1, answer => described = answer);
-        coordinator.Descriptions.List(answer => listed = answer);
+        coordinator.Descriptions.Describe(Group, _ => -1, response => described = response);
+        coordinator.Descriptions.List(response => listed = response);
         var threads = (PumpedThreads)broker.Broker.Threads;
         while (described is null || listed is null)
         {

@@ -252,10 +252,10 @@ internal sealed class GroupWalk
                 Beat(member);
                 break;
             case MemberMessage.Fenced or MemberMessage.Ended:
-                member.BeginAnew();
+                member.Restart();
                 break;
             case null:
-                member.BeginAnew();
+                member.Restart();
                 break;
         }
     }
@@ -279,7 +279,7 @@ internal sealed class GroupWalk
         foreach (WalkMember member in _members.Where(m => m.IsActive && m.Epoch > 0 && _nowMs - m.LeaseFromMs >= m.SessionMs))
         {
             Break(member);
-            member.BeginAnew();
+            member.Restart();
         }
     }
 

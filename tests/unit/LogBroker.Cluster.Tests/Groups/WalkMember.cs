@@ -73,7 +73,7 @@ internal sealed class WalkMember(string id, string instanceId, int sessionMs, in
         return hadSome;
     }
 
-    public void BeginAnew()
+    public void Restart()
     {
         (Held, Revoking) = (GroupPartitionSet.Empty, GroupPartitionSet.Empty);
         (Epoch, Seen, Stream, IsTooLate) = (0, 0, null, false);

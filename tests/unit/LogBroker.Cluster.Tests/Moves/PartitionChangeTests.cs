@@ -20,8 +20,8 @@ public sealed class PartitionChangeTests
         Refused(ErrorCode.InvalidArgument, "a node twice", _script.Reassign("t", 0, 2, 2));
         Refused(ErrorCode.InvalidArgument, "node 9 is not a member", _script.Reassign("t", 0, 1, 9));
         Refused(ErrorCode.InvalidReplicationFactor, "at most 63", _script.Reassign("t", 0, [.. Enumerable.Range(1, 64)]));
-        var wish = new WantedNodes(new TopicPartition("t", 0), Nodes(3));
-        Refused(ErrorCode.InvalidArgument, "named twice", PartitionChanges.Reassign(_script.Map, [wish, wish]));
+        var target = new WantedNodes(new TopicPartition("t", 0), Nodes(3));
+        Refused(ErrorCode.InvalidArgument, "named twice", PartitionChanges.Reassign(_script.Map, [target, target]));
     }
 
     [Fact]

@@ -119,7 +119,7 @@ internal sealed class ScriptedHost : IDisposable
 
     /// <summary>Node 2 tells that the moves of these partitions have ended as they are wanted.</summary>
     public void HearOutcomes(IEnumerable<PartitionInfo> partitions) =>
-        Hear(2, new VotersTold([.. partitions.Select(p => new ReportedVoters(p.Id, new SettledVoters(new Epoch(9), p.Target!)))]));
+        Hear(2, new VotersReport([.. partitions.Select(p => new ReportedVoters(p.Id, new SettledVoters(new Epoch(9), p.Target!)))]));
 
     public void Until(Func<bool> holds)
     {

@@ -81,9 +81,9 @@ public sealed class RecompressionTests
 
     private static async Task<byte[]> Store(TestBroker broker, byte[] batch)
     {
-        using FetchAnswer answer = await broker.FetchOk("a", 0, await broker.ProduceOk("a", 0, batch));
-        var bytes = new byte[answer.Items[0].Slice.Length];
-        answer.Items[0].Slice.CopyTo(0, bytes);
+        using FetchedSlices response = await broker.FetchOk("a", 0, await broker.ProduceOk("a", 0, batch));
+        var bytes = new byte[response.Items[0].Slice.Length];
+        response.Items[0].Slice.CopyTo(0, bytes);
         return bytes;
     }
 }

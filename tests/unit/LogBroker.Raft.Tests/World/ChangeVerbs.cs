@@ -14,7 +14,7 @@ internal sealed class ChangeVerbs(World world)
         switch (verb)
         {
             case "wish": // wish A B [for C]
-                world.Wishes.Wish([.. rest.TakeWhile(w => w != "for").Select(Replica.IdOf)]);
+                world.Wishes.Reassign([.. rest.TakeWhile(w => w != "for").Select(Replica.IdOf)]);
                 Read(rest);
                 break;
             case "outcome": // outcome A [for C]

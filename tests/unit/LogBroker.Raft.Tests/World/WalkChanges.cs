@@ -18,16 +18,16 @@ internal sealed class WalkChanges(World world, Random random, int nodesMin)
 
     public void Step()
     {
-        Wishes wishes = world.Wishes;
+        Reassignments wishes = world.Wishes;
         Replica node = world.Replicas[random.Next(world.Replicas.Count)];
         switch (random.Next(100))
         {
             case < 8 when wishes.AreFulfilled || random.Next(12) == 0:
-                wishes.Wish([.. world.Replicas.Select(r => r.Id).OrderBy(_ => random.Next()).Take(random.Next(nodesMin, 5))]);
+                wishes.Reassign([.. world.Replicas.Select(r => r.Id).OrderBy(_ => random.Next()).Take(random.Next(nodesMin, 5))]);
                 break;
             case 8 when !wishes.AreFulfilled:
                 Cancels++;
-                wishes.Wish(wishes.Hosts);
+                wishes.Reassign(wishes.Hosts);
                 break;
             case < 12:
                 wishes.Read(node, random.Next(wishes.ReadBy(node) + 1));

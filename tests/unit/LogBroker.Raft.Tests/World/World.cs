@@ -20,7 +20,7 @@ internal sealed class World
     {
         Voters = voters;
         _forming = VoterLists.Of(voters);
-        Wishes = new Wishes(this);
+        Wishes = new Reassignments(this);
         Seed = seed;
         Replicas = [.. voters.Concat(observers).Concat(spare ?? []).Select(n => new Replica(this, n))];
         _invariants = new Invariants(this);
@@ -40,7 +40,7 @@ internal sealed class World
     /// <summary>Those of the forming.</summary>
     public IReadOnlyList<NodeId> Voters { get; }
 
-    public Wishes Wishes { get; }
+    public Reassignments Wishes { get; }
 
     public IReadOnlyList<Replica> Replicas { get; }
 

@@ -5,28 +5,28 @@ namespace LogBroker.EndToEnd.Tests;
 /// <summary>What Kafka's tools ask of directories, replicas and leaders.</summary>
 public sealed class ClusterApiTests : IAsyncLifetime
 {
-    private AdminDoor _door = null!;
+    private AdminListener _listener = null!;
 
     public async ValueTask InitializeAsync()
     {
-        _door = await AdminDoor.OpenAsync(("Storage:DataDirectory", "/data"));
-        await _door.CreateAsync("t", 2);
-        await _door.CreateAsync("u");
+        _listener = await AdminListener.OpenAsync(("Storage:DataDirectory", "/data"));
+        await _listener.CreateAsync("t", 2);
+        await _listener.CreateAsync("u");
     }
 
-    public ValueTask DisposeAsync() => _door.DisposeAsync();
+    public ValueTask DisposeAsync() => _listener.DisposeAsync();
 
     [Fact]
     public async Task Sizes_are_told_for_all_partitions_or_those_asked_for()
     {
-        DescribeLogDirsResponse all = await _door.AskAsync<DescribeLogDirsResponse>(
+        DescribeLogDirsResponse all = await _listener.AskAsync<DescribeLogDirsResponse>(
             KafkaApi.DescribeLogDirs, 5, new DescribeLogDirsRequest { Topics = null });
         DescribeLogDirsResponse.DescribeLogDirsResult directory = Assert.Single(all.Results);
         Assert.Equal("/data", directory.LogDir);
         Assert.InRange(directory.UsableBytes, 1, directory.TotalBytes);
         Assert.Equal([("t", 2), ("u", 1)], directory.Topics.Select(t => (t.Name, t.Partitions.Length)));
         Assert.All(directory.Topics.SelectMany(t => t.Partitions), p => Assert.True(p.PartitionSize > 0));
-        DescribeLogDirsResponse some = await _door.AskAsync<DescribeLogDirsResponse>(
+        DescribeLogDirsResponse some = await _listener.AskAsync<DescribeLogDirsResponse>(
             KafkaApi.DescribeLogDirs,
             1,
             new DescribeLogDirsRequest
@@ -44,18 +44,19 @@ public sealed class ClusterApiTests : IAsyncLifetime
     [Fact]
     public async Task The_quorum_of_the_metadata_is_described_and_no_other()
     {
-        DescribeQuorumResponse answer = await _door.AskAsync<DescribeQuorumResponse>(KafkaApi.DescribeQuorum, 2, new DescribeQuorumRequest
+        DescribeQuorumResponse response = await _listener.AskAsync<DescribeQuorumResponse>(
+            KafkaApi.DescribeQuorum, 2, new DescribeQuorumRequest
         {
             Topics = [QuorumOf("__cluster_metadata"), QuorumOf("t")],
         });
-        DescribeQuorumResponse.PartitionData metadata = answer.Topics[0].Partitions[0];
+        DescribeQuorumResponse.PartitionData metadata = response.Topics[0].Partitions[0];
         Assert.Equal((0, 1), (metadata.ErrorCode, metadata.LeaderId));
         Assert.True(metadata.HighWatermark > 0);
         DescribeQuorumResponse.ReplicaState voter = Assert.Single(metadata.CurrentVoters);
         Assert.Equal((1, metadata.HighWatermark), (voter.ReplicaId, voter.LogEndOffset));
         Assert.True(voter.LastCaughtUpTimestamp > 0);
-        Assert.Equal(3, answer.Topics[1].Partitions[0].ErrorCode);
-        Assert.Equal("broker.example", Assert.Single(answer.Nodes).Listeners[0].Host);
+        Assert.Equal(3, response.Topics[1].Partitions[0].ErrorCode);
+        Assert.Equal("broker.example", Assert.Single(response.Nodes).Listeners[0].Host);
     }
 
     [Fact]
@@ -69,18 +70,18 @@ public sealed class ClusterApiTests : IAsyncLifetime
                 new ElectLeadersRequest.ElectedTopic { Topic = "nowhere", Partitions = [0] },
             ],
         };
-        ElectLeadersResponse answer = await _door.AskAsync<ElectLeadersResponse>(KafkaApi.ElectLeaders, 2, request);
+        ElectLeadersResponse response = await _listener.AskAsync<ElectLeadersResponse>(KafkaApi.ElectLeaders, 2, request);
         Assert.Equal(
             [("nowhere", 0, 3), ("t", 0, 84), ("t", 9, 3)],
-            answer.ReplicaElectionResults
+            response.ReplicaElectionResults
                 .SelectMany(t => t.PartitionResult.Select(p => (t.Topic, p.PartitionId, (int)p.ErrorCode))).Order());
         request.ElectionType = 1;
         request.TopicPartitions = [request.TopicPartitions[0]];
-        answer = await _door.AskAsync<ElectLeadersResponse>(KafkaApi.ElectLeaders, 1, request);
-        Assert.Equal([84, 3], answer.ReplicaElectionResults[0].PartitionResult.Select(p => (int)p.ErrorCode));
+        response = await _listener.AskAsync<ElectLeadersResponse>(KafkaApi.ElectLeaders, 1, request);
+        Assert.Equal([84, 3], response.ReplicaElectionResults[0].PartitionResult.Select(p => (int)p.ErrorCode));
 
         request.TopicPartitions = null; // all: those with nothing to do are left out
-        Assert.Empty((await _door.AskAsync<ElectLeadersResponse>(KafkaApi.ElectLeaders, 2, request)).ReplicaElectionResults);
+        Assert.Empty((await _listener.AskAsync<ElectLeadersResponse>(KafkaApi.ElectLeaders, 2, request)).ReplicaElectionResults);
     }
 
     [Fact]
@@ -97,7 +98,7 @@ public sealed class ClusterApiTests : IAsyncLifetime
         ];
         foreach ((string @case, int code, int partition, int[]? replicas) in rows)
         {
-            AlterPartitionReassignmentsResponse answer = await _door.AskAsync<AlterPartitionReassignmentsResponse>(
+            AlterPartitionReassignmentsResponse response = await _listener.AskAsync<AlterPartitionReassignmentsResponse>(
                 KafkaApi.AlterPartitionReassignments,
                 1,
                 new AlterPartitionReassignmentsRequest
@@ -118,22 +119,22 @@ public sealed class ClusterApiTests : IAsyncLifetime
                         },
                     ],
                 });
-            AlterPartitionReassignmentsResponse.ReassignablePartitionResponse result = answer.Responses[0].Partitions[0];
+            AlterPartitionReassignmentsResponse.ReassignablePartitionResponse result = response.Responses[0].Partitions[0];
             Assert.True(code == result.ErrorCode, $"{@case}: {result.ErrorCode} {result.ErrorMessage}");
         }
 
-        Assert.Empty((await _door.AskAsync<ListPartitionReassignmentsResponse>(
+        Assert.Empty((await _listener.AskAsync<ListPartitionReassignmentsResponse>(
             KafkaApi.ListPartitionReassignments, 0, new ListPartitionReassignmentsRequest { Topics = null })).Topics);
     }
 
     [Fact]
     public async Task Access_rules_are_said_to_be_switched_off()
     {
-        DescribeAclsResponse answer = await _door.AskAsync<DescribeAclsResponse>(
+        DescribeAclsResponse response = await _listener.AskAsync<DescribeAclsResponse>(
             KafkaApi.DescribeAcls,
             3,
             new DescribeAclsRequest { ResourceTypeFilter = 1, PatternTypeFilter = 1, Operation = 1, PermissionType = 1 });
-        Assert.Equal(54, answer.ErrorCode);
+        Assert.Equal(54, response.ErrorCode);
     }
 
     private static DescribeQuorumRequest.TopicData QuorumOf(string topic) => new()

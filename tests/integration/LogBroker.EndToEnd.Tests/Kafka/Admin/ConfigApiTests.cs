@@ -11,9 +11,9 @@ public sealed class ConfigApiTests
     [Fact]
     public async Task A_value_is_told_with_where_it_comes_from_and_what_would_stand_without_it()
     {
-        await using AdminDoor door = await AdminDoor.OpenAsync(("TopicDefaults:RetentionTime", "1h"));
-        await door.CreateAsync("t", config: [("retention.ms", "5000"), ("cleanup.policy", "compact")]);
-        DescribeConfigsResponse.DescribeConfigsResult topic = await DescribeAsync(door, Topic, "t");
+        await using AdminListener listener = await AdminListener.OpenAsync(("TopicDefaults:RetentionTime", "1h"));
+        await listener.CreateAsync("t", config: [("retention.ms", "5000"), ("cleanup.policy", "compact")]);
+        DescribeConfigsResponse.DescribeConfigsResult topic = await DescribeAsync(listener, Topic, "t");
         Assert.Equal(0, topic.ErrorCode);
         DescribeConfigsResponse.DescribeConfigsResourceResult retention = topic.Configs.Single(c => c.Name == "retention.ms");
         Assert.Equal(("5000", 1, 5, false), (retention.Value, retention.ConfigSource, retention.ConfigType, retention.ReadOnly));
@@ -24,32 +24,32 @@ public sealed class ConfigApiTests
         Assert.Equal("compact", topic.Configs.Single(c => c.Name == "cleanup.policy").Value);
         DescribeConfigsResponse.DescribeConfigsResourceResult size = topic.Configs.Single(c => c.Name == "max.message.bytes");
         Assert.Equal((5, 3), (size.ConfigSource, size.ConfigType));
-        Assert.Equal(["segment.ms"], (await DescribeAsync(door, Topic, "t", "segment.ms")).Configs.Select(c => c.Name));
+        Assert.Equal(["segment.ms"], (await DescribeAsync(listener, Topic, "t", "segment.ms")).Configs.Select(c => c.Name));
     }
 
     [Fact]
     public async Task A_node_describes_itself_and_no_other()
     {
-        await using AdminDoor door = await AdminDoor.OpenAsync(("Kafka:AutoCreateTopics", "false"));
-        DescribeConfigsResponse.DescribeConfigsResult node = await DescribeAsync(door, Node, "1");
+        await using AdminListener listener = await AdminListener.OpenAsync(("Kafka:AutoCreateTopics", "false"));
+        DescribeConfigsResponse.DescribeConfigsResult node = await DescribeAsync(listener, Node, "1");
         Assert.All(node.Configs, c => Assert.True(c.ReadOnly));
         Assert.Equal("false", node.Configs.Single(c => c.Name == "auto.create.topics.enable").Value);
         Assert.Equal("604800000", node.Configs.Single(c => c.Name == "log.retention.ms").Value);
         Assert.Contains(node.Configs, c => c.Name == "inter.broker.protocol.version");
         Assert.Contains(node.Configs, c => c.Name == "Storage:SegmentBytes");
         Assert.Equal(node.Configs.Length, node.Configs.Select(c => c.Name).Distinct().Count());
-        Assert.Equal(42, (await DescribeAsync(door, Node, "2")).ErrorCode);
-        DescribeConfigsResponse.DescribeConfigsResult all = await DescribeAsync(door, Node, "");
+        Assert.Equal(42, (await DescribeAsync(listener, Node, "2")).ErrorCode);
+        DescribeConfigsResponse.DescribeConfigsResult all = await DescribeAsync(listener, Node, "");
         Assert.Equal((0, 0), (all.ErrorCode, all.Configs.Length));
-        Assert.Equal(3, (await DescribeAsync(door, Topic, "nowhere")).ErrorCode);
-        Assert.Equal(42, (await DescribeAsync(door, 3, "t")).ErrorCode);
+        Assert.Equal(3, (await DescribeAsync(listener, Topic, "nowhere")).ErrorCode);
+        Assert.Equal(42, (await DescribeAsync(listener, 3, "t")).ErrorCode);
     }
 
     [Fact]
     public async Task Keys_are_set_taken_back_and_edited_as_lists()
     {
-        await using AdminDoor door = await AdminDoor.OpenAsync();
-        await door.CreateAsync("t", config: ("segment.ms", "5000"));
+        await using AdminListener listener = await AdminListener.OpenAsync();
+        await listener.CreateAsync("t", config: ("segment.ms", "5000"));
         (string Case, int Code, (string Key, sbyte Operation, string? Value)[] Changes)[] rows =
         [
             ("set and delete", 0, [("retention.ms", 0, "7000"), ("segment.ms", 1, null)]),
@@ -65,26 +65,26 @@ public sealed class ConfigApiTests
         ];
         foreach ((string @case, int code, (string, sbyte, string?)[] changes) in rows)
         {
-            IncrementalAlterConfigsResponse.AlterConfigsResourceResponse answer = await AlterAsync(door, Topic, "t", changes);
-            Assert.True(code == answer.ErrorCode, $"{@case}: {answer.ErrorCode} {answer.ErrorMessage}");
+            IncrementalAlterConfigsResponse.AlterConfigsResourceResponse response = await AlterAsync(listener, Topic, "t", changes);
+            Assert.True(code == response.ErrorCode, $"{@case}: {response.ErrorCode} {response.ErrorMessage}");
         }
 
         Assert.Equal(
             [("cleanup.policy", "delete,compact"), ("retention.ms", "7000")],
-            door.Broker.Topics.Find("t")!.Overrides.OrderBy(o => o.Key).Select(o => (o.Key, o.Value)));
-        Assert.Equal(0, (await AlterAsync(door, Topic, "t", ("cleanup.policy", 3, "delete"))).ErrorCode);
-        Assert.Equal("compact", door.Broker.Topics.Find("t")!.Overrides["cleanup.policy"]);
-        Assert.Equal(3, (await AlterAsync(door, Topic, "nowhere", ("retention.ms", 0, "1"))).ErrorCode);
-        Assert.Equal(42, (await AlterAsync(door, Node, "1", ("log.retention.ms", 0, "1"))).ErrorCode);
-        Assert.Equal(0, (await AlterAsync(door, Node, "1", ("leader.replication.throttled.rate", 1, null))).ErrorCode);
+            listener.Broker.Topics.Find("t")!.Overrides.OrderBy(o => o.Key).Select(o => (o.Key, o.Value)));
+        Assert.Equal(0, (await AlterAsync(listener, Topic, "t", ("cleanup.policy", 3, "delete"))).ErrorCode);
+        Assert.Equal("compact", listener.Broker.Topics.Find("t")!.Overrides["cleanup.policy"]);
+        Assert.Equal(3, (await AlterAsync(listener, Topic, "nowhere", ("retention.ms", 0, "1"))).ErrorCode);
+        Assert.Equal(42, (await AlterAsync(listener, Node, "1", ("log.retention.ms", 0, "1"))).ErrorCode);
+        Assert.Equal(0, (await AlterAsync(listener, Node, "1", ("leader.replication.throttled.rate", 1, null))).ErrorCode);
     }
 
     [Fact]
     public async Task The_older_api_replaces_everything()
     {
-        await using AdminDoor door = await AdminDoor.OpenAsync();
-        await door.CreateAsync("t", config: [("segment.ms", "5000"), ("retention.ms", "7000")]);
-        AlterConfigsResponse answer = await door.AskAsync<AlterConfigsResponse>(KafkaApi.AlterConfigs, 1, new AlterConfigsRequest
+        await using AdminListener listener = await AdminListener.OpenAsync();
+        await listener.CreateAsync("t", config: [("segment.ms", "5000"), ("retention.ms", "7000")]);
+        AlterConfigsResponse response = await listener.AskAsync<AlterConfigsResponse>(KafkaApi.AlterConfigs, 1, new AlterConfigsRequest
         {
             Resources =
             [
@@ -97,15 +97,15 @@ public sealed class ConfigApiTests
                 new AlterConfigsRequest.AlterConfigsResource { ResourceType = Topic, ResourceName = "nowhere", Configs = [] },
             ],
         });
-        Assert.Equal([0, 3], answer.Responses.Select(r => (int)r.ErrorCode));
-        KeyValuePair<string, string> left = Assert.Single(door.Broker.Topics.Find("t")!.Overrides);
+        Assert.Equal([0, 3], response.Responses.Select(r => (int)r.ErrorCode));
+        KeyValuePair<string, string> left = Assert.Single(listener.Broker.Topics.Find("t")!.Overrides);
         Assert.Equal(("retention.ms", "8000"), (left.Key, left.Value));
     }
 
     [Fact]
     public async Task Kafkas_other_keys_are_kept_and_shown_and_promises_that_cannot_be_kept_are_refused()
     {
-        await using AdminDoor door = await AdminDoor.OpenAsync();
+        await using AdminListener listener = await AdminListener.OpenAsync();
         (string Key, string Value)[] kept =
         [
             ("compression.gzip.level", "5"), ("compression.lz4.level", "3"), ("compression.type", "zstd"), ("compression.zstd.level", "9"),
@@ -115,8 +115,8 @@ public sealed class ConfigApiTests
             ("remote.log.copy.disable", "true"), ("remote.log.delete.on.disable", "true"), ("remote.storage.enable", "false"),
             ("segment.index.bytes", "1000"), ("segment.jitter.ms", "1000"), ("unclean.leader.election.enable", "true"),
         ];
-        await door.CreateAsync("t", config: kept);
-        DescribeConfigsResponse.DescribeConfigsResult topic = await DescribeAsync(door, Topic, "t");
+        await listener.CreateAsync("t", config: kept);
+        DescribeConfigsResponse.DescribeConfigsResult topic = await DescribeAsync(listener, Topic, "t");
         Assert.Equal(kept, topic.Configs.Where(c => c.ConfigSource == 1).Select(c => (c.Name, c.Value!)));
         foreach ((string key, string value) in ((string, string)[])
             [
@@ -125,42 +125,42 @@ public sealed class ConfigApiTests
                 ("compression.type", "rar"),
             ])
         {
-            IncrementalAlterConfigsResponse.AlterConfigsResourceResponse refused = await AlterAsync(door, Topic, "t", (key, 0, value));
+            IncrementalAlterConfigsResponse.AlterConfigsResourceResponse refused = await AlterAsync(listener, Topic, "t", (key, 0, value));
             Assert.Equal(40, refused.ErrorCode);
             Assert.Contains(key, refused.ErrorMessage, StringComparison.Ordinal);
         }
 
-        Assert.Equal(40, (await AlterAsync(door, Topic, "t", ("durability", 0, "memory"))).ErrorCode); // flush.messages is set
+        Assert.Equal(40, (await AlterAsync(listener, Topic, "t", ("durability", 0, "memory"))).ErrorCode); // flush.messages is set
     }
 
     [Fact]
     public async Task A_node_reports_its_settings_under_Kafkas_names_and_in_Kafkas_units()
     {
-        await using AdminDoor door = await AdminDoor.OpenAsync(
+        await using AdminListener listener = await AdminListener.OpenAsync(
             ("Groups:OffsetsRetention", "2d"), ("Groups:MinTimeout", "2s"), ("Groups:OffsetsPartitions", "7"));
         (string Key, string Value)[] expected =
         [
             ("default.replication.factor", "1"), ("group.min.session.timeout.ms", "2000"), ("log.retention.hours", "168"),
             ("offsets.retention.minutes", "2880"), ("offsets.topic.num.partitions", "7"), ("offsets.topic.replication.factor", "1"),
         ];
-        DescribeConfigsResponse.DescribeConfigsResult node = await DescribeAsync(door, Node, "1", [.. expected.Select(e => e.Key)]);
+        DescribeConfigsResponse.DescribeConfigsResult node = await DescribeAsync(listener, Node, "1", [.. expected.Select(e => e.Key)]);
         Assert.Equal(expected, node.Configs.Select(c => (c.Name, c.Value!)));
     }
 
     [Fact]
     public async Task What_has_a_configuration_is_listed()
     {
-        await using AdminDoor door = await AdminDoor.OpenAsync();
-        await door.CreateAsync("t");
-        ListConfigResourcesResponse answer = await door.AskAsync<ListConfigResourcesResponse>(
+        await using AdminListener listener = await AdminListener.OpenAsync();
+        await listener.CreateAsync("t");
+        ListConfigResourcesResponse response = await listener.AskAsync<ListConfigResourcesResponse>(
             KafkaApi.ListConfigResources, 1, new ListConfigResourcesRequest { ResourceTypes = [Topic, Node] });
-        Assert.Equal([("t", 2), ("1", 4)], answer.ConfigResources.Select(r => (r.ResourceName, (int)r.ResourceType)));
-        answer = await door.AskAsync<ListConfigResourcesResponse>(KafkaApi.ListConfigResources, 0, new ListConfigResourcesRequest());
-        Assert.Equal((0, 0), (answer.ErrorCode, answer.ConfigResources.Length));
+        Assert.Equal([("t", 2), ("1", 4)], response.ConfigResources.Select(r => (r.ResourceName, (int)r.ResourceType)));
+        response = await listener.AskAsync<ListConfigResourcesResponse>(KafkaApi.ListConfigResources, 0, new ListConfigResourcesRequest());
+        Assert.Equal((0, 0), (response.ErrorCode, response.ConfigResources.Length));
     }
 
     private static async Task<DescribeConfigsResponse.DescribeConfigsResult> DescribeAsync(
-        AdminDoor door, sbyte type, string name, params string[] keys)
+        AdminListener listener, sbyte type, string name, params string[] keys)
     {
         var request = new DescribeConfigsRequest
         {
@@ -176,14 +176,14 @@ public sealed class ConfigApiTests
                 },
             ],
         };
-        DescribeConfigsResponse answer = await door.AskAsync<DescribeConfigsResponse>(KafkaApi.DescribeConfigs, 4, request);
-        return Assert.Single(answer.Results);
+        DescribeConfigsResponse response = await listener.AskAsync<DescribeConfigsResponse>(KafkaApi.DescribeConfigs, 4, request);
+        return Assert.Single(response.Results);
     }
 
     private static async Task<IncrementalAlterConfigsResponse.AlterConfigsResourceResponse> AlterAsync(
-        AdminDoor door, sbyte type, string name, params (string Key, sbyte Operation, string? Value)[] changes)
+        AdminListener listener, sbyte type, string name, params (string Key, sbyte Operation, string? Value)[] changes)
     {
-        IncrementalAlterConfigsResponse answer = await door.AskAsync<IncrementalAlterConfigsResponse>(
+        IncrementalAlterConfigsResponse response = await listener.AskAsync<IncrementalAlterConfigsResponse>(
             KafkaApi.IncrementalAlterConfigs,
             1,
             new IncrementalAlterConfigsRequest
@@ -203,6 +203,6 @@ public sealed class ConfigApiTests
                     },
                 ],
             });
-        return Assert.Single(answer.Responses);
+        return Assert.Single(response.Responses);
     }
 }

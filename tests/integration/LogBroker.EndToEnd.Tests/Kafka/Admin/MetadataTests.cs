@@ -9,14 +9,14 @@ public sealed class MetadataTests
     [Fact]
     public async Task Every_version_names_the_node_and_the_leader_with_its_epoch()
     {
-        await using AdminDoor door = await AdminDoor.OpenAsync();
-        TopicDescription topic = await door.CreateAsync("orders", 2);
+        await using AdminListener listener = await AdminListener.OpenAsync();
+        TopicDescription topic = await listener.CreateAsync("orders", 2);
         for (short version = 0; version <= 13; version++)
         {
-            MetadataResponse answer = await AskAsync(door, version, "orders");
-            MetadataResponse.MetadataResponseBroker node = Assert.Single(answer.Brokers);
+            MetadataResponse response = await AskAsync(listener, version, "orders");
+            MetadataResponse.MetadataResponseBroker node = Assert.Single(response.Brokers);
             Assert.Equal((1, "broker.example", 9092), (node.NodeId, node.Host, node.Port));
-            MetadataResponse.MetadataResponseTopic told = Assert.Single(answer.Topics);
+            MetadataResponse.MetadataResponseTopic told = Assert.Single(response.Topics);
             Assert.Equal(("orders", 0, false), (told.Name, told.ErrorCode, told.IsInternal));
             Assert.Equal([0, 1], told.Partitions.Select(p => p.PartitionIndex));
             foreach (MetadataResponse.MetadataResponsePartition partition in told.Partitions)
@@ -32,10 +32,10 @@ public sealed class MetadataTests
 
             if (version >= 2)
             {
-                Assert.Equal(door.Broker.ClusterId.ToString(), answer.ClusterId);
+                Assert.Equal(listener.Broker.ClusterId.ToString(), response.ClusterId);
             }
 
-            Assert.Equal(version >= 1 ? 1 : -1, answer.ControllerId);
+            Assert.Equal(version >= 1 ? 1 : -1, response.ControllerId);
             Assert.Equal(version >= 10 ? topic.Id.Value : Guid.Empty, told.TopicId);
         }
     }
@@ -43,21 +43,21 @@ public sealed class MetadataTests
     [Fact]
     public async Task All_topics_are_an_empty_list_in_version_0_and_null_later_and_an_empty_list_is_none()
     {
-        await using AdminDoor door = await AdminDoor.OpenAsync();
-        await door.CreateAsync("a");
-        await door.CreateAsync("b");
-        Assert.Equal(["a", "b"], NamesOf(await AskAsync(door, 0)));
-        Assert.Empty((await AskAsync(door, 1)).Topics);
+        await using AdminListener listener = await AdminListener.OpenAsync();
+        await listener.CreateAsync("a");
+        await listener.CreateAsync("b");
+        Assert.Equal(["a", "b"], NamesOf(await AskAsync(listener, 0)));
+        Assert.Empty((await AskAsync(listener, 1)).Topics);
         var all = new MetadataRequest { Topics = null };
-        Assert.Equal(["a", "b"], NamesOf(await door.AskAsync<MetadataResponse>(KafkaApi.Metadata, 1, all)));
-        Assert.Equal(["a", "b"], NamesOf(await door.AskAsync<MetadataResponse>(KafkaApi.Metadata, 13, all)));
+        Assert.Equal(["a", "b"], NamesOf(await listener.AskAsync<MetadataResponse>(KafkaApi.Metadata, 1, all)));
+        Assert.Equal(["a", "b"], NamesOf(await listener.AskAsync<MetadataResponse>(KafkaApi.Metadata, 13, all)));
     }
 
     [Fact]
     public async Task Errors_are_told_for_each_topic()
     {
-        await using AdminDoor door = await AdminDoor.OpenAsync();
-        TopicDescription topic = await door.CreateAsync("known");
+        await using AdminListener listener = await AdminListener.OpenAsync();
+        TopicDescription topic = await listener.CreateAsync("known");
         var request = new MetadataRequest
         {
             AllowAutoTopicCreation = false,
@@ -70,25 +70,25 @@ public sealed class MetadataTests
                 new MetadataRequest.MetadataRequestTopic { TopicId = Guid.Parse("00000000-0000-0000-0000-0000000000ff") },
             ],
         };
-        MetadataResponse answer = await door.AskAsync<MetadataResponse>(KafkaApi.Metadata, 12, request);
+        MetadataResponse response = await listener.AskAsync<MetadataResponse>(KafkaApi.Metadata, 12, request);
         Assert.Equal(
             [("known", 0), ("nowhere", 3), ("no name", 17), ("known", 0), (null, 100)],
-            answer.Topics.Select(t => (t.Name, (int)t.ErrorCode)));
-        Assert.Equal("00000000-0000-0000-0000-0000000000ff", answer.Topics[^1].TopicId.ToString());
-        Assert.DoesNotContain("nowhere", door.Broker.Topics.Topics.Select(t => t.Name));
+            response.Topics.Select(t => (t.Name, (int)t.ErrorCode)));
+        Assert.Equal("00000000-0000-0000-0000-0000000000ff", response.Topics[^1].TopicId.ToString());
+        Assert.DoesNotContain("nowhere", listener.Broker.Topics.Topics.Select(t => t.Name));
     }
 
     [Fact]
     public async Task A_topic_that_does_not_exist_is_there_at_a_later_try()
     {
-        await using AdminDoor door = await AdminDoor.OpenAsync();
-        MetadataResponse first = await AskAsync(door, 12, "new");
+        await using AdminListener listener = await AdminListener.OpenAsync();
+        MetadataResponse first = await AskAsync(listener, 12, "new");
         Assert.Equal((short)KafkaError.LeaderNotAvailable, Assert.Single(first.Topics).ErrorCode);
         Assert.Empty(first.Topics[0].Partitions);
         MetadataResponse later;
         do
         {
-            later = await AskAsync(door, 12, "new");
+            later = await AskAsync(listener, 12, "new");
         }
         while (later.Topics[0].ErrorCode == (short)KafkaError.LeaderNotAvailable);
         Assert.Equal((0, 3), (later.Topics[0].ErrorCode, later.Topics[0].Partitions.Length));
@@ -97,17 +97,17 @@ public sealed class MetadataTests
     [Fact]
     public async Task Nothing_is_created_where_that_is_switched_off()
     {
-        await using AdminDoor door = await AdminDoor.OpenAsync(("Kafka:AutoCreateTopics", "false"));
-        Assert.Equal(3, (await AskAsync(door, 12, "new")).Topics[0].ErrorCode);
-        await door.CreateAsync("new"); // would be there already
+        await using AdminListener listener = await AdminListener.OpenAsync(("Kafka:AutoCreateTopics", "false"));
+        Assert.Equal(3, (await AskAsync(listener, 12, "new")).Topics[0].ErrorCode);
+        await listener.CreateAsync("new"); // would be there already
     }
 
     [Fact]
     public async Task Operations_are_told_when_they_are_asked_for()
     {
-        await using AdminDoor door = await AdminDoor.OpenAsync();
-        await door.CreateAsync("a");
-        MetadataResponse silent = await AskAsync(door, 8, "a");
+        await using AdminListener listener = await AdminListener.OpenAsync();
+        await listener.CreateAsync("a");
+        MetadataResponse silent = await AskAsync(listener, 8, "a");
         Assert.Equal((int.MinValue, int.MinValue), (silent.ClusterAuthorizedOperations, silent.Topics[0].TopicAuthorizedOperations));
         var request = new MetadataRequest
         {
@@ -115,24 +115,24 @@ public sealed class MetadataTests
             IncludeClusterAuthorizedOperations = true,
             IncludeTopicAuthorizedOperations = true,
         };
-        MetadataResponse told = await door.AskAsync<MetadataResponse>(KafkaApi.Metadata, 8, request);
+        MetadataResponse told = await listener.AskAsync<MetadataResponse>(KafkaApi.Metadata, 8, request);
         Assert.Equal((8_096, 3_576), (told.ClusterAuthorizedOperations, told.Topics[0].TopicAuthorizedOperations));
     }
 
     [Fact]
     public async Task Cluster_is_described_and_controllers_are_elsewhere()
     {
-        await using AdminDoor door = await AdminDoor.OpenAsync();
-        DescribeClusterResponse answer = await door.AskAsync<DescribeClusterResponse>(
+        await using AdminListener listener = await AdminListener.OpenAsync();
+        DescribeClusterResponse response = await listener.AskAsync<DescribeClusterResponse>(
             KafkaApi.DescribeCluster, 2, new DescribeClusterRequest { IncludeClusterAuthorizedOperations = true });
-        DescribeClusterResponse.DescribeClusterBroker node = Assert.Single(answer.Brokers);
+        DescribeClusterResponse.DescribeClusterBroker node = Assert.Single(response.Brokers);
         Assert.Equal((1, "broker.example", 9092), (node.BrokerId, node.Host, node.Port));
-        Assert.Equal((0, 1, 8_096), (answer.ErrorCode, answer.ControllerId, answer.ClusterAuthorizedOperations));
-        Assert.Equal(door.Broker.ClusterId.ToString(), answer.ClusterId);
-        DescribeClusterResponse refused = await door.AskAsync<DescribeClusterResponse>(
+        Assert.Equal((0, 1, 8_096), (response.ErrorCode, response.ControllerId, response.ClusterAuthorizedOperations));
+        Assert.Equal(listener.Broker.ClusterId.ToString(), response.ClusterId);
+        DescribeClusterResponse refused = await listener.AskAsync<DescribeClusterResponse>(
             KafkaApi.DescribeCluster, 1, new DescribeClusterRequest { EndpointType = 2 });
         Assert.Equal(114, refused.ErrorCode);
-        refused = await door.AskAsync<DescribeClusterResponse>(
+        refused = await listener.AskAsync<DescribeClusterResponse>(
             KafkaApi.DescribeCluster, 1, new DescribeClusterRequest { EndpointType = 3 });
         Assert.Equal(115, refused.ErrorCode);
     }
@@ -140,14 +140,14 @@ public sealed class MetadataTests
     [Fact]
     public async Task Partitions_are_described_in_pages_in_order_of_topic()
     {
-        await using AdminDoor door = await AdminDoor.OpenAsync();
-        await door.CreateAsync("a", 3);
-        await door.CreateAsync("b", 2);
+        await using AdminListener listener = await AdminListener.OpenAsync();
+        await listener.CreateAsync("a", 3);
+        await listener.CreateAsync("b", 2);
         var seen = new List<string>();
         var request = new DescribeTopicPartitionsRequest { Topics = [], ResponsePartitionLimit = 2 };
         while (true)
         {
-            DescribeTopicPartitionsResponse page = await door.AskAsync<DescribeTopicPartitionsResponse>(
+            DescribeTopicPartitionsResponse page = await listener.AskAsync<DescribeTopicPartitionsResponse>(
                 KafkaApi.DescribeTopicPartitions, 0, request);
             Assert.InRange(page.Topics.Sum(t => t.Partitions.Length), 1, 2);
             seen.AddRange(page.Topics.SelectMany(t => t.Partitions.Select(p => $"{t.Name}{p.PartitionIndex}")));
@@ -165,14 +165,14 @@ public sealed class MetadataTests
 
         Assert.Equal(["a0", "a1", "a2", "b0", "b1"], seen);
         request = new DescribeTopicPartitionsRequest { Topics = [new DescribeTopicPartitionsRequest.TopicRequest { Name = "nowhere" }] };
-        Assert.Equal(3, (await door.AskAsync<DescribeTopicPartitionsResponse>(
+        Assert.Equal(3, (await listener.AskAsync<DescribeTopicPartitionsResponse>(
             KafkaApi.DescribeTopicPartitions, 0, request)).Topics[0].ErrorCode);
     }
 
-    private static IEnumerable<string?> NamesOf(MetadataResponse answer) => answer.Topics.Select(t => t.Name);
+    private static IEnumerable<string?> NamesOf(MetadataResponse response) => response.Topics.Select(t => t.Name);
 
-    private static Task<MetadataResponse> AskAsync(AdminDoor door, short version, params string[] topics) =>
-        door.AskAsync<MetadataResponse>(KafkaApi.Metadata, version, new MetadataRequest
+    private static Task<MetadataResponse> AskAsync(AdminListener listener, short version, params string[] topics) =>
+        listener.AskAsync<MetadataResponse>(KafkaApi.Metadata, version, new MetadataRequest
         {
             Topics = [.. topics.Select(name => new MetadataRequest.MetadataRequestTopic { Name = name })],
         });

@@ -28,8 +28,8 @@ internal sealed class ThreeKafkaNodes : IAsyncDisposable
             await Task.WhenAll(cluster.StartAsync(0), cluster.StartAsync(1), cluster.StartAsync(2));
 
             // A node knows itself before it has registered: two of them together know that all have.
-            await cluster.UntilAsync(0, answer => answer.Brokers.Length == 3);
-            await cluster.UntilAsync(1, answer => answer.Brokers.Length == 3);
+            await cluster.UntilAsync(0, response => response.Brokers.Length == 3);
+            await cluster.UntilAsync(1, response => response.Brokers.Length == 3);
             return cluster;
         }
         catch
@@ -82,9 +82,9 @@ internal sealed class ThreeKafkaNodes : IAsyncDisposable
     /// <summary>Waits until a node says what is waited for.</summary>
     public async Task<MetadataResponse> UntilAsync(int at, Func<MetadataResponse, bool> holds, params string[] topics)
     {
-        MetadataResponse answer = null!;
-        await Wait.UntilAsync(async () => holds(answer = await MetadataAsync(at, topics)));
-        return answer;
+        MetadataResponse response = null!;
+        await Wait.UntilAsync(async () => holds(response = await MetadataAsync(at, topics)));
+        return response;
     }
 
     public async ValueTask DisposeAsync()

@@ -6,11 +6,11 @@ namespace LogBroker.EndToEnd.Tests;
 /// <summary>Kafka clients create, grow and delete topics. Each thing in a request succeeds or fails for itself.</summary>
 public sealed class TopicChangeTests : IAsyncLifetime
 {
-    private AdminDoor _door = null!;
+    private AdminListener _listener = null!;
 
-    public async ValueTask InitializeAsync() => _door = await AdminDoor.OpenAsync();
+    public async ValueTask InitializeAsync() => _listener = await AdminListener.OpenAsync();
 
-    public ValueTask DisposeAsync() => _door.DisposeAsync();
+    public ValueTask DisposeAsync() => _listener.DisposeAsync();
 
     [Fact]
     public async Task A_created_topic_is_described_in_every_version()
@@ -20,7 +20,7 @@ public sealed class TopicChangeTests : IAsyncLifetime
             CreateTopicsResponse.CreatableTopicResult created = Assert.Single(
                 await CreateAsync(version, Topic($"t{version}", 2, config: ("retention.ms", "5000"))));
             Assert.Equal(($"t{version}", 0, null), (created.Name, created.ErrorCode, created.ErrorMessage));
-            TopicInfo topic = _door.Broker.Topics.Find($"t{version}")!;
+            TopicInfo topic = _listener.Broker.Topics.Find($"t{version}")!;
             Assert.Equal((2, "5000"), (topic.PartitionCount, topic.Overrides["retention.ms"]));
             if (version >= 5)
             {
@@ -40,8 +40,8 @@ public sealed class TopicChangeTests : IAsyncLifetime
     [Fact]
     public async Task Each_bad_topic_has_its_code_and_the_good_one_is_created()
     {
-        await _door.CreateAsync("exists");
-        await _door.CreateAsync("a.b");
+        await _listener.CreateAsync("exists");
+        await _listener.CreateAsync("a.b");
         (string Case, int Code, CreateTopicsRequest.CreatableTopic Topic)[] rows =
         [
             ("good", 0, Topic("good")),
@@ -108,7 +108,7 @@ public sealed class TopicChangeTests : IAsyncLifetime
     [Fact]
     public async Task Partitions_become_more_and_never_fewer()
     {
-        await _door.CreateAsync("t", 2);
+        await _listener.CreateAsync("t", 2);
         (string Case, int Code, CreatePartitionsRequest.CreatePartitionsTopic Topic)[] rows =
         [
             ("as many as now", 37, Grown("t", 2)),
@@ -121,21 +121,22 @@ public sealed class TopicChangeTests : IAsyncLifetime
         ];
         foreach ((string @case, int code, CreatePartitionsRequest.CreatePartitionsTopic topic) in rows)
         {
-            CreatePartitionsResponse answer = await _door.AskAsync<CreatePartitionsResponse>(
+            CreatePartitionsResponse response = await _listener.AskAsync<CreatePartitionsResponse>(
                 KafkaApi.CreatePartitions, 3, new CreatePartitionsRequest { Topics = [topic] });
-            Assert.True(code == answer.Results[0].ErrorCode, $"{@case}: {answer.Results[0].ErrorCode} {answer.Results[0].ErrorMessage}");
+            Assert.True(code == response.Results[0].ErrorCode,
+                $"{@case}: {response.Results[0].ErrorCode} {response.Results[0].ErrorMessage}");
         }
 
-        Assert.Equal(5, _door.Broker.Topics.Find("t")!.PartitionCount);
+        Assert.Equal(5, _listener.Broker.Topics.Find("t")!.PartitionCount);
     }
 
     [Fact]
     public async Task Topics_are_deleted_by_name_and_by_id()
     {
-        Guid byId = (await _door.CreateAsync("by-id")).Id.Value;
-        await _door.CreateAsync("by-name");
-        await _door.CreateAsync("old");
-        DeleteTopicsResponse answer = await _door.AskAsync<DeleteTopicsResponse>(KafkaApi.DeleteTopics, 6, new DeleteTopicsRequest
+        Guid byId = (await _listener.CreateAsync("by-id")).Id.Value;
+        await _listener.CreateAsync("by-name");
+        await _listener.CreateAsync("old");
+        DeleteTopicsResponse response = await _listener.AskAsync<DeleteTopicsResponse>(KafkaApi.DeleteTopics, 6, new DeleteTopicsRequest
         {
             Topics =
             [
@@ -150,11 +151,11 @@ public sealed class TopicChangeTests : IAsyncLifetime
         });
         Assert.Equal(
             [("by-name", 0), ("by-id", 0), ("nowhere", 3), (null, 100), ("old", 42), (null, 42), ("__cluster_metadata", 3)],
-            answer.Responses.Select(r => (r.Name, (int)r.ErrorCode)));
+            response.Responses.Select(r => (r.Name, (int)r.ErrorCode)));
         Assert.Equal(["old"], TopicNames());
-        answer = await _door.AskAsync<DeleteTopicsResponse>(
+        response = await _listener.AskAsync<DeleteTopicsResponse>(
             KafkaApi.DeleteTopics, 1, new DeleteTopicsRequest { TopicNames = ["old", "__consumer_offsets"] });
-        Assert.Equal([0, 17], answer.Responses.Select(r => (int)r.ErrorCode));
+        Assert.Equal([0, 17], response.Responses.Select(r => (int)r.ErrorCode));
         Assert.Empty(TopicNames());
     }
 
@@ -182,8 +183,8 @@ public sealed class TopicChangeTests : IAsyncLifetime
 
     private async Task<CreateTopicsResponse.CreatableTopicResult[]> CreateAsync(
         short version, bool validateOnly, params CreateTopicsRequest.CreatableTopic[] topics) =>
-        (await _door.AskAsync<CreateTopicsResponse>(
+        (await _listener.AskAsync<CreateTopicsResponse>(
             KafkaApi.CreateTopics, version, new CreateTopicsRequest { Topics = topics, ValidateOnly = validateOnly })).Topics;
 
-    private IEnumerable<string> TopicNames() => _door.Broker.Topics.Topics.Where(t => !t.IsInternal).Select(t => t.Name);
+    private IEnumerable<string> TopicNames() => _listener.Broker.Topics.Topics.Where(t => !t.IsInternal).Select(t => t.Name);
 }

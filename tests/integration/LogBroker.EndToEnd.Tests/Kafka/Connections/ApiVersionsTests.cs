@@ -17,12 +17,12 @@ public sealed class ApiVersionsTests
         await using TestKafkaServer server = await TestKafkaServer.StartAsync(TestKafkaServer.Echo());
         await using KafkaConnection client = await server.ConnectAsync();
         var request = new ApiVersionsRequest { ClientSoftwareName = "a-client", ClientSoftwareVersion = "1.0" };
-        ApiVersionsResponse answer = await client.AskAsync<ApiVersionsResponse>(request, version);
-        Assert.Equal(0, answer.ErrorCode);
-        Assert.Equal([(12, 0, 4), (18, 0, 4)], answer.ApiKeys.Select(api => ((int)api.ApiKey, (int)api.MinVersion, (int)api.MaxVersion)));
-        Assert.Equal(version < 3 ? -1 : 1, answer.FinalizedFeaturesEpoch);
+        ApiVersionsResponse response = await client.AskAsync<ApiVersionsResponse>(request, version);
+        Assert.Equal(0, response.ErrorCode);
+        Assert.Equal([(12, 0, 4), (18, 0, 4)], response.ApiKeys.Select(api => ((int)api.ApiKey, (int)api.MinVersion, (int)api.MaxVersion)));
+        Assert.Equal(version < 3 ? -1 : 1, response.FinalizedFeaturesEpoch);
         string[] features = version < 3 ? [] : ["group.version=1", "metadata.version=30"];
-        Assert.Equal(features, answer.FinalizedFeatures.Select(f => $"{f.Name}={f.MaxVersionLevel}"));
+        Assert.Equal(features, response.FinalizedFeatures.Select(f => $"{f.Name}={f.MaxVersionLevel}"));
     }
 
     [Theory]
@@ -52,18 +52,18 @@ public sealed class ApiVersionsTests
         await using TestKafkaServer server = await TestKafkaServer.StartAsync();
         await using KafkaConnection client = await server.ConnectAsync();
         var request = new ApiVersionsRequest { ClientSoftwareName = name, ClientSoftwareVersion = softwareVersion };
-        ApiVersionsResponse answer = await client.AskAsync<ApiVersionsResponse>(request, version: 3);
-        Assert.Equal((short)KafkaError.InvalidRequest, answer.ErrorCode);
-        Assert.Empty(answer.ApiKeys);
+        ApiVersionsResponse response = await client.AskAsync<ApiVersionsResponse>(request, version: 3);
+        Assert.Equal((short)KafkaError.InvalidRequest, response.ErrorCode);
+        Assert.Empty(response.ApiKeys);
     }
 
     [Fact]
     public async Task Old_clients_find_the_versions_that_they_look_for()
     {
-        await using AdminDoor door = await AdminDoor.OpenAsync();
+        await using AdminListener listener = await AdminListener.OpenAsync();
         var request = new ApiVersionsRequest();
-        ApiVersionsResponse answer = await door.AskAsync<ApiVersionsResponse>(KafkaApi.ApiVersions, 0, request);
-        var served = answer.ApiKeys.ToDictionary(api => (KafkaApi)api.ApiKey, api => (Min: api.MinVersion, Max: api.MaxVersion));
+        ApiVersionsResponse response = await listener.AskAsync<ApiVersionsResponse>(KafkaApi.ApiVersions, 0, request);
+        var served = response.ApiKeys.ToDictionary(api => (KafkaApi)api.ApiKey, api => (Min: api.MinVersion, Max: api.MaxVersion));
 
         // librdkafka before 2.11.1 looks for these single versions, and does without compression and more when one is missing.
         (KafkaApi Api, short Version)[] sought =
@@ -77,13 +77,13 @@ public sealed class ApiVersionsTests
     [Fact]
     public async Task The_page_for_Kafka_clients_names_every_api_and_version()
     {
-        await using AdminDoor door = await AdminDoor.OpenAsync();
-        ApiVersionsResponse answer = await door.AskAsync<ApiVersionsResponse>(KafkaApi.ApiVersions, 0, new ApiVersionsRequest());
+        await using AdminListener listener = await AdminListener.OpenAsync();
+        ApiVersionsResponse response = await listener.AskAsync<ApiVersionsResponse>(KafkaApi.ApiVersions, 0, new ApiVersionsRequest());
         string page = File.ReadAllText(Path.Combine(RepositoryRoot.Path, "docs", "guides", "kafka.md"));
         string section = page.Split("\n## ").Single(s => s.StartsWith("What works", StringComparison.Ordinal));
         IEnumerable<string> rows = section.Split('\n').Where(line => line.StartsWith('|'));
         Assert.Equal(
-            answer.ApiKeys.Select(Shown).Order(),
+            response.ApiKeys.Select(Shown).Order(),
             rows.SelectMany(row => Regex.Matches(row, @"[A-Z]\w+ \d+(–\d+)?")).Select(m => m.Value).Order());
     }
 

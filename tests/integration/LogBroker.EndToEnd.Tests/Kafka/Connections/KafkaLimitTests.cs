@@ -49,8 +49,8 @@ public sealed class KafkaLimitTests
     [Fact]
     public async Task A_connection_that_waits_for_an_answer_is_not_idle()
     {
-        var answer = new TaskCompletionSource<IKafkaMessage?>(TaskCreationOptions.RunContinuationsAsynchronously);
-        var handler = new TestHandler((_, _) => answer.Task);
+        var response = new TaskCompletionSource<IKafkaMessage?>(TaskCreationOptions.RunContinuationsAsynchronously);
+        var handler = new TestHandler((_, _) => response.Task);
         await using TestKafkaServer server = await TestKafkaServer.StartAsync(options => options with { IdleTimeout = Short }, handler);
         await using KafkaConnection waiting = await server.ConnectAsync();
         await waiting.SendAsync(new HeartbeatRequest(), version: 0);
@@ -59,7 +59,7 @@ public sealed class KafkaLimitTests
         // The server closes this one when it looks for idle connections, and looks at the other one at the same time.
         await using KafkaConnection idle = await server.ConnectAsync();
         Assert.Null(await idle.ReceiveFrameAsync());
-        answer.SetResult(new HeartbeatResponse { ErrorCode = 27 });
+        response.SetResult(new HeartbeatResponse { ErrorCode = 27 });
         Assert.Equal(27, (await waiting.ReceiveAsync<HeartbeatResponse>()).ErrorCode);
     }
 
@@ -105,12 +105,12 @@ public sealed class KafkaLimitTests
     public async Task With_too_much_in_memory_large_requests_wait_and_small_ones_pass()
     {
         const int Bytes = 100_000;
-        var answers = new TaskCompletionSource<IKafkaMessage?>(TaskCreationOptions.RunContinuationsAsynchronously);
+        var responses = new TaskCompletionSource<IKafkaMessage?>(TaskCreationOptions.RunContinuationsAsynchronously);
         int held = 0;
         var produce = new TestProduceHandler((_, _) =>
         {
             Interlocked.Increment(ref held);
-            return answers.Task;
+            return responses.Task;
         });
         await using TestKafkaServer server = await TestKafkaServer.StartAsync(
             options => options with { RequestsBytesMax = Bytes + (Bytes / 2) }, produce, TestKafkaServer.Echo());
@@ -127,7 +127,7 @@ public sealed class KafkaLimitTests
         }
 
         Assert.Equal(1, held);
-        answers.SetResult(new ProduceResponse());
+        responses.SetResult(new ProduceResponse());
         await first.ReceiveAsync<ProduceResponse>();
         await second.ReceiveAsync<ProduceResponse>();
         Assert.Equal(2, held);

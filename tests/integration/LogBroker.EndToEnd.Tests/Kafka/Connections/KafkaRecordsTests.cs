@@ -61,8 +61,8 @@ public sealed class KafkaRecordsTests
         await using KafkaConnection client = await server.ConnectAsync();
         for (int seed = 0; seed < 5; seed++)
         {
-            FetchResponse answer = await client.AskAsync<FetchResponse>(new FetchRequest { MaxWaitMs = seed }, version: 11);
-            FetchResponse.PartitionData[] partitions = answer.Responses[0].Partitions;
+            FetchResponse response = await client.AskAsync<FetchResponse>(new FetchRequest { MaxWaitMs = seed }, version: 11);
+            FetchResponse.PartitionData[] partitions = response.Responses[0].Partitions;
             Assert.Equal(Sizes, partitions.Select(p => p.Records.Length));
             Assert.All(partitions, p => Assert.True(Bytes(p.Records.Length, seed).AsSpan().SequenceEqual(p.Records.Bytes.ToArray())));
         }
@@ -80,8 +80,8 @@ public sealed class KafkaRecordsTests
         var handler = new TestFetchHandler((_, _) => AnswerOf([new KafkaRecords(slice, slice.Length), new KafkaRecords(slice, 100_000)]));
         await using TestKafkaServer server = await TestKafkaServer.StartAsync(handler);
         await using KafkaConnection client = await server.ConnectAsync();
-        FetchResponse answer = await client.AskAsync<FetchResponse>(new FetchRequest(), version: 11);
-        FetchResponse.PartitionData[] partitions = answer.Responses[0].Partitions;
+        FetchResponse response = await client.AskAsync<FetchResponse>(new FetchRequest(), version: 11);
+        FetchResponse.PartitionData[] partitions = response.Responses[0].Partitions;
         Assert.True(bytes.AsSpan().SequenceEqual(partitions[0].Records.Bytes.ToArray()));
         Assert.True(bytes.AsSpan(0, 100_000).SequenceEqual(partitions[1].Records.Bytes.ToArray()));
         Assert.InRange(slice.Sent, 1, slice.Length);

@@ -5,7 +5,7 @@ using LogBroker.Server;
 namespace LogBroker.EndToEnd.Tests;
 
 /// <summary>Answers Heartbeats as a test says: the simplest request that carries a text of the test's own.</summary>
-internal sealed class TestHandler(Func<HeartbeatRequest, KafkaCall, Task<IKafkaMessage?>> answer) : IKafkaHandler
+internal sealed class TestHandler(Func<HeartbeatRequest, KafkaCall, Task<IKafkaMessage?>> response) : IKafkaHandler
 {
     private readonly List<string> _begun = [];
 
@@ -36,14 +36,14 @@ internal sealed class TestHandler(Func<HeartbeatRequest, KafkaCall, Task<IKafkaM
             _begun.Add(request.GroupId);
         }
 
-        return await answer(request, call);
+        return await response(request, call);
     }
 
     public ValueTask<IKafkaMessage?> HandleAsync(in ReadOnlySequence<byte> body, KafkaCall call) => AnswerAsync(body, call);
 }
 
 /// <summary>Takes Produce requests and gives their records to the test.</summary>
-internal sealed class TestProduceHandler(Func<ProduceRequest, KafkaCall, Task<IKafkaMessage?>> answer) : IKafkaHandler
+internal sealed class TestProduceHandler(Func<ProduceRequest, KafkaCall, Task<IKafkaMessage?>> response) : IKafkaHandler
 {
     public KafkaApi Api => KafkaApi.Produce;
 
@@ -54,12 +54,12 @@ internal sealed class TestProduceHandler(Func<ProduceRequest, KafkaCall, Task<IK
     public ValueTask<IKafkaMessage?> HandleAsync(in ReadOnlySequence<byte> body, KafkaCall call)
     {
         var reader = new KafkaReader(body, call.Client.Names);
-        return new ValueTask<IKafkaMessage?>(answer(ProduceRequest.Read(ref reader, call.Version), call));
+        return new ValueTask<IKafkaMessage?>(response(ProduceRequest.Read(ref reader, call.Version), call));
     }
 }
 
 /// <summary>Answers every Fetch with what a test makes.</summary>
-internal sealed class TestFetchHandler(Func<FetchRequest, KafkaCall, FetchResponse> answer) : IKafkaHandler
+internal sealed class TestFetchHandler(Func<FetchRequest, KafkaCall, FetchResponse> response) : IKafkaHandler
 {
     public KafkaApi Api => KafkaApi.Fetch;
 
@@ -70,6 +70,6 @@ internal sealed class TestFetchHandler(Func<FetchRequest, KafkaCall, FetchRespon
     public ValueTask<IKafkaMessage?> HandleAsync(in ReadOnlySequence<byte> body, KafkaCall call)
     {
         var reader = new KafkaReader(body, call.Client.Names);
-        return new ValueTask<IKafkaMessage?>(answer(FetchRequest.Read(ref reader, call.Version), call));
+        return new ValueTask<IKafkaMessage?>(response(FetchRequest.Read(ref reader, call.Version), call));
     }
 }

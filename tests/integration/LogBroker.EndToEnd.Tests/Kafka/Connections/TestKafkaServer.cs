@@ -38,7 +38,7 @@ internal sealed class TestKafkaServer : IAsyncDisposable, ILoggerFactory, ILogge
     public static async Task<TestKafkaServer> StartAsync(
         Func<KafkaServerOptions, KafkaServerOptions> change, params IKafkaHandler[] handlers)
     {
-        var options = new KafkaServerOptions { EndPoints = [new IPEndPoint(IPAddress.Loopback, 0)], Gate = OpenGate.Gate };
+        var options = new KafkaServerOptions { EndPoints = [new IPEndPoint(IPAddress.Loopback, 0)], Authenticator = OpenGate.Gate };
         var server = new TestKafkaServer(change(options), handlers);
         await server._server.StartAsync();
         return server;
@@ -53,8 +53,8 @@ internal sealed class TestKafkaServer : IAsyncDisposable, ILoggerFactory, ILogge
     public async Task AssertAnswersAsync()
     {
         await using KafkaConnection client = await ConnectAsync();
-        ApiVersionsResponse answer = await client.AskAsync<ApiVersionsResponse>(new ApiVersionsRequest(), version: 0);
-        Assert.Equal(0, answer.ErrorCode);
+        ApiVersionsResponse response = await client.AskAsync<ApiVersionsResponse>(new ApiVersionsRequest(), version: 0);
+        Assert.Equal(0, response.ErrorCode);
     }
 
     public Task StopAsync(TimeSpan grace) => _server.StopAsync(grace);

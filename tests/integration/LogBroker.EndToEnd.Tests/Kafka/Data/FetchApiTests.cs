@@ -21,8 +21,8 @@ public sealed class FetchApiTests
             {
                 FetchRequest request = Requests.Fetch("orders", Requests.From(0, 1, bytesMax: limit), Requests.From(0, 0, bytesMax: limit));
                 (request.MinBytes, request.MaxBytes, request.MaxWaitMs) = (limit, limit, 30_000);
-                FetchResponse answer = await node.Kafka.AskAsync<FetchResponse>(request, version);
-                FetchResponse.PartitionData[] partitions = Assert.Single(answer.Responses).Partitions;
+                FetchResponse response = await node.Kafka.AskAsync<FetchResponse>(request, version);
+                FetchResponse.PartitionData[] partitions = Assert.Single(response.Responses).Partitions;
                 Assert.Equal([(1, 0L), (0, 5L)], partitions.Select(p => (p.PartitionIndex, p.HighWatermark)));
                 Assert.Equal([0L, 1], Requests.OffsetsIn(partitions[1].Records));
             }
@@ -62,8 +62,8 @@ public sealed class FetchApiTests
         {
             FetchRequest request = Requests.Fetch("orders", Requests.From(offset, epoch: asked));
             request.Topics[0].TopicId = id.Value;
-            FetchResponse answer = await node.Kafka.AskAsync<FetchResponse>(request, version: 16);
-            FetchResponse.PartitionData found = answer.Responses[0].Partitions[0];
+            FetchResponse response = await node.Kafka.AskAsync<FetchResponse>(request, version: 16);
+            FetchResponse.PartitionData found = response.Responses[0].Partitions[0];
             Assert.True(code == found.ErrorCode, $"{@case}: {found.ErrorCode}");
             Assert.Equal(code == 0 ? (5, 5, 2) : (-1, -1, -1), (found.HighWatermark, found.LastStableOffset, found.LogStartOffset));
             Assert.Equal(code == 74 ? epoch : null, found.CurrentLeader?.LeaderEpoch);
@@ -82,9 +82,9 @@ public sealed class FetchApiTests
         await node.CreateAsync("orders");
         await node.ProduceOkAsync("orders", TestBatches.Of(1));
         FetchRequest request = Requests.Fetch("orders", [.. Enumerable.Range(0, 1_500).Select(p => Requests.From(0, p))]);
-        FetchResponse answer = await node.Kafka.AskAsync<FetchResponse>(request, version: 11);
-        Assert.Equal([0, .. Enumerable.Repeat(3, 1_499)], answer.Responses[0].Partitions.Select(p => (int)p.ErrorCode));
-        Assert.Equal([0L], Requests.OffsetsIn(answer.Responses[0].Partitions[0].Records));
+        FetchResponse response = await node.Kafka.AskAsync<FetchResponse>(request, version: 11);
+        Assert.Equal([0, .. Enumerable.Repeat(3, 1_499)], response.Responses[0].Partitions.Select(p => (int)p.ErrorCode));
+        Assert.Equal([0L], Requests.OffsetsIn(response.Responses[0].Partitions[0].Records));
     }
 
     [Fact]
@@ -160,8 +160,8 @@ public sealed class FetchApiTests
     private static async Task<(int Session, int Partitions)> CountAsync(
         KafkaNode node, int session, int epoch, params FetchRequest.FetchPartition[] partitions)
     {
-        FetchResponse answer = await AskAsync(node, session, epoch, partitions);
-        return (answer.SessionId, answer.Responses.Sum(t => t.Partitions.Length));
+        FetchResponse response = await AskAsync(node, session, epoch, partitions);
+        return (response.SessionId, response.Responses.Sum(t => t.Partitions.Length));
     }
 
     private static Task<FetchResponse> AskAsync(KafkaNode node, int session, int epoch, params FetchRequest.FetchPartition[] partitions)

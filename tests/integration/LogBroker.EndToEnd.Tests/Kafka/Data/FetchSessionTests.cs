@@ -167,9 +167,9 @@ public sealed class FetchSessionTests
             _changed.Clear();
             _forgotten.Clear();
             FetchSession session = sessions.Begin(request, Version, out _)!;
-            FetchResponse answer = Ask(session, request, partitions);
+            FetchResponse response = Ask(session, request, partitions);
             _session = sessions.End(request, session);
-            foreach (FetchResponse.PartitionData told in answer.Responses.SelectMany(t => t.Partitions))
+            foreach (FetchResponse.PartitionData told in response.Responses.SelectMany(t => t.Partitions))
             {
                 Heard.RemoveWhere(h => h.Item1 == told.PartitionIndex);
                 Heard.Add(FactsOf(told));
@@ -184,14 +184,14 @@ public sealed class FetchSessionTests
         public IEnumerable<(int, int, long, long)> WithoutSession(ModelPartition[] partitions)
         {
             FetchRequest request = RequestOf(_positions.Keys);
-            FetchResponse answer = Ask(new FetchSession(request, Version), request, partitions);
-            return answer.Responses.SelectMany(t => t.Partitions).Select(FactsOf).Order();
+            FetchResponse response = Ask(new FetchSession(request, Version), request, partitions);
+            return response.Responses.SelectMany(t => t.Partitions).Select(FactsOf).Order();
         }
 
         private FetchResponse Ask(FetchSession session, FetchRequest request, ModelPartition[] partitions) =>
             new FetchResponses(_cluster, session, request, Version, OpenGate.Caller())
                     .Of(
-                new FetchAnswer([.. session.Items.Select(i => partitions[i.Partition.Partition].Find(i.Offset))]));
+                new FetchedSlices([.. session.Items.Select(i => partitions[i.Partition.Partition].Find(i.Offset))]));
 
         private FetchRequest RequestOf(IEnumerable<int> partitions) =>
             Requests.Fetch("t", [.. partitions.Select(p => Requests.From(_positions[p], p))]);

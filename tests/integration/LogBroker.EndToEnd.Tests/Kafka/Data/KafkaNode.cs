@@ -77,24 +77,24 @@ internal sealed class KafkaNode : IAsyncDisposable
     public async Task<ProduceResponse.PartitionProduceResponse> ProduceAsync(
         string topic, byte[]? batch, short version = 12, short acks = -1, string? transactionalId = null)
     {
-        ProduceResponse answer = await Kafka.AskAsync<ProduceResponse>(Requests.Produce(topic, batch, acks, transactionalId), version);
-        return Assert.Single(Assert.Single(answer.Responses).PartitionResponses);
+        ProduceResponse response = await Kafka.AskAsync<ProduceResponse>(Requests.Produce(topic, batch, acks, transactionalId), version);
+        return Assert.Single(Assert.Single(response.Responses).PartitionResponses);
     }
 
     /// <summary>Sends a batch that must be taken; its first offset.</summary>
     public async Task<long> ProduceOkAsync(string topic, byte[] batch)
     {
-        ProduceResponse.PartitionProduceResponse answer = await ProduceAsync(topic, batch);
-        Assert.True(answer.ErrorCode == 0, answer.ErrorMessage);
-        return answer.BaseOffset;
+        ProduceResponse.PartitionProduceResponse response = await ProduceAsync(topic, batch);
+        Assert.True(response.ErrorCode == 0, response.ErrorMessage);
+        return response.BaseOffset;
     }
 
     /// <summary>Asks for records of partition 0 of a topic.</summary>
     public async Task<FetchResponse.PartitionData> FetchAsync(FetchRequest request, short version = 12)
     {
-        FetchResponse answer = await Kafka.AskAsync<FetchResponse>(request, version);
-        Assert.Equal(0, answer.ErrorCode);
-        return Assert.Single(Assert.Single(answer.Responses).Partitions);
+        FetchResponse response = await Kafka.AskAsync<FetchResponse>(request, version);
+        Assert.Equal(0, response.ErrorCode);
+        return Assert.Single(Assert.Single(response.Responses).Partitions);
     }
 
     public async ValueTask DisposeAsync()

@@ -40,12 +40,12 @@ public sealed class ProduceApiTests
         ];
         foreach ((string @case, int code, string topic, byte[]? batch) in rows)
         {
-            ProduceResponse.PartitionProduceResponse answer = await node.ProduceAsync(topic, batch);
-            Assert.True(code == answer.ErrorCode, $"{@case}: {answer.ErrorCode} {answer.ErrorMessage}");
+            ProduceResponse.PartitionProduceResponse response = await node.ProduceAsync(topic, batch);
+            Assert.True(code == response.ErrorCode, $"{@case}: {response.ErrorCode} {response.ErrorMessage}");
             bool isKnown = topic is not ("nowhere" or "__consumer_offsets");
-            Assert.Equal((-1, -1, isKnown ? 0 : -1), (answer.BaseOffset, answer.LogAppendTimeMs, answer.LogStartOffset));
-            Assert.False(string.IsNullOrEmpty(answer.ErrorMessage));
-            Assert.Equal(code == 32 || topic == "table" ? [0, 1] : [], answer.RecordErrors.Select(e => e.BatchIndex));
+            Assert.Equal((-1, -1, isKnown ? 0 : -1), (response.BaseOffset, response.LogAppendTimeMs, response.LogStartOffset));
+            Assert.False(string.IsNullOrEmpty(response.ErrorMessage));
+            Assert.Equal(code == 32 || topic == "table" ? [0, 1] : [], response.RecordErrors.Select(e => e.BatchIndex));
         }
 
         Assert.Equal(21, (await node.ProduceAsync("orders", good, acks: 2)).ErrorCode);
@@ -85,12 +85,12 @@ public sealed class ProduceApiTests
                     },
                 ],
             };
-            ProduceResponse answer = await node.Kafka.AskAsync<ProduceResponse>(request, version);
+            ProduceResponse response = await node.Kafka.AskAsync<ProduceResponse>(request, version);
             int at = version - ProduceRequest.VersionMin;
             int unknown = version >= 13 ? 100 : 3;
             Assert.Equal(
                 [(1, 0, 2 * at), (7, 3, -1), (0, 0, at), (0, unknown, -1)],
-                answer.Responses.SelectMany(t => t.PartitionResponses).Select(p => (p.Index, (int)p.ErrorCode, (int)p.BaseOffset)));
+                response.Responses.SelectMany(t => t.PartitionResponses).Select(p => (p.Index, (int)p.ErrorCode, (int)p.BaseOffset)));
         }
     }
 
@@ -107,8 +107,8 @@ public sealed class ProduceApiTests
         long next = 0;
         for (int i = 0; i < 50; i++)
         {
-            ProduceResponse answer = await node.Kafka.ReceiveAsync<ProduceResponse>();
-            Assert.Equal(next, answer.Responses[0].PartitionResponses[0].BaseOffset);
+            ProduceResponse response = await node.Kafka.ReceiveAsync<ProduceResponse>();
+            Assert.Equal(next, response.Responses[0].PartitionResponses[0].BaseOffset);
             next += i + 1;
         }
     }
@@ -153,8 +153,9 @@ public sealed class ProduceApiTests
         foreach ((string @case, int code, int offset, byte[] batch) in rows)
         {
             await node.ReconnectAsync();
-            ProduceResponse.PartitionProduceResponse answer = await node.ProduceAsync("orders", batch);
-            Assert.True((code, offset) == (answer.ErrorCode, answer.BaseOffset), $"{@case}: {answer.ErrorCode} {answer.ErrorMessage}");
+            ProduceResponse.PartitionProduceResponse response = await node.ProduceAsync("orders", batch);
+            Assert.True((code, offset) == (response.ErrorCode, response.BaseOffset),
+                $"{@case}: {response.ErrorCode} {response.ErrorMessage}");
         }
     }
 
@@ -177,10 +178,10 @@ public sealed class ProduceApiTests
         var ids = new HashSet<long>();
         for (short version = 0; version <= 5; version++)
         {
-            InitProducerIdResponse answer = await node.Kafka.AskAsync<InitProducerIdResponse>(
+            InitProducerIdResponse response = await node.Kafka.AskAsync<InitProducerIdResponse>(
                 new InitProducerIdRequest { TransactionTimeoutMs = 1 }, version);
-            Assert.Equal((0, 0), (answer.ErrorCode, answer.ProducerEpoch));
-            Assert.True(answer.ProducerId > 0 && ids.Add(answer.ProducerId));
+            Assert.Equal((0, 0), (response.ErrorCode, response.ProducerEpoch));
+            Assert.True(response.ProducerId > 0 && ids.Add(response.ProducerId));
         }
 
         (string? Id, long Producer, int Code)[] rows = [("", -1, 42), ("t", -1, 53), (null, 5, 42)];

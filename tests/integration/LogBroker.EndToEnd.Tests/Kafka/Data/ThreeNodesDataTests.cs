@@ -56,8 +56,9 @@ public sealed class ThreeNodesDataTests
         OffsetForLeaderEpochResponse.EpochEndOffset end = default!;
         await Wait.UntilAsync(async () =>
         {
-            OffsetForLeaderEpochResponse answer = await cluster.AskAsync<OffsetForLeaderEpochResponse>(partition.LeaderId - 1, request, 4);
-            end = answer.Topics[0].Partitions[0];
+            OffsetForLeaderEpochResponse response = await cluster.AskAsync<OffsetForLeaderEpochResponse>(
+                partition.LeaderId - 1, request, 4);
+            end = response.Topics[0].Partitions[0];
             return end.ErrorCode != 6; // it has just been elected
         });
         Assert.Equal((0, epoch, 5L), ((int)end.ErrorCode, end.LeaderEpoch, end.EndOffset));

@@ -5,8 +5,8 @@ using LogBroker.KafkaWire;
 namespace LogBroker.EndToEnd.Tests;
 
 /// <summary>Kafka's classic protocol at the door: each request is answered with the code that Kafka was seen to answer.</summary>
-[Collection(GroupDoorDefinition.Name)]
-public sealed class ClassicGroupTests(GroupDoor door)
+[Collection(GroupListenerDefinition.Name)]
+public sealed class ClassicGroupTests(GroupListener listener)
 {
     [Theory]
     [InlineData(0, KafkaError.None)]
@@ -15,8 +15,8 @@ public sealed class ClassicGroupTests(GroupDoor door)
     [InlineData(9, KafkaError.InvalidRequest)]
     public async Task A_coordinator_is_found_for_groups_only(sbyte kind, KafkaError expected)
     {
-        string group = await door.GroupAsync();
-        await using KafkaConnection kafka = await door.ConnectAsync();
+        string group = await listener.GroupAsync();
+        await using KafkaConnection kafka = await listener.ConnectAsync();
         string tooLong = new('g', 1025);
         var request = new FindCoordinatorRequest { Key = group, KeyType = kind, CoordinatorKeys = [group, tooLong, group + "-2"] };
         FindCoordinatorResponse one = await kafka.AskAsync<FindCoordinatorResponse>(request, version: 3);
@@ -27,7 +27,7 @@ public sealed class ClassicGroupTests(GroupDoor door)
         if (expected == KafkaError.None)
         {
             Assert.Equal(KafkaError.InvalidGroupId, (KafkaError)many.Coordinators[1].ErrorCode);
-            Assert.Equal(door.Kafka, $"{one.Host}:{one.Port}");
+            Assert.Equal(listener.Kafka, $"{one.Host}:{one.Port}");
             Assert.Equal((1, one.Port), (many.Coordinators[0].NodeId, many.Coordinators[0].Port));
         }
     }
@@ -35,7 +35,7 @@ public sealed class ClassicGroupTests(GroupDoor door)
     [Fact]
     public async Task From_version_4_on_a_member_is_given_its_id_first()
     {
-        await using ClassicClient member = await door.MemberAsync(await door.GroupAsync());
+        await using ClassicClient member = await listener.MemberAsync(await listener.GroupAsync());
         JoinGroupResponse joined = await member.AskToJoinAsync();
         Assert.Equal((KafkaError.MemberIdRequired, -1), ((KafkaError)joined.ErrorCode, joined.GenerationId));
         Assert.StartsWith("test-", joined.MemberId, StringComparison.Ordinal);
@@ -43,25 +43,25 @@ public sealed class ClassicGroupTests(GroupDoor door)
         Assert.Equal((KafkaError.None, joined.MemberId, joined.MemberId), ((KafkaError)again.ErrorCode, again.MemberId, again.Leader));
         Assert.Equal(("range", "consumer"), (again.ProtocolName, again.ProtocolType));
 
-        await using ClassicClient old = await door.MemberAsync(await door.GroupAsync());
+        await using ClassicClient old = await listener.MemberAsync(await listener.GroupAsync());
         Assert.Equal(KafkaError.None, (KafkaError)(await old.AskToJoinAsync(version: 3)).ErrorCode);
     }
 
     [Fact]
     public async Task A_bad_join_is_refused()
     {
-        string group = await door.GroupAsync();
-        await using ClassicClient good = await door.MemberAsync(group);
+        string group = await listener.GroupAsync();
+        await using ClassicClient good = await listener.MemberAsync(group);
         Assert.Equal(KafkaError.None, (KafkaError)(await good.JoinAsync()).ErrorCode);
         await good.SyncAsync((good, [1]));
-        await IsRefusedAsync(KafkaError.InvalidGroupId, new(await door.ConnectAsync(), ""));
-        await IsRefusedAsync(KafkaError.InvalidSessionTimeout, new(await door.ConnectAsync(), group) { SessionTimeoutMs = 5_999 });
-        await IsRefusedAsync(KafkaError.InvalidSessionTimeout, new(await door.ConnectAsync(), group) { SessionTimeoutMs = 1_800_001 });
-        await IsRefusedAsync(KafkaError.InconsistentGroupProtocol, new(await door.ConnectAsync(), group) { Protocols = [] });
-        await IsRefusedAsync(KafkaError.InconsistentGroupProtocol, new(await door.ConnectAsync(), group) { ProtocolType = "" });
-        await IsRefusedAsync(KafkaError.InconsistentGroupProtocol, new(await door.ConnectAsync(), group) { ProtocolType = "connect" });
-        await IsRefusedAsync(KafkaError.InconsistentGroupProtocol, new(await door.ConnectAsync(), group) { Protocols = ["sticky"] });
-        await IsRefusedAsync(KafkaError.UnknownMemberId, new(await door.ConnectAsync(), group) { Id = "stranger" });
+        await IsRefusedAsync(KafkaError.InvalidGroupId, new(await listener.ConnectAsync(), ""));
+        await IsRefusedAsync(KafkaError.InvalidSessionTimeout, new(await listener.ConnectAsync(), group) { SessionTimeoutMs = 5_999 });
+        await IsRefusedAsync(KafkaError.InvalidSessionTimeout, new(await listener.ConnectAsync(), group) { SessionTimeoutMs = 1_800_001 });
+        await IsRefusedAsync(KafkaError.InconsistentGroupProtocol, new(await listener.ConnectAsync(), group) { Protocols = [] });
+        await IsRefusedAsync(KafkaError.InconsistentGroupProtocol, new(await listener.ConnectAsync(), group) { ProtocolType = "" });
+        await IsRefusedAsync(KafkaError.InconsistentGroupProtocol, new(await listener.ConnectAsync(), group) { ProtocolType = "connect" });
+        await IsRefusedAsync(KafkaError.InconsistentGroupProtocol, new(await listener.ConnectAsync(), group) { Protocols = ["sticky"] });
+        await IsRefusedAsync(KafkaError.UnknownMemberId, new(await listener.ConnectAsync(), group) { Id = "stranger" });
         Assert.Equal(KafkaError.None, await good.BeatAsync());
     }
 
@@ -76,9 +76,9 @@ public sealed class ClassicGroupTests(GroupDoor door)
     [Fact]
     public async Task A_newcomer_waits_until_the_others_have_joined_again()
     {
-        string group = await door.GroupAsync();
-        await using ClassicClient first = new(await door.ConnectAsync(), group) { Protocols = ["range", "sticky"] };
-        await using ClassicClient second = new(await door.ConnectAsync(), group) { Protocols = ["sticky", "range"] };
+        string group = await listener.GroupAsync();
+        await using ClassicClient first = new(await listener.ConnectAsync(), group) { Protocols = ["range", "sticky"] };
+        await using ClassicClient second = new(await listener.ConnectAsync(), group) { Protocols = ["sticky", "range"] };
         await first.JoinAsync();
         await first.SyncAsync((first, [1]));
         Task<JoinGroupResponse> coming = second.JoinAsync();
@@ -96,9 +96,9 @@ public sealed class ClassicGroupTests(GroupDoor door)
     [Fact]
     public async Task Followers_get_what_the_leader_brings()
     {
-        string group = await door.GroupAsync();
-        await using ClassicClient first = await door.MemberAsync(group);
-        await using ClassicClient second = await door.MemberAsync(group);
+        string group = await listener.GroupAsync();
+        await using ClassicClient first = await listener.MemberAsync(group);
+        await using ClassicClient second = await listener.MemberAsync(group);
         await JoinBothAsync(first, second);
         Assert.Equal(KafkaError.None, await first.BeatAsync());
         Task<SyncGroupResponse> waiting = second.SyncAsync();
@@ -111,7 +111,7 @@ public sealed class ClassicGroupTests(GroupDoor door)
         Assert.Equal(KafkaError.IllegalGeneration, await second.BeatAsync());
         second.Generation--;
         Assert.Equal(KafkaError.None, await second.BeatAsync());
-        await using ClassicClient other = new(await door.ConnectAsync(), group) { Protocols = ["sticky"] };
+        await using ClassicClient other = new(await listener.ConnectAsync(), group) { Protocols = ["sticky"] };
         (other.Id, other.Generation) = (second.Id, second.Generation);
         Assert.Equal(KafkaError.InconsistentGroupProtocol, (KafkaError)(await other.SyncAsync()).ErrorCode);
         other.Id = "stranger";
@@ -122,12 +122,12 @@ public sealed class ClassicGroupTests(GroupDoor door)
     [Fact]
     public async Task A_member_that_leaves_completes_the_join_of_the_others()
     {
-        string group = await door.GroupAsync();
-        await using ClassicClient first = await door.MemberAsync(group);
-        await using ClassicClient second = await door.MemberAsync(group);
+        string group = await listener.GroupAsync();
+        await using ClassicClient first = await listener.MemberAsync(group);
+        await using ClassicClient second = await listener.MemberAsync(group);
         await JoinBothAsync(first, second);
         await first.SyncAsync((first, [1]), (second, [2]));
-        await using ClassicClient third = await door.MemberAsync(group);
+        await using ClassicClient third = await listener.MemberAsync(group);
         Task<JoinGroupResponse> coming = third.JoinAsync();
         await first.UntilRebalanceAsync();
         Task<JoinGroupResponse> again = second.JoinAsync();
@@ -139,14 +139,14 @@ public sealed class ClassicGroupTests(GroupDoor door)
     [Fact]
     public async Task A_static_member_comes_back_without_a_rebalance()
     {
-        string group = await door.GroupAsync();
-        await using ClassicClient first = new(await door.ConnectAsync(), group) { InstanceId = "one" };
+        string group = await listener.GroupAsync();
+        await using ClassicClient first = new(await listener.ConnectAsync(), group) { InstanceId = "one" };
         JoinGroupResponse joined = await first.AskToJoinAsync();
         Assert.Equal(KafkaError.None, (KafkaError)joined.ErrorCode);
         Assert.StartsWith("one-", joined.MemberId, StringComparison.Ordinal);
         await first.SyncAsync((first, [7]));
 
-        await using ClassicClient second = new(await door.ConnectAsync(), group) { InstanceId = "one" };
+        await using ClassicClient second = new(await listener.ConnectAsync(), group) { InstanceId = "one" };
         JoinGroupResponse again = await second.AskToJoinAsync();
         Assert.Equal((joined.GenerationId, true), (again.GenerationId, again.SkipAssignment));
         Assert.NotEqual(joined.MemberId, again.MemberId);
@@ -160,11 +160,11 @@ public sealed class ClassicGroupTests(GroupDoor door)
     [Fact]
     public async Task A_held_join_ends_with_its_client()
     {
-        string group = await door.GroupAsync();
-        await using ClassicClient first = await door.MemberAsync(group);
+        string group = await listener.GroupAsync();
+        await using ClassicClient first = await listener.MemberAsync(group);
         await first.JoinAsync();
         await first.SyncAsync((first, [1]));
-        ClassicClient second = await door.MemberAsync(group);
+        ClassicClient second = await listener.MemberAsync(group);
         Task<JoinGroupResponse> coming = second.JoinAsync();
         await first.UntilRebalanceAsync();
         await second.DisposeAsync();

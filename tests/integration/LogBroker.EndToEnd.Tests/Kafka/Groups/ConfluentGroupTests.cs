@@ -4,21 +4,21 @@ using LogBroker.Client;
 namespace LogBroker.EndToEnd.Tests;
 
 /// <summary>Groups of Confluent.Kafka consumers in both of Kafka's group protocols, and with a member of our SDK.</summary>
-[Collection(GroupDoorDefinition.Name)]
-public sealed class ConfluentGroupTests(GroupDoor door)
+[Collection(GroupListenerDefinition.Name)]
+public sealed class ConfluentGroupTests(GroupListener listener)
 {
     private const int Partitions = 6;
 
     public static TheoryData<string> Protocols => ["classic", "consumer"];
 
     private ConfluentReader Reader(string protocol, string group, string topic, string? instance = null) =>
-        new(door.Kafka, protocol, group, topic, instance);
+        new(listener.Kafka, protocol, group, topic, instance);
 
     [Theory]
     [MemberData(nameof(Protocols))]
     public async Task A_consumer_goes_on_where_the_one_before_has_committed(string protocol)
     {
-        (string group, string topic) = (await door.GroupAsync(), await door.TopicAsync(Partitions));
+        (string group, string topic) = (await listener.GroupAsync(), await listener.TopicAsync(Partitions));
         await ProduceAsync(topic, 0, 100);
         await using (ConfluentReader first = Reader(protocol, group, topic))
         {
@@ -35,7 +35,7 @@ public sealed class ConfluentGroupTests(GroupDoor door)
     [MemberData(nameof(Protocols))]
     public async Task Members_that_come_and_go_share_the_partitions(string protocol)
     {
-        (string group, string topic) = (await door.GroupAsync(), await door.TopicAsync(Partitions));
+        (string group, string topic) = (await listener.GroupAsync(), await listener.TopicAsync(Partitions));
         await using ConfluentReader first = Reader(protocol, group, topic);
         await UntilSharedAsync(first);
         await using (ConfluentReader second = Reader(protocol, group, topic))
@@ -61,7 +61,7 @@ public sealed class ConfluentGroupTests(GroupDoor door)
     [MemberData(nameof(Protocols))]
     public async Task A_static_member_restarts_and_nobody_else_notices(string protocol)
     {
-        (string group, string topic) = (await door.GroupAsync(), await door.TopicAsync(Partitions));
+        (string group, string topic) = (await listener.GroupAsync(), await listener.TopicAsync(Partitions));
         await using ConfluentReader other = Reader(protocol, group, topic, "other");
         int[] before;
         await using (ConfluentReader first = Reader(protocol, group, topic, "first"))
@@ -80,8 +80,8 @@ public sealed class ConfluentGroupTests(GroupDoor door)
     [Fact]
     public async Task Members_of_our_SDK_and_of_Kafka_read_together()
     {
-        (string group, string topic) = (await door.GroupAsync(), await door.TopicAsync(Partitions));
-        await using LogBrokerClient client = door.CreateClient();
+        (string group, string topic) = (await listener.GroupAsync(), await listener.TopicAsync(Partitions));
+        await using LogBrokerClient client = listener.CreateClient();
         using var ends = new CancellationTokenSource();
         var ours = new List<int>();
         await using ConfluentReader kafka = Reader("consumer", group, topic);
@@ -132,7 +132,7 @@ public sealed class ConfluentGroupTests(GroupDoor door)
 
     private async Task ProduceAsync(string topic, int from, int count)
     {
-        await using LogBrokerClient client = door.CreateClient();
+        await using LogBrokerClient client = listener.CreateClient();
         await using Producer<string, string> producer = client.CreateProducer<string, string>(topic);
         await Task.WhenAll(Enumerable.Range(from, count).Select(i =>
         {

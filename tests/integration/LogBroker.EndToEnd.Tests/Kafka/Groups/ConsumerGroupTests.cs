@@ -4,17 +4,17 @@ using LogBroker.KafkaWire;
 namespace LogBroker.EndToEnd.Tests;
 
 /// <summary>Kafka's new group protocol (KIP-848) at the door: each request gets the code that Kafka was seen to answer.</summary>
-[Collection(GroupDoorDefinition.Name)]
-public sealed class ConsumerGroupTests(GroupDoor door)
+[Collection(GroupListenerDefinition.Name)]
+public sealed class ConsumerGroupTests(GroupListener listener)
 {
     private async Task<NewClient> MemberAsync(string group, string topic, string? instance = null) =>
-        new(await door.ConnectAsync(), group, topic) { InstanceId = instance };
+        new(await listener.ConnectAsync(), group, topic) { InstanceId = instance };
 
     [Fact]
     public async Task An_assignment_is_said_when_it_is_new_or_everything_was_asked()
     {
-        string topic = await door.TopicAsync(2);
-        await using NewClient member = await MemberAsync(await door.GroupAsync(), topic);
+        string topic = await listener.TopicAsync(2);
+        await using NewClient member = await MemberAsync(await listener.GroupAsync(), topic);
         ConsumerGroupHeartbeatResponse joined = await member.AskAsync(member.Join());
         Assert.Equal((KafkaError.None, member.Id), ((KafkaError)joined.ErrorCode, joined.MemberId));
         Assert.True(joined.MemberEpoch > 0 && joined.HeartbeatIntervalMs is > 0 and <= 5_000);
@@ -29,12 +29,12 @@ public sealed class ConsumerGroupTests(GroupDoor door)
     [Fact]
     public async Task A_classic_member_shares_the_partitions_with_one_of_the_new_protocol()
     {
-        string group = await door.GroupAsync();
-        string topic = await door.TopicAsync(2);
+        string group = await listener.GroupAsync();
+        string topic = await listener.TopicAsync(2);
         await using NewClient member = await MemberAsync(group, topic);
         await member.JoinAsync();
         Assert.Equal([0, 1], member.Partitions);
-        await using var classic = new ClassicClient(await door.ConnectAsync(), group) { Topic = topic };
+        await using var classic = new ClassicClient(await listener.ConnectAsync(), group) { Topic = topic };
         Assert.Equal(KafkaError.None, (KafkaError)(await classic.JoinAsync()).ErrorCode);
         int[] shared = [];
         await Wait.UntilAsync(async () =>
@@ -54,17 +54,17 @@ public sealed class ConsumerGroupTests(GroupDoor door)
     [Fact]
     public async Task A_classic_member_that_is_no_consumer_is_refused_while_members_of_the_new_protocol_are_there()
     {
-        string group = await door.GroupAsync();
-        await using NewClient member = await MemberAsync(group, await door.TopicAsync());
+        string group = await listener.GroupAsync();
+        await using NewClient member = await MemberAsync(group, await listener.TopicAsync());
         await member.JoinAsync();
-        await using var worker = new ClassicClient(await door.ConnectAsync(), group) { ProtocolType = "connect" };
+        await using var worker = new ClassicClient(await listener.ConnectAsync(), group) { ProtocolType = "connect" };
         Assert.Equal(KafkaError.InconsistentGroupProtocol, (KafkaError)(await worker.AskToJoinAsync()).ErrorCode);
     }
 
     [Fact]
     public async Task The_broker_makes_the_id_for_version_0()
     {
-        await using NewClient member = await MemberAsync(await door.GroupAsync(), await door.TopicAsync());
+        await using NewClient member = await MemberAsync(await listener.GroupAsync(), await listener.TopicAsync());
         member.Id = "";
         Assert.Equal(KafkaError.InvalidRequest, await member.CodeOfAsync(member.Join()));
         Assert.Equal(KafkaError.None, await member.CodeOfAsync(member.Join(), version: 0));
@@ -75,8 +75,8 @@ public sealed class ConsumerGroupTests(GroupDoor door)
     [Fact]
     public async Task A_bad_heartbeat_is_refused()
     {
-        string group = await door.GroupAsync();
-        await using NewClient member = await MemberAsync(group, await door.TopicAsync());
+        string group = await listener.GroupAsync();
+        await using NewClient member = await MemberAsync(group, await listener.TopicAsync());
         await IsRefusedAsync(member, KafkaError.InvalidRequest, r => r.GroupId = "");
         await IsRefusedAsync(member, KafkaError.InvalidRequest, r => r.InstanceId = "");
         await IsRefusedAsync(member, KafkaError.InvalidRequest, r => r.RebalanceTimeoutMs = -1);
@@ -89,7 +89,7 @@ public sealed class ConsumerGroupTests(GroupDoor door)
         await IsRefusedAsync(member, KafkaError.InvalidRegularExpression, r => r.SubscribedTopicRegex = "ord[ers");
         await IsRefusedAsync(member, KafkaError.InvalidRegularExpression, r => r.SubscribedTopicRegex = "(?=orders).*");
         await IsRefusedAsync(member, KafkaError.GroupIdNotFound, r => r.MemberEpoch = 3);
-        await using NewClient good = await MemberAsync(group, await door.TopicAsync());
+        await using NewClient good = await MemberAsync(group, await listener.TopicAsync());
         await good.JoinAsync();
         await IsRefusedAsync(member, KafkaError.UnknownMemberId, r => r.MemberEpoch = 3);
         await IsRefusedAsync(member, KafkaError.UnknownMemberId, r => r.MemberEpoch = -1);
@@ -99,14 +99,14 @@ public sealed class ConsumerGroupTests(GroupDoor door)
     {
         ConsumerGroupHeartbeatRequest request = member.Join();
         change(request);
-        ConsumerGroupHeartbeatResponse answer = await member.AskAsync(request);
-        Assert.Equal((expected, true), ((KafkaError)answer.ErrorCode, answer.ErrorMessage?.Length > 0));
+        ConsumerGroupHeartbeatResponse response = await member.AskAsync(request);
+        Assert.Equal((expected, true), ((KafkaError)response.ErrorCode, response.ErrorMessage?.Length > 0));
     }
 
     [Fact]
     public async Task Two_members_share_the_partitions_without_stopping()
     {
-        (string group, string topic) = (await door.GroupAsync(), await door.TopicAsync(2));
+        (string group, string topic) = (await listener.GroupAsync(), await listener.TopicAsync(2));
         await using NewClient first = await MemberAsync(group, topic);
         await using NewClient second = await MemberAsync(group, topic);
         await first.JoinAsync();
@@ -117,7 +117,7 @@ public sealed class ConsumerGroupTests(GroupDoor door)
         Assert.Equal([0, 1], first.Partitions.Concat(second.Partitions).Order());
         Assert.Equal(epoch + 1, first.Epoch);
 
-        await using KafkaConnection kafka = await door.ConnectAsync();
+        await using KafkaConnection kafka = await listener.ConnectAsync();
         Assert.Equal(KafkaError.StaleMemberEpoch, await CommitAsync(kafka, group, topic, first.Id, epoch, version: 9));
         Assert.Equal(KafkaError.UnsupportedVersion, await CommitAsync(kafka, group, topic, first.Id, first.Epoch, version: 8));
         Assert.Equal(KafkaError.None, await CommitAsync(kafka, group, topic, first.Id, first.Epoch, version: 9));
@@ -138,7 +138,7 @@ public sealed class ConsumerGroupTests(GroupDoor door)
     [Fact]
     public async Task A_static_member_keeps_its_partitions_while_it_is_away()
     {
-        (string group, string topic) = (await door.GroupAsync(), await door.TopicAsync(2));
+        (string group, string topic) = (await listener.GroupAsync(), await listener.TopicAsync(2));
         await using NewClient first = await MemberAsync(group, topic, "one");
         await using NewClient again = await MemberAsync(group, topic, "one");
         await first.JoinAsync();
@@ -152,8 +152,8 @@ public sealed class ConsumerGroupTests(GroupDoor door)
     [Fact]
     public async Task A_member_subscribes_by_an_expression_of_RE2()
     {
-        string topic = await door.TopicAsync();
-        await using NewClient member = await MemberAsync(await door.GroupAsync(), topic);
+        string topic = await listener.TopicAsync();
+        await using NewClient member = await MemberAsync(await listener.GroupAsync(), topic);
         ConsumerGroupHeartbeatRequest join = member.Join();
         (join.SubscribedTopicNames, join.SubscribedTopicRegex) = (null, $@"(?P<all>\Q{topic}\E|[[:digit:]]+)");
         Assert.Equal(KafkaError.None, await member.CodeOfAsync(join));
@@ -163,10 +163,10 @@ public sealed class ConsumerGroupTests(GroupDoor door)
     [Fact]
     public async Task Such_a_group_is_described_by_the_newer_call()
     {
-        (string group, string topic) = (await door.GroupAsync(), await door.TopicAsync());
+        (string group, string topic) = (await listener.GroupAsync(), await listener.TopicAsync());
         await using NewClient member = await MemberAsync(group, topic);
         await member.JoinAsync();
-        await using KafkaConnection kafka = await door.ConnectAsync();
+        await using KafkaConnection kafka = await listener.ConnectAsync();
         var describe = new ConsumerGroupDescribeRequest { GroupIds = [group, "nobody"] };
         ConsumerGroupDescribeResponse described = await kafka.AskAsync<ConsumerGroupDescribeResponse>(describe, version: 1);
         Assert.Equal([KafkaError.None, KafkaError.GroupIdNotFound], described.Groups.Select(g => (KafkaError)g.ErrorCode));

@@ -5,8 +5,8 @@ using LogBroker.KafkaWire;
 namespace LogBroker.EndToEnd.Tests;
 
 /// <summary>Commits, look-ups and lists at the door, in the versions in which they differ.</summary>
-[Collection(GroupDoorDefinition.Name)]
-public sealed class GroupOffsetTests(GroupDoor door)
+[Collection(GroupListenerDefinition.Name)]
+public sealed class GroupOffsetTests(GroupListener listener)
 {
     [Theory]
     [InlineData(2)]
@@ -14,9 +14,9 @@ public sealed class GroupOffsetTests(GroupDoor door)
     [InlineData(9)]
     public async Task Who_is_no_member_commits_to_a_group_without_members(short version)
     {
-        string group = await door.GroupAsync();
-        string topic = await door.TopicAsync(2);
-        await using KafkaConnection kafka = await door.ConnectAsync();
+        string group = await listener.GroupAsync();
+        string topic = await listener.TopicAsync(2);
+        await using KafkaConnection kafka = await listener.ConnectAsync();
         Assert.Equal(KafkaError.None, await CommitAsync(kafka, group, topic, 5, version));
         Assert.Equal(5, await CommittedAsync(kafka, group, topic));
         Assert.Equal(KafkaError.UnknownTopicOrPartition, await CommitAsync(kafka, group, "nowhere", 5, version));
@@ -25,7 +25,7 @@ public sealed class GroupOffsetTests(GroupDoor door)
         Assert.Equal(
             version < 9 ? KafkaError.IllegalGeneration : KafkaError.GroupIdNotFound,
             await CommitAsync(kafka, group + "-other", topic, 5, version, member: "stranger", generation: 3));
-        await using ClassicClient member = await door.MemberAsync(group);
+        await using ClassicClient member = await listener.MemberAsync(group);
         await member.JoinAsync();
         Assert.Equal(KafkaError.RebalanceInProgress, await CommitAsync(kafka, group, topic, 6, version, member.Id, member.Generation));
         await member.SyncAsync((member, [1]));
@@ -42,12 +42,12 @@ public sealed class GroupOffsetTests(GroupDoor door)
     [InlineData(-1, 3)]
     public async Task Earliest_and_latest_can_be_committed_and_mean_the_same_to_the_sdk_and_to_lag(long logical, long meant)
     {
-        string group = await door.GroupAsync();
-        string topic = await door.TopicAsync();
-        await using LogBrokerClient client = door.CreateClient();
+        string group = await listener.GroupAsync();
+        string topic = await listener.TopicAsync();
+        await using LogBrokerClient client = listener.CreateClient();
         await using Producer<string, string> producer = client.CreateProducer<string, string>(topic);
         await Task.WhenAll(Enumerable.Range(0, 3).Select(_ => producer.ProduceAsync("key", "old").AsTask()));
-        await using KafkaConnection kafka = await door.ConnectAsync();
+        await using KafkaConnection kafka = await listener.ConnectAsync();
         Assert.Equal(KafkaError.None, await CommitAsync(kafka, group, topic, logical, 2));
         Assert.Equal(logical, await CommittedAsync(kafka, group, topic));
 
@@ -55,7 +55,7 @@ public sealed class GroupOffsetTests(GroupDoor door)
         Assert.Equal(3 - meant, (await client.Groups.GetLagAsync(group)).Records);
         using var http = new HttpClient();
         string series = $"logbroker_consumer_group_lag_max{{group=\"{group}\"}} {3 - meant}\n";
-        await Wait.UntilAsync(async () => (await http.GetStringAsync(door.Metrics)).Contains(series, StringComparison.Ordinal));
+        await Wait.UntilAsync(async () => (await http.GetStringAsync(listener.Metrics)).Contains(series, StringComparison.Ordinal));
 
         await using Consumer consumer = client.CreateConsumer(
             new ConsumerOptions { GroupId = group, Topics = [topic], AutoOffsetReset = AutoOffsetReset.None });
@@ -68,10 +68,10 @@ public sealed class GroupOffsetTests(GroupDoor door)
     [Fact]
     public async Task Topics_go_by_their_ids_from_version_10_on()
     {
-        string group = await door.GroupAsync();
-        string topic = await door.TopicAsync(2);
-        Guid id = await door.TopicIdAsync(topic);
-        await using KafkaConnection kafka = await door.ConnectAsync();
+        string group = await listener.GroupAsync();
+        string topic = await listener.TopicAsync(2);
+        Guid id = await listener.TopicIdAsync(topic);
+        await using KafkaConnection kafka = await listener.ConnectAsync();
         var commit = new OffsetCommitRequest
         {
             GroupId = group,
@@ -101,12 +101,12 @@ public sealed class GroupOffsetTests(GroupDoor door)
     [Fact]
     public async Task Offsets_of_topics_that_are_read_stay()
     {
-        string group = await door.GroupAsync();
-        string topic = await door.TopicAsync();
-        await using KafkaConnection kafka = await door.ConnectAsync();
+        string group = await listener.GroupAsync();
+        string topic = await listener.TopicAsync();
+        await using KafkaConnection kafka = await listener.ConnectAsync();
         Assert.Equal((KafkaError.GroupIdNotFound, KafkaError.None), await DeleteAsync(kafka, group, topic));
         await CommitAsync(kafka, group, topic, 5, version: 8);
-        await using (var member = new NewClient(await door.ConnectAsync(), group, topic))
+        await using (var member = new NewClient(await listener.ConnectAsync(), group, topic))
         {
             await member.JoinAsync();
             Assert.Equal((KafkaError.None, KafkaError.GroupSubscribedToTopic), await DeleteAsync(kafka, group, topic));
@@ -121,11 +121,11 @@ public sealed class GroupOffsetTests(GroupDoor door)
     [Fact]
     public async Task Groups_are_listed_described_and_deleted()
     {
-        (string classic, string alone) = (await door.GroupAsync(), await door.GroupAsync());
-        string topic = await door.TopicAsync();
-        await using KafkaConnection kafka = await door.ConnectAsync();
+        (string classic, string alone) = (await listener.GroupAsync(), await listener.GroupAsync());
+        string topic = await listener.TopicAsync();
+        await using KafkaConnection kafka = await listener.ConnectAsync();
         await CommitAsync(kafka, alone, topic, 5, version: 8);
-        await using ClassicClient member = await door.MemberAsync(classic);
+        await using ClassicClient member = await listener.MemberAsync(classic);
         await member.JoinAsync();
         await member.SyncAsync((member, [4]));
         var stable = new ListGroupsRequest { StatesFilter = ["stable"] };

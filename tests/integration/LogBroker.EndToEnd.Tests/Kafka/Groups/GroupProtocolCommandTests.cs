@@ -4,14 +4,14 @@ using LogBroker.EndToEnd.Tests.Cli;
 namespace LogBroker.EndToEnd.Tests;
 
 /// <summary><c>group list</c> and <c>group describe</c> show by which protocol members came.</summary>
-[Collection(GroupDoorDefinition.Name)]
-public sealed class GroupProtocolCommandTests(GroupDoor door)
+[Collection(GroupListenerDefinition.Name)]
+public sealed class GroupProtocolCommandTests(GroupListener listener)
 {
     [Fact]
     public async Task A_classic_group_is_one()
     {
-        string group = await door.GroupAsync();
-        await using ClassicClient member = await door.MemberAsync(group);
+        string group = await listener.GroupAsync();
+        await using ClassicClient member = await listener.MemberAsync(group);
         await member.JoinAsync();
         await member.SyncAsync((member, [1]));
         Assert.Equal(("stable", "classic"), await ListedAsync(group));
@@ -21,8 +21,8 @@ public sealed class GroupProtocolCommandTests(GroupDoor door)
     [Fact]
     public async Task A_consumer_group_is_one()
     {
-        string group = await door.GroupAsync();
-        await using NewClient member = new(await door.ConnectAsync(), group, await door.TopicAsync());
+        string group = await listener.GroupAsync();
+        await using NewClient member = new(await listener.ConnectAsync(), group, await listener.TopicAsync());
         await member.JoinAsync();
         Assert.Equal(("stable", "consumer"), await ListedAsync(group));
         Assert.Equal(("consumer", "consumer"), await DescribedAsync(group));
@@ -45,7 +45,7 @@ public sealed class GroupProtocolCommandTests(GroupDoor door)
 
     private async Task<JsonDocument> RunAsync(params string[] command)
     {
-        var environment = new Dictionary<string, string> { ["LOGBROKER_SERVERS"] = door.Grpc };
+        var environment = new Dictionary<string, string> { ["LOGBROKER_SERVERS"] = listener.Grpc };
         return JsonDocument.Parse((await CliRun.With([.. command, "-o", "json"], environment: environment)).MustSucceed().Output);
     }
 }

@@ -42,13 +42,13 @@ internal sealed class NewClient(KafkaConnection kafka, string group, string topi
     /// <summary>Asks, and takes over what is answered.</summary>
     public async Task<ConsumerGroupHeartbeatResponse> AskAsync(ConsumerGroupHeartbeatRequest request, short version = 1)
     {
-        ConsumerGroupHeartbeatResponse answer = await kafka.AskAsync<ConsumerGroupHeartbeatResponse>(request, version);
-        if (answer.ErrorCode == 0)
+        ConsumerGroupHeartbeatResponse response = await kafka.AskAsync<ConsumerGroupHeartbeatResponse>(request, version);
+        if (response.ErrorCode == 0)
         {
-            (Id, Epoch, Holds) = (answer.MemberId ?? Id, answer.MemberEpoch, answer.Assignment?.TopicPartitions ?? Holds);
+            (Id, Epoch, Holds) = (response.MemberId ?? Id, response.MemberEpoch, response.Assignment?.TopicPartitions ?? Holds);
         }
 
-        return answer;
+        return response;
     }
 
     public async Task<KafkaError> CodeOfAsync(ConsumerGroupHeartbeatRequest request, short version = 1) =>

@@ -1,0 +1,154 @@
+using LogBroker.Protocol;
+using LogBroker.Storage;
+using Microsoft.Extensions.Logging;
+
+namespace LogBroker.Metadata;
+
+/// <summary>
+/// Keeps the member list current: follows the metadata log, stores each change, sends it to the peers, and stops the node if it was
+/// removed. Ticks run on the tick thread, everything else under <see cref="ChangeLock"/>.
+/// A list is used before it is stored. After a crash the node has an older one, which any peer brings up to date.
+/// </summary>
+internal sealed class MembersKeeper(
+    LocalNode self, LogEnvironment logs, PeerRouter peers, IBrokerThreads threads, DataDirectory directory, ChangeLock changes,
+    ClusterView cluster)
+{
+    private const int RetryTicks = 20;
+
+    // Written while _isBusy is set, and read by the ticks while it is not.
+    private (object? Members, object? Removed, bool IsInUse) _followed;
+    private ClusterMembers? _seen;
+    private ClusterMembers? _sent = peers.Nodes?.StoredMembers;
+    private bool _isUnstored;
+    private bool _hasEnded;
+    private volatile bool _isBusy;
+    private long _ticks;
+
+    private KnownNodes Nodes => peers.Nodes!;
+
+    private bool IsInUse => cluster.FeaturesInUse.Contains(ClusterFeature.Membership);
+
+    private bool HasMetadataChanged => !ReferenceEquals(cluster.Members, _followed.Members)
+        || !ReferenceEquals(cluster.Removed, _followed.Removed)
+        || IsInUse != _followed.IsInUse;
+
+    /// <summary>Loads the member list at startup (null without a cluster). Returns an error if this node was removed.</summary>
+    public static BrokerError? Load(IDisk disk, DataDirectory directory, ILogger log, out ClusterMembers? members)
+    {
+        MetaFile meta = directory.Meta;
+        members = null;
+        if (!meta.IsFormed)
+        {
+            return null;
+        }
+
+        members = MembersFile.Read(disk, directory, out bool isDamaged) ?? KnownNodes.OfBootstrap(meta.ClusterId, meta.FormedWith);
+        if (isDamaged)
+        {
+            MembershipLog.RosterDamaged(log, MembersFile.PathOf(directory));
+        }
+
+        return members.IsRemoved(meta.NodeId, meta.DirectoryId)
+            ? new BrokerError(ErrorCode.InvalidConfig, $"{directory.Path}: {members.RefusalOf(meta.NodeId, meta.DirectoryId)}")
+            : null;
+    }
+
+    /// <summary>Checks for pending work. Runs on the tick thread, once the node has its metadata log.</summary>
+    public void Tick()
+    {
+        _ticks++;
+        if (!_isBusy && (HasMetadataChanged || !ReferenceEquals(Nodes.StoredMembers, _seen) || (_isUnstored && _ticks % RetryTicks == 0)))
+        {
+            _isBusy = true;
+            threads.Start(() => changes.Run(Keep));
+        }
+    }
+
+    /// <summary>Stores a member list, unless it adds nothing to the configuration. Call under the lock.</summary>
+    /// <exception cref="DiskException">The file system refused.</exception>
+    public void Store(ClusterMembers members)
+    {
+        if (members.IsChangeable || members.Restores > 0 || members.FencedAt != Epoch.None || self.Settings.Cluster!.Join.Count > 0)
+        {
+            MembersFile.Write(logs.Disk, directory, members);
+        }
+
+        if (members.Recovery != RecoveryMark.Load(logs.State, RecoveryMark.NodeKey))
+        {
+            logs.StoreState(new StateBatch().Put(RecoveryMark.NodeKey, members.Recovery.ToValue()), "last recovery of the cluster");
+        }
+    }
+
+    private Task Keep()
+    {
+        if (HasMetadataChanged)
+        {
+            FollowMetadata();
+        }
+
+        ClusterMembers members = _seen = Nodes.StoredMembers!;
+        bool isChanged = _sent is null || !members.HasSameNodes(_sent);
+        if (isChanged || _isUnstored)
+        {
+            TryStore(members);
+        }
+
+        _sent = members;
+        if (isChanged && members.IsChangeable && !Nodes.IsRemoved)
+        {
+            Broadcast(members);
+        }
+
+        if (Nodes.IsRemoved && ReferenceEquals(Nodes.StoredMembers, members) && !_hasEnded)
+        {
+            _hasEnded = true;
+            string why = Nodes.WhyRemoved!;
+            MembershipLog.Removed(self.Log, why);
+            self.Settings.Cluster!.Removed(why);
+        }
+
+        _isBusy = false;
+        return Task.CompletedTask;
+    }
+
+    private void FollowMetadata()
+    {
+        cluster.PublishNodes(); // so that the members are those of the offset
+        _followed = (cluster.Members, cluster.Removed, IsInUse);
+        Nodes.Applied(new ClusterMembers(
+            directory.Meta.ClusterId,
+            directory.Meta.FormedWith,
+            cluster.Members,
+            [.. cluster.Removed.TakeLast(ClusterMembers.NodesMax)],
+            IsInUse ? cluster.Metadata.Applied.Value : 0));
+    }
+
+    private void TryStore(ClusterMembers members)
+    {
+        try
+        {
+            Store(members);
+            _isUnstored = false;
+        }
+        catch (DiskException e) when (e is DiskFullException or DiskBusyException)
+        {
+            _isUnstored = true;
+        }
+        catch (DiskException e)
+        {
+            logs.Fatal.Fail("the list of the cluster's nodes", e);
+            throw;
+        }
+    }
+
+    /// <summary>Most peers also read it from the metadata log, but not one that is waiting for its directory to be confirmed.</summary>
+    private void Broadcast(ClusterMembers members)
+    {
+        MembershipLog.Members(self.Log, string.Join(", ", members.Members.Select(m => $"{m.Node} at {m.PeerAddress}")));
+        peers.Require(ClusterFeature.Membership);
+        foreach (ClusterNode peer in Nodes.Peers.Others)
+        {
+            peers.Send(peer.Node, new MemberListUpdate(members));
+        }
+    }
+}

@@ -1,0 +1,134 @@
+using System.Security.Cryptography;
+using LogBroker.Client;
+using LogBroker.Protocol;
+using Microsoft.AspNetCore.Http;
+
+namespace LogBroker.WebConsole;
+
+/// <summary>A node's sessions, in memory only. The cookie is a random id; credentials never return to the browser. Thread-safe.</summary>
+internal sealed class SessionStore : IAsyncDisposable
+{
+    private const int SessionsMax = 256;
+    private const int SessionsOfUserMax = 16;
+    private const string Everybody = "";
+
+    private static readonly TimeSpan IdleTime = TimeSpan.FromHours(1);
+    private static readonly TimeSpan LifeTime = TimeSpan.FromHours(12);
+    private static readonly TimeSpan SweepPeriod = TimeSpan.FromSeconds(5);
+
+    private readonly Lock _lock = new();
+    private readonly Dictionary<string, Entry> _entries = new(StringComparer.Ordinal);
+    private readonly IConsoleHost _host;
+    private readonly TimeProvider _time;
+    private readonly ITimer _sweeper;
+
+    public SessionStore(IConsoleHost host, TimeProvider time)
+    {
+        (_host, _time) = (host, time);
+        _sweeper = time.CreateTimer(_ => EndAll(entry => WhyEnded(entry) is not null), null, SweepPeriod, SweepPeriod);
+    }
+
+    /// <summary>The session of a request.</summary>
+    /// <exception cref="LogBrokerException">There is none, or it has ended.</exception>
+    public Session Find(HttpContext request)
+    {
+        lock (_lock)
+        {
+            if (_host.Methods.Count == 0)
+            {
+                return _entries.GetValueOrDefault(Everybody)?.Session ?? Add(Everybody, null, null);
+            }
+
+            string id = request.Request.Cookies[CookieOf(request)] ?? "";
+            if (!_entries.TryGetValue(id, out Entry? entry))
+            {
+                throw new LogBrokerException(ErrorCode.Unauthenticated, "you are not signed in");
+            }
+
+            if (WhyEnded(entry) is { } why)
+            {
+                End(id);
+                throw new LogBrokerException(ErrorCode.Unauthenticated, why);
+            }
+
+            entry.UsedAt = _time.GetTimestamp();
+            return entry.Session;
+        }
+    }
+
+    /// <summary>Begins a session and sets its cookie. At a limit, the session that was idle for the longest time ends.</summary>
+    public void SignIn(HttpContext request, IConsoleUser user, Credentials credentials)
+    {
+        string id = RandomNumberGenerator.GetHexString(64, lowercase: true);
+        lock (_lock)
+        {
+            End(request.Request.Cookies[CookieOf(request)]);
+            var own = _entries.Where(entry => entry.Value.Session.User!.Name == user.Name).ToDictionary();
+            if ((own.Count >= SessionsOfUserMax ? own : _entries.Count >= SessionsMax ? _entries : null) is { } full)
+            {
+                End(full.MinBy(entry => entry.Value.UsedAt).Key);
+            }
+
+            Add(id, user, credentials);
+        }
+
+        request.Response.Cookies.Append(CookieOf(request), id, CookieOptions());
+    }
+
+    /// <summary>Ends the session of a request, if it has one.</summary>
+    public void SignOut(HttpContext request)
+    {
+        lock (_lock)
+        {
+            End(request.Request.Cookies[CookieOf(request)]);
+        }
+
+        request.Response.Cookies.Delete(CookieOf(request), CookieOptions());
+    }
+
+    /// <inheritdoc/>
+    public ValueTask DisposeAsync()
+    {
+        EndAll(_ => true);
+        return _sweeper.DisposeAsync();
+    }
+
+    /// <summary>Cookies do not tell ports apart, and nodes may share a host.</summary>
+    private string CookieOf(HttpContext request) => $"__Host-logbroker-{_host.NodeId}-{request.Request.Host.Port}";
+
+    private static CookieOptions CookieOptions() => new() { HttpOnly = true, Secure = true, SameSite = SameSiteMode.Strict, Path = "/" };
+
+    private string? WhyEnded(Entry entry) =>
+        entry.Session.User is not { } user ? null
+        : _time.GetElapsedTime(entry.UsedAt) > IdleTime || _time.GetElapsedTime(entry.BegunAt) > LifeTime ? "the session has expired"
+        : user.Review()?.Message;
+
+    private Session Add(string id, IConsoleUser? user, Credentials? credentials)
+    {
+        NodeEndpoint node = _host.FindEndpoint() ?? throw new LogBrokerException(ErrorCode.Busy, "the node is still starting");
+        var session = new Session(node, user, credentials);
+        _entries.Add(id, new Entry(session, _time.GetTimestamp()));
+        return session;
+    }
+
+    private void EndAll(Func<Entry, bool> which)
+    {
+        lock (_lock)
+        {
+            _entries.Where(entry => which(entry.Value)).ToList().ForEach(entry => End(entry.Key));
+        }
+    }
+
+    private void End(string? id)
+    {
+        if (id is not null && _entries.Remove(id, out Entry? entry))
+        {
+            _ = entry.Session.DisposeAsync().AsTask();
+        }
+    }
+
+    private sealed record Entry(Session Session, long BegunAt)
+    {
+        public long UsedAt { get; set; } = BegunAt;
+    }
+}

@@ -1,0 +1,116 @@
+using System.Net;
+using System.Net.Sockets;
+using LogBroker.Kafka;
+using LogBroker.KafkaWire;
+using LogBroker.Server;
+using Microsoft.Extensions.Logging.Abstractions;
+
+namespace LogBroker.EndToEnd.Tests;
+
+/// <summary>Where a node serves Kafka clients, and what it does when that place is taken.</summary>
+public sealed class KafkaListenerTests
+{
+    private const int UsualPort = 9092;
+
+    private static readonly IKafkaHandler[] Handlers = [new ApiVersionsHandler([])];
+
+    [Theory]
+    [InlineData("", false)]
+    [InlineData("1@127.0.0.1:7071,2@127.0.0.1:7072,3@127.0.0.1:7073", true)]
+    public async Task With_the_usual_port_taken_a_node_alone_does_without_and_one_of_a_cluster_takes_another(string peers, bool isServed)
+    {
+        using Socket? taken = Take(UsualPort);
+        using var metrics = new ServerMetrics(TimeProvider.System);
+        await using var listener = new KafkaListeners(
+            OptionsOf(("Cluster:Peers", peers)), OpenGate.Gate, metrics, NullLoggerFactory.Instance);
+        Assert.Null(await listener.OpenAsync(Handlers));
+        Assert.Equal(isServed, listener.Advertised.Length > 0);
+        if (isServed)
+        {
+            Assert.NotEqual(UsualPort, listener.BoundEndPoints[0].Port);
+            await AssertAnswersAsync(listener);
+        }
+    }
+
+    [Fact]
+    public async Task An_address_that_somebody_chose_must_be_free()
+    {
+        using Socket taken = Take(0)!;
+        using var metrics = new ServerMetrics(TimeProvider.System);
+        BrokerOptions options = OptionsOf(("Listen:Kafka", taken.LocalEndPoint!.ToString()!));
+        await using var listener = new KafkaListeners(options, OpenGate.Gate, metrics, NullLoggerFactory.Instance);
+        Assert.Contains("in use by another process", (await listener.OpenAsync(Handlers))!);
+        Assert.Equal("", listener.Advertised);
+    }
+
+    [Fact]
+    public async Task It_opens_again_at_the_same_address()
+    {
+        using var metrics = new ServerMetrics(TimeProvider.System);
+        await using var listener = new KafkaListeners(
+            OptionsOf(("Listen:Kafka", "127.0.0.1:0")), OpenGate.Gate, metrics, NullLoggerFactory.Instance);
+        await listener.OpenAsync(Handlers);
+        string address = listener.Advertised;
+        await listener.CloseAsync(TimeSpan.Zero);
+        await Assert.ThrowsAsync<SocketException>(() => KafkaConnection.OpenAsync(address));
+        await listener.OpenAsync(Handlers);
+        Assert.Equal(address, listener.Advertised);
+        await AssertAnswersAsync(listener);
+    }
+
+    [Fact]
+    public async Task Clients_are_told_the_advertised_address()
+    {
+        using var metrics = new ServerMetrics(TimeProvider.System);
+        BrokerOptions options = OptionsOf(("Listen:Kafka", "127.0.0.1:0"), ("Node:AdvertisedKafka", "broker.example:9092"));
+        await using var listener = new KafkaListeners(options, OpenGate.Gate, metrics, NullLoggerFactory.Instance);
+        await listener.OpenAsync(Handlers);
+        Assert.Equal("broker.example:9092", listener.Advertised);
+    }
+
+    [Fact]
+    public async Task Switched_off_it_stays_closed()
+    {
+        using var metrics = new ServerMetrics(TimeProvider.System);
+        await using var listener = new KafkaListeners(OptionsOf(("Listen:Kafka", "")), OpenGate.Gate, metrics, NullLoggerFactory.Instance);
+        Assert.Null(await listener.OpenAsync(Handlers));
+        Assert.Empty(listener.BoundEndPoints);
+    }
+
+    private static async Task AssertAnswersAsync(KafkaListeners listener)
+    {
+        await using KafkaConnection client = await KafkaConnection.OpenAsync(listener.BoundEndPoints[0].ToString());
+        ApiVersionsResponse response = await client.AskAsync<ApiVersionsResponse>(new ApiVersionsRequest(), version: 0);
+        Assert.Contains(response.ApiKeys, api => api.ApiKey == (short)KafkaApi.ApiVersions);
+    }
+
+    private static BrokerOptions OptionsOf(params (string Key, string Value)[] written)
+    {
+        EffectiveConfig? config = ConfigLoader.Load(
+            null,
+            new Dictionary<string, string>(),
+            written.Select(w => new WrittenValue(w.Key, w.Value, ConfigOrigin.Flag, "test")),
+            out IReadOnlyList<ConfigFault> faults);
+        Assert.Empty(faults);
+        BrokerOptions? options = BrokerOptions.From(config!, null, out faults);
+        Assert.Empty(faults);
+        return options!;
+    }
+
+    /// <summary>Listens on a port; null when somebody else does, which is as good.</summary>
+    private static Socket? Take(int port)
+    {
+        var socket = new Socket(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp);
+        try
+        {
+            socket.Bind(new IPEndPoint(IPAddress.Loopback, port));
+            socket.Listen();
+            return socket;
+        }
+        catch (SocketException)
+        {
+            socket.Dispose();
+            return null;
+        }
+    }
+}

@@ -1,0 +1,199 @@
+using Google.Protobuf.Reflection;
+using LogBroker.Kafka;
+using LogBroker.KafkaWire;
+using LogBroker.Protocol;
+using LogBroker.Server;
+
+namespace LogBroker.EndToEnd.Tests;
+
+/// <summary>docs/reference/permissions.md against a running broker: every call of every door, in every role.</summary>
+[Collection(SecuredDefinition.Name)]
+public sealed class PermissionsTests(SecuredServer secured)
+{
+    private static readonly Dictionary<string, string[]> Table = File.ReadLines(
+        Path.Combine(RepositoryRoot.Path, "docs", "reference", "permissions.md"))
+        .Where(line => line.StartsWith("| ", StringComparison.Ordinal) && !line.StartsWith("| call", StringComparison.Ordinal))
+        .Select(line => line.Split('|', StringSplitOptions.TrimEntries))
+        .SelectMany(cells => cells[1].Split(", ").Select(call => (call, cells[2].Split(", "))))
+        .ToDictionary();
+
+    private static readonly MethodDescriptor[] Methods =
+    [
+        .. ServiceTable.Descriptors()
+            .Concat([Grpc.Health.V1.Health.Descriptor, Grpc.Reflection.V1.ServerReflection.Descriptor])
+            .SelectMany(service => service.Methods),
+    ];
+
+    private static readonly string[] Everything = ["All topic", "All group", "All cluster"];
+
+    [Fact]
+    public async Task Every_call_has_a_row_and_every_row_a_call() =>
+        Assert.Equal(Table.Keys.Order(), (await CallsAsync()).Select(call => call.Name).Distinct().Order());
+
+    /// <summary>The roles: nobody, a user without rights, one with the rights of each row, and one with all but each right.</summary>
+    [Fact]
+    public async Task Each_role_may_do_what_the_table_says_and_nothing_else()
+    {
+        string[][] rows = [.. Table.Values.Where(needs => needs[0].Split(' ').Length == 2).DistinctBy(needs => string.Concat(needs))];
+        Role[] roles =
+        [
+            new(null, [], []),
+            new("role-none", [], []),
+            .. rows.Select((needs, i) => new Role($"role-only-{i}", needs, [])),
+            .. rows.SelectMany(needs => needs).Distinct().Select((right, i) => new Role($"role-but-{i}", Everything, [right])),
+        ];
+        await secured.Admin.Access.CreateRulesAsync(roles.SelectMany(role => role.Rules));
+        SampleRequests samples = await CreateAsync("walked");
+        Call[] calls = await CallsAsync();
+        await using var admin = new AnyCaller(secured, "admin");
+        var wrong = new List<string>();
+        foreach (Role role in roles)
+        {
+            await using var caller = new AnyCaller(secured, role.User);
+            foreach (Call call in calls)
+            {
+                if (call.Name == nameof(KafkaApi.OffsetDelete))
+                {
+                    // An earlier role may have deleted the last offset, and with it the group.
+                    await admin.AskAsync(KafkaApi.OffsetCommit, samples.Of(KafkaApi.OffsetCommit), 8);
+                }
+
+                CallOutcome outcome = await call.Make(caller, samples);
+                if (outcome.IsRefused == Table[call.Name].All(role.Has))
+                {
+                    wrong.Add($"{call.Name} with {string.Join('+', role.Allowed)} but {string.Join('+', role.Denied)}: {outcome}");
+                }
+            }
+        }
+
+        Assert.True(wrong.Count == 0, string.Join('\n', wrong));
+    }
+
+    [Fact]
+    public async Task What_may_not_be_seen_is_answered_like_what_does_not_exist_and_is_in_no_list()
+    {
+        string[] rights = ["All topic", "All group", "Alter cluster", "AlterConfigs cluster"];
+        await secured.Admin.Access.CreateRulesAsync(new Role("role-outside", rights, []).Rules);
+        SampleRequests hidden = await CreateAsync("hidden");
+        await using var admin = new AnyCaller(secured, "admin");
+        await admin.AskAsync(KafkaApi.OffsetCommit, (hidden with { Group = "walked-both" }).Of(KafkaApi.OffsetCommit), 8);
+        await using var caller = new AnyCaller(secured, "role-outside");
+
+        foreach (Call call in (await CallsAsync()).Where(call => Table[call.Name].Any(need => need.Split(' ') is [_, "topic" or "group"])))
+        {
+            CallOutcome missing = await call.Make(caller, new SampleRequests("absent", "absent", hidden.TopicId));
+            CallOutcome there = await call.Make(caller, hidden);
+            Assert.Equal((call.Name, true, missing.Text), (call.Name, there.IsRefused, there.Text.Replace("hidden", "absent")));
+        }
+
+        Assert.Contains("set offsets of group walked-both: hidden/0=0", File.ReadAllText(secured.AuditFile), StringComparison.Ordinal);
+        Assert.True((await caller.CallAsync(MethodOf("ListClusterPartitions"), new Protocol.V1.ListClusterPartitionsRequest())).IsRefused);
+        Func<AnyCaller, Task<CallOutcome>>[] lists =
+        [
+            c => c.GetAsync("/metrics/detail"),
+            c => c.CallAsync(MethodOf("ListTopics"), new Protocol.V1.ListTopicsRequest()),
+            c => c.CallAsync(MethodOf("ListGroups"), new Protocol.V1.ListGroupsRequest()),
+            c => c.CallAsync(MethodOf("ListClusterPartitions"), new Protocol.V1.ListClusterPartitionsRequest()),
+            c => c.CallAsync(MethodOf("DescribeGroup"), new Protocol.V1.DescribeGroupRequest { Group = "walked-both" }),
+            c => c.CallAsync(MethodOf("FetchCommitted"), new Protocol.V1.FetchCommittedRequest { Group = "walked-both" }),
+            c => c.AskAsync(KafkaApi.Metadata, new MetadataRequest(), 12),
+            c => c.AskAsync(KafkaApi.Metadata, new MetadataRequest { Topics = [new() { TopicId = hidden.TopicId }] }, 12),
+            c => c.AskAsync(KafkaApi.DescribeTopicPartitions, new DescribeTopicPartitionsRequest(), 0),
+            c => c.AskAsync(KafkaApi.DescribeLogDirs, new DescribeLogDirsRequest(), 4),
+            c => c.AskAsync(KafkaApi.ListConfigResources, new ListConfigResourcesRequest(), 1),
+            c => c.AskAsync(KafkaApi.ListGroups, new ListGroupsRequest(), 4),
+            c => c.AskAsync(KafkaApi.OffsetFetch, new OffsetFetchRequest { GroupId = "walked-both" }, 7),
+        ];
+        await Assert.AllAsync(lists, async list =>
+        {
+            Assert.Contains("hidden", (await list(admin)).Text, StringComparison.Ordinal);
+            Assert.DoesNotContain("hidden", (await list(caller)).Text, StringComparison.Ordinal);
+        });
+    }
+
+    [Fact]
+    public async Task A_collision_does_not_name_the_other_topic()
+    {
+        await secured.Admin.Topics.EnsureAsync("twin_a");
+        await secured.Admin.Access.CreateRulesAsync([new("User:twin", AccessOperation.All, AccessResource.Topic, "twin.a")]);
+        await using var caller = new AnyCaller(secured, "twin");
+        CallOutcome outcome = await caller.CallAsync(MethodOf("CreateTopic"), new Protocol.V1.CreateTopicRequest { Name = "twin.a" });
+        Assert.Equal("topic \"twin.a\" is too like another name; choose a new one", outcome.Text);
+    }
+
+    [Fact]
+    public async Task Not_even_a_super_user_reads_the_metadata_log()
+    {
+        await using var admin = new AnyCaller(secured, "admin");
+        var samples = new SampleRequests(TopicName.ClusterMetadata, "", default);
+        Assert.True((await admin.CallAsync(MethodOf("Fetch"), [.. samples.Of(MethodOf("Fetch"))])).IsRefused);
+        Assert.True((await admin.AskAsync(KafkaApi.Fetch, samples.Of(KafkaApi.Fetch), 12)).IsRefused);
+    }
+
+    private static MethodDescriptor MethodOf(string name) => Methods.Single(method => method.Name == name);
+
+    /// <summary>A topic, and a group that has committed for it.</summary>
+    private async Task<SampleRequests> CreateAsync(string name)
+    {
+        await using KafkaConnection kafka = await secured.KafkaAsync(secured.Authority.Issue("admin"));
+        var creation = new CreateTopicsRequest { Topics = [new() { Name = name, NumPartitions = 1, ReplicationFactor = 1 }] };
+        var samples = new SampleRequests(name, name, (await kafka.AskAsync<CreateTopicsResponse>(creation, 7)).Topics[0].TopicId);
+        await kafka.AskAsync<FindCoordinatorResponse>(samples.Of(KafkaApi.FindCoordinator), 3);
+        await Wait.UntilAsync(async () =>
+            (await kafka.AskAsync<OffsetCommitResponse>(samples.Of(KafkaApi.OffsetCommit), 8)).Topics[0].Partitions[0].ErrorCode == 0);
+        return samples;
+    }
+
+    /// <summary>What the broker offers; Kafka's APIs in their oldest and newest version.</summary>
+    private async Task<Call[]> CallsAsync()
+    {
+        await using KafkaConnection kafka = await secured.KafkaAsync();
+        await using var admin = new AnyCaller(secured, "admin");
+        string[] pages = ["/", .. (await admin.GetAsync("/")).Text.Split('\n').Where(line => line.StartsWith('/'))];
+        return
+        [
+            .. Methods.Select(m => new Call($"{m.Service.Name}/{m.Name}", (caller, samples) => caller.CallAsync(m, [.. samples.Of(m)]))),
+            .. pages.Select(page => new Call(page, (caller, _) => caller.GetAsync(page))),
+            .. from served in (await kafka.AskAsync<ApiVersionsResponse>(new ApiVersionsRequest(), 0)).ApiKeys
+               let api = (KafkaApi)served.ApiKey
+
+               // Older versions of the first are not served, and those of the second have no place for the error.
+               let oldest = api is KafkaApi.Produce or KafkaApi.DescribeLogDirs ? (short)3 : served.MinVersion
+               from version in new[] { oldest, served.MaxVersion }.Distinct()
+               select new Call(api.ToString(), (caller, samples) => caller.AskAsync(api, samples.Of(api), version)),
+        ];
+    }
+
+    private sealed record Call(string Name, Func<AnyCaller, SampleRequests, Task<CallOutcome>> Make);
+
+    /// <summary>Rights in the words of the table, on the cluster and on names that begin with "walked".</summary>
+    private sealed record Role(string? User, string[] Allowed, string[] Denied)
+    {
+        public IEnumerable<AccessRule> Rules =>
+            Allowed.Select(RuleOf).Concat(Denied.Select(right => RuleOf(right) with { Permission = AccessPermission.Deny }));
+
+        public bool Has(string need) => need.Split(' ') switch
+        {
+            ["nothing"] => true,
+            ["identity"] => User is not null,
+            ["Write", "some", "topic"] => Has("Write topic") || Has("IdempotentWrite cluster"),
+            ["Create", "topic"] when Has("Create cluster") => true,
+            [var operation, var kind] => !Denied.Contains(need) && Implying(operation).Any(other => Allowed.Contains($"{other} {kind}")),
+            _ => throw new FormatException(need),
+        };
+
+        private static string[] Implying(string operation) => operation switch
+        {
+            "Describe" => ["All", operation, "Read", "Write", "Delete", "Alter"],
+            "DescribeConfigs" => ["All", operation, "AlterConfigs"],
+            _ => ["All", operation],
+        };
+
+        private AccessRule RuleOf(string right)
+        {
+            AccessResource kind = Enum.Parse<AccessResource>(right.Split(' ')[1], ignoreCase: true);
+            var rule = new AccessRule("User:" + User, Enum.Parse<AccessOperation>(right.Split(' ')[0]), kind, AccessRule.ClusterName);
+            return kind == AccessResource.Cluster ? rule : rule with { Name = "walked", Pattern = AccessPattern.Prefixed };
+        }
+    }
+}

@@ -1,0 +1,115 @@
+using LogBroker.Protocol;
+using LogBroker.Raft;
+using LogBroker.Storage;
+
+namespace LogBroker.TestKit;
+
+/// <summary>
+/// Checks one node's membership in a partition's voter set: the configuration it uses, how it gains its vote, and when its replica is
+/// deleted (R31, R37, R39, R44). Not thread-safe.
+/// </summary>
+internal sealed class SimVoterChecks(SimNode node, SimPartition partition)
+{
+    private string _path = "";
+    private Guid _directory;
+    private HardState _hardState;
+    private bool _hasVote;
+    private bool _wasDeleted;
+    private bool _isFormatSeen;
+
+    /// <summary>
+    /// True when the replica that was opened last is deleted, or its deletion has begun: its directory is gone, or the state store has
+    /// another identity without a vote.
+    /// </summary>
+    public bool IsVacated =>
+        !node.Disk.PeekHasDirectory(_path) || (StoredIdentity() is { HasVote: false } stored && stored.Directory != _directory);
+
+    /// <summary>A process opened the replica.</summary>
+    /// <param name="replica">The replica.</param>
+    /// <param name="isExcused">True when its disk may be a stale copy, from before a deletion.</param>
+    public void Started(PartitionReplica replica, bool isExcused)
+    {
+        _path = replica.Log.Directory;
+        _directory = StoredIdentity()?.Directory ?? Guid.Empty;
+        _hasVote = replica.Core.IsReadmitted;
+        _isFormatSeen = false;
+        if (_wasDeleted && _hasVote && !isExcused)
+        {
+            throw new SimViolation("RemadeHasNoVote", $"{partition.Name}: node {node.Id} made its deleted replica anew, with a vote");
+        }
+
+        _wasDeleted = false;
+    }
+
+    /// <summary>The replica was deleted.</summary>
+    public void Vacate()
+    {
+        _wasDeleted = true;
+        if (partition.Voters.MayNeed(node.Id))
+        {
+            throw new SimViolation(
+                "VotersAreKept", $"{partition.Name}: node {node.Id} deleted its replica, and {partition.Voters.InForce} are in force");
+        }
+    }
+
+    /// <summary>Records whether the replica has a vote after a step; true when it got it in this one.</summary>
+    /// <param name="core">The replica's Raft state machine.</param>
+    /// <param name="epochBefore">Its epoch before the step.</param>
+    public bool TakeVote(RaftCore core, Epoch epochBefore)
+    {
+        bool isNew = core.IsReadmitted && !_hasVote;
+        _hasVote = core.IsReadmitted;
+        if (isNew && core.Durable.Epoch < epochBefore)
+        {
+            throw new SimViolation(
+                "VoteNeedsRow", $"{partition.Name}: node {node.Id} got a vote in epoch {epochBefore}, with {core.Durable} on its disk");
+        }
+
+        return isNew;
+    }
+
+    /// <summary>Records which candidate the replica has voted for.</summary>
+    public void TakeBallot(HardState state)
+    {
+        if (state != _hardState && state.VotedFor != NodeId.None)
+        {
+            partition.Voters.NoteVote(state.Epoch, state.VotedFor, node.Id);
+        }
+
+        _hardState = state;
+    }
+
+    /// <summary>True when the replica has a vote and had none, or the other way round.</summary>
+    public bool HasVoteChanged(RaftCore core) => core.IsReadmitted != _hasVote;
+
+    /// <summary>Checks the replica's voter sets against the last epoch marker in its files.</summary>
+    public void RequireListsOf(Epoch lastRow, PartitionReplica replica)
+    {
+        VoterLists lists = partition.Voters.At(lastRow);
+        if (!lists.Equals(replica.Lists))
+        {
+            throw new SimViolation(
+                "ListsFollowLog", $"{partition.Name}: node {node.Id} goes by {replica.Lists}, and its last row {lastRow} has {lists}");
+        }
+
+        if (replica.Core.Role == RaftRole.Leader && replica.Core.Epoch == lastRow && !lists.Contains(node.Id))
+        {
+            throw new SimViolation("LeaderIsVoter", $"{partition.Name}: node {node.Id} leads {lastRow} with {lists}");
+        }
+
+        if (!_isFormatSeen && partition.Voters.IsListed(lastRow))
+        {
+            _isFormatSeen = true;
+            if (node.FormatVersion < 2)
+            {
+                throw new SimViolation("FormatIsRaised", $"{partition.Name}: node {node.Id} has a row with lists, and is of format 1");
+            }
+        }
+    }
+
+    /// <summary>Reads the prefix common to all versions of the entry: a byte, the directory id, and whether it has a vote.</summary>
+    private (Guid Directory, bool HasVote)? StoredIdentity() =>
+        node.Store.Peek(StateKey.Of(partition.Id, StateKind.ReplicaIdentity)) is { Length: > 17 } value
+            ? (new Guid(value.AsSpan(1, 16)), value[17] != 0)
+            : null;
+}

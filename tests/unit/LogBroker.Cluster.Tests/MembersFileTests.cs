@@ -1,0 +1,111 @@
+using LogBroker.Protocol;
+using LogBroker.Storage;
+using LogBroker.TestKit;
+using Microsoft.Extensions.Logging.Abstractions;
+
+namespace LogBroker.Cluster.Tests;
+
+/// <summary>What a node that was added knows of its cluster when it starts.</summary>
+public sealed class MembersFileTests : IDisposable
+{
+    private static readonly NodeId Founder = new(1);
+    private static readonly NodeId Self = new(4);
+
+    private readonly SimDisk _disk;
+    private readonly SimStateStore _state;
+    private readonly DataDirectory _directory;
+    private readonly ClusterMembers _roster = new(
+        new ClusterId(Guid.NewGuid()),
+        [new FormedVoter(Founder, new DirectoryId(Guid.NewGuid()))],
+        [new ClusterNode(Founder, "[::1]:7071"), new ClusterNode(Self, "four:7071")],
+        [new RemovedDisk(new NodeId(2), new DirectoryId(Guid.NewGuid()))],
+        812);
+
+    public MembersFileTests()
+    {
+        var machine = new SimMachine();
+        _disk = new SimDisk(machine);
+        _directory = DataDirectory.Open(_disk, "/data", new DataDirectoryOptions(Self) { Joins = true }).Value;
+        _state = new SimStateStore(machine);
+        _ = _directory.Attach(_state);
+        MembersFile.Write(_disk, _directory, _roster);
+    }
+
+    [Fact]
+    public void The_roster_counts_once_the_directory_belongs_to_its_cluster()
+    {
+        Assert.Null(Load());
+        _directory.Join(_roster.Cluster, _roster.FormedWith);
+        ClusterMembers read = Load()!;
+        Assert.True(read.HasSameNodes(_roster));
+        Assert.Equal(812, read.Version);
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void A_recovery_or_a_fence_makes_older_programs_refuse_the_directory(bool isFenced)
+    {
+        Assert.Equal(1, _directory.Meta.FormatVersion);
+        var epoch = new Epoch(10_004);
+        ClusterMembers roster = isFenced
+            ? _roster with { FencedAt = epoch } : _roster with { Recovery = new RecoveryMark(epoch, Guid.NewGuid()) };
+        MembersFile.Write(_disk, _directory, roster);
+        Assert.Equal(3, MetaFile.TryRead(_disk, "/data")!.Value.Value.FormatVersion);
+    }
+
+    [Fact]
+    public void With_any_byte_changed_it_is_the_same_or_that_of_the_forming()
+    {
+        _directory.Join(_roster.Cluster, _roster.FormedWith);
+        using IDiskFile file = _disk.Open(MembersFile.PathOf(_directory), DiskAccess.ReadWrite);
+        var text = new byte[file.Length];
+        _ = file.Read(0, text);
+        ClusterMembers forming = KnownNodes.OfBootstrap(_roster.Cluster, _roster.FormedWith);
+        for (int at = 0; at < text.Length; at++)
+        {
+            file.Write(at, [(byte)(text[at] ^ (1 << (at % 8)))]);
+            ClusterMembers read = Load()!;
+            Assert.True(read.Version == 812 ? read.HasSameNodes(_roster) : read.HasSameNodes(forming), $"byte {at}");
+            file.Write(at, [text[at]]);
+        }
+    }
+
+    [Fact]
+    public void After_a_restore_of_the_whole_cluster_any_roster_of_the_metadata_log_is_newer()
+    {
+        _directory.Join(_roster.Cluster, _roster.FormedWith);
+        Restore();
+        Assert.Equal(1, Load()!.Version);
+    }
+
+    [Fact]
+    public void Each_restore_counts_once_also_when_a_crash_leaves_its_signal()
+    {
+        _directory.Join(_roster.Cluster, _roster.FormedWith);
+        Restore();
+        Assert.Equal(1, Load()!.Restores);
+        Restore();
+        Assert.Equal(2, Load()!.Restores);
+
+        // As after a crash behind the writing of the roster.
+        _state.Write(new StateBatch().Put(StateKey.OfNode("restoring"u8), [0, 0, 0, 2]), sync: true);
+        Restore();
+        Assert.Equal(2, Load()!.Restores);
+    }
+
+    public void Dispose() => _directory.Dispose();
+
+    private void Restore()
+    {
+        _disk.Open("/data/restored.signal", DiskAccess.CreateNew).Dispose();
+        ClusterMembers? roster = Load();
+        Assert.True(RestoredCluster.TakeSignal(_disk, _directory, _state, ref roster));
+    }
+
+    private ClusterMembers? Load()
+    {
+        Assert.Null(MembersKeeper.Load(_disk, _directory, NullLogger.Instance, out ClusterMembers? roster));
+        return roster;
+    }
+}

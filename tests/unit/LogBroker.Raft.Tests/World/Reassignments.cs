@@ -1,0 +1,124 @@
+using LogBroker.Protocol;
+
+namespace LogBroker.Raft.Tests;
+
+/// <summary>
+/// The metadata log of a <see cref="World"/>, and what nodes do by it, written by the letter of the rules: they make, keep and delete their
+/// replicas (R37, R39), and as leaders take the next step of a change (R42). Each node has read it up to a point of its own.
+/// </summary>
+internal sealed class Reassignments(World world)
+{
+    private readonly List<Entry> _entries = [];
+    private readonly Dictionary<NodeId, int> _read = [];
+
+    private sealed record Entry(bool IsOutcome, IReadOnlyList<NodeId> Nodes, long Change);
+
+    public int Count => _entries.Count;
+
+    /// <summary>The change number of the newest wish.</summary>
+    public long Newest => _entries.FindLast(e => !e.IsOutcome)?.Change ?? VoterLists.NoChange;
+
+    /// <summary>The nodes of the last outcome.</summary>
+    public IReadOnlyList<NodeId> Hosts => OutcomeIn(_entries).Nodes;
+
+    public bool AreFulfilled => OutcomeIn(_entries).Change == Newest;
+
+    public int Outcomes => _entries.Count(e => e.IsOutcome);
+
+    public void Reassign(IReadOnlyList<NodeId> nodes) => _entries.Add(new Entry(false, nodes, _entries.Count));
+
+    /// <summary>A leader tells its outcome, if it has one (R39).</summary>
+    public bool Tell(RaftCore leader)
+    {
+        VoterLists lists = leader.Lists;
+        bool isOutcome = leader.IsMarkerCommitted && !lists.IsJoint
+            && OpenIn(_entries).Exists(w => w.Change == lists.Change && VoterSets.AreSame(w.Nodes, lists.Voters));
+        if (isOutcome)
+        {
+            _entries.Add(new Entry(true, lists.Voters, lists.Change));
+        }
+
+        return isOutcome;
+    }
+
+    /// <summary>A node acts on the first entries. After a restart these may be fewer than before.</summary>
+    public void Read(Replica node, int entries)
+    {
+        _read[node.Id] = entries;
+        List<Entry> known = _entries[..entries];
+        Entry outcome = OutcomeIn(known);
+        Entry? naming = OpenIn(known).FindLast(w => w.Nodes.Contains(node.Id));
+        bool isNamed = naming is not null || outcome.Nodes.Contains(node.Id);
+        bool goes = !isNamed && outcome.Change > node.MadeFor;
+#if PLANTED
+        goes |= PlantedBugs.Has(45) && OpenIn(known) is [.., var newest] && !newest.Nodes.Contains(node.Id) && node.MadeFor >= 0;
+        goes |= PlantedBugs.Has(46) && !isNamed;
+#endif
+        if (node.Exists && goes)
+        {
+            node.Delete();
+        }
+        else if (!node.Exists && isNamed)
+        {
+            node.Make(naming?.Change ?? VoterLists.NoChange);
+        }
+        else if (node.Exists && naming?.Change > node.MadeFor)
+        {
+            node.KeepFor(naming.Change);
+        }
+
+        world.Settle(node);
+    }
+
+    public int ReadBy(Replica node) => _read.GetValueOrDefault(node.Id);
+
+    /// <summary>R42: one step of a leader towards the newest wish that it knows.</summary>
+    public void Lead(Replica leader)
+    {
+        RaftCore core = leader.Core;
+        VoterLists lists = core.Lists;
+        if (!core.IsMarkerCommitted || Tell(core))
+        {
+            return;
+        }
+
+        Entry? target = OpenIn(_entries[..ReadBy(leader)]).FindLast(w => w.Change >= lists.Change)
+            ?? (lists.IsJoint ? new Entry(false, lists.Next, lists.Change) : null);
+        if (target is not null && NextLists(core, target) is { } next && next != lists)
+        {
+            if (next.Contains(leader.Id))
+            {
+                core.Renew(next);
+            }
+            else if (next.Voters.FirstOrDefault(core.IsCaughtUp) is { Value: > 0 } successor)
+            {
+                core.Resign(successor);
+            }
+        }
+
+        world.Settle(leader);
+    }
+
+    private static VoterLists? NextLists(RaftCore core, Entry target)
+    {
+        VoterLists lists = core.Lists;
+        if (VoterSets.AreSame(lists.Voters, target.Nodes) || VoterSets.AreSame(lists.Next, target.Nodes))
+        {
+            return VoterLists.Of(target.Nodes, target.Change);
+        }
+
+        return lists.IsJoint ? lists with { Next = [] }
+            : target.Nodes.Except(lists.Voters).All(n => core.IsReady(n, target.Change, int.MaxValue))
+                ? new VoterLists(lists.Voters, target.Nodes, target.Change)
+                : null;
+    }
+
+    private Entry OutcomeIn(List<Entry> entries) =>
+        entries.FindLast(e => e.IsOutcome) ?? new Entry(true, world.Voters, VoterLists.NoChange);
+
+    private List<Entry> OpenIn(List<Entry> entries)
+    {
+        long done = OutcomeIn(entries).Change;
+        return entries.FindAll(e => !e.IsOutcome && e.Change > done);
+    }
+}
