@@ -37,7 +37,7 @@ internal sealed class ClusterWatch
 
         if (!isWaiting)
         {
-            ClusterView view = await ClusterSurvey.TakeAsync(context, topic: null, ct);
+            ClusterView view = await ClusterQuery.TakeAsync(context, topic: null, ct);
             return show(view, ClusterHealth.Of(view), null);
         }
 
@@ -99,7 +99,7 @@ internal sealed class ClusterWatch
     {
         check?.Invoke();
         using var over = CancellationTokenSource.CreateLinkedTokenSource(ct);
-        Task<ClusterView> look = ClusterSurvey.TakeAsync(context, topic: null, over.Token);
+        Task<ClusterView> look = ClusterQuery.TakeAsync(context, topic: null, over.Token);
         try
         {
             while (check is not null && await Task.WhenAny(look, Task.Delay(WaitInterval, context.Host.Time)) != look)
@@ -122,7 +122,7 @@ internal sealed class ClusterWatch
 
         async Task<(string Shape, Func<string, Task> Show)> LookAgainAsync(CancellationToken cancellation)
         {
-            ClusterView view = last = await ClusterSurvey.TakeAsync(context, topic: null, cancellation, last);
+            ClusterView view = last = await ClusterQuery.TakeAsync(context, topic: null, cancellation, last);
             var health = ClusterHealth.Of(view);
             return (Shape(view, health), at => Task.FromResult(show(view, health, at)));
         }

@@ -57,7 +57,7 @@ internal static class DevCommands
     {
         try
         {
-            return ClusterHealth.Of(await ClusterSurvey.TakeAsync(context, topic: null, ct)).Summary;
+            return ClusterHealth.Of(await ClusterQuery.TakeAsync(context, topic: null, ct)).Summary;
         }
         catch (Client.LogBrokerException e)
         {

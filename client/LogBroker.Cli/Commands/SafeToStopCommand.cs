@@ -54,7 +54,7 @@ internal static class SafeToStopCommand
 
     private static async Task<Verdict> CheckAsync(CommandContext context, int node, CancellationToken ct)
     {
-        ClusterView view = await ClusterSurvey.TakeAsync(context, topic: null, ct);
+        ClusterView view = await ClusterQuery.TakeAsync(context, topic: null, ct);
         if (view.Nodes.All(known => known.NodeId != node))
         {
             throw new CliException(ExitCode.NotFound, $"there is no node {node}", "list the nodes with: logbroker cluster nodes");

@@ -127,7 +127,7 @@ internal static class TopicCommands
                 await using LogBrokerClient client = context.CreateClient();
                 OutputWriter output = context.Output;
                 long count = 0;
-                await using var survey = new TopicSurvey(context, client);
+                await using var survey = new TopicSurvey(client, context.CreateImpatientClient());
                 await foreach (TopicDescription topic in survey.ListAsync(context.Arguments.GetValue(all), ct))
                 {
                     if (count++ == 0)
@@ -171,7 +171,7 @@ internal static class TopicCommands
                 await using LogBrokerClient client = context.CreateClient();
                 string[] topics = context.Arguments.GetRequiredValue(names);
                 var described = new List<TopicDescription>();
-                await using var survey = new TopicSurvey(context, client);
+                await using var survey = new TopicSurvey(client, context.CreateImpatientClient());
                 foreach (string topic in topics)
                 {
                     described.Add(await survey.GetAsync(topic, ct));

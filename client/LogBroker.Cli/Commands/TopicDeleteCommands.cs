@@ -33,7 +33,7 @@ internal static class TopicDeleteCommands
                 ZoneNote.Write(context, "--before", context.Arguments.GetValue(before));
                 int[]? chosen = ConsumePlan.ParsePartitions(context.Arguments.GetRequiredValue(partitions));
                 await using LogBrokerClient client = context.CreateClient();
-                await using var survey = new TopicSurvey(context, client);
+                await using var survey = new TopicSurvey(client, context.CreateImpatientClient());
                 TopicDescription described = await survey.GetAsync(topic, ct);
                 IReadOnlyList<(int Partition, long Offset)> targets = await TargetsAsync(client, described, position, chosen, ct);
                 var plan = new Dictionary<int, long>();
@@ -94,7 +94,7 @@ internal static class TopicDeleteCommands
             {
                 await using LogBrokerClient client = context.CreateClient();
                 var found = new List<TopicDescription>();
-                await using var survey = new TopicSurvey(context, client);
+                await using var survey = new TopicSurvey(client, context.CreateImpatientClient());
                 foreach (string topic in context.Arguments.GetRequiredValue(names).Distinct())
                 {
                     try

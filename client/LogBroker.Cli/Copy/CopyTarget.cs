@@ -99,7 +99,7 @@ internal sealed class CopyTarget(CommandContext context, LogBrokerClient client,
     {
         try
         {
-            await using var survey = new TopicSurvey(context, client);
+            await using var survey = new TopicSurvey(client, context.CreateImpatientClient());
             return await survey.GetAsync(name, ct);
         }
         catch (LogBrokerException e) when (e.Reason == ErrorCode.UnknownTopicOrPartition)

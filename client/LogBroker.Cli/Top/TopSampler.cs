@@ -27,7 +27,7 @@ internal sealed class TopSampler : IAsyncDisposable
     {
         _context = context;
         _client = context.CreateImpatientClient();
-        _survey = new TopicSurvey(context, _client);
+        _survey = new TopicSurvey(_client, context.CreateImpatientClient());
         _records = new Growth(context.Host.Time, mayShrink: false);
         _bytes = new Growth(context.Host.Time, mayShrink: true);
         _commits = new Growth(context.Host.Time, mayShrink: true);

@@ -1,7 +1,7 @@
 using LogBroker.Client;
 using LogBroker.Protocol;
 
-namespace LogBroker.Cli;
+namespace LogBroker.Inspection;
 
 /// <summary>The severity of a finding.</summary>
 internal enum Severity

@@ -3,7 +3,7 @@ using System.Text.Json;
 using System.Text.Unicode;
 using LogBroker.Protocol;
 
-namespace LogBroker.Cli;
+namespace LogBroker.Inspection;
 
 /// <summary>
 /// A record as one JSON object, which <c>produce</c> reads back to the same record: <c>topic partition offset

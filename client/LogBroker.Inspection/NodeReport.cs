@@ -1,6 +1,6 @@
 using LogBroker.Client;
 
-namespace LogBroker.Cli;
+namespace LogBroker.Inspection;
 
 /// <summary>One node's report on the cluster. Immutable.</summary>
 /// <param name="Server">The address that was queried.</param>

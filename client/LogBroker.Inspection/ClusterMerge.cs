@@ -1,6 +1,6 @@
 using LogBroker.Client;
 
-namespace LogBroker.Cli;
+namespace LogBroker.Inspection;
 
 /// <summary>
 /// Merges the responses of all nodes; a pure function. The leader is authoritative for a partition, and each node for itself. A node that

@@ -1,6 +1,6 @@
 using System.Globalization;
 
-namespace LogBroker.Cli;
+namespace LogBroker.Inspection;
 
 /// <summary>Formats sizes and durations for people. Machine formats use plain numbers.</summary>
 internal static class HumanSize

@@ -1,7 +1,7 @@
 using LogBroker.Client;
 using LogBroker.Protocol;
 
-namespace LogBroker.Cli;
+namespace LogBroker.Inspection;
 
 /// <summary>The reachability of a node, from this client and from its peers.</summary>
 internal enum NodePresence

@@ -1,7 +1,7 @@
 using LogBroker.Client;
 using LogBroker.Protocol;
 
-namespace LogBroker.Cli;
+namespace LogBroker.Inspection;
 
 /// <summary>A record to be written to stdout, from a broker or from a segment file. It does not own its bytes.</summary>
 internal readonly record struct ShownRecord(string Topic, int Partition, long Offset, long TimestampMs)

@@ -2,8 +2,8 @@ using LogBroker.Client;
 
 namespace LogBroker.Cli;
 
-/// <summary>The CLI-only part of the class. The other part is shared with the web console.</summary>
-internal static partial class ClusterSurvey
+/// <summary>Runs a <see cref="ClusterSurvey"/> with a command's connection options.</summary>
+internal static class ClusterQuery
 {
     /// <summary>Queries all nodes. If none responds, fails like any other command.</summary>
     /// <param name="context">The command's context.</param>
@@ -15,6 +15,6 @@ internal static partial class ClusterSurvey
     {
         await using LogBrokerClient quick = context.CreateImpatientClient();
         await using LogBrokerClient patient = context.CreateClient();
-        return await TakeAsync(quick, patient, topic, ct, before);
+        return await ClusterSurvey.TakeAsync(quick, patient, topic, ct, before);
     }
 }

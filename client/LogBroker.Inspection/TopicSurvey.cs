@@ -1,12 +1,12 @@
 using LogBroker.Client;
 
-namespace LogBroker.Cli;
+namespace LogBroker.Inspection;
 
 /// <summary>
 /// Describes topics by querying their partitions' leaders. Other nodes learn a partition's end offset and size late or never, so their
 /// response is used only if the leader does not respond quickly.
 /// </summary>
-internal sealed partial class TopicSurvey : IAsyncDisposable
+internal sealed class TopicSurvey : IAsyncDisposable
 {
     private readonly LogBrokerClient _client;
     private readonly LogBrokerClient _quick;

@@ -1,10 +1,10 @@
 using LogBroker.Client;
 using LogBroker.Protocol;
 
-namespace LogBroker.Cli;
+namespace LogBroker.Inspection;
 
 /// <summary>Queries all nodes in parallel, each with a short timeout: first the bootstrap servers, then the nodes they list.</summary>
-internal static partial class ClusterSurvey
+internal static class ClusterSurvey
 {
     private const int ServersMax = 1_024;
 
