@@ -30,27 +30,10 @@ internal static partial class BrokerLog
         "The state store was damaged and has been moved aside to {Path}; starting with an empty one. Cause: {Reason}")]
     public static partial void StateMovedAside(ILogger log, string path, string reason);
 
-    [LoggerMessage(3033, LogLevel.Error,
-        "The data directory is a stale copy: node {Node} has seen a later state of it. It is treated as a new directory: it keeps its "
-        + "records, fetches the missing ones, and cannot vote until every other node has responded")]
-    public static partial void StaleDirectory(ILogger log, int node);
-
-    [LoggerMessage(3035, LogLevel.Warning,
-        "The data directory was copied here since its last start: this node rejoins once all other nodes have responded, because an "
-        + "unreachable node may know that the copy is stale")]
-    public static partial void Copied(ILogger log);
-
     [LoggerMessage(3034, LogLevel.Warning,
         "restored.signal: the whole cluster is restored from backups; writes acknowledged after the earliest backup began may be lost")]
     public static partial void Restored(ILogger log);
 
     [LoggerMessage(3070, LogLevel.Error, "Startup is waiting for free disk space and will resume automatically: {Reason}")]
     public static partial void StartupDiskFull(ILogger log, string reason);
-
-    [LoggerMessage(3110, LogLevel.Warning,
-        "This node cannot write: {Reason}. It gives up each leadership that a healthy majority of other nodes can take")]
-    public static partial void Sick(ILogger log, string reason);
-
-    [LoggerMessage(3111, LogLevel.Information, "This node can write again")]
-    public static partial void WritesAgain(ILogger log);
 }

@@ -138,7 +138,7 @@ internal static class ClusterMerge
             Progress = leader?.Replicas ?? [],
             State = damaged.Length > 0 && (leaderId == 0 || damaged.Contains(leaderId)) ? PartitionState.Quarantined
                 : leaderId == 0 ? PartitionState.Leaderless : PartitionState.Online,
-            Detail = detail.Length > 0 ? said
+            Detail = detail.Length > 0 ? detail
                 : leaderId == 0 && newest.LeaderNodeId != 0 ? $"node {newest.LeaderNodeId} was the leader and does not respond"
                 : indirect is not null ? $"node {leaderId} does not respond: replica progress is unknown" : "",
             QuarantinedOn = damaged,

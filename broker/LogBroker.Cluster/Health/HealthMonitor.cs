@@ -50,11 +50,11 @@ internal sealed class HealthMonitor(LocalNode self, LogEnvironment logs, PeerRou
             : $"a partition loop has been stuck for {loopMs / 1000} s";
         if (isSick && !wasSick)
         {
-            BrokerLog.Sick(self.Log, stall ?? "the disk is full");
+            HealthLog.Sick(self.Log, stall ?? "the disk is full");
         }
         else if (wasSick && !isSick)
         {
-            BrokerLog.WritesAgain(self.Log);
+            HealthLog.WritesAgain(self.Log);
         }
 
         // A loop that waits for free space resumes by itself, and a restart would wait as well.

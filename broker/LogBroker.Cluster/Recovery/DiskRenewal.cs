@@ -50,7 +50,7 @@ internal sealed class DiskRenewal(
                 peers.StartParticipating();
                 break;
             case DiskTickResult.WaitsForAll:
-                BrokerLog.Copied(self.Log);
+                RecoveryLog.Copied(self.Log);
                 break;
         }
     }
@@ -62,7 +62,7 @@ internal sealed class DiskRenewal(
     private Task Renew() => changes.Run(async () =>
     {
         OwnDisk disk = peers.Disks!.Own;
-        BrokerLog.StaleDirectory(self.Log, disk.StaleReporter.Value);
+        RecoveryLog.StaleDirectory(self.Log, disk.StaleReporter.Value);
         directory.RenewIdentity(logs.State);
         self.Disk = directory.Meta.DirectoryId;
         foreach (PartitionReplica replica in cluster.Hosted.Replicas.ToArray())

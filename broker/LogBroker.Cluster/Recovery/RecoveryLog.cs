@@ -16,4 +16,14 @@ internal static partial class RecoveryLog
 
     [LoggerMessage(3203, LogLevel.Warning, "Recovered {Partitions} partitions in epoch {Epoch}; {Lost} of them had lost their majority")]
     public static partial void Recovered(ILogger log, int partitions, int epoch, int lost);
+
+    [LoggerMessage(3035, LogLevel.Warning,
+        "The data directory was copied here since its last start: this node rejoins once all other nodes have responded, because an "
+        + "unreachable node may know that the copy is stale")]
+    public static partial void Copied(ILogger log);
+
+    [LoggerMessage(3033, LogLevel.Error,
+        "The data directory is a stale copy: node {Node} has seen a later state of it. It is treated as a new directory: it keeps its "
+        + "records, fetches the missing ones, and cannot vote until every other node has responded")]
+    public static partial void StaleDirectory(ILogger log, int node);
 }

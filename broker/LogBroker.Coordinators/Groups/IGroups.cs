@@ -64,13 +64,6 @@ public interface IGroups
 /// <param name="LeaderEpoch">Its leader's epoch.</param>
 public sealed record CoordinatorLocation(NodeId Node, string Address, int Partition, Epoch LeaderEpoch);
 
-/// <summary>An offset to store.</summary>
-/// <param name="Partition">The partition.</param>
-/// <param name="Offset">The next offset to read, at least 0.</param>
-/// <param name="LeaderEpoch">The epoch of the preceding record; -1 when it is not known.</param>
-/// <param name="Metadata">At most 4,096 bytes.</param>
-public readonly record struct OffsetToStore(TopicPartition Partition, long Offset, int LeaderEpoch, string Metadata);
-
 /// <summary>A commit.</summary>
 /// <param name="Group">The group.</param>
 /// <param name="Member">The member, or "" for a commit without membership, which only an empty group accepts.</param>

@@ -47,6 +47,3 @@ public interface IMoves
 /// <param name="Topics">The topics that may move; empty for all.</param>
 /// <param name="Replicas">The target replication factor; 0 keeps the current one.</param>
 public sealed record PlanRequest(IReadOnlyList<string> Topics, int Replicas);
-
-/// <summary>A partition's target assignment, the preferred leader first.</summary>
-public sealed record WantedNodes(TopicPartition Partition, IReadOnlyList<NodeId> Nodes);

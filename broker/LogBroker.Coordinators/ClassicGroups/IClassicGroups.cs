@@ -44,9 +44,6 @@ public interface IClassicGroups
 /// <param name="InstanceId">The static membership id, which survives restarts, or null.</param>
 public readonly record struct ClassicIdentity(string MemberId, string? InstanceId);
 
-/// <summary>An assignment protocol that a member supports, with its metadata, which is opaque except for type "consumer".</summary>
-public readonly record struct ClassicProtocol(string Name, byte[] Metadata);
-
 /// <summary>A JoinGroup request.</summary>
 public sealed record ClassicJoin(
     string Group,

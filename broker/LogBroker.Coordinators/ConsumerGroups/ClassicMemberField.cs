@@ -46,3 +46,6 @@ internal static class ClassicMemberField
         return reader.IsExact;
     }
 }
+
+/// <summary>An assignment protocol that a member supports, with its metadata, which is opaque except for type "consumer".</summary>
+public readonly record struct ClassicProtocol(string Name, byte[] Metadata);

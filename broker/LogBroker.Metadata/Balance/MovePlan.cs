@@ -19,3 +19,6 @@ public sealed record NodeShare(NodeId Node, string Rack, NodeLoad Before, NodeLo
 
 /// <summary>The replicas of a node, the partitions of which it is the preferred leader, and the bytes of those replicas.</summary>
 public readonly record struct NodeLoad(int Replicas, int Leaders, long Bytes);
+
+/// <summary>A partition's target assignment, the preferred leader first.</summary>
+public sealed record WantedNodes(TopicPartition Partition, IReadOnlyList<NodeId> Nodes);
