@@ -33,7 +33,7 @@ internal sealed class TopicSurvey : IAsyncDisposable
 
         TopicDescription?[] said =
             await Task.WhenAll(leaders.Select(node => OrNullAsync(() => _quick.Topics.GetAsync(topic, addresses[node], ct))));
-        return Merge(first, leaders.Zip(said, (node, reports) => (node, words)));
+        return Merge(first, leaders.Zip(said, (node, reports) => (node, reports)));
     }
 
     /// <summary>All topics by name.</summary>

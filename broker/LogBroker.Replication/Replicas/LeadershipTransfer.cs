@@ -13,7 +13,7 @@ internal sealed class LeadershipTransfer(ReplicaContext replica)
     /// <summary>How long batches wait for the successor to take over.</summary>
     private const int HoldMsMax = 500;
 
-    private Wish? _pending;
+    private Request? _pending;
     private long? _holdUntilMs;
 
     /// <summary>A pending leadership transfer.</summary>
@@ -21,7 +21,7 @@ internal sealed class LeadershipTransfer(ReplicaContext replica)
     /// <param name="UntilMs">When to give up, or to resign anyway.</param>
     /// <param name="Must">True when this replica resigns in any case.</param>
     /// <param name="Done">True when it resigned to a caught-up successor.</param>
-    private sealed record Wish(NodeId To, long UntilMs, bool Must, TaskCompletionSource<bool>? Done);
+    private sealed record Request(NodeId To, long UntilMs, bool Must, TaskCompletionSource<bool>? Done);
 
     public bool IsUnderWay => _pending is not null;
 
@@ -43,13 +43,13 @@ internal sealed class LeadershipTransfer(ReplicaContext replica)
                 return;
             }
 
-            Start(new Wish(to, replica.Self.RunningMs + waitMs, must, done));
+            Start(new Request(to, replica.Self.RunningMs + waitMs, must, done));
         });
         return done.Task;
     }
 
     /// <summary>Like <see cref="Begin"/>, for a serving leader, on its loop. It stays leader if the successor is too slow.</summary>
-    public void BeginNow(NodeId to, int waitMs) => Start(new Wish(to, replica.Self.RunningMs + waitMs, Must: false, Done: null));
+    public void BeginNow(NodeId to, int waitMs) => Start(new Request(to, replica.Self.RunningMs + waitMs, Must: false, Done: null));
 
     /// <summary>Holds incoming batches for a short time, because this replica was elected but does not serve yet.</summary>
     public void HoldUntilServing() => _holdUntilMs = replica.Self.RunningMs + HoldMsMax;
@@ -108,12 +108,12 @@ internal sealed class LeadershipTransfer(ReplicaContext replica)
     /// <summary>Ends the transfer in progress, if any.</summary>
     public void End(bool isDone)
     {
-        Wish? transfer = _pending;
+        Request? transfer = _pending;
         _pending = null;
         transfer?.Done?.TrySetResult(isDone);
     }
 
-    private void Start(Wish transfer)
+    private void Start(Request transfer)
     {
         _pending = transfer;
         _holdUntilMs = transfer.UntilMs + HoldMsMax;

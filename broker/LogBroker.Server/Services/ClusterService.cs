@@ -79,7 +79,7 @@ internal sealed class ClusterService(IBroker broker, NodeFacts facts)
                 LeaderNodeId = partition.Leader.Value,
                 LeaderEpoch = partition.LeaderEpoch.Value,
             };
-            if (partition.State == Cluster.PartitionState.Quarantined)
+            if (partition.State == Metadata.PartitionState.Quarantined)
             {
                 one.Error = ErrorMap.ToStatus(Quarantined(topic.Name, partition));
             }

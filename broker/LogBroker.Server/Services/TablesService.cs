@@ -147,7 +147,7 @@ internal sealed class TablesService(IBroker broker)
         TimestampMs = record.TimestampMs,
     };
 
-    private static WireFreshness FreshnessOf(in Cluster.TableFreshness freshness) => new()
+    private static WireFreshness FreshnessOf(in Views.TableFreshness freshness) => new()
     {
         AppliedOffset = freshness.Applied.Value,
         HighWatermark = freshness.HighWatermark.Value,

@@ -37,6 +37,9 @@ internal sealed class ThreeNodes : IAsyncDisposable
 
     public TimeProvider Time { get; init; } = TimeProvider.System;
 
+    /// <summary>Receives each broker before it starts.</summary>
+    public Action<Broker>? OnCreated { get; init; }
+
     public SimDisk DiskOf(int at) => _disks[at];
 
     public SimStateStore StateOf(int at) => _states[at];
@@ -112,7 +115,10 @@ internal sealed class ThreeNodes : IAsyncDisposable
         };
         _failures[at] = new RecordedFailure();
         var around = new BrokerDependencies(
-            settings, _disks[at], _states[at], Time, Loggers, _failures[at], _peers.Of(settings.NodeId));
+            settings, _disks[at], _states[at], Time, Loggers, _failures[at], _peers.Of(settings.NodeId))
+        {
+            OnCreated = OnCreated,
+        };
         Result<Broker> opened = await BrokerStart.Open(around, isPumped: false, null, CancellationToken.None);
         Brokers[at] = opened.IsOk ? opened.Value : null;
         return opened;

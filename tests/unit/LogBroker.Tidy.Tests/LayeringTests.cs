@@ -2,7 +2,9 @@ using System.Xml.Linq;
 
 namespace LogBroker.Tidy.Tests;
 
-/// <summary>Who may name whom. A new edge is a decision: change broker/ARCHITECTURE.md together with this table.</summary>
+/// <summary>
+/// The allowed references between projects. A new edge is a decision: change broker/ARCHITECTURE.md together with this table.
+/// </summary>
 public sealed class LayeringTests
 {
     private static readonly Dictionary<string, string[]> Allowed = new()
@@ -14,15 +16,20 @@ public sealed class LayeringTests
         ["LogBroker.Rpc.Server"] = ["LogBroker.Rpc"],
         ["LogBroker.Storage"] = ["LogBroker.Protocol"],
         ["LogBroker.Raft"] = ["LogBroker.Protocol"],
-        ["LogBroker.Cluster"] = ["LogBroker.Storage", "LogBroker.Raft", "LogBroker.Protocol", "LogBroker.Kafka"],
+        ["LogBroker.Replication"] = ["LogBroker.Storage", "LogBroker.Raft", "LogBroker.Protocol"],
+        ["LogBroker.Metadata"] = ["LogBroker.Replication", "LogBroker.Kafka"],
+        ["LogBroker.Coordinators"] = ["LogBroker.Metadata"],
+        ["LogBroker.Views"] = ["LogBroker.Metadata"],
+        ["LogBroker.Cluster"] = ["LogBroker.Coordinators", "LogBroker.Views"],
         ["LogBroker.Server"] =
         [
             "LogBroker.Cluster", "LogBroker.Raft", "LogBroker.Storage", "LogBroker.Protocol",
             "LogBroker.Rpc", "LogBroker.Rpc.Server", "LogBroker.Kafka", "LogBroker.WebConsole",
         ],
         // A client like any other: it knows nothing of the broker that serves it.
-        ["LogBroker.WebConsole"] = ["LogBroker.Client", "LogBroker.Protocol"],
+        ["LogBroker.WebConsole"] = ["LogBroker.Client", "LogBroker.Inspection", "LogBroker.Protocol"],
         ["LogBroker.Client"] = ["LogBroker.Protocol", "LogBroker.Rpc"],
+        ["LogBroker.Inspection"] = ["LogBroker.Client", "LogBroker.Protocol"],
         // The broker in process, for tests of programs that use it: the one place in client/ that knows broker/.
         ["LogBroker.Testing"] =
         [
@@ -31,7 +38,7 @@ public sealed class LayeringTests
         ["LogBroker.Client.Extensions"] = ["LogBroker.Client"],
         ["LogBroker.Aspire.Hosting"] = [],
         // Cluster for `storage recover`, which reads the metadata log offline.
-        ["LogBroker.Cli"] = ["LogBroker.Client", "LogBroker.Cluster", "LogBroker.Storage", "LogBroker.Protocol"],
+        ["LogBroker.Cli"] = ["LogBroker.Client", "LogBroker.Inspection", "LogBroker.Cluster", "LogBroker.Storage", "LogBroker.Protocol"],
     };
 
     /// <summary>Packages of the layers that carry promises: pure, portable, or without ASP.NET.</summary>
@@ -45,7 +52,11 @@ public sealed class LayeringTests
         ["LogBroker.Kafka"] = [],
         ["LogBroker.Raft"] = [],
         ["LogBroker.Storage"] = ["Microsoft.Extensions.Logging.Abstractions", "RocksDB"],
-        ["LogBroker.Cluster"] = ["Microsoft.Extensions.Logging.Abstractions", "Google.Protobuf"],
+        ["LogBroker.Replication"] = ["Microsoft.Extensions.Logging.Abstractions"],
+        ["LogBroker.Metadata"] = ["Microsoft.Extensions.Logging.Abstractions"],
+        ["LogBroker.Coordinators"] = ["Microsoft.Extensions.Logging.Abstractions"],
+        ["LogBroker.Views"] = ["Microsoft.Extensions.Logging.Abstractions"],
+        ["LogBroker.Cluster"] = ["Microsoft.Extensions.Logging.Abstractions"],
         ["LogBroker.Client"] = ["Google.Protobuf", "Microsoft.Extensions.Logging.Abstractions", "System.IO.Hashing"],
         ["LogBroker.Client.Extensions"] =
         [
@@ -117,8 +128,10 @@ public sealed class LayeringTests
             "lock (", "async ", "await ", "DateTime", "TimeProvider", "Stopwatch", "ILogger", "Random", "Environment.", "Guid.NewGuid",
             "System.Threading", "System.IO",
         ];
-        const string Room = "broker/LogBroker.Cluster/Groups/";
-        foreach (string path in Repository.SourceFiles.Where(f => f.StartsWith(Room, StringComparison.Ordinal)))
+        const string Folder = "broker/LogBroker.Coordinators/ConsumerGroups/";
+        string[] paths = [.. Repository.SourceFiles.Where(f => f.StartsWith(Folder, StringComparison.Ordinal))];
+        Assert.NotEmpty(paths);
+        foreach (string path in paths)
         {
             string text = Repository.Read(path);
             Findings.None(impure.Where(text.Contains).Select(word => $"{path}: {word} in a pure machine"));

@@ -22,8 +22,8 @@ public sealed class TypeSizeTests
     private static readonly Dictionary<string, Limit> Larger = new(StringComparer.Ordinal)
     {
         ["LogBroker.Raft.RaftCore"] = new(1500, 52, "a pure state machine: its rules share the epoch, the vote and the positions"),
-        ["LogBroker.Cluster.GroupMachine"] = new(1200, 27, "a pure state machine: members, targets and records of a group change together"),
-        ["LogBroker.Cluster.ClassicGroupMachine"] = new(900, 22, "a pure state machine: members, generations and deadlines of a group"),
+        ["LogBroker.Coordinators.GroupMachine"] = new(1200, 27, "a pure state machine: members, targets and records change together"),
+        ["LogBroker.Coordinators.ClassicGroupMachine"] = new(900, 22, "a pure state machine: members, generations and deadlines"),
         ["LogBroker.Client.ProducerBatch"] = new(300, 27, "one batch: its bytes, times and state, which the queue of its partition sets"),
     };
 
@@ -56,7 +56,7 @@ public sealed class TypeSizeTests
         .ToDictionary(
             t => t.Key, t => (t.Sum(SyntaxTrees.LinesOf), FieldsOf([.. t.OfType<ClassDeclarationSyntax>()])), StringComparer.Ordinal);
 
-    /// <summary>The full name, with the types around it: "LogBroker.Cluster.HandOver.Wish".</summary>
+    /// <summary>The full name, with the types around it: "LogBroker.Coordinators.ClassicEvent.Joined".</summary>
     private static string NameOf(TypeDeclarationSyntax type) => string.Join('.', type.AncestorsAndSelf().Reverse().Select(n => n switch
     {
         BaseNamespaceDeclarationSyntax space => space.Name.ToString(),

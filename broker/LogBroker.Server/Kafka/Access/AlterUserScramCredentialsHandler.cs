@@ -15,10 +15,10 @@ internal sealed class AlterUserScramCredentialsHandler(IBroker broker)
         AlterUserScramCredentialsRequest request, Caller caller, BrokerError? refusal, short version, CancellationToken cancellation)
     {
         refusal = Permissions.CheckCluster(caller) ?? refusal;
-        IEnumerable<Wish> alterations = request.Deletions.Select(d => new Wish(d.Name, d.Mechanism, null))
-            .Concat(request.Upsertions.Select(u => new Wish(u.Name, u.Mechanism, u)));
+        IEnumerable<Alteration> alterations = request.Deletions.Select(d => new Alteration(d.Name, d.Mechanism, null))
+            .Concat(request.Upsertions.Select(u => new Alteration(u.Name, u.Mechanism, u)));
         var results = new List<AlterUserScramCredentialsResponse.AlterUserScramCredentialsResult>();
-        foreach (IGrouping<string, Wish> ofUser in alterations.GroupBy(alteration => alteration.User))
+        foreach (IGrouping<string, Alteration> ofUser in alterations.GroupBy(alteration => alteration.User))
         {
             var changes = new List<AccessChange.OfUser>();
             AdminError error = refusal is not null
@@ -37,7 +37,7 @@ internal sealed class AlterUserScramCredentialsHandler(IBroker broker)
     }
 
     /// <summary>Validates one deletion or upsertion and adds its change.</summary>
-    private AdminError Plan(Wish alteration, List<AccessChange.OfUser> changes)
+    private AdminError Plan(Alteration alteration, List<AccessChange.OfUser> changes)
     {
         if (ScramMechanism.Find(alteration.Mechanism) is not { } scram)
         {
@@ -64,5 +64,5 @@ internal sealed class AlterUserScramCredentialsHandler(IBroker broker)
         return problem is null ? AdminError.None : AdminErrors.Because(KafkaError.UnacceptableCredential, problem);
     }
 
-    private sealed record Wish(string User, sbyte Mechanism, AlterUserScramCredentialsRequest.ScramCredentialUpsertion? Set);
+    private sealed record Alteration(string User, sbyte Mechanism, AlterUserScramCredentialsRequest.ScramCredentialUpsertion? Set);
 }

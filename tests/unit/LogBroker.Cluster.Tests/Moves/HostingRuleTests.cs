@@ -15,9 +15,9 @@ public sealed class HostingRuleTests
     [Fact]
     public void S45_ACancelDeletesNothingBeforeItsOutcome()
     {
-        long target = _script.Reassign("t", 2);
+        long target = _script.SetTarget("t", 2);
         Assert.Equal((None, target), (WantedFor(1), WantedFor(2)));
-        long cancel = _script.Reassign("t", 1);
+        long cancel = _script.SetTarget("t", 1);
         Assert.Equal((cancel, target), (WantedFor(1), WantedFor(2))); // node 1 may have left the lists meanwhile
         Assert.False(Deletes(2, target));
         _script.EndMoves();
@@ -29,7 +29,7 @@ public sealed class HostingRuleTests
     public void S46_AnOutcomeThatIsNotNewerThanTheReplicaDeletesNothing()
     {
         Assert.False(Deletes(2, None));
-        long change = _script.Reassign("t", 3);
+        long change = _script.SetTarget("t", 3);
         _script.EndMoves();
         Assert.True(Deletes(1, None));
         Assert.False(Deletes(1, change));
@@ -39,10 +39,10 @@ public sealed class HostingRuleTests
     [Fact]
     public void ALaterWishKeepsAReplicaThatAnOutcomeLeavesOut()
     {
-        _script.Reassign("t", 2);
+        _script.SetTarget("t", 2);
         _script.EndMoves();
-        long back = _script.Reassign("t", 2, 1);
-        _script.Reassign("t", 2, 3);
+        long back = _script.SetTarget("t", 2, 1);
+        _script.SetTarget("t", 2, 3);
         Assert.False(Deletes(1, None));
         Assert.Equal((back, None), (WantedFor(1), WantedFor(2)));
     }
@@ -51,7 +51,7 @@ public sealed class HostingRuleTests
     [Fact]
     public void ALogThatKnowsOfALaterChangeIsKept()
     {
-        long change = _script.Reassign("t", 2);
+        long change = _script.SetTarget("t", 2);
         _script.EndMoves();
         Assert.False(Deletes(1, None, VoterLists.Of(Nodes(1), change + 5)));
         Assert.True(Deletes(1, None, new VoterLists(Nodes(1), Nodes(2), change)));

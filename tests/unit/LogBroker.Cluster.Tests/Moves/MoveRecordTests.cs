@@ -37,8 +37,8 @@ public sealed class MoveRecordTests
     {
         var script = new MetadataScript(3);
         script.Create("t", [1]);
-        long first = script.Reassign("t", 2, 3);
-        long second = script.Reassign("t", 3);
+        long first = script.SetTarget("t", 2, 3);
+        long second = script.SetTarget("t", 3);
         PartitionInfo partition = script.Partition("t");
         Assert.Equal(("1", "3", second), (Text(partition.Nodes), Text(partition.Wanted), partition.Target!.Change));
 
@@ -62,7 +62,7 @@ public sealed class MoveRecordTests
         var script = new MetadataScript(3);
         script.Create("t", [1]);
         PartitionId id = script.Partition("t").Id;
-        long change = script.Reassign("t", 3, 2);
+        long change = script.SetTarget("t", 3, 2);
         Assert.Null(MoveCompletions.RecordOf(script.State, id, new ReplicaAssignment(Nodes(1), change))); // a change that was taken back
         Assert.Null(MoveCompletions.RecordOf(script.State, id, new ReplicaAssignment(Nodes(3, 2), change + 1)));
         Assert.Null(MoveCompletions.RecordOf(script.State, id with { Index = 1 }, new ReplicaAssignment(Nodes(3, 2), change)));

@@ -58,7 +58,7 @@ public sealed class MovedReplicaTests
         using ScriptedHost host = Prepared();
         Move(host, to: 2);
         Offset beforeWish = host.Broker.Cluster.HostedUpTo;
-        Reassign(host, 1);
+        SetTarget(host, 1);
         ReplicaIdentity? made = IdentityOf(host);
         RestartWithMetadataUpTo(host, beforeWish);
         Assert.False(PartitionOf(host).Names(new NodeId(1)));
@@ -74,9 +74,9 @@ public sealed class MovedReplicaTests
     {
         using ScriptedHost host = Prepared();
         Move(host, to: 2);
-        Reassign(host, 1);
+        SetTarget(host, 1);
         PartitionReplica learner = ReplicaOf(host)!;
-        Reassign(host, 1, 2);
+        SetTarget(host, 1, 2);
         Assert.Same(learner, ReplicaOf(host));
         host.Kill(LossMode.LoseUnsynced);
         host.Start();
@@ -89,8 +89,8 @@ public sealed class MovedReplicaTests
     public void TheOnlyVoterLosesItsStateStoreWhileItIsWantedAgain()
     {
         using ScriptedHost host = Prepared();
-        Reassign(host, 2);
-        Reassign(host, 1, 2);
+        SetTarget(host, 2);
+        SetTarget(host, 1, 2);
         host.Kill(LossMode.KeepAll);
         host.State.Wipe();
         host.Start();
@@ -106,7 +106,7 @@ public sealed class MovedReplicaTests
         Move(host, to: 2);
         host.Disk.Fault = (_, path) =>
             path.Contains(MetaFile.FileName, StringComparison.Ordinal) ? new DiskFullException("write", path, errno: 28) : null;
-        Reassign(host, 1);
+        SetTarget(host, 1);
         Assert.Equal((false, VoterLists.NoChange), (HasFiles(host), IdentityOf(host)!.Value.MadeFor));
         host.Disk.Fault = null;
         host.Until(() => ReplicaOf(host) is not null);
@@ -118,7 +118,7 @@ public sealed class MovedReplicaTests
     {
         using ScriptedHost host = Prepared();
         PartitionMove Listed() => Assert.Single(host.Ask(() => host.Broker.Moves.List(CancellationToken.None)).Moves);
-        Reassign(host, 2);
+        SetTarget(host, 2);
         host.Until(() => ReplicaOf(host)!.Move is not null);
         Assert.Equal(MoveState.Waiting, Listed().Progress.State);
         Assert.Equal("node 2 has never joined; start it with: logbrokerd --node-id 2 --join node-1:7071", Listed().Progress.Reason);
@@ -130,7 +130,7 @@ public sealed class MovedReplicaTests
         Move(host, to: 2);
         Assert.Equal((MoveState.Done, "1", "2"), (Listed().Progress.State, Text(Listed().From), Text(Listed().To)));
         Assert.Equal("2", Text(host.Broker.Locate(Name.Topic)!.Partitions[0].Replicas));
-        Reassign(host, 1);
+        SetTarget(host, 1);
         Assert.Equal("the partition has no leader, and node 2 is unreachable", Listed().Progress.Reason);
     }
 
@@ -199,8 +199,8 @@ public sealed class MovedReplicaTests
     private static void Live(ScriptedHost host)
     {
         Move(host, to: 2);
-        Reassign(host, 1);
-        Reassign(host, 1, 2);
+        SetTarget(host, 1);
+        SetTarget(host, 1, 2);
         Move(host, to: 2);
     }
 
@@ -226,12 +226,12 @@ public sealed class MovedReplicaTests
         }
     }
 
-    private static void Reassign(ScriptedHost host, params int[] nodes) =>
+    private static void SetTarget(ScriptedHost host, params int[] nodes) =>
         host.Ask(() => host.Broker.Moves.Reassign([new WantedNodes(Name, Nodes(nodes))], validateOnly: false, CancellationToken.None));
 
     private static void Move(ScriptedHost host, int to)
     {
-        Reassign(host, to);
+        SetTarget(host, to);
         host.HearOutcomes([PartitionOf(host)]);
         host.Until(() => PartitionOf(host).Target is null);
         host.Settle();
