@@ -15,7 +15,7 @@ internal sealed class PeerViolation : Exception
 
     /// <summary>Creates the error; <paramref name="what"/> completes "the peer sent …".</summary>
     public static RpcException Because(string what) =>
-        new(new Status(StatusCode.InvalidArgument, what), new Metadata(), new PeerViolation(what));
+        new(new Status(StatusCode.InvalidArgument, what), new Rpc.Metadata(), new PeerViolation(what));
 
     /// <summary>Describes the violation, or returns null if the exception is something else.</summary>
     public static string? In(Exception? exception) => exception switch

@@ -88,11 +88,11 @@ public sealed class StoppedJoinTests
 
         protected override DateTime DeadlineCore => DateTime.MaxValue;
 
-        protected override Metadata RequestHeadersCore { get; } = [];
+        protected override Grpc.Core.Metadata RequestHeadersCore { get; } = [];
 
         protected override CancellationToken CancellationTokenCore => CancellationToken.None;
 
-        protected override Metadata ResponseTrailersCore { get; } = [];
+        protected override Grpc.Core.Metadata ResponseTrailersCore { get; } = [];
 
         protected override Status StatusCore { get; set; }
 
@@ -103,6 +103,6 @@ public sealed class StoppedJoinTests
         protected override ContextPropagationToken CreatePropagationTokenCore(ContextPropagationOptions? options) =>
             throw new NotSupportedException();
 
-        protected override Task WriteResponseHeadersAsyncCore(Metadata responseHeaders) => Task.CompletedTask;
+        protected override Task WriteResponseHeadersAsyncCore(Grpc.Core.Metadata responseHeaders) => Task.CompletedTask;
     }
 }

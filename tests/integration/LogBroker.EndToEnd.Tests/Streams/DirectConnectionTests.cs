@@ -73,7 +73,7 @@ public sealed class DirectConnectionTests(ServerFixture fixture)
 
     private static async Task<RawFetchStream> WithTicketAsync(TestClient client)
     {
-        var stream = new RawFetchStream(client.Channel, allowsDirect: false, new Metadata { { "logbroker-direct", "1" } });
+        var stream = new RawFetchStream(client.Channel, allowsDirect: false, new Rpc.Metadata { { "logbroker-direct", "1" } });
         await stream.PingAsync("none");
         return stream;
     }

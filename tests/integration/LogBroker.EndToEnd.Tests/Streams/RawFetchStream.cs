@@ -4,7 +4,7 @@ using LogBroker.Rpc;
 namespace LogBroker.EndToEnd.Tests;
 
 /// <summary>A StreamFetch call, message by message.</summary>
-internal sealed class RawFetchStream(GrpcChannel channel, bool allowsDirect = true, Metadata? headers = null) : IDisposable
+internal sealed class RawFetchStream(GrpcChannel channel, bool allowsDirect = true, Rpc.Metadata? headers = null) : IDisposable
 {
     public AsyncDuplexStreamingCall<StreamFetchRequest, FetchResponse> Call { get; } = channel.Duplex(
         BrokerMethods.StreamFetch, new CallOptions(headers, TimeSpan.FromMinutes(4)) { AllowDirectConnection = allowsDirect });

@@ -31,7 +31,7 @@ public sealed class SecuredStreamTests(SecuredServer secured)
 
         // Eight seconds are left of the clock skew.
         string token = secured.Provider.Token(user, ("exp", TestProvider.In(-22)));
-        using var stream = new RawFetchStream(channel, headers: new Metadata { { "authorization", "Bearer " + token } });
+        using var stream = new RawFetchStream(channel, headers: new Rpc.Metadata { { "authorization", "Bearer " + token } });
         await stream.UntilDirectAsync(user);
         Assert.Equal(StatusCode.Unavailable, (await Assert.ThrowsAsync<RpcException>(stream.NextAsync)).StatusCode);
         await Wait.UntilAsync(() => File.ReadLines(secured.AuditFile).Any(line => line.Contains(user) && line.Contains("has expired")));

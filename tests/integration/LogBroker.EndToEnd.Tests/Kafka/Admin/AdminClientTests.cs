@@ -27,7 +27,7 @@ public sealed class AdminClientTests
             () => admin.CreateTopicsAsync([new TopicSpecification { Name = "orders" }]));
         Assert.Equal(ErrorCode.TopicAlreadyExists, exists.Results[0].Error.Code);
 
-        Metadata metadata = admin.GetMetadata(Patience);
+        Confluent.Kafka.Metadata metadata = admin.GetMetadata(Patience);
         Assert.Equal(["__canary", "orders"], metadata.Topics.Select(t => t.Topic).Order(StringComparer.Ordinal));
         Assert.Equal(server.Ready.Kafka, $"{metadata.Brokers[0].Host}:{metadata.Brokers[0].Port}");
         DescribeTopicsResult described = await admin.DescribeTopicsAsync(TopicCollection.OfTopicNames(["orders"]));
