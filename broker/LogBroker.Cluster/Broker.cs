@@ -14,12 +14,10 @@ namespace LogBroker.Cluster;
 public sealed class Broker : IBroker, IAsyncDisposable
 {
     private readonly ReplicaEnvironment _env;
-    private readonly IBrokerThreads _threads;
     private readonly DataDirectory _directory;
     private readonly IStateStore? _ownedState;
     private readonly ChangeLock _changes = new();
     private readonly ClusterView _cluster;
-    private readonly TableHost _tableHost;
     private readonly MetadataFollower _metadata;
     private readonly TopicCommands _topics;
     private readonly ProducerIdAllocator _producerIds;
@@ -41,7 +39,7 @@ public sealed class Broker : IBroker, IAsyncDisposable
         IStateStore? ownedState)
     {
         (LocalNode self, LogEnvironment logs, IBrokerThreads threads, PeerRouter peers, ClusterMetrics metrics) = env;
-        (_env, _threads, _cluster, _tableHost, _directory, _ownedState) = (env, threads, cluster, tables, directory, ownedState);
+        (_env, _cluster, _directory, _ownedState) = (env, cluster, directory, ownedState);
 
         // Features that follow replicas.
         var coordinators = new GroupCoordinators(self, settings.Groups, metrics, threads, cluster);
@@ -92,7 +90,7 @@ public sealed class Broker : IBroker, IAsyncDisposable
     }
 
     /// <summary>Runs the partitions; simulations step them explicitly.</summary>
-    internal IBrokerThreads Threads => _threads;
+    internal IBrokerThreads Threads => _env.Threads;
 
     internal ClusterView Cluster => _cluster;
 
@@ -194,7 +192,7 @@ public sealed class Broker : IBroker, IAsyncDisposable
         }
 
         _gauges.Observe();
-        _ticker = _threads.StartTicks(_env.Self.Time, _ticks.Interval, _ticks.Tick);
+        _ticker = Threads.StartTicks(_env.Self.Time, _ticks.Interval, _ticks.Tick);
         return null;
     }
 
@@ -304,7 +302,7 @@ public sealed class Broker : IBroker, IAsyncDisposable
         BrokerLog.Stopping(_env.Self.Log, replicas.Length);
         try
         {
-            await _threads.UntilAll([.. replicas.Select(r => r.Drain())]).WaitAsync(cancellation);
+            await Threads.UntilAll([.. replicas.Select(r => r.Drain())]).WaitAsync(cancellation);
         }
         catch (OperationCanceledException)
         {
@@ -327,10 +325,10 @@ public sealed class Broker : IBroker, IAsyncDisposable
     private async Task CloseAsync(PartitionReplica[] replicas)
     {
         _cleaning.Stop();
-        _threads.StopCleaning();
+        Threads.StopCleaning();
         await _env.Peers.StopAsync();
-        _threads.StopLoops();
-        _threads.HardStates.Dispose();
+        Threads.StopLoops();
+        Threads.HardStates.Dispose();
         try
         {
             foreach (PartitionReplica replica in replicas)
@@ -340,10 +338,10 @@ public sealed class Broker : IBroker, IAsyncDisposable
         }
         finally
         {
-            _threads.Flushes.Dispose();
+            Threads.Flushes.Dispose();
         }
 
-        if (_threads.ParallelOpens == 1)
+        if (Threads.ParallelOpens == 1)
         {
             Array.ForEach(replicas, r => r.Close());
         }
@@ -365,7 +363,7 @@ public sealed class Broker : IBroker, IAsyncDisposable
     {
         _env.Metrics.Dispose();
         _env.Logs.Metrics.Dispose();
-        _tableHost.Dispose();
+        Plugins.ForEach(plugin => (plugin as IDisposable)?.Dispose());
         _ownedState?.Dispose();
         _directory.Dispose();
     }
