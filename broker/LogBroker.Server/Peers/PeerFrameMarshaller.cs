@@ -22,7 +22,7 @@ internal sealed class PeerFrameMarshaller : Marshaller<PeerFrame>
     public override int GetSize(PeerFrame frame) => frame.Kind switch
     {
         PeerFrameKind.Fetch => PeerFetchCodec.SizeOf(FetchOf(frame)),
-        PeerFrameKind.FetchAnswer => PeerFetchResultCodec.SizeOf(ResponseOf(frame), frame.EntryBytes),
+        PeerFrameKind.FetchAnswer => PeerFetchAnswerCodec.SizeOf(ResponseOf(frame), frame.EntryBytes),
         PeerFrameKind.Heartbeat => PeerHeartbeatCodec.SizeOf(HeartbeatOf(frame)),
         _ => PeerFrameCodec.SizeOf(frame.Kind, frame.Body!.CalculateSize()),
     };
@@ -164,15 +164,15 @@ internal sealed class PeerFrameMarshaller : Marshaller<PeerFrame>
     private static void WriteResponseHead(PeerFrame frame, IBufferWriter<byte> output)
     {
         var response = ResponseOf(frame);
-        int bytes = PeerFetchResultCodec.HeadBytes(response, frame.EntryBytes);
-        PeerFetchResultCodec.WriteHead(response, frame.EntryBytes, output.GetSpan(bytes)[..bytes]);
+        int bytes = PeerFetchAnswerCodec.HeadBytes(response, frame.EntryBytes);
+        PeerFetchAnswerCodec.WriteHead(response, frame.EntryBytes, output.GetSpan(bytes)[..bytes]);
         output.Advance(bytes);
     }
 
     private static void WriteResponseTail(PeerFrame frame, bool isIntact, IBufferWriter<byte> output)
     {
-        int bytes = PeerFetchResultCodec.TailBytes(frame.EntryBytes);
-        PeerFetchResultCodec.WriteTail(isIntact, output.GetSpan(bytes)[..bytes]);
+        int bytes = PeerFetchAnswerCodec.TailBytes(frame.EntryBytes);
+        PeerFetchAnswerCodec.WriteTail(isIntact, output.GetSpan(bytes)[..bytes]);
         output.Advance(bytes);
         WriteResponseVoters(frame, output);
     }
@@ -182,8 +182,8 @@ internal sealed class PeerFrameMarshaller : Marshaller<PeerFrame>
         if (frame.Message is PartitionMessage { Message: FetchResult { TargetLists: not null } })
         {
             var response = ResponseOf(frame);
-            int bytes = PeerFetchResultCodec.ListsBytes(response);
-            PeerFetchResultCodec.WriteLists(response, output.GetSpan(bytes)[..bytes]);
+            int bytes = PeerFetchAnswerCodec.ListsBytes(response);
+            PeerFetchAnswerCodec.WriteLists(response, output.GetSpan(bytes)[..bytes]);
             output.Advance(bytes);
         }
     }
@@ -216,11 +216,11 @@ internal sealed class PeerFrameMarshaller : Marshaller<PeerFrame>
         };
     }
 
-    private static PeerFetchResult ResponseOf(PeerFrame frame)
+    private static PeerFetchAnswer ResponseOf(PeerFrame frame)
     {
         var message = (PartitionMessage)frame.Message!;
         var result = (FetchResult)message.Message;
-        return new PeerFetchResult(
+        return new PeerFetchAnswer(
             message.Partition, message.Directory, result.Epoch, (Wire.FetchAnswer.Types.Outcome)result.Outcome, result.Echoed,
             result.RequesterDirectory, result.Target, result.Round, result.HighWatermark, result.LogStart, result.Leader, result.Readmit)
         {
@@ -282,7 +282,7 @@ internal sealed class PeerFrameMarshaller : Marshaller<PeerFrame>
 
     private static PartitionMessage? ReadResponse(in ReadOnlySequence<byte> body)
     {
-        if (!PeerFetchResultCodec.TryParse(body, out var response, out var items, out bool isIntact))
+        if (!PeerFetchAnswerCodec.TryParse(body, out var response, out var items, out bool isIntact))
         {
             throw PeerViolation.Because($"{body.Length} bytes that are not a valid FetchAnswer");
         }

@@ -23,7 +23,7 @@ public enum PeerFrameKind
     /// <summary>A replica's place in its log; see <see cref="PeerFetchCodec"/>.</summary>
     Fetch = 5,
 
-    /// <summary>A fetch response; see <see cref="PeerFetchResultCodec"/>.</summary>
+    /// <summary>A fetch response; see <see cref="PeerFetchAnswerCodec"/>.</summary>
     FetchAnswer = 6,
 
     /// <summary>A sign of life; see <see cref="PeerHeartbeatCodec"/>.</summary>

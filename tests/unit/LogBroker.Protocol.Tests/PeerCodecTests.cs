@@ -47,7 +47,7 @@ public sealed class PeerCodecTests
             IsPatient = patient,
         };
 
-    private static readonly Gen<PeerFetchResult> Answers =
+    private static readonly Gen<PeerFetchAnswer> Answers =
         from partition in Partitions
         from directory in Ids
         from epoch in Samples.Ints
@@ -62,7 +62,7 @@ public sealed class PeerCodecTests
         from readmit in Flags
         from appended in Samples.Longs
         from lists in Samples.Bytes
-        select new PeerFetchResult(
+        select new PeerFetchAnswer(
             partition, new DirectoryId(directory), new Epoch(epoch), (Wire.FetchAnswer.Types.Outcome)outcome, echoed,
             new DirectoryId(requester), target, round, new Offset(watermark), new Offset(start), new NodeId(leader), readmit)
         {
@@ -111,13 +111,13 @@ public sealed class PeerCodecTests
     public void Answers_are_written_and_read_as_the_generated_codec_does() =>
         Samples.Holds(Answers.SelectMany(a => Samples.Bytes.Select(b => (Answer: a, Items: b))), sample =>
         {
-            (PeerFetchResult response, byte[] items) = sample;
+            (PeerFetchAnswer response, byte[] items) = sample;
             bool isIntact = items.Length % 2 == 0;
             byte[] bytes = Written(response, items, isIntact);
             return bytes.SequenceEqual(new Wire.PeerFrame { FetchAnswer = Generated(response, items, isIntact) }.ToByteArray())
                 && PeerFrameCodec.TryOpen(Cut(bytes), out PeerFrameKind kind, out ReadOnlySequence<byte> body)
                 && kind == PeerFrameKind.FetchAnswer
-                && PeerFetchResultCodec.TryParse(body, out PeerFetchResult read, out ReadOnlySequence<byte> readItems, out bool readIntact)
+                && PeerFetchAnswerCodec.TryParse(body, out PeerFetchAnswer read, out ReadOnlySequence<byte> readItems, out bool readIntact)
                 && read with { TargetLists = response.TargetLists } == response
                 && read.TargetLists.Span.SequenceEqual(response.TargetLists.Span)
                 && readItems.ToArray().SequenceEqual(items)
@@ -172,14 +172,14 @@ public sealed class PeerCodecTests
             Enum.GetValues<PeerFrameKind>().Select(k => (int)k), Enum.GetValues<Wire.PeerFrame.FrameOneofCase>().Select(k => (int)k));
     }
 
-    private static byte[] Written(in PeerFetchResult response, byte[] items, bool isIntact)
+    private static byte[] Written(in PeerFetchAnswer response, byte[] items, bool isIntact)
     {
-        var bytes = new byte[PeerFetchResultCodec.SizeOf(response, items.Length)];
-        int headBytes = PeerFetchResultCodec.HeadBytes(response, items.Length);
-        PeerFetchResultCodec.WriteHead(response, items.Length, bytes.AsSpan(0, headBytes));
+        var bytes = new byte[PeerFetchAnswerCodec.SizeOf(response, items.Length)];
+        int headBytes = PeerFetchAnswerCodec.HeadBytes(response, items.Length);
+        PeerFetchAnswerCodec.WriteHead(response, items.Length, bytes.AsSpan(0, headBytes));
         items.CopyTo(bytes, headBytes);
-        PeerFetchResultCodec.WriteTail(isIntact, bytes.AsSpan(headBytes + items.Length, PeerFetchResultCodec.TailBytes(items.Length)));
-        PeerFetchResultCodec.WriteLists(response, bytes.AsSpan(bytes.Length - PeerFetchResultCodec.ListsBytes(response)));
+        PeerFetchAnswerCodec.WriteTail(isIntact, bytes.AsSpan(headBytes + items.Length, PeerFetchAnswerCodec.TailBytes(items.Length)));
+        PeerFetchAnswerCodec.WriteLists(response, bytes.AsSpan(bytes.Length - PeerFetchAnswerCodec.ListsBytes(response)));
         return bytes;
     }
 
@@ -187,8 +187,8 @@ public sealed class PeerCodecTests
     private static bool Agrees(byte[] bytes)
     {
         bool isFetch = PeerFetchCodec.TryParse(Cut(bytes), out PeerFetch fetch);
-        bool isAnswer = PeerFetchResultCodec.TryParse(
-            Cut(bytes), out PeerFetchResult response, out ReadOnlySequence<byte> items, out bool isIntact);
+        bool isAnswer = PeerFetchAnswerCodec.TryParse(
+            Cut(bytes), out PeerFetchAnswer response, out ReadOnlySequence<byte> items, out bool isIntact);
         bool isHeartbeat = PeerHeartbeatCodec.TryParse(Cut(bytes), out PeerHeartbeat heartbeat);
         return Same(isFetch, Parsed(Wire.Fetch.Parser, bytes), f => Equals(Normal(f), Generated(fetch)))
             && Same(isAnswer, Parsed(Wire.FetchAnswer.Parser, bytes), a =>
@@ -263,7 +263,7 @@ public sealed class PeerCodecTests
         Patient = f.IsPatient,
     };
 
-    private static Wire.FetchAnswer Generated(PeerFetchResult a, byte[] items, bool isIntact)
+    private static Wire.FetchAnswer Generated(PeerFetchAnswer a, byte[] items, bool isIntact)
     {
         var response = new Wire.FetchAnswer
         {

@@ -3,7 +3,7 @@ using System.Buffers;
 namespace LogBroker.Protocol;
 
 /// <summary>A peer <c>FetchAnswer</c> (see peer.proto) without its entries. Not validated: the outcome may be undefined.</summary>
-public readonly record struct PeerFetchResult(
+public readonly record struct PeerFetchAnswer(
     PartitionId Partition,
     DirectoryId Directory,
     Epoch Epoch,
@@ -28,7 +28,7 @@ public readonly record struct PeerFetchResult(
 /// A manual codec for <c>FetchAnswer</c> frames, byte-identical to the generated one. Entries are copied once, from the slice to the
 /// transport, and parsed without copying. The intact flag follows them, because it is known only after the copy. Pure and thread-safe.
 /// </summary>
-public static class PeerFetchResultCodec
+public static class PeerFetchAnswerCodec
 {
     private const int TopicIdField = 1;
     private const int PartitionField = 2;
@@ -55,43 +55,43 @@ public static class PeerFetchResultCodec
     private const int FlagBytes = 3;
 
     /// <summary>Bytes of the whole frame.</summary>
-    public static int SizeOf(in PeerFetchResult response, int itemsBytes) => PeerFrameCodec.SizeOf(BodyBytes(response, itemsBytes));
+    public static int SizeOf(in PeerFetchAnswer answer, int itemsBytes) => PeerFrameCodec.SizeOf(BodyBytes(answer, itemsBytes));
 
     /// <summary>Bytes that <see cref="WriteTail"/> writes after the entries; 0 without entries.</summary>
     public static int TailBytes(int itemsBytes) => itemsBytes == 0 ? 0 : FlagBytes;
 
     /// <summary>Bytes that <see cref="WriteLists"/> writes at the end of the frame; 0 without lists.</summary>
-    public static int ListsBytes(in PeerFetchResult response) =>
-        response.TargetLists.IsEmpty ? 0 : WireFormat.MessageSize(response.TargetLists.Length) + 1;
+    public static int ListsBytes(in PeerFetchAnswer answer) =>
+        answer.TargetLists.IsEmpty ? 0 : WireFormat.MessageSize(answer.TargetLists.Length) + 1;
 
     /// <summary>Bytes that <see cref="WriteHead"/> writes before the entries.</summary>
-    public static int HeadBytes(in PeerFetchResult response, int itemsBytes) =>
-        SizeOf(response, itemsBytes) - itemsBytes - TailBytes(itemsBytes) - ListsBytes(response);
+    public static int HeadBytes(in PeerFetchAnswer answer, int itemsBytes) =>
+        SizeOf(answer, itemsBytes) - itemsBytes - TailBytes(itemsBytes) - ListsBytes(answer);
 
     /// <summary>
     /// Writes the fields before the entries into exactly <see cref="HeadBytes"/> bytes; <paramref name="itemsBytes"/> bytes, the tail and
     /// the voter sets must follow.
     /// </summary>
-    public static void WriteHead(in PeerFetchResult response, int itemsBytes, Span<byte> destination)
+    public static void WriteHead(in PeerFetchAnswer answer, int itemsBytes, Span<byte> destination)
     {
         var writer = new WireWriter(destination);
-        writer.Length((int)PeerFrameKind.FetchAnswer, BodyBytes(response, itemsBytes));
-        writer.Field(TopicIdField, response.Partition.Topic.Value);
-        writer.Field(PartitionField, response.Partition.Index);
-        writer.Field(DirectoryIdField, response.Directory.Value);
-        writer.Field(EpochField, response.Epoch.Value);
-        writer.Field(OutcomeField, (int)response.Outcome);
-        writer.Field(EchoedEpochField, response.Echoed.Epoch.Value);
-        writer.Field(EchoedOffsetField, response.Echoed.Offset.Value);
-        writer.Field(RequesterDirectoryIdField, response.RequesterDirectory.Value);
-        writer.Field(TargetEpochField, response.Target.Epoch.Value);
-        writer.Field(TargetOffsetField, response.Target.Offset.Value);
-        writer.Field(RoundField, response.Round);
-        writer.Field(HighWatermarkField, response.HighWatermark.Value);
-        writer.Field(LogStartField, response.LogStart.Value);
-        writer.Field(LeaderField, response.Leader.Value);
-        writer.Field(AppendedMsField, response.AppendedMs);
-        writer.Field(ReadmitField, response.Readmit ? 1 : 0);
+        writer.Length((int)PeerFrameKind.FetchAnswer, BodyBytes(answer, itemsBytes));
+        writer.Field(TopicIdField, answer.Partition.Topic.Value);
+        writer.Field(PartitionField, answer.Partition.Index);
+        writer.Field(DirectoryIdField, answer.Directory.Value);
+        writer.Field(EpochField, answer.Epoch.Value);
+        writer.Field(OutcomeField, (int)answer.Outcome);
+        writer.Field(EchoedEpochField, answer.Echoed.Epoch.Value);
+        writer.Field(EchoedOffsetField, answer.Echoed.Offset.Value);
+        writer.Field(RequesterDirectoryIdField, answer.RequesterDirectory.Value);
+        writer.Field(TargetEpochField, answer.Target.Epoch.Value);
+        writer.Field(TargetOffsetField, answer.Target.Offset.Value);
+        writer.Field(RoundField, answer.Round);
+        writer.Field(HighWatermarkField, answer.HighWatermark.Value);
+        writer.Field(LogStartField, answer.LogStart.Value);
+        writer.Field(LeaderField, answer.Leader.Value);
+        writer.Field(AppendedMsField, answer.AppendedMs);
+        writer.Field(ReadmitField, answer.Readmit ? 1 : 0);
         if (itemsBytes != 0)
         {
             writer.Length(ItemsField, itemsBytes);
@@ -116,19 +116,19 @@ public static class PeerFetchResultCodec
     }
 
     /// <summary>Writes the end of a frame that has lists, into exactly <see cref="ListsBytes"/> bytes.</summary>
-    public static void WriteLists(in PeerFetchResult response, Span<byte> destination)
+    public static void WriteLists(in PeerFetchAnswer answer, Span<byte> destination)
     {
-        if (!response.TargetLists.IsEmpty)
+        if (!answer.TargetLists.IsEmpty)
         {
             var writer = new WireWriter(destination);
-            writer.Length(TargetListsField, response.TargetLists.Length);
-            response.TargetLists.Span.CopyTo(writer.Take(response.TargetLists.Length));
+            writer.Length(TargetListsField, answer.TargetLists.Length);
+            answer.TargetLists.Span.CopyTo(writer.Take(answer.TargetLists.Length));
         }
     }
 
     /// <summary>Parses a frame's body; false when it is malformed. The entries are a slice of the input and share its lifetime.</summary>
     public static bool TryParse(
-        in ReadOnlySequence<byte> body, out PeerFetchResult response, out ReadOnlySequence<byte> items, out bool isIntact)
+        in ReadOnlySequence<byte> body, out PeerFetchAnswer answer, out ReadOnlySequence<byte> items, out bool isIntact)
     {
         var fields = default(Fields);
         items = default;
@@ -140,31 +140,31 @@ public static class PeerFetchResultCodec
                 && (tag == ((ItemsField << 3) | BytesWire) ? reader.TryReadBytes(out items) : fields.TryRead(tag, ref reader));
         }
 
-        response = fields.ToAnswer();
+        answer = fields.ToAnswer();
         isIntact = fields.IsIntact;
         return isGood;
     }
 
-    private static int BodyBytes(in PeerFetchResult response, int itemsBytes) =>
-        PeerIds.Size(response.Partition.Topic.Value)
-        + WireFormat.FieldSize(response.Partition.Index)
-        + PeerIds.Size(response.Directory.Value)
-        + WireFormat.FieldSize(response.Epoch.Value)
-        + WireFormat.FieldSize((int)response.Outcome)
-        + WireFormat.FieldSize(response.Echoed.Epoch.Value)
-        + WireFormat.FieldSize(response.Echoed.Offset.Value)
-        + PeerIds.Size(response.RequesterDirectory.Value)
-        + WireFormat.FieldSize(response.Target.Epoch.Value)
-        + WireFormat.FieldSize(response.Target.Offset.Value)
-        + WireFormat.FieldSize(response.Round)
-        + WireFormat.FieldSize(response.HighWatermark.Value)
-        + WireFormat.FieldSize(response.LogStart.Value)
-        + WireFormat.FieldSize(response.Leader.Value)
-        + WireFormat.FieldSize(response.AppendedMs)
-        + (response.Readmit ? FlagBytes : 0)
+    private static int BodyBytes(in PeerFetchAnswer answer, int itemsBytes) =>
+        PeerIds.Size(answer.Partition.Topic.Value)
+        + WireFormat.FieldSize(answer.Partition.Index)
+        + PeerIds.Size(answer.Directory.Value)
+        + WireFormat.FieldSize(answer.Epoch.Value)
+        + WireFormat.FieldSize((int)answer.Outcome)
+        + WireFormat.FieldSize(answer.Echoed.Epoch.Value)
+        + WireFormat.FieldSize(answer.Echoed.Offset.Value)
+        + PeerIds.Size(answer.RequesterDirectory.Value)
+        + WireFormat.FieldSize(answer.Target.Epoch.Value)
+        + WireFormat.FieldSize(answer.Target.Offset.Value)
+        + WireFormat.FieldSize(answer.Round)
+        + WireFormat.FieldSize(answer.HighWatermark.Value)
+        + WireFormat.FieldSize(answer.LogStart.Value)
+        + WireFormat.FieldSize(answer.Leader.Value)
+        + WireFormat.FieldSize(answer.AppendedMs)
+        + (answer.Readmit ? FlagBytes : 0)
         + (itemsBytes == 0 ? 0 : WireFormat.MessageSize(itemsBytes) + 1)
         + TailBytes(itemsBytes)
-        + ListsBytes(response);
+        + ListsBytes(answer);
 
     private struct Fields
     {
@@ -187,7 +187,7 @@ public static class PeerFetchResultCodec
         private long _appendedMs;
         private ReadOnlySequence<byte> _targetLists;
 
-        public readonly PeerFetchResult ToAnswer() => new(
+        public readonly PeerFetchAnswer ToAnswer() => new(
             new PartitionId(new TopicId(_topic), _partition),
             new DirectoryId(_directory),
             new Epoch(_epoch),
