@@ -27,7 +27,7 @@ squeeze() { printf '%s%01000d\n' "$1" 0 | "$logbroker" produce squeezed --compre
 
 squeeze_is_refused() {
   if squeeze early; then fail "a batch compressed by zstd was taken $1"; fi
-  grep -Eq 'every node of the cluster reads them|codec zstd is not supported' squeeze.out \
+  grep -Eq 'require support on every node of the cluster|codec zstd is not supported' squeeze.out \
     || fail "not refused as expected $1: $(cat squeeze.out)"
 }
 

@@ -40,7 +40,7 @@ public sealed class GroupInstanceTests
         MemberMessage.Fenced fenced = Assert.Single(script.Sent.OfType<MemberMessage.Fenced>());
         Assert.Equal(("a1", ErrorCode.UnreleasedInstanceId), (fenced.MemberId, fenced.Error.Code));
         Assert.Contains(
-            "to \"a2\", which was started later with the same instance_id \"a\"", fenced.Error.Message, StringComparison.Ordinal);
+            "with \"a2\", which was started later with the same instance_id \"a\"", fenced.Error.Message, StringComparison.Ordinal);
 
         // It did not hear that: its stream had broken, or its machine was asleep for longer than its session.
         MemberMessage.Assigned told = script.Told["a1"];
