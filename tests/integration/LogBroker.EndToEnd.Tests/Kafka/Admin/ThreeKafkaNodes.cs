@@ -28,8 +28,8 @@ internal sealed class ThreeKafkaNodes : IAsyncDisposable
             await Task.WhenAll(cluster.StartAsync(0), cluster.StartAsync(1), cluster.StartAsync(2));
 
             // A node knows itself before it has registered: two of them together know that all have.
-            await cluster.UntilAsync(0, response => response.Brokers.Length == 3);
-            await cluster.UntilAsync(1, response => response.Brokers.Length == 3);
+            await Wait.UntilAsync(() => cluster.ListsAllNodesAsync(0));
+            await Wait.UntilAsync(() => cluster.ListsAllNodesAsync(1));
             return cluster;
         }
         catch
@@ -96,5 +96,18 @@ internal sealed class ThreeKafkaNodes : IAsyncDisposable
 
         _ports.Dispose();
         _directory.Dispose();
+    }
+
+    private async Task<bool> ListsAllNodesAsync(int at)
+    {
+        try
+        {
+            return (await MetadataAsync(at)).Brokers.Length == 3;
+        }
+        catch (EndOfStreamException)
+        {
+            // A node closes the connection if it has not caught up within two seconds. Bootstrap can take longer on a busy machine.
+            return false;
+        }
     }
 }
