@@ -1,4 +1,5 @@
 using System.CommandLine;
+using System.CommandLine.Help;
 using LogBroker.Metadata;
 
 namespace LogBroker.Server;
@@ -35,6 +36,7 @@ internal sealed class CommandLine
         _root.Subcommands.Add(ProbeCommand.Create(LoadConfig));
         _root.Subcommands.Add(PreStopCommand.Create(LoadConfig));
         _root.Options.OfType<VersionOption>().Single().Action = new ShowVersion();
+        _root.Options.OfType<HelpOption>().Single().Action = new ServerHelp();
     }
 
     /// <summary>Parses and runs; calls <paramref name="serve"/> to start a broker. Returns the exit code.</summary>
@@ -117,7 +119,7 @@ internal sealed class CommandLine
             .Concat(["--config", "--help", "--version"]);
         string name = unknown.Split('=')[0];
         string? nearest = NearestName.Of(name, known);
-        return $"unknown flag {Protocol.ShownValue.Of(name)}" + (nearest is null ? "" : $"; did you mean {nearest}?");
+        return $"unknown flag {Protocol.ShownValue.Of(name)}" + (nearest is null ? "" : $" (did you mean {nearest}?)");
     }
 
     private EffectiveConfig? Load(ParseResult parsed, out IReadOnlyList<ConfigFault> faults)

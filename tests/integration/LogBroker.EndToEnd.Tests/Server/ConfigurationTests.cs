@@ -153,7 +153,7 @@ public sealed class ConfigurationTests
     {
         var result = await ServerProcess.RunAsync(["--dta-dir", "x"]);
         Assert.Equal(2, result.ExitCode);
-        Assert.Equal("logbrokerd: unknown flag \"--dta-dir\"; did you mean --data-dir?; see logbrokerd --help", result.Error);
+        Assert.Equal("logbrokerd: unknown flag \"--dta-dir\" (did you mean --data-dir?); see logbrokerd --help", result.Error);
         Assert.Empty(result.Output);
         Assert.Equal(2, (await ServerProcess.RunAsync(["--grpc"])).ExitCode);
         Assert.Equal(2, (await ServerProcess.RunAsync(["serve"])).ExitCode);
@@ -167,6 +167,20 @@ public sealed class ConfigurationTests
         Assert.All(ConfigTable.All, key => Assert.Contains(key.Flag, help.Output, StringComparison.Ordinal));
         var version = await ServerProcess.RunAsync(["--version"]);
         Assert.Equal((0, "logbrokerd " + ServerVersion.Text), (version.ExitCode, version.Output));
+    }
+
+    /// <summary>The descriptions once began at column 74, to the right of the longest flag.</summary>
+    [Theory]
+    [InlineData("--help", "\n  --data-dir, --storage:datadirectory DIR\n      ")]
+    [InlineData("config -h", "Usage: logbrokerd config COMMAND [flags]")]
+    [InlineData("config explain --help", "Usage: logbrokerd config explain KEY [flags]")]
+    [InlineData("probe --help", "One of: live, ready,")]
+    public async Task Help_fits_a_terminal_of_80_columns(string arguments, string expected)
+    {
+        var help = await ServerProcess.RunAsync(arguments.Split(' '));
+        Assert.Equal(0, help.ExitCode);
+        Assert.Contains(expected, help.Output, StringComparison.Ordinal);
+        Assert.All(help.Output.Split('\n'), line => Assert.True(line.Length <= 80, line));
     }
 
     [Fact]
