@@ -56,7 +56,7 @@ internal static class StorageDumpCommand
     {
         if (File.Exists(path))
         {
-            return [(StoragePlace.Of(Path.GetDirectoryName(Path.GetFullPath(path))!), path)];
+            return [(filter.PlaceOfFile(context, path), path)];
         }
 
         return filter.Find(context, path).SelectMany(

@@ -41,6 +41,18 @@ internal sealed class StorageFilter
     /// <summary>True when the command always includes internal topics.</summary>
     public bool DefaultsToInternal { get; init; }
 
+    /// <summary>Returns the partition of one segment file.</summary>
+    /// <exception cref="CliException">The options select another partition.</exception>
+    public StoragePlace PlaceOfFile(CommandContext context, string file)
+    {
+        var place = StoragePlace.Of(Path.GetDirectoryName(Path.GetFullPath(file))!);
+        bool isSelected = (context.Arguments.GetValue(Topic) ?? place.Topic) == place.Topic
+            && ConsumePlan.ParsePartitions(context.Arguments.GetRequiredValue(Partitions))?.Contains(place.Partition) != false;
+        return isSelected ? place : throw CliException.Usage(
+            $"{file} is not in a partition that --topic and --partition select",
+            "omit them to dump this file, or give the data directory");
+    }
+
     /// <summary>The partitions under a path.</summary>
     /// <exception cref="CliException">There are no partitions, or none matches the filter.</exception>
     public StoragePlace[] Find(CommandContext context, string path)

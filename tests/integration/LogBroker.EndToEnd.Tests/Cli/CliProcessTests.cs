@@ -133,6 +133,13 @@ public sealed partial class CliProcessTests(CliBroker broker)
 
         string segment = Directory.EnumerateFiles(Path.Combine(data, "topics"), "*.log", SearchOption.AllDirectories)
             .Single(f => f.Contains("/t~"));
+        Assert.Equal("0\n1\n", (await CliRun.Of("storage", "dump", segment, "-t", "t", "-p", "0", "-f", "%o")).MustSucceed().Output);
+        await Assert.AllAsync(["--topic=other", "--partition=1"], async option =>
+        {
+            CliRun excluded = await CliRun.Of("storage", "dump", segment, option);
+            Assert.Equal((2, ""), (excluded.ExitCode, excluded.Output));
+            Assert.Contains("is not in a partition that --topic and --partition select", excluded.Error);
+        });
         byte[] bytes = await File.ReadAllBytesAsync(segment);
 
         // In the first record: behind the epoch row and the header of the first of two batches.
