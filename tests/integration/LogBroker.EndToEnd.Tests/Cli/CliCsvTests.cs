@@ -40,6 +40,18 @@ public sealed class CliCsvTests(CliBroker broker)
         Assert.Equal(Plain, (await broker.Run("consume", topic, "-n", "2", "-o", "csv", "--columns", "*")).Output);
     }
 
+    /// <summary>A parser that removes the byte-order mark after splitting does not see the quote (thephpleague/csv#586).</summary>
+    [Theory]
+    [InlineData("\"a,b\",c\n1,2\n", "{\"a,b\":\"1\",\"c\":\"2\"}\n")]
+    [InlineData("\"a\nb\",c\n1,2\n", "{\"a\\nb\":\"1\",\"c\":\"2\"}\n")]
+    public async Task A_quoted_first_cell_after_a_byte_order_mark_stays_whole(string file, string record)
+    {
+        string topic = await broker.NewTopic();
+        (await Produce(topic, Encoding.UTF8.GetBytes('\ufeff' + file), [])).MustSucceed();
+        (await Produce(topic, Encoding.Unicode.GetBytes('\ufeff' + file), [])).MustSucceed();
+        Assert.Equal(record + record, (await broker.Run("consume", topic)).Output);
+    }
+
     [Fact]
     public async Task What_cannot_be_read_is_named_and_nothing_is_guessed()
     {

@@ -68,6 +68,23 @@ public sealed class CompanyCertificateTests : IDisposable
         await server.WaitForErrorAsync(line => line.Contains("may be a public CA", StringComparison.Ordinal), TestClient.CallTime);
     }
 
+    /// <summary>The chain that the node presents is no trust store for clients, even without a CA file (rmqtt/rmqtt#362).</summary>
+    [Fact]
+    public async Task The_CA_in_the_chain_of_the_node_issues_no_users()
+    {
+        string own = NodeFiles(Public);
+        File.AppendAllText(own + "/tls.crt", Root.Certificate.ExportCertificatePem());
+        await using ServerProcess server = await ServerProcess.StartAsync(
+            arguments: ["--tls-cert", own + "/tls.crt", "--tls-key", own + "/tls.key"],
+            environment: new() { ["SSL_CERT_FILE"] = NodeFiles(Root) + "/ca.crt" });
+        await Assert.AllAsync([Public, Root], async issuer =>
+        {
+            await using LogBrokerClient stranger = ClientOf(server, issuer);
+            var refusal = await Assert.ThrowsAnyAsync<LogBrokerException>(() => stranger.Access.WhoAmIAsync());
+            Assert.Equal(ErrorCode.Unauthenticated, refusal.Reason);
+        });
+    }
+
     [Fact]
     public void A_damaged_or_outdated_revocation_list_is_reported_and_the_entries_stay()
     {

@@ -1,3 +1,4 @@
+using System.Buffers.Binary;
 using LogBroker.Kafka;
 using LogBroker.Protocol;
 using LogBroker.TestKit;
@@ -43,6 +44,38 @@ public sealed class OffsetApiTests
         Assert.Equal(75, (await ListAsync(node, "orders", -1, 7, epoch + 1)).ErrorCode);
         ListOffsetsResponse.ListOffsetsPartitionResponse empty = await ListAsync(node, "orders", -3, 7, partition: 1);
         Assert.Equal((0, -1L, -1L), ((int)empty.ErrorCode, empty.Offset, empty.Timestamp));
+    }
+
+    /// <summary>
+    /// Records from the first milliseconds of 1970 (redpanda-data/redpanda#25769), in batches whose maxTimestamp is correct (null), unset,
+    /// too low or too high.
+    /// </summary>
+    [Theory]
+    [InlineData(CompressionCodec.None)]
+    [InlineData(CompressionCodec.Snappy)]
+    public async Task A_time_finds_its_record_whatever_max_timestamp_the_batch_states(CompressionCodec codec)
+    {
+        await using KafkaNode node = await KafkaNode.StartAsync();
+        await node.CreateAsync("orders");
+        (string, string?)[] records = [.. Enumerable.Repeat(("key", new string('v', 900)), 5)];
+        long nextMs = 1;
+        foreach (long? stated in (long?[])[null, -1, 11, 1_000, null])
+        {
+            byte[] batch = TestBatches.Keyed(records, nextMs, codec);
+            nextMs += records.Length;
+            BinaryPrimitives.WriteInt64BigEndian(batch.AsSpan(BatchHeader.MaxTimestampAt), stated ?? (nextMs - 1));
+            BatchHeader.StampCrc(batch);
+            await node.ProduceOkAsync("orders", batch);
+        }
+
+        for (long timeMs = 1; timeMs < nextMs; timeMs++)
+        {
+            ListOffsetsResponse.ListOffsetsPartitionResponse found = await ListAsync(node, "orders", timeMs, 7);
+            Assert.Equal((timeMs - 1, timeMs), (found.Offset, found.Timestamp));
+        }
+
+        Assert.Equal(-1, (await ListAsync(node, "orders", nextMs, 7)).Offset);
+        Assert.Equal(24, (await ListAsync(node, "orders", -3, 7)).Offset);
     }
 
     [Fact]
