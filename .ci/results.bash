@@ -37,7 +37,7 @@ failed_again() {
   local assembly method again=0
   while IFS=$'\t' read -r assembly method; do
     if timeout 600 "${assembly%.dll}" -method "$method" > "$1/again.log" 2>&1; then
-      printf 'unsteady: %s\n' "$method" | tee -a "$unsteady" >&2
+      printf 'flaky: %s\n' "$method" | tee -a "$unsteady" >&2
     else
       again=$((again + 1))
       printf '\nFAILED AGAIN, alone: %s\n' "$method" >&2

@@ -160,11 +160,11 @@ internal sealed class AdoptedMembers(CoordinatorRuntime runtime, ServedGroups gr
 
         public void Assigned(MemberMessage.Assigned assignment) =>
             Respond(new ClassicResponse.Joined(0, new ClassicJoined(KafkaError.None, id)
-        {
-            Generation = assignment.Epoch,
-            ProtocolType = ConsumerProtocol.Type,
-            Protocol = protocol,
-        }));
+            {
+                Generation = assignment.Epoch,
+                ProtocolType = ConsumerProtocol.Type,
+                Protocol = protocol,
+            }));
 
         public void Alive(int memberEpoch)
         {

@@ -101,7 +101,7 @@ internal sealed class LeaderCalls(BrokerCalls calls)
         string server,
         Method<TRequest, TResponse> method,
         TRequest request,
-        CallInfo story,
+        CallInfo info,
         TimeSpan timeout,
         CancellationToken cancellation)
     {
@@ -112,7 +112,7 @@ internal sealed class LeaderCalls(BrokerCalls calls)
         catch (RpcException e)
         {
             cancellation.ThrowIfCancellationRequested();
-            throw CallErrors.ToException(e, story);
+            throw CallErrors.ToException(e, info);
         }
     }
 }

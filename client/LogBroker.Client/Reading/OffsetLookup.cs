@@ -119,10 +119,10 @@ internal sealed class OffsetLookup(BrokerCalls calls, MetadataCache metadata)
         {
             foreach (int[] some in group.Chunk(Limits.PartitionsPerFetchMax))
             {
-                var story = new CallInfo(group.Key, null, null, attempt, calls.Options.TimeProvider.GetElapsedTime(begin));
+                var info = new CallInfo(group.Key, null, null, attempt, calls.Options.TimeProvider.GetElapsedTime(begin));
                 failure = group.Key is null
                     ? metadata.NoLeader(requests[some[0]].Partition)
-                    : await ListOneAsync(group.Key, requests, responses, some, story, cancellation).ConfigureAwait(false) ?? failure;
+                    : await ListOneAsync(group.Key, requests, responses, some, info, cancellation).ConfigureAwait(false) ?? failure;
             }
         }
 
@@ -134,7 +134,7 @@ internal sealed class OffsetLookup(BrokerCalls calls, MetadataCache metadata)
         IReadOnlyList<(TopicPartition Partition, Position Position)> requests,
         ListedOffset?[] responses,
         int[] some,
-        CallInfo story,
+        CallInfo info,
         CancellationToken cancellation)
     {
         var request = new ListOffsetsRequest();
@@ -145,7 +145,7 @@ internal sealed class OffsetLookup(BrokerCalls calls, MetadataCache metadata)
             Position = PositionCoding.ToWire(requests[i].Position),
             WithAge = WithAge,
         }));
-        TimeSpan timeout = CallRules.Growing(CallRules.QueryTimeout, story.Attempts);
+        TimeSpan timeout = CallRules.Growing(CallRules.QueryTimeout, info.Attempts);
         if (!calls.Servers.HasSeveral || timeout > calls.Options.RequestTimeout)
         {
             timeout = calls.Options.RequestTimeout;
@@ -155,12 +155,12 @@ internal sealed class OffsetLookup(BrokerCalls calls, MetadataCache metadata)
         {
             ListOffsetsResponse response = await calls.OnceAsync(
                 server, ServerMethods.ListOffsets, request, timeout, cancellation).ConfigureAwait(false);
-            return Take(response.Partitions, responses, some, story);
+            return Take(response.Partitions, responses, some, info);
         }
         catch (RpcException e)
         {
             cancellation.ThrowIfCancellationRequested();
-            LogBrokerException failure = CallErrors.ToException(e, story);
+            LogBrokerException failure = CallErrors.ToException(e, info);
             if (failure is ServerUnreachableException)
             {
                 calls.Servers.Failed(server);
@@ -175,7 +175,7 @@ internal sealed class OffsetLookup(BrokerCalls calls, MetadataCache metadata)
     }
 
     private LogBrokerException? Take(
-        RepeatedField<Protocol.V1.ListedOffset> listed, ListedOffset?[] responses, int[] some, CallInfo story)
+        RepeatedField<Protocol.V1.ListedOffset> listed, ListedOffset?[] responses, int[] some, CallInfo info)
     {
         LogBrokerException? failure = null;
         for (int i = 0; i < Math.Min(some.Length, listed.Count); i++)
@@ -184,7 +184,7 @@ internal sealed class OffsetLookup(BrokerCalls calls, MetadataCache metadata)
             if (response.Error is { Code: not 0 } error)
             {
                 LogBrokerException refusal = CallErrors.ToException(
-                    error, story with { Topic = response.Topic, Partition = response.Partition });
+                    error, info with { Topic = response.Topic, Partition = response.Partition });
                 metadata.TakeHint(response.Topic, response.Partition, refusal);
                 failure ??= refusal;
                 continue;

@@ -4,7 +4,7 @@ namespace LogBroker.Kafka.Compare.Tests;
 public sealed class ComparisonTests
 {
     private static readonly Recording Kafka = new(
-        "scene",
+        "scenario",
         [
             new(
                 "[highest] a question: Fetch 18",
@@ -17,7 +17,7 @@ public sealed class ComparisonTests
     public void A_recording_is_read_as_it_was_written()
     {
         string text = Kafka.ToString();
-        Recording read = Recording.Parse("scene", text.Split('\n'));
+        Recording read = Recording.Parse("scenario", text.Split('\n'));
         Assert.Equal(text, read.ToString());
         Assert.Equal(Kafka.Steps.SelectMany(s => s.Lines), read.Steps.SelectMany(s => s.Lines));
         Assert.Empty(Comparison.Of(Kafka, read));
@@ -26,7 +26,7 @@ public sealed class ComparisonTests
     [Fact]
     public void A_field_that_differs_is_named_with_both_values()
     {
-        var ours = new Recording("scene", [Kafka.Steps[0] with { Lines = [.. Kafka.Steps[0].Lines.Take(2)] }, .. Kafka.Steps.Skip(1)]);
+        var ours = new Recording("scenario", [Kafka.Steps[0] with { Lines = [.. Kafka.Steps[0].Lines.Take(2)] }, .. Kafka.Steps.Skip(1)]);
         Difference difference = Assert.Single(Comparison.Of(Kafka, ours));
         Assert.Equal(("Topics[a].Partitions[0].Epoch", "1", "-"), (difference.Field, difference.Kafka, difference.LogBroker));
     }
@@ -34,7 +34,7 @@ public sealed class ComparisonTests
     [Fact]
     public void A_question_that_only_one_was_asked_is_a_difference()
     {
-        var ours = new Recording("scene", [.. Kafka.Steps.Take(2), new("[highest] another: Fetch 18", ["ErrorCode = None"])]);
+        var ours = new Recording("scenario", [.. Kafka.Steps.Take(2), new("[highest] another: Fetch 18", ["ErrorCode = None"])]);
         Assert.Equal(["never asked", "ErrorCode = None"], Comparison.Of(Kafka, ours).Select(d => d.LogBroker));
     }
 }

@@ -1,18 +1,18 @@
 namespace LogBroker.Kafka.Compare;
 
 /// <summary>A field that the brokers answer differently; "-" where one of them has none.</summary>
-/// <param name="Scene">The scene.</param>
+/// <param name="Scenario">The scenario.</param>
 /// <param name="Step">Its question.</param>
 /// <param name="Field">The path of the field.</param>
 /// <param name="Kafka">Kafka's value.</param>
 /// <param name="LogBroker">Ours.</param>
-internal sealed record Difference(string Scene, string Step, string Field, string Kafka, string LogBroker)
+internal sealed record Difference(string Scenario, string Step, string Field, string Kafka, string LogBroker)
 {
     /// <summary>As one line, which the list of known differences is matched with.</summary>
-    public override string ToString() => $"{Scene} {Step} | {Field}: {Kafka} | {LogBroker}";
+    public override string ToString() => $"{Scenario} {Step} | {Field}: {Kafka} | {LogBroker}";
 }
 
-/// <summary>Compares what two brokers answered in the same scene, field by field.</summary>
+/// <summary>Compares what two brokers answered in the same scenario, field by field.</summary>
 internal static class Comparison
 {
     private const string Missing = "-";
@@ -24,22 +24,22 @@ internal static class Comparison
         var steps = ours.Steps.GroupBy(s => s.Title).ToDictionary(same => same.Key, same => same.ToList());
         foreach (var step in kafka.Steps)
         {
-            // A question that is asked twice in a scene is compared in order.
+            // A question that is asked twice in a scenario is compared in order.
             if (!steps.TryGetValue(step.Title, out var same) || same.Count == 0)
             {
-                found.Add(new Difference(kafka.Scene, step.Title, "", "answered", "never asked"));
+                found.Add(new Difference(kafka.Scenario, step.Title, "", "answered", "never asked"));
                 continue;
             }
 
-            found.AddRange(Of(kafka.Scene, step, same[0]));
+            found.AddRange(Of(kafka.Scenario, step, same[0]));
             same.RemoveAt(0);
         }
 
-        found.AddRange(steps.SelectMany(s => s.Value).Select(s => new Difference(kafka.Scene, s.Title, "", "never asked", s.Lines[0])));
+        found.AddRange(steps.SelectMany(s => s.Value).Select(s => new Difference(kafka.Scenario, s.Title, "", "never asked", s.Lines[0])));
         return found;
     }
 
-    private static IEnumerable<Difference> Of(string scene, RecordedStep kafka, RecordedStep ours)
+    private static IEnumerable<Difference> Of(string scenario, RecordedStep kafka, RecordedStep ours)
     {
         var (theirs, mine) = (Fields(kafka), Fields(ours));
         foreach (string path in theirs.Keys.Union(mine.Keys))
@@ -48,7 +48,7 @@ internal static class Comparison
             string b = mine.GetValueOrDefault(path, Missing);
             if (a != b && !IsFilled(path, a, mine) && !IsFilled(path, b, theirs))
             {
-                yield return new Difference(scene, kafka.Title, path, a, b);
+                yield return new Difference(scenario, kafka.Title, path, a, b);
             }
         }
     }

@@ -2,31 +2,31 @@ using System.Net.Sockets;
 
 namespace LogBroker.Kafka.Compare;
 
-/// <summary>Plays scenes against a broker.</summary>
+/// <summary>Plays scenarios against a broker.</summary>
 internal static class Player
 {
-    /// <summary>Plays a scene in all its versions, one after the other.</summary>
+    /// <summary>Plays a scenario in all its versions, one after the other.</summary>
     /// <param name="address">HOST:PORT of the broker.</param>
-    /// <param name="script">The scene.</param>
-    public static async Task<Recording> PlayAsync(string address, SceneScript script)
+    /// <param name="script">The scenario.</param>
+    public static async Task<Recording> PlayAsync(string address, ScenarioScript script)
     {
         var steps = new List<RecordedStep>();
         foreach (var level in script.Levels)
         {
-            await using var scene = await Scene.OpenAsync(address, script.Name, level);
+            await using var scenario = await Scenario.OpenAsync(address, script.Name, level);
             string end = "";
             try
             {
-                await script.PlayAsync(scene);
-                await scene.Stage.ClearAsync();
+                await script.PlayAsync(scenario);
+                await scenario.Stage.ClearAsync();
             }
             catch (Exception e) when (e is IOException or SocketException or OperationCanceledException or KafkaFormatException)
             {
-                end = $"the scene ended early: {e.Message}";
+                end = $"the scenario ended early: {e.Message}";
             }
 
-            var text = new ResponseText(scene.Suffix, scene.BaseMs, scene.Stage.Ids);
-            steps.AddRange(scene.Steps.Select(step => new RecordedStep(
+            var text = new ResponseText(scenario.Suffix, scenario.BaseMs, scenario.Stage.Ids);
+            steps.AddRange(scenario.Steps.Select(step => new RecordedStep(
                 $"[{level.ToString().ToLowerInvariant()}] {step.What}: {step.Request}",
                 step.Answer is null ? [step.Outcome] : text.Of(step.Answer))));
             if (end.Length > 0)
@@ -39,10 +39,10 @@ internal static class Player
     }
 }
 
-/// <summary>A scene: what is asked, one after the other.</summary>
+/// <summary>A scenario: what is asked, one after the other.</summary>
 /// <param name="Name">Its name, and that of its file.</param>
 /// <param name="PlayAsync">Asks.</param>
-internal sealed record SceneScript(string Name, Func<Scene, Task> PlayAsync)
+internal sealed record ScenarioScript(string Name, Func<Scenario, Task> PlayAsync)
 {
     /// <summary>The versions in which it is played.</summary>
     public IReadOnlyList<VersionLevel> Levels { get; init; } = Enum.GetValues<VersionLevel>();

@@ -1,5 +1,5 @@
 using LogBroker.Kafka.Compare;
-using LogBroker.Kafka.Compare.Scenes;
+using LogBroker.Kafka.Compare.Scenarios;
 
 const string Usage = """
     Asks Apache Kafka and LogBroker the same, and prints where the answers differ. Exits with 1 when a difference is not in
@@ -8,7 +8,7 @@ const string Usage = """
       --kafka-home DIR  an unpacked distribution of Kafka, which needs Java; default: the variable KAFKA_HOME. Without one the answers count
                         that were recorded
       --record          only asks Kafka, and writes its answers into Recorded/, which the tests compare with
-      --only NAME       one scene
+      --only NAME       one scenario
     """;
 
 string? home = Environment.GetEnvironmentVariable("KAFKA_HOME");
@@ -33,10 +33,10 @@ for (int i = 0; i < args.Length; i++)
     }
 }
 
-var scripts = AllScenes.List.Where(s => only is null || s.Name == only).ToList();
+var scripts = AllScenarios.List.Where(s => only is null || s.Name == only).ToList();
 if (scripts.Count == 0)
 {
-    Console.Error.WriteLine($"there is no scene {only}; there are: {string.Join(", ", AllScenes.List.Select(s => s.Name))}");
+    Console.Error.WriteLine($"there is no scenario {only}; there are: {string.Join(", ", AllScenarios.List.Select(s => s.Name))}");
     return 2;
 }
 

@@ -8,25 +8,25 @@ namespace LogBroker.Kafka.Compare;
 internal sealed record RecordedStep(string Title, IReadOnlyList<string> Lines);
 
 /// <summary>
-/// What a broker answered in a scene, in a form that is read by people and by <see cref="Parse"/>: the fields of one element of an array
+/// What a broker answered in a scenario, in a form that is read by people and by <see cref="Parse"/>: the fields of one element of an array
 /// stand in one line.
 /// </summary>
-/// <param name="Scene">The scene's name.</param>
+/// <param name="Scenario">The scenario's name.</param>
 /// <param name="Steps">Its questions in order.</param>
-internal sealed record Recording(string Scene, IReadOnlyList<RecordedStep> Steps)
+internal sealed record Recording(string Scenario, IReadOnlyList<RecordedStep> Steps)
 {
     private const string Indent = "    ";
     private const string PlaceEnd = "]: ";
     private const string Between = "; ";
 
     /// <summary>The file in which Kafka's answers are kept.</summary>
-    public static string PathOf(string scene) =>
-        Path.Combine(RepositoryRoot.Path, "tests", "compatibility", "LogBroker.Kafka.Compare", "Recorded", $"{scene}.txt");
+    public static string PathOf(string scenario) =>
+        Path.Combine(RepositoryRoot.Path, "tests", "compatibility", "LogBroker.Kafka.Compare", "Recorded", $"{scenario}.txt");
 
     /// <summary>Kafka's answers as they were recorded.</summary>
-    public static Recording Load(string scene) => Parse(scene, File.ReadAllLines(PathOf(scene)));
+    public static Recording Load(string scenario) => Parse(scenario, File.ReadAllLines(PathOf(scenario)));
 
-    public static Recording Parse(string scene, IEnumerable<string> lines)
+    public static Recording Parse(string scenario, IEnumerable<string> lines)
     {
         var steps = new List<RecordedStep>();
         var response = new List<string>();
@@ -45,7 +45,7 @@ internal sealed record Recording(string Scene, IReadOnlyList<RecordedStep> Steps
             response.AddRange(fields.Split(Between).Select(field => place + field));
         }
 
-        return new Recording(scene, steps);
+        return new Recording(scenario, steps);
     }
 
     public override string ToString()

@@ -1,6 +1,6 @@
 namespace LogBroker.Kafka.Compare;
 
-/// <summary>In which versions a scene is played: everything that behaves otherwise in old versions is seen.</summary>
+/// <summary>In which versions a scenario is played: everything that behaves otherwise in old versions is seen.</summary>
 internal enum VersionLevel
 {
     /// <summary>The oldest that Kafka still answers.</summary>

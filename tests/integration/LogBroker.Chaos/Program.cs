@@ -78,7 +78,7 @@ var settings = new RunSettings
     HasNamespaces = command["--network"] == "namespaces",
     Only = command["--only"],
     HistoryPath = command.Path("--history"),
-    Scene = new SceneSettings
+    Scenario = new ScenarioSettings
     {
         Directory = command.Path("--directory"),
         HasImages = command["--disks"] == "images",

@@ -9,138 +9,139 @@ public sealed class CopyTests
     [Fact]
     public void TheThrottleSetsThePaceAndTheTimeLeft()
     {
-        var story = new MoveScript(nodes: 3, spares: 1);
-        story.Add(4);
-        long rate = Fill(story, MoveScript.Name, 100) / 12;
-        story.Throttle(rate);
-        story.Reassign(1, 2, 4);
-        story.Script.Run(1_000);
-        long before = story.Replica(4)!.Log.SizeBytes;
-        story.Script.Run(4_000);
-        Assert.InRange(story.Replica(4)!.Log.SizeBytes - before, 4 * rate * 9 / 10, 4 * rate * 11 / 10);
-        MoveProgress move = story.Listed();
+        var scenario = new MoveScript(nodes: 3, spares: 1);
+        scenario.Add(4);
+        long rate = Fill(scenario, MoveScript.Name, 100) / 12;
+        scenario.Throttle(rate);
+        scenario.Reassign(1, 2, 4);
+        scenario.Script.Run(1_000);
+        long before = scenario.Replica(4)!.Log.SizeBytes;
+        scenario.Script.Run(4_000);
+        Assert.InRange(scenario.Replica(4)!.Log.SizeBytes - before, 4 * rate * 9 / 10, 4 * rate * 11 / 10);
+        MoveProgress move = scenario.Listed();
         Assert.Equal(MoveState.Copying, move.State);
         Assert.InRange(move.BytesPerSecond, rate * 8 / 10, rate * 12 / 10);
         Assert.InRange(move.TimeLeftMs, 5_000, 15_000);
-        story.End("{1,2,4}");
+        scenario.End("{1,2,4}");
     }
 
     [Fact]
     public void AThrottleBelowTheWriteRateIsSaidWithBothNumbersAndNeverHoldsBackAVoter()
     {
-        var story = new MoveScript(nodes: 3, spares: 1);
-        story.Add(4);
-        story.Throttle(100);
-        story.Reassign(1, 2, 4);
-        story.Script.Run(3_000);
-        MoveProgress move = story.Listed();
+        var scenario = new MoveScript(nodes: 3, spares: 1);
+        scenario.Add(4);
+        scenario.Throttle(100);
+        scenario.Reassign(1, 2, 4);
+        scenario.Script.Run(3_000);
+        MoveProgress move = scenario.Listed();
         Assert.Matches(@"^the throttle of 100 B/s is below the [\d.]+ (Ki)?B/s of new records", move.Reason);
         Assert.Equal((MoveState.Copying, -1), (move.State, move.TimeLeftMs));
-        story.UntilWritten();
-        story.Throttle(0);
-        story.End("{1,2,4}");
+        scenario.UntilWritten();
+        scenario.Throttle(0);
+        scenario.End("{1,2,4}");
     }
 
     [Fact]
     public void ALearnerThatWaitsLongForTheThrottleIsNotTakenForFull()
     {
-        (MoveScript story, TopicPartition large, _) = MoveLargeBatchesSlowly();
-        story.Script.Run(14_000);
-        MovesReport report = story.Ask(m => m.List(CancellationToken.None));
+        (MoveScript scenario, TopicPartition large, _) = MoveLargeBatchesSlowly();
+        scenario.Script.Run(14_000);
+        MovesReport report = scenario.Ask(m => m.List(CancellationToken.None));
         Assert.Equal(MoveState.Copying, report.Moves.Single(m => m.Partition == large).Progress.State);
-        story.Throttle(0);
-        story.End("{1,2,3}");
+        scenario.Throttle(0);
+        scenario.End("{1,2,3}");
     }
 
     /// <summary>A batch goes whole and is paid for afterwards. That showed many times the throttle, and an end at once.</summary>
     [Fact]
     public void OneLargeBatchDoesNotShowARateAboveTheThrottle()
     {
-        (MoveScript story, TopicPartition large, long rate) = MoveLargeBatchesSlowly();
-        story.Script.Run(1_500);
-        MoveProgress move = story.Ask(m => m.List(CancellationToken.None)).Moves.Single(m => m.Partition == large).Progress;
+        (MoveScript scenario, TopicPartition large, long rate) = MoveLargeBatchesSlowly();
+        scenario.Script.Run(1_500);
+        MoveProgress move = scenario.Ask(m => m.List(CancellationToken.None)).Moves.Single(m => m.Partition == large).Progress;
         Assert.InRange(move.BytesPerSecond, 1, rate);
         Assert.InRange(move.TimeLeftMs, 30_000, 100_000);
-        story.Throttle(0);
-        story.End("{1,2,3}");
+        scenario.Throttle(0);
+        scenario.End("{1,2,3}");
     }
 
     [Fact]
     public void EightPartitionsAreCopiedAtATimeAndThoseThatWaitNeedNoTicks()
     {
-        var story = new MoveScript(nodes: 1, spares: 1);
-        story.Add(2);
-        story.Script.Create("many", 12);
+        var scenario = new MoveScript(nodes: 1, spares: 1);
+        scenario.Add(2);
+        scenario.Script.Create("many", 12);
         TopicPartition[] many = [.. Enumerable.Range(0, 12).Select(p => new TopicPartition("many", p))];
-        Reassign(story, many, 1);
-        story.UntilMoved();
-        story.Throttle(many.Sum(p => Fill(story, p, 4)) / 20);
-        Reassign(story, many, 1, 2);
-        story.Script.Run(2_000);
-        PartitionReplica[] led = [.. many.Select(p => story.Cluster.Checks.Find(new NodeId(1), story.Cluster.Checks.Find(p)!.Id)!.Live!)];
+        Reassign(scenario, many, 1);
+        scenario.UntilMoved();
+        scenario.Throttle(many.Sum(p => Fill(scenario, p, 4)) / 20);
+        Reassign(scenario, many, 1, 2);
+        scenario.Script.Run(2_000);
+        PartitionReplica[] led =
+            [.. many.Select(p => scenario.Cluster.Checks.Find(new NodeId(1), scenario.Cluster.Checks.Find(p)!.Id)!.Live!)];
         Assert.All(led[..8], r => Assert.Equal(MoveState.Copying, r.Move!.State));
         Assert.All(led[8..], r => Assert.Equal(("node 1 copies 8 other partitions first", false), (r.Move!.Reason, r.NeedsTick)));
-        story.Throttle(0);
-        story.UntilMoved();
-        story.Until(() => Array.TrueForAll(led, r => r is { IsMoving: false, NeedsTick: false }), "the partitions are at rest");
-        story.End("{1}");
+        scenario.Throttle(0);
+        scenario.UntilMoved();
+        scenario.Until(() => Array.TrueForAll(led, r => r is { IsMoving: false, NeedsTick: false }), "the partitions are at rest");
+        scenario.End("{1}");
     }
 
     /// <summary>KAFKA-4485: under steady writes a follower was never exactly at the leader's end, and so never came into sync.</summary>
     [Fact]
     public void ALearnerThatIsAlwaysALittleBehindBecomesAVoter()
     {
-        var story = new MoveScript(nodes: 3, spares: 1);
-        story.Add(4);
-        story.Node(4).Pace = new SimPace { DiskTicksMin = SimScheduler.Ms(80), DiskTicksMax = SimScheduler.Ms(100) };
-        story.Reassign(1, 2, 4);
-        story.End("{1,2,4}");
+        var scenario = new MoveScript(nodes: 3, spares: 1);
+        scenario.Add(4);
+        scenario.Node(4).Pace = new SimPace { DiskTicksMin = SimScheduler.Ms(80), DiskTicksMax = SimScheduler.Ms(100) };
+        scenario.Reassign(1, 2, 4);
+        scenario.End("{1,2,4}");
     }
 
     [Fact]
     public void AChangeWaitsWhileTheWantedNodesHaveNoMajority()
     {
-        var story = new MoveScript(nodes: 3, spares: 0);
-        story.Node(3).Kill(LossMode.LoseUnsynced);
-        story.Script.Run(3_000);
-        story.Reassign(1, 3);
-        story.Script.Run(3_000);
-        Assert.Equal("the nodes 1, 3 have no majority without node 3, which is unreachable", story.Listed().Reason);
-        Assert.Null(story.Replica(1)!.Core.Table.LastLists);
-        story.Node(3).Start();
-        story.End("{1,3}");
+        var scenario = new MoveScript(nodes: 3, spares: 0);
+        scenario.Node(3).Kill(LossMode.LoseUnsynced);
+        scenario.Script.Run(3_000);
+        scenario.Reassign(1, 3);
+        scenario.Script.Run(3_000);
+        Assert.Equal("the nodes 1, 3 have no majority without node 3, which is unreachable", scenario.Listed().Reason);
+        Assert.Null(scenario.Replica(1)!.Core.Table.LastLists);
+        scenario.Node(3).Start();
+        scenario.End("{1,3}");
     }
 
     [Fact]
     public void AnotherOrderOfTheSameNodesMovesTheLeadership()
     {
-        var story = new MoveScript(nodes: 3, spares: 0);
-        int[] order = [.. story.Replica(1)!.Voters.Select(v => v.Value).Reverse()];
-        story.Reassign(order);
-        story.Until(() => story.Replica(order[0])!.View.Serves, $"node {order[0]} leads");
-        Assert.Equal(order, story.Replica(order[0])!.Voters.Select(v => v.Value));
-        story.End("{1,2,3}");
+        var scenario = new MoveScript(nodes: 3, spares: 0);
+        int[] order = [.. scenario.Replica(1)!.Voters.Select(v => v.Value).Reverse()];
+        scenario.Reassign(order);
+        scenario.Until(() => scenario.Replica(order[0])!.View.Serves, $"node {order[0]} leads");
+        Assert.Equal(order, scenario.Replica(order[0])!.Voters.Select(v => v.Value));
+        scenario.End("{1,2,3}");
     }
 
     /// <summary>Without producers, for whose next batch the last step waits.</summary>
     [Fact]
     public void TheStepsOfAChangeWaitForNoTick()
     {
-        var story = new MoveScript(nodes: 3, spares: 3);
-        story.Add(4, 5, 6);
-        story.UntilMoved();
-        story.EndWriting();
-        story.Script.Run(ProducersFirst.LatelyMs);
-        story.Throttle(1);
-        story.Reassign(4, 5, 6);
-        story.Script.Run(1_000);
-        story.Throttle(0);
-        story.UntilStep(() => story.Partition.Voters.InForce.IsJoint);
-        long jointTicks = story.Cluster.Scheduler.NowTicks;
-        story.UntilStep(() => story.Voters == "{4,5,6}");
-        Assert.InRange(story.Cluster.Scheduler.NowTicks - jointTicks, 0, SimScheduler.Ms(50));
-        story.BeginWriting();
-        story.End("{4,5,6}");
+        var scenario = new MoveScript(nodes: 3, spares: 3);
+        scenario.Add(4, 5, 6);
+        scenario.UntilMoved();
+        scenario.EndWriting();
+        scenario.Script.Run(ProducersFirst.LatelyMs);
+        scenario.Throttle(1);
+        scenario.Reassign(4, 5, 6);
+        scenario.Script.Run(1_000);
+        scenario.Throttle(0);
+        scenario.UntilStep(() => scenario.Partition.Voters.InForce.IsJoint);
+        long jointTicks = scenario.Cluster.Scheduler.NowTicks;
+        scenario.UntilStep(() => scenario.Voters == "{4,5,6}");
+        Assert.InRange(scenario.Cluster.Scheduler.NowTicks - jointTicks, 0, SimScheduler.Ms(50));
+        scenario.BeginWriting();
+        scenario.End("{4,5,6}");
     }
 
     [Theory]
@@ -149,46 +150,46 @@ public sealed class CopyTests
     [InlineData(0, 5, 1, 6)]
     public void ReceiptsNameTheNextLeaderWhileAMoveTakesThePartitionAway(int next, params int[] nodes)
     {
-        var story = new MoveScript(nodes: 3, spares: 3);
-        story.Add(4, 5, 6);
-        story.Reassign(1, 2, 3);
-        story.UntilMoved();
-        story.Until(() => story.Replica(1)!.View.Serves, "node 1 leads");
-        NodeId Named() => story.Script.Send(MoveScript.Name, story.Script.Batch(1)).NextLeader;
+        var scenario = new MoveScript(nodes: 3, spares: 3);
+        scenario.Add(4, 5, 6);
+        scenario.Reassign(1, 2, 3);
+        scenario.UntilMoved();
+        scenario.Until(() => scenario.Replica(1)!.View.Serves, "node 1 leads");
+        NodeId Named() => scenario.Script.Send(MoveScript.Name, scenario.Script.Batch(1)).NextLeader;
         Assert.Equal(NodeId.None, Named());
-        story.Throttle(1);
-        story.Reassign(nodes);
-        story.Script.Run(500);
+        scenario.Throttle(1);
+        scenario.Reassign(nodes);
+        scenario.Script.Run(500);
         Assert.Equal(next, Named().Value);
-        story.Cancel();
-        story.UntilMoved();
+        scenario.Cancel();
+        scenario.UntilMoved();
         Assert.Equal(NodeId.None, Named());
     }
 
     [Fact]
     public void ANewLeaderAnswersItsProducersBeforeTheLastStep()
     {
-        MoveScript story = HandedOverUnderLoad(out PartitionReplica leader);
+        MoveScript scenario = HandedOverUnderLoad(out PartitionReplica leader);
         Offset first = leader.Core.Table.LastStart;
-        story.Script.Run(200);
+        scenario.Script.Run(200);
         Assert.True(leader.Core is { IsLeader: true, Lists.IsJoint: true });
-        story.Script.Send(MoveScript.Name, story.Script.Batch(1), new NodeId(4));
-        long answeredTicks = story.Cluster.Scheduler.NowTicks;
-        story.UntilStep(() => story.Voters == "{4,5,6}");
-        Assert.InRange(story.Cluster.Scheduler.NowTicks - answeredTicks, 0, SimScheduler.Ms(50));
+        scenario.Script.Send(MoveScript.Name, scenario.Script.Batch(1), new NodeId(4));
+        long answeredTicks = scenario.Cluster.Scheduler.NowTicks;
+        scenario.UntilStep(() => scenario.Voters == "{4,5,6}");
+        Assert.InRange(scenario.Cluster.Scheduler.NowTicks - answeredTicks, 0, SimScheduler.Ms(50));
         Assert.Equal(first + 1, leader.Core.Table.LastStart);
-        story.BeginWriting();
-        story.End("{4,5,6}");
+        scenario.BeginWriting();
+        scenario.End("{4,5,6}");
     }
 
     [Fact]
     public void TheLastStepDoesNotWaitLongForProducersThatHaveGone()
     {
-        MoveScript story = HandedOverUnderLoad(out _);
-        story.Script.Run(ProducersFirst.WaitMsMax + 100);
-        Assert.Equal("{4,5,6}", story.Voters);
-        story.BeginWriting();
-        story.End("{4,5,6}");
+        MoveScript scenario = HandedOverUnderLoad(out _);
+        scenario.Script.Run(ProducersFirst.WaitMsMax + 100);
+        Assert.Equal("{4,5,6}", scenario.Voters);
+        scenario.BeginWriting();
+        scenario.End("{4,5,6}");
     }
 
     /// <summary>Producers whose batches all stand before the two lists have none in that epoch. They waited for two elections.</summary>
@@ -197,18 +198,18 @@ public sealed class CopyTests
     [InlineData(ProducersFirst.LatelyMs, false)]
     public void TheLastStepWaitsOnlyForProducersThatWroteLately(int idleMs, bool isWaiting)
     {
-        var story = new MoveScript(nodes: 3, spares: 3);
-        story.Add(4, 5, 6);
-        story.UntilMoved();
-        story.EndWriting();
-        story.Script.Send(MoveScript.Name, story.Script.Batch(1));
-        story.Script.Run(idleMs);
-        story.Reassign(4, 5, 6);
-        story.UntilStep(() => story.Replica(4)?.View.Serves == true);
-        story.Script.Run(200);
-        Assert.Equal(isWaiting ? "{1,2,3>4,5,6}" : "{4,5,6}", story.Voters);
-        story.BeginWriting();
-        story.End("{4,5,6}");
+        var scenario = new MoveScript(nodes: 3, spares: 3);
+        scenario.Add(4, 5, 6);
+        scenario.UntilMoved();
+        scenario.EndWriting();
+        scenario.Script.Send(MoveScript.Name, scenario.Script.Batch(1));
+        scenario.Script.Run(idleMs);
+        scenario.Reassign(4, 5, 6);
+        scenario.UntilStep(() => scenario.Replica(4)?.View.Serves == true);
+        scenario.Script.Run(200);
+        Assert.Equal(isWaiting ? "{1,2,3>4,5,6}" : "{4,5,6}", scenario.Voters);
+        scenario.BeginWriting();
+        scenario.End("{4,5,6}");
     }
 
     /// <summary>In etcd the two lists stayed for ever when the leader went just before the last step (etcd-io/etcd#12136).</summary>
@@ -217,42 +218,42 @@ public sealed class CopyTests
     [InlineData(1, 5)]
     public void TheLastStepIsTakenWhenNodesDieWhileItWaits(params int[] nodes)
     {
-        MoveScript story = HandedOverUnderLoad(out _);
-        story.Script.Run(100);
-        Assert.Equal("{1,2,3>4,5,6}", story.Voters);
-        Array.ForEach(nodes, story.Destroy);
-        story.UntilStep(() => story.Voters == "{4,5,6}");
-        story.BeginWriting();
-        story.UntilWritten();
+        MoveScript scenario = HandedOverUnderLoad(out _);
+        scenario.Script.Run(100);
+        Assert.Equal("{1,2,3>4,5,6}", scenario.Voters);
+        Array.ForEach(nodes, scenario.Destroy);
+        scenario.UntilStep(() => scenario.Voters == "{4,5,6}");
+        scenario.BeginWriting();
+        scenario.UntilWritten();
     }
 
     /// <summary>The old leader wrote under two lists, its successor has just begun to serve, and nobody writes any more.</summary>
     private static MoveScript HandedOverUnderLoad(out PartitionReplica leader)
     {
-        var story = new MoveScript(nodes: 3, spares: 3);
-        story.Add(4, 5, 6);
-        story.UntilMoved();
-        story.EndWriting();
-        PartitionReplica old = Enumerable.Range(1, 3).Select(story.Replica).Single(r => r!.View.Serves)!;
-        story.Reassign(4, 5, 6);
-        story.UntilStep(() => old.Core.IsRenewing);
-        story.Script.Send(MoveScript.Name, story.Script.Batch(1), old.View.Leader);
-        story.UntilStep(() => story.Replica(4)?.View.Serves == true);
-        leader = story.Replica(4)!;
-        return story;
+        var scenario = new MoveScript(nodes: 3, spares: 3);
+        scenario.Add(4, 5, 6);
+        scenario.UntilMoved();
+        scenario.EndWriting();
+        PartitionReplica old = Enumerable.Range(1, 3).Select(scenario.Replica).Single(r => r!.View.Serves)!;
+        scenario.Reassign(4, 5, 6);
+        scenario.UntilStep(() => old.Core.IsRenewing);
+        scenario.Script.Send(MoveScript.Name, scenario.Script.Batch(1), old.View.Leader);
+        scenario.UntilStep(() => scenario.Replica(4)?.View.Serves == true);
+        leader = scenario.Replica(4)!;
+        return scenario;
     }
 
-    private static void Reassign(MoveScript story, TopicPartition[] partitions, params int[] nodes) => story.Ask(m => m.Reassign(
+    private static void Reassign(MoveScript scenario, TopicPartition[] partitions, params int[] nodes) => scenario.Ask(m => m.Reassign(
         [.. partitions.Select(p => new WantedNodes(p, [.. nodes.Select(n => new NodeId(n))]))], false, CancellationToken.None));
 
     /// <summary>Sends batches; the answer is how many bytes they have.</summary>
-    private static long Fill(MoveScript story, TopicPartition partition, int batches)
+    private static long Fill(MoveScript scenario, TopicPartition partition, int batches)
     {
         long bytes = 0;
         for (int i = 0; i < batches; i++)
         {
-            byte[] batch = story.Script.Batch(500);
-            story.Script.Send(partition, batch);
+            byte[] batch = scenario.Script.Batch(500);
+            scenario.Script.Send(partition, batch);
             bytes += batch.Length;
         }
 
@@ -260,15 +261,15 @@ public sealed class CopyTests
     }
 
     /// <summary>Three large batches begin to move to node 4, under a throttle that takes a hundred seconds for them.</summary>
-    private static (MoveScript Story, TopicPartition Large, long Rate) MoveLargeBatchesSlowly()
+    private static (MoveScript Scenario, TopicPartition Large, long Rate) MoveLargeBatchesSlowly()
     {
-        var story = new MoveScript(nodes: 3, spares: 1);
-        story.Add(4);
+        var scenario = new MoveScript(nodes: 3, spares: 1);
+        scenario.Add(4);
         var large = new TopicPartition("large", 0);
-        story.Script.Create(large.Topic);
-        long rate = Fill(story, large, 3) / 100;
-        story.Throttle(rate);
-        Reassign(story, [large], 1, 2, 4);
-        return (story, large, rate);
+        scenario.Script.Create(large.Topic);
+        long rate = Fill(scenario, large, 3) / 100;
+        scenario.Throttle(rate);
+        Reassign(scenario, [large], 1, 2, 4);
+        return (scenario, large, rate);
     }
 }

@@ -3,7 +3,7 @@ using LogBroker.TestKit;
 
 namespace LogBroker.Simulator.Tests;
 
-/// <summary>Deletions of records where disks are slow, each with its story.</summary>
+/// <summary>Deletions of records where disks are slow, each with its scenario.</summary>
 public sealed class DeletionTests
 {
     private static readonly TopicPartition Topic = new("t", 0);

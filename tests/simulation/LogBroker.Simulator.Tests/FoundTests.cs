@@ -4,7 +4,7 @@ using LogBroker.TestKit;
 
 namespace LogBroker.Simulator.Tests;
 
-/// <summary>What the simulator found in the broker, each with its story: as a script, or as its seed where the way is long.</summary>
+/// <summary>What the simulator found in the broker, each with its scenario: as a script, or as its seed where the way is long.</summary>
 public sealed class FoundTests
 {
     /// <summary>A topic made while one of three nodes had registered got one replica, and was gone with that node's disk.</summary>

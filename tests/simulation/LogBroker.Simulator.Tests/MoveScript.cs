@@ -106,7 +106,7 @@ internal sealed class MoveScript
     /// <summary>Waits until every wish has its outcome, and the replicas that it leaves out are deleted.</summary>
     public void UntilMoved() => Until(() => SimAssignmentChecks.WhyNotReached(Cluster));
 
-    /// <summary>The end of each story: all changes have ended, the partition takes records, and its voters have them all.</summary>
+    /// <summary>The end of each scenario: all changes have ended, the partition takes records, and its voters have them all.</summary>
     public void End(string voters)
     {
         UntilMoved();

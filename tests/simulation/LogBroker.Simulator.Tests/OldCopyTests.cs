@@ -257,14 +257,14 @@ public sealed class OldCopyTests
     [Fact]
     public void ANodeThatWasAddedAfterTheCopiesDoesNotStopTheRestoredCluster()
     {
-        var story = new MoveScript(nodes: 3, spares: 1);
-        story.UntilWritten();
-        SimDiskCopy[] copies = [.. story.Cluster.InService.Select(n => n.Copy())];
-        story.Add(4);
-        story.Script.Run(20_000);
+        var scenario = new MoveScript(nodes: 3, spares: 1);
+        scenario.UntilWritten();
+        SimDiskCopy[] copies = [.. scenario.Cluster.InService.Select(n => n.Copy())];
+        scenario.Add(4);
+        scenario.Script.Run(20_000);
 
         Script restored = Script.StartFrom(copies, isSignalled: true, spares: 1);
-        restored.Node(4).Restore(story.Node(4).Copy());
+        restored.Node(4).Restore(scenario.Node(4).Copy());
         restored.Node(4).Start();
         restored.Run(5_000);
         Assert.DoesNotContain(Replicas(restored), r => r.WaitsForVote);

@@ -12,14 +12,14 @@ public sealed class ReportedMoveTests
     [Fact]
     public void S48_ADeadReplicaThatStaysHoldsUpNoMove()
     {
-        var story = new MoveScript(nodes: 3, spares: 1);
-        story.Add(4);
-        story.Node(2).Kill(LossMode.LoseUnsynced);
-        story.Reassign(1, 2, 4);
-        story.Until(() => story.Listed().State == MoveState.Done && story.Replica(3) is null, "the move is done");
-        story.UntilWritten();
-        story.Node(2).Start();
-        story.End("{1,2,4}");
+        var scenario = new MoveScript(nodes: 3, spares: 1);
+        scenario.Add(4);
+        scenario.Node(2).Kill(LossMode.LoseUnsynced);
+        scenario.Reassign(1, 2, 4);
+        scenario.Until(() => scenario.Listed().State == MoveState.Done && scenario.Replica(3) is null, "the move is done");
+        scenario.UntilWritten();
+        scenario.Node(2).Start();
+        scenario.End("{1,2,4}");
     }
 
     /// <summary>KAFKA-14424, redpanda#6798: a move could not be cancelled while one of the old replicas was down.</summary>
@@ -28,110 +28,110 @@ public sealed class ReportedMoveTests
     [InlineData(true)]
     public void S49_AMoveIsCancelledWhileAnOldVoterIsDead(bool hasTwoLists)
     {
-        var story = new MoveScript(nodes: 3, spares: 1);
-        story.Add(4);
-        story.Node(3).Kill(LossMode.LoseUnsynced);
-        story.UntilWritten();
+        var scenario = new MoveScript(nodes: 3, spares: 1);
+        scenario.Add(4);
+        scenario.Node(3).Kill(LossMode.LoseUnsynced);
+        scenario.UntilWritten();
         if (!hasTwoLists)
         {
-            story.Node(4).Pause();
+            scenario.Node(4).Pause();
         }
 
-        story.Reassign(1, 4);
+        scenario.Reassign(1, 4);
         if (hasTwoLists)
         {
-            story.UntilStep(() => story.Replica(1) is { Lists.IsJoint: true } || story.Replica(2) is { Lists.IsJoint: true });
-            story.Node(4).Pause();
+            scenario.UntilStep(() => scenario.Replica(1) is { Lists.IsJoint: true } || scenario.Replica(2) is { Lists.IsJoint: true });
+            scenario.Node(4).Pause();
         }
 
-        story.Cancel();
-        story.Until(() => story.Listed().State == MoveState.Cancelled, "the move is cancelled");
-        story.UntilWritten();
-        story.Node(4).Resume();
-        story.Node(3).Start();
-        story.End("{1,2,3}");
+        scenario.Cancel();
+        scenario.Until(() => scenario.Listed().State == MoveState.Cancelled, "the move is cancelled");
+        scenario.UntilWritten();
+        scenario.Node(4).Resume();
+        scenario.Node(3).Start();
+        scenario.End("{1,2,3}");
     }
 
     /// <summary>redpanda#3055: the new replica could not be elected without the old one.</summary>
     [Fact]
     public void S50_TheOnlyReplicaMovesAndItsNodeIsDestroyedAtOnce()
     {
-        var story = new MoveScript(nodes: 3, spares: 0);
-        story.Reassign(1);
-        story.UntilMoved();
-        story.Reassign(2);
-        story.UntilStep(() => story.Cluster.InService.Any(n => n.Broker!.Topics.Find("t")!.AssignmentOf(0).Nodes is [{ Value: 2 }]));
-        story.Destroy(1);
-        story.Node(2).Kill(LossMode.LoseUnsynced);
-        story.Node(2).Start();
-        story.UntilWritten();
-        story.Remove(1);
-        story.End("{2}");
+        var scenario = new MoveScript(nodes: 3, spares: 0);
+        scenario.Reassign(1);
+        scenario.UntilMoved();
+        scenario.Reassign(2);
+        scenario.UntilStep(() => scenario.Cluster.InService.Any(n => n.Broker!.Topics.Find("t")!.AssignmentOf(0).Nodes is [{ Value: 2 }]));
+        scenario.Destroy(1);
+        scenario.Node(2).Kill(LossMode.LoseUnsynced);
+        scenario.Node(2).Start();
+        scenario.UntilWritten();
+        scenario.Remove(1);
+        scenario.End("{2}");
     }
 
     /// <summary>hashicorp/raft#524, KAFKA-19850: a removed node made leaders step down, or added itself again.</summary>
     [Fact]
     public void S51_ANodeThatWasRemovedWhileCutOffDeposesNobodyAndStaysOut()
     {
-        var story = new MoveScript(nodes: 3, spares: 1);
-        story.Add(4);
+        var scenario = new MoveScript(nodes: 3, spares: 1);
+        scenario.Add(4);
         foreach (int other in new[] { 1, 2, 4 })
         {
-            story.Cluster.Network.Cut(new NodeId(3), new NodeId(other), resets: false);
-            story.Cluster.Network.Cut(new NodeId(other), new NodeId(3), resets: false);
+            scenario.Cluster.Network.Cut(new NodeId(3), new NodeId(other), resets: false);
+            scenario.Cluster.Network.Cut(new NodeId(other), new NodeId(3), resets: false);
         }
 
-        story.Remove(3);
-        story.Script.Run(3_000);
-        int leaders = story.Cluster.Checks.Partitions.Sum(p => p.LeadersSeen);
-        story.Cluster.Network.Heal();
-        story.Until(() => story.Node(3).State == SimNodeState.Down, "node 3 has stopped");
-        story.Node(3).Start();
-        story.Script.Run(2_000);
-        Assert.Contains("was removed", story.Node(3).Refusal?.Message, StringComparison.Ordinal);
-        Assert.Equal(leaders, story.Cluster.Checks.Partitions.Sum(p => p.LeadersSeen));
-        Assert.DoesNotContain(new NodeId(3), story.Cluster.Members);
-        story.Destroy(3);
-        story.End("{1,2,4}");
+        scenario.Remove(3);
+        scenario.Script.Run(3_000);
+        int leaders = scenario.Cluster.Checks.Partitions.Sum(p => p.LeadersSeen);
+        scenario.Cluster.Network.Heal();
+        scenario.Until(() => scenario.Node(3).State == SimNodeState.Down, "node 3 has stopped");
+        scenario.Node(3).Start();
+        scenario.Script.Run(2_000);
+        Assert.Contains("was removed", scenario.Node(3).Refusal?.Message, StringComparison.Ordinal);
+        Assert.Equal(leaders, scenario.Cluster.Checks.Partitions.Sum(p => p.LeadersSeen));
+        Assert.DoesNotContain(new NodeId(3), scenario.Cluster.Members);
+        scenario.Destroy(3);
+        scenario.End("{1,2,4}");
     }
 
     /// <summary>KAFKA-4214: the move was forgotten, or stood still.</summary>
     [Fact]
     public void S52_TheControllerAndTheNewNodeRestartInTheMiddleOfAMove()
     {
-        var story = new MoveScript(nodes: 3, spares: 1);
-        story.Add(4);
-        BeginSlowMove(story);
-        story.UntilStep(() => story.Replica(4)?.Core.End > new Offset(1_000));
-        foreach (SimNode node in new[] { story.Cluster.Node(story.Node(4).Broker!.Controller), story.Node(4) })
+        var scenario = new MoveScript(nodes: 3, spares: 1);
+        scenario.Add(4);
+        BeginSlowMove(scenario);
+        scenario.UntilStep(() => scenario.Replica(4)?.Core.End > new Offset(1_000));
+        foreach (SimNode node in new[] { scenario.Cluster.Node(scenario.Node(4).Broker!.Controller), scenario.Node(4) })
         {
             node.Kill(LossMode.Torn);
             node.Start();
         }
 
-        Assert.Equal("{1,2,3}", story.Voters);
-        story.End("{1,2,4}");
+        Assert.Equal("{1,2,3}", scenario.Voters);
+        scenario.End("{1,2,4}");
     }
 
     /// <summary>redpanda#2288: the leader counted the slow new replica, and stepped down again and again.</summary>
     [Fact]
     public void S53_TheLeaderStaysWhileCopyingTakesTenElectionTimeouts()
     {
-        var story = new MoveScript(nodes: 3, spares: 1);
-        story.Add(4);
-        BeginSlowMove(story);
-        int leaders = story.Partition.LeadersSeen;
+        var scenario = new MoveScript(nodes: 3, spares: 1);
+        scenario.Add(4);
+        BeginSlowMove(scenario);
+        int leaders = scenario.Partition.LeadersSeen;
         for (int second = 0; second < 12; second++)
         {
-            int acknowledged = story.Partition.Acknowledged;
-            story.Script.Run(1_000);
-            Assert.InRange(story.Partition.Acknowledged, acknowledged + 1, int.MaxValue);
+            int acknowledged = scenario.Partition.Acknowledged;
+            scenario.Script.Run(1_000);
+            Assert.InRange(scenario.Partition.Acknowledged, acknowledged + 1, int.MaxValue);
         }
 
-        Assert.Equal(MoveState.Copying, story.Listed().State);
-        Assert.Equal(leaders, story.Partition.LeadersSeen);
-        story.Throttle(0);
-        story.End("{1,2,4}");
+        Assert.Equal(MoveState.Copying, scenario.Listed().State);
+        Assert.Equal(leaders, scenario.Partition.LeadersSeen);
+        scenario.Throttle(0);
+        scenario.End("{1,2,4}");
     }
 
     /// <summary>nats-server#7602, camunda#57386: after a restart the voters were those of before the change.</summary>
@@ -140,43 +140,43 @@ public sealed class ReportedMoveTests
     [InlineData("{3,4,5}")]
     public void S54_AllNodesRestartRightAfterAChange(string committed)
     {
-        var story = new MoveScript(nodes: 3, spares: 2);
-        story.Add(4, 5);
-        story.UntilMoved();
-        story.Reassign(3, 4, 5);
-        story.UntilStep(() => story.Partition.Voters.HasLists && story.Voters == committed);
-        foreach (SimNode node in story.Cluster.Nodes)
+        var scenario = new MoveScript(nodes: 3, spares: 2);
+        scenario.Add(4, 5);
+        scenario.UntilMoved();
+        scenario.Reassign(3, 4, 5);
+        scenario.UntilStep(() => scenario.Partition.Voters.HasLists && scenario.Voters == committed);
+        foreach (SimNode node in scenario.Cluster.Nodes)
         {
             node.Kill(LossMode.LoseUnsynced);
         }
 
         // Two of the old nodes are not needed once the new list alone is in force.
-        foreach (SimNode node in story.Cluster.Nodes.Skip(story.Partition.Voters.InForce.IsJoint ? 0 : 2))
+        foreach (SimNode node in scenario.Cluster.Nodes.Skip(scenario.Partition.Voters.InForce.IsJoint ? 0 : 2))
         {
             node.Start();
         }
 
-        story.UntilWritten();
-        foreach (SimNode node in story.Cluster.Nodes.Where(n => n.State == SimNodeState.Down))
+        scenario.UntilWritten();
+        foreach (SimNode node in scenario.Cluster.Nodes.Where(n => n.State == SimNodeState.Down))
         {
             node.Start();
         }
 
-        story.End("{3,4,5}");
+        scenario.End("{3,4,5}");
     }
 
     /// <summary>Node 4 is to take the place of 3, and needs a quarter of a minute to copy what there is.</summary>
-    private static void BeginSlowMove(MoveScript story)
+    private static void BeginSlowMove(MoveScript scenario)
     {
         long bytes = 0;
         for (int i = 0; i < 50; i++)
         {
-            byte[] batch = story.Script.Batch(500);
-            story.Script.Send(MoveScript.Name, batch);
+            byte[] batch = scenario.Script.Batch(500);
+            scenario.Script.Send(MoveScript.Name, batch);
             bytes += batch.Length;
         }
 
-        story.Throttle(bytes / 15);
-        story.Reassign(1, 2, 4);
+        scenario.Throttle(bytes / 15);
+        scenario.Reassign(1, 2, 4);
     }
 }

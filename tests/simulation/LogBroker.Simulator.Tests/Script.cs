@@ -26,7 +26,7 @@ internal sealed class Script
 
     public SimCluster Cluster { get; }
 
-    /// <summary>With LOGBROKER_SIMULATOR_TRACE=1 a story prints every step.</summary>
+    /// <summary>With LOGBROKER_SIMULATOR_TRACE=1 a scenario prints every step.</summary>
     private static Action<string>? Tracing =>
         Environment.GetEnvironmentVariable("LOGBROKER_SIMULATOR_TRACE") == "1" ? Console.WriteLine : null;
 

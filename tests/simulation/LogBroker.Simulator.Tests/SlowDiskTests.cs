@@ -15,60 +15,60 @@ public sealed class SlowDiskTests
     [Fact]
     public void AFollowerFetchesNoFasterThanItSyncs()
     {
-        MoveScript story = ReturnedToABacklog(out long batchBytes);
+        MoveScript scenario = ReturnedToABacklog(out long batchBytes);
         long unsyncedMax = 0;
-        story.UntilStep(() =>
+        scenario.UntilStep(() =>
         {
-            LogBounds? bounds = story.Replica(3)?.Log.Bounds;
+            LogBounds? bounds = scenario.Replica(3)?.Log.Bounds;
             unsyncedMax = Math.Max(unsyncedMax, bounds is null ? 0 : (bounds.End - bounds.Durable.Offset) * batchBytes / BatchRecords);
             return bounds?.Durable.Offset.Value >= Batches * BatchRecords;
         });
 
         // Two portions and the rest, of answers that are up to four times the ordinary size.
         Assert.InRange(unsyncedMax, AnswerBytes, 3 * 4 * AnswerBytes);
-        story.BeginWriting();
-        story.End("{1,2,3}");
+        scenario.BeginWriting();
+        scenario.End("{1,2,3}");
     }
 
     [Fact]
     public void AFollowerThatWaitsForItsDiskGoesOnWithAnotherLeader()
     {
-        MoveScript story = ReturnedToABacklog(out _);
-        story.UntilStep(() => story.Replica(3)?.Log.Bounds is { } bounds && bounds.End - bounds.Durable.Offset > 2 * BatchRecords);
-        story.Node(story.Replica(3)!.View.Leader.Value).Kill(LossMode.LoseUnsynced);
-        story.BeginWriting();
-        story.UntilWritten();
-        Assert.True(story.Replica(3)!.Log.Bounds.Durable.Offset.Value > Batches * BatchRecords);
+        MoveScript scenario = ReturnedToABacklog(out _);
+        scenario.UntilStep(() => scenario.Replica(3)?.Log.Bounds is { } bounds && bounds.End - bounds.Durable.Offset > 2 * BatchRecords);
+        scenario.Node(scenario.Replica(3)!.View.Leader.Value).Kill(LossMode.LoseUnsynced);
+        scenario.BeginWriting();
+        scenario.UntilWritten();
+        Assert.True(scenario.Replica(3)!.Log.Bounds.Durable.Offset.Value > Batches * BatchRecords);
     }
 
     /// <summary>In Redpanda such a partition took no writes until the follower had everything (redpanda-data/redpanda#2592).</summary>
     [Fact]
     public void ALeadershipTransferToAFollowerThatIsFarBehindStopsNoProducer()
     {
-        MoveScript story = ReturnedToABacklog(out _);
-        story.Node(3).Pace = new SimPace { DiskTicksMin = SimScheduler.Ms(400), DiskTicksMax = SimScheduler.Ms(500) };
-        story.UntilStep(() => story.Replica(3)?.Log.Bounds.End.Value > 20 * BatchRecords);
-        NodeId leader = story.Replica(3)!.View.Leader;
-        ReplicaView before = story.Replica(leader.Value)!.View;
-        Result<NodeId>? response = story.Script.AskOnce(leader.Value, b => b.TransferLeader(MoveScript.Name, new NodeId(3), default));
+        MoveScript scenario = ReturnedToABacklog(out _);
+        scenario.Node(3).Pace = new SimPace { DiskTicksMin = SimScheduler.Ms(400), DiskTicksMax = SimScheduler.Ms(500) };
+        scenario.UntilStep(() => scenario.Replica(3)?.Log.Bounds.End.Value > 20 * BatchRecords);
+        NodeId leader = scenario.Replica(3)!.View.Leader;
+        ReplicaView before = scenario.Replica(leader.Value)!.View;
+        Result<NodeId>? response = scenario.Script.AskOnce(leader.Value, b => b.TransferLeader(MoveScript.Name, new NodeId(3), default));
         Assert.Contains("did not catch up", response?.Error?.Message, StringComparison.Ordinal);
-        Assert.Same(before, story.Replica(leader.Value)!.View);
+        Assert.Same(before, scenario.Replica(leader.Value)!.View);
     }
 
     private static MoveScript ReturnedToABacklog(out long batchBytes)
     {
-        var story = new MoveScript(nodes: 3, spares: 0, prepare: static cluster => cluster.FetchBytesMax = AnswerBytes);
-        story.EndWriting();
-        story.Node(3).Kill(LossMode.LoseUnsynced);
-        batchBytes = story.Script.Batch(BatchRecords).Length;
+        var scenario = new MoveScript(nodes: 3, spares: 0, prepare: static cluster => cluster.FetchBytesMax = AnswerBytes);
+        scenario.EndWriting();
+        scenario.Node(3).Kill(LossMode.LoseUnsynced);
+        batchBytes = scenario.Script.Batch(BatchRecords).Length;
         for (int i = 0; i < Batches; i++)
         {
-            story.Script.Send(MoveScript.Name, story.Script.Batch(BatchRecords));
+            scenario.Script.Send(MoveScript.Name, scenario.Script.Batch(BatchRecords));
         }
 
-        story.Script.Run(3_000); // it counts as in sync for two seconds
-        story.Node(3).Pace = new SimPace { DiskTicksMin = SimScheduler.Ms(80), DiskTicksMax = SimScheduler.Ms(100) };
-        story.Node(3).Start();
-        return story;
+        scenario.Script.Run(3_000); // it counts as in sync for two seconds
+        scenario.Node(3).Pace = new SimPace { DiskTicksMin = SimScheduler.Ms(80), DiskTicksMax = SimScheduler.Ms(100) };
+        scenario.Node(3).Start();
+        return scenario;
     }
 }

@@ -2,7 +2,7 @@ namespace LogBroker.Raft.Tests;
 
 /// <summary>
 /// The scripts of docs/internals/replication.md: each is the shortest way to lose something by one broken rule.
-/// That each fails when its rule is broken is shown by the planted tests.
+/// That each fails when its rule is broken is shown by the injected tests.
 /// </summary>
 public sealed class RegressionScriptTests
 {

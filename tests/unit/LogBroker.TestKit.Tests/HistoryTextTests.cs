@@ -6,10 +6,10 @@ public sealed class HistoryTextTests
     [Fact]
     public void What_was_written_is_read_back()
     {
-        var story = new Story().Wrote(1, 1, 0).Sends(1, 2).Unknown(1, 2).Polled(9, (0, 1)).Assigned(9, (0, 5), (1, -1)).Leads(3, 7);
-        story.History.Mark(History.NoProcess, OpAction.Fault, 1_000_000_000, "kill -9 of node 2");
+        var scenario = new Scenario().Wrote(1, 1, 0).Sends(1, 2).Unknown(1, 2).Polled(9, (0, 1)).Assigned(9, (0, 5), (1, -1)).Leads(3, 7);
+        scenario.History.Mark(History.NoProcess, OpAction.Fault, 1_000_000_000, "kill -9 of node 2");
         using var text = new StringWriter();
-        HistoryText.Write(story.History, text);
+        HistoryText.Write(scenario.History, text);
         var read = HistoryText.Read(new StringReader(text.ToString()));
         using var again = new StringWriter();
         HistoryText.Write(read, again);
@@ -43,8 +43,8 @@ public sealed class HistoryTextTests
     public void A_completion_needs_an_invocation_and_time_does_not_go_back()
     {
         var history = new History();
-        int sent = history.Invoke(1, OpAction.Send, 5, new PlacedRecord(0, -1, Story.Value(1)));
-        int done = history.Complete(sent, OpType.Ok, 6, new PlacedRecord(0, 0, Story.Value(1)));
+        int sent = history.Invoke(1, OpAction.Send, 5, new PlacedRecord(0, -1, Scenario.Value(1)));
+        int done = history.Complete(sent, OpType.Ok, 6, new PlacedRecord(0, 0, Scenario.Value(1)));
         Assert.Throws<ArgumentException>(() => history.Complete(done, OpType.Ok, 7));
         Assert.Throws<ArgumentException>(() => history.Complete(sent, OpType.Invoke, 7));
         Assert.Throws<ArgumentException>(() => history.Invoke(1, OpAction.Poll, 5));

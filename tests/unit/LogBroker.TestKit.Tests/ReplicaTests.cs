@@ -25,15 +25,15 @@ public sealed class ReplicaTests
     [Fact]
     public void A_record_elsewhere_than_acknowledged_is_unknown_there()
     {
-        var story = new Story().Sends(1, 1).Sends(1, 2).Acked(1, 1, 0).Acked(1, 2, 1).Replica(1, 2, 1);
-        story.Shows(Anomaly.UnknownRecord, Anomaly.LostOnReplica, Anomaly.InconsistentOffsets, Anomaly.Duplicate);
+        var scenario = new Scenario().Sends(1, 1).Sends(1, 2).Acked(1, 1, 0).Acked(1, 2, 1).Replica(1, 2, 1);
+        scenario.Shows(Anomaly.UnknownRecord, Anomaly.LostOnReplica, Anomaly.InconsistentOffsets, Anomaly.Duplicate);
     }
 
     [Fact]
     public void A_record_without_outcome_below_what_was_acknowledged_before_it_is_unknown_there()
     {
-        var story = new Story().Wrote(1, 2, 1).Sends(1, 1).Unknown(1, 1).Replica(1, 1, 2);
-        story.Shows(Anomaly.UnknownRecord, Anomaly.RealtimeCycle, Anomaly.NonmonotonicSend);
+        var scenario = new Scenario().Wrote(1, 2, 1).Sends(1, 1).Unknown(1, 1).Replica(1, 1, 2);
+        scenario.Shows(Anomaly.UnknownRecord, Anomaly.RealtimeCycle, Anomaly.NonmonotonicSend);
     }
 
     [Fact]
@@ -43,8 +43,8 @@ public sealed class ReplicaTests
     [Fact]
     public void Offsets_of_a_whole_read_rise_without_a_hole_from_the_log_start_to_the_watermark()
     {
-        var first = new PlacedRecord(0, 0, Story.Value(1));
-        var second = new PlacedRecord(0, 1, Story.Value(2));
+        var first = new PlacedRecord(0, 0, Scenario.Value(1));
+        var second = new PlacedRecord(0, 1, Scenario.Value(2));
         Two().ReplicaHas(new ReplicaRead(1, 0, 0, 2, 0, [first, second])).Shows();
         Two().ReplicaHas(new ReplicaRead(1, 0, 0, 2, 0, [second, first])).Shows(Anomaly.UnorderedReplica);
         Two().ReplicaHas(new ReplicaRead(1, 0, 0, 3, 0, [first, second])).Shows(Anomaly.UnorderedReplica);
@@ -54,15 +54,15 @@ public sealed class ReplicaTests
     [Fact]
     public void Losses_are_told_apart_by_the_writers_counters()
     {
-        var story = new Story();
+        var scenario = new Scenario();
         for (int number = 0; number < 6; number++)
         {
-            story.Wrote(1, number, number);
+            scenario.Wrote(1, number, number);
         }
 
-        story.Wrote(2, 9, 6);
-        var kept = new[] { 2, 4 }.Select(n => new PlacedRecord(0, n, Story.Value(n))).ToList();
-        var report = story.ReplicaHas(new ReplicaRead(3, 0, 0, 7, 0, kept)).Check();
+        scenario.Wrote(2, 9, 6);
+        var kept = new[] { 2, 4 }.Select(n => new PlacedRecord(0, n, Scenario.Value(n))).ToList();
+        var report = scenario.ReplicaHas(new ReplicaRead(3, 0, 0, 7, 0, kept)).Check();
         Assert.Equal(
             [
                 new Loss(3, 0, 1, LossClass.Prefix, 2, 0, 1),
@@ -88,5 +88,5 @@ public sealed class ReplicaTests
         Two().Replica(1, 1, 2).Replica(2, 1, 2, 1)
             .Shows(Anomaly.Duplicate, Anomaly.UnknownRecord, Anomaly.ReplicasDiffer);
 
-    private static Story Two() => new Story().Wrote(1, 1, 0).Wrote(1, 2, 1);
+    private static Scenario Two() => new Scenario().Wrote(1, 1, 0).Wrote(1, 2, 1);
 }

@@ -7,18 +7,18 @@ internal static class DiskFaults
 
     public static IReadOnlyList<FaultKind> All { get; } =
     [
-        new("power cut of one node", 4, (scene, random) => CutPower(scene, 3, ProcessFaults.Leader(scene, random))),
-        new("power cut of all nodes", 2, (scene, random) => CutPower(scene, 4, 1, 2, 3)),
+        new("power cut of one node", 4, (scenario, random) => CutPower(scenario, 3, ProcessFaults.Leader(scenario, random))),
+        new("power cut of all nodes", 2, (scenario, random) => CutPower(scenario, 4, 1, 2, 3)),
         new("pause and power cut", 2, PauseAndPowerCut),
-        new("a disk is wiped", 2, (scene, random) => Wipe(scene, ProcessFaults.Any(random))),
-        new("a disk is rolled back", 1, (scene, random) => RollBack(scene, ProcessFaults.Any(random))),
+        new("a disk is wiped", 2, (scenario, random) => Wipe(scenario, ProcessFaults.Any(random))),
+        new("a disk is rolled back", 1, (scenario, random) => RollBack(scenario, ProcessFaults.Any(random))),
     ];
 
-    public static Fault CutPower(ChaosScene scene, int row, params int[] nodes) => new(
+    public static Fault CutPower(ChaosScenario scenario, int row, params int[] nodes) => new(
         row,
         $"power cut of {ProcessFaults.Names(nodes)}",
-        () => scene.Cluster.CutPowerAsync(nodes),
-        () => Task.WhenAll(nodes.Select(scene.Cluster.StartAsync)))
+        () => scenario.Cluster.CutPowerAsync(nodes),
+        () => Task.WhenAll(nodes.Select(scenario.Cluster.StartAsync)))
     {
         HoldMax = TimeSpan.FromSeconds(3),
         IsAlone = nodes.Length > 1,
@@ -29,21 +29,21 @@ internal static class DiskFaults
     /// start B: A
     /// and B may elect a leader, and no acknowledged record may be missing; then resume C.
     /// </summary>
-    public static Fault PauseAndPowerCut(ChaosScene scene, int a, int b, int c) => new(
+    public static Fault PauseAndPowerCut(ChaosScenario scenario, int a, int b, int c) => new(
         5,
         $"pause node {a}, power cut of node {b}, pause node {c}, resume {a}, start {b}",
         async () =>
         {
-            scene.Cluster.Pause(a);
-            await scene.ProgressAsync(RecordsBetween);
-            await scene.Cluster.CutPowerAsync(b);
-            scene.Cluster.Pause(c);
-            scene.Cluster.Resume(a);
-            await scene.Cluster.StartAsync(b);
+            scenario.Cluster.Pause(a);
+            await scenario.ProgressAsync(RecordsBetween);
+            await scenario.Cluster.CutPowerAsync(b);
+            scenario.Cluster.Pause(c);
+            scenario.Cluster.Resume(a);
+            await scenario.Cluster.StartAsync(b);
         },
         () =>
         {
-            scene.Cluster.Resume(c);
+            scenario.Cluster.Resume(c);
             return Task.CompletedTask;
         })
     {
@@ -55,19 +55,19 @@ internal static class DiskFaults
     /// <summary>
     /// Restarts a node on an empty disk. It cannot vote until it is readmitted, so the next disk may be lost only after that.
     /// </summary>
-    public static Fault Wipe(ChaosScene scene, int node) => new(
+    public static Fault Wipe(ChaosScenario scenario, int node) => new(
         16,
         $"the disk of {ProcessFaults.Names(node)} is wiped",
         async () =>
         {
-            await scene.AllInSyncAsync();
-            await scene.Cluster.WipeAsync(node);
-            await scene.ProgressAsync(RecordsBetween);
+            await scenario.AllInSyncAsync();
+            await scenario.Cluster.WipeAsync(node);
+            await scenario.ProgressAsync(RecordsBetween);
         },
         async () =>
         {
-            await scene.Cluster.StartAsync(node);
-            await scene.AllInSyncAsync();
+            await scenario.Cluster.StartAsync(node);
+            await scenario.AllInSyncAsync();
         })
     {
         HoldMax = TimeSpan.FromSeconds(3),
@@ -75,33 +75,33 @@ internal static class DiskFaults
     };
 
     /// <summary>Restarts a node on a stale copy of its disk. No record may be lost.</summary>
-    public static Fault RollBack(ChaosScene scene, int node) => new(
+    public static Fault RollBack(ChaosScenario scenario, int node) => new(
         17,
         $"the disk of {ProcessFaults.Names(node)} is rolled back",
         async () =>
         {
-            await scene.AllInSyncAsync();
-            await scene.Cluster.KillAsync(node);
-            await scene.Cluster.Disks.SaveAsync(node);
-            await scene.Cluster.StartAsync(node);
-            await scene.ProgressAsync(RecordsBetween);
-            await scene.AllInSyncAsync();
-            await scene.Cluster.RollBackAsync(node);
+            await scenario.AllInSyncAsync();
+            await scenario.Cluster.KillAsync(node);
+            await scenario.Cluster.Disks.SaveAsync(node);
+            await scenario.Cluster.StartAsync(node);
+            await scenario.ProgressAsync(RecordsBetween);
+            await scenario.AllInSyncAsync();
+            await scenario.Cluster.RollBackAsync(node);
         },
         async () =>
         {
-            await scene.Cluster.StartAsync(node);
-            await scene.AllInSyncAsync();
+            await scenario.Cluster.StartAsync(node);
+            await scenario.AllInSyncAsync();
         })
     {
         HoldMax = TimeSpan.FromSeconds(2),
         IsAlone = true,
     };
 
-    private static Fault PauseAndPowerCut(ChaosScene scene, Random random)
+    private static Fault PauseAndPowerCut(ChaosScenario scenario, Random random)
     {
         int[] nodes = [1, 2, 3];
         random.Shuffle(nodes);
-        return PauseAndPowerCut(scene, nodes[0], nodes[1], nodes[2]);
+        return PauseAndPowerCut(scenario, nodes[0], nodes[1], nodes[2]);
     }
 }

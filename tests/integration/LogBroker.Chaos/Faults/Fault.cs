@@ -23,4 +23,4 @@ internal sealed record Fault(int Number, string Name, Func<Task> BeginAsync, Fun
 /// <param name="Name">The kind.</param>
 /// <param name="Weight">Its relative probability.</param>
 /// <param name="Make">Creates a fault for the current state of the cluster.</param>
-internal sealed record FaultKind(string Name, int Weight, Func<ChaosScene, Random, Fault> Make);
+internal sealed record FaultKind(string Name, int Weight, Func<ChaosScenario, Random, Fault> Make);

@@ -4,7 +4,7 @@ namespace LogBroker.Chaos;
 /// Injects random faults, up to two at a time. The seed determines the faults and their durations, but not which node is the leader at that
 /// moment. Not thread-safe.
 /// </summary>
-internal sealed class FaultSchedule(ChaosScene scene, int seed, string only = "")
+internal sealed class FaultSchedule(ChaosScenario scenario, int seed, string only = "")
 {
     private readonly Random _random = new(seed);
     private readonly List<FaultKind> _kinds =
@@ -26,8 +26,8 @@ internal sealed class FaultSchedule(ChaosScene scene, int seed, string only = ""
     /// <summary>Runs for the given time. On return all faults are healed, except those whose healing failed.</summary>
     public async Task RunAsync(TimeSpan time)
     {
-        long endNs = scene.Recorder.ElapsedNs + (long)time.TotalNanoseconds;
-        while (scene.Recorder.ElapsedNs < endNs)
+        long endNs = scenario.Recorder.ElapsedNs + (long)time.TotalNanoseconds;
+        while (scenario.Recorder.ElapsedNs < endNs)
         {
             int wanted = _random.Next(10) switch { 0 => 0, < 7 => 1, _ => 2 };
             var running = new List<Fault>();
@@ -55,13 +55,13 @@ internal sealed class FaultSchedule(ChaosScene scene, int seed, string only = ""
     private async Task BeginAsync(List<Fault> running)
     {
         var kind = Choose();
-        var fault = kind.Make(scene, _random);
+        var fault = kind.Make(scenario, _random);
         if (running.Count > 0 && (fault.IsAlone || running.Any(other => other.IsAlone)))
         {
             return;
         }
 
-        scene.Note($"fault {fault.Number}: {fault.Name}");
+        scenario.Note($"fault {fault.Number}: {fault.Name}");
         try
         {
             await fault.BeginAsync();
@@ -78,7 +78,7 @@ internal sealed class FaultSchedule(ChaosScene scene, int seed, string only = ""
             // Either two faults conflicted, or the cluster never reached the fault's precondition. The latter is a failure.
             if (fault.IsAlone || e is TimeoutException)
             {
-                scene.Load.AddProblem($"{fault.Name} could not begin: {e.Message}");
+                scenario.Load.AddProblem($"{fault.Name} could not begin: {e.Message}");
             }
 
             await EndAsync(fault);
@@ -93,25 +93,25 @@ internal sealed class FaultSchedule(ChaosScene scene, int seed, string only = ""
         }
         catch (Exception e) when (e is TimeoutException or InvalidOperationException or FaultUnavailableException)
         {
-            scene.Load.AddProblem($"{fault.Name} could not end: {e.Message}");
+            scenario.Load.AddProblem($"{fault.Name} could not end: {e.Message}");
         }
     }
 
     private async Task ReviveAsync()
     {
-        foreach (string end in scene.Cluster.UnexpectedEnds)
+        foreach (string end in scenario.Cluster.UnexpectedEnds)
         {
-            scene.Load.AddProblem(end);
+            scenario.Load.AddProblem(end);
         }
 
         try
         {
-            await scene.Cluster.Network.HealAsync(isLate: true);
-            await scene.Cluster.ReviveAsync();
+            await scenario.Cluster.Network.HealAsync(isLate: true);
+            await scenario.Cluster.ReviveAsync();
         }
         catch (Exception e) when (e is TimeoutException or InvalidOperationException)
         {
-            scene.Load.AddProblem($"a node could not be started: {e.Message}");
+            scenario.Load.AddProblem($"a node could not be started: {e.Message}");
         }
     }
 

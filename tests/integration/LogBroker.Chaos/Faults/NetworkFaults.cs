@@ -5,48 +5,48 @@ internal static class NetworkFaults
 {
     public static IReadOnlyList<FaultKind> All { get; } =
     [
-        new("one node is isolated", 5, (scene, random) => Isolate(scene, ProcessFaults.Leader(scene, random), random)),
+        new("one node is isolated", 5, (scenario, random) => Isolate(scenario, ProcessFaults.Leader(scenario, random), random)),
         new("one direction is cut", 4, CutOneWay),
-        new("a leader is not heard", 3, (scene, random) => Mute(scene, ProcessFaults.Leader(scene, random), random)),
-        new("a leader does not hear", 3, (scene, random) => Deafen(scene, ProcessFaults.Leader(scene, random), random)),
+        new("a leader is not heard", 3, (scenario, random) => Mute(scenario, ProcessFaults.Leader(scenario, random), random)),
+        new("a leader does not hear", 3, (scenario, random) => Deafen(scenario, ProcessFaults.Leader(scenario, random), random)),
         new("two nodes do not hear each other", 4, Separate),
         new("links flap", 3, Flap),
         new("swizzle-clog", 3, Swizzle),
         new("everything is late", 3, Delay),
         new("connections are reset", 3, Reset),
-        new("a link is narrow", 2, (scene, random) => Narrow(scene, ProcessFaults.Leader(scene, random))),
-        new("answers are lost", 4, (scene, random) => LoseAnswers(scene, ProcessFaults.Leader(scene, random))),
-        new("requests come very late", 3, (scene, random) => HoldRequests(scene, ProcessFaults.Leader(scene, random))),
+        new("a link is narrow", 2, (scenario, random) => Narrow(scenario, ProcessFaults.Leader(scenario, random))),
+        new("answers are lost", 4, (scenario, random) => LoseAnswers(scenario, ProcessFaults.Leader(scenario, random))),
+        new("requests come very late", 3, (scenario, random) => HoldRequests(scenario, ProcessFaults.Leader(scenario, random))),
     ];
 
-    public static Fault Isolate(ChaosScene scene, int node, Random random) =>
-        Of(scene, random, 21, $"{ProcessFaults.Names(node)} isolated", network => network.IsolateAsync(node));
+    public static Fault Isolate(ChaosScenario scenario, int node, Random random) =>
+        Of(scenario, random, 21, $"{ProcessFaults.Names(node)} isolated", network => network.IsolateAsync(node));
 
     /// <summary>Drops a node's outbound peer traffic. Inbound traffic still arrives.</summary>
-    public static Fault Mute(ChaosScene scene, int node, Random random) =>
-        Of(scene, random, 22, $"{ProcessFaults.Names(node)} is not heard", async network =>
+    public static Fault Mute(ChaosScenario scenario, int node, Random random) =>
+        Of(scenario, random, 22, $"{ProcessFaults.Names(node)} is not heard", async network =>
         {
-            foreach (int other in ChaosScene.Others(node))
+            foreach (int other in ChaosScenario.Others(node))
             {
                 await network.CutAsync(node, other);
             }
         });
 
     /// <summary>Drops a node's inbound peer traffic. Outbound traffic still arrives.</summary>
-    public static Fault Deafen(ChaosScene scene, int node, Random random) =>
-        Of(scene, random, 22, $"{ProcessFaults.Names(node)} does not hear", async network =>
+    public static Fault Deafen(ChaosScenario scenario, int node, Random random) =>
+        Of(scenario, random, 22, $"{ProcessFaults.Names(node)} does not hear", async network =>
         {
-            foreach (int other in ChaosScene.Others(node))
+            foreach (int other in ChaosScenario.Others(node))
             {
                 await network.CutAsync(other, node);
             }
         });
 
-    public static Fault Separate(ChaosScene scene, int one, int other, Random random) =>
-        Of(scene, random, 23, $"nodes {one} and {other} do not hear each other", network => network.SeparateAsync(one, other));
+    public static Fault Separate(ChaosScenario scenario, int one, int other, Random random) =>
+        Of(scenario, random, 23, $"nodes {one} and {other} do not hear each other", network => network.SeparateAsync(one, other));
 
     /// <summary>Limits a node's outbound bandwidth to 256 kbit/s.</summary>
-    public static Fault Narrow(ChaosScene scene, int node)
+    public static Fault Narrow(ChaosScenario scenario, int node)
     {
         const int KilobitsPerSecond = 256;
         return new Fault(
@@ -55,51 +55,51 @@ internal static class NetworkFaults
             () => Namespaces().LimitRateAsync(node, KilobitsPerSecond),
             () => Namespaces().LiftRateAsync(node));
 
-        NamespaceNetwork Namespaces() => scene.Cluster.Network as NamespaceNetwork
+        NamespaceNetwork Namespaces() => scenario.Cluster.Network as NamespaceNetwork
             ?? throw new FaultUnavailableException("A narrow link needs network namespaces.");
     }
 
     /// <summary>Drops a node's responses to clients, then resets the connections, so clients retry committed batches.</summary>
-    public static Fault LoseAnswers(ChaosScene scene, int node) => new(
+    public static Fault LoseAnswers(ChaosScenario scenario, int node) => new(
         26,
         $"answers of {ProcessFaults.Names(node)} to clients are lost",
-        () => scene.Cluster.Network.LoseAnswersAsync(node),
-        () => scene.Cluster.Network.HealAsync(isLate: false))
+        () => scenario.Cluster.Network.LoseAnswersAsync(node),
+        () => scenario.Cluster.Network.HealAsync(isLate: false))
     {
         HoldMax = TimeSpan.FromSeconds(2),
     };
 
     /// <summary>Holds requests to a leader until leadership has moved, then delivers them to the former leader.</summary>
-    public static Fault HoldRequests(ChaosScene scene, int node) => new(
+    public static Fault HoldRequests(ChaosScenario scenario, int node) => new(
         27,
         $"requests to {ProcessFaults.Names(node)} come after it was isolated and back",
         async () =>
         {
-            await scene.Cluster.Network.HoldRequestsAsync(node);
-            await scene.Cluster.Network.IsolateAsync(node);
+            await scenario.Cluster.Network.HoldRequestsAsync(node);
+            await scenario.Cluster.Network.IsolateAsync(node);
         },
-        () => scene.Cluster.Network.HealAsync(isLate: true))
+        () => scenario.Cluster.Network.HealAsync(isLate: true))
     {
         HoldMin = TimeSpan.FromSeconds(3),
         HoldMax = TimeSpan.FromSeconds(6),
     };
 
-    private static Fault CutOneWay(ChaosScene scene, Random random)
+    private static Fault CutOneWay(ChaosScenario scenario, Random random)
     {
         int from = ProcessFaults.Any(random);
-        int to = ChaosScene.Others(from)[random.Next(2)];
-        return Of(scene, random, 22, $"nothing of node {from} reaches node {to}", network => network.CutAsync(from, to));
+        int to = ChaosScenario.Others(from)[random.Next(2)];
+        return Of(scenario, random, 22, $"nothing of node {from} reaches node {to}", network => network.CutAsync(from, to));
     }
 
-    private static Fault Separate(ChaosScene scene, Random random)
+    private static Fault Separate(ChaosScenario scenario, Random random)
     {
-        int[] pair = ChaosScene.Others(ProcessFaults.Any(random));
-        return Separate(scene, pair[0], pair[1], random);
+        int[] pair = ChaosScenario.Others(ProcessFaults.Any(random));
+        return Separate(scenario, pair[0], pair[1], random);
     }
 
-    private static Fault Flap(ChaosScene scene, Random random) => Of(scene, random, 24, "a link flaps", async network =>
+    private static Fault Flap(ChaosScenario scenario, Random random) => Of(scenario, random, 24, "a link flaps", async network =>
     {
-        int[] pair = ChaosScene.Others(ProcessFaults.Any(random));
+        int[] pair = ChaosScenario.Others(ProcessFaults.Any(random));
         for (int i = 0; i < 8; i++)
         {
             await network.SeparateAsync(pair[0], pair[1]);
@@ -110,7 +110,7 @@ internal static class NetworkFaults
     });
 
     // Blocks every link direction one by one in random order, then restores them all together.
-    private static Fault Swizzle(ChaosScene scene, Random random) => Of(scene, random, 24, "swizzle-clog", async network =>
+    private static Fault Swizzle(ChaosScenario scenario, Random random) => Of(scenario, random, 24, "swizzle-clog", async network =>
     {
         (int From, int To)[] directions = [(1, 2), (2, 1), (1, 3), (3, 1), (2, 3), (3, 2)];
         random.Shuffle(directions);
@@ -121,14 +121,14 @@ internal static class NetworkFaults
         }
     });
 
-    private static Fault Delay(ChaosScene scene, Random random)
+    private static Fault Delay(ChaosScenario scenario, Random random)
     {
         var time = TimeSpan.FromMilliseconds(random.Next(5, 250));
-        return Of(scene, random, 25, $"everything is late by {time.TotalMilliseconds} ms", network => network.DelayAsync(time));
+        return Of(scenario, random, 25, $"everything is late by {time.TotalMilliseconds} ms", network => network.DelayAsync(time));
     }
 
-    private static Fault Reset(ChaosScene scene, Random random) =>
-        Of(scene, random, 25, "connections between nodes are reset", async network =>
+    private static Fault Reset(ChaosScenario scenario, Random random) =>
+        Of(scenario, random, 25, "connections between nodes are reset", async network =>
         {
             for (int i = 0; i < 5; i++)
             {
@@ -137,13 +137,13 @@ internal static class NetworkFaults
             }
         });
 
-    private static Fault Of(ChaosScene scene, Random random, int row, string name, Func<NodeNetwork, Task> begin)
+    private static Fault Of(ChaosScenario scenario, Random random, int row, string name, Func<NodeNetwork, Task> begin)
     {
         bool isLate = random.Next(2) == 0;
         return new Fault(
             row,
             name + (isLate ? ", what waited comes late" : ", what waited is lost"),
-            () => begin(scene.Cluster.Network),
-            () => scene.Cluster.Network.HealAsync(isLate));
+            () => begin(scenario.Cluster.Network),
+            () => scenario.Cluster.Network.HealAsync(isLate));
     }
 }

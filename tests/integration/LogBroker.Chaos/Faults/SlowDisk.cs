@@ -78,7 +78,7 @@ internal sealed class SlowDisk
 
     public static IReadOnlyList<FaultKind> All { get; } =
     [
-        new("a slow disk", 3, (scene, random) => Of(scene, ProcessFaults.Leader(scene, random), Milliseconds(random))),
+        new("a slow disk", 3, (scenario, random) => Of(scenario, ProcessFaults.Leader(scenario, random), Milliseconds(random))),
     ];
 
     /// <summary>Compiles the library, which nodes load at their next start.</summary>
@@ -107,17 +107,17 @@ internal sealed class SlowDisk
         File.Move(Control(node) + ".new", Control(node), overwrite: true);
     }
 
-    public static Fault Of(ChaosScene scene, int node, int milliseconds) => new(
+    public static Fault Of(ChaosScenario scenario, int node, int milliseconds) => new(
         18,
         $"each sync of {ProcessFaults.Names(node)} takes {milliseconds} ms longer",
         () =>
         {
-            SlowDiskOf(scene).Delay(node, milliseconds);
+            SlowDiskOf(scenario).Delay(node, milliseconds);
             return Task.CompletedTask;
         },
         () =>
         {
-            SlowDiskOf(scene).Delay(node, 0);
+            SlowDiskOf(scenario).Delay(node, 0);
             return Task.CompletedTask;
         })
     {
@@ -127,8 +127,8 @@ internal sealed class SlowDisk
     // Log-uniform from 50 ms to 10 s.
     private static int Milliseconds(Random random) => (int)(50 * Math.Pow(200, random.NextDouble()));
 
-    private static SlowDisk SlowDiskOf(ChaosScene scene) =>
-        scene.SlowDisk ?? throw new FaultUnavailableException("The scene was made without a slow disk: that needs a C compiler.");
+    private static SlowDisk SlowDiskOf(ChaosScenario scenario) =>
+        scenario.SlowDisk ?? throw new FaultUnavailableException("The scenario was made without a slow disk: that needs a C compiler.");
 
     private string Control(int node) => Path.Combine(_directory, $"slow-disk.{node}");
 }

@@ -19,7 +19,7 @@ internal static class Starvation
     /// Lowers a node's file descriptor limit, then opens many connections. No record may be lost, and the node must accept connections
     /// again afterwards. It may exit: .NET needs a pipe to create a thread, and aborts with an out-of-memory error without one.
     /// </summary>
-    public static Fault Descriptors(ChaosScene scene, int node)
+    public static Fault Descriptors(ChaosScenario scenario, int node)
     {
         var sockets = new List<Socket>();
         string limit = "";
@@ -28,11 +28,11 @@ internal static class Starvation
             $"no file descriptors at {ProcessFaults.Names(node)}",
             async () =>
             {
-                int id = scene.Cluster.Node(node).Process!.Id;
+                int id = scenario.Cluster.Node(node).Process!.Id;
                 int used = Directory.GetFiles($"/proc/{id}/fd").Length;
                 limit = (await Shell.RunAsync("prlimit", "--pid", $"{id}", "--nofile", "--noheadings", "--raw", "--output", "SOFT")).Trim();
                 await Shell.RunAsync("prlimit", "--pid", $"{id}", $"--nofile={used + SpareDescriptors}:");
-                var address = IPEndPoint.Parse(scene.Cluster.Network.ClientListen(node));
+                var address = IPEndPoint.Parse(scenario.Cluster.Network.ClientListen(node));
                 for (int i = 0; i < ConnectionsCount; i++)
                 {
                     var socket = new Socket(address.AddressFamily, SocketType.Stream, ProtocolType.Tcp) { Blocking = false };
@@ -50,14 +50,14 @@ internal static class Starvation
             async () =>
             {
                 sockets.ForEach(socket => socket.Dispose());
-                var process = scene.Cluster.Node(node).Process!;
+                var process = scenario.Cluster.Node(node).Process!;
                 if (limit.Length > 0)
                 {
                     await Shell.TryRunAsync("prlimit", "--pid", $"{process.Id}", $"--nofile={limit}:");
                 }
 
                 await Wait.UntilAsync(
-                    async () => process.HasEnded || await AnswersAsync(scene, node),
+                    async () => process.HasEnded || await AnswersAsync(scenario, node),
                     SettleTime,
                     () => $"node {node} answers with descriptors again, or has ended");
                 if (process.HasEnded)
@@ -66,15 +66,15 @@ internal static class Starvation
                     process.IsEndExpected |= process.ExitCode == Aborted && IsOutOfMemory(process.LastLines);
                     if (process.IsEndExpected)
                     {
-                        await scene.Cluster.StartAsync(node); // as a supervisor does
+                        await scenario.Cluster.StartAsync(node); // as a supervisor does
                     }
                 }
             });
     }
 
-    private static async Task<bool> AnswersAsync(ChaosScene scene, int node)
+    private static async Task<bool> AnswersAsync(ChaosScenario scenario, int node)
     {
-        await using var client = new NodeClient(scene.Cluster.Network.ClientAddress(node));
+        await using var client = new NodeClient(scenario.Cluster.Network.ClientAddress(node));
         try
         {
             await client.GetMetadataAsync(CallTime);
@@ -91,7 +91,7 @@ internal static class Starvation
         || lines.Contains(nameof(OutOfMemoryException), StringComparison.Ordinal);
 
     /// <summary>Pins a node to one core together with busy-looping processes.</summary>
-    public static Fault Cpu(ChaosScene scene, int node)
+    public static Fault Cpu(ChaosScenario scenario, int node)
     {
         var burners = new List<Process>();
         return new Fault(
@@ -99,7 +99,7 @@ internal static class Starvation
             $"little CPU for {ProcessFaults.Names(node)}",
             async () =>
             {
-                await Shell.RunAsync("taskset", "-a", "-c", "-p", "0", $"{scene.Cluster.Node(node).Process!.Id}");
+                await Shell.RunAsync("taskset", "-a", "-c", "-p", "0", $"{scenario.Cluster.Node(node).Process!.Id}");
                 for (int i = 0; i < BurnersCount; i++)
                 {
                     burners.Add(Process.Start(Shell.Find("taskset"), ["-c", "0", "sh", "-c", "while :; do :; done"])!);
@@ -114,7 +114,7 @@ internal static class Starvation
                     burner.Dispose();
                 }
 
-                var process = scene.Cluster.Node(node).Process!;
+                var process = scenario.Cluster.Node(node).Process!;
                 if (!process.HasEnded)
                 {
                     await Shell.TryRunAsync("taskset", "-a", "-c", "-p", $"0-{Environment.ProcessorCount - 1}", $"{process.Id}");

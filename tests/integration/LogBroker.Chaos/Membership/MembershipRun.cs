@@ -12,7 +12,7 @@ internal sealed class MembershipRun
     /// <summary>The maximum number of extra changes after the time is up, to cover missing events.</summary>
     private const int OvertimeChangesMax = 12;
 
-    private readonly StormScene _scene;
+    private readonly StormScenario _scenario;
     private readonly ClusterOperator _operator;
     private readonly MembershipTally _tally;
     private readonly TextWriter _progress;
@@ -21,13 +21,13 @@ internal sealed class MembershipRun
     private readonly Change[] _kinds;
     private readonly List<Change> _round = [];
 
-    private MembershipRun(StormScene scene, ClusterOperator op, MembershipTally tally, TextWriter progress)
+    private MembershipRun(StormScenario scenario, ClusterOperator op, MembershipTally tally, TextWriter progress)
     {
-        (_scene, _operator, _tally, _progress) = (scene, op, tally, progress);
-        _random = new Random(scene.Settings.Seed);
-        var faults = new OneNodeFaults(scene.Load, op, tally, new Random(_random.Next()), Note);
-        var nodes = new NodeChanges(scene.Load, op, faults, tally, _random, Note);
-        var partitions = new PartitionChanges(scene.Load, op, faults, tally, _random, Note);
+        (_scenario, _operator, _tally, _progress) = (scenario, op, tally, progress);
+        _random = new Random(scenario.Settings.Seed);
+        var faults = new OneNodeFaults(scenario.Load, op, tally, new Random(_random.Next()), Note);
+        var nodes = new NodeChanges(scenario.Load, op, faults, tally, _random, Note);
+        var partitions = new PartitionChanges(scenario.Load, op, faults, tally, _random, Note);
         var add = new Change("a node is added", nodes.AddAsync, MembershipTally.Added, NodesMax: NodesMax - 1);
         _removal = new Change("a node is removed", nodes.RemoveAsync, MembershipTally.Removed, NodesMin + 1);
         _kinds =
@@ -52,36 +52,36 @@ internal sealed class MembershipRun
     public static async Task<(StormOutcome Outcome, MembershipTally Tally, IReadOnlyList<Unavailability> Pauses)> RunAsync(
         StormSettings settings, TextWriter progress, CancellationToken cancellation = default)
     {
-        await using var scene = await StormScene.StartAsync(
+        await using var scenario = await StormScenario.StartAsync(
             settings, settings.MemberKinds.Count, new GrowingNetwork(settings.HasKafkaMembers));
         var tally = new MembershipTally();
-        await using var op = new ClusterOperator(scene.Load, tally);
-        await new MembershipRun(scene, op, tally, progress).ChangeAndSettleAsync(cancellation).WaitAsync(cancellation);
-        long settledNs = scene.Load.Recorder.ElapsedNs;
+        await using var op = new ClusterOperator(scenario.Load, tally);
+        await new MembershipRun(scenario, op, tally, progress).ChangeAndSettleAsync(cancellation).WaitAsync(cancellation);
+        long settledNs = scenario.Load.Recorder.ElapsedNs;
 
         // No member is killed or paused here.
         var minimum = settings.Minimum with { KillsMin = 0, PausesMin = 0, TakeoversMin = 0, AssignmentsMin = settings.Partitions };
-        var outcome = await scene.FinishAsync(minimum).WaitAsync(cancellation);
-        return (outcome, tally, Unavailability.Of(scene.Load.Recorder.History, settledNs));
+        var outcome = await scenario.FinishAsync(minimum).WaitAsync(cancellation);
+        return (outcome, tally, Unavailability.Of(scenario.Load.Recorder.History, settledNs));
     }
 
     private async Task ChangeAndSettleAsync(CancellationToken cancellation)
     {
         using var stop = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
-        var leaders = new LeaderWatch(_scene.Load);
+        var leaders = new LeaderWatch(_scenario.Load);
         var watching = Task.Run(() => leaders.RunAsync(stop.Token), CancellationToken.None);
         try
         {
             await leaders.AllHeardAsync(ClusterOperator.Patience);
             await ChangeAsync(cancellation);
-            Note($"{_scene.Load.Acked} records acknowledged; the cluster settles, and all replicas are read");
-            var placement = await new SettledCluster(_scene.Load, _operator).WaitAsync();
-            _scene.Load.Placement = [.. Enumerable.Range(0, _scene.Settings.Partitions).Select(placement.Of)];
+            Note($"{_scenario.Load.Acked} records acknowledged; the cluster settles, and all replicas are read");
+            var placement = await new SettledCluster(_scenario.Load, _operator).WaitAsync();
+            _scenario.Load.Placement = [.. Enumerable.Range(0, _scenario.Settings.Partitions).Select(placement.Of)];
         }
         catch (Exception e) when (e is TimeoutException or InvalidOperationException)
         {
             // The replica placement is unknown, so nothing more can be checked.
-            string[] lines = [_scene.TailOfLogs(), .. _scene.Load.Problems, $"FAILED: {e.Message}"];
+            string[] lines = [_scenario.TailOfLogs(), .. _scenario.Load.Problems, $"FAILED: {e.Message}"];
             throw new InvalidOperationException(string.Join('\n', lines), e);
         }
         finally
@@ -92,13 +92,13 @@ internal sealed class MembershipRun
 
         foreach (string lacking in _tally.Lacking)
         {
-            _scene.Load.AddProblem($"vacuous: no {lacking}");
+            _scenario.Load.AddProblem($"vacuous: no {lacking}");
         }
     }
 
     private async Task ChangeAsync(CancellationToken cancellation)
     {
-        long endNs = GroupHistory.NowNs + (long)_scene.Settings.Time.TotalNanoseconds;
+        long endNs = GroupHistory.NowNs + (long)_scenario.Settings.Time.TotalNanoseconds;
         var before = await _operator.PlacementAsync();
         for (int overtime = 0; GroupHistory.NowNs < endNs || (_tally.Lacking.Length > 0 && overtime++ < OvertimeChangesMax);)
         {
@@ -110,7 +110,7 @@ internal sealed class MembershipRun
             var after = await _operator.PlacementAsync();
             _tally.Count(MembershipTally.Moved, after.MovedSince(before).Count());
             before = after;
-            await _scene.BuryAsync();
+            await _scenario.BuryAsync();
             await ServiceAsync();
         }
     }
@@ -118,7 +118,7 @@ internal sealed class MembershipRun
     /// <summary>Each round has every kind of change in seeded order. Those that cover missing events come first.</summary>
     private Change Next(bool isOvertime)
     {
-        int nodes = _scene.Cluster.Nodes.Count;
+        int nodes = _scenario.Cluster.Nodes.Count;
         bool IsPossible(Change change) => nodes >= change.NodesMin && nodes <= change.NodesMax;
         if (!_round.Any(IsPossible))
         {
@@ -142,20 +142,20 @@ internal sealed class MembershipRun
     // Writes must make progress between two changes.
     private Task ServiceAsync()
     {
-        long goal = _scene.Load.Acked + (2 * _scene.Settings.Partitions);
-        return Wait.UntilAsync(() => _scene.Load.Acked >= goal, ClusterOperator.Patience, () => "records are acknowledged again");
+        long goal = _scenario.Load.Acked + (2 * _scenario.Settings.Partitions);
+        return Wait.UntilAsync(() => _scenario.Load.Acked >= goal, ClusterOperator.Patience, () => "records are acknowledged again");
     }
 
     // The new member must start at the committed offsets, wherever their partition has moved.
     private async Task ReplaceMemberAsync()
     {
-        await _scene.StopAsync(_scene.Members.MinBy(member => member.Id)!);
-        _scene.AddMember();
+        await _scenario.StopAsync(_scenario.Members.MinBy(member => member.Id)!);
+        _scenario.AddMember();
     }
 
     private void Note(string what)
     {
-        _scene.Load.Recorder.Mark(OpAction.Fault, what);
+        _scenario.Load.Recorder.Mark(OpAction.Fault, what);
         _progress.WriteLine($"{DateTime.UtcNow:HH:mm:ss.fff} {what}");
     }
 

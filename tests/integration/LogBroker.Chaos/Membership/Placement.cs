@@ -10,7 +10,7 @@ internal sealed record Placement(IReadOnlyList<int> Nodes, IReadOnlyDictionary<T
     public const string MetadataTopic = "__cluster_metadata";
 
     /// <summary>The replica nodes of a partition of the test topic.</summary>
-    public IReadOnlyList<int> Of(int partition) => Partitions[new TopicPartition(StormScene.Topic, partition)];
+    public IReadOnlyList<int> Of(int partition) => Partitions[new TopicPartition(StormScenario.Topic, partition)];
 
     /// <summary>The partitions of which a node has a replica. The metadata log is left out: every node has it.</summary>
     public IEnumerable<TopicPartition> On(int node) =>

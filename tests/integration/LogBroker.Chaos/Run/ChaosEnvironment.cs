@@ -6,10 +6,10 @@ namespace LogBroker.Chaos;
 /// </summary>
 internal sealed class ChaosEnvironment : IAsyncDisposable
 {
-    private readonly SceneSettings _settings;
-    private int _scenes;
+    private readonly ScenarioSettings _settings;
+    private int _scenarios;
 
-    private ChaosEnvironment(SceneSettings settings, string directory, ChaosCluster cluster, SlowDisk? slowDisk)
+    private ChaosEnvironment(ScenarioSettings settings, string directory, ChaosCluster cluster, SlowDisk? slowDisk)
     {
         _settings = settings;
         Directory = directory;
@@ -25,7 +25,7 @@ internal sealed class ChaosEnvironment : IAsyncDisposable
     public SlowDisk? SlowDisk { get; }
 
     /// <summary>Starts the nodes.</summary>
-    public static async Task<ChaosEnvironment> StartAsync(SceneSettings settings)
+    public static async Task<ChaosEnvironment> StartAsync(ScenarioSettings settings)
     {
         string directory = settings.Directory ?? System.IO.Directory.CreateTempSubdirectory("logbroker-chaos-").FullName;
         NodeDisks disks = settings.HasImages ? await ImageDisks.MakeAsync(directory) : new PlainDisks(directory);
@@ -36,12 +36,12 @@ internal sealed class ChaosEnvironment : IAsyncDisposable
     }
 
     /// <summary>Whether a scenario with these settings can use this cluster.</summary>
-    public bool Suits(SceneSettings wanted) =>
+    public bool Suits(ScenarioSettings wanted) =>
         wanted.Network is null && wanted.Directory is null && _settings.Network is null && _settings.HasImages == wanted.HasImages
         && (_settings.HasProxies || !wanted.HasProxies) && (_settings.HasSlowDisk || !wanted.HasSlowDisk);
 
     /// <summary>An unused topic name.</summary>
-    public string NewTopic() => $"chaos-{++_scenes}";
+    public string NewTopic() => $"chaos-{++_scenarios}";
 
     public async ValueTask DisposeAsync()
     {

@@ -13,7 +13,7 @@ internal sealed record RunSettings
     /// <summary>Selects the fault kinds whose name contains this text; "" for all.</summary>
     public string Only { get; init; } = "";
 
-    public required SceneSettings Scene { get; init; }
+    public required ScenarioSettings Scenario { get; init; }
 
     /// <summary>The file to write the history to, or null for none.</summary>
     public string? HistoryPath { get; init; }
@@ -42,21 +42,22 @@ internal sealed record ChaosRun(
     {
         long startedAt = TimeProvider.System.GetTimestamp();
         NodeNetwork network = settings.HasNamespaces ? await NamespaceNetwork.MakeAsync() : new ProxyNetwork();
-        await using var scene = await ChaosScene.StartAsync(settings.Scene with { Network = network });
-        return await BreakAndCheckAsync(settings, scene, progress, startedAt).WaitAsync(cancellation);
+        await using var scenario = await ChaosScenario.StartAsync(settings.Scenario with { Network = network });
+        return await BreakAndCheckAsync(settings, scenario, progress, startedAt).WaitAsync(cancellation);
     }
 
-    private static async Task<ChaosRun> BreakAndCheckAsync(RunSettings settings, ChaosScene scene, TextWriter progress, long startedAt)
+    private static async Task<ChaosRun> BreakAndCheckAsync(
+        RunSettings settings, ChaosScenario scenario, TextWriter progress, long startedAt)
     {
         await progress.WriteLineAsync($"three nodes serve; faults for {settings.Time.TotalSeconds:0} s by seed {settings.Seed}");
-        var schedule = new FaultSchedule(scene, settings.Seed, settings.Only);
+        var schedule = new FaultSchedule(scenario, settings.Seed, settings.Only);
         await schedule.RunAsync(settings.Time);
-        await progress.WriteLineAsync($"{scene.Load.Acked} records acknowledged; healing, reading all replicas");
-        var outcome = await scene.FinishAsync(settings.Minimum);
+        await progress.WriteLineAsync($"{scenario.Load.Acked} records acknowledged; healing, reading all replicas");
+        var outcome = await scenario.FinishAsync(settings.Minimum);
         if (settings.HistoryPath is { } path)
         {
             await using var file = File.CreateText(path);
-            HistoryText.Write(scene.Recorder.History, file);
+            HistoryText.Write(scenario.Recorder.History, file);
         }
 
         return new ChaosRun(

@@ -28,11 +28,11 @@ internal sealed class RunReport
         Line($"");
         Line($"    {_command}");
         Line($"");
-        Line($"Three `logbrokerd` processes, {_run.Settings.Scene.Partitions} partitions of three replicas, "
-            + $"{_run.Settings.Scene.Writers.Count} writers ({_run.Settings.Scene.Writers.Count(w => w.IsIdempotent)} idempotent), "
-            + $"{_run.Settings.Scene.Readers} readers and one reader of each replica; "
+        Line($"Three `logbrokerd` processes, {_run.Settings.Scenario.Partitions} partitions of three replicas, "
+            + $"{_run.Settings.Scenario.Writers.Count} writers ({_run.Settings.Scenario.Writers.Count(w => w.IsIdempotent)} idempotent), "
+            + $"{_run.Settings.Scenario.Readers} readers and one reader of each replica; "
             + $"{(_run.Settings.HasNamespaces ? "network namespaces" : "proxies")} between the nodes, "
-            + $"data on {(_run.Settings.Scene.HasImages ? "loop images" : "plain directories")}. "
+            + $"data on {(_run.Settings.Scenario.HasImages ? "loop images" : "plain directories")}. "
             + $"Faults for {_run.Settings.Time.TotalSeconds:0} s; {_run.Took.TotalSeconds:0} s in all.");
         Line($"");
         Line($"| | |");

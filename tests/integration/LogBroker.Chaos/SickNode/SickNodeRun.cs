@@ -27,7 +27,7 @@ internal static class SickNodeRun
         }
 
         await using var stage = await ChaosEnvironment.StartAsync(
-            new SceneSettings { Network = new ProxyNetwork { ServesKafka = true }, HasSlowDisk = true, Directory = directory });
+            new ScenarioSettings { Network = new ProxyNetwork { ServesKafka = true }, HasSlowDisk = true, Directory = directory });
         await using var sdk = new SdkFlow(stage.Cluster);
         await using var kafka = new KafkaFlow(stage.Cluster);
         RecordFlow[] flows = [sdk, kafka];

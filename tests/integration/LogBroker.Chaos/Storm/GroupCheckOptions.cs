@@ -56,5 +56,5 @@ internal sealed record GroupCounts
 /// <summary>The result of checking a group's history.</summary>
 /// <param name="Findings">The violations, one sentence each; empty for a clean run.</param>
 /// <param name="Counts">The event counts.</param>
-/// <param name="Story">The events that led to the first violation, one per line.</param>
-internal sealed record GroupReport(IReadOnlyList<string> Findings, GroupCounts Counts, IReadOnlyList<string> Story);
+/// <param name="Scenario">The events that led to the first violation, one per line.</param>
+internal sealed record GroupReport(IReadOnlyList<string> Findings, GroupCounts Counts, IReadOnlyList<string> Scenario);

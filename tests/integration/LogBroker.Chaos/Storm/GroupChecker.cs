@@ -10,8 +10,8 @@ namespace LogBroker.Chaos;
 internal sealed class GroupChecker
 {
     private const int FindingsMax = 30;
-    private const int StoryLinesMax = 80;
-    private const long StoryNs = 30_000_000_000;
+    private const int ScenarioLinesMax = 80;
+    private const long ScenarioNs = 30_000_000_000;
 
     private readonly GroupCheckOptions _options;
     private readonly Dictionary<int, PartitionState> _partitions = [];
@@ -42,10 +42,10 @@ internal sealed class GroupChecker
     /// <summary>The events that led to the first violation: membership changes and the owners of its partition.</summary>
     private static string[] Around(GroupEvent first, GroupEvent[] inOrder) =>
     [
-        .. inOrder.Where(e => e.Ns >= first.Ns - StoryNs && e.Ns <= first.Ns + (StoryNs / 10))
+        .. inOrder.Where(e => e.Ns >= first.Ns - ScenarioNs && e.Ns <= first.Ns + (ScenarioNs / 10))
             .Where(e => e.Kind is not (GroupEventKind.Processed or GroupEventKind.Asked or GroupEventKind.Stored or GroupEventKind.Heard))
             .Where(e => e.Partition < 0 || e.Partition == first.Partition)
-            .TakeLast(StoryLinesMax)
+            .TakeLast(ScenarioLinesMax)
             .Select(e => $"{Seconds(e.Ns)} s, member {e.Member}: {e.Kind} {e.Partition}"),
     ];
 

@@ -11,7 +11,7 @@ namespace LogBroker.Chaos;
 /// targeted at two in one epoch. Also sends commits with stale member epochs, which must be rejected. Runs as one task; any thread may read
 /// the counts.
 /// </summary>
-internal sealed class GroupWatch(StormScene scene)
+internal sealed class GroupWatch(StormScenario scenario)
 {
     private const int ForgeEach = 3;
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(100);
@@ -38,14 +38,14 @@ internal sealed class GroupWatch(StormScene scene)
 
     public async Task RunAsync(CancellationToken stop)
     {
-        await using var client = scene.Load.NewClient("watch");
+        await using var client = scenario.Load.NewClient("watch");
         for (int i = 0; !stop.IsCancellationRequested; i++)
         {
             try
             {
                 await AskAsync(client, stop);
                 long askedNs = GroupHistory.NowNs;
-                var described = await client.Groups.DescribeAsync(StormScene.Group, stop);
+                var described = await client.Groups.DescribeAsync(StormScenario.Group, stop);
                 Look(described, askedNs);
                 if (i % ForgeEach == 0)
                 {
@@ -69,11 +69,11 @@ internal sealed class GroupWatch(StormScene scene)
     public async Task<IReadOnlyDictionary<int, long>> AskAsync(LogBrokerClient client, CancellationToken cancellation)
     {
         long invokedNs = GroupHistory.NowNs;
-        var committed = await client.Groups.GetCommittedAsync(StormScene.Group, cancellation);
+        var committed = await client.Groups.GetCommittedAsync(StormScenario.Group, cancellation);
         long now = GroupHistory.NowNs;
         foreach (var offset in committed)
         {
-            scene.History.Add(
+            scenario.History.Add(
                 new GroupEvent(now, 0, GroupEventKind.Asked, offset.Partition, offset.Offset) { InvokedNs = invokedNs });
         }
 
@@ -87,13 +87,13 @@ internal sealed class GroupWatch(StormScene scene)
         _coordinators.Add(described.CoordinatorNodeId);
         foreach (var twice in described.Members.SelectMany(member => member.Held).GroupBy(p => p).Where(same => same.Count() > 1))
         {
-            scene.Load.AddProblem($"{twice.Key} is held by {twice.Count()} members in epoch {described.Epoch}");
+            scenario.Load.AddProblem($"{twice.Key} is held by {twice.Count()} members in epoch {described.Epoch}");
         }
 
         foreach (var member in described.Members)
         {
             _epochs[member.MemberId] = Math.Max(member.Epoch, _epochs.GetValueOrDefault(member.MemberId));
-            scene.History.Add(new GroupEvent(askedNs, MemberArguments.NumberOf(member.ClientId), GroupEventKind.Heard)
+            scenario.History.Add(new GroupEvent(askedNs, MemberArguments.NumberOf(member.ClientId), GroupEventKind.Heard)
             {
                 InvokedNs = askedNs - (long)member.Silence.TotalNanoseconds,
             });
@@ -102,7 +102,8 @@ internal sealed class GroupWatch(StormScene scene)
                 if (!_targets.TryAdd((described.AssignmentEpoch, partition), member.MemberId)
                     && _targets[(described.AssignmentEpoch, partition)] is var other && other != member.MemberId)
                 {
-                    scene.Load.AddProblem($"{partition} is meant for {member.MemberId} and {other} in epoch {described.AssignmentEpoch}");
+                    scenario.Load.AddProblem(
+                        $"{partition} is meant for {member.MemberId} and {other} in epoch {described.AssignmentEpoch}");
                 }
             }
         }
@@ -123,11 +124,11 @@ internal sealed class GroupWatch(StormScene scene)
         }
 
         var (memberId, epoch) = former[Random.Shared.Next(former.Length)];
-        var request = new CommitOffsetsRequest { Group = StormScene.Group, MemberId = memberId, MemberEpoch = epoch };
-        request.Offsets.Add(new CommittedOffset { Topic = StormScene.Topic, Partition = 0, Offset = 0, LeaderEpoch = -1 });
+        var request = new CommitOffsetsRequest { Group = StormScenario.Group, MemberId = memberId, MemberEpoch = epoch };
+        request.Offsets.Add(new CommittedOffset { Topic = StormScenario.Topic, Partition = 0, Offset = 0, LeaderEpoch = -1 });
         try
         {
-            await using var node = new NodeClient(scene.Cluster.Network.ClientAddress(described.CoordinatorNodeId));
+            await using var node = new NodeClient(scenario.Cluster.Network.ClientAddress(described.CoordinatorNodeId));
             var response = await node.CommitOffsetsAsync(request, CallTime);
             if (response.Offsets[0].Error is { Code: not 0 } error)
             {
@@ -135,7 +136,7 @@ internal sealed class GroupWatch(StormScene scene)
             }
             else
             {
-                scene.Load.AddProblem($"a commit of member {memberId} with its former epoch {epoch} was taken");
+                scenario.Load.AddProblem($"a commit of member {memberId} with its former epoch {epoch} was taken");
             }
         }
         catch (RpcException e)

@@ -32,7 +32,7 @@ internal sealed record StormOutcome(
             text.Append("group: ").Append(finding).Append('\n');
         }
 
-        foreach (string line in Group.Story)
+        foreach (string line in Group.Scenario)
         {
             text.Append("  ").Append(line).Append('\n');
         }

@@ -11,15 +11,15 @@ internal sealed class StormRun
     private const long ApartNs = 4_000_000_000;
     private const long OvertimeNsMax = 120_000_000_000;
 
-    private readonly StormScene _scene;
+    private readonly StormScenario _scenario;
     private readonly Random _random;
     private readonly SortedDictionary<string, int> _fired = [];
     private readonly Queue<(string Name, Func<Task<bool>> FireAsync)> _bag = [];
 
-    private StormRun(StormScene scene)
+    private StormRun(StormScenario scenario)
     {
-        _scene = scene;
-        _random = new Random(scene.Settings.Seed);
+        _scenario = scenario;
+        _random = new Random(scenario.Settings.Seed);
     }
 
     /// <summary>Runs the storm. Returns its result and the count of each action.</summary>
@@ -27,18 +27,18 @@ internal sealed class StormRun
     public static async Task<(StormOutcome Outcome, IReadOnlyDictionary<string, int> Fired)> RunAsync(
         StormSettings settings, TextWriter progress, CancellationToken cancellation = default)
     {
-        await using var scene = await StormScene.StartAsync(settings, MembersAtFirst);
+        await using var scenario = await StormScenario.StartAsync(settings, MembersAtFirst);
         await progress.WriteLineAsync($"{settings.NodesCount} node(s) and {MembersAtFirst} members; storm for "
             + $"{settings.Time.TotalSeconds:0} s by seed {settings.Seed}");
-        var run = new StormRun(scene);
+        var run = new StormRun(scenario);
         await run.StormAsync(cancellation);
-        await progress.WriteLineAsync($"{scene.Load.Acked} records acknowledged; the group comes to the end");
-        return (await scene.FinishAsync(settings.Minimum).WaitAsync(cancellation), run._fired);
+        await progress.WriteLineAsync($"{scenario.Load.Acked} records acknowledged; the group comes to the end");
+        return (await scenario.FinishAsync(settings.Minimum).WaitAsync(cancellation), run._fired);
     }
 
     private async Task StormAsync(CancellationToken cancellation)
     {
-        long endNs = GroupHistory.NowNs + (long)_scene.Settings.Time.TotalNanoseconds;
+        long endNs = GroupHistory.NowNs + (long)_scenario.Settings.Time.TotalNanoseconds;
         while (GroupHistory.NowNs < endNs || (GroupHistory.NowNs < endNs + OvertimeNsMax && !HasSeenEnough()))
         {
             if (_bag.Count == 0)
@@ -53,20 +53,20 @@ internal sealed class StormRun
             }
 
             await Wait.ForAsync(TimeSpan.FromMilliseconds(_random.Next(200, 1500)), cancellation);
-            foreach (var member in _scene.Members.Where(m => m.ResumeAtNs != 0 && m.ResumeAtNs <= GroupHistory.NowNs))
+            foreach (var member in _scenario.Members.Where(m => m.ResumeAtNs != 0 && m.ResumeAtNs <= GroupHistory.NowNs))
             {
-                _scene.Resume(member);
+                _scenario.Resume(member);
             }
 
-            await _scene.BuryAsync();
+            await _scenario.BuryAsync();
         }
     }
 
     /// <summary>On a busy machine the time can be over before a member that had partitions was hit.</summary>
     private bool HasSeenEnough()
     {
-        GroupCheckOptions least = _scene.Settings.Minimum;
-        GroupCounts seen = GroupChecker.Check(_scene.History.Events, least).Counts;
+        GroupCheckOptions least = _scenario.Settings.Minimum;
+        GroupCounts seen = GroupChecker.Check(_scenario.History.Events, least).Counts;
         return seen.Kills >= least.KillsMin && seen.Pauses >= least.PausesMin && seen.Takeovers >= least.TakeoversMin
             && seen.Assignments >= least.AssignmentsMin && seen.Commits >= least.CommitsMin;
     }
@@ -74,7 +74,7 @@ internal sealed class StormRun
     // Every round has these actions in these quantities, in seeded order.
     private void Fill()
     {
-        double session = _scene.Settings.SessionSeconds;
+        double session = _scenario.Settings.SessionSeconds;
         (string, Func<Task<bool>>)[] round =
         [
             ("SIGKILL of a member", KillAsync),
@@ -97,10 +97,10 @@ internal sealed class StormRun
     // Each action returns whether it found a target.
     private Task<bool> AddAsync()
     {
-        bool hasRoom = _scene.Members.Count < _scene.Settings.MembersMax;
+        bool hasRoom = _scenario.Members.Count < _scenario.Settings.MembersMax;
         if (hasRoom)
         {
-            _scene.AddMember();
+            _scenario.AddMember();
         }
 
         return Task.FromResult(hasRoom);
@@ -113,7 +113,7 @@ internal sealed class StormRun
             return false;
         }
 
-        await _scene.KillAsync(member);
+        await _scenario.KillAsync(member);
         return true;
     }
 
@@ -124,7 +124,7 @@ internal sealed class StormRun
             return false;
         }
 
-        await _scene.StopAsync(member);
+        await _scenario.StopAsync(member);
         return true;
     }
 
@@ -136,44 +136,44 @@ internal sealed class StormRun
             return false;
         }
 
-        _scene.Pause(member, time);
+        _scenario.Pause(member, time);
         return true;
     }
 
     private async Task<bool> KillCoordinatorAsync()
     {
-        int node = _scene.Watch.Coordinator;
+        int node = _scenario.Watch.Coordinator;
         if (node == 0)
         {
             return false;
         }
 
-        await _scene.Cluster.KillAsync(node);
+        await _scenario.Cluster.KillAsync(node);
         await Wait.ForAsync(TimeSpan.FromMilliseconds(_random.Next(100, 2500)));
-        await _scene.Cluster.StartAsync(node);
+        await _scenario.Cluster.StartAsync(node);
         return true;
     }
 
     // The coordinator sees a clock jump and, with three nodes, resumes as a stale coordinator.
     private async Task<bool> PauseCoordinatorAsync()
     {
-        int node = _scene.Watch.Coordinator;
+        int node = _scenario.Watch.Coordinator;
         if (node == 0)
         {
             return false;
         }
 
-        double secondsMax = Math.Min(_scene.Settings.SessionSeconds + 1, _scene.Settings.Time.TotalSeconds / 4);
-        _scene.Cluster.Pause(node);
+        double secondsMax = Math.Min(_scenario.Settings.SessionSeconds + 1, _scenario.Settings.Time.TotalSeconds / 4);
+        _scenario.Cluster.Pause(node);
         await Wait.ForAsync(TimeSpan.FromSeconds(0.3 + (_random.NextDouble() * secondsMax)));
-        _scene.Cluster.Resume(node);
+        _scenario.Cluster.Resume(node);
         return true;
     }
 
     /// <summary>Picks a member that has run for a while, so its outage has a known start. Adds one if too few would remain.</summary>
     private async Task<StormProcess?> ChooseAsync()
     {
-        var running = _scene.Members.Where(member => !member.Process.IsPaused).ToList();
+        var running = _scenario.Members.Where(member => !member.Process.IsPaused).ToList();
         if (running.Count <= MembersMin)
         {
             await AddAsync();

@@ -97,7 +97,7 @@ public sealed class HarnessTests
     public async Task A_power_cut_keeps_what_was_synced_and_forgets_the_rest()
     {
         using var directory = new TestDirectory();
-        await using var disks = await SceneTest.OrSkipAsync(ImageDisks.MakeAsync(directory.Path));
+        await using var disks = await ScenarioTest.OrSkipAsync(ImageDisks.MakeAsync(directory.Path));
         string data = disks.DataDirectory(1);
         Directory.CreateDirectory(data);
         string synced = Path.Combine(data, "synced");
@@ -116,7 +116,7 @@ public sealed class HarnessTests
     [Fact]
     public async Task Namespaces_reach_each_other_until_one_direction_is_cut()
     {
-        await using var network = await SceneTest.OrSkipAsync(NamespaceNetwork.MakeAsync());
+        await using var network = await ScenarioTest.OrSkipAsync(NamespaceNetwork.MakeAsync());
         await UntilHeardAsync(network, 1, 2);
         await network.CutAsync(1, 2);
         Assert.False(await HearsAsync(network, 1, 2));

@@ -3,8 +3,8 @@ using LogBroker.Chaos;
 namespace LogBroker.EndToEnd.Tests;
 
 /// <summary>
-/// Three nodes that a scene left whole, for the next one: they have started, compiled what they run, and know each other. The last ones end
-/// with the tests.
+/// Three nodes that a scenario left whole, for the next one: they have started, compiled what they run, and know each other. The last ones
+/// end with the tests.
 /// </summary>
 public sealed class IdleStages : IAsyncDisposable
 {
@@ -12,7 +12,7 @@ public sealed class IdleStages : IAsyncDisposable
     private static readonly List<ChaosEnvironment> Idle = [];
 
     /// <summary>One that suits, or a new one.</summary>
-    internal static async Task<ChaosEnvironment> TakeAsync(SceneSettings settings)
+    internal static async Task<ChaosEnvironment> TakeAsync(ScenarioSettings settings)
     {
         lock (Gate)
         {
@@ -26,7 +26,7 @@ public sealed class IdleStages : IAsyncDisposable
         return await ChaosEnvironment.StartAsync(settings);
     }
 
-    /// <summary>Only a scene that ended well gives its stage back.</summary>
+    /// <summary>Only a scenario that ended well gives its stage back.</summary>
     internal static void GiveBack(ChaosEnvironment stage)
     {
         lock (Gate)
@@ -44,9 +44,9 @@ public sealed class IdleStages : IAsyncDisposable
     }
 }
 
-/// <summary>Scenes that can be played on one stage, one after the other.</summary>
+/// <summary>Scenarios that can be played on one stage, one after the other.</summary>
 [CollectionDefinition(Name)]
-public sealed class SceneDefinition
+public sealed class ScenarioDefinition
 {
-    public const string Name = "scenes";
+    public const string Name = "scenarios";
 }

@@ -9,7 +9,7 @@ using LogBroker.TestKit;
 namespace LogBroker.EndToEnd.Tests;
 
 /// <summary>Faults 26 and 27, one record at a time: an answer that is lost, and a request that comes when it is long done.</summary>
-[Collection(SceneDefinition.Name)]
+[Collection(ScenarioDefinition.Name)]
 public sealed class LateDuplicateTests
 {
     private const int Writer = 100;
@@ -19,45 +19,46 @@ public sealed class LateDuplicateTests
 
     [Fact]
     public Task Fault26_an_answer_lost_after_the_commit_is_asked_for_again_and_there_is_one_copy() =>
-        SceneTest.RunAsync(SceneTest.Small with { HasProxies = true }, faults: 1, leaderChanges: 0, async scene =>
+        ScenarioTest.RunAsync(ScenarioTest.Small with { HasProxies = true }, faults: 1, leaderChanges: 0, async scenario =>
         {
-            await using var client = scene.Load.NewClient("test");
+            await using var client = scenario.Load.NewClient("test");
             await using var producer = client.CreateProducer();
-            int process = scene.Recorder.NewProcess();
+            int process = scenario.Recorder.NewProcess();
             await SendAsync(0);
             bool isLost = false;
             for (long number = 1; !isLost; number++)
             {
-                int epoch = scene.Leaders.EpochOf(0);
-                int leader = await scene.LeaderAsync();
-                scene.Note("fault 26: the answer to one produce is lost");
-                await scene.Cluster.Network.LoseAnswersAsync(leader);
+                int epoch = scenario.Leaders.EpochOf(0);
+                int leader = await scenario.LeaderAsync();
+                scenario.Note("fault 26: the answer to one produce is lost");
+                await scenario.Cluster.Network.LoseAnswersAsync(leader);
                 var sending = SendAsync(number);
-                await using var node = new NodeClient(scene.Cluster.Network.ClientListen(leader));
+                await using var node = new NodeClient(scenario.Cluster.Network.ClientListen(leader));
                 long committed = -1;
                 await Wait.UntilAsync(
-                    async () => (committed = await PlaceAsync(node, scene.Topic, number)) >= 0, Patience, () => "the record is committed");
+                    async () => (committed = await PlaceAsync(node, scenario.Topic, number)) >= 0, Patience,
+                    () => "the record is committed");
                 isLost = !sending.IsCompleted;
-                await scene.Cluster.Network.HealAsync(isLate: false);
+                await scenario.Cluster.Network.HealAsync(isLate: false);
                 Assert.Equal(committed, (await sending).Offset);
 
                 // Only another leader's answer can have come.
                 if (!isLost)
                 {
-                    await Wait.UntilAsync(() => scene.Leaders.EpochOf(0) != epoch, Patience, () => "another one leads");
+                    await Wait.UntilAsync(() => scenario.Leaders.EpochOf(0) != epoch, Patience, () => "another one leads");
                 }
             }
 
-            await scene.ProgressAsync(150);
+            await scenario.ProgressAsync(150);
 
             async Task<Client.ProduceReceipt> SendAsync(long number)
             {
                 var value = new RecordValue(Writer, number);
                 var record = new PlacedRecord(0, PlacedRecord.NoOffset, value);
-                int invocation = scene.Recorder.Invoke(process, OpAction.Send, record);
+                int invocation = scenario.Recorder.Invoke(process, OpAction.Send, record);
                 var sent = new ProducerRecord(ValueCoding.Key(value), ValueCoding.Value(value)) { Partition = 0 };
-                var receipt = await producer.ProduceAsync(scene.Topic, sent);
-                scene.Recorder.Complete(invocation, OpType.Ok, record with { Offset = receipt.Offset });
+                var receipt = await producer.ProduceAsync(scenario.Topic, sent);
+                scenario.Recorder.Complete(invocation, OpType.Ok, record with { Offset = receipt.Offset });
                 return receipt;
             }
         });
@@ -68,51 +69,51 @@ public sealed class LateDuplicateTests
     /// </summary>
     [HeavyFact]
     public Task Fault27_a_request_held_until_after_a_failover_is_written_once_and_refused_when_older_than_the_window() =>
-        SceneTest.RunAsync(SceneTest.Small with { HasProxies = true }, faults: 1, leaderChanges: 1, async scene =>
+        ScenarioTest.RunAsync(ScenarioTest.Small with { HasProxies = true }, faults: 1, leaderChanges: 1, async scenario =>
         {
-            int old = await scene.LeaderAsync();
-            int epoch = scene.Leaders.EpochOf(0);
-            var producer = await scene.Cluster.InitProducerAsync();
-            int process = scene.Recorder.NewProcess();
-            await using var oldClient = new NodeClient(scene.Cluster.Network.ClientAddress(old), isPinged: false);
+            int old = await scenario.LeaderAsync();
+            int epoch = scenario.Leaders.EpochOf(0);
+            var producer = await scenario.Cluster.InitProducerAsync();
+            int process = scenario.Recorder.NewProcess();
+            await using var oldClient = new NodeClient(scenario.Cluster.Network.ClientAddress(old), isPinged: false);
             await NodeClient.AnswerAsync(() => oldClient.GetMetadataAsync(CallTime), Patience); // there is a connection before it is held
-            scene.Note("fault 27: a request to the leader is held, and the leader isolated");
-            await scene.Cluster.Network.HoldRequestsAsync(old);
-            var held = oldClient.ProduceAsync(Batch(scene, producer, 0), HeldTime);
-            await scene.Cluster.Network.IsolateAsync(old);
-            await scene.NewLeaderAsync(epoch);
-            long first = await WriteAsync(scene, process, producer, 0);
+            scenario.Note("fault 27: a request to the leader is held, and the leader isolated");
+            await scenario.Cluster.Network.HoldRequestsAsync(old);
+            var held = oldClient.ProduceAsync(Batch(scenario, producer, 0), HeldTime);
+            await scenario.Cluster.Network.IsolateAsync(old);
+            await scenario.NewLeaderAsync(epoch);
+            long first = await WriteAsync(scenario, process, producer, 0);
             Assert.False(held.IsCompleted, "the request was not held");
-            await scene.Cluster.Network.HealAsync(isLate: true);
+            await scenario.Cluster.Network.HealAsync(isLate: true);
             CheckLate(await held, first);
 
             for (int sequence = 1; sequence <= Limits.ProducerWindowBatches; sequence++)
             {
-                await WriteAsync(scene, process, producer, sequence);
+                await WriteAsync(scenario, process, producer, sequence);
             }
 
-            var late = await AskLeaderAsync(scene, Batch(scene, producer, 0));
+            var late = await AskLeaderAsync(scenario, Batch(scenario, producer, 0));
             Assert.Equal("DUPLICATE_SEQUENCE", TestClient.Explain(late.Error).Reason);
-            var within = await AskLeaderAsync(scene, Batch(scene, producer, 1));
+            var within = await AskLeaderAsync(scenario, Batch(scenario, producer, 1));
             Assert.True(within.Receipt is { Duplicate: true }, within.ToString());
-            await scene.ProgressAsync(150);
+            await scenario.ProgressAsync(150);
         });
 
     [Fact]
     public Task Fault27_a_request_delivered_again_after_a_failover_to_the_new_and_the_old_leader_writes_nothing() =>
-        SceneTest.RunAsync(SceneTest.Small, faults: 1, leaderChanges: 1, async scene =>
+        ScenarioTest.RunAsync(ScenarioTest.Small, faults: 1, leaderChanges: 1, async scenario =>
         {
-            var producer = await scene.Cluster.InitProducerAsync();
-            long first = await WriteAsync(scene, scene.Recorder.NewProcess(), producer, 0);
-            int old = await scene.LeaderAsync();
-            int epoch = scene.Leaders.EpochOf(0);
-            await scene.FireAsync(ProcessFaults.Kill(scene, old), () => scene.NewLeaderAsync(epoch));
-            var again = await AskLeaderAsync(scene, Batch(scene, producer, 0));
+            var producer = await scenario.Cluster.InitProducerAsync();
+            long first = await WriteAsync(scenario, scenario.Recorder.NewProcess(), producer, 0);
+            int old = await scenario.LeaderAsync();
+            int epoch = scenario.Leaders.EpochOf(0);
+            await scenario.FireAsync(ProcessFaults.Kill(scenario, old), () => scenario.NewLeaderAsync(epoch));
+            var again = await AskLeaderAsync(scenario, Batch(scenario, producer, 0));
             Assert.True(again.Error is null, again.ToString());
             Assert.Equal((true, first), (again.Receipt.Duplicate, again.Receipt.BaseOffset));
-            await using var returned = new NodeClient(scene.Cluster.Network.ClientAddress(old));
-            CheckLate(await NodeClient.AnswerAsync(() => returned.ProduceAsync(Batch(scene, producer, 0), CallTime), Patience), first);
-            await scene.ProgressAsync(150);
+            await using var returned = new NodeClient(scenario.Cluster.Network.ClientAddress(old));
+            CheckLate(await NodeClient.AnswerAsync(() => returned.ProduceAsync(Batch(scenario, producer, 0), CallTime), Patience), first);
+            await scenario.ProgressAsync(150);
         });
 
     // It leads again, or not; in no case is it written.
@@ -128,23 +129,23 @@ public sealed class LateDuplicateTests
         }
     }
 
-    private static async Task<long> WriteAsync(ChaosScene scene, int process, ProducerId producer, int sequence)
+    private static async Task<long> WriteAsync(ChaosScenario scenario, int process, ProducerId producer, int sequence)
     {
         var record = new PlacedRecord(0, PlacedRecord.NoOffset, new RecordValue(Writer, sequence));
-        int invocation = scene.Recorder.Invoke(process, OpAction.Send, record);
-        var ack = await AskLeaderAsync(scene, Batch(scene, producer, sequence));
+        int invocation = scenario.Recorder.Invoke(process, OpAction.Send, record);
+        var ack = await AskLeaderAsync(scenario, Batch(scenario, producer, sequence));
         Assert.True(ack.Error is null, ack.ToString());
-        scene.Recorder.Complete(invocation, OpType.Ok, record with { Offset = ack.Receipt.BaseOffset });
+        scenario.Recorder.Complete(invocation, OpType.Ok, record with { Offset = ack.Receipt.BaseOffset });
         return ack.Receipt.BaseOffset;
     }
 
-    private static async Task<ProduceAck> AskLeaderAsync(ChaosScene scene, ProduceBatch batch)
+    private static async Task<ProduceAck> AskLeaderAsync(ChaosScenario scenario, ProduceBatch batch)
     {
         ProduceAck? ack = null;
         await Wait.UntilAsync(
             async () =>
             {
-                await using var client = new NodeClient(scene.Cluster.Network.ClientAddress(await scene.LeaderAsync()));
+                await using var client = new NodeClient(scenario.Cluster.Network.ClientAddress(await scenario.LeaderAsync()));
                 try
                 {
                     ack = await client.ProduceAsync(batch, CallTime);
@@ -160,13 +161,13 @@ public sealed class LateDuplicateTests
         return ack!;
     }
 
-    private static ProduceBatch Batch(ChaosScene scene, ProducerId producer, int sequence)
+    private static ProduceBatch Batch(ChaosScenario scenario, ProducerId producer, int sequence)
     {
         var value = new RecordValue(Writer, sequence);
         using var builder = new BatchBuilder(Limits.BatchBytesMax);
         Assert.True(builder.TryAppend(1_700_000_000_000, ValueCoding.Key(value), ValueCoding.Value(value)));
         var bytes = ByteString.CopyFrom(builder.Finish(producer, 0, sequence).Span);
-        return new ProduceBatch { CorrelationId = 1, Topic = scene.Topic, Partition = 0, Records = bytes };
+        return new ProduceBatch { CorrelationId = 1, Topic = scenario.Topic, Partition = 0, Records = bytes };
     }
 
     /// <summary>The offset of the writer's record, as a node knows it to be committed; -1 while it is not.</summary>

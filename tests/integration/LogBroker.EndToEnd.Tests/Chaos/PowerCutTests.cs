@@ -8,23 +8,23 @@ public sealed class PowerCutTests
 {
     [Fact]
     public Task Fault4_a_power_cut_of_all_nodes_at_once_loses_nothing_that_was_acknowledged() =>
-        SceneTest.RunAsync(SceneTest.Small with { HasImages = true }, faults: 2, leaderChanges: 1, async scene =>
+        ScenarioTest.RunAsync(ScenarioTest.Small with { HasImages = true }, faults: 2, leaderChanges: 1, async scenario =>
         {
             for (int i = 0; i < 2; i++)
             {
-                await scene.FireAsync(DiskFaults.CutPower(scene, 4, 1, 2, 3), () => Task.CompletedTask);
-                await scene.ProgressAsync(100);
+                await scenario.FireAsync(DiskFaults.CutPower(scenario, 4, 1, 2, 3), () => Task.CompletedTask);
+                await scenario.ProgressAsync(100);
             }
         });
 
     [HeavyFact]
     public Task Fault3_a_power_cut_of_the_leader_loses_nothing_that_was_acknowledged() =>
-        SceneTest.RunAsync(SceneTest.Small with { HasImages = true }, faults: 1, leaderChanges: 1, async scene =>
+        ScenarioTest.RunAsync(ScenarioTest.Small with { HasImages = true }, faults: 1, leaderChanges: 1, async scenario =>
         {
-            int leader = await scene.LeaderAsync();
-            int epoch = scene.Leaders.EpochOf(0);
-            await scene.FireAsync(DiskFaults.CutPower(scene, 3, leader), () => scene.NewLeaderAsync(epoch));
-            await scene.ProgressAsync(100);
+            int leader = await scenario.LeaderAsync();
+            int epoch = scenario.Leaders.EpochOf(0);
+            await scenario.FireAsync(DiskFaults.CutPower(scenario, 3, leader), () => scenario.NewLeaderAsync(epoch));
+            await scenario.ProgressAsync(100);
         });
 
     /// <summary>
@@ -45,16 +45,16 @@ public sealed class PowerCutTests
     /// <summary>False when the kernel had written everything by itself before the power went, so that nothing was lost.</summary>
     private static async Task<bool> AreFoundOutAsync(bool isLast)
     {
-        var settings = SceneTest.Small with { HasImages = true, HasSlowDisk = true };
-        await using var scene = await SceneTest.OrSkipAsync(ChaosScene.StartAsync(settings));
+        var settings = ScenarioTest.Small with { HasImages = true, HasSlowDisk = true };
+        await using var scenario = await ScenarioTest.OrSkipAsync(ChaosScenario.StartAsync(settings));
         for (int node = 1; node <= NodeNetwork.NodesCount; node++)
         {
-            scene.SlowDisk!.Delay(node, SlowDisk.Lie);
+            scenario.SlowDisk!.Delay(node, SlowDisk.Lie);
         }
 
-        await scene.ProgressAsync(300);
-        await scene.FireAsync(DiskFaults.CutPower(scene, 4, 1, 2, 3), () => Task.CompletedTask);
-        var outcome = await scene.FinishAsync(new CheckOptions());
+        await scenario.ProgressAsync(300);
+        await scenario.FireAsync(DiskFaults.CutPower(scenario, 4, 1, 2, 3), () => Task.CompletedTask);
+        var outcome = await scenario.FinishAsync(new CheckOptions());
         if (!outcome.Report.Kinds.Contains(Anomaly.LostOnReplica) && !isLast)
         {
             return false;
@@ -71,11 +71,11 @@ public sealed class PowerCutTests
     /// </summary>
     [HeavyFact]
     public Task Fault5_S27_one_power_cut_between_pauses_splits_nothing_and_loses_nothing() =>
-        SceneTest.RunAsync(SceneTest.Small with { HasImages = true }, faults: 1, leaderChanges: 1, async scene =>
+        ScenarioTest.RunAsync(ScenarioTest.Small with { HasImages = true }, faults: 1, leaderChanges: 1, async scenario =>
         {
-            int a = await scene.LeaderAsync();
-            var fault = DiskFaults.PauseAndPowerCut(scene, a, ChaosScene.Others(a)[0], ChaosScene.Others(a)[1]);
-            await scene.FireAsync(fault, () => scene.ProgressAsync(60));
-            await scene.ProgressAsync(60);
+            int a = await scenario.LeaderAsync();
+            var fault = DiskFaults.PauseAndPowerCut(scenario, a, ChaosScenario.Others(a)[0], ChaosScenario.Others(a)[1]);
+            await scenario.FireAsync(fault, () => scenario.ProgressAsync(60));
+            await scenario.ProgressAsync(60);
         });
 }

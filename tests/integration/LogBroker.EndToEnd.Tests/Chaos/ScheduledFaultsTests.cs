@@ -12,7 +12,7 @@ public sealed class ScheduledFaultsTests
         {
             Seed = 20_262,
             Time = TestEffort.Length(TimeSpan.FromSeconds(8)),
-            Scene = SceneTest.Small with { HasImages = Environment.IsPrivilegedProcess },
+            Scenario = ScenarioTest.Small with { HasImages = Environment.IsPrivilegedProcess },
         };
         using var progress = new StringWriter();
         var run = await ChaosRun.RunAsync(settings, progress);

@@ -19,30 +19,30 @@ public sealed class CoordinatorFailoverTests
     public async Task A_killed_coordinator_is_replaced_within_30_s_and_nobody_loses_a_partition_or_an_offset()
     {
         var settings = new StormSettings { Seed = 1, Time = TimeSpan.FromSeconds(5), NodesCount = 3, SessionSeconds = 15 };
-        await using var scene = await StormScene.StartAsync(settings, Members);
-        await using var client = scene.Load.NewClient("test");
-        await Wait.UntilAsync(() => IsSettledAsync(scene, client), Patience, () => "every member has its share");
+        await using var scenario = await StormScenario.StartAsync(settings, Members);
+        await using var client = scenario.Load.NewClient("test");
+        await Wait.UntilAsync(() => IsSettledAsync(scenario, client), Patience, () => "every member has its share");
         await Wait.UntilAsync(
-            async () => (await CommittedAsync(scene, client)).All(c => c > 20), Patience, () => "the group has committed");
-        int coordinator = scene.Watch.Coordinator;
-        long[] before = await CommittedAsync(scene, client);
+            async () => (await CommittedAsync(scenario, client)).All(c => c > 20), Patience, () => "the group has committed");
+        int coordinator = scenario.Watch.Coordinator;
+        long[] before = await CommittedAsync(scenario, client);
         long killedNs = GroupHistory.NowNs;
-        await scene.Cluster.KillAsync(coordinator);
+        await scenario.Cluster.KillAsync(coordinator);
         await Wait.UntilAsync(
-            async () => (await CommittedAsync(scene, client)).Zip(before).All(pair => pair.First > pair.Second),
+            async () => (await CommittedAsync(scenario, client)).Zip(before).All(pair => pair.First > pair.Second),
             Patience,
             () => "the group commits further in every partition");
         var resumed = TimeSpan.FromMilliseconds((GroupHistory.NowNs - killedNs) / 1e6);
-        await Wait.UntilAsync(() => scene.Watch.Coordinator != coordinator, Patience, () => "another node coordinates");
-        await scene.Cluster.StartAsync(coordinator);
+        await Wait.UntilAsync(() => scenario.Watch.Coordinator != coordinator, Patience, () => "another node coordinates");
+        await scenario.Cluster.StartAsync(coordinator);
 
         // The sessions end if the new coordinator does not hear the members.
         long overNs = GroupHistory.NowNs + ((settings.SessionSeconds + 1) * 1_000_000_000L);
         await Wait.UntilAsync(() => GroupHistory.NowNs > overNs, Patience, () => "a session is over");
-        long assignedNs = scene.History.Events.Where(e => e.Kind == GroupEventKind.Assigned).Max(e => e.Ns);
+        long assignedNs = scenario.History.Events.Where(e => e.Kind == GroupEventKind.Assigned).Max(e => e.Ns);
         Assert.True(assignedNs < killedNs, "partitions were given out anew");
-        Assert.DoesNotContain(scene.History.Events, e => e.Kind is GroupEventKind.Lost or GroupEventKind.Revoked && e.Ns > killedNs);
-        var outcome = await scene.FinishAsync(new GroupCheckOptions
+        Assert.DoesNotContain(scenario.History.Events, e => e.Kind is GroupEventKind.Lost or GroupEventKind.Revoked && e.Ns > killedNs);
+        var outcome = await scenario.FinishAsync(new GroupCheckOptions
         {
             SessionNs = settings.Minimum.SessionNs,
             HeartbeatNs = settings.Minimum.HeartbeatNs,
@@ -55,18 +55,18 @@ public sealed class CoordinatorFailoverTests
     }
 
     /// <summary>All partitions are given out evenly, their members say so, and the coordinator knows: nothing moves by itself.</summary>
-    private static async Task<bool> IsSettledAsync(StormScene scene, LogBrokerClient client)
+    private static async Task<bool> IsSettledAsync(StormScenario scenario, LogBrokerClient client)
     {
         int[] shares =
         [
-            .. scene.History.Events.Where(e => e.Kind is GroupEventKind.Assigned or GroupEventKind.Revoked or GroupEventKind.Lost)
+            .. scenario.History.Events.Where(e => e.Kind is GroupEventKind.Assigned or GroupEventKind.Revoked or GroupEventKind.Lost)
                 .GroupBy(e => e.Member)
                 .Select(same => same.Sum(e => e.Kind == GroupEventKind.Assigned ? 1 : -1)),
         ];
         try
         {
-            return shares.Length == Members && shares.All(share => share == scene.Settings.Partitions / Members)
-                && (await client.Groups.DescribeAsync(StormScene.Group)).State == GroupState.Stable;
+            return shares.Length == Members && shares.All(share => share == scenario.Settings.Partitions / Members)
+                && (await client.Groups.DescribeAsync(StormScenario.Group)).State == GroupState.Stable;
         }
         catch (LogBrokerException)
         {
@@ -75,16 +75,16 @@ public sealed class CoordinatorFailoverTests
     }
 
     /// <summary>By partition; 0 where nothing is committed yet, or while nobody answers.</summary>
-    private static async Task<long[]> CommittedAsync(StormScene scene, LogBrokerClient client)
+    private static async Task<long[]> CommittedAsync(StormScenario scenario, LogBrokerClient client)
     {
         try
         {
-            var committed = await scene.Watch.AskAsync(client, CancellationToken.None);
-            return [.. Enumerable.Range(0, scene.Settings.Partitions).Select(p => committed.GetValueOrDefault(p))];
+            var committed = await scenario.Watch.AskAsync(client, CancellationToken.None);
+            return [.. Enumerable.Range(0, scenario.Settings.Partitions).Select(p => committed.GetValueOrDefault(p))];
         }
         catch (LogBrokerException)
         {
-            return new long[scene.Settings.Partitions];
+            return new long[scenario.Settings.Partitions];
         }
     }
 }

@@ -16,7 +16,7 @@ public sealed class ExhaustionTests
     private static readonly TimeSpan EndTime = TimeSpan.FromSeconds(5);
     private static readonly TimeSpan BusyTime = TimeSpan.FromSeconds(1);
 
-    /// <summary>.NET cannot make a thread without a pipe, and ends the process as out of memory: then the scene is made anew.</summary>
+    /// <summary>.NET cannot make a thread without a pipe, and ends the process as out of memory: then the scenario is made anew.</summary>
     [Fact]
     public async Task Fault30_without_file_descriptors_those_connected_are_served_and_it_recovers()
     {

@@ -51,14 +51,14 @@ public sealed class FourNodes : IAsyncLifetime
 
     internal async Task<JsonElement> JsonAsync(string line) => JsonElement.Parse((await RunAsync(line + " -o json")).MustSucceed().Output);
 
-    /// <summary>Runs a scene beside node 9, which is admitted and never started: a move to it never ends.</summary>
-    internal async Task WithUnstartedNodeAsync(Func<CliRun, Task> scene)
+    /// <summary>Runs a scenario beside node 9, which is admitted and never started: a move to it never ends.</summary>
+    internal async Task WithUnstartedNodeAsync(Func<CliRun, Task> scenario)
     {
         using var port = new HeldPorts(1);
         CliRun added = (await RunAsync($"add-node 9 127.0.0.1:{port.Numbers[0]}")).MustSucceed();
         try
         {
-            await scene(added);
+            await scenario(added);
         }
         finally
         {

@@ -21,7 +21,7 @@ internal readonly record struct Item(Epoch Epoch, Offset Offset, string? Payload
 internal sealed class ModelLog
 {
     private readonly List<Item> _items = [];
-#if PLANTED
+#if INJECTED
     private readonly List<Item> _ghosts = []; // bytes that a cut left behind
 #endif
 
@@ -87,8 +87,8 @@ internal sealed class ModelLog
     {
         Func<Item, bool> goes = i => i.IsRow ? i.Epoch > diverging.Epoch : i.Offset >= diverging.Offset;
         int kept = _items.TakeWhile(i => !goes(i)).Count();
-#if PLANTED
-        while (PlantedBugs.Has(9) && kept > 0 && _items[kept - 1].IsRow && _items[kept - 1].Offset == diverging.Offset)
+#if INJECTED
+        while (InjectedBugs.Has(9) && kept > 0 && _items[kept - 1].IsRow && _items[kept - 1].Offset == diverging.Offset)
         {
             kept--;
         }
@@ -99,7 +99,7 @@ internal sealed class ModelLog
     /// <summary>Leaves so many items, durably.</summary>
     public void CutTo(int items)
     {
-#if PLANTED
+#if INJECTED
         _ghosts.AddRange(_items.Skip(items));
 #endif
         _items.RemoveRange(items, _items.Count - items);
@@ -126,9 +126,9 @@ internal sealed class ModelLog
 
         EpochRow restated = Rows.Last(r => r.Epoch <= start.Epoch) with { Start = start.Offset };
         int gone = _items.TakeWhile(i => i.Offset < start.Offset).Count();
-#if PLANTED
-        restated = PlantedBugs.Has(42) ? restated with { Lists = null } : restated;
-        if (PlantedBugs.Has(19))
+#if INJECTED
+        restated = InjectedBugs.Has(42) ? restated with { Lists = null } : restated;
+        if (InjectedBugs.Has(19))
         {
             gone = _items.TakeWhile(i => i.Offset < start.Offset || i.IsRow).Count();
             restated = restated with { Epoch = PositionBehind(gone).Epoch };
@@ -144,8 +144,8 @@ internal sealed class ModelLog
     {
         int left = Math.Min(Durable + kept, _items.Count);
         _items.RemoveRange(left, _items.Count - left);
-#if PLANTED
-        if (PlantedBugs.Has(11))
+#if INJECTED
+        if (InjectedBugs.Has(11))
         {
             _items.AddRange(_ghosts.Where(g => !g.IsRow && g.Offset == Position.Offset).Take(1).ToList());
         }
@@ -155,8 +155,8 @@ internal sealed class ModelLog
     /// <summary>R20 (4): what was found is written anew and flushed before it counts.</summary>
     public void Recover()
     {
-#if PLANTED
-        if (PlantedBugs.Has(21))
+#if INJECTED
+        if (InjectedBugs.Has(21))
         {
             return;
         }

@@ -50,9 +50,9 @@ internal sealed class Reassignments(World world)
         Entry? naming = OpenIn(known).FindLast(w => w.Nodes.Contains(node.Id));
         bool isNamed = naming is not null || outcome.Nodes.Contains(node.Id);
         bool goes = !isNamed && outcome.Change > node.MadeFor;
-#if PLANTED
-        goes |= PlantedBugs.Has(45) && OpenIn(known) is [.., var newest] && !newest.Nodes.Contains(node.Id) && node.MadeFor >= 0;
-        goes |= PlantedBugs.Has(46) && !isNamed;
+#if INJECTED
+        goes |= InjectedBugs.Has(45) && OpenIn(known) is [.., var newest] && !newest.Nodes.Contains(node.Id) && node.MadeFor >= 0;
+        goes |= InjectedBugs.Has(46) && !isNamed;
 #endif
         if (node.Exists && goes)
         {

@@ -88,8 +88,8 @@ internal sealed class Replica(World world, NodeId id)
     {
         Log.Recover();
         IReadOnlyList<EpochRow> rows = Log.Rows;
-#if PLANTED
-        rows = PlantedBugs.Has(20) && CachedRows is not null ? CachedRows : rows;
+#if INJECTED
+        rows = InjectedBugs.Has(20) && CachedRows is not null ? CachedRows : rows;
 #endif
         _core = new RaftCore(
             world.Config(id, Directory, IsReadmitted) with { MadeFor = MadeFor },
@@ -130,8 +130,8 @@ internal sealed class Replica(World world, NodeId id)
     {
         Exists = true;
         MadeFor = Math.Max(MadeFor, change);
-#if PLANTED
-        IsReadmitted = (PlantedBugs.Has(39) && world.Voters.Contains(id)) || PlantedBugs.Has(43);
+#if INJECTED
+        IsReadmitted = (InjectedBugs.Has(39) && world.Voters.Contains(id)) || InjectedBugs.Has(43);
 #endif
         world.Note($"{Name} makes a replica");
         Start();

@@ -83,8 +83,8 @@ internal sealed class World
     public RaftConfig Config(NodeId self, DirectoryId directory, bool isReadmitted)
     {
         IReadOnlyList<NodeId> voters = Voters;
-#if PLANTED
-        voters = PlantedBugs.Has(43) && !Voters.Contains(self) ? [self] : voters;
+#if INJECTED
+        voters = InjectedBugs.Has(43) && !Voters.Contains(self) ? [self] : voters;
 #endif
         return new RaftConfig(self, directory, voters, isReadmitted) { Seed = (Seed * 31) + (ulong)self.Value, RaiseTicks = 30 };
     }

@@ -1,0 +1,104 @@
+using System.Buffers;
+using System.Text;
+
+namespace LogBroker.Kafka.Compare.Scenarios;
+
+/// <summary>A member of a group of the classic protocol, on a connection of its own.</summary>
+internal sealed class ClassicMember(Scenario scenario, string group, string connection, string topic)
+{
+    private const int SessionMs = 30_000;
+
+    /// <summary>Its id; empty before it has one.</summary>
+    public string Id { get; set; } = "";
+
+    public int Generation { get; set; } = -1;
+
+    /// <summary>The id that it keeps over restarts, or null.</summary>
+    public string? InstanceId { get; init; }
+
+    public string Protocol { get; init; } = "range";
+
+    public string ProtocolType { get; init; } = "consumer";
+
+    public int SessionTimeoutMs { get; init; } = SessionMs;
+
+    /// <summary>Joins. A broker that first names the member is asked a second time, as clients do.</summary>
+    public async Task<JoinGroupResponse> JoinAsync(string what)
+    {
+        var response = await AskToJoinAsync(what);
+        if ((KafkaError)response.ErrorCode == KafkaError.MemberIdRequired)
+        {
+            Id = response.MemberId;
+            response = await AskToJoinAsync($"{what}, with its id");
+        }
+
+        if (response.ErrorCode == 0)
+        {
+            (Id, Generation) = (response.MemberId, response.GenerationId);
+        }
+
+        return response;
+    }
+
+    /// <summary>Asks once.</summary>
+    public Task<JoinGroupResponse> AskToJoinAsync(string what) => scenario.AskAsync<JoinGroupResponse>(
+        what,
+        new JoinGroupRequest
+        {
+            GroupId = group,
+            MemberId = Id,
+            GroupInstanceId = InstanceId,
+            SessionTimeoutMs = SessionTimeoutMs,
+            RebalanceTimeoutMs = SessionMs,
+            ProtocolType = ProtocolType,
+            Protocols = Protocol.Length == 0 ? [] : [new() { Name = Protocol, Metadata = Subscription(topic) }],
+            Reason = "",
+        },
+        on: connection);
+
+    /// <summary>Asks for its assignment; the leader brings those of all.</summary>
+    public Task<SyncGroupResponse> SyncAsync(string what, params (ClassicMember Member, string Assignment)[] assignments) =>
+        scenario.AskAsync<SyncGroupResponse>(
+            what,
+            new SyncGroupRequest
+            {
+                GroupId = group,
+                MemberId = Id,
+                GroupInstanceId = InstanceId,
+                GenerationId = Generation,
+                ProtocolType = ProtocolType,
+                ProtocolName = Protocol,
+                Assignments =
+                [
+                    .. assignments.Select(a => new SyncGroupRequest.SyncGroupRequestAssignment
+                    {
+                        MemberId = a.Member.Id,
+                        Assignment = Encoding.UTF8.GetBytes(a.Assignment),
+                    }),
+                ],
+            },
+            on: connection);
+
+    /// <summary>A heartbeat; with an error to come, as many as it takes.</summary>
+    public Task<HeartbeatResponse> BeatAsync(string what, KafkaError error = KafkaError.None) => scenario.AskUntilAsync<HeartbeatResponse>(
+        what,
+        new HeartbeatRequest { GroupId = group, MemberId = Id, GroupInstanceId = InstanceId, GenerationId = Generation },
+        response => error == KafkaError.None || (KafkaError)response.ErrorCode == error,
+        on: connection);
+
+    public Task<LeaveGroupResponse> LeaveAsync(string what) => scenario.AskAsync<LeaveGroupResponse>(
+        what,
+        new LeaveGroupRequest { GroupId = group, MemberId = Id, Members = [new() { MemberId = Id, GroupInstanceId = InstanceId }] },
+        on: connection);
+
+    /// <summary>What a consumer says of itself when it joins.</summary>
+    private static byte[] Subscription(string topic)
+    {
+        const short Version = 1;
+        var bytes = new ArrayBufferWriter<byte>();
+        var writer = new KafkaWriter(bytes);
+        writer.Int16(Version);
+        new ConsumerProtocolSubscription { Topics = [topic] }.Write(ref writer, Version);
+        return bytes.WrittenSpan.ToArray();
+    }
+}

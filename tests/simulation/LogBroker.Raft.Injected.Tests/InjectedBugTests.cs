@@ -1,0 +1,91 @@
+using LogBroker.Raft.Tests;
+
+namespace LogBroker.Raft.Injected.Tests;
+
+/// <summary>
+/// Each regression script fails when its rule is broken, by the invariant that stands here, or by one that stands in front
+/// of it: these tests look at every step and at more than the search did. Some stop earlier still, at a state that they do not expect.
+/// </summary>
+public sealed class InjectedBugTests
+{
+    public static TheoryData<int, string, string> Scripts => new()
+    {
+        { 1, "S1_AckBeforeLeaderFsync", "CommittedIsDurable" },
+        { 2, "S2_CountAppended", "CommittedRowIsDurable" },
+        { 3, "S3_CountWithoutRow", "CommittedRowIsDurable" },
+        { 4, "S4_CountWithoutDurableRow", "CommittedRowIsDurable" },
+        { 4, "S4_CountWithoutDurableRow_WithARecord", "LeaderCompleteness" },
+        { 5, "S5_VoteIgnoresEmptyEpoch", "LeaderCompleteness" },
+        { 6, "S6_VoteEndOnly", "LeaderCompleteness" },
+        { 7, "S7_VoteNotDurable", "OneLeaderPerEpoch" },
+        { 8, "S8_ReleadSameEpoch", "OneLeaderPerEpoch" },
+        { 9, "S9_TruncateDropsEqualRows", "CommittedRowIsDurable" },
+        { 10, "S10_TruncateKeepsEqualRows", "cut < AppendedPosition" },
+        { 11, "S11_ResurrectTruncatedSuffix", "CommittedIsDurable" },
+        { 12, "S12_HwFromDiverging", "without the records from offset 0 on" },
+        { 13, "S13_ResponseOffsetOnly", "without the records from offset 0 on" },
+        { 14, "S14_DivergenceByEpochOnly", "ExposedIsCommitted" },
+        { 15, "S15_ProgressSurvivesElection", "CommittedRowIsDurable" },
+        { 16, "S16_StaleEpochFetch", "CommittedRowIsDurable" },
+        { 17, "S17_ResetKeepsOldRows", "StampAgreesWithTable" },
+        { 18, "S18_ResetWithoutRestatedRow", "StampAgreesWithTable" },
+        { 19, "S19_RestatesRowAtBase", "Table.First.Epoch (2) <= target.Epoch (1)" },
+        { 20, "S20_CachedRowsTrusted", "Table.LastStart (1) <= recovered.End (0)" },
+        { 21, "S21_DurableAssumedAfterRestart", "DurableIsPrefix" },
+        { 22, "S22_HwNotClampedAtRecovery", "HighWatermark (1) <= End (0)" },
+        { 23, "S23_WipedVotesAtOnce", "OneLeaderPerEpoch" },
+        { 24, "S24_WipedStaleQuorum", "OneLeaderPerEpoch" },
+        { 25, "S25_StaleDirCounted", "CommittedIsDurable" },
+        { 26, "S26_VoteForOldDirectory", "LeaderCompleteness" },
+        { 2, "S27_PauseAndPowerCut", "CommittedRowIsDurable" },
+        { 28, "S28_LoneVoterReusesEpoch", "OneLeaderPerEpoch" },
+        { 29, "S29_OneByOneAtOnce", "OneChangeAtATime" },
+        { 30, "S30_SwapAtOnce", "QuorumsMeet" },
+        { 31, "S31_JointCountsNewOnly", "LeaderCompleteness" },
+        { 131, "S31_JointCountsOldOnly", "CommittedRowIsDurable" },
+        { 32, "S32_JointElectsOldOnly", "A role=Leader" },
+        { 132, "S32_JointElectsNewOnly", "A role=Leader" },
+        { 33, "S33_LeaveBeforeCommitted", "OneChangeAtATime" },
+        { 34, "S34_PlanSurvives", "A lists={ABC}" },
+        { 35, "S35_LearnerRefusesVote", "role=Candidate" },
+        { 36, "S36_StrangerRefused", "role=Candidate" },
+        { 37, "S37_RowToLearnerAtOnce", "NotStuck" },
+        { 38, "S38_LeaderRemovesItself", "LeaderIsVoter" },
+        { 39, "S39_RecreatedReplicaVotes", "OneLeaderPerEpoch" },
+        { 40, "S40_AdmittedWithoutLog", "C readmitted=True" },
+        { 41, "S41_AdmittedWithoutRound", "D readmitted=True" },
+        { 42, "S42_RestatedRowWithoutVoters", "LeaderCompleteness" },
+        { 43, "S43_VotersFromMetadata", "OneLeaderPerEpoch" },
+        { 44, "S44_LoneVoterServesAtOnce", "A serves=True" },
+        { 45, "S45_CancelDeletesAtOnce", "CommittedRowIsDurable" },
+        { 46, "S46_OldOutcomeDeletes", "CommittedRowIsDurable" },
+        { 47, "S47_TakeBackLater", "A role=Leader" },
+        { 147, "S47_TakeBackAfterAGap", "LogMatching" },
+    };
+
+    public static TheoryData<string> AllScripts =>
+        [.. Directory.GetFiles(Path.GetDirectoryName(Script.PathOf("S1"))!, "S*.txt")
+            .Select(f => Path.GetFileNameWithoutExtension(f))
+            .Order()];
+
+    [Theory]
+    [MemberData(nameof(Scripts))]
+    public void IsCaught(int bug, string script, string by)
+    {
+        InjectedBugs.Present = bug;
+        try
+        {
+            Exception? e = Record.Exception(() => Script.Runs(script));
+            Assert.NotNull(e);
+            Assert.True(e.ToString().Contains(by, StringComparison.Ordinal), $"it is caught by something else: {e.Message}");
+        }
+        finally
+        {
+            InjectedBugs.Present = 0;
+        }
+    }
+
+    [Theory]
+    [MemberData(nameof(AllScripts))]
+    public void PassesWithoutTheBug(string script) => Script.Runs(script);
+}

@@ -1,0 +1,73 @@
+using LogBroker.Protocol;
+
+namespace LogBroker.Raft.Injected.Tests;
+
+/// <summary>
+/// Rules broken on purpose, one at a time, numbered as the scripts in docs/internals/replication.md. Tests show that each is caught.
+/// <c>tests/simulation/injected/bugs.patch</c> puts them into a copy of the broker's sources. Those that concern files and recovery (S11,
+/// S19 to S21) are for whoever keeps the log. From 101 on they are rules of what is built on the log:
+/// 101 commits are taken whatever their epoch; 102 a coordinator that takes over does not read what its view lacks; 103 a partition is
+/// given away before its owner has let go; 104 a leader that does not know yet what is committed answers for its table; 105 a table says
+/// how far it is before it is; 106 conditions are judged before it is seen that a batch was written already; 107 conditions do not see what
+/// is not committed yet; 108 a table is read while compaction has run ahead of it; 109 a coordinator that takes over knows the first
+/// commit of a partition that it has read, not the last; 110 a parked fetch is not answered because the log start moved;
+/// 111 a replica that kept what the others lost with their power takes the order to cut it for a bug;
+/// 112 an old copy of a disk is taken for the disk.
+/// 131, 132 and 147 are the other halves of S31, S32 and S47: only the old list is counted; only the new list elects; a change is taken
+/// back behind a gap in the epochs.
+/// Of a recovery from a lost majority: 161 a lost directory is not fenced; 162 it forgets its fencing at a restart; 163 the least advanced
+/// replica is continued; 164 a voter campaigns without the recovery's row.
+/// </summary>
+public static class InjectedBugs
+{
+    [ThreadStatic]
+    private static int _present;
+
+    /// <summary>The number of the script whose rule is broken on this thread, or 0.</summary>
+    public static int Present
+    {
+        get => _present;
+        set => _present = value;
+    }
+
+    /// <summary>True when this rule is broken.</summary>
+    public static bool Has(int script) => _present == script;
+
+    /// <summary>S2 to S4, S16: what a fetch is counted for.</summary>
+    public static void Count(FetchRequest fetch, Epoch leader, ref Epoch held, ref Offset count)
+    {
+        held = _present switch
+        {
+            2 or 4 => fetch.Appended.Epoch,
+            3 => leader,
+            16 when fetch.Durable.Epoch == fetch.Epoch => leader,
+            _ => held,
+        };
+        count = _present == 2 ? fetch.Appended.Offset : count;
+    }
+
+    /// <summary>S5, S6: a candidate's log is compared by its last record, or by its end.</summary>
+    public static bool IsUpToDate(LogPosition candidate, LogPosition own, EpochTable table) => _present switch
+    {
+        5 => candidate >= table.StartPosition(own.Offset),
+        6 => candidate.Offset >= own.Offset,
+        _ => candidate >= own,
+    };
+
+    /// <summary>S9, S10: rows that start at the cut all go, or all stay.</summary>
+    public static LogPosition Cut(LogPosition cut, IReadOnlyList<EpochRow> rows) => _present switch
+    {
+        9 => cut with { Epoch = rows.Last(r => r.Start < cut.Offset || r == rows[0]).Epoch },
+        10 => cut with { Epoch = rows.Last(r => r.Start <= cut.Offset).Epoch },
+        _ => cut,
+    };
+
+    /// <summary>S17, S18: a reset keeps the old rows, or takes the offset and no row.</summary>
+    public static void Reset(EpochTable table, IReadOnlyList<EpochRow> old, LogPosition start)
+    {
+        if (_present is 17 or 18)
+        {
+            table.Reset(new EpochRow(_present == 17 ? old[^1].Epoch : Epoch.None, start.Offset));
+        }
+    }
+}

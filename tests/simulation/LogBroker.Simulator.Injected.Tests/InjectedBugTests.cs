@@ -1,0 +1,107 @@
+namespace LogBroker.Simulator.Injected.Tests;
+
+/// <summary>
+/// The simulator finds rules that are broken on purpose, by number of the scripts in docs/internals/replication.md, or from 101
+/// on as <see cref="InjectedBugs"/> lists them, each within so many seeds of one of its mixtures. Not here are those that need a chain of
+/// steps which random seeds take too seldom for every run of the tests (S7 takes hundreds of seeds; S24 to S26, S36, S41 and 147: the
+/// tests of the core run their scripts; S46 has a scenario), those that concern files and recovery (S11, S19 to S21) and the lone voter
+/// that loses its state store (S28, S44).
+/// </summary>
+public sealed class InjectedBugTests
+{
+    /// <summary>Script, mixture, the seed that found it last and is tried first, and how many are tried then.</summary>
+    public static TheoryData<int, string, int, int> Bugs => new()
+    {
+        { 1, "any", 3, 10 },
+        { 2, "any", 1, 10 },
+        { 3, "any", 1, 10 },
+        { 4, "any", 2, 20 },
+        { 5, "elections", 1, 30 },
+        { 6, "any", 31, 93 },
+        { 8, "any", 6, 20 },
+        { 9, "any", 18, 66 },
+        { 10, "wipes", 154, 336 },
+        { 12, "any", 2, 30 },
+        { 13, "elections", 32, 135 },
+        { 14, "any", 3, 20 },
+        { 15, "any", 4, 20 },
+        { 16, "elections", 5, 30 },
+        { 17, "wipes", 8, 40 },
+        { 18, "wipes", 8, 40 },
+        { 22, "any", 82, 492 },
+        { 23, "wipes", 9, 60 },
+        { 101, "groups", 3, 10 },
+        { 102, "groups", 1, 20 },
+        { 103, "groups", 1, 10 },
+        { 104, "tables", 8, 174 },
+        { 105, "tables", 3, 80 },
+        { 106, "tables", 1, 20 },
+        { 107, "tables", 3, 10 },
+        { 108, "tables", 39, 117 },
+        { 109, "groups", 1, 20 },
+        { 110, "any", 2, 20 },
+        { 111, "memory", 4, 135 },
+        { 112, "copies", 11, 48 },
+        { 29, "membership", 1, 40 },
+        { 30, "membership", 1, 40 },
+        { 31, "membership", 1, 40 },
+        { 131, "membership", 1, 40 },
+        { 32, "membership", 1, 40 },
+        { 132, "membership", 1, 40 },
+        { 33, "membership", 1, 40 },
+        { 34, "membership", 3, 40 },
+        { 35, "membership", 62, 186 },
+        { 37, "membership", 2, 40 },
+        { 38, "membership", 1, 40 },
+        { 39, "membership", 5, 40 },
+        { 40, "membership", 1, 40 },
+        { 42, "membership", 1, 40 },
+        { 43, "membership", 1, 40 },
+        { 45, "membership", 1, 40 },
+        { 47, "membership", 46, 138 },
+        { 161, "recovery", 1, 20 },
+        { 162, "recovery", 1, 20 },
+        { 163, "recovery", 1, 40 },
+        { 164, "recovery", 7, 200 },
+    };
+
+    [Theory]
+    [MemberData(nameof(Bugs))]
+    public void ItIsFound(int script, string mixture, int first, int seedsMax)
+    {
+        SimulationResult? found = null;
+        InjectedBugs.Present = script;
+        try
+        {
+            found = Simulation.Run((ulong)first, SwarmOf(mixture, (ulong)first));
+            for (ulong seed = 1; found.Violation is null && seed <= (ulong)seedsMax; seed++)
+            {
+                found = Simulation.Run(seed, SwarmOf(mixture, seed));
+            }
+        }
+        finally
+        {
+            InjectedBugs.Present = 0;
+        }
+
+        Assert.True(found?.Violation is not null, $"S{script} was not found in {seedsMax} seeds");
+        TestContext.Current.TestOutputHelper?.WriteLine($"S{script}: seed {found.Seed}, {found.Violation.Name}");
+        Assert.NotEqual("SimulatorWorks", found.Violation.Name);
+
+        // The rule is what made the difference.
+        Assert.Null(Simulation.Run(found.Seed, SwarmOf(mixture, found.Seed)).Violation);
+    }
+
+    private static Swarm SwarmOf(string mixture, ulong seed) => mixture switch
+    {
+        "wipes" => Swarm.OfWipes(seed),
+        "copies" => Swarm.OfCopies(seed),
+        "elections" => Swarm.OfElections(seed),
+        "groups" => Swarm.OfGroups(seed),
+        "tables" => Swarm.OfTables(seed),
+        "memory" => Swarm.OfMemory(seed),
+        "membership" => MembershipMix.Of(seed),
+        "recovery" => MajorityLoss.SwarmOf(seed),
+        _ => Swarm.OfLog(seed, nodes: 3),
+    };
+}

@@ -1,0 +1,43 @@
+using LogBroker.Simulator.Tests;
+using LogBroker.Storage;
+using LogBroker.TestKit;
+
+namespace LogBroker.Simulator.Injected.Tests;
+
+/// <summary>
+/// Broken rules that random seeds meet too seldom, each with a scenario on whole brokers that passes while the rule holds.
+/// </summary>
+public sealed class InjectedScenarioTests
+{
+    /// <summary>S46: a node restarts and knows an outcome from before the wish that gave it its replica.</summary>
+    [Fact]
+    public void AnOldOutcomeDeletesNothing() => AssertIsFound(46, "VotersAreKept", () =>
+    {
+        var scenario = new MoveScript(nodes: 3, spares: 0);
+        scenario.Reassign(1, 2);
+        scenario.UntilMoved();
+        scenario.Script.Run(100);
+        byte[] key = StateKey.Of(scenario.Metadata.Id, StateKind.HighWatermark);
+        byte[] oldHint = scenario.Node(3).Store.Peek(key)!;
+        scenario.Reassign(1, 3);
+        scenario.UntilMoved();
+        scenario.Node(3).Kill(LossMode.KeepAll);
+        scenario.Node(3).Store.Write(new StateBatch().Put(key, oldHint), sync: true);
+        scenario.Node(3).Start();
+        scenario.End("{1,3}");
+    });
+
+    private static void AssertIsFound(int script, string invariant, Action scenario)
+    {
+        scenario();
+        InjectedBugs.Present = script;
+        try
+        {
+            Assert.Equal(invariant, Assert.Throws<SimViolation>(scenario).Name);
+        }
+        finally
+        {
+            InjectedBugs.Present = 0;
+        }
+    }
+}
