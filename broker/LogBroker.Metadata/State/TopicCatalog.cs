@@ -1,7 +1,6 @@
 using System.Collections.Frozen;
 using System.Collections.Immutable;
 using LogBroker.Protocol;
-using LogBroker.Storage;
 
 namespace LogBroker.Metadata;
 

@@ -1,5 +1,4 @@
 using LogBroker.Protocol;
-using LogBroker.Storage;
 using Microsoft.Extensions.Logging;
 
 namespace LogBroker.Replication;

@@ -1,4 +1,3 @@
-using System.Collections.Frozen;
 using System.Collections.Immutable;
 using LogBroker.Protocol;
 using LogBroker.Storage;

@@ -1,4 +1,3 @@
-using LogBroker.Metadata;
 using LogBroker.Protocol;
 using LogBroker.Replication;
 using Microsoft.Extensions.Logging;

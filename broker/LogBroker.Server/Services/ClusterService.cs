@@ -4,7 +4,6 @@ using LogBroker.Cluster;
 using LogBroker.Metadata;
 using LogBroker.Protocol;
 using LogBroker.Protocol.V1;
-using LogBroker.Replication;
 using LogBroker.Rpc.Server;
 
 namespace LogBroker.Server;

@@ -2,7 +2,6 @@ using System.Threading.Channels;
 using Grpc.Core;
 using LogBroker.Coordinators;
 using LogBroker.Protocol;
-using LogBroker.Replication;
 using Wire = LogBroker.Protocol.V1;
 
 namespace LogBroker.Server;

@@ -54,10 +54,10 @@ internal sealed class BrokerCalls : IDisposable
             var round = new Round(Servers.InOrder(rules.IsElsewhere || attempt > 1), first);
             while (round.TryNext(Servers, out string? server))
             {
-                var info = new CallInfo(server, rules.Topic, null, attempt, _options.TimeProvider.GetElapsedTime(begin));
+                var callInfo = new CallInfo(server, rules.Topic, null, attempt, _options.TimeProvider.GetElapsedTime(begin));
                 try
                 {
-                    TimeSpan timeout = TimeoutOf(rules, attempt, info.Elapsed);
+                    TimeSpan timeout = TimeoutOf(rules, attempt, callInfo.Elapsed);
                     TResponse response = await OnceAsync(server, method, request, timeout, cancellation).ConfigureAwait(false);
                     Servers.OnResponse(server);
                     _controller = rules.NeedsController ? server : _controller;
@@ -66,8 +66,8 @@ internal sealed class BrokerCalls : IDisposable
                 catch (RpcException e)
                 {
                     cancellation.ThrowIfCancellationRequested();
-                    info = info with { Elapsed = _options.TimeProvider.GetElapsedTime(begin) };
-                    LogBrokerException failure = CallErrors.ToException(e, info);
+                    callInfo = callInfo with { Elapsed = _options.TimeProvider.GetElapsedTime(begin) };
+                    LogBrokerException failure = CallErrors.ToException(e, callInfo);
                     mayBeDone |= OnFailure(e, failure, rules);
                     round.Add(failure, rules.NeedsController ? AddressOfController(failure) : null);
                 }

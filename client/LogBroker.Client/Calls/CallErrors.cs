@@ -16,7 +16,7 @@ internal static class CallErrors
     /// <summary>The reason in the details, or else the closest one for the status code. None if the server was unreachable.</summary>
     public static ErrorCode ReasonOf(Google.Rpc.Status status) => ReasonOf(status, StatusDetails.InfoOf(status));
 
-    public static LogBrokerException ToException(Google.Rpc.Status status, CallInfo info, Exception? cause = null)
+    public static LogBrokerException ToException(Google.Rpc.Status status, CallInfo callInfo, Exception? cause = null)
     {
         Google.Rpc.ErrorInfo? info = StatusDetails.InfoOf(status);
         ErrorCode reason = ReasonOf(status, info);
@@ -24,45 +24,45 @@ internal static class CallErrors
         if (reason == ErrorCode.NotAuthorized && "topic".Equals(details.GetValueOrDefault("resource"), StringComparison.OrdinalIgnoreCase))
         {
             // A call for several topics was rejected because of one of them. Only that topic must fail.
-            info = info with { Topic = details.GetValueOrDefault("name") ?? info.Topic };
+            callInfo = callInfo with { Topic = details.GetValueOrDefault("name") ?? callInfo.Topic };
         }
 
         return reason switch
         {
             ErrorCode.None => new ServerUnreachableException(Lowered(status.Message), cause)
             {
-                Topic = info.Topic,
-                Partition = info.Partition,
-                Endpoint = info.Endpoint,
-                Attempts = info.Attempts,
-                Elapsed = info.Elapsed,
+                Topic = callInfo.Topic,
+                Partition = callInfo.Partition,
+                Endpoint = callInfo.Endpoint,
+                Attempts = callInfo.Attempts,
+                Elapsed = callInfo.Elapsed,
                 Details = details,
                 RetryAfter = StatusDetails.RetryDelayOf(status),
             },
             ErrorCode.OutcomeUnknown => new OutcomeUnknownException(status.Message, cause)
             {
-                Topic = info.Topic,
-                Partition = info.Partition,
-                Endpoint = info.Endpoint,
-                Attempts = info.Attempts,
-                Elapsed = info.Elapsed,
+                Topic = callInfo.Topic,
+                Partition = callInfo.Partition,
+                Endpoint = callInfo.Endpoint,
+                Attempts = callInfo.Attempts,
+                Elapsed = callInfo.Elapsed,
                 Details = details,
                 RetryAfter = StatusDetails.RetryDelayOf(status),
             },
             _ => new LogBrokerException(reason, status.Message, cause)
             {
-                Topic = info.Topic,
-                Partition = info.Partition,
-                Endpoint = info.Endpoint,
-                Attempts = info.Attempts,
-                Elapsed = info.Elapsed,
+                Topic = callInfo.Topic,
+                Partition = callInfo.Partition,
+                Endpoint = callInfo.Endpoint,
+                Attempts = callInfo.Attempts,
+                Elapsed = callInfo.Elapsed,
                 Details = details,
                 RetryAfter = StatusDetails.RetryDelayOf(status),
             },
         };
     }
 
-    public static LogBrokerException ToException(RpcException e, CallInfo info) => ToException(StatusOf(e), info, e);
+    public static LogBrokerException ToException(RpcException e, CallInfo callInfo) => ToException(StatusOf(e), callInfo, e);
 
     /// <summary>The status of a failed call, with the details if there are any.</summary>
     public static Google.Rpc.Status StatusOf(RpcException e) => IsTlsRefusal(e)

@@ -101,7 +101,7 @@ internal sealed class LeaderCalls(BrokerCalls calls)
         string server,
         Method<TRequest, TResponse> method,
         TRequest request,
-        CallInfo info,
+        CallInfo callInfo,
         TimeSpan timeout,
         CancellationToken cancellation)
     {
@@ -112,7 +112,7 @@ internal sealed class LeaderCalls(BrokerCalls calls)
         catch (RpcException e)
         {
             cancellation.ThrowIfCancellationRequested();
-            throw CallErrors.ToException(e, info);
+            throw CallErrors.ToException(e, callInfo);
         }
     }
 }

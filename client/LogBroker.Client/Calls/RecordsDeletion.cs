@@ -48,10 +48,10 @@ internal sealed class RecordsDeletion(
         {
             foreach (int[] some in group.Chunk(Limits.PartitionsPerFetchMax))
             {
-                var info = new CallInfo(group.Key, topic, null, attempt, calls.Options.TimeProvider.GetElapsedTime(begin));
+                var callInfo = new CallInfo(group.Key, topic, null, attempt, calls.Options.TimeProvider.GetElapsedTime(begin));
                 failure = group.Key is null
                     ? metadata.NoLeader(new TopicPartition(topic, some[0]))
-                    : await SendAsync(group.Key, some, info, cancellation).ConfigureAwait(false) ?? failure;
+                    : await SendAsync(group.Key, some, callInfo, cancellation).ConfigureAwait(false) ?? failure;
             }
         }
 
@@ -59,7 +59,7 @@ internal sealed class RecordsDeletion(
     }
 
     /// <exception cref="LogBrokerException">It failed permanently.</exception>
-    private async Task<LogBrokerException?> SendAsync(string server, int[] some, CallInfo info, CancellationToken cancellation)
+    private async Task<LogBrokerException?> SendAsync(string server, int[] some, CallInfo callInfo, CancellationToken cancellation)
     {
         var request = new DeleteRecordsRequest { Topic = topic, ValidateOnly = validateOnly };
         request.Partitions.Add(some.Select(p => new DeleteRecordsPartition { Partition = p, BeforeOffset = beforeOffsets[p] }));
@@ -79,7 +79,7 @@ internal sealed class RecordsDeletion(
         catch (RpcException e)
         {
             cancellation.ThrowIfCancellationRequested();
-            LogBrokerException failure = CallErrors.ToException(e, info);
+            LogBrokerException failure = CallErrors.ToException(e, callInfo);
 
             // A retry is harmless with an explicit offset, but "all existing records" may cover more the second time.
             bool isLost = failure is ServerUnreachableException ? !CallErrors.WasNeverSent(e) : failure.Reason == ErrorCode.Timeout;

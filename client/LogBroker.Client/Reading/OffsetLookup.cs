@@ -119,10 +119,10 @@ internal sealed class OffsetLookup(BrokerCalls calls, MetadataCache metadata)
         {
             foreach (int[] some in group.Chunk(Limits.PartitionsPerFetchMax))
             {
-                var info = new CallInfo(group.Key, null, null, attempt, calls.Options.TimeProvider.GetElapsedTime(begin));
+                var callInfo = new CallInfo(group.Key, null, null, attempt, calls.Options.TimeProvider.GetElapsedTime(begin));
                 failure = group.Key is null
                     ? metadata.NoLeader(requests[some[0]].Partition)
-                    : await ListOneAsync(group.Key, requests, responses, some, info, cancellation).ConfigureAwait(false) ?? failure;
+                    : await ListOneAsync(group.Key, requests, responses, some, callInfo, cancellation).ConfigureAwait(false) ?? failure;
             }
         }
 
@@ -134,7 +134,7 @@ internal sealed class OffsetLookup(BrokerCalls calls, MetadataCache metadata)
         IReadOnlyList<(TopicPartition Partition, Position Position)> requests,
         ListedOffset?[] responses,
         int[] some,
-        CallInfo info,
+        CallInfo callInfo,
         CancellationToken cancellation)
     {
         var request = new ListOffsetsRequest();
@@ -145,7 +145,7 @@ internal sealed class OffsetLookup(BrokerCalls calls, MetadataCache metadata)
             Position = PositionCoding.ToWire(requests[i].Position),
             WithAge = WithAge,
         }));
-        TimeSpan timeout = CallRules.Growing(CallRules.QueryTimeout, info.Attempts);
+        TimeSpan timeout = CallRules.Growing(CallRules.QueryTimeout, callInfo.Attempts);
         if (!calls.Servers.HasSeveral || timeout > calls.Options.RequestTimeout)
         {
             timeout = calls.Options.RequestTimeout;
@@ -155,12 +155,12 @@ internal sealed class OffsetLookup(BrokerCalls calls, MetadataCache metadata)
         {
             ListOffsetsResponse response = await calls.OnceAsync(
                 server, ServerMethods.ListOffsets, request, timeout, cancellation).ConfigureAwait(false);
-            return Take(response.Partitions, responses, some, info);
+            return Take(response.Partitions, responses, some, callInfo);
         }
         catch (RpcException e)
         {
             cancellation.ThrowIfCancellationRequested();
-            LogBrokerException failure = CallErrors.ToException(e, info);
+            LogBrokerException failure = CallErrors.ToException(e, callInfo);
             if (failure is ServerUnreachableException)
             {
                 calls.Servers.Failed(server);
@@ -175,7 +175,7 @@ internal sealed class OffsetLookup(BrokerCalls calls, MetadataCache metadata)
     }
 
     private LogBrokerException? Take(
-        RepeatedField<Protocol.V1.ListedOffset> listed, ListedOffset?[] responses, int[] some, CallInfo info)
+        RepeatedField<Protocol.V1.ListedOffset> listed, ListedOffset?[] responses, int[] some, CallInfo callInfo)
     {
         LogBrokerException? failure = null;
         for (int i = 0; i < Math.Min(some.Length, listed.Count); i++)
@@ -184,7 +184,7 @@ internal sealed class OffsetLookup(BrokerCalls calls, MetadataCache metadata)
             if (response.Error is { Code: not 0 } error)
             {
                 LogBrokerException refusal = CallErrors.ToException(
-                    error, info with { Topic = response.Topic, Partition = response.Partition });
+                    error, callInfo with { Topic = response.Topic, Partition = response.Partition });
                 metadata.TakeHint(response.Topic, response.Partition, refusal);
                 failure ??= refusal;
                 continue;

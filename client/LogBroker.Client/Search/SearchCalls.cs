@@ -64,11 +64,11 @@ internal sealed class SearchCalls
             long begin = time.GetTimestamp();
             for (int attempt = 1; !_open.IsEmpty; attempt++)
             {
-                var info = new CallInfo(Topic: _template.Topic, Attempts: attempt, Elapsed: time.GetElapsedTime(begin));
+                var callInfo = new CallInfo(Topic: _template.Topic, Attempts: attempt, Elapsed: time.GetElapsedTime(begin));
                 LogBrokerException?[] failures = await Task.WhenAll(_open.Values
                     .OrderBy(static p => p.Partition)
                     .GroupBy(p => _metadata.LeaderOf(_template.Topic, p.Partition)?.Server)
-                    .Select(some => CallAsync([.. some], info with { Endpoint = some.Key }, cancellation))).ConfigureAwait(false);
+                    .Select(some => CallAsync([.. some], callInfo with { Endpoint = some.Key }, cancellation))).ConfigureAwait(false);
                 if (_hasMoved)
                 {
                     (begin, attempt, _hasMoved) = (time.GetTimestamp(), 1, false);
@@ -92,9 +92,9 @@ internal sealed class SearchCalls
     }
 
     /// <summary>Makes one call. Returns the error, if any, that left partitions unfinished.</summary>
-    private async Task<LogBrokerException?> CallAsync(SearchPartition[] partitions, CallInfo info, CancellationToken cancellation)
+    private async Task<LogBrokerException?> CallAsync(SearchPartition[] partitions, CallInfo callInfo, CancellationToken cancellation)
     {
-        if (info.Endpoint is not { } server)
+        if (callInfo.Endpoint is not { } server)
         {
             return OnFailure(_metadata.NoLeader(new TopicPartition(_template.Topic, partitions[0].Partition)));
         }
@@ -108,7 +108,7 @@ internal sealed class SearchCalls
                 Search, request, new CallOptions(cancellationToken: cancellation));
             while (await call.ResponseStream.MoveNext(cancellation).ConfigureAwait(false))
             {
-                failure = await TakeAsync(call.ResponseStream.Current, info, cancellation).ConfigureAwait(false) ?? failure;
+                failure = await TakeAsync(call.ResponseStream.Current, callInfo, cancellation).ConfigureAwait(false) ?? failure;
             }
 
             return failure;
@@ -116,7 +116,7 @@ internal sealed class SearchCalls
         catch (RpcException e)
         {
             cancellation.ThrowIfCancellationRequested();
-            failure = e.StatusCode == StatusCode.Unimplemented ? TooOld(server, e) : CallErrors.ToException(e, info);
+            failure = e.StatusCode == StatusCode.Unimplemented ? TooOld(server, e) : CallErrors.ToException(e, callInfo);
             if (failure is ServerUnreachableException)
             {
                 _calls.Servers.Failed(server);
@@ -126,7 +126,7 @@ internal sealed class SearchCalls
         }
     }
 
-    private async ValueTask<LogBrokerException?> TakeAsync(SearchResponse response, CallInfo info, CancellationToken cancellation)
+    private async ValueTask<LogBrokerException?> TakeAsync(SearchResponse response, CallInfo callInfo, CancellationToken cancellation)
     {
         await _responses.Writer.WriteAsync(response, cancellation).ConfigureAwait(false);
         SearchPartition partition = _open[response.Partition];
@@ -146,7 +146,7 @@ internal sealed class SearchCalls
             return null;
         }
 
-        LogBrokerException refusal = CallErrors.ToException(status, info with { Partition = response.Partition });
+        LogBrokerException refusal = CallErrors.ToException(status, callInfo with { Partition = response.Partition });
         _metadata.TakeHint(_template.Topic, response.Partition, refusal);
         return OnFailure(refusal);
     }

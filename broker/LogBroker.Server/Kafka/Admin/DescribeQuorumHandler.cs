@@ -1,4 +1,3 @@
-using LogBroker.Cluster;
 using LogBroker.Kafka;
 using LogBroker.Metadata;
 using LogBroker.Protocol;

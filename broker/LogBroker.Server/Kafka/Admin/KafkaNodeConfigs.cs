@@ -1,6 +1,5 @@
 using System.Globalization;
 using LogBroker.Cluster;
-using LogBroker.Coordinators;
 using LogBroker.Metadata;
 using LogBroker.Protocol;
 using LogBroker.Replication;

@@ -1,4 +1,3 @@
-using LogBroker.Cli;
 using LogBroker.Client;
 
 namespace LogBroker.EndToEnd.Tests.Cli;

@@ -1,7 +1,6 @@
 using Grpc.Core;
 using LogBroker.Coordinators;
 using LogBroker.Protocol.V1;
-using LogBroker.Replication;
 using LogBroker.Server;
 
 namespace LogBroker.EndToEnd.Tests;

@@ -46,9 +46,9 @@ public sealed class ClusterApiTests : IAsyncLifetime
     {
         DescribeQuorumResponse response = await _listener.AskAsync<DescribeQuorumResponse>(
             KafkaApi.DescribeQuorum, 2, new DescribeQuorumRequest
-        {
-            Topics = [QuorumOf("__cluster_metadata"), QuorumOf("t")],
-        });
+            {
+                Topics = [QuorumOf("__cluster_metadata"), QuorumOf("t")],
+            });
         DescribeQuorumResponse.PartitionData metadata = response.Topics[0].Partitions[0];
         Assert.Equal((0, 1), (metadata.ErrorCode, metadata.LeaderId));
         Assert.True(metadata.HighWatermark > 0);
