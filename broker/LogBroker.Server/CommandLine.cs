@@ -52,7 +52,7 @@ internal sealed class CommandLine
             return parsed.InvokeAsync(invocation);
         }
 
-        Console.Error.WriteLine("logbrokerd: " + line.Explain(parsed) + "; see logbrokerd --help");
+        Console.Error.WriteLine($"logbrokerd: {line.Explain(parsed)}; see {ServerHelp.PathOf(parsed.CommandResult.Command)} --help");
         return Task.FromResult(ServerExit.Usage);
     }
 
@@ -112,7 +112,7 @@ internal sealed class CommandLine
         string? unknown = parsed.UnmatchedTokens.FirstOrDefault(token => token.StartsWith('-'));
         if (unknown is null)
         {
-            return parsed.Errors[0].Message.TrimEnd('.');
+            return parsed.Errors[0].Message.TrimEnd('.').ReplaceLineEndings("").Replace('\t', ' ');
         }
 
         var known = _flags.Values.SelectMany(key => (string[])[key.Flag, key.ShortFlag ?? key.Flag])

@@ -13,6 +13,10 @@ internal sealed partial class ServerHelp : SynchronousCommandLineAction
     /// <summary>Help is shown even if a required argument is missing.</summary>
     public override bool ClearsParseErrors => true;
 
+    /// <summary>Returns the words that select a command, such as <c>logbrokerd config list</c>.</summary>
+    public static string PathOf(Command command) =>
+        command.Parents.FirstOrDefault() is Command parent ? $"{PathOf(parent)} {command.Name}" : "logbrokerd";
+
     public override int Invoke(ParseResult parseResult)
     {
         TextWriter output = parseResult.InvocationConfiguration.Output;
@@ -38,9 +42,6 @@ internal sealed partial class ServerHelp : SynchronousCommandLineAction
         PathOf(command)
         + (command.Subcommands.Count == 0 ? "" : command.Action is null ? " COMMAND" : " [COMMAND]")
         + string.Concat(command.Arguments.Select(argument => argument.HasDefaultValue ? $" [{argument.Name}]" : $" {argument.Name}"));
-
-    private static string PathOf(Command command) =>
-        command.Parents.FirstOrDefault() is Command parent ? $"{PathOf(parent)} {command.Name}" : "logbrokerd";
 
     private static string? Describe(Argument argument)
     {

@@ -159,6 +159,16 @@ public sealed class ConfigurationTests
         Assert.Equal(2, (await ServerProcess.RunAsync(["serve"])).ExitCode);
     }
 
+    [Theory]
+    [InlineData("config", "; see logbrokerd config --help")]
+    [InlineData("probe redy", "'safe-to-stop'; see logbrokerd probe --help")]
+    public async Task A_usage_error_is_one_line_that_points_to_the_help_of_its_command(string arguments, string end)
+    {
+        var result = await ServerProcess.RunAsync(arguments.Split(' '));
+        Assert.Equal(2, result.ExitCode);
+        Assert.EndsWith(end, Assert.Single(result.Error.Split('\n')), StringComparison.Ordinal);
+    }
+
     [Fact]
     public async Task Help_and_version_go_to_stdout()
     {
