@@ -8,7 +8,7 @@ groups:
         labels:
           severity: critical
         annotations:
-          summary: "{{ $labels.instance }} does not answer Prometheus."
+          summary: "{{ $labels.instance }} does not respond to Prometheus."
           description: >-
             Start the node; the last line of its log says why it ended. After exit code 74, check the disk first. If it runs, check the
             network and the credentials of the scrape.
@@ -19,7 +19,7 @@ groups:
         labels:
           severity: critical
         annotations:
-          summary: "No node of {{ $labels.job }} leads the metadata."
+          summary: "The cluster {{ $labels.job }} has no controller."
           description: >-
             Topics cannot be created or changed. Run "logbroker cluster health" and start the missing nodes: a majority must be up.
 
@@ -50,7 +50,7 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: "Node {{ $labels.peer }} of {{ $labels.job }} is not heard by another node."
+          summary: "Node {{ $labels.peer }} of {{ $labels.job }} is unreachable from another node."
           description: >-
             Start it if it is down. Else read events 1055 to 1057 in the logs of the others: they name the address, certificate or secret
             that is wrong.
@@ -81,7 +81,7 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: "{{ $labels.instance }} ignored messages of another node that cannot be right."
+          summary: "{{ $labels.instance }} ignored messages of another node that violate the protocol."
           description: >-
             Events 3025 and 3028 in its log name that node. Check its version, and whether its data directory was replaced by a copy.
 
@@ -102,7 +102,7 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} found damaged records on its disk."
           description: >-
-            A node of a cluster copies them anew by itself. Check the disk (dmesg, SMART), and replace it if this comes again.
+            A node of a cluster copies them again automatically. Check the disk (dmesg, SMART), and replace it if this comes again.
 
       - alert: LogBrokerDiskFull
         expr: logbroker_disk_full > 0
@@ -154,7 +154,7 @@ groups:
         annotations:
           summary: "Records on {{ $labels.instance }} have waited for compaction for more than six hours."
           description: >-
-            Raise Storage:CleanerBytesPerSecond or Storage:CleanerMemory. Event 3063 in the log means that compaction lacks room on the
+            Raise Storage:CleanerBytesPerSecond or Storage:CleanerMemory. Event 3063 in the log means that compaction lacks space on the
             disk.
 
       - alert: LogBrokerProducersRefused
@@ -176,7 +176,7 @@ groups:
         annotations:
           summary: "Group {{ $labels.group }} is more than five minutes behind."
           description: >-
-            "logbroker group describe {{ $labels.group }}" shows the partitions and who holds them. Mend the member that is stuck, or add
+            "logbroker group describe {{ $labels.group }}" shows the partitions and who holds them. Fix the member that is stuck, or add
             members.
 
       - alert: LogBrokerGroupAbandoned
@@ -199,7 +199,7 @@ groups:
         annotations:
           summary: "The lag of group {{ $labels.group }} is not known."
           description: >-
-            A leader of its partitions does not answer, or its topics do not exist. Run "logbroker cluster health" and "logbroker group
+            A leader of its partitions does not respond, or its topics do not exist. Run "logbroker cluster health" and "logbroker group
             describe {{ $labels.group }}".
 
       - alert: LogBrokerGroupRebalancing
@@ -218,6 +218,6 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: "The certificate of {{ $labels.instance }} or of its authority expires within two weeks."
+          summary: "The certificate of {{ $labels.instance }} or of its CA expires within two weeks."
           description: >-
             Put new files in place of the old ones, as docs/operations/security.md says. The node takes them without a restart.

@@ -200,7 +200,9 @@ internal sealed class ClusterFeatures(LocalNode self, PeerRouter peers, ClusterV
         ClusterFeature.Access => "users, ACLs and quotas",
         ClusterFeature.Membership => "changes of nodes and replicas",
         ClusterFeature.TopicSettings => "such topic settings",
-        _ => "members of Kafka's classic group protocol",
+        ClusterFeature.ClassicGroups => "members of Kafka's classic group protocol",
+        ClusterFeature.Recovery => "recoveries from a lost majority",
+        _ => $"requests that use {ClusterFeatureName.Of(feature)}",
     };
 
     /// <summary>Caches the features that all nodes support, for one snapshot of the registrations.</summary>

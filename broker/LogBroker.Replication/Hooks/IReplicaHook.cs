@@ -23,7 +23,7 @@ internal interface IReplicaHook
     /// </summary>
     void BeforeTruncate(Offset end) { }
 
-    /// <summary>Called once they are removed.</summary>
+    /// <summary>Called once they are removed. Not called if that fails: the replica is then damaged, and is reopened.</summary>
     void AfterTruncate(Offset end) { }
 
     /// <summary>Called when the replica has published another leader state.</summary>

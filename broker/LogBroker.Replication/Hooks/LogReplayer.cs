@@ -43,9 +43,14 @@ internal static class LogReplayer
         {
             Offset reached = applied;
             Result<int> bytes = Step(log, applied, limit, (batches, from, next) => apply(batches, from, reached = next));
-            if (!bytes.IsOk || bytes.Value == 0)
+            if (!bytes.IsOk || Offset.Max(applied, log.Bounds.LogStart) >= limit)
             {
                 return bytes.Error;
+            }
+
+            if (bytes.Value == 0)
+            {
+                return new BrokerError(ErrorCode.ShuttingDown, $"the log was closed at offset {applied}, before offset {limit} was read");
             }
 
             applied = reached;

@@ -299,7 +299,7 @@ internal sealed class ReplicaProducers(ReplicaContext replica)
 
     private BrokerError? Replay(Offset at, Offset end, long nowMs)
     {
-        BrokerError? error = LogReplayer.Run(replica.Log, ref at, end, (batches, _, _) =>
+        return LogReplayer.Run(replica.Log, ref at, end, (batches, _, _) =>
         {
             for (ReadOnlySpan<byte> rest = batches.Span; !rest.IsEmpty;)
             {
@@ -316,7 +316,5 @@ internal sealed class ReplicaProducers(ReplicaContext replica)
             _table.Commit(int.MaxValue);
             return null;
         });
-        Invariant.Require(error is not null || at >= end);
-        return error;
     }
 }

@@ -15,7 +15,7 @@ tests:
         exp_alerts:
           - exp_labels: { severity: critical, job: "logbroker", instance: "host1:7080" }
             exp_annotations:
-              summary: "host1:7080 does not answer Prometheus."
+              summary: "host1:7080 does not respond to Prometheus."
               description: >-
                 Start the node; the last line of its log says why it ended. After exit code 74, check the disk first. If it runs, check the
                 network and the credentials of the scrape.
@@ -33,7 +33,7 @@ tests:
         exp_alerts:
           - exp_labels: { severity: critical, job: "logbroker" }
             exp_annotations:
-              summary: "No node of logbroker leads the metadata."
+              summary: "The cluster logbroker has no controller."
               description: >-
                 Topics cannot be created or changed. Run "logbroker cluster health" and start the missing nodes: a majority must be up.
 
@@ -79,7 +79,7 @@ tests:
         exp_alerts:
           - exp_labels: { severity: warning, job: "logbroker", peer: "2" }
             exp_annotations:
-              summary: "Node 2 of logbroker is not heard by another node."
+              summary: "Node 2 of logbroker is unreachable from another node."
               description: >-
                 Start it if it is down. Else read events 1055 to 1057 in the logs of the others: they name the address, certificate or secret
                 that is wrong.
@@ -129,7 +129,7 @@ tests:
         exp_alerts:
           - exp_labels: { severity: warning, job: "logbroker", instance: "host1:7080" }
             exp_annotations:
-              summary: "host1:7080 ignored messages of another node that cannot be right."
+              summary: "host1:7080 ignored messages of another node that violate the protocol."
               description: >-
                 Events 3025 and 3028 in its log name that node. Check its version, and whether its data directory was replaced by a copy.
 
@@ -161,7 +161,7 @@ tests:
             exp_annotations:
               summary: "host1:7080 found damaged records on its disk."
               description: >-
-                A node of a cluster copies them anew by itself. Check the disk (dmesg, SMART), and replace it if this comes again.
+                A node of a cluster copies them again automatically. Check the disk (dmesg, SMART), and replace it if this comes again.
 
   - name: DiskFull
     interval: 1m
@@ -241,7 +241,7 @@ tests:
             exp_annotations:
               summary: "Records on host1:7080 have waited for compaction for more than six hours."
               description: >-
-                Raise Storage:CleanerBytesPerSecond or Storage:CleanerMemory. Event 3063 in the log means that compaction lacks room on the
+                Raise Storage:CleanerBytesPerSecond or Storage:CleanerMemory. Event 3063 in the log means that compaction lacks space on the
                 disk.
 
   - name: ProducersRefused
@@ -274,7 +274,7 @@ tests:
             exp_annotations:
               summary: "Group billing is more than five minutes behind."
               description: >-
-                "logbroker group describe billing" shows the partitions and who holds them. Mend the member that is stuck, or add members.
+                "logbroker group describe billing" shows the partitions and who holds them. Fix the member that is stuck, or add members.
 
   - name: GroupAbandoned
     interval: 1m
@@ -308,7 +308,7 @@ tests:
             exp_annotations:
               summary: "The lag of group billing is not known."
               description: >-
-                A leader of its partitions does not answer, or its topics do not exist. Run "logbroker cluster health" and "logbroker group
+                A leader of its partitions does not respond, or its topics do not exist. Run "logbroker cluster health" and "logbroker group
                 describe billing".
 
   - name: GroupRebalancing
@@ -337,6 +337,6 @@ tests:
         exp_alerts:
           - exp_labels: { severity: warning, job: "logbroker", instance: "host1:7080" }
             exp_annotations:
-              summary: "The certificate of host1:7080 or of its authority expires within two weeks."
+              summary: "The certificate of host1:7080 or of its CA expires within two weeks."
               description: >-
                 Put new files in place of the old ones, as docs/operations/security.md says. The node takes them without a restart.
