@@ -151,7 +151,7 @@ public sealed class DevClusterTests : IDisposable
         CliRun up = await CliRun.With(
             ["dev", "up", "-n", "1", "--server-path", program, "--dir", _directory.Path], nodePatience: TimeSpan.FromSeconds(1));
         Assert.Equal(1, up.ExitCode);
-        Assert.Contains("node 1 ended", up.Error);
+        Assert.Contains("node 1 exited", up.Error);
         Assert.Contains("the moon is full", up.Error);
         (await Dev("down", "--wipe")).MustSucceed();
     }

@@ -63,7 +63,7 @@ public sealed class AccessCommandTests
     [InlineData("acl delete -y", "--all")]
     [InlineData("acl delete -y -t ", "--topic is empty")]
     [InlineData("quota set user= max_connections=1", "has no name")]
-    [InlineData("quota set max_connections=1", "nobody")]
+    [InlineData("quota set max_connections=1", "no entity is named")]
     [InlineData("quota set user=u max_connections=NaN", "not a number")]
     [InlineData("quota delete user=u speed", "is not one of")]
     public async Task BadInputIsRefusedWithoutABroker(string line, string words)
