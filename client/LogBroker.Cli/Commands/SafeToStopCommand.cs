@@ -69,8 +69,10 @@ internal static class SafeToStopCommand
 
         var targets = (await ListMovesAsync(context, view, ct)).Where(move => !move.HasEnded)
             .ToLookup(move => (move.Topic, move.Partition), move => move.ToNodeIds);
-        HashSet<int> running =
-            [.. view.Nodes.Where(n => n.Presence is not (NodePresence.Silent or NodePresence.Admitted)).Select(n => n.NodeId)];
+
+        // A node that does not respond to this client counts as down as soon as one peer misses it: the others may notice later.
+        HashSet<int> running = [.. view.Nodes
+            .Where(n => n.Status is not null || n is { Presence: NodePresence.Unreachable, UnheardBy.Count: 0 }).Select(n => n.NodeId)];
         var risks =
             from partition in view.Partitions
             let inSync = partition.Progress.Count == 0 ? null : partition.Progress.Where(p => p.IsInSync).Select(p => p.NodeId).ToArray()
