@@ -41,7 +41,7 @@ public sealed class ArchiveTests(PackagesFixture packages)
         await broker.StopAsync();
         Command stopped = await ProbeAsync();
         Assert.Equal(1, stopped.ExitCode);
-        Assert.Contains($"no answer from http://{broker.Ready.Http}/healthz/ready", stopped.Error, StringComparison.Ordinal);
+        Assert.Contains($"no response from http://{broker.Ready.Http}/healthz/ready", stopped.Error, StringComparison.Ordinal);
     }
 
     [HeavyFact]
