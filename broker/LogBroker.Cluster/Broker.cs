@@ -63,7 +63,7 @@ public sealed class Broker : IBroker, IAsyncDisposable
         Access = new AccessCommands(cluster, controller, _features);
         _leaderships = new Leaderships(self, peers, cluster, controller, watches);
         var loads = new LeaderLoads(self, peers, cluster, watches);
-        var endings = new MoveCompletions(self, peers, threads, cluster, controller);
+        var completed = new MoveCompletions(self, peers, threads, cluster, controller);
         Moves = new BrokerMoves(self, peers, cluster, controller, _features, loads, new MoveReports(self, peers, cluster, loads, watches));
 
         // Client requests.
@@ -79,10 +79,10 @@ public sealed class Broker : IBroker, IAsyncDisposable
         var groupLags = new GroupLags(self, peers, metrics, threads, cluster, coordinators);
         var calls = new NodeCalls(self, peers, _changes);
         NodeCalls = calls;
-        _messages = new NodeMessages(threads, _changes, membership, _features, offsetsTopic, groupLags, calls, loads, endings, recovery);
+        _messages = new NodeMessages(threads, _changes, membership, _features, offsetsTopic, groupLags, calls, loads, completed, recovery);
         _gauges = new NodeGauges(self, logs, peers, metrics, env.Budget, threads, cluster, _describer, _reader, groupLags);
         var replicas = new ReplicaTicks(self, logs, peers, threads, _changes, cluster, hosting, renewal);
-        var moves = new MoveTicks(self, peers, threads, _changes, cluster, hosting, endings);
+        var moves = new MoveTicks(self, peers, threads, _changes, cluster, hosting, completed);
         var balance = new AutoBalance(self, threads, cluster, new ClusterSurvey(self, peers, cluster, loads), Moves);
         _ticks = new NodeTicks(
             self, peers, _changes, membership, recovery, _features, renewal, watches, _leaderships, moves, balance, replicas,
@@ -186,7 +186,7 @@ public sealed class Broker : IBroker, IAsyncDisposable
         }
 
         bool isRecovering = _env.Peers.Nodes?.Recovery.Request is not null; // it opens its replicas when that is done
-        if (isMember && !isRecovering && await _metadata.Begin(progress, cancellation) is { } error)
+        if (isMember && !isRecovering && await _metadata.Start(progress, cancellation) is { } error)
         {
             return error;
         }
@@ -255,7 +255,7 @@ public sealed class Broker : IBroker, IAsyncDisposable
     public Result<TopicDescription> DescribeTopic(string topic) => _topics.Describe(topic);
 
     /// <inheritdoc/>
-    public TopicPlaces? Locate(string topic) => _describer.Locator.Locate(topic);
+    public TopicLocations? Locate(string topic) => _describer.Locator.Locate(topic);
 
     /// <inheritdoc/>
     public ClusterDescription DescribeCluster() => _describer.Describe();

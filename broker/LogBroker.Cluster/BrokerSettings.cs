@@ -12,7 +12,7 @@ public sealed record BrokerSettings : NodeSettings
     /// <summary>This node's id, written into a new data directory and checked against an existing one.</summary>
     public NodeId NodeId { get; init; } = new(1);
 
-    /// <summary>The cluster, when it is known; a new data directory gets this one, or a new one.</summary>
+    /// <summary>The cluster id, if known. Without it, a new data directory gets a new id.</summary>
     public ClusterId? ClusterId { get; init; }
 
     /// <summary>Free disk space in bytes that producers may not use; null for the default of <see cref="DiskSpaceGuard"/>.</summary>

@@ -111,9 +111,9 @@ internal sealed class BrokerStart
         }
 
         IStateStore state = deps.State ?? ownedState!;
-        if (Attach(deps, directory, state, log, out bool isNewDisk, out KnownNodes? nodes) is { } refusal)
+        if (Attach(deps, directory, state, log, out bool isNewDisk, out KnownNodes? nodes) is { } failure)
         {
-            return refusal;
+            return failure;
         }
 
         StorageMetrics storageMetrics = Own(new StorageMetrics());
@@ -135,11 +135,11 @@ internal sealed class BrokerStart
         IBrokerThreads threads = isPumped
             ? new PumpedThreads(logs, isOneOfSeveral: settings.Cluster is not null)
             : new BrokerThreads(logs, settings.PartitionLoops);
-        _owned.Push(new EndOfThreads(threads));
+        _owned.Push(new ThreadStopper(threads));
         DirectoryId disk = directory.Meta.DirectoryId;
         var self = new LocalNode(deps.Time) { Settings = settings, Id = directory.Meta.NodeId, Directory = disk, Disk = disk, Log = log };
         var cluster = new ClusterView();
-        PeerRouter peers = PeersOf(deps, directory, state, threads.HardStates, isNewDisk, nodes);
+        PeerRouter peers = CreatePeers(deps, directory, state, threads.HardStates, isNewDisk, nodes);
         var env = new ReplicaEnvironment(self, logs, threads, peers, metrics)
         {
             ClientAddressOf = cluster.ClientAddressOf,
@@ -180,12 +180,12 @@ internal sealed class BrokerStart
             return null;
         }
 
-        if (MembersKeeper.Load(deps.Disk, directory, log, out ClusterMembers? members) is { } refusal)
+        if (MembersKeeper.Load(deps.Disk, directory, log, out ClusterMembers? members) is { } failure)
         {
-            return refusal;
+            return failure;
         }
 
-        if (RestoredCluster.TakeSignal(deps.Disk, directory, state, ref members))
+        if (RestoredCluster.RestoreIfSignaled(deps.Disk, directory, state, ref members))
         {
             BrokerLog.Restored(log);
         }
@@ -201,7 +201,7 @@ internal sealed class BrokerStart
         return recovery.Error;
     }
 
-    private static PeerRouter PeersOf(
+    private static PeerRouter CreatePeers(
         BrokerDependencies deps, DataDirectory directory, IStateStore state, HardStateQueue store, bool isNewDisk, KnownNodes? nodes)
     {
         var boot = new BootId(deps.Settings.NewId());
@@ -217,7 +217,7 @@ internal sealed class BrokerStart
         return owned;
     }
 
-    private sealed class EndOfThreads(IBrokerThreads threads) : IDisposable
+    private sealed class ThreadStopper(IBrokerThreads threads) : IDisposable
     {
         public void Dispose()
         {

@@ -23,7 +23,7 @@ public interface IBroker
     /// <summary>This node's own health; cheap to read.</summary>
     BrokerHealth Health { get; }
 
-    /// <summary>As <see cref="Nodes"/>, with the members that this node cannot reach.</summary>
+    /// <summary>Like <see cref="Nodes"/>, but includes unreachable members.</summary>
     IReadOnlyList<BrokerNode> AllNodes { get; }
 
     /// <summary>Topics and their partitions as of the last applied metadata record; immutable, cheap to read.</summary>
@@ -83,7 +83,7 @@ public interface IBroker
     Result<TopicDescription> DescribeTopic(string topic);
 
     /// <summary>Returns the current leaders and replicas of a topic's partitions, or null for an unknown topic; cheap.</summary>
-    TopicPlaces? Locate(string topic);
+    TopicLocations? Locate(string topic);
 
     /// <summary>Counts and health of this node.</summary>
     BrokerStatus Status { get; }

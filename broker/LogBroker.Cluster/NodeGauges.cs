@@ -37,18 +37,18 @@ internal sealed class NodeGauges(
             () => cluster.Hosted.Replicas.Sum(r => (long)r.ProducersRemembered));
         Gauge(
             "logbroker_cleaner_max_dirty_percent", null, "Largest part of a log's closed segments that waits for compaction, in percent.",
-            () => Dirts().Select(d => (long)(d.Ratio * 100)).DefaultIfEmpty(0).Max());
+            () => DirtyParts().Select(d => (long)(d.Ratio * 100)).DefaultIfEmpty(0).Max());
         Gauge(
             "logbroker_cleaner_lag_seconds", "s", "Age of the oldest record that waits for a compaction that is due.",
-            () => Dirts().Where(d => d.IsDue).Select(d => Math.Max(0, self.WallClockMs - d.OldestMs) / 1000).DefaultIfEmpty(0).Max());
-        GaugeOfEach("logbroker_topic_partition_start_offset", null, "First offset kept.", r => r.Log.Bounds.LogStart.Value);
-        GaugeOfEach("logbroker_topic_partition_high_watermark", null, "End of committed records.", r => r.Log.Bounds.HighWatermark.Value);
-        GaugeOfEach("logbroker_topic_partition_log_end_offset", null, "End of the log.", r => r.Log.Bounds.End.Value);
-        GaugeOfEach("logbroker_topic_partition_bytes", "By", "Bytes of the log.", r => r.Log.SizeBytes);
-        GaugeOfEach("logbroker_topic_partition_leader", null, "Node id of the leader, 0 for none.", r => r.View.Leader.Value);
+            () => DirtyParts().Where(d => d.IsDue).Select(d => Math.Max(0, self.WallClockMs - d.OldestMs) / 1000).DefaultIfEmpty(0).Max());
+        ReplicaGauge("logbroker_topic_partition_start_offset", null, "First offset kept.", r => r.Log.Bounds.LogStart.Value);
+        ReplicaGauge("logbroker_topic_partition_high_watermark", null, "End of committed records.", r => r.Log.Bounds.HighWatermark.Value);
+        ReplicaGauge("logbroker_topic_partition_log_end_offset", null, "End of the log.", r => r.Log.Bounds.End.Value);
+        ReplicaGauge("logbroker_topic_partition_bytes", "By", "Bytes of the log.", r => r.Log.SizeBytes);
+        ReplicaGauge("logbroker_topic_partition_leader", null, "Node id of the leader, 0 for none.", r => r.View.Leader.Value);
         metrics.Meter.CreateObservableGauge(
             "logbroker_table_entries", TableEntries, null, "Keys in this node's materialized tables of a topic.");
-        GaugeOfEach(
+        ReplicaGauge(
             "logbroker_topic_partition_in_sync_replicas", null, "Voters in sync, of partitions led here.",
             r => self.IsAlone ? (r.View.Leader == self.Id ? 1 : 0) : r.Progress.Count(p => p.IsInSync));
         metrics.Meter.CreateObservableCounter(
@@ -61,22 +61,22 @@ internal sealed class NodeGauges(
 
     private void ObservePeers()
     {
-        GaugeOfPeers(
+        PeerGauge(
             "logbroker_peer_heard", null, "1 while the peer is reachable in both directions.", n => peers.IsReachable(n) ? 1 : 0);
-        GaugeOfPeers(
+        PeerGauge(
             "logbroker_replication_lag_records", null, "Records of partitions led here that the peer has not reported as durable.",
             n => Lags(n).Sum(l => l.LagRecords));
-        GaugeOfPeers(
+        PeerGauge(
             "logbroker_replication_lag_seconds", "s", "Longest time for which the peer has missed records of a partition led here.",
             n => Lags(n).Select(l => l.LagMs).DefaultIfEmpty(0).Max() / 1000);
     }
 
-    private IEnumerable<LogDirt> Dirts() => cluster.Hosted.Replicas.Select(r => ReplicaCompaction.Of(r).Dirt);
+    private IEnumerable<DirtyStats> DirtyParts() => cluster.Hosted.Replicas.Select(r => ReplicaCompaction.Of(r).Dirt);
 
     private IEnumerable<ReplicaProgress> Lags(NodeId node) =>
         peers.All().SelectMany(r => r.Progress).Where(p => p.Node == node);
 
-    private void GaugeOfPeers(string name, string? unit, string description, Func<NodeId, long> value)
+    private void PeerGauge(string name, string? unit, string description, Func<NodeId, long> value)
     {
         metrics.Meter.CreateObservableGauge(
             name,
@@ -89,8 +89,8 @@ internal sealed class NodeGauges(
     private void Gauge(string name, string? unit, string description, Func<long> value) =>
         metrics.Meter.CreateObservableGauge(name, value, unit, description);
 
-    private void GaugeOfEach(string name, string? unit, string description, Func<PartitionReplica, long> value) =>
-        metrics.Meter.CreateObservableGauge(name, () => Each(value), unit, description);
+    private void ReplicaGauge(string name, string? unit, string description, Func<PartitionReplica, long> value) =>
+        metrics.Meter.CreateObservableGauge(name, () => MeasureReplicas(value), unit, description);
 
     private IEnumerable<Measurement<long>> TableEntries() => cluster.Hosted.Replicas
         .Where(r => ReplicaTable.Of(r).ViewIfUsed is not null)
@@ -98,7 +98,7 @@ internal sealed class NodeGauges(
         .Select(t => new Measurement<long>(
             t.Sum(r => ReplicaTable.Of(r).ViewIfUsed?.Entries ?? 0), new KeyValuePair<string, object?>("topic", t.Key)));
 
-    private IEnumerable<Measurement<long>> Each(Func<PartitionReplica, long> value) =>
+    private IEnumerable<Measurement<long>> MeasureReplicas(Func<PartitionReplica, long> value) =>
         cluster.Hosted.Replicas.Select(r => new Measurement<long>(
             value(r),
             new KeyValuePair<string, object?>("topic", r.Topic.Name),

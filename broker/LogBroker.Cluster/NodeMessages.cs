@@ -10,7 +10,7 @@ internal sealed class NodeMessages(
     GroupLags lags,
     NodeCalls calls,
     LeaderLoads loads,
-    MoveCompletions endings,
+    MoveCompletions completions,
     SurvivorRecovery recovery) : INodeMessages
 {
     public void LinkUp(PeerIdentity peer)
@@ -34,34 +34,34 @@ internal sealed class NodeMessages(
                 threads.Start(() => offsetsTopic.Create(CancellationToken.None)); // no response: the sender watches the metadata
                 break;
             case RecoveryReported reported:
-                recovery.Take(from.Node, reported.Report);
+                recovery.Receive(from.Node, reported.Report);
                 break;
             case RecoveryDecided decided:
-                recovery.Take(decided.Decision);
+                recovery.Receive(decided.Decision);
                 break;
-            case FeatureRequest requested:
-                threads.Start(() => features.Commit(requested.Feature, CancellationToken.None)); // as above
+            case FeatureRequest request:
+                threads.Start(() => features.Commit(request.Feature, CancellationToken.None)); // as above
                 break;
-            case PartitionEndsQuery requested:
-                lags.OnEndsRequest(from.Node, requested);
+            case PartitionEndsQuery request:
+                lags.OnEndsRequest(from.Node, request);
                 break;
-            case PartitionEndsReport told:
-                lags.OnEndsResponse(from.Node, told);
+            case PartitionEndsReport report:
+                lags.OnEndsResponse(from.Node, report);
                 break;
-            case ForwardedRequest requested:
-                calls.Take(from.Node, requested);
+            case ForwardedRequest request:
+                calls.Handle(from.Node, request);
                 break;
             case ForwardedResponse completed:
-                calls.Take(completed);
+                calls.Handle(completed);
                 break;
-            case LoadsQuery requested:
-                loads.Respond(from.Node, requested);
+            case LoadsQuery request:
+                loads.Respond(from.Node, request);
                 break;
-            case LoadsReport told:
-                loads.OnResponse(from.Node, told);
+            case LoadsReport report:
+                loads.OnResponse(from.Node, report);
                 break;
-            case VotersReport told:
-                endings.Take(told.Outcomes);
+            case VotersReport report:
+                completions.OnReported(report.Outcomes);
                 break;
             default:
                 membership.Received(from, message);

@@ -19,7 +19,7 @@ internal sealed class ReplicaTicks(
 
     private readonly AwakeReplicas _awake = new();
     private PartitionReplica[]? _all;
-    private IReadOnlyList<NodeId>? _heard;
+    private IReadOnlyList<NodeId>? _reachable;
     private long _ticks;
     private Task _unmapping = Task.CompletedTask;
     private long _maintainedMs;
@@ -29,17 +29,17 @@ internal sealed class ReplicaTicks(
     {
         _ticks++;
         PartitionReplica[] all = peers.All();
-        IReadOnlyList<NodeId>? heard = peers.Liveness?.ReachablePeers;
-        bool areOthersHeard = !ReferenceEquals(heard, _heard);
-        if (areOthersHeard || !ReferenceEquals(all, _all))
+        IReadOnlyList<NodeId>? reachable = peers.Liveness?.ReachablePeers;
+        bool peersChanged = !ReferenceEquals(reachable, _reachable);
+        if (peersChanged || !ReferenceEquals(all, _all))
         {
-            (_all, _heard) = (all, heard);
+            (_all, _reachable) = (all, reachable);
             _awake.Wake(all);
         }
 
-        bool maySpeak = peers.MayParticipate;
-        _awake.Visit(replica => Tick(replica, maySpeak, areOthersHeard));
-        if (maySpeak && !self.IsAlone && _ticks % SweepTicks == 0)
+        bool maySend = peers.MayParticipate;
+        _awake.Visit(replica => Tick(replica, maySend, peersChanged));
+        if (maySend && !self.IsAlone && _ticks % SweepTicks == 0)
         {
             Sweep(all);
         }
@@ -83,10 +83,10 @@ internal sealed class ReplicaTicks(
     }
 
     /// <summary>Returns false if the replica needs no further ticks until it is polled or the set of reachable nodes changes.</summary>
-    private bool Tick(PartitionReplica replica, bool maySpeak, bool areOthersHeard)
+    private bool Tick(PartitionReplica replica, bool maySend, bool peersChanged)
     {
         ReplicaView view = replica.View;
-        bool isTickDue = maySpeak && (self.IsAlone ? !view.Serves : NeedsTick(replica, view) || (areOthersHeard && replica.IsMoving));
+        bool isTickDue = maySend && (self.IsAlone ? !view.Serves : NeedsTick(replica, view) || (peersChanged && replica.IsMoving));
         bool hasPending = replica.HasPending;
         if (isTickDue)
         {
@@ -98,12 +98,12 @@ internal sealed class ReplicaTicks(
         }
 
         bool isProgressDue = !self.IsAlone && view.Leader == self.Id && replica.IsProgressDue;
-        if (maySpeak && !self.IsAlone && !HealIfDamaged(replica) && isProgressDue && (_ticks + replica.Number) % ProgressTicks == 0)
+        if (maySend && !self.IsAlone && !HealIfDamaged(replica) && isProgressDue && (_ticks + replica.Number) % ProgressTicks == 0)
         {
             replica.UpdateProgress();
         }
 
-        return isTickDue || hasPending || isProgressDue || !maySpeak;
+        return isTickDue || hasPending || isProgressDue || !maySend;
     }
 
     private bool NeedsTick(PartitionReplica replica, ReplicaView view) => replica.NeedsTick

@@ -20,14 +20,14 @@ internal sealed class Ballot(NodeId self, VoterLists lists, bool mayRollBack)
     public VoterLists? Plan { get; init; }
 
     /// <summary>R32: the candidate and a majority of each voter set agree. A plan for the old set needs only that set (R34).</summary>
-    public bool IsWon => HasBothLists || (IsWonByOldList && IsPlanTheOldList);
+    public bool IsWon => HasBothMajorities || (IsWonByOldSet && IsPlanTheOldSet);
 
     /// <summary>R34: the candidate may lead with the old voter set alone.</summary>
-    public bool IsWonByOldList => mayRollBack && HasMajorityOf(lists.Voters);
+    public bool IsWonByOldSet => mayRollBack && HasMajorityOf(lists.Voters);
 
-    private bool HasBothLists => HasMajorityOf(lists.Voters) && (!lists.IsJoint || HasMajorityOf(lists.Next));
+    private bool HasBothMajorities => HasMajorityOf(lists.Voters) && (!lists.IsJoint || HasMajorityOf(lists.Next));
 
-    private bool IsPlanTheOldList => Plan is { } plan && VoterSets.AreSame(plan.Voters, lists.Voters);
+    private bool IsPlanTheOldSet => Plan is { } plan && VoterSets.AreSame(plan.Voters, lists.Voters);
 
     /// <summary>Records a vote. A vote from a non-voter does not count.</summary>
     public void Grant(NodeId voter)

@@ -9,7 +9,7 @@ internal sealed class ElectionTimer
     private readonly int _ticksMin;
     private readonly int _ticksMax;
     private ulong _state;
-    private int _left;
+    private int _ticksLeft;
 
     public ElectionTimer(ulong seed, int ticksMin, int ticksMax)
     {
@@ -21,29 +21,29 @@ internal sealed class ElectionTimer
     }
 
     /// <summary>True while it counts. A stopped timer draws a new timeout at its next tick.</summary>
-    public bool IsRunning => _left > 0;
+    public bool IsRunning => _ticksLeft > 0;
 
     /// <summary>Stops counting, because the leader is reachable.</summary>
-    public void Stop() => _left = 0;
+    public void Stop() => _ticksLeft = 0;
 
     /// <summary>Begins a new random timeout.</summary>
-    public void Restart() => _left = _ticksMin + (int)(Next() % (ulong)(_ticksMax - _ticksMin + 1));
+    public void Restart() => _ticksLeft = _ticksMin + (int)(Next() % (ulong)(_ticksMax - _ticksMin + 1));
 
     /// <summary>Expires after this many ticks: 1 or more.</summary>
-    public void Set(int ticks) => _left = ticks;
+    public void Set(int ticks) => _ticksLeft = ticks;
 
     /// <summary>Expires after this many ticks, or earlier if it would anyway.</summary>
-    public void Shorten(int ticks) => _left = _left == 0 ? ticks : Math.Min(_left, ticks);
+    public void Shorten(int ticks) => _ticksLeft = _ticksLeft == 0 ? ticks : Math.Min(_ticksLeft, ticks);
 
     /// <summary>Counts a tick; true when the timer expires.</summary>
     public bool Tick()
     {
-        if (_left == 0)
+        if (_ticksLeft == 0)
         {
             Restart();
         }
 
-        return --_left == 0;
+        return --_ticksLeft == 0;
     }
 
     private ulong Next()

@@ -4,52 +4,52 @@ namespace LogBroker.Raft;
 
 /// <summary>
 /// The ordered index of a log's epoch markers. A record's epoch is that of the last marker that starts at or before it. The first marker is
-/// the one that the files begin with: the restated marker (R9), or (0, 0) if they begin at offset 0. Owned by one <see cref="RaftCore"/>;
+/// the one that the files begin with: the repeated marker (R9), or (0, 0) if they begin at offset 0. Owned by one <see cref="RaftCore"/>;
 /// not thread-safe.
 /// </summary>
 public sealed class EpochTable
 {
-    private readonly List<EpochRow> _rows;
+    private readonly List<EpochRow> _markers;
 
     /// <summary>Creates a table from markers: at least one, epochs ascending, starts never decreasing.</summary>
-    public EpochTable(IReadOnlyList<EpochRow> rows)
+    public EpochTable(IReadOnlyList<EpochRow> markers)
     {
-        Invariant.Require(rows.Count > 0);
-        _rows = [rows[0]];
-        for (int i = 1; i < rows.Count; i++)
+        Invariant.Require(markers.Count > 0);
+        _markers = [markers[0]];
+        for (int i = 1; i < markers.Count; i++)
         {
-            Append(rows[i]);
+            Append(markers[i]);
         }
     }
 
     /// <summary>All epoch markers.</summary>
-    public IReadOnlyList<EpochRow> Rows => _rows;
+    public IReadOnlyList<EpochRow> Markers => _markers;
 
     /// <summary>The marker that the files begin with.</summary>
-    public EpochRow First => _rows[0];
+    public EpochRow First => _markers[0];
 
     /// <summary>The epoch of the last marker, even if no record follows it.</summary>
-    public Epoch LastEpoch => _rows[^1].Epoch;
+    public Epoch LastEpoch => _markers[^1].Epoch;
 
     /// <summary>The start offset of the last marker.</summary>
-    public Offset LastStart => _rows[^1].Start;
+    public Offset LastStart => _markers[^1].Start;
 
     /// <summary>The voter sets of the last marker; null while the initial voters apply (R31).</summary>
-    public VoterLists? LastLists => _rows[^1].Lists;
+    public VoterLists? LastVoters => _markers[^1].Lists;
 
     /// <summary>Appends a marker.</summary>
-    public void Append(EpochRow row)
+    public void Append(EpochRow marker)
     {
-        Invariant.Require(row.Epoch > LastEpoch);
-        Invariant.RequireAtMost(LastStart, row.Start);
-        _rows.Add(row);
+        Invariant.Require(marker.Epoch > LastEpoch);
+        Invariant.RequireAtMost(LastStart, marker.Start);
+        _markers.Add(marker);
     }
 
     /// <summary>The epoch of the record at <paramref name="offset"/>, which is not before the first marker.</summary>
     public Epoch EpochOf(Offset offset)
     {
         Invariant.RequireAtMost(First.Start, offset);
-        return _rows[LastWithStartAtMost(offset)].Epoch;
+        return _markers[LastWithStartAtMost(offset)].Epoch;
     }
 
     /// <summary>The position of a log start: the epoch of the record before it, and itself (R26).</summary>
@@ -60,7 +60,7 @@ public sealed class EpochTable
     public bool Contains(Epoch epoch)
     {
         int i = LastWithEpochAtMost(epoch);
-        return i >= 0 && _rows[i].Epoch == epoch;
+        return i >= 0 && _markers[i].Epoch == epoch;
     }
 
     /// <summary>
@@ -69,20 +69,20 @@ public sealed class EpochTable
     public Offset EndOf(Epoch epoch, Offset logEnd)
     {
         int i = LastWithEpochAtMost(epoch);
-        Invariant.Require(i >= 0 && _rows[i].Epoch == epoch);
-        return i + 1 < _rows.Count ? _rows[i + 1].Start : logEnd;
+        Invariant.Require(i >= 0 && _markers[i].Epoch == epoch);
+        return i + 1 < _markers.Count ? _markers[i + 1].Start : logEnd;
     }
 
     /// <summary>The greatest epoch of the table that is below <paramref name="epoch"/>, or null.</summary>
     public Epoch? GreatestBelow(Epoch epoch)
     {
         int i = LastWithEpochAtMost(epoch);
-        if (i >= 0 && _rows[i].Epoch == epoch)
+        if (i >= 0 && _markers[i].Epoch == epoch)
         {
             i--;
         }
 
-        return i >= 0 ? _rows[i].Epoch : null;
+        return i >= 0 ? _markers[i].Epoch : null;
     }
 
     /// <summary>
@@ -94,15 +94,15 @@ public sealed class EpochTable
     {
         int last = LastWithEpochAtMost(epoch);
         Invariant.Require(last >= 0);
-        Offset cut = Offset.Min(offset, logEnd);
-        if (last + 1 < _rows.Count)
+        Offset newEnd = Offset.Min(offset, logEnd);
+        if (last + 1 < _markers.Count)
         {
-            cut = Offset.Min(cut, _rows[last + 1].Start);
+            newEnd = Offset.Min(newEnd, _markers[last + 1].Start);
         }
 
-        Invariant.RequireAtMost(First.Start, cut);
-        last = Math.Min(last, LastWithStartAtMost(cut));
-        var position = new LogPosition(_rows[last].Epoch, cut);
+        Invariant.RequireAtMost(First.Start, newEnd);
+        last = Math.Min(last, LastWithStartAtMost(newEnd));
+        var position = new LogPosition(_markers[last].Epoch, newEnd);
         return position;
     }
 
@@ -110,34 +110,34 @@ public sealed class EpochTable
     public void Truncate(LogPosition to)
     {
         int last = LastWithEpochAtMost(to.Epoch);
-        Invariant.Require(last >= 0 && _rows[last].Epoch == to.Epoch);
-        Invariant.RequireAtMost(_rows[last].Start, to.Offset);
-        _rows.RemoveRange(last + 1, _rows.Count - last - 1);
+        Invariant.Require(last >= 0 && _markers[last].Epoch == to.Epoch);
+        Invariant.RequireAtMost(_markers[last].Start, to.Offset);
+        _markers.RemoveRange(last + 1, _markers.Count - last - 1);
     }
 
-    /// <summary>Drops the markers before this restated marker, with which the files now begin (R26).</summary>
-    public void DropFront(EpochRow restated)
+    /// <summary>Drops the markers before this repeated marker, with which the files now begin (R26).</summary>
+    public void DropBefore(EpochRow repeated)
     {
-        int at = LastWithEpochAtMost(restated.Epoch);
-        Invariant.Require(at >= 0 && _rows[at].Epoch == restated.Epoch);
-        Invariant.RequireAtMost(_rows[at].Start, restated.Start);
-        _rows.RemoveRange(0, at);
-        _rows[0] = restated;
+        int at = LastWithEpochAtMost(repeated.Epoch);
+        Invariant.Require(at >= 0 && _markers[at].Epoch == repeated.Epoch);
+        Invariant.RequireAtMost(_markers[at].Start, repeated.Start);
+        _markers.RemoveRange(0, at);
+        _markers[0] = repeated;
     }
 
-    /// <summary>Replaces all markers with this restated marker, when the log is reset (R26).</summary>
-    public void Reset(EpochRow restated)
+    /// <summary>Replaces all markers with this repeated marker, when the log is reset (R26).</summary>
+    public void Reset(EpochRow repeated)
     {
-        _rows.Clear();
-        _rows.Add(restated);
+        _markers.Clear();
+        _markers.Add(repeated);
     }
 
     /// <summary>True if, by the markers, a position is a prefix of a log that ends at <paramref name="logEnd"/> (R15).</summary>
-    public bool Names(LogPosition position, Offset logEnd) =>
+    public bool IsPrefix(LogPosition position, Offset logEnd) =>
         Contains(position.Epoch) && position.Offset <= EndOf(position.Epoch, logEnd);
 
     /// <summary>The voter sets of an epoch that the table contains, if it has any (R31).</summary>
-    public VoterLists? ListsOf(Epoch epoch) => _rows[LastWithEpochAtMost(epoch)].Lists;
+    public VoterLists? VotersOf(Epoch epoch) => _markers[LastWithEpochAtMost(epoch)].Lists;
 
     /// <summary>
     /// R34: true if the last marker holds a joint configuration that no leader can have completed in an epoch up to the marker's. That
@@ -146,15 +146,15 @@ public sealed class EpochTable
     /// </summary>
     public bool MayRollBack(Offset highWatermark)
     {
-        for (int i = _rows.Count - 1; _rows[i].Lists is { IsJoint: true }; i--)
+        for (int i = _markers.Count - 1; _markers[i].Lists is { IsJoint: true }; i--)
         {
-            bool isCommitted = i == 0 || highWatermark > _rows[i].Start;
-            if (isCommitted || _rows[i - 1].Lists is not { IsJoint: true })
+            bool isCommitted = i == 0 || highWatermark > _markers[i].Start;
+            if (isCommitted || _markers[i - 1].Lists is not { IsJoint: true })
             {
                 return true;
             }
 
-            if (_rows[i].Epoch != _rows[i - 1].Epoch.Next)
+            if (_markers[i].Epoch != _markers[i - 1].Epoch.Next)
             {
                 return false;
             }
@@ -165,35 +165,35 @@ public sealed class EpochTable
 
     /// <summary>
     /// R15: compares a follower's position with the log. A batch may span the log start: it is served whole, and a reset goes to its
-    /// base offset, which is <paramref name="itemStart"/> (R26 speaks of batches of one record).
+    /// base offset, which is <paramref name="batchStart"/> (R26 assumes batches of one record).
     /// </summary>
-    public FetchOutcome Validate(LogPosition position, Offset itemStart, Offset logEnd, out LogPosition target)
+    public FetchOutcome Validate(LogPosition position, Offset batchStart, Offset logEnd, out LogPosition target)
     {
-        (Epoch q, Offset o) = (position.Epoch, position.Offset);
+        (Epoch epoch, Offset offset) = (position.Epoch, position.Offset);
         target = default;
-        if (q < First.Epoch)
+        if (epoch < First.Epoch)
         {
-            target = StartPosition(itemStart);
+            target = StartPosition(batchStart);
             return FetchOutcome.Reset; // (a)
         }
 
-        if (!Contains(q))
+        if (!Contains(epoch))
         {
-            Epoch below = GreatestBelow(q)!.Value;
+            Epoch below = GreatestBelow(epoch)!.Value;
             target = new LogPosition(below, EndOf(below, logEnd));
             return FetchOutcome.Diverging; // (b)
         }
 
-        bool isAfterEnd = o > EndOf(q, logEnd);
+        bool isAfterEnd = offset > EndOf(epoch, logEnd);
         if (isAfterEnd)
         {
-            target = new LogPosition(q, EndOf(q, logEnd));
+            target = new LogPosition(epoch, EndOf(epoch, logEnd));
             return FetchOutcome.Diverging; // (c) S14: knowing the epoch is not enough
         }
 
-        if (o < itemStart)
+        if (offset < batchStart)
         {
-            target = StartPosition(itemStart);
+            target = StartPosition(batchStart);
             return FetchOutcome.Reset; // (d)
         }
 
@@ -203,11 +203,11 @@ public sealed class EpochTable
     private int LastWithStartAtMost(Offset offset)
     {
         int low = 0;
-        int high = _rows.Count - 1;
+        int high = _markers.Count - 1;
         while (low < high)
         {
             int middle = (low + high + 1) >>> 1;
-            if (_rows[middle].Start <= offset)
+            if (_markers[middle].Start <= offset)
             {
                 low = middle;
             }
@@ -223,11 +223,11 @@ public sealed class EpochTable
     private int LastWithEpochAtMost(Epoch epoch)
     {
         int low = -1;
-        int high = _rows.Count - 1;
+        int high = _markers.Count - 1;
         while (low < high)
         {
             int middle = (low + high + 1) >> 1;
-            if (_rows[middle].Epoch <= epoch)
+            if (_markers[middle].Epoch <= epoch)
             {
                 low = middle;
             }

@@ -4,7 +4,7 @@ namespace LogBroker.Raft;
 
 /// <summary>
 /// A leader's view of the replicas in one epoch, and its quorum calculations. A joint configuration needs a majority of each set (R32).
-/// No count survives an election (R8, S15). Counting does not allocate. Owned by one <see cref="RaftCore"/>.
+/// Match offsets are reset at each election (R8, S15). Counting does not allocate. Owned by one <see cref="RaftCore"/>.
 /// </summary>
 internal sealed class Followers
 {
@@ -37,22 +37,22 @@ internal sealed class Followers
     public long ConfirmedRound => _next.Length == 0 ? ConfirmedBy(_old) : Math.Min(ConfirmedBy(_old), ConfirmedBy(_next));
 
     /// <summary>The offset that a majority of each voter set has reached; null until they have the leader's marker (R12, R32).</summary>
-    public Offset? Reached
+    public Offset? QuorumOffset
     {
         get
         {
-            Offset? reached = Quorum.Reached(_old);
+            Offset? reached = Quorum.MajorityOffset(_old);
             if (_next.Length == 0)
             {
                 return reached;
             }
 
-            return reached is { } old && Quorum.Reached(_next) is { } next ? Offset.Min(old, next) : null;
+            return reached is { } old && Quorum.MajorityOffset(_next) is { } next ? Offset.Min(old, next) : null;
         }
     }
 
     /// <summary>True when a majority of the old voter set has the leader's epoch marker.</summary>
-    public bool OldSetHasMarker => Quorum.Reached(_old) is not null;
+    public bool OldSetHasMarker => Quorum.MajorityOffset(_old) is not null;
 
     /// <summary>The greatest log start that another voter has reported.</summary>
     public Offset GreatestLogStart
@@ -73,10 +73,10 @@ internal sealed class Followers
     /// Continues from the same leader's previous epoch (R33). Check numbers continue too, so an echo in this epoch confirms a leadership
     /// check from that one. Earlier followers that are not voters now become learners, so that they are notified of the new epoch.
     /// </summary>
-    public void ContinueFrom(Followers before)
+    public void ContinueFrom(Followers previous)
     {
-        Round = before.Round;
-        foreach (Progress peer in before._peers)
+        Round = previous.Round;
+        foreach (Progress peer in previous._peers)
         {
             if ((peer.IsVoter || peer.HasFetched) && Find(peer.Voter) is null)
             {
@@ -143,7 +143,7 @@ internal sealed class Followers
     }
 
     /// <summary>Forgets what is in flight to a node, and removes it if it is a learner.</summary>
-    public void Lose(NodeId node)
+    public void OnDisconnected(NodeId node)
     {
         if (Find(node) is not { } peer)
         {
@@ -162,7 +162,7 @@ internal sealed class Followers
     {
         foreach (Progress peer in _peers)
         {
-            if ((peer.IsVoter ? !peer.HasFetched : peer.Lag.NeedsTick(appended)) || peer.IsWatermarkHeld(highWatermark))
+            if ((peer.IsVoter ? !peer.HasFetched : peer.Lag.NeedsTick(appended)) || peer.IsWatermarkDeferred(highWatermark))
             {
                 return true;
             }
@@ -185,7 +185,7 @@ internal sealed class Followers
     }
 
     /// <summary>True when a majority has stored a log start at or after an offset; the leader's own is <paramref name="own"/>.</summary>
-    public bool HaveLogStart(Offset offset, Offset own) =>
+    public bool MajorityHasLogStart(Offset offset, Offset own) =>
         HasMajorities(v => v == Self ? own >= offset : v.IsReadmitted && v.LogStart >= offset);
 
     /// <summary>True when a replica without a vote may be readmitted: R24 for a voter, R37 for a learner.</summary>
@@ -197,8 +197,8 @@ internal sealed class Followers
             return false;
         }
 
-        Offset held = countsAppended ? peer.Position.Offset : peer.Durable.Offset;
-        return peer.IsVoter ? IsVoteDueAgain(peer, held, highWatermark) : IsFirstVoteDue(peer, held);
+        Offset replicated = countsAppended ? peer.Position.Offset : peer.Durable.Offset;
+        return peer.IsVoter ? MayReadmitVoter(peer, replicated, highWatermark) : MayAdmitLearner(peer, replicated);
     }
 
     /// <summary>
@@ -208,7 +208,7 @@ internal sealed class Followers
     public List<NodeId> Successors(NodeId chosen) =>
     [
         .. _peers
-            .Where(p => p.IsVoter && p.IsReadmitted && (p.Counted is not null || p.Voter == chosen))
+            .Where(p => p.IsVoter && p.IsReadmitted && (p.MatchOffset is not null || p.Voter == chosen))
             .Where(p => chosen != NodeId.None || _old.Contains(p))
             .OrderByDescending(p => p.Voter == chosen)
             .ThenByDescending(p => p.Position)
@@ -220,7 +220,7 @@ internal sealed class Followers
     /// replica came back (with five voters a majority would not be enough); (b) a majority without it durably has this epoch's marker and
     /// everything below the high watermark; and (c) it has them too.
     /// </summary>
-    private bool IsVoteDueAgain(Progress peer, Offset held, Offset highWatermark)
+    private bool MayReadmitVoter(Progress peer, Offset replicated, Offset highWatermark)
     {
         foreach (Progress voter in _peers)
         {
@@ -231,21 +231,21 @@ internal sealed class Followers
             }
         }
 
-        return held >= highWatermark && Reached >= highWatermark; // (c), (b): a replica without a vote is never counted
+        return replicated >= highWatermark && QuorumOffset >= highWatermark; // (c), (b): a replica without a vote is never counted
     }
 
     /// <summary>
     /// R37: a majority has echoed a leadership check that began after the learner appeared (S41), and the learner has what was committed
     /// then. Later commits counted neither on it nor on an earlier data directory of its node.
     /// </summary>
-    private bool IsFirstVoteDue(Progress learner, Offset held)
+    private bool MayAdmitLearner(Progress learner, Offset replicated)
     {
         bool isEchoed = ConfirmedRound >= learner.ReadmissionRound;
-        return isEchoed && held >= learner.Owed;
+        return isEchoed && replicated >= learner.CatchUpOffset;
     }
 
     private bool HasMajorities(Func<Progress, bool> has) =>
         _old.Count(has) >= Quorum.Majority(_old.Length) && (_next.Length == 0 || _next.Count(has) >= Quorum.Majority(_next.Length));
 
-    private long ConfirmedBy(Progress[] list) => Quorum.Confirmed(list, Array.IndexOf(list, Self), Round);
+    private long ConfirmedBy(Progress[] list) => Quorum.MajorityRound(list, Array.IndexOf(list, Self), Round);
 }

@@ -15,9 +15,9 @@ public readonly record struct HardState(Epoch Epoch, NodeId VotedFor, DirectoryI
     public static HardState None => default;
 
     /// <summary>
-    /// True when storing this state is enough for a message that shows <paramref name="shown"/>: the replica can then never contradict it.
-    /// The states of a replica are ordered, because it votes once per epoch and never revokes a vote.
+    /// True when storing this state is enough for a message that shows <paramref name="revealed"/>: the replica can then never contradict
+    /// it. The states of a replica are ordered, because it votes once per epoch and never revokes a vote.
     /// </summary>
-    public bool Covers(HardState shown) =>
-        Epoch > shown.Epoch || (Epoch == shown.Epoch && (shown.VotedFor == NodeId.None || shown == this));
+    public bool Covers(HardState revealed) =>
+        Epoch > revealed.Epoch || (Epoch == revealed.Epoch && (revealed.VotedFor == NodeId.None || revealed == this));
 }

@@ -15,7 +15,7 @@ internal enum LeaderAction
     RollBack,
 
     /// <summary>Raise the epoch, because a non-voter is in a higher epoch (R41).</summary>
-    Raise,
+    BumpEpoch,
 }
 
 /// <summary>A leader's per-epoch state and timeouts. Owned by one <see cref="RaftCore"/>.</summary>
@@ -31,7 +31,7 @@ internal sealed class LeaderState(RaftConfig config)
     private long _checkRound;
     private int _beginTicks;
     private int _jointTicks;
-    private int _raiseWaitTicks;
+    private int _bumpWaitTicks;
 
     /// <summary>R30, R40: the leader is or was the only voter, so it serves nothing before its epoch marker is durable.</summary>
     public bool MustFlushFirst { get; init; }
@@ -40,20 +40,20 @@ internal sealed class LeaderState(RaftConfig config)
     public bool KnewHighWatermark { get; set; }
 
     /// <summary>The highest epoch that a non-voter has reported, if it is above the leader's (R41).</summary>
-    public Epoch EpochAbove { get; private set; }
+    public Epoch HigherEpoch { get; private set; }
 
     /// <summary>True while a tick counts something.</summary>
-    public bool NeedsTick => _noQuorumTicks > 0 || _raiseWaitTicks > 0 || EpochAbove != Epoch.None;
+    public bool NeedsTick => _noQuorumTicks > 0 || _bumpWaitTicks > 0 || HigherEpoch != Epoch.None;
 
     /// <summary>Continues from the same leader's previous epoch (R33).</summary>
-    public void ContinueFrom(LeaderState before)
+    public void ContinueFrom(LeaderState previous)
     {
-        KnewHighWatermark = before.KnewHighWatermark;
-        _raiseWaitTicks = before._raiseWaitTicks;
+        KnewHighWatermark = previous.KnewHighWatermark;
+        _bumpWaitTicks = previous._bumpWaitTicks;
     }
 
     /// <summary>Records that a non-voter cannot follow because it is in this higher epoch (R41).</summary>
-    public void OnEpochAbove(Epoch epoch) => EpochAbove = epoch > EpochAbove ? epoch : EpochAbove;
+    public void OnHigherEpoch(Epoch epoch) => HigherEpoch = epoch > HigherEpoch ? epoch : HigherEpoch;
 
     /// <summary>Counts a tick; true when the epoch is to be announced again.</summary>
     public bool TickAnnouncement()
@@ -64,7 +64,7 @@ internal sealed class LeaderState(RaftConfig config)
 
     public LeaderAction Tick(in RaftTick tick, VoterLists lists, Followers followers, bool mayRollBack)
     {
-        _raiseWaitTicks = Math.Max(0, _raiseWaitTicks - 1);
+        _bumpWaitTicks = Math.Max(0, _bumpWaitTicks - 1);
         if ((tick.ReachesOld(lists) && tick.ReachesNext(lists)) || (_checkRound > 0 && followers.ConfirmedRound >= _checkRound))
         {
             _noQuorumTicks = 0;
@@ -85,12 +85,12 @@ internal sealed class LeaderState(RaftConfig config)
             return isStalled && mayRollBack && followers.OldSetHasMarker ? LeaderAction.RollBack : LeaderAction.Stay;
         }
 
-        if (EpochAbove == Epoch.None || _raiseWaitTicks > 0 || followers.Reached is null)
+        if (HigherEpoch == Epoch.None || _bumpWaitTicks > 0 || followers.QuorumOffset is null)
         {
             return LeaderAction.Stay;
         }
 
-        _raiseWaitTicks = config.RaiseTicks;
-        return LeaderAction.Raise;
+        _bumpWaitTicks = config.EpochBumpTicks;
+        return LeaderAction.BumpEpoch;
     }
 }

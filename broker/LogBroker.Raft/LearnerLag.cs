@@ -9,25 +9,25 @@ namespace LogBroker.Raft;
 internal sealed class LearnerLag
 {
     /// <summary>A lag beyond the counting limit.</summary>
-    public const int Far = int.MaxValue;
+    public const int TooFar = int.MaxValue;
 
-    private LogPosition _held;
+    private LogPosition _replicated;
     private LogPosition _mark;
-    private int _markTicks = Far;
+    private int _markTicks = TooFar;
 
-    /// <summary>The learner has everything that the leader had this many ticks ago, or <see cref="Far"/>.</summary>
-    public int Ticks { get; private set; } = Far;
+    /// <summary>The learner has everything that the leader had this many ticks ago, or <see cref="TooFar"/>.</summary>
+    public int Ticks { get; private set; } = TooFar;
 
     /// <summary>False when ticks change nothing: it has everything, or it is far behind already.</summary>
-    public bool NeedsTick(LogPosition appended) => _held < appended && _markTicks != Far;
+    public bool NeedsTick(LogPosition appended) => _replicated < appended && _markTicks != TooFar;
 
     /// <summary>Records the learner's position, while the leader's log ends at <paramref name="appended"/>.</summary>
-    public void Report(LogPosition held, LogPosition appended)
+    public void Report(LogPosition replicated, LogPosition appended)
     {
-        _held = held;
-        if (held >= _mark)
+        _replicated = replicated;
+        if (replicated >= _mark)
         {
-            Ticks = held >= appended ? 0 : _markTicks;
+            Ticks = replicated >= appended ? 0 : _markTicks;
             _mark = appended;
             _markTicks = 0;
         }
@@ -36,10 +36,10 @@ internal sealed class LearnerLag
     /// <summary>Counts a tick, up to <paramref name="ticksMax"/>.</summary>
     public void Tick(LogPosition appended, int ticksMax)
     {
-        if (_held < appended)
+        if (_replicated < appended)
         {
-            Ticks = Ticks < ticksMax ? Ticks + 1 : Far;
-            _markTicks = _markTicks < ticksMax ? _markTicks + 1 : Far;
+            Ticks = Ticks < ticksMax ? Ticks + 1 : TooFar;
+            _markTicks = _markTicks < ticksMax ? _markTicks + 1 : TooFar;
         }
     }
 }

@@ -8,46 +8,46 @@ namespace LogBroker.Raft;
 /// </summary>
 internal sealed class Outbox
 {
-    private const int HeldMax = 256;
-    private readonly List<(RaftEnvelope Envelope, HardState Shown)> _held = [];
+    private const int PendingMax = 256;
+    private readonly List<(RaftEnvelope Envelope, HardState Shown)> _pending = [];
 
-    /// <summary>Adds a message made while <paramref name="shown"/> was the hard state.</summary>
-    public void Add(NodeId to, RaftMessage message, HardState shown)
+    /// <summary>Adds a message made while <paramref name="revealed"/> was the hard state.</summary>
+    public void Add(NodeId to, RaftMessage message, HardState revealed)
     {
-        if (_held.Count == HeldMax)
+        if (_pending.Count == PendingMax)
         {
-            _held.RemoveAt(0);
+            _pending.RemoveAt(0);
         }
 
-        _held.Add((new RaftEnvelope(to, message), shown));
+        _pending.Add((new RaftEnvelope(to, message), revealed));
     }
 
     /// <summary>Drops the messages that the durable state does not cover: their epoch is over.</summary>
-    public void DropHeld(HardState persisted) => _held.RemoveAll(h => !persisted.Covers(h.Shown));
+    public void DropUncovered(HardState persisted) => _pending.RemoveAll(h => !persisted.Covers(h.Shown));
 
     /// <summary>Dequeues all messages that may be sent, in order.</summary>
-    public IReadOnlyList<RaftEnvelope> Take(HardState persisted)
+    public IReadOnlyList<RaftEnvelope> DequeueSendable(HardState persisted)
     {
-        if (_held.Count == 0)
+        if (_pending.Count == 0)
         {
             return [];
         }
 
-        List<RaftEnvelope>? taken = null;
+        List<RaftEnvelope>? sendable = null;
         int kept = 0;
-        for (int i = 0; i < _held.Count; i++)
+        for (int i = 0; i < _pending.Count; i++)
         {
-            if (persisted.Covers(_held[i].Shown))
+            if (persisted.Covers(_pending[i].Shown))
             {
-                (taken ??= []).Add(_held[i].Envelope);
+                (sendable ??= []).Add(_pending[i].Envelope);
             }
             else
             {
-                _held[kept++] = _held[i];
+                _pending[kept++] = _pending[i];
             }
         }
 
-        _held.RemoveRange(kept, _held.Count - kept);
-        return taken ?? (IReadOnlyList<RaftEnvelope>)[];
+        _pending.RemoveRange(kept, _pending.Count - kept);
+        return sendable ?? (IReadOnlyList<RaftEnvelope>)[];
     }
 }

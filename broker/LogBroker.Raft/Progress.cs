@@ -10,7 +10,7 @@ public sealed class Progress(NodeId voter)
 {
     private const int FormerDirectoriesMax = 64;
     private List<DirectoryId>? _formerDirectories;
-    private bool _isPatient;
+    private bool _mayDefer;
     private bool _hasWaitedForWatermark;
 
     /// <summary>The node.</summary>
@@ -26,7 +26,7 @@ public sealed class Progress(NodeId voter)
     public bool IsReadmitted { get; private set; }
 
     /// <summary>The voter has all records before this offset; null until it is known to have the leader's marker (R11, R12).</summary>
-    public Offset? Counted { get; private set; }
+    public Offset? MatchOffset { get; private set; }
 
     /// <summary>Its appended position when it last matched (R15 e). What is sent next follows it.</summary>
     public LogPosition Position { get; private set; }
@@ -35,10 +35,10 @@ public sealed class Progress(NodeId voter)
     public bool WantsItems { get; private set; }
 
     /// <summary>The high watermark that it knows, or will know when the responses in flight arrive.</summary>
-    public Offset ShownHighWatermark { get; private set; }
+    public Offset SentHighWatermark { get; private set; }
 
     /// <summary>The log start that it knows, or will know when the responses in flight arrive.</summary>
-    public Offset ShownLogStart { get; private set; }
+    public Offset SentLogStart { get; private set; }
 
     /// <summary>Its log start, as it last reported it under this directory id while its log matched.</summary>
     public Offset LogStart { get; private set; }
@@ -50,7 +50,7 @@ public sealed class Progress(NodeId voter)
     public long MadeFor { get; private set; } = VoterLists.NoChange;
 
     /// <summary>True for a learner that has all that the leader had one election timeout ago (R38).</summary>
-    public bool IsNear => Lag.Ticks != LearnerLag.Far;
+    public bool IsKeepingUp => Lag.Ticks != LearnerLag.TooFar;
 
     /// <summary>It has fetched in this epoch: it knows its leader.</summary>
     public bool HasFetched { get; private set; }
@@ -58,10 +58,10 @@ public sealed class Progress(NodeId voter)
     internal LearnerLag Lag { get; private set; } = new();
 
     /// <summary>The high watermark when it first fetched without a vote (R37).</summary>
-    internal Offset Owed { get; private set; }
+    internal Offset CatchUpOffset { get; private set; }
 
     /// <summary>The leadership check that it knows, or will know when the responses in flight arrive.</summary>
-    internal long ShownRound { get; private set; }
+    internal long SentRound { get; private set; }
 
     /// <summary>Its last fetch, while the leader could not yet validate it.</summary>
     internal FetchRequest? Unvalidated { get; set; }
@@ -79,14 +79,14 @@ public sealed class Progress(NodeId voter)
     internal long ReadmissionRound { get; private set; }
 
     /// <summary>It was notified of its readmission since its last fetch.</summary>
-    internal bool IsReadmissionShown { get; private set; }
+    internal bool IsReadmissionSent { get; private set; }
 
-    /// <summary>Raises <see cref="Counted"/>; it never falls within an epoch and a directory id.</summary>
+    /// <summary>Raises <see cref="MatchOffset"/>; it never falls within an epoch and a directory id.</summary>
     public void Count(Offset offset)
     {
-        if (Counted is not { } counted || counted < offset)
+        if (MatchOffset is not { } match || match < offset)
         {
-            Counted = offset;
+            MatchOffset = offset;
         }
     }
 
@@ -110,7 +110,7 @@ public sealed class Progress(NodeId voter)
 
         Directory = directory;
         IsReadmitted = false;
-        Counted = null;
+        MatchOffset = null;
         LogStart = Offset.Zero;
         EchoedRound = 0;
         ReadmissionRound = 0;
@@ -124,7 +124,7 @@ public sealed class Progress(NodeId voter)
     /// Sets the leadership check from which echoes count for its readmission. Only those echoes prove that the others have moved past
     /// everything that the lost data directory knew (R24).
     /// </summary>
-    internal void AwaitReadmission(long round, Offset highWatermark) => (ReadmissionRound, Owed) = (round, highWatermark);
+    internal void AwaitReadmission(long round, Offset highWatermark) => (ReadmissionRound, CatchUpOffset) = (round, highWatermark);
 
     /// <summary>Records the state reported by any fetch of this epoch, matching or not.</summary>
     internal void OnFetch(FetchRequest fetch)
@@ -133,20 +133,20 @@ public sealed class Progress(NodeId voter)
         IsReadmitted |= fetch.IsReadmitted;
         EchoedRound = Math.Max(EchoedRound, fetch.SeenRound);
         MadeFor = Math.Max(MadeFor, fetch.MadeFor);
-        IsReadmissionShown = false;
+        IsReadmissionSent = false;
         Unvalidated = fetch;
-        _isPatient = fetch.IsPatient;
+        _mayDefer = fetch.IsPatient;
     }
 
     /// <summary>True if a new high watermark needs its own response: immediately, or after a tick if it may be deferred (R13).</summary>
-    internal bool IsWatermarkDue(Offset highWatermark) => highWatermark > ShownHighWatermark && (!_isPatient || _hasWaitedForWatermark);
+    internal bool IsWatermarkDue(Offset highWatermark) => highWatermark > SentHighWatermark && (!_mayDefer || _hasWaitedForWatermark);
 
     /// <summary>True when a high watermark waits for the next tick.</summary>
-    internal bool IsWatermarkHeld(Offset highWatermark) =>
-        IsParked && !IsInFlight && highWatermark > ShownHighWatermark && !IsWatermarkDue(highWatermark);
+    internal bool IsWatermarkDeferred(Offset highWatermark) =>
+        IsParked && !IsInFlight && highWatermark > SentHighWatermark && !IsWatermarkDue(highWatermark);
 
     /// <summary>A tick has passed: a deferred high watermark update becomes due.</summary>
-    internal void TickWatermark(Offset highWatermark) => _hasWaitedForWatermark = highWatermark > ShownHighWatermark;
+    internal void TickWatermark(Offset highWatermark) => _hasWaitedForWatermark = highWatermark > SentHighWatermark;
 
     /// <summary>Parks a matching fetch. A report-only fetch at the same position keeps the request and in-flight state.</summary>
     internal void Park(FetchRequest fetch)
@@ -155,13 +155,13 @@ public sealed class Progress(NodeId voter)
         {
             WantsItems = fetch.WantsItems;
             IsInFlight = false;
-            ShownHighWatermark = fetch.HighWatermark;
-            ShownLogStart = fetch.LogStart;
-            ShownRound = fetch.SeenRound;
+            SentHighWatermark = fetch.HighWatermark;
+            SentLogStart = fetch.LogStart;
+            SentRound = fetch.SeenRound;
         }
 
-        ShownLogStart = Offset.Max(ShownLogStart, fetch.LogStart);
-        LogStart = Offset.Max(LogStart, fetch.LogStart); // of another log it would say nothing of this one
+        SentLogStart = Offset.Max(SentLogStart, fetch.LogStart);
+        LogStart = Offset.Max(LogStart, fetch.LogStart); // only from a matching fetch: a diverging log's start is meaningless here
         IsParked = true;
         Position = fetch.Appended;
         Durable = fetch.Durable;
@@ -177,14 +177,14 @@ public sealed class Progress(NodeId voter)
     }
 
     /// <summary>Records the values sent in a response.</summary>
-    internal void Show(bool withItems, Offset highWatermark, Offset logStart, long round, bool readmit)
+    internal void OnResponseSent(bool withEntries, Offset highWatermark, Offset logStart, long round, bool readmit)
     {
-        ShownHighWatermark = highWatermark;
+        SentHighWatermark = highWatermark;
         _hasWaitedForWatermark = false;
-        ShownLogStart = logStart;
-        ShownRound = round;
-        IsReadmissionShown |= readmit;
-        WantsItems &= !withItems;
-        IsInFlight |= withItems;
+        SentLogStart = logStart;
+        SentRound = round;
+        IsReadmissionSent |= readmit;
+        WantsItems &= !withEntries;
+        IsInFlight |= withEntries;
     }
 }

@@ -16,27 +16,27 @@ public static class Quorum
     /// The offset that a majority of voters has reached, which is the majority-th largest count (R12). Null while fewer than a majority are
     /// counted at all. Quadratic, for the few voters of a partition; allocates nothing.
     /// </summary>
-    public static Offset? Reached(IReadOnlyList<Progress> voters)
+    public static Offset? MajorityOffset(IReadOnlyList<Progress> voters)
     {
         int majority = Majority(voters.Count);
         Offset? reached = null;
         for (int i = 0; i < voters.Count; i++)
         {
-            if (voters[i].Counted is not { } candidate || candidate < (reached ?? candidate))
+            if (voters[i].MatchOffset is not { } candidate || candidate < (reached ?? candidate))
             {
                 continue;
             }
 
-            int having = 0;
+            int votes = 0;
             for (int j = 0; j < voters.Count; j++)
             {
-                if (voters[j].Counted is { } counted && counted >= candidate)
+                if (voters[j].MatchOffset is { } match && match >= candidate)
                 {
-                    having++;
+                    votes++;
                 }
             }
 
-            if (having >= majority)
+            if (votes >= majority)
             {
                 reached = candidate;
             }
@@ -49,20 +49,20 @@ public static class Quorum
     /// The latest leadership check that a majority has echoed (R22). The leader, at index <paramref name="self"/> or -1, counts as having
     /// echoed <paramref name="round"/>. A wiped voter's echo proves nothing, because the votes on its lost disk are unknown (R24).
     /// </summary>
-    public static long Confirmed(IReadOnlyList<Progress> voters, int self, long round)
+    public static long MajorityRound(IReadOnlyList<Progress> voters, int self, long round)
     {
         int majority = Majority(voters.Count);
         long confirmed = 0;
         for (int i = 0; i < voters.Count; i++)
         {
             long candidate = EchoOf(i);
-            int having = 0;
+            int votes = 0;
             for (int j = 0; j < voters.Count; j++)
             {
-                having += EchoOf(j) >= candidate ? 1 : 0;
+                votes += EchoOf(j) >= candidate ? 1 : 0;
             }
 
-            confirmed = having >= majority ? Math.Max(confirmed, candidate) : confirmed;
+            confirmed = votes >= majority ? Math.Max(confirmed, candidate) : confirmed;
         }
 
         return confirmed;

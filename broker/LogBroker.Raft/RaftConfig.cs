@@ -26,7 +26,7 @@ public sealed record RaftConfig(NodeId Self, DirectoryId SelfDirectory, IReadOnl
     public ulong Seed { get; init; } = 1;
 
     /// <summary>Minimum ticks between two epochs that a leader starts because a non-voter is in a higher epoch (R41).</summary>
-    public int RaiseTicks { get; init; } = 1200;
+    public int EpochBumpTicks { get; init; } = 1200;
 
     /// <summary>The id of the reassignment that this replica was created for (R37).</summary>
     public long MadeFor { get; init; } = VoterLists.NoChange;

@@ -37,7 +37,7 @@ public sealed partial class RaftCore
     /// R4, R5: handles the election timeout. A wiped replica requests a pre-vote too. The request marks it as wiped, so no voter grants it
     /// (R3, R23), but the responses name the leader.
     /// </summary>
-    private void TimedOut()
+    private void OnElectionTimeout()
     {
         if (Role == RaftRole.Candidate)
         {
@@ -57,7 +57,7 @@ public sealed partial class RaftCore
         }
 
         SendToVoters(new VoteRequest(Epoch.Next, AppendedPosition, IsPreVote: true, IsReadmitted));
-        TakePreVote(_config.Self, Epoch.Next);
+        CountPreVote(_config.Self, Epoch.Next);
     }
 
     /// <summary>
@@ -80,7 +80,7 @@ public sealed partial class RaftCore
     private bool MayRollBackIn(Epoch epoch) => epoch == Table.LastEpoch.Next && MayRollBack && Lists.Voters.Contains(_config.Self);
 
     /// <summary>R2: the candidate's own vote counts once it is durable.</summary>
-    private void TakeVote(NodeId voter)
+    private void CountVote(NodeId voter)
     {
         _ballot.Grant(voter);
         if (_ballot.IsWon)
@@ -91,21 +91,21 @@ public sealed partial class RaftCore
 
     private void ReceiveVoteResult(in RaftSender from, VoteResult result)
     {
-        bool isMine = result.CandidateDirectory == _config.SelfDirectory;
-        if (!isMine)
+        bool isAddressedHere = result.CandidateDirectory == _config.SelfDirectory;
+        if (!isAddressedHere)
         {
             return; // R4, S26: the response is for a lost data directory
         }
 
         if (result.IsGranted && result.IsPreVote)
         {
-            TakePreVote(from.Node, result.AskedEpoch);
+            CountPreVote(from.Node, result.RequestedEpoch);
         }
         else if (result.IsGranted)
         {
-            if (Role == RaftRole.Candidate && result.AskedEpoch == Epoch)
+            if (Role == RaftRole.Candidate && result.RequestedEpoch == Epoch)
             {
-                TakeVote(from.Node); // R4: for the present epoch only
+                CountVote(from.Node); // R4: for the present epoch only
             }
         }
         else if (result.Epoch == Epoch && result.Leader == from.Node)
@@ -123,7 +123,7 @@ public sealed partial class RaftCore
         }
     }
 
-    private void TakePreVote(NodeId voter, Epoch requested)
+    private void CountPreVote(NodeId voter, Epoch requested)
     {
         if (!_isPreVoting || requested != Epoch.Next)
         {
@@ -131,7 +131,7 @@ public sealed partial class RaftCore
         }
 
         _ballot.Grant(voter);
-        if ((_ballot.IsWon || _ballot.IsWonByOldList) && MayCampaign && KnownLeader == NodeId.None)
+        if ((_ballot.IsWon || _ballot.IsWonByOldSet) && MayCampaign && KnownLeader == NodeId.None)
         {
             Campaign(Epoch.Next);
         }

@@ -12,16 +12,16 @@ public sealed partial class RaftCore
     private bool _fetchDue;
     private LogPosition? _requestedAt; // log entries were requested at this position
     private (int Ticks, LogPosition? At) _retry; // fetches again after this many ticks; with a position, only if the log still ends there
-    private bool _isRefusing;
-    private bool _isHeldBack;
+    private bool _isAppendRefused;
+    private bool _isFetchPaused;
     private long _madeFor;
-    private bool _isTaking;
-    private LogPosition? _cut;
+    private bool _isAppending;
+    private LogPosition? _truncation;
     private EpochRow? _reset;
     private LogPosition? _truncateNext;
     private EpochRow? _resetNext;
-    private bool _giveUpNext;
-    private bool _isGivenUp;
+    private bool _abandonNext;
+    private bool _isAbandoned;
     private bool _storeReadmittedNext;
     private bool _isStoringReadmission;
 
@@ -31,7 +31,7 @@ public sealed partial class RaftCore
     /// <summary>
     /// True while the driver changes the log. Until it has reported, responses are ignored, and the position is not sent.
     /// </summary>
-    private bool IsLogChanging => _isTaking || _cut is not null || _reset is not null || _isGivenUp;
+    private bool IsLogChanging => _isAppending || _truncation is not null || _reset is not null || _isAbandoned;
 
     /// <summary>The leader reported to peers: itself, or a reachable one. An unreachable one must not block an election (R5).</summary>
     private NodeId KnownLeader => IsLeader || _isLeaderReachable ? Leader : NodeId.None;
@@ -42,7 +42,7 @@ public sealed partial class RaftCore
     /// </summary>
     public bool Receive(in RaftSender from, FetchResult result)
     {
-        if (!Admit(from, result) || result.RequesterDirectory != _config.SelfDirectory)
+        if (!CheckEpoch(from, result) || result.RequesterDirectory != _config.SelfDirectory)
         {
             return false;
         }
@@ -70,32 +70,32 @@ public sealed partial class RaftCore
             return false;
         }
 
-        bool isHere = result.Echoed == AppendedPosition;
-        if (!isHere)
+        bool matchesPosition = result.Echoed == AppendedPosition;
+        if (!matchesPosition)
         {
             // R16, S13: epoch and offset must match. Refetch unless an in-flight response comes first, so duplicates do not multiply.
             RetryIn(DroppedRetryTicks, AppendedPosition);
             return false;
         }
 
-        return Take(result);
+        return ApplyFetchResult(result);
     }
 
     /// <summary>Reports that the log entries of a fetch response were appended.</summary>
     /// <param name="result">The result that <see cref="Receive(in RaftSender, FetchResult)"/> accepted.</param>
-    /// <param name="rows">The epoch markers appended, in order, without restated ones (R9 c).</param>
+    /// <param name="markers">The epoch markers appended, in order, without repeated ones (R9 c).</param>
     /// <param name="end">The end of the log now.</param>
     /// <param name="isRefused">The log could not append all entries; the rest is requested after a delay.</param>
-    public void EntriesAppended(FetchResult result, IReadOnlyList<EpochRow> rows, Offset end, bool isRefused)
+    public void EntriesAppended(FetchResult result, IReadOnlyList<EpochRow> markers, Offset end, bool isRefused)
     {
-        Invariant.Require(_isTaking);
-        _isTaking = false;
+        Invariant.Require(_isAppending);
+        _isAppending = false;
         LogPosition before = AppendedPosition;
-        foreach (EpochRow row in rows)
+        foreach (EpochRow marker in markers)
         {
-            Invariant.Require(row.Epoch <= Epoch && row.Start >= before.Offset && row.Start <= end); // R10: none is newer, or elsewhere
-            Table.Append(row);
-            TakeLists();
+            Invariant.Require(marker.Epoch <= Epoch && marker.Start >= before.Offset && marker.Start <= end); // R10: no later epoch, no gap
+            Table.Append(marker);
+            UpdateVoters();
         }
 
         Invariant.RequireAtMost(End, end);
@@ -106,7 +106,7 @@ public sealed partial class RaftCore
         _fetchDue |= AppendedPosition != before;
         if (isRefused)
         {
-            _isRefusing = true;
+            _isAppendRefused = true;
             RetryIn(RefusedRetryTicks, null);
         }
     }
@@ -116,12 +116,12 @@ public sealed partial class RaftCore
     /// <param name="durable">The durable position now, a prefix of it.</param>
     public void Truncated(LogPosition appended, LogPosition durable)
     {
-        Invariant.Require(_cut is { } ordered && appended <= ordered); // lower if a batch spans the truncation point
+        Invariant.Require(_truncation is { } requested && appended <= requested); // lower if a batch spans the truncation point
         Invariant.RequireAtMost(HighWatermark, appended.Offset);
         Invariant.RequireAtMost(durable, appended);
-        _cut = null;
+        _truncation = null;
         Table.Truncate(appended);
-        TakeLists();
+        UpdateVoters();
         End = appended.Offset;
         Durable = durable;
         RequireBoundsOrdered();
@@ -134,9 +134,9 @@ public sealed partial class RaftCore
         Invariant.Require(_reset?.Position == start);
         Table.Reset(_reset!.Value); // S17, S18: the position is the pair
         _reset = null;
-        TakeLists();
+        UpdateVoters();
         LogStart = start.Offset;
-        _itemStart = start.Offset;
+        _batchStart = start.Offset;
         End = start.Offset;
         Durable = AppendedPosition;
         RaiseHighWatermark(start.Offset); // R13: what the leader has deleted was committed
@@ -154,17 +154,17 @@ public sealed partial class RaftCore
     /// <summary>
     /// Reports that a later reassignment durably keeps this replica (R39). Notifies the leader, which waits for it (R38).
     /// </summary>
-    public void KeptFor(long change)
+    public void OnKeptByReassignment(long change)
     {
         _madeFor = change;
         _fetchDue = true;
     }
 
     /// <summary>While it is held back, a replica reports its position and requests no more log entries.</summary>
-    public void HoldBack(bool isHeldBack)
+    public void PauseFetching(bool isPaused)
     {
-        _fetchDue |= _isHeldBack && !isHeldBack;
-        _isHeldBack = isHeldBack;
+        _fetchDue |= _isFetchPaused && !isPaused;
+        _isFetchPaused = isPaused;
     }
 
     /// <summary>Resends the fetch after a reconnect or a long idle time. A leader that resigned resends its resignation (R18).</summary>
@@ -179,8 +179,7 @@ public sealed partial class RaftCore
 
     /// <summary>
     /// Asks the leader for its high watermark, even if this follower has the same one. The response shows whether this replica has
-    /// everything
-    /// that is committed (<see cref="HasAllCommitted"/>).
+    /// everything that is committed (<see cref="HasAllCommitted"/>).
     /// </summary>
     public void RequestWatermark()
     {
@@ -188,7 +187,7 @@ public sealed partial class RaftCore
         Refetch();
     }
 
-    private bool Take(FetchResult result)
+    private bool ApplyFetchResult(FetchResult result)
     {
         if (result.Readmit && !IsReadmitted && !_isStoringReadmission)
         {
@@ -199,47 +198,47 @@ public sealed partial class RaftCore
         switch (result.Outcome)
         {
             case FetchOutcome.Diverging:
-                OrderTruncation(result.Target);
+                RequestTruncation(result.Target);
                 return false;
             case FetchOutcome.Reset when CountsAppended && result.Target.Offset < HighWatermark:
-                GiveUp();
+                AbandonLog();
                 return false;
             case FetchOutcome.Reset:
-                // R26: a greater position, and nothing below the high watermark goes.
+                // R26: the reset moves forward, to the high watermark or beyond.
                 Invariant.RequireAtMost(HighWatermark, result.Target.Offset);
                 Invariant.Require(result.Target > AppendedPosition);
                 _reset = new EpochRow(result.Target.Epoch, result.Target.Offset) { Lists = result.TargetLists };
                 _resetNext = _reset;
                 return false;
             default:
-                _isTaking = true;
+                _isAppending = true;
                 return true;
         }
     }
 
     /// <summary>R17: requests a truncation. The high watermark of a diverging response is ignored (R13, S12).</summary>
-    private void OrderTruncation(LogPosition target)
+    private void RequestTruncation(LogPosition target)
     {
         bool isLost = CountsAppended && IsCommittedAfter(target);
         if (isLost)
         {
-            GiveUp();
+            AbandonLog();
             return;
         }
 
         Invariant.RequireAtMost(Table.First.Epoch, target.Epoch);
-        LogPosition cut = Table.TruncationPoint(target.Epoch, target.Offset, End);
-        if (cut.Offset < HighWatermark)
+        LogPosition newEnd = Table.TruncationPoint(target.Epoch, target.Offset, End);
+        if (newEnd.Offset < HighWatermark)
         {
             Invariant.Require(
                 false,
-                $"node {Leader} leads epoch {Epoch} without the records from offset {cut.Offset} on, and those before "
+                $"node {Leader} leads epoch {Epoch} without the records from offset {newEnd.Offset} on, and those before "
                 + $"{HighWatermark} were committed: another node came back with a stale or empty data directory, while this one "
                 + "was away; back up this data directory before you change it, because it has those records");
         }
 
-        Invariant.Require(cut < AppendedPosition);
-        _cut = cut;
+        Invariant.Require(newEnd < AppendedPosition);
+        _truncation = newEnd;
         _truncateNext = target;
     }
 
@@ -250,10 +249,10 @@ public sealed partial class RaftCore
         || Table.TruncationPoint(target.Epoch, target.Offset, End).Offset < HighWatermark;
 
     /// <summary>Abandons the log: other replicas lost memory-only commits in a power failure, and the leader's log wins.</summary>
-    private void GiveUp()
+    private void AbandonLog()
     {
-        _isGivenUp = true;
-        _giveUpNext = true;
+        _isAbandoned = true;
+        _abandonNext = true;
     }
 
     /// <summary>The supposed leader responds that it does not lead. By R6 it never will in this epoch.</summary>
@@ -297,8 +296,8 @@ public sealed partial class RaftCore
     /// <summary>Follows a leader named by another replica, if none is known. That replica may not know the leader is gone.</summary>
     private void FollowIfLeaderless(NodeId leader)
     {
-        bool isOver = _endedEpoch == Epoch || leader == _goneLeader;
-        if (Leader != NodeId.None || leader == NodeId.None || leader == _config.Self || isOver)
+        bool isLeaderGone = _endedEpoch == Epoch || leader == _goneLeader;
+        if (Leader != NodeId.None || leader == NodeId.None || leader == _config.Self || isLeaderGone)
         {
             return;
         }
@@ -314,7 +313,7 @@ public sealed partial class RaftCore
         if (HoldsLeadership)
         {
             _leadershipLost = true; // R18: waiting producers are notified
-            _rowNext = null;
+            _markerNext = null;
             _timer.Restart();
         }
 
@@ -329,7 +328,7 @@ public sealed partial class RaftCore
         _fetchDue = true;
         _requestedAt = null;
         _retry.Ticks = 0;
-        _isRefusing = false;
+        _isAppendRefused = false;
     }
 
     private void RetryIn(int ticks, LogPosition? at)
@@ -356,7 +355,7 @@ public sealed partial class RaftCore
             return;
         }
 
-        bool wantsItems = !_isRefusing && !_isHeldBack && _requestedAt != AppendedPosition;
+        bool wantsItems = !_isAppendRefused && !_isFetchPaused && _requestedAt != AppendedPosition;
         _requestedAt = wantsItems ? AppendedPosition : _requestedAt;
         _fetchDue = false;
         Offset known = _requestsWatermark ? LogStart : HighWatermark; // the leader sends only a high watermark above this

@@ -33,14 +33,14 @@ public sealed partial class RaftCore
     public bool KnowsHighWatermark => MayServe && (HighWatermark >= Table.LastStart || _leader.KnewHighWatermark);
 
     /// <summary>The epoch marker of a <see cref="RaftReady"/> is in the log (R8).</summary>
-    public void MarkerAppended(EpochRow row)
+    public void MarkerAppended(EpochRow marker)
     {
-        Invariant.Require(IsLeader && row.Epoch == Epoch && row.Start == End);
-        Invariant.Require(_persisted.Epoch >= row.Epoch); // R2: an epoch is stored before its marker is written
-        Table.Append(row);
-        TakeLists();
+        Invariant.Require(IsLeader && marker.Epoch == Epoch && marker.Start == End);
+        Invariant.Require(_persisted.Epoch >= marker.Epoch); // R2: an epoch is stored before its marker is written
+        Table.Append(marker);
+        UpdateVoters();
         CountSelf();
-        BeginToServe();
+        StartServing();
     }
 
     /// <summary>Records up to <paramref name="end"/> were appended, stamped with <see cref="Epoch"/> (R10).</summary>
@@ -54,9 +54,9 @@ public sealed partial class RaftCore
 
     private void BecomeLeader()
     {
-        VoterLists? markerLists = _ballot.MarkerVoters(Table.LastLists);
-        VoterLists lists = markerLists ?? Lists;
-        var followers = new Followers(_config.Self, lists); // R8, S15: nothing counted survives an election
+        VoterLists? markerVoters = _ballot.MarkerVoters(Table.LastVoters);
+        VoterLists lists = markerVoters ?? Lists;
+        var followers = new Followers(_config.Self, lists); // R8, S15: match offsets are reset at each election
         var state = new LeaderState(_config) { MustFlushFirst = Lists.IsOnly(_config.Self) || lists.IsOnly(_config.Self) };
         if (_ballot.IsRenewal)
         {
@@ -68,11 +68,11 @@ public sealed partial class RaftCore
         Role = RaftRole.Leader;
         Leader = _config.Self;
         _timer.Stop();
-        _rowNext = new EpochRow(Epoch, End) { Lists = markerLists }; // R8: once in the life of the cluster, by R2 and R6
+        _markerNext = new EpochRow(Epoch, End) { Lists = markerVoters }; // R8: at most one marker per epoch, by R2 and R6
     }
 
     /// <summary>Announces the epoch, and handles the fetches that arrived before this leader could serve.</summary>
-    private void BeginToServe()
+    private void StartServing()
     {
         SendBeginEpoch(toLearners: true);
         ValidateWaiting();
@@ -92,8 +92,7 @@ public sealed partial class RaftCore
 
     /// <summary>
     /// R12: the leader counts itself by its durable offset, never by its end, and only once the marker of this epoch is durable. Topics
-    /// with
-    /// durability=memory count the end, but need the durable marker too.
+    /// with durability=memory count the end, but need the durable marker too.
     /// </summary>
     private void CountSelf()
     {
@@ -103,7 +102,7 @@ public sealed partial class RaftCore
         }
 
         _followers.Self.Count(CountsAppended ? End : Durable.Offset);
-        Advance();
+        AdvanceHighWatermark();
     }
 
     /// <summary>
@@ -112,23 +111,23 @@ public sealed partial class RaftCore
     /// </summary>
     private void CountPeer(Progress peer, FetchRequest fetch)
     {
-        Epoch held = fetch.Durable.Epoch;
+        Epoch durableEpoch = fetch.Durable.Epoch;
         Offset count = CountsAppended ? fetch.Appended.Offset : fetch.Durable.Offset;
         if (!peer.IsVoter)
         {
-            peer.Lag.Report(new LogPosition(held, count), AppendedPosition);
+            peer.Lag.Report(new LogPosition(durableEpoch, count), AppendedPosition);
         }
-        else if (peer.IsReadmitted && fetch.IsReadmitted && held == Epoch)
+        else if (peer.IsReadmitted && fetch.IsReadmitted && durableEpoch == Epoch)
         {
             peer.Count(count);
-            Advance();
+            AdvanceHighWatermark();
         }
     }
 
     /// <summary>R12: raises the high watermark. It may pass the leader's own durable offset, when a majority of others is ahead.</summary>
-    private void Advance()
+    private void AdvanceHighWatermark()
     {
-        if (_followers.Reached is not { } reached)
+        if (_followers.QuorumOffset is not { } reached)
         {
             return;
         }

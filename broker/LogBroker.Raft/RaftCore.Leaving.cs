@@ -33,7 +33,7 @@ public sealed partial class RaftCore
         BecomeFollower(NodeId.None);
     }
 
-    private bool IsCaughtUp(Progress peer) => peer.IsVoter && peer.IsReadmitted && peer.Counted == End;
+    private bool IsCaughtUp(Progress peer) => peer.IsVoter && peer.IsReadmitted && peer.MatchOffset == End;
 
     /// <summary>R18: the first successor campaigns at once, without a pre-vote; the others follow in turn.</summary>
     private void ReceiveEndEpoch(NodeId from, EndEpoch end)
@@ -62,7 +62,7 @@ public sealed partial class RaftCore
         }
         else
         {
-            CampaignInTurn(end.Successors.Count > 0 ? end.Successors : Lists.All, except: from);
+            CampaignStaggered(end.Successors.Count > 0 ? end.Successors : Lists.All, except: from);
         }
     }
 }

@@ -12,7 +12,7 @@ public sealed partial class RaftCore
     public void Receive(in RaftSender from, RaftMessage message)
     {
         Invariant.Require(message is not FetchResult);
-        if (!Admit(from, message))
+        if (!CheckEpoch(from, message))
         {
             return;
         }
@@ -41,7 +41,7 @@ public sealed partial class RaftCore
     /// R1: adopts a higher epoch, and fences a lower one. False when the message has no other effect. Pre-votes pass, because no replica is
     /// in their epoch yet. So do pre-vote responses, which may come from a voter in an older epoch.
     /// </summary>
-    private bool Admit(in RaftSender from, RaftMessage message)
+    private bool CheckEpoch(in RaftSender from, RaftMessage message)
     {
         if (from.Node == _config.Self || from.Node == NodeId.None || message.Epoch < Epoch.None)
         {
@@ -58,19 +58,19 @@ public sealed partial class RaftCore
             return true;
         }
 
-        if (message.Epoch > Epoch && !MovesEpoch(from.Node, message))
+        if (message.Epoch > Epoch && !MayRaiseEpoch(from.Node, message))
         {
-            _leader.OnEpochAbove(message.Epoch); // R41
+            _leader.OnHigherEpoch(message.Epoch); // R41
             return message is FetchRequest; // R14: the response names the leader
         }
 
         if (message.Epoch > Epoch)
         {
-            bool wasAsking = message is VoteResult && _isPreVoting;
-            Adopt(message.Epoch);
-            if (wasAsking)
+            bool wasPreVoting = message is VoteResult && _isPreVoting;
+            AdoptEpoch(message.Epoch);
+            if (wasPreVoting)
             {
-                _timer.Shorten(RetryTicks); // it was behind; now it can ask again
+                _timer.Shorten(RetryTicks); // its epoch was stale, so it retries the pre-vote soon
             }
         }
         else if (message.Epoch < Epoch && message is not VoteResult { IsPreVote: true })
@@ -83,7 +83,7 @@ public sealed partial class RaftCore
     }
 
     /// <summary>R35: only a voter, a leader or a candidate can raise the epoch. A learner cannot depose a leader (R41).</summary>
-    private bool MovesEpoch(NodeId from, RaftMessage message) =>
+    private bool MayRaiseEpoch(NodeId from, RaftMessage message) =>
         Lists.Contains(from) || from == Leader || message is VoteRequest or BeginEpoch or EndEpoch;
 
     private bool IsImplausible(Epoch epoch)
@@ -111,7 +111,7 @@ public sealed partial class RaftCore
     }
 
     /// <summary>R1: a new epoch begins with neither vote nor leader.</summary>
-    private void Adopt(Epoch epoch)
+    private void AdoptEpoch(Epoch epoch)
     {
         Invariant.Require(epoch > Epoch);
         EnterEpoch(new HardState(epoch, NodeId.None, default));
@@ -122,7 +122,7 @@ public sealed partial class RaftCore
     {
         HardState = state;
         _persistNext = state;
-        _outbox.DropHeld(_persisted);
+        _outbox.DropUncovered(_persisted);
         _seenRound = 0; // R22: an echo counts in its epoch only
         _isPreVoting = false;
         _goneLeader = NodeId.None;

@@ -26,7 +26,7 @@ public sealed partial class RaftCore
     /// most this many ticks. A lag above one election timeout never qualifies.
     /// </summary>
     public bool IsReady(NodeId node, long change, int ticksMax) =>
-        FindPeer(node) is { IsReadmitted: true, IsParked: true, IsNear: true } learner
+        FindPeer(node) is { IsReadmitted: true, IsParked: true, IsKeepingUp: true } learner
         && learner.MadeFor >= change
         && learner.Lag.Ticks <= ticksMax;
 
@@ -44,7 +44,7 @@ public sealed partial class RaftCore
             return false;
         }
 
-        if (_followers.Round > peer.ShownRound)
+        if (_followers.Round > peer.SentRound)
         {
             return true;
         }
@@ -53,14 +53,14 @@ public sealed partial class RaftCore
             && ((peer.WantsItems && peer.Position < AppendedPosition)
                 || peer.IsWatermarkDue(HighWatermark)
                 || IsLogStartNew(peer)
-                || (mayReadmit && IsReadmissionOwed(peer)));
+                || (mayReadmit && MustSendReadmission(peer)));
     }
 
     /// <summary>
     /// True when a majority of voters, this leader among them, have stored a log start at or after an offset. No later leader can then miss
     /// it, because none serves before a majority has fetched from it. False on a replica that does not lead.
     /// </summary>
-    public bool IsLogStartKept(Offset offset) => IsLeader && _followers.HaveLogStart(offset, LogStart);
+    public bool IsLogStartOnMajority(Offset offset) => IsLeader && _followers.MajorityHasLogStart(offset, LogStart);
 
     /// <summary>
     /// The greatest log start that another voter has reported to this leader. Records before it were committed and are deleted there, so
@@ -69,22 +69,22 @@ public sealed partial class RaftCore
     public Offset PeersLogStart => IsLeader ? _followers.GreatestLogStart : Offset.Zero;
 
     /// <summary>True when a peer may be readmitted and was not notified since its last fetch (R24).</summary>
-    public bool IsReadmissionOwed(Progress peer) =>
-        MayServe && peer.IsParked && !peer.IsInFlight && !peer.IsReadmissionShown && IsReadmissionDue(peer);
+    public bool MustSendReadmission(Progress peer) =>
+        MayServe && peer.IsParked && !peer.IsInFlight && !peer.IsReadmissionSent && IsReadmissionDue(peer);
 
     /// <summary>
     /// Builds the response header for the peer's position. A response with entries consumes the fetch; without, the fetch stays parked, and
     /// later entries at the same position are accepted too (R16). If the log start has passed the position, the response is a reset and
     /// must carry no entries.
     /// </summary>
-    public FetchResult Respond(Progress peer, bool withItems, bool mayReadmit = true)
+    public FetchResult Respond(Progress peer, bool withEntries, bool mayReadmit = true)
     {
         Invariant.Require(MayServe && peer.IsParked);
         FetchOutcome outcome = Validate(peer.Position, out LogPosition target);
         bool readmit = mayReadmit && outcome == FetchOutcome.Items && IsReadmissionDue(peer);
         if (outcome == FetchOutcome.Items)
         {
-            peer.Show(withItems, HighWatermark, LogStart, _followers.Round, readmit);
+            peer.OnResponseSent(withEntries, HighWatermark, LogStart, _followers.Round, readmit);
         }
 
         FetchResult result = Result(outcome, peer.Position, peer.Directory, target, readmit);
@@ -97,15 +97,15 @@ public sealed partial class RaftCore
     }
 
     /// <summary>The connection to a node was lost: forgets what is in flight to it. Its next fetch restores its state.</summary>
-    public void PeerLost(NodeId node) => _followers.Lose(node);
+    public void PeerLost(NodeId node) => _followers.OnDisconnected(node);
 
     /// <summary>True when a peer should be sent the log start. An idle follower keeps deleted records until then.</summary>
-    private bool IsLogStartNew(Progress peer) => LogStart > peer.ShownLogStart;
+    private bool IsLogStartNew(Progress peer) => LogStart > peer.SentLogStart;
 
     private void ReceiveFetch(in RaftSender from, FetchRequest fetch)
     {
-        bool isMine = IsLeader && fetch.Epoch == Epoch;
-        if (!isMine)
+        bool isAddressedHere = IsLeader && fetch.Epoch == Epoch;
+        if (!isAddressedHere)
         {
             Send(from.Node, NotLeader(from, fetch)); // R14: only fetches of the same epoch are served
             return;
@@ -135,8 +135,8 @@ public sealed partial class RaftCore
 
     private void ValidateFetch(Progress peer)
     {
-        bool isItsTurn = peer.IsVoter || IsMarkerCommitted; // R36, S37: a learner must not have the longest log
-        if (!MayServe || !isItsTurn || peer.Unvalidated is not { } fetch)
+        bool mayValidate = peer.IsVoter || IsMarkerCommitted; // R36, S37: a learner must not have the longest log
+        if (!MayServe || !mayValidate || peer.Unvalidated is not { } fetch)
         {
             return;
         }
@@ -156,7 +156,7 @@ public sealed partial class RaftCore
         Send(peer.Voter, Result(outcome, fetch.Appended, peer.Directory, target, readmit: false));
     }
 
-    private FetchOutcome Validate(LogPosition position, out LogPosition target) => Table.Validate(position, _itemStart, End, out target);
+    private FetchOutcome Validate(LogPosition position, out LogPosition target) => Table.Validate(position, _batchStart, End, out target);
 
     /// <summary>The log start moved: peers whose parked fetch is before it are reset (R15 d).</summary>
     private void ResetPeersLeftBehind()
@@ -166,7 +166,7 @@ public sealed partial class RaftCore
             Progress peer = Peers[i];
             if (peer.IsParked && !peer.IsInFlight && Validate(peer.Position, out _) != FetchOutcome.Items)
             {
-                Send(peer.Voter, Respond(peer, withItems: false));
+                Send(peer.Voter, Respond(peer, withEntries: false));
             }
         }
     }
@@ -180,6 +180,6 @@ public sealed partial class RaftCore
         FetchOutcome outcome, LogPosition echoed, DirectoryId requester, LogPosition target, bool readmit) => new(
             Epoch, outcome, echoed, requester, target, _followers.Round, HighWatermark, LogStart, readmit, Leader)
         {
-            TargetLists = outcome == FetchOutcome.Reset ? Table.ListsOf(target.Epoch) : null, // R31
+            TargetLists = outcome == FetchOutcome.Reset ? Table.VotersOf(target.Epoch) : null, // R31
         };
 }

@@ -22,8 +22,8 @@ public sealed partial class RaftCore
                 return Lists.IsJoint || _leader.NeedsTick || _followers.NeedsTick(AppendedPosition, HighWatermark);
             }
 
-            bool isQuiet = Leader != NodeId.None && _isLeaderReachable && !_timer.IsRunning && !_isPreVoting;
-            return _retry.Ticks > 0 || (!isQuiet && (Leader != NodeId.None || IsVoter));
+            bool isIdle = Leader != NodeId.None && _isLeaderReachable && !_timer.IsRunning && !_isPreVoting;
+            return _retry.Ticks > 0 || (!isIdle && (Leader != NodeId.None || IsVoter));
         }
     }
 
@@ -57,7 +57,7 @@ public sealed partial class RaftCore
                 Campaign(Epoch.Next);
             }
         }
-        else if (Role == RaftRole.Candidate && _ballot.IsWonByOldList)
+        else if (Role == RaftRole.Candidate && _ballot.IsWonByOldSet)
         {
             if (!tick.ReachesNext(Lists) || _timer.Tick())
             {
@@ -66,7 +66,7 @@ public sealed partial class RaftCore
         }
         else if (IsVoter && !IsLogChanging && _timer.Tick())
         {
-            TimedOut();
+            OnElectionTimeout();
         }
     }
 
@@ -83,18 +83,18 @@ public sealed partial class RaftCore
 
         BecomeFollower(NodeId.None);
         _goneLeader = node;
-        CampaignInTurn(Lists.All, except: node);
+        CampaignStaggered(Lists.All, except: node);
     }
 
     /// <summary>
-    /// Campaigns soon, without waiting for a timeout, because there never was a leader. Replicas take turns in order of preference. Does
+    /// Campaigns soon, without waiting for a timeout, because there never was a leader. Replicas campaign in order of preference. Does
     /// nothing when there is an epoch already.
     /// </summary>
     public void CampaignSoon()
     {
         if (Role == RaftRole.Follower && Epoch == Epoch.None && Leader == NodeId.None)
         {
-            CampaignInTurn(Lists.All, except: NodeId.None);
+            CampaignStaggered(Lists.All, except: NodeId.None);
         }
     }
 
@@ -111,7 +111,7 @@ public sealed partial class RaftCore
 
         if (epoch > Epoch)
         {
-            Adopt(epoch);
+            AdoptEpoch(epoch);
         }
 
         if (epoch == Epoch)
@@ -135,8 +135,8 @@ public sealed partial class RaftCore
             case LeaderAction.RollBack or LeaderAction.Resign:
                 Resign(); // a voter of the old set rolls the change back
                 break;
-            case LeaderAction.Raise:
-                Campaign(_leader.EpochAbove.Next);
+            case LeaderAction.BumpEpoch:
+                Campaign(_leader.HigherEpoch.Next);
                 break;
             case LeaderAction.Stay when _leader.TickAnnouncement():
                 SendBeginEpoch(toLearners: false);
@@ -145,7 +145,7 @@ public sealed partial class RaftCore
     }
 
     /// <summary>Campaigns after a number of ticks that depends on this replica's place in the order.</summary>
-    private void CampaignInTurn(IEnumerable<NodeId> order, NodeId except)
+    private void CampaignStaggered(IEnumerable<NodeId> order, NodeId except)
     {
         int before = order.TakeWhile(node => node != _config.Self).Count(node => node != except);
         _mayRetrySoon = true;

@@ -20,7 +20,7 @@ public sealed partial class RaftCore
             _isPreVoting = false;
             _timer.Restart();
         }
-        else if (!isGranted && !HasAll(request.Appended) && KnownLeader == NodeId.None && MayCampaign && !IsRenewing)
+        else if (!isGranted && !IsUpToDate(request.Appended) && KnownLeader == NodeId.None && MayCampaign && !IsRenewing)
         {
             _timer.Shorten(1); // a candidate needs this log, or a longer one
         }
@@ -32,7 +32,7 @@ public sealed partial class RaftCore
     private bool MayVote => IsReadmitted;
 
     /// <summary>R3: true when a candidate with this position has everything that this log has.</summary>
-    private bool HasAll(LogPosition candidate) => candidate >= AppendedPosition;
+    private bool IsUpToDate(LogPosition candidate) => candidate >= AppendedPosition;
 
     /// <summary>
     /// R3. The last epoch marker counts even when no record follows it (S5, S6). The local voter sets are ignored: this log may lack the
@@ -45,12 +45,13 @@ public sealed partial class RaftCore
             return false;
         }
 
-        bool isFree = HardState.VotedFor == NodeId.None
+        bool isVoteAvailable = HardState.VotedFor == NodeId.None
             || (HardState.VotedFor == from.Node && HardState.VotedForDirectory == from.Directory);
-        return isFree && HasAll(request.Appended);
+        return isVoteAvailable && IsUpToDate(request.Appended);
     }
 
     /// <summary>R5: the pre-vote. Same log comparison, but a leader refuses, and so does a replica with a reachable leader.</summary>
     private bool WouldGrant(VoteRequest request) =>
-        MayVote && request.IsReadmitted && request.Epoch > Epoch && HasAll(request.Appended) && KnownLeader == NodeId.None && !IsRenewing;
+        MayVote && request.IsReadmitted && request.Epoch > Epoch && IsUpToDate(request.Appended)
+        && KnownLeader == NodeId.None && !IsRenewing;
 }

@@ -23,12 +23,12 @@ public sealed partial class RaftCore
     private readonly ElectionTimer _timer;
 
     private HardState? _persistNext;
-    private EpochRow? _rowNext;
+    private EpochRow? _markerNext;
     private Offset? _highWatermarkNext;
     private bool _requestsWatermark;
     private bool _leadershipLost;
-    private (RaftRole Role, NodeId Leader, Epoch Epoch) _shown;
-    private Offset _itemStart; // where the batch begins that LogStart lies in: a log can begin there, and nowhere inside a batch
+    private (RaftRole Role, NodeId Leader, Epoch Epoch) _published;
+    private Offset _batchStart; // base offset of the batch that contains LogStart; a log cannot begin inside a batch
 
     /// <summary>Starts as follower without a leader, whatever the stored vote says (R6).</summary>
     public RaftCore(RaftConfig config, RecoveredReplica recovered)
@@ -39,20 +39,20 @@ public sealed partial class RaftCore
         IsReadmitted = config.IsReadmitted;
         _timer = new ElectionTimer(config.Seed, config.ElectionTicksMin, config.ElectionTicksMax);
         _madeFor = config.MadeFor;
-        Table = new EpochTable(recovered.Rows);
-        Lists = Table.LastLists ?? VoterLists.Of(config.Voters);
+        Table = new EpochTable(recovered.Markers);
+        Lists = Table.LastVoters ?? VoterLists.Of(config.Voters);
         _ballot = new Ballot(config.Self, Lists, mayRollBack: false);
         _followers = new Followers(config.Self, Lists);
         _leader = new LeaderState(config);
         Invariant.RequireAtMost(Table.LastStart, recovered.End);
         End = recovered.End;
         LogStart = recovered.LogStart;
-        _itemStart = recovered.ItemStart ?? LogStart;
+        _batchStart = recovered.BatchStart ?? LogStart;
         Durable = AppendedPosition; // R20 (4): recovery has flushed what it kept
         HighWatermark = Offset.Max(LogStart, Offset.Min(recovered.HighWatermarkCheckpoint, End)); // R20 (5), S22
         HardState = InitialHardState(recovered, Table.LastEpoch);
         _persisted = HardState;
-        _shown = (Role, Leader, Epoch);
+        _published = (Role, Leader, Epoch);
         Invariant.RequireAtMost(Table.LastEpoch, HardState.Epoch); // R20 (2): no marker is newer than what was stored
         RequireBoundsOrdered();
     }
@@ -122,26 +122,26 @@ public sealed partial class RaftCore
         var ready = new RaftReady
         {
             Persist = _persistNext,
-            AppendMarker = _rowNext,
+            AppendMarker = _markerNext,
             HighWatermark = _highWatermarkNext,
             LeadershipLost = _leadershipLost,
-            Messages = _outbox.Take(persisted),
+            Messages = _outbox.DequeueSendable(persisted),
             Truncate = _truncateNext,
             Reset = _resetNext?.Position,
-            ResetLists = _resetNext?.Lists,
-            GiveUp = _giveUpNext,
+            ResetVoters = _resetNext?.Lists,
+            AbandonLog = _abandonNext,
             StoreReadmitted = _storeReadmittedNext,
-            LeaderChanged = _shown != (Role, Leader, Epoch),
+            LeaderChanged = _published != (Role, Leader, Epoch),
         };
         _persistNext = null;
-        _rowNext = null;
+        _markerNext = null;
         _highWatermarkNext = null;
         _leadershipLost = false;
         _truncateNext = null;
         _resetNext = null;
-        _giveUpNext = false;
+        _abandonNext = false;
         _storeReadmittedNext = false;
-        _shown = (Role, Leader, Epoch);
+        _published = (Role, Leader, Epoch);
         return ready;
     }
 
@@ -154,7 +154,7 @@ public sealed partial class RaftCore
         _persisted = state;
         if (Role == RaftRole.Candidate && state == HardState)
         {
-            TakeVote(_config.Self);
+            CountVote(_config.Self);
         }
     }
 
@@ -164,14 +164,14 @@ public sealed partial class RaftCore
         Invariant.RequireAtMost(position, AppendedPosition);
         if (position > Durable)
         {
-            Invariant.Require(Table.Names(position, End)); // the driver does not report a flush that a truncation overtook
+            Invariant.Require(Table.IsPrefix(position, End)); // the driver does not report a flush that a truncation overtook
             bool served = MayServe;
             Durable = position;
-            _fetchDue |= Role == RaftRole.Follower; // the report
+            _fetchDue |= Role == RaftRole.Follower; // report it to the leader
             CountSelf();
             if (!served)
             {
-                BeginToServe(); // R30: it waited until its marker was durable
+                StartServing(); // R30: it waited until its marker was durable
             }
         }
     }
@@ -195,22 +195,22 @@ public sealed partial class RaftCore
 
     /// <summary>The log start is stored (R26).</summary>
     /// <param name="start">The log start.</param>
-    /// <param name="filesBegin">The epoch marker that the remaining files begin with.</param>
-    /// <param name="itemStart">Base offset of the batch that the start lies in; null where that is the start itself.</param>
-    public void LogStartAdvanced(LogPosition start, EpochRow filesBegin, Offset? itemStart = null)
+    /// <param name="firstMarker">The epoch marker that the remaining files begin with.</param>
+    /// <param name="batchStart">Base offset of the batch that the start lies in; null where that is the start itself.</param>
+    public void LogStartAdvanced(LogPosition start, EpochRow firstMarker, Offset? batchStart = null)
     {
         Invariant.RequireAtMost(LogStart, start.Offset);
         Invariant.RequireAtMost(start.Offset, Offset.Min(HighWatermark, Durable.Offset));
-        _fetchDue |= Role == RaftRole.Follower && start.Offset > LogStart; // the report
+        _fetchDue |= Role == RaftRole.Follower && start.Offset > LogStart; // report it to the leader
         LogStart = start.Offset;
-        _itemStart = itemStart ?? LogStart;
-        Invariant.RequireAtMost(_itemStart, LogStart);
-        Table.DropFront(filesBegin);
+        _batchStart = batchStart ?? LogStart;
+        Invariant.RequireAtMost(_batchStart, LogStart);
+        Table.DropBefore(firstMarker);
         RequireBoundsOrdered();
         ResetPeersLeftBehind();
     }
 
-    private HardState InitialHardState(RecoveredReplica recovered, Epoch lastRow)
+    private HardState InitialHardState(RecoveredReplica recovered, Epoch lastEpoch)
     {
         if (recovered.HardState is { } stored)
         {
@@ -218,11 +218,11 @@ public sealed partial class RaftCore
         }
 
         // R30, R40: a sole voter that lost its state store continues above every epoch in its log; R23 otherwise.
-        Epoch epoch = IsReadmitted && Lists.IsOnly(_config.Self) && lastRow > Epoch.None ? lastRow.Next : lastRow;
+        Epoch epoch = IsReadmitted && Lists.IsOnly(_config.Self) && lastEpoch > Epoch.None ? lastEpoch.Next : lastEpoch;
         return new HardState(epoch, NodeId.None, default);
     }
 
-    /// <summary>R2: the message is sent when the state that it shows is durable.</summary>
+    /// <summary>R2: the message is sent when the hard state that it reveals is durable.</summary>
     private void Send(NodeId to, RaftMessage message) => _outbox.Add(to, message, HardState);
 
     private void SendToVoters(RaftMessage message)
@@ -234,9 +234,9 @@ public sealed partial class RaftCore
     }
 
     /// <summary>R31: updates the voter sets after markers were added or removed.</summary>
-    private void TakeLists()
+    private void UpdateVoters()
     {
-        VoterLists lists = Table.LastLists ?? VoterLists.Of(_config.Voters);
+        VoterLists lists = Table.LastVoters ?? VoterLists.Of(_config.Voters);
         if (lists != Lists)
         {
             Lists = lists;

@@ -21,13 +21,13 @@ public sealed record VoteRequest(Epoch Epoch, LogPosition Appended, bool IsPreVo
 
 /// <summary>The response to a <see cref="VoteRequest"/>.</summary>
 /// <param name="Epoch">The epoch of the voter.</param>
-/// <param name="AskedEpoch">The epoch that was requested.</param>
+/// <param name="RequestedEpoch">The epoch that was requested.</param>
 /// <param name="IsGranted">The vote.</param>
 /// <param name="IsPreVote">As in the request.</param>
 /// <param name="Leader">The leader of <paramref name="Epoch"/> as the voter knows it, or none.</param>
 /// <param name="CandidateDirectory">The candidate's directory id: a grant for another one does not count (R4, S26).</param>
 public sealed record VoteResult(
-    Epoch Epoch, Epoch AskedEpoch, bool IsGranted, bool IsPreVote, NodeId Leader, DirectoryId CandidateDirectory) : RaftMessage(Epoch);
+    Epoch Epoch, Epoch RequestedEpoch, bool IsGranted, bool IsPreVote, NodeId Leader, DirectoryId CandidateDirectory) : RaftMessage(Epoch);
 
 /// <summary>The sender leads this epoch; repeated until the receiver fetches in it.</summary>
 public sealed record BeginEpoch(Epoch Epoch) : RaftMessage(Epoch);

@@ -19,8 +19,7 @@ public readonly record struct RaftReady
 
     /// <summary>
     /// Append this epoch marker to the log, then report <see cref="RaftCore.MarkerAppended"/>, and flush the log whatever the durability of
-    /// the topic
-    /// (R8, R30). A failed append may be repeated until the leadership is lost.
+    /// the topic (R8, R30). A failed append may be repeated until the leadership is lost.
     /// </summary>
     public EpochRow? AppendMarker { get; init; }
 
@@ -52,15 +51,15 @@ public readonly record struct RaftReady
     /// </summary>
     public LogPosition? Reset { get; init; }
 
-    /// <summary>With <see cref="Reset"/>: the voter sets of the restated marker that the log begins with, if it has any (R31).</summary>
-    public VoterLists? ResetLists { get; init; }
+    /// <summary>With <see cref="Reset"/>: the voter sets of the repeated marker that the log begins with, if it has any (R31).</summary>
+    public VoterLists? ResetVoters { get; init; }
 
     /// <summary>
     /// Only for topics with memory durability: in a power failure a majority lost records that this replica knows to be committed, and the
     /// leader continues without them. Close this replica and reopen it without its high watermark. If that does not help, open it empty and
     /// with a new directory id (R23). Until then it accepts and requests nothing.
     /// </summary>
-    public bool GiveUp { get; init; }
+    public bool AbandonLog { get; init; }
 
     /// <summary>Store, synced, that this replica is readmitted, then report <see cref="RaftCore.ReadmissionStored"/> (R24).</summary>
     public bool StoreReadmitted { get; init; }
@@ -71,5 +70,5 @@ public readonly record struct RaftReady
     /// <summary>True when there is nothing to do.</summary>
     public bool IsEmpty =>
         Persist is null && AppendMarker is null && HighWatermark is null && !LeadershipLost && Messages.Count == 0
-        && Truncate is null && Reset is null && !GiveUp && !StoreReadmitted && !LeaderChanged;
+        && Truncate is null && Reset is null && !AbandonLog && !StoreReadmitted && !LeaderChanged;
 }

@@ -7,17 +7,18 @@ namespace LogBroker.Raft;
 /// unclean shutdown its tail was rewritten and flushed. So its durable position is its appended position.
 /// </summary>
 /// <param name="HardState">As stored, or null when the state store has none for this replica.</param>
-/// <param name="Rows">The log's epoch markers in order. The first is the restated marker, or (0, 0) if the files begin at offset 0.</param>
+/// <param name="Markers">The log's epoch markers in order. The first is the repeated marker, or (0, 0) if the files begin at offset
+/// 0.</param>
 /// <param name="LogStart">First offset kept.</param>
 /// <param name="End">The offset after the last record.</param>
 /// <param name="HighWatermarkCheckpoint">The last high watermark that was stored, a hint.</param>
 public sealed record RecoveredReplica(
     HardState? HardState,
-    IReadOnlyList<EpochRow> Rows,
+    IReadOnlyList<EpochRow> Markers,
     Offset LogStart,
     Offset End,
     Offset HighWatermarkCheckpoint)
 {
     /// <summary>Base offset of the batch that the log start lies in; null where that is the log start itself.</summary>
-    public Offset? ItemStart { get; init; }
+    public Offset? BatchStart { get; init; }
 }

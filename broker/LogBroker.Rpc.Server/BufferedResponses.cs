@@ -20,7 +20,7 @@ public sealed class BufferedResponses<T> : IAsyncStreamWriter<T>
     /// <inheritdoc/>
     public ValueTask WriteAsync(T message, WriteHint hint = WriteHint.Flush, CancellationToken cancellationToken = default)
     {
-        // Without the token: the package resets a call whose write is cancelled.
+        // No token is passed, because Grpc.AspNetCore resets a call whose write is cancelled.
         var written = _responses.WriteAsync(message);
         return written.IsCompletedSuccessfully && hint is WriteHint.Buffer && !_pipe.IsFull
             ? default

@@ -8,7 +8,7 @@ public static class CallContext
 {
     extension(ServerCallContext context)
     {
-        /// <summary>Fires when the server begins to stop: end long streams properly, within the server's grace.</summary>
+        /// <summary>Fires when the server begins to stop. Long streams should then end within the grace period.</summary>
         public CancellationToken Stopping => context.Call.Stopping;
 
         /// <summary>
@@ -26,7 +26,7 @@ public static class CallContext
         /// <summary>Exempts the call from <see cref="GrpcServerOptions.StreamIdleTimeout"/>: its client may only listen.</summary>
         public void AllowIdleRequests() => context.Call.MayIdle = true;
 
-        /// <summary>Gives something back when the call has ended and its response was written, in whatever way that comes.</summary>
+        /// <summary>Disposes an object after the call has ended, for any reason, and its response was written.</summary>
         public void DisposeAtEnd(IDisposable owned) => context.Call.Owned = owned;
     }
 }

@@ -21,7 +21,7 @@ internal sealed class CallGuard(
     CancellationToken stopping,
     ILogger logger)
 {
-    private const int WithoutPassBytesMax = 4096;
+    private const int UnauthorizedBytesMax = 4096;
 
     private readonly FrozenSet<string> _services = methods.Select(static method => method.ServiceName).ToFrozenSet();
 
@@ -44,7 +44,7 @@ internal sealed class CallGuard(
         {
             context.Response.Headers[GrpcProtocol.AcceptEncodingHeader] = GrpcProtocol.IdentityEncoding;
             Refuse(context, method, new(
-                Grpc.Core.StatusCode.Unimplemented, $"grpc-encoding '{Escaped.Cut(encoding)}' is not supported, only identity."));
+                Grpc.Core.StatusCode.Unimplemented, $"grpc-encoding '{Escaped.Truncate(encoding)}' is not supported, only identity."));
             return Task.CompletedTask;
         }
 
@@ -65,10 +65,10 @@ internal sealed class CallGuard(
             return;
         }
 
-        using var call = new ServerCall(context, method, options, stopping) { Pass = context.Features.Get<IAuthorizedCall>() };
-        if (options.Admit is not null && call.Pass is null)
+        using var call = new ServerCall(context, method, options, stopping) { Authorization = context.Features.Get<IAuthorizedCall>() };
+        if (options.Admit is not null && call.Authorization is null)
         {
-            call.Request.MessageBytesMax = WithoutPassBytesMax;
+            call.Request.MessageBytesMax = UnauthorizedBytesMax;
         }
 
         if (registry.TryEnter(call) is { } refusal)
@@ -95,16 +95,16 @@ internal sealed class CallGuard(
         }
     }
 
-    /// <summary>The package has run the handler and caught what it threw. What is still to be sent goes out when this returns.</summary>
+    /// <summary>Sets the final status after gRPC has run the handler and caught its exception. Unsent data follows on return.</summary>
     private async Task<Grpc.Core.Status> EndAsync(HttpContext context, ServerCall call)
     {
-        var ended = context.Features.GetRequiredFeature<IServerCallContextFeature>().ServerCallContext.Status;
+        var handlerStatus = context.Features.GetRequiredFeature<IServerCallContextFeature>().ServerCallContext.Status;
         if (call.Response.IsEnded)
         {
-            return new(Grpc.Core.StatusCode.DeadlineExceeded, ended.Detail);
+            return new(Grpc.Core.StatusCode.DeadlineExceeded, handlerStatus.Detail);
         }
 
-        var failure = ended.StatusCode is Grpc.Core.StatusCode.Unknown ? ended.DebugException : null;
+        var failure = handlerStatus.StatusCode is Grpc.Core.StatusCode.Unknown ? handlerStatus.DebugException : null;
         try
         {
             await call.Response.EndAsync();
@@ -116,7 +116,7 @@ internal sealed class CallGuard(
 
         if (call.Forced is null && failure is null)
         {
-            return ended;
+            return handlerStatus;
         }
 
         var status = call.Forced?.Status ?? StatusOf(failure!, context, call);
@@ -126,7 +126,7 @@ internal sealed class CallGuard(
 
     private Grpc.Core.Status StatusOf(Exception exception, HttpContext context, ServerCall call)
     {
-        if (call.IsOver)
+        if (call.IsAborted)
         {
             return Grpc.Core.Status.DefaultCancelled;
         }
@@ -134,11 +134,11 @@ internal sealed class CallGuard(
         switch (exception)
         {
             case OperationCanceledException:
-                return stopping.IsCancellationRequested ? CallRegistry.Stopping : Grpc.Core.Status.DefaultCancelled;
+                return stopping.IsCancellationRequested ? CallRegistry.StoppingStatus : Grpc.Core.Status.DefaultCancelled;
             case RpcException refusal:
                 foreach (var entry in refusal.Trailers)
                 {
-                    EndOf(context).Append(entry.Key, MetadataCoding.Encode(entry));
+                    TrailersOf(context).Append(entry.Key, MetadataCoding.Encode(entry));
                 }
 
                 return refusal.ForServer().Status;
@@ -153,8 +153,8 @@ internal sealed class CallGuard(
         int slash = path.LastIndexOf('/');
         string service = slash > 1 ? path[1..slash] : "";
         return new(Grpc.Core.StatusCode.Unimplemented, _services.Contains(service)
-            ? $"Unknown method '{Escaped.Cut(path.AsSpan(slash + 1))}' of service {service}."
-            : $"Unknown service '{Escaped.Cut(service)}'.");
+            ? $"Unknown method '{Escaped.Truncate(path.AsSpan(slash + 1))}' of service {service}."
+            : $"Unknown service '{Escaped.Truncate(service)}'.");
     }
 
     private void Refuse(HttpContext context, IMethod? method, Grpc.Core.Status status)
@@ -167,13 +167,13 @@ internal sealed class CallGuard(
     /// <summary>Replaces the package's status, which has not been sent yet.</summary>
     private static void WriteStatus(HttpContext context, Grpc.Core.Status status)
     {
-        var headers = EndOf(context);
+        var headers = TrailersOf(context);
         headers[GrpcProtocol.StatusHeader] = status.StatusCode.ToString("D");
         headers[GrpcProtocol.MessageHeader] = PercentCoding.Encode(status.Detail);
     }
 
     /// <summary>Where status and trailers go.</summary>
-    private static IHeaderDictionary EndOf(HttpContext context) => context.Response.HasStarted
+    private static IHeaderDictionary TrailersOf(HttpContext context) => context.Response.HasStarted
         ? context.Features.GetRequiredFeature<IHttpResponseTrailersFeature>().Trailers
         : context.Response.Headers;
 

@@ -3,8 +3,8 @@ using Microsoft.Extensions.Logging;
 namespace LogBroker.Rpc.Server;
 
 /// <summary>
-/// The calls in flight: admits no more than the limit, sweeps them for timeouts with one timer for all, and is what a
-/// stopping server waits for. Thread-safe; never calls out while it holds its lock.
+/// Tracks the calls in flight: enforces their limit, checks their timeouts with one shared timer, and lets a stopping server wait for them.
+/// Thread-safe; never calls out while it holds its lock.
 /// </summary>
 internal sealed class CallRegistry : IDisposable
 {
@@ -12,7 +12,7 @@ internal sealed class CallRegistry : IDisposable
     private static readonly TimeSpan SweepMax = TimeSpan.FromSeconds(1);
 
     /// <summary>The status of calls that a stopping server ends or refuses.</summary>
-    public static readonly Grpc.Core.Status Stopping = new(Grpc.Core.StatusCode.Unavailable, "The server is stopping.");
+    public static readonly Grpc.Core.Status StoppingStatus = new(Grpc.Core.StatusCode.Unavailable, "The server is stopping.");
 
     private readonly GrpcServerOptions _options;
     private readonly ILogger _logger;
@@ -52,7 +52,7 @@ internal sealed class CallRegistry : IDisposable
         {
             if (_closed)
             {
-                return Stopping;
+                return StoppingStatus;
             }
 
             if (_calls.Count >= _options.CallsMax)
@@ -94,11 +94,11 @@ internal sealed class CallRegistry : IDisposable
     }
 
     /// <summary>Ends all calls that still run.</summary>
-    public void ForceAll(Grpc.Core.Status status)
+    public void CancelAll(Grpc.Core.Status status)
     {
         foreach (var call in Snapshot())
         {
-            call.Force(status);
+            call.ForceEnd(status);
         }
     }
 
@@ -112,15 +112,15 @@ internal sealed class CallRegistry : IDisposable
         }
     }
 
-    private void ReviewPasses()
+    private void RecheckAuthorizations()
     {
         foreach (var call in Snapshot())
         {
             try
             {
-                if (call.Forced is null && call.Pass?.Review() is { } why)
+                if (call.Forced is null && call.Authorization?.Recheck() is { } reason)
                 {
-                    call.Force(new(Grpc.Core.StatusCode.Unavailable, why));
+                    call.ForceEnd(new(Grpc.Core.StatusCode.Unavailable, reason));
                 }
             }
             catch (Exception exception)
@@ -132,24 +132,24 @@ internal sealed class CallRegistry : IDisposable
 
     private void Sweep()
     {
-        ReviewPasses();
+        RecheckAuthorizations();
         List<(ServerCall Call, Overdue What)>? overdue = null;
         var now = _options.TimeProvider.GetTimestamp();
         lock (_lock)
         {
             foreach (var call in _calls)
             {
-                if (Check(call, now) is { } what)
+                if (FindOverdue(call, now) is { } kind)
                 {
-                    (overdue ??= []).Add((call, what));
+                    (overdue ??= []).Add((call, kind));
                 }
             }
         }
-        foreach (var (call, what) in overdue ?? [])
+        foreach (var (call, kind) in overdue ?? [])
         {
             try
             {
-                Act(call, what);
+                EndOverdue(call, kind);
             }
             catch (Exception exception)
             {
@@ -158,45 +158,45 @@ internal sealed class CallRegistry : IDisposable
         }
     }
 
-    private Overdue? Check(ServerCall call, long now)
+    private Overdue? FindOverdue(ServerCall call, long now)
     {
         if (call.Forced is { } forced)
         {
-            return IsOver(forced.At, _options.CancelledCallGrace, now) ? Overdue.Handler : null;
+            return HasTimedOut(forced.At, _options.CancelledCallGrace, now) ? Overdue.Handler : null;
         }
 
-        if (IsOver(call.Waits.MessageSince, _options.MessageReadTimeout, now))
+        if (HasTimedOut(call.Waits.MessageSince, _options.MessageReadTimeout, now))
         {
             return Overdue.Message;
         }
 
-        if (IsOver(call.Waits.FlushSince, _options.MessageWriteTimeout, now))
+        if (HasTimedOut(call.Waits.FlushSince, _options.MessageWriteTimeout, now))
         {
             return Overdue.Flush;
         }
 
-        return !call.MayIdle && IsOver(call.Waits.IdleSince, _options.StreamIdleTimeout, now) ? Overdue.Stream : null;
+        return !call.MayIdle && HasTimedOut(call.Waits.IdleSince, _options.StreamIdleTimeout, now) ? Overdue.Stream : null;
     }
 
-    private bool IsOver(long since, TimeSpan timeout, long now) =>
+    private bool HasTimedOut(long since, TimeSpan timeout, long now) =>
         since != 0 && timeout != Timeout.InfiniteTimeSpan && _options.TimeProvider.GetElapsedTime(since, now) >= timeout;
 
-    private void Act(ServerCall call, Overdue what)
+    private void EndOverdue(ServerCall call, Overdue kind)
     {
-        switch (what)
+        switch (kind)
         {
             case Overdue.Message:
-                call.Force(new(Grpc.Core.StatusCode.DeadlineExceeded,
+                call.ForceEnd(new(Grpc.Core.StatusCode.DeadlineExceeded,
                     $"A request message did not arrive whole within {_options.MessageReadTimeout.TotalSeconds} s."));
                 break;
             case Overdue.Stream:
-                call.Force(new(Grpc.Core.StatusCode.Cancelled,
+                call.ForceEnd(new(Grpc.Core.StatusCode.Cancelled,
                     $"No request message for {_options.StreamIdleTimeout.TotalSeconds} s."));
                 break;
             case Overdue.Flush:
                 // A status would be queued after data that the client is not reading.
-                string why = $"The client did not read for {_options.MessageWriteTimeout.TotalSeconds} s.";
-                call.Force(new(Grpc.Core.StatusCode.Cancelled, why), resets: true);
+                string reason = $"The client did not read for {_options.MessageWriteTimeout.TotalSeconds} s.";
+                call.ForceEnd(new(Grpc.Core.StatusCode.Cancelled, reason), resets: true);
                 break;
             case Overdue.Handler:
                 call.Reset(GrpcProtocol.ErrorCancel);

@@ -10,16 +10,16 @@ internal sealed class CallWaits
     private long _idleSince;
     private long _flushSince;
 
-    /// <summary>For the rest of a message.</summary>
+    /// <summary>Start of the wait for the rest of a message.</summary>
     public long MessageSince => Volatile.Read(ref _messageSince);
 
-    /// <summary>For the next message of a stream.</summary>
+    /// <summary>Start of the wait for the next message of a stream.</summary>
     public long IdleSince => Volatile.Read(ref _idleSince);
 
-    /// <summary>For the client to take what was written.</summary>
+    /// <summary>Start of the wait for the client to read what was written.</summary>
     public long FlushSince => Volatile.Read(ref _flushSince);
 
-    public void ForMessage(long now)
+    public void BeginMessageWait(long now)
     {
         if (_messageSince == 0)
         {
@@ -29,7 +29,7 @@ internal sealed class CallWaits
         Volatile.Write(ref _idleSince, 0);
     }
 
-    public void ForStream(long now)
+    public void BeginIdleWait(long now)
     {
         if (_idleSince == 0)
         {
@@ -37,13 +37,13 @@ internal sealed class CallWaits
         }
     }
 
-    public void GotMessage()
+    public void OnMessageRead()
     {
         Volatile.Write(ref _messageSince, 0);
         Volatile.Write(ref _idleSince, 0);
     }
 
-    public void ForFlush(long now) => Volatile.Write(ref _flushSince, now);
+    public void BeginFlushWait(long now) => Volatile.Write(ref _flushSince, now);
 
-    public void Flushed() => Volatile.Write(ref _flushSince, 0);
+    public void OnFlushed() => Volatile.Write(ref _flushSince, 0);
 }

@@ -2,7 +2,7 @@ using Google.Protobuf;
 
 namespace LogBroker.Rpc.Server;
 
-/// <summary>Our methods and codecs as the gRPC package takes them. Pure.</summary>
+/// <summary>Adapts our methods and marshallers to the types of Grpc.Core. Pure.</summary>
 internal static class Codecs
 {
     public static Grpc.Core.Method<TRequest, TResponse> Of<TRequest, TResponse>(Method<TRequest, TResponse> method) => new(
@@ -13,7 +13,7 @@ internal static class Codecs
         Of(method.ResponseMarshaller, method));
 
     /// <summary>
-    /// Reads in Kestrel's own buffer and writes into the response's. Of a large message only the prefix is written here: what follows is
+    /// Reads in place from Kestrel's buffer and writes into the response buffer. For a large message it writes only the prefix; the body is
     /// written by <see cref="ResponsePipe"/> piece by piece, so that a client that reads slowly does not make the server hold all of it.
     /// </summary>
     private static Grpc.Core.Marshaller<T> Of<T>(Marshaller<T> marshaller, Method method) => new(
@@ -24,7 +24,7 @@ internal static class Codecs
             var output = context.GetBufferWriter();
             if (output is ResponsePipe pipe && size > pipe.WholeMessageBytesMax)
             {
-                Follow(pipe, marshaller, message);
+                DeferBody(pipe, marshaller, message);
             }
             else
             {
@@ -51,6 +51,6 @@ internal static class Codecs
         });
 
     /// <summary>A method of its own, so that small messages do not pay for the closure.</summary>
-    private static void Follow<T>(ResponsePipe pipe, Marshaller<T> marshaller, T message) =>
-        pipe.Follow((rest, cancellationToken) => marshaller.SerializeAsync(message, rest, cancellationToken));
+    private static void DeferBody<T>(ResponsePipe pipe, Marshaller<T> marshaller, T message) =>
+        pipe.DeferBody((rest, cancellationToken) => marshaller.SerializeAsync(message, rest, cancellationToken));
 }

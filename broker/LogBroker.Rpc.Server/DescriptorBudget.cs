@@ -13,7 +13,7 @@ public sealed partial class DescriptorBudget
 {
     private const int ReserveMin = 64;
     private const int ReserveMax = 4096;
-    private const int LimitOfFiles = 7;
+    private const int RlimitNoFile = 7;
 
     private readonly Func<long> _limit;
     private readonly int _divisor;
@@ -24,10 +24,10 @@ public sealed partial class DescriptorBudget
         _limit = limit ?? ReadLimit;
     }
 
-    /// <summary>For connections of clients, of which there may be any number: an eighth, 64 to 4096, is kept free.</summary>
+    /// <summary>The budget for client connections: it reserves an eighth of the limit, from 64 to 4096 descriptors.</summary>
     public static DescriptorBudget Ordinary { get; } = new(1);
 
-    /// <summary>For the few connections of peers and probes, which clients may not shut out: half of that is kept free.</summary>
+    /// <summary>The budget for peers and probes. It reserves half as many, so that clients cannot starve them.</summary>
     public static DescriptorBudget Preferred { get; } = new(2);
 
     /// <summary>False skips reading the limit from Linux: connections are then unlimited, as on other systems.</summary>
@@ -48,7 +48,7 @@ public sealed partial class DescriptorBudget
 
     private long ReserveOf(long limit) => Math.Min(limit / 2, Math.Clamp(limit / 8, ReserveMin, ReserveMax)) / _divisor;
 
-    private static long ReadLimit() => OperatingSystem.IsLinux() && ReadsLimit && GetLimit(LimitOfFiles, out var limit) == 0
+    private static long ReadLimit() => OperatingSystem.IsLinux() && ReadsLimit && GetLimit(RlimitNoFile, out var limit) == 0
         ? (long)Math.Min(limit.Soft, long.MaxValue)
         : long.MaxValue;
 

@@ -7,34 +7,34 @@ using Microsoft.Extensions.Logging;
 namespace LogBroker.Rpc.Server;
 
 /// <summary>
-/// What Kestrel runs for each HTTP/2 stream: the pipeline of middleware, without what a host puts around it. A stream that serves one call
-/// after the other keeps its context, as in a host. Nothing that is offered has a scope of its own, so none is made for a call.
+/// Runs the middleware pipeline for each HTTP/2 stream, without the overhead of a host. A pooled stream reuses its HttpContext, as in a
+/// host. No service is scoped, so calls get no dependency injection scope.
 /// </summary>
 internal sealed class GrpcApplication(RequestDelegate pipeline, IServiceProvider services, ILogger logger) : IHttpApplication<HttpContext>
 {
     public HttpContext CreateContext(IFeatureCollection contextFeatures)
     {
-        if (PooledOutput.Release(contextFeatures))
+        if (KestrelFlagWorkaround.ClearStaleFlag(contextFeatures))
         {
             Log.StreamReleased(logger);
         }
 
         var stream = contextFeatures as IHostContextContainer<HttpContext>;
-        if (stream?.HostContext is DefaultHttpContext kept)
+        if (stream?.HostContext is DefaultHttpContext context)
         {
-            kept.Initialize(contextFeatures);
+            context.Initialize(contextFeatures);
         }
         else
         {
-            kept = new DefaultHttpContext(contextFeatures);
+            context = new DefaultHttpContext(contextFeatures);
             if (stream is not null)
             {
-                stream.HostContext = kept;
+                stream.HostContext = context;
             }
         }
 
-        kept.RequestServices = services;
-        return kept;
+        context.RequestServices = services;
+        return context;
     }
 
     public Task ProcessRequestAsync(HttpContext context) => pipeline(context);

@@ -27,7 +27,7 @@ public sealed class GrpcServer : IAsyncDisposable
     public const int BufferedBytesMax = 256 * 1024;
 
     /// <summary>How long calls may take to end after they were cancelled, before their connections are aborted.</summary>
-    private static readonly TimeSpan CancelledCallsEnd = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan CancelledCallsTimeout = TimeSpan.FromSeconds(1);
 
     private readonly GrpcServerOptions _options;
     private readonly WebApplication _host;
@@ -35,7 +35,7 @@ public sealed class GrpcServer : IAsyncDisposable
     private readonly GrpcApplication _application;
     private readonly CallRegistry _registry;
     private readonly DirectListener _direct;
-    private readonly List<ListenOptions> _listens = [];
+    private readonly List<ListenOptions> _listenOptions = [];
     private readonly IHostApplicationLifetime _lifetime;
     private readonly ILogger _logger;
     private readonly Lock _lock = new();
@@ -65,13 +65,13 @@ public sealed class GrpcServer : IAsyncDisposable
     /// <exception cref="IOException">An address cannot be bound; the message names it.</exception>
     public async Task StartAsync(CancellationToken cancellationToken = default)
     {
-        if (!PooledOutput.IsKnown)
+        if (!KestrelFlagWorkaround.IsSupported)
         {
             Log.PooledOutputNotKnown(_logger);
         }
 
         await _kestrel.StartAsync(_application, cancellationToken);
-        BoundEndPoints = [.. _listens.Select(static listen => listen.IPEndPoint!)];
+        BoundEndPoints = [.. _listenOptions.Select(static listen => listen.IPEndPoint!)];
     }
 
     /// <summary>
@@ -91,8 +91,8 @@ public sealed class GrpcServer : IAsyncDisposable
     public async ValueTask DisposeAsync() => await StopAsync(TimeSpan.Zero);
 
     /// <summary>
-    /// Kestrel and the pipeline of middleware by way of an otherwise empty host, which is never run: it would log and trace each request
-    /// once more. What is added last counts.
+    /// Builds Kestrel and the middleware pipeline through an otherwise empty host. The host is never run, because it would log and trace
+    /// each request again. The last registration of a service wins.
     /// </summary>
     private WebApplication Build(GrpcServices services, ILoggerFactory loggers)
     {
@@ -110,11 +110,11 @@ public sealed class GrpcServer : IAsyncDisposable
                     listen.Protocols = HttpProtocols.Http2;
                     _options.Guard?.Invoke(listen);
                     listen.Use(guard.Wrap);
-                    _listens.Add(listen);
+                    _listenOptions.Add(listen);
                 });
             }
         });
-        var memory = new TransportBlocks.Factory();
+        var memory = new TransportMemoryPool.Factory();
         builder.Services.AddSingleton<IMemoryPoolFactory<byte>>(memory);
         builder.Services.AddSingleton<IConnectionListenerFactory>(
             new SocketListeners(_options.Descriptors, memory, _options.TimeProvider, loggers)
@@ -143,7 +143,7 @@ public sealed class GrpcServer : IAsyncDisposable
             collection.AddGrpcHealthChecks(static checks => checks.UseHealthChecksCache = true);
         }
 
-        if (services.Described is { } described)
+        if (services.ReflectedServices is { } described)
         {
             Reflection.AddTo(collection, described, services.Health is not null);
         }
@@ -160,7 +160,7 @@ public sealed class GrpcServer : IAsyncDisposable
             _host.MapGrpcHealthChecksService();
         }
 
-        if (services.Described is not null)
+        if (services.ReflectedServices is not null)
         {
             _host.MapGrpcReflectionService();
         }
@@ -177,19 +177,19 @@ public sealed class GrpcServer : IAsyncDisposable
     private async Task StopOnceAsync(TimeSpan grace)
     {
         await Task.Yield();
-        using var cut = new CancellationTokenSource();
+        using var abort = new CancellationTokenSource();
         var drained = _registry.CloseAsync();
-        var unbound = _kestrel.StopAsync(cut.Token);
-        // Not here: the callbacks are the handlers' code.
+        var unbound = _kestrel.StopAsync(abort.Token);
+        // On the thread pool, because the cancellation callbacks are handler code.
         await Task.Run(_lifetime.StopApplication);
         if (!await EndsWithinAsync(drained, grace))
         {
             Log.CallsCancelledAtStop(_logger, _registry.Count, grace.TotalSeconds);
-            _registry.ForceAll(CallRegistry.Stopping);
-            await EndsWithinAsync(drained, CancelledCallsEnd);
+            _registry.CancelAll(CallRegistry.StoppingStatus);
+            await EndsWithinAsync(drained, CancelledCallsTimeout);
         }
         // All calls have ended, or never will: what is left on the connections gets a moment to be sent.
-        cut.CancelAfter(CancelledCallsEnd);
+        abort.CancelAfter(CancelledCallsTimeout);
         await unbound;
         await _host.DisposeAsync();
         _registry.Dispose();

@@ -71,8 +71,8 @@ public sealed record GrpcServerOptions
 
     /// <summary>
     /// Time for a request message to arrive whole, from its first byte (the only message of a call: from the call's start);
-    /// default 30 s. After it the call ends with DEADLINE_EXCEEDED. It takes the place of a minimum data rate, which streams
-    /// that are rightly quiet could not keep.
+    /// default 30 s. After it the call ends with DEADLINE_EXCEEDED. It replaces a minimum data rate, which legitimately idle streams
+    /// could not meet.
     /// </summary>
     public TimeSpan MessageReadTimeout { get; init; } = TimeSpan.FromSeconds(30);
 
@@ -119,7 +119,7 @@ public sealed record GrpcServerOptions
         limits.MaxRequestHeadersTotalSize = HeadersBytesMax;
         limits.MaxRequestHeaderCount = HeaderCountMax;
         limits.MaxResponseBufferSize = ResponseBufferBytesMax;
-        // Bodies of calls are endless and may be quiet: the limits of messages and the timeouts of reads stand in.
+        // Streaming bodies are unbounded and may be idle, so message size limits and read timeouts apply instead.
         limits.MaxRequestBodySize = null;
         limits.MinRequestBodyDataRate = null;
         limits.MinResponseDataRate = null;

@@ -14,7 +14,7 @@ public sealed class GrpcServices : IServiceMethodProvider<GrpcServices>
     private static readonly IList<object> NoMetadata = [];
 
     private readonly HashSet<string> _methods = [];
-    private readonly List<Action<ServiceMethodProviderContext<GrpcServices>>> _additions = [];
+    private readonly List<Action<ServiceMethodProviderContext<GrpcServices>>> _registrations = [];
 
     /// <summary>The <c>grpc.health.v1.Health</c> service; null disables it.</summary>
     public HealthServiceImpl? Health { get; init; }
@@ -23,7 +23,7 @@ public sealed class GrpcServices : IServiceMethodProvider<GrpcServices>
     /// The services that server reflection describes, for <c>grpcurl list</c> and <c>describe</c>; null disables it. Called on first use,
     /// because descriptors are slow to build.
     /// </summary>
-    public Func<IEnumerable<ServiceDescriptor>>? Described { get; init; }
+    public Func<IEnumerable<ServiceDescriptor>>? ReflectedServices { get; init; }
 
     /// <summary>Offers a method of one request and one response.</summary>
     /// <exception cref="ArgumentException">The method is of another type, or offered already.</exception>
@@ -61,9 +61,9 @@ public sealed class GrpcServices : IServiceMethodProvider<GrpcServices>
             Codecs.Of(method), NoMetadata, (_, requests, responses, call) => handler(requests, responses, call)));
 
     void IServiceMethodProvider<GrpcServices>.OnServiceMethodDiscovery(ServiceMethodProviderContext<GrpcServices> context) =>
-        _additions.ForEach(add => add(context));
+        _registrations.ForEach(add => add(context));
 
-    private GrpcServices Add(Method method, MethodType type, Action<ServiceMethodProviderContext<GrpcServices>> addition)
+    private GrpcServices Add(Method method, MethodType type, Action<ServiceMethodProviderContext<GrpcServices>> registration)
     {
         if (method.Type != type)
         {
@@ -75,7 +75,7 @@ public sealed class GrpcServices : IServiceMethodProvider<GrpcServices>
             throw new ArgumentException($"{method.FullName} has a handler already.");
         }
 
-        _additions.Add(addition);
+        _registrations.Add(registration);
         return this;
     }
 }

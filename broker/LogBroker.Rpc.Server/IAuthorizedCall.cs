@@ -10,5 +10,5 @@ public interface IAuthorizedCall
     /// Polled several times a second while the call runs. Returns why it must end, or null. It then ends with UNAVAILABLE, so that the
     /// client retries with its current credentials.
     /// </summary>
-    string? Review();
+    string? Recheck();
 }

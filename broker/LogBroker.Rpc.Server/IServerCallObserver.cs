@@ -2,12 +2,10 @@ using Grpc.Core;
 
 namespace LogBroker.Rpc.Server;
 
-/// <summary>
-/// Hears the start and the end of calls, for metrics. Called on the call's thread: be quick, thread-safe, and do not throw.
-/// </summary>
+/// <summary>Observes calls, for metrics. Runs on the call's thread, so it must be fast and thread-safe, and must not throw.</summary>
 public interface IServerCallObserver
 {
-    /// <summary>A call was taken.</summary>
+    /// <summary>A call was accepted.</summary>
     void CallStarted(IMethod method);
 
     /// <summary>An accepted call has ended.</summary>

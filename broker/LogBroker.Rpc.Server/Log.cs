@@ -30,7 +30,7 @@ internal static partial class Log
     public static partial void AcceptingWaits(
         ILogger logger, string address, double waitMs, string reason, long limit, long suppressed);
 
-    [LoggerMessage(7007, LogLevel.Warning, "This version of ASP.NET takes no memory for its connections, which costs speed: {Reason}")]
+    [LoggerMessage(7007, LogLevel.Warning, "Cannot set the connection memory pool in this ASP.NET version, which costs speed: {Reason}")]
     public static partial void TransportMemoryNotSet(ILogger logger, string reason);
 
     [LoggerMessage(7008, LogLevel.Debug, "A response would have been lost in ASP.NET (dotnet/aspnetcore#53736); its stream was released")]

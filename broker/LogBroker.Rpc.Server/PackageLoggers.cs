@@ -3,10 +3,7 @@ using Microsoft.Extensions.Logging.Abstractions;
 
 namespace LogBroker.Rpc.Server;
 
-/// <summary>
-/// The loggers of a server without those of the gRPC package: it logs each client that goes away as an error. What is worth a line is
-/// logged here, once.
-/// </summary>
+/// <summary>Mutes the Grpc.* loggers, which log every client disconnect as an error. The server logs real failures itself.</summary>
 internal sealed class PackageLoggers(ILoggerFactory loggers) : ILoggerFactory
 {
     public ILogger CreateLogger(string categoryName) =>

@@ -13,7 +13,7 @@ namespace LogBroker.Rpc.Server;
 /// </summary>
 internal sealed class PrefaceGuard(GrpcServerOptions options, DirectListener direct, ILogger logger)
 {
-    private readonly PeriodicLine _refusals = new(TimeSpan.FromSeconds(10), options.TimeProvider);
+    private readonly LogRateLimiter _refusals = new(TimeSpan.FromSeconds(10), options.TimeProvider);
 
     private static ReadOnlySpan<byte> Preface => "PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n"u8;
 
@@ -67,7 +67,7 @@ internal sealed class PrefaceGuard(GrpcServerOptions options, DirectListener dir
             connection.Abort(new ConnectionAbortedException("No HTTP/2 preface within the handshake timeout."));
             return;
         }
-        catch (Exception e) when (DirectConnection.IsLoss(e))
+        catch (Exception e) when (DirectConnection.IsConnectionLoss(e))
         {
             return;
         }
@@ -110,7 +110,7 @@ internal sealed class PrefaceGuard(GrpcServerOptions options, DirectListener dir
         // Only the first line: a password may follow it.
         LogRefusal(connection, first is ['\x16', '\x03', ..]
             ? "it speaks TLS, and this port does not"
-            : $"begins with '{Escaped.Cut(first.Split('\n')[0])}'");
+            : $"begins with '{Escaped.Truncate(first.Split('\n')[0])}'");
         if (first.Contains(" HTTP/1.", StringComparison.Ordinal))
         {
             connection.Transport.Output.Write(Http1Response);
@@ -121,9 +121,9 @@ internal sealed class PrefaceGuard(GrpcServerOptions options, DirectListener dir
 
     private void LogRefusal(ConnectionContext connection, string reason)
     {
-        if (_refusals.TryTake(out var suppressed))
+        if (_refusals.TryAcquire(out var suppressed))
         {
-            Log.NotGrpc(logger, connection.RemoteEndPoint?.ToString() ?? "unknown", reason, suppressed, _refusals.Seconds);
+            Log.NotGrpc(logger, connection.RemoteEndPoint?.ToString() ?? "unknown", reason, suppressed, _refusals.PeriodSeconds);
         }
     }
 

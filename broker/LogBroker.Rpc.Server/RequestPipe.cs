@@ -19,7 +19,7 @@ internal sealed class RequestPipe(PipeReader http2, ServerCall call) : PipeReade
     private bool _isHolding;
     private bool _isCompleted;
     private bool _isWithinMessage;
-    private bool _hasOnlyMessage;
+    private bool _hasReadSingleRequest;
     private volatile bool _hasSwitched;
 
     /// <summary>True once the client has switched to the direct connection, and so has confirmed that it is its own. Any thread.</summary>
@@ -37,11 +37,11 @@ internal sealed class RequestPipe(PipeReader http2, ServerCall call) : PipeReade
     {
         if (_isHolding && !TrySwitch())
         {
-            return new(Look());
+            return new(CheckedResult());
         }
 
         ThrowIfForced();
-        if (_hasOnlyMessage)
+        if (_hasReadSingleRequest)
         {
             // The package would wait for the client's end of stream, which costs the call another wake-up.
             return new(new ReadResult(default, isCanceled: false, isCompleted: true));
@@ -52,9 +52,9 @@ internal sealed class RequestPipe(PipeReader http2, ServerCall call) : PipeReade
             var read = _input.ReadAsync(cancellationToken);
             return read.IsCompletedSuccessfully ? HoldAndRead(read.Result, cancellationToken) : WaitAsync(read, cancellationToken);
         }
-        catch (Exception e) when (IsLoss(e))
+        catch (Exception e) when (IsConnectionLoss(e))
         {
-            throw Lost();
+            throw OnConnectionLost();
         }
     }
 
@@ -66,7 +66,7 @@ internal sealed class RequestPipe(PipeReader http2, ServerCall call) : PipeReade
             Hold(read);
         }
 
-        result = _isHolding && !TrySwitch() ? Look() : default;
+        result = _isHolding && !TrySwitch() ? CheckedResult() : default;
         return _isHolding;
     }
 
@@ -80,12 +80,12 @@ internal sealed class RequestPipe(PipeReader http2, ServerCall call) : PipeReade
 
         // The package calls this after a whole message.
         _isWithinMessage = false;
-        _hasOnlyMessage = !_isStream;
-        call.Waits.GotMessage();
+        _hasReadSingleRequest = !_isStream;
+        call.Waits.OnMessageRead();
         _held = _held.Slice(consumed);
         if (_held.IsEmpty)
         {
-            GiveBack();
+            ReleaseBuffer();
         }
     }
 
@@ -99,7 +99,7 @@ internal sealed class RequestPipe(PipeReader http2, ServerCall call) : PipeReade
     }
 
     /// <summary>Returns unread data to Kestrel.</summary>
-    public void GiveBack()
+    public void ReleaseBuffer()
     {
         if (_isHolding)
         {
@@ -120,31 +120,31 @@ internal sealed class RequestPipe(PipeReader http2, ServerCall call) : PipeReade
     {
         if (!_isStream)
         {
-            call.Waits.ForMessage(call.StartedAt);
+            call.Waits.BeginMessageWait(call.StartedAt);
         }
         else if (_isWithinMessage)
         {
-            call.Waits.ForMessage(call.Options.TimeProvider.GetTimestamp());
+            call.Waits.BeginMessageWait(call.Options.TimeProvider.GetTimestamp());
         }
         else
         {
-            call.Waits.ForStream(call.Options.TimeProvider.GetTimestamp());
+            call.Waits.BeginIdleWait(call.Options.TimeProvider.GetTimestamp());
         }
 
         try
         {
             return await HoldAndRead(await read, cancellationToken);
         }
-        catch (Exception e) when (IsLoss(e))
+        catch (Exception e) when (IsConnectionLoss(e))
         {
             // The client has reset the stream, or the connection is lost.
-            throw Lost();
+            throw OnConnectionLost();
         }
     }
 
-    private bool IsLoss(Exception e) => IsDirect ? DirectConnection.IsLoss(e) : e is IOException;
+    private bool IsConnectionLoss(Exception e) => IsDirect ? DirectConnection.IsConnectionLoss(e) : e is IOException;
 
-    private OperationCanceledException Lost() => IsDirect ? call.DirectLost() : call.Cancelled();
+    private OperationCanceledException OnConnectionLost() => IsDirect ? call.OnDirectLost() : call.CancelAndGetException();
 
     private ValueTask<ReadResult> HoldAndRead(in ReadResult read, CancellationToken cancellationToken)
     {
@@ -161,7 +161,7 @@ internal sealed class RequestPipe(PipeReader http2, ServerCall call) : PipeReade
         if (_isCompleted && IsDirect)
         {
             // Requests end on HTTP/2. Otherwise a broken connection would look like their end.
-            throw Lost();
+            throw OnConnectionLost();
         }
     }
 
@@ -177,15 +177,15 @@ internal sealed class RequestPipe(PipeReader http2, ServerCall call) : PipeReade
         }
 
         AdvanceTo(_held.GetPosition(GrpcProtocol.PrefixBytes));
-        GiveBack();
+        ReleaseBuffer();
         _input = IsDirect ? _http2 : direct.Input;
         _isCompleted = false;
         _hasSwitched = true;
         return true;
     }
 
-    /// <summary>The buffer begins with a message, of which it may have only a part.</summary>
-    private ReadResult Look()
+    /// <summary>Checks the prefix of the first message, which may be incomplete, and returns the held buffer.</summary>
+    private ReadResult CheckedResult()
     {
         if (_held.Length >= GrpcProtocol.PrefixBytes)
         {
@@ -206,7 +206,7 @@ internal sealed class RequestPipe(PipeReader http2, ServerCall call) : PipeReade
     {
         if (call.Forced is not null)
         {
-            throw call.Cancelled();
+            throw call.CancelAndGetException();
         }
     }
 }

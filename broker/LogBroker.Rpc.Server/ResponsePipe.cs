@@ -19,10 +19,10 @@ internal sealed class ResponsePipe(IHttpResponseBodyFeature body, ServerCall cal
 
     private PipeWriter _output = body.Writer;
     private DirectConnection? _direct;
-    private Func<PipeWriter, CancellationToken, ValueTask>? _rest;
+    private Func<PipeWriter, CancellationToken, ValueTask>? _deferredBody;
     private bool _isWithinMessage;
 
-    /// <summary>A larger message is written in pieces; see <see cref="Follow"/>.</summary>
+    /// <summary>A larger message is written in pieces; see <see cref="DeferBody"/>.</summary>
     public int WholeMessageBytesMax => PlainSocket is null ? GrpcServer.BufferedBytesMax : CopiedBytesMax;
 
     /// <inheritdoc/>
@@ -31,8 +31,8 @@ internal sealed class ResponsePipe(IHttpResponseBodyFeature body, ServerCall cal
     /// <summary>True when the direct connection has taken the last response and the marker after it.</summary>
     public bool HasEndedDirectly { get; private set; }
 
-    /// <summary>True when enough waits to be worth a flush, whatever follows.</summary>
-    public bool IsFull => _rest is not null || _output.UnflushedBytes >= GrpcServer.BufferedBytesMax;
+    /// <summary>True when enough data is buffered to flush, regardless of the write hint.</summary>
+    public bool IsFull => _deferredBody is not null || _output.UnflushedBytes >= GrpcServer.BufferedBytesMax;
 
     /// <summary>True when the package has sent status and trailers itself: the deadline has passed.</summary>
     public bool IsEnded { get; private set; }
@@ -47,18 +47,18 @@ internal sealed class ResponsePipe(IHttpResponseBodyFeature body, ServerCall cal
     /// <inheritdoc/>
     public override long UnflushedBytes => _output.UnflushedBytes;
 
-    /// <summary>The message whose prefix was just written follows with the next flush.</summary>
-    public void Follow(Func<PipeWriter, CancellationToken, ValueTask> rest) => _rest = rest;
+    /// <summary>Defers the body of the message whose prefix was just written until the next flush.</summary>
+    public void DeferBody(Func<PipeWriter, CancellationToken, ValueTask> rest) => _deferredBody = rest;
 
-    /// <summary>Writes what still has to follow at the end of a call.</summary>
+    /// <summary>Writes any deferred body and switch marker at the end of a call.</summary>
     public async ValueTask EndAsync()
     {
-        if (_rest is not null)
+        if (_deferredBody is not null)
         {
-            await WriteRestAsync(default);
+            await WriteDeferredAsync(default);
         }
 
-        if (_direct is not null && !call.IsOver)
+        if (_direct is not null && !call.IsAborted)
         {
             // The status follows on HTTP/2.
             _output.Write(DirectProtocol.SwitchMarker.Span);
@@ -70,9 +70,9 @@ internal sealed class ResponsePipe(IHttpResponseBodyFeature body, ServerCall cal
     /// <inheritdoc/>
     public override ValueTask<FlushResult> FlushAsync(CancellationToken cancellationToken = default)
     {
-        if (_rest is not null)
+        if (_deferredBody is not null)
         {
-            return FlushRestAsync(cancellationToken);
+            return FlushDeferredAsync(cancellationToken);
         }
 
         if (_direct is null && !_isWithinMessage && call.Request.HasSwitched && call.Direct is { IsAccepted: true } direct)
@@ -81,7 +81,7 @@ internal sealed class ResponsePipe(IHttpResponseBodyFeature body, ServerCall cal
         }
 
         var flush = _output.FlushAsync(cancellationToken);
-        return flush.IsCompletedSuccessfully ? new(Look(flush.Result)) : WaitAsync(flush);
+        return flush.IsCompletedSuccessfully ? new(ThrowIfClosed(flush.Result)) : WaitAsync(flush);
     }
 
     /// <inheritdoc/>
@@ -120,16 +120,16 @@ internal sealed class ResponsePipe(IHttpResponseBodyFeature body, ServerCall cal
         return await WaitAsync(flush);
     }
 
-    private async ValueTask<FlushResult> FlushRestAsync(CancellationToken cancellationToken)
+    private async ValueTask<FlushResult> FlushDeferredAsync(CancellationToken cancellationToken)
     {
-        await WriteRestAsync(cancellationToken);
+        await WriteDeferredAsync(cancellationToken);
         return await FlushAsync(cancellationToken);
     }
 
-    private async ValueTask WriteRestAsync(CancellationToken cancellationToken)
+    private async ValueTask WriteDeferredAsync(CancellationToken cancellationToken)
     {
-        var rest = _rest!;
-        _rest = null;
+        var rest = _deferredBody!;
+        _deferredBody = null;
         try
         {
             _isWithinMessage = true;
@@ -138,11 +138,11 @@ internal sealed class ResponsePipe(IHttpResponseBodyFeature body, ServerCall cal
         }
         catch when (_direct is not null)
         {
-            throw call.DirectLost();
+            throw call.OnDirectLost();
         }
         catch
         {
-            // The message has begun: what would follow could not be read.
+            // The message is partly written, so the client could not parse anything after it.
             call.Reset(GrpcProtocol.ErrorInternal);
             throw;
         }
@@ -151,22 +151,23 @@ internal sealed class ResponsePipe(IHttpResponseBodyFeature body, ServerCall cal
     [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
     private async ValueTask<FlushResult> WaitAsync(ValueTask<FlushResult> flush)
     {
-        call.Waits.ForFlush(call.Options.TimeProvider.GetTimestamp());
+        call.Waits.BeginFlushWait(call.Options.TimeProvider.GetTimestamp());
         try
         {
-            return Look(await flush);
+            return ThrowIfClosed(await flush);
         }
         catch when (_direct is not null)
         {
             // Also when the flush was cancelled: a part of it may have been sent.
-            throw call.DirectLost();
+            throw call.OnDirectLost();
         }
         finally
         {
-            call.Waits.Flushed();
+            call.Waits.OnFlushed();
         }
     }
 
-    private FlushResult Look(in FlushResult flushed) =>
-        flushed.IsCompleted || call.Forced is not null ? throw (_direct is null ? call.Cancelled() : call.DirectLost()) : flushed;
+    private FlushResult ThrowIfClosed(in FlushResult flushed) =>
+        flushed.IsCompleted || call.Forced is not null
+            ? throw (_direct is null ? call.CancelAndGetException() : call.OnDirectLost()) : flushed;
 }

@@ -5,8 +5,8 @@ using Microsoft.AspNetCore.Http.Features;
 namespace LogBroker.Rpc.Server;
 
 /// <summary>
-/// What the gRPC package does not know of a call: its limits, what it waits for, and an end that comes from outside of its handler.
-/// <see cref="Force"/> may come from any thread; everything else belongs to the call's own flow.
+/// Call state that Grpc.AspNetCore lacks: limits, pending waits, and cancellation by the server. <see cref="ForceEnd"/> is thread-safe;
+/// everything else runs in the call's own async flow.
 /// </summary>
 internal sealed class ServerCall : IHttpRequestLifetimeFeature, IDisposable
 {
@@ -21,7 +21,7 @@ internal sealed class ServerCall : IHttpRequestLifetimeFeature, IDisposable
     private volatile DirectConnection? _direct;
     private bool _isFinished;
 
-    /// <summary>Puts itself between Kestrel and the package.</summary>
+    /// <summary>Replaces Kestrel's request features, to intercept the call's pipes and lifetime.</summary>
     public ServerCall(HttpContext context, IMethod method, GrpcServerOptions options, CancellationToken stopping)
     {
         Method = method;
@@ -45,7 +45,7 @@ internal sealed class ServerCall : IHttpRequestLifetimeFeature, IDisposable
     public GrpcServerOptions Options { get; }
 
     /// <summary>The call's authorization, or null.</summary>
-    public IAuthorizedCall? Pass { get; init; }
+    public IAuthorizedCall? Authorization { get; init; }
 
     /// <summary>Fires when the server begins to stop.</summary>
     public CancellationToken Stopping { get; }
@@ -76,13 +76,13 @@ internal sealed class ServerCall : IHttpRequestLifetimeFeature, IDisposable
     public ForcedEnd? Forced => Volatile.Read(ref _forced);
 
     /// <summary>True when the result is no longer needed: the client or the connection is gone, or an end was forced.</summary>
-    public bool IsOver => RequestAborted.IsCancellationRequested || _lifetime.RequestAborted.IsCancellationRequested;
+    public bool IsAborted => RequestAborted.IsCancellationRequested || _lifetime.RequestAborted.IsCancellationRequested;
 
     /// <summary>Fires when the result is no longer needed. The package handles the deadline separately.</summary>
     public CancellationToken RequestAborted
     {
         // The package reads this for each message.
-        get => (Volatile.Read(ref _cancellation) ?? MakeToken()).Token;
+        get => (Volatile.Read(ref _cancellation) ?? CreateTokenSource()).Token;
         set => throw new NotSupportedException("The token of a call is its own.");
     }
 
@@ -93,7 +93,7 @@ internal sealed class ServerCall : IHttpRequestLifetimeFeature, IDisposable
     /// Returns the cancellation exception for a pipe that finds the call dead. The pipe may be the first to notice, so this also cancels
     /// the token for its other observers.
     /// </summary>
-    public OperationCanceledException Cancelled()
+    public OperationCanceledException CancelAndGetException()
     {
         var token = RequestAborted;
         CancelToken();
@@ -112,14 +112,14 @@ internal sealed class ServerCall : IHttpRequestLifetimeFeature, IDisposable
     }
 
     /// <summary>Ends the call because its direct connection has ended. Returns the exception for the handler.</summary>
-    public OperationCanceledException DirectLost()
+    public OperationCanceledException OnDirectLost()
     {
-        Force(new(Grpc.Core.StatusCode.Unavailable, "The direct connection of the call was lost."));
-        return Cancelled();
+        ForceEnd(new(Grpc.Core.StatusCode.Unavailable, "The direct connection of the call was lost."));
+        return CancelAndGetException();
     }
 
-    /// <summary>Cancels the call from outside of its flow; the first one wins. It ends with this status, or a reset.</summary>
-    public void Force(Grpc.Core.Status status, bool resets = false)
+    /// <summary>Cancels the call from any thread, with this status or a stream reset. Only the first invocation has an effect.</summary>
+    public void ForceEnd(Grpc.Core.Status status, bool resets = false)
     {
         var forced = new ForcedEnd(status, Options.TimeProvider.GetTimestamp());
         if (Interlocked.CompareExchange(ref _forced, forced, null) is not null)
@@ -168,7 +168,7 @@ internal sealed class ServerCall : IHttpRequestLifetimeFeature, IDisposable
         }
     }
 
-    /// <summary>The flow is over: nothing of Kestrel is touched from other threads any more.</summary>
+    /// <summary>Finishes the call. After this, other threads no longer touch Kestrel's stream.</summary>
     public void Dispose()
     {
         lock (_lock)
@@ -177,12 +177,12 @@ internal sealed class ServerCall : IHttpRequestLifetimeFeature, IDisposable
         }
 
         _aborted.Unregister();
-        Request.GiveBack();
+        Request.ReleaseBuffer();
         _direct?.Release(Response.HasEndedDirectly);
         Owned?.Dispose();
     }
 
-    private CancellationTokenSource MakeToken()
+    private CancellationTokenSource CreateTokenSource()
     {
         lock (_lock)
         {
@@ -192,18 +192,18 @@ internal sealed class ServerCall : IHttpRequestLifetimeFeature, IDisposable
             }
 
             // Stored before the registration, which may call back immediately.
-            var made = new CancellationTokenSource();
-            Volatile.Write(ref _cancellation, made);
+            var source = new CancellationTokenSource();
+            Volatile.Write(ref _cancellation, source);
             if (_forced is not null)
             {
-                made.Cancel();
+                source.Cancel();
             }
             else if (!_isFinished)
             {
                 _aborted = _lifetime.RequestAborted.UnsafeRegister(static call => ((ServerCall)call!).CancelToken(), this);
             }
 
-            return made;
+            return source;
         }
     }
 
@@ -217,7 +217,7 @@ internal sealed class ServerCall : IHttpRequestLifetimeFeature, IDisposable
             direct = _isFinished ? null : _direct;
         }
 
-        // Not here: the callbacks are the handler's code, and this may be a timer's thread.
+        // Asynchronously, because the callbacks are handler code and this may be a timer thread.
         _ = cancellation?.CancelAsync();
         direct?.Abort();
     }

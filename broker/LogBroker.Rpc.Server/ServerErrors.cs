@@ -3,7 +3,7 @@ using Grpc.Core;
 
 namespace LogBroker.Rpc.Server;
 
-/// <summary>Refusals with details, and those of code that callers share with the server, as the gRPC package takes them. Pure.</summary>
+/// <summary>Converts rich statuses and marshaller exceptions to the types of Grpc.Core. Pure.</summary>
 public static class ServerErrors
 {
     /// <summary>Ends a call, when its handler returns, with code, message and details.</summary>

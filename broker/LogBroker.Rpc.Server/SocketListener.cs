@@ -14,7 +14,7 @@ namespace LogBroker.Rpc.Server;
 internal sealed class SocketListener : IConnectionListener
 {
     /// <summary>The pause after running out of descriptors.</summary>
-    public static readonly TimeSpan ShortageWait = TimeSpan.FromMilliseconds(100);
+    public static readonly TimeSpan ShortageBackoff = TimeSpan.FromMilliseconds(100);
 
     private static readonly TimeSpan LogPeriod = TimeSpan.FromSeconds(10);
 
@@ -25,8 +25,8 @@ internal sealed class SocketListener : IConnectionListener
     private readonly ILogger _log;
     private readonly Func<CancellationToken, ValueTask<Socket>> _accept;
     private readonly Func<Socket, ConnectionContext> _connect;
-    private readonly PeriodicLine _refusals;
-    private readonly PeriodicLine _shortages;
+    private readonly LogRateLimiter _refusals;
+    private readonly LogRateLimiter _shortages;
     private readonly CancellationTokenSource _unbound = new();
 
     /// <param name="socket">Bound and listening; owned from now on.</param>
@@ -34,8 +34,8 @@ internal sealed class SocketListener : IConnectionListener
     /// <param name="descriptors">Which descriptors connections may take.</param>
     /// <param name="time">The clock.</param>
     /// <param name="log">Where refusals are logged.</param>
-    /// <param name="accept">Tests accept something else than the socket does.</param>
-    /// <param name="connect">Makes the connections in the place of Kestrel's.</param>
+    /// <param name="accept">Replaces the socket's accept, for tests.</param>
+    /// <param name="connect">Replaces Kestrel's connection factory.</param>
     public SocketListener(
         Socket socket,
         SocketConnectionContextFactory connections,
@@ -52,8 +52,8 @@ internal sealed class SocketListener : IConnectionListener
         _log = log;
         _accept = accept ?? socket.AcceptAsync;
         _connect = connect ?? connections.Create;
-        _refusals = new PeriodicLine(LogPeriod, time);
-        _shortages = new PeriodicLine(LogPeriod, time);
+        _refusals = new LogRateLimiter(LogPeriod, time);
+        _shortages = new LogRateLimiter(LogPeriod, time);
         EndPoint = socket.LocalEndPoint!;
     }
 
@@ -73,7 +73,7 @@ internal sealed class SocketListener : IConnectionListener
                     return _connect(accepted);
                 }
 
-                SayRefused(accepted);
+                LogRefused(accepted);
                 accepted.Dispose();
             }
             catch (ObjectDisposedException)
@@ -94,7 +94,7 @@ internal sealed class SocketListener : IConnectionListener
             }
             catch (SocketException e)
             {
-                if (!await WaitAsync(e))
+                if (!await BackOffAsync(e))
                 {
                     return null;
                 }
@@ -118,23 +118,24 @@ internal sealed class SocketListener : IConnectionListener
     }
 
     /// <summary>False when it was unbound meanwhile.</summary>
-    private async ValueTask<bool> WaitAsync(SocketException why)
+    private async ValueTask<bool> BackOffAsync(SocketException error)
     {
-        if (_shortages.TryTake(out long suppressed))
+        if (_shortages.TryAcquire(out long suppressed))
         {
-            Log.AcceptingWaits(_log, EndPoint.ToString()!, ShortageWait.TotalMilliseconds, why.Message, _descriptors.Limit, suppressed);
+            Log.AcceptingWaits(
+                _log, EndPoint.ToString()!, ShortageBackoff.TotalMilliseconds, error.Message, _descriptors.Limit, suppressed);
         }
 
-        await Task.Delay(ShortageWait, _time, _unbound.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await Task.Delay(ShortageBackoff, _time, _unbound.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         return !_unbound.IsCancellationRequested;
     }
 
-    private void SayRefused(Socket accepted)
+    private void LogRefused(Socket accepted)
     {
-        if (_refusals.TryTake(out long suppressed))
+        if (_refusals.TryAcquire(out long suppressed))
         {
             Log.NoDescriptorForConnection(
-                _log, EndPoint.ToString()!, accepted.Handle, _descriptors.Limit, _descriptors.Reserve, suppressed, _refusals.Seconds);
+                _log, EndPoint.ToString()!, accepted.Handle, _descriptors.Limit, _descriptors.Reserve, suppressed, _refusals.PeriodSeconds);
         }
     }
 }

@@ -22,8 +22,8 @@ public sealed class SocketListeners(
     /// <summary>True makes each connection an <see cref="AcceptedConnection"/>; false starts Kestrel's pipes immediately.</summary>
     public bool DefersPipes { get; init; }
 
-    /// <summary>Memory for connections that carry much: see <see cref="TransportBlocks"/>.</summary>
-    public static IMemoryPoolFactory<byte> LargeBlocks() => new TransportBlocks.Factory();
+    /// <summary>The memory pool for high-throughput connections: see <see cref="TransportMemoryPool"/>.</summary>
+    public static IMemoryPoolFactory<byte> LargeBlocks() => new TransportMemoryPool.Factory();
 
     /// <inheritdoc/>
     /// <exception cref="AddressInUseException">The address is in use.</exception>
@@ -59,7 +59,7 @@ public sealed class SocketListeners(
         }
         catch (MissingMethodException e)
         {
-            // Another version of ASP.NET may do without it. Slower, and no reason not to serve.
+            // Another version of ASP.NET may lack this setter. The server still works, only slower.
             Log.TransportMemoryNotSet(_log, e.Message);
         }
 

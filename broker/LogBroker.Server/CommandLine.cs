@@ -122,9 +122,9 @@ internal sealed class CommandLine
         return $"unknown flag {Protocol.ShownValue.Of(name)}" + (nearest is null ? "" : $" (did you mean {nearest}?)");
     }
 
-    private EffectiveConfig? Load(ParseResult parsed, out IReadOnlyList<ConfigFault> faults)
+    private EffectiveConfig? Load(ParseResult parsed, out IReadOnlyList<ConfigError> errors)
     {
-        var written = new List<WrittenValue>();
+        var rawValues = new List<RawConfigValue>();
         foreach (var (option, key) in _flags)
         {
             if (parsed.GetResult(option) is not { Implicit: false } result)
@@ -133,19 +133,19 @@ internal sealed class CommandLine
             }
 
             string text = result.Tokens.Count == 0 ? "true" : result.Tokens[^1].Value;
-            written.Add(new WrittenValue(key.Name, text, ConfigOrigin.Flag, "flag " + (result.IdentifierToken?.Value ?? key.Flag)));
+            rawValues.Add(new RawConfigValue(key.Name, text, ConfigOrigin.Flag, "flag " + (result.IdentifierToken?.Value ?? key.Flag)));
         }
 
-        return ConfigLoader.Load(parsed.GetValue(_file), Environment.GetEnvironmentVariables(), written, out faults);
+        return ConfigLoader.Load(parsed.GetValue(_file), Environment.GetEnvironmentVariables(), rawValues, out errors);
     }
 
-    private BrokerOptions? LoadOptions(ParseResult parsed, out IReadOnlyList<ConfigFault> faults) =>
-        Load(parsed, out faults) is { } config ? BrokerOptions.From(config, Environment.GetEnvironmentVariable, out faults) : null;
+    private BrokerOptions? LoadOptions(ParseResult parsed, out IReadOnlyList<ConfigError> errors) =>
+        Load(parsed, out errors) is { } config ? BrokerOptions.From(config, Environment.GetEnvironmentVariable, out errors) : null;
 
     private async Task<int> Serve(ParseResult parsed)
     {
         var (options, exitCode) = await StartupOptions.LoadAsync(
-            (out faults) => LoadOptions(parsed, out faults), Console.Error, TimeProvider.System);
+            (out errors) => LoadOptions(parsed, out errors), Console.Error, TimeProvider.System);
         if (options is null)
         {
             return exitCode;
@@ -174,9 +174,9 @@ internal sealed class CommandLine
         var validate = new Command("validate", "Checks the configuration without starting.");
         validate.SetAction(parsed =>
         {
-            if (LoadOptions(parsed, out var faults) is not { } options)
+            if (LoadOptions(parsed, out var errors) is not { } options)
             {
-                StartupOptions.Report(faults, Console.Error);
+                StartupOptions.Report(errors, Console.Error);
                 return ServerExit.Configuration;
             }
 
@@ -195,8 +195,8 @@ internal sealed class CommandLine
 
     private EffectiveConfig? LoadConfig(ParseResult parsed)
     {
-        var config = Load(parsed, out var faults);
-        StartupOptions.Report(faults, Console.Error);
+        var config = Load(parsed, out var errors);
+        StartupOptions.Report(errors, Console.Error);
         return config;
     }
 

@@ -47,22 +47,22 @@ internal sealed class EmbeddedNode : IAsyncDisposable
     private readonly ServerMetrics _metrics = new(TimeProvider.System);
     private readonly HealthServiceImpl _grpcHealth = new();
     private readonly NodeHealth _health;
-    private readonly Authenticator _gate;
+    private readonly Authenticator _authenticator;
     private readonly KafkaListeners _kafka;
     private readonly GrpcPorts _ports;
     private GrpcPeerTransport? _peers;
     private GrpcServer? _grpc;
     private string _advertised = "";
-    private bool _hasEnded;
+    private bool _isStopped;
 
     private EmbeddedNode(BrokerOptions options, ILoggerFactory loggers)
     {
         _options = options;
         _loggers = loggers;
         _health = new NodeHealth(_grpcHealth);
-        _gate = new Authenticator(options.Security, TimeProvider.System, loggers);
-        _kafka = new KafkaListeners(options, _gate, _metrics, loggers);
-        _ports = new GrpcPorts(options, _gate);
+        _authenticator = new Authenticator(options.Security, TimeProvider.System, loggers);
+        _kafka = new KafkaListeners(options, _authenticator, _metrics, loggers);
+        _ports = new GrpcPorts(options, _authenticator);
     }
 
     /// <summary>The broker.</summary>
@@ -75,11 +75,11 @@ internal sealed class EmbeddedNode : IAsyncDisposable
     /// <returns>The node, or the startup error after everything has been released.</returns>
     public static async Task<Result<EmbeddedNode>> StartAsync(EmbeddedNodeSettings settings, CancellationToken cancellation)
     {
-        var written = settings.Configuration.Select(c => new WrittenValue(c.Key, c.Value, ConfigOrigin.Flag, "the embedding program"));
-        if (ConfigLoader.Load(null, new Dictionary<string, string>(), written, out var faults) is not { } config
-            || BrokerOptions.From(config, null, out faults) is not { } options)
+        var rawValues = settings.Configuration.Select(c => new RawConfigValue(c.Key, c.Value, ConfigOrigin.Flag, "the embedding program"));
+        if (ConfigLoader.Load(null, new Dictionary<string, string>(), rawValues, out var errors) is not { } config
+            || BrokerOptions.From(config, null, out errors) is not { } options)
         {
-            return new BrokerError(ErrorCode.InvalidConfig, string.Join("; ", faults));
+            return new BrokerError(ErrorCode.InvalidConfig, string.Join("; ", errors));
         }
 
         var node = new EmbeddedNode(options, settings.Loggers);
@@ -110,7 +110,7 @@ internal sealed class EmbeddedNode : IAsyncDisposable
 
         var facts = new NodeFacts(_options.Config, () => Volatile.Read(ref _advertised), () => _metrics.Uptime)
         {
-            OpenPorts = _options.OpenPortsWith(() => _peers?.BoundEndPoints ?? []),
+            InsecurePorts = _options.InsecurePortsWith(() => _peers?.BoundEndPoints ?? []),
         };
         var services = ServerNode.Services(Broker, facts, _options, _grpcHealth);
         var grpc = new GrpcServer(ServerNode.GrpcOptions(_options, Broker, _ports, _metrics), services, _loggers);
@@ -134,7 +134,7 @@ internal sealed class EmbeddedNode : IAsyncDisposable
         Volatile.Write(ref _advertised, EndPoint.ToString());
     }
 
-    /// <summary>Drops all client connections and accepts no new ones; the broker and its peer links keep running.</summary>
+    /// <summary>Drops all client connections and accepts no new ones; the broker and its peer connections keep running.</summary>
     public async Task CloseListenersAsync()
     {
         if (_grpc is { } grpc)
@@ -147,15 +147,15 @@ internal sealed class EmbeddedNode : IAsyncDisposable
     /// <summary>Shuts down gracefully, as on SIGTERM.</summary>
     public async ValueTask DisposeAsync()
     {
-        if (_hasEnded)
+        if (_isStopped)
         {
             return;
         }
 
-        _hasEnded = true;
+        _isStopped = true;
         _health.Draining();
-        var stopTime = _options.Config.Duration(ConfigTable.NodeStopTimeout);
-        using (var timeout = new CancellationTokenSource(stopTime))
+        var stopTimeout = _options.Config.Duration(ConfigTable.NodeStopTimeout);
+        using (var timeout = new CancellationTokenSource(stopTimeout))
         {
             try
             {
@@ -169,22 +169,22 @@ internal sealed class EmbeddedNode : IAsyncDisposable
 
         if (_grpc is { } grpc)
         {
-            await Task.WhenAll(grpc.StopAsync(stopTime), _kafka.CloseAsync(stopTime));
+            await Task.WhenAll(grpc.StopAsync(stopTimeout), _kafka.CloseAsync(stopTimeout));
         }
 
         await Broker.StopAsync(CancellationToken.None);
-        await EndAsync();
+        await ReleaseResourcesAsync();
     }
 
     /// <summary>Stops abruptly, like a crash. The disk and the state store must reject any further calls.</summary>
     public async Task KillAsync()
     {
-        if (_hasEnded)
+        if (_isStopped)
         {
             return;
         }
 
-        _hasEnded = true;
+        _isStopped = true;
         await CloseListenersAsync();
         try
         {
@@ -198,7 +198,7 @@ internal sealed class EmbeddedNode : IAsyncDisposable
             // The disk is gone, so its files could not be closed.
         }
 
-        await EndAsync();
+        await ReleaseResourcesAsync();
     }
 
     private async Task<BrokerError?> OpenAsync(EmbeddedNodeSettings settings, CancellationToken cancellation)
@@ -209,7 +209,7 @@ internal sealed class EmbeddedNode : IAsyncDisposable
 
         // The embedding program knows all nodes, so there is no existing cluster to wait for before bootstrap.
         cluster = cluster is null ? null : cluster with { TickMs = settings.TickMs, BootstrapWaitTicks = 0 };
-        var (peers, fault) = await PeerWiring.ListenAsync(_options, cluster, _gate, _loggers, log);
+        var (peers, fault) = await PeerWiring.ListenAsync(_options, cluster, _authenticator, _loggers, log);
         _peers = peers;
         if (fault is not null)
         {
@@ -227,7 +227,7 @@ internal sealed class EmbeddedNode : IAsyncDisposable
         }
 
         Broker = opened.Value;
-        if (_gate.Open(Broker.Access) is { } unusable)
+        if (_authenticator.Open(Broker.Access) is { } unusable)
         {
             return new BrokerError(ErrorCode.InvalidConfig, unusable);
         }
@@ -238,14 +238,14 @@ internal sealed class EmbeddedNode : IAsyncDisposable
         return null;
     }
 
-    private async Task EndAsync()
+    private async Task ReleaseResourcesAsync()
     {
         if (_peers is { } peers)
         {
             await peers.DisposeAsync();
         }
 
-        _gate.Dispose();
+        _authenticator.Dispose();
         _metrics.Dispose();
     }
 }

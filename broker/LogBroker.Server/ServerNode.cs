@@ -20,14 +20,14 @@ namespace LogBroker.Server;
 internal static class ServerNode
 {
     // The rest of the stop timeout is for calls that have to be cancelled.
-    private const double DrainPart = 0.4;
+    private const double DrainFraction = 0.4;
 
-    private static readonly TimeSpan FlushTime = TimeSpan.FromSeconds(60);
+    private static readonly TimeSpan FlushTimeout = TimeSpan.FromSeconds(60);
 
     // .NET itself holds about 220, mostly for assemblies; with fewer the process crashes at some later point.
     private const int DescriptorsMin = 320;
 
-    private const int OpenFilesMost = 65_536;
+    private const int OpenFilesCap = 65_536;
 
     // Used where the limit is not queried. macOS gives a .NET process 10,240 descriptors.
     private const int OpenFilesPortable = 2_048;
@@ -37,7 +37,7 @@ internal static class ServerNode
     {
         RocksLibrary.LoadInBackground();
         HostSystem.Choose(isPortable: options.Config.Text(ConfigTable.Disk) == HostSystem.Portable);
-        DescriptorBudget.ReadsLimit = HostSystem.CallsLinux;
+        DescriptorBudget.ReadsLimit = HostSystem.UsesLinuxCalls;
         return ServeAsync(options);
     }
 
@@ -46,7 +46,7 @@ internal static class ServerNode
         using var signals = new StopSignals();
         using var loggers = ServerLogging.Create(options.Config);
         var log = loggers.CreateLogger("LogBroker.Server");
-        if (RefuseStart(options, log) is { } code)
+        if (CheckStartup(options, log) is { } code)
         {
             return code;
         }
@@ -58,32 +58,32 @@ internal static class ServerNode
         var health = new NodeHealth(grpcHealth);
         health.Starting();
         using var progress = new StartProgress(health);
-        using var gate = new Authenticator(options.Security, TimeProvider.System, loggers);
-        await using var http = new HttpServer(options, gate, loggers);
+        using var auth = new Authenticator(options.Security, TimeProvider.System, loggers);
+        await using var http = new HttpServer(options, auth, loggers);
         AddPages(http, health, new MetricsPages(collector));
-        if (await BindAsync(() => http.StartAsync(), options, ConfigTable.ListenHttp) is { } httpFault)
+        if (await BindAsync(() => http.StartAsync(), options, ConfigTable.ListenHttp) is { } httpError)
         {
-            return Refuse(ServerExit.Failed, httpFault);
+            return ExitWithError(ServerExit.Failed, httpError);
         }
 
         string advertised = "";
         var removed = new TaskCompletionSource<string>(TaskCreationOptions.RunContinuationsAsynchronously);
         var cluster = PeerWiring.ClusterOf(options, () => Volatile.Read(ref advertised), why => removed.TrySetResult(why));
-        var (peers, peersFault) = await PeerWiring.ListenAsync(options, cluster, gate, loggers, log);
-        await using var peersEnd = peers;
-        if (peersFault is not null)
+        var (peers, peersError) = await PeerWiring.ListenAsync(options, cluster, auth, loggers, log);
+        await using var ownedPeers = peers;
+        if (peersError is not null)
         {
-            return Refuse(ServerExit.Failed, peersFault.ToString());
+            return ExitWithError(ServerExit.Failed, peersError.ToString());
         }
 
         var fatal = new ServerFatalFailure(options.Config.Duration(ConfigTable.FailureBackoff), signals.Requested, log);
-        await using var kafka = new KafkaListeners(options, gate, metrics, loggers);
-        var ports = new GrpcPorts(options, gate);
+        await using var kafka = new KafkaListeners(options, auth, metrics, loggers);
+        var ports = new GrpcPorts(options, auth);
         var settings = WithAddresses(SettingsOf(options, cluster, () => Volatile.Read(ref advertised).Length > 0), ports, kafka);
         var opened = await OpenAsync(options, settings, peers, loggers, fatal, progress, signals.Requested);
         if (!opened.IsOk)
         {
-            return Refuse(opened.Error, signals.Requested);
+            return ExitWithError(opened.Error, signals.Requested);
         }
 
         await using var broker = opened.Value;
@@ -91,12 +91,12 @@ internal static class ServerNode
         fatal.Started();
 
         var facts = new NodeFacts(options.Config, () => Volatile.Read(ref advertised), () => metrics.Uptime);
-        facts = facts with { OpenPorts = options.OpenPortsWith(() => peers?.BoundEndPoints ?? []) };
+        facts = facts with { InsecurePorts = options.InsecurePortsWith(() => peers?.BoundEndPoints ?? []) };
         await using var grpc = new GrpcServer(
             GrpcOptions(options, broker, ports, metrics), Services(broker, facts, options, grpcHealth), loggers);
-        if ((gate.Open(broker.Access) ?? await OpenListenersAsync(options, broker, grpc, ports, kafka)) is { } listenerFault)
+        if ((auth.Open(broker.Access) ?? await OpenListenersAsync(options, broker, grpc, ports, kafka)) is { } listenerError)
         {
-            return Refuse(ServerExit.Failed, listenerFault);
+            return ExitWithError(ServerExit.Failed, listenerError);
         }
 
         Volatile.Write(ref advertised, options.AddressOf(options.Advertised, grpc.BoundEndPoints[0]));
@@ -108,7 +108,7 @@ internal static class ServerNode
         await UntilStoppedAsync(options, log, signals, removed.Task);
         health.Draining();
         await StopAsync(options, broker, grpc, kafka, log);
-        return removed.Task.IsCompleted ? Refuse(ServerExit.Configuration, await removed.Task) : ServerExit.Ok;
+        return removed.Task.IsCompleted ? ExitWithError(ServerExit.Configuration, await removed.Task) : ServerExit.Ok;
     }
 
     /// <summary>Warms up the JIT for leader changes, which a single node does not have.</summary>
@@ -121,9 +121,9 @@ internal static class ServerNode
     }
 
     /// <summary>Returns an exit code if a port is unavailable or file descriptors are too few, else null.</summary>
-    private static int? RefuseStart(BrokerOptions options, ILogger log) =>
-        PortProbe.Check(options) is { } fault ? Refuse(ServerExit.Failed, fault.ToString())
-        : LogStart(options, log) is { } tooFew ? Refuse(ServerExit.Configuration, tooFew)
+    private static int? CheckStartup(BrokerOptions options, ILogger log) =>
+        PortProbe.Check(options) is { } error ? ExitWithError(ServerExit.Failed, error.ToString())
+        : LogStart(options, log) is { } tooFew ? ExitWithError(ServerExit.Configuration, tooFew)
         : null;
 
     private static async Task<string?> OpenListenersAsync(
@@ -140,7 +140,7 @@ internal static class ServerNode
         }
         catch (IOException e)
         {
-            return PortProbe.Fault(options, address, e).ToString();
+            return PortProbe.BindError(options, address, e).ToString();
         }
     }
 
@@ -148,9 +148,9 @@ internal static class ServerNode
     private static async Task StopAsync(BrokerOptions options, Broker broker, GrpcServer grpc, KafkaListeners kafka, ILogger log)
     {
         long stoppedAt = TimeProvider.System.GetTimestamp();
-        var stopTime = options.Config.Duration(ConfigTable.NodeStopTimeout);
-        await TransferLeadershipAsync(broker, stopTime, log);
-        await Task.WhenAll(grpc.StopAsync(stopTime), kafka.CloseAsync(stopTime));
+        var stopTimeout = options.Config.Duration(ConfigTable.NodeStopTimeout);
+        await TransferLeadershipAsync(broker, stopTimeout, log);
+        await Task.WhenAll(grpc.StopAsync(stopTimeout), kafka.CloseAsync(stopTimeout));
         await broker.StopAsync(CancellationToken.None);
         Log.Stopped(log, TimeProvider.System.GetElapsedTime(stoppedAt).TotalSeconds);
     }
@@ -162,10 +162,10 @@ internal static class ServerNode
         foreach (var overridden in options.Config.Overridden)
         {
             var now = options.Config[overridden.Key];
-            Log.Overridden(log, now.Key.Name, now.Text, now.Place, overridden.Text, overridden.Place);
+            Log.Overridden(log, now.Key.Name, now.Text, now.Source, overridden.Text, overridden.Source);
         }
 
-        if (HostSystem.CallsLinux)
+        if (HostSystem.UsesLinuxCalls)
         {
             return CheckDescriptors(options, log);
         }
@@ -183,12 +183,12 @@ internal static class ServerNode
 
         SystemdNotify.Stopping("finishing what is in flight");
         // Leadership transfer and draining may each take this long, and the logs are flushed after them.
-        SystemdNotify.ExtendTimeout((2 * options.Config.Duration(ConfigTable.NodeStopTimeout)) + FlushTime);
+        SystemdNotify.ExtendTimeout((2 * options.Config.Duration(ConfigTable.NodeStopTimeout)) + FlushTimeout);
     }
 
     /// <summary>Half of the descriptors that .NET leaves free, because it keeps loading assemblies after the partitions open.</summary>
-    private static int OpenFilesMax => HostSystem.CallsLinux
-        ? (int)Math.Clamp((DescriptorBudget.Ordinary.Limit - DescriptorsMin) / 2, 8, OpenFilesMost)
+    private static int OpenFilesMax => HostSystem.UsesLinuxCalls
+        ? (int)Math.Clamp((DescriptorBudget.Ordinary.Limit - DescriptorsMin) / 2, 8, OpenFilesCap)
         : OpenFilesPortable;
 
     /// <summary>Logs the file descriptor limit. Returns an error if it is too low to start, else null.</summary>
@@ -333,9 +333,9 @@ internal static class ServerNode
             (int)options.Config.Number(ConfigTable.MaxBatchesInFlight),
             options.Config.Number(ConfigTable.MaxBytesInFlight),
             options.Config.Duration(ConfigTable.HeartbeatInterval),
-            stop * DrainPart,
+            stop * DrainFraction,
             TimeProvider.System);
-        var services = new GrpcServices { Health = health, Described = ServiceTable.Descriptors };
+        var services = new GrpcServices { Health = health, ReflectedServices = ServiceTable.Descriptors };
         new ProducerService(broker, limits).AddTo(services);
         new ConsumerService(broker, limits).AddTo(services);
         new TopicsService(broker).AddTo(services);
@@ -377,15 +377,15 @@ internal static class ServerNode
         string console = ConsoleRouter.DescribeUrl(options, advertised, http.BoundEndPoints[0]);
         Log.Serving(log, string.Join(", ", grpc.Default), advertised, string.Join(", ", http.BoundEndPoints), console);
         string peer = peers?.BoundEndPoints is [var bound, ..] ? $"peer={bound} " : "";
-        string kafkas = kafka.BoundEndPoints.Count == 0 ? "" : $"kafka={kafka.BoundEndPoints[0]} ";
+        string kafkaField = kafka.BoundEndPoints.Count == 0 ? "" : $"kafka={kafka.BoundEndPoints[0]} ";
         string named = "";
-        foreach (var (door, listener, at, address) in grpc.Named.Concat(kafka.Named))
+        foreach (var (kind, listener, at, address) in grpc.Named.Concat(kafka.Named))
         {
-            Log.Listening(log, listener.Name, door.Name, listener.Security.Name, string.Join(", ", at), address.ToString());
-            named += $"{door.Name}.{listener.Name}={at[0]} ";
+            Log.Listening(log, listener.Name, kind.Name, listener.Security.Name, string.Join(", ", at), address.ToString());
+            named += $"{kind.Name}.{listener.Name}={at[0]} ";
         }
 
-        Console.Out.WriteLine($"LogBroker ready: grpc={grpc.Default[0]} http={http.BoundEndPoints[0]} {peer}{kafkas}{named}"
+        Console.Out.WriteLine($"LogBroker ready: grpc={grpc.Default[0]} http={http.BoundEndPoints[0]} {peer}{kafkaField}{named}"
             + $"data={options.DataDirectory} node={broker.NodeId} version={ServerVersion.Text}");
         Console.Out.Flush();
     }
@@ -399,17 +399,17 @@ internal static class ServerNode
         }
     }
 
-    private static int Refuse(BrokerError error, CancellationToken stopRequested)
+    private static int ExitWithError(BrokerError error, CancellationToken stopRequested)
     {
         if (stopRequested.IsCancellationRequested)
         {
             return ServerExit.Ok;
         }
 
-        return Refuse(error.Code is ErrorCode.Internal ? ServerExit.Failed : ServerExit.Configuration, error.Message);
+        return ExitWithError(error.Code is ErrorCode.Internal ? ServerExit.Failed : ServerExit.Configuration, error.Message);
     }
 
-    private static int Refuse(int code, string line)
+    private static int ExitWithError(int code, string line)
     {
         Console.Error.WriteLine("logbrokerd: " + line.ReplaceLineEndings(" "));
         return code;

@@ -14,7 +14,7 @@ internal sealed class StartProgress : IProgress<RecoveryProgress>, IDisposable
 
     private readonly NodeHealth _health;
     private readonly TimeSpan _interval;
-    private readonly ManualResetEventSlim _isOver = new();
+    private readonly ManualResetEventSlim _finished = new();
     private readonly Thread? _extender;
     private volatile string _status = "starting";
 
@@ -53,7 +53,7 @@ internal sealed class StartProgress : IProgress<RecoveryProgress>, IDisposable
 
     private void End()
     {
-        _isOver.Set();
+        _finished.Set();
         _extender?.Join();
     }
 
@@ -63,6 +63,6 @@ internal sealed class StartProgress : IProgress<RecoveryProgress>, IDisposable
         {
             SystemdNotify.ExtendTimeout(Extension, _status);
         }
-        while (!_isOver.Wait(_interval));
+        while (!_finished.Wait(_interval));
     }
 }

@@ -9,24 +9,24 @@ internal static class StartupOptions
     private static readonly TimeSpan RetryInterval = TimeSpan.FromSeconds(1);
 
     /// <summary>Returns the options, or null and all errors.</summary>
-    public delegate BrokerOptions? Loader(out IReadOnlyList<ConfigFault> faults);
+    public delegate BrokerOptions? Loader(out IReadOnlyList<ConfigError> configErrors);
 
     /// <summary>Returns the options, or null and the exit code.</summary>
     public static async Task<(BrokerOptions? Options, int ExitCode)> LoadAsync(Loader load, TextWriter errors, TimeProvider time)
     {
         long began = time.GetTimestamp();
-        BrokerOptions? options = load(out IReadOnlyList<ConfigFault> faults);
-        bool LacksOnlyNames() => options is null && faults.All(fault => fault.IsUnresolvedName);
+        BrokerOptions? options = load(out IReadOnlyList<ConfigError> configErrors);
+        bool LacksOnlyNames() => options is null && configErrors.All(error => error.IsUnresolvedName);
         if (LacksOnlyNames())
         {
             using var signals = new StopSignals();
-            string waiting = $"waiting up to {WaitMax.TotalSeconds} s for a name to resolve: {faults[0]}";
+            string waiting = $"waiting up to {WaitMax.TotalSeconds} s for a name to resolve: {configErrors[0]}";
             await errors.WriteLineAsync("logbrokerd: " + waiting);
             SystemdNotify.Status(waiting);
             while (LacksOnlyNames() && time.GetElapsedTime(began) < WaitMax)
             {
                 await Task.Delay(RetryInterval, time, signals.Requested).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-                options = signals.Requested.IsCancellationRequested ? null : load(out faults);
+                options = signals.Requested.IsCancellationRequested ? null : load(out configErrors);
                 if (signals.Requested.IsCancellationRequested)
                 {
                     return (null, ServerExit.Ok);
@@ -34,16 +34,16 @@ internal static class StartupOptions
             }
         }
 
-        Report(faults, errors);
+        Report(configErrors, errors);
         return (options, options is not null ? ServerExit.Ok : LacksOnlyNames() ? ServerExit.Failed : ServerExit.Configuration);
     }
 
     /// <summary>Writes one line for each error.</summary>
-    public static void Report(IReadOnlyList<ConfigFault> faults, TextWriter errors)
+    public static void Report(IReadOnlyList<ConfigError> configErrors, TextWriter errors)
     {
-        foreach (ConfigFault fault in faults)
+        foreach (ConfigError error in configErrors)
         {
-            errors.WriteLine($"logbrokerd: configuration: {fault}");
+            errors.WriteLine($"logbrokerd: configuration: {error}");
         }
     }
 }

@@ -20,7 +20,7 @@ public sealed partial class ConsoleApplication : IAsyncDisposable
     private const string Policy = "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self'; connect-src 'self'; "
         + "base-uri 'none'; form-action 'none'; frame-ancestors 'none'; require-trusted-types-for 'script'; trusted-types 'none'";
 
-    private static readonly TimeSpan CallTime = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan CallTimeout = TimeSpan.FromSeconds(30);
 
     private readonly StaticFiles _files = new();
     private readonly SemaphoreSlim _calls = new(CallsMax);
@@ -88,11 +88,11 @@ public sealed partial class ConsoleApplication : IAsyncDisposable
                 : $"the console of this node is at its limit of {CallsMax} concurrent requests; try again");
         }
 
-        using var timeout = new CancellationTokenSource(route.IsStream ? Timeout.InfiniteTimeSpan : CallTime, _time);
-        using var over = CancellationTokenSource.CreateLinkedTokenSource(exchange.Context.RequestAborted, session.Ended, timeout.Token);
+        using var timeout = new CancellationTokenSource(route.IsStream ? Timeout.InfiniteTimeSpan : CallTimeout, _time);
+        using var abort = CancellationTokenSource.CreateLinkedTokenSource(exchange.Context.RequestAborted, session.Ended, timeout.Token);
         try
         {
-            await route.Serve(new ApiCall(exchange, session, _time, over.Token));
+            await route.Serve(new ApiCall(exchange, session, _time, abort.Token));
         }
         catch (OperationCanceledException) when (session.Ended.IsCancellationRequested)
         {
@@ -113,7 +113,7 @@ public sealed partial class ConsoleApplication : IAsyncDisposable
             case ArgumentException or FormatException or JsonException or BadHttpRequestException:
                 return new BrokerError(ErrorCode.InvalidArgument, failure.Message);
             case OperationCanceledException:
-                return new BrokerError(ErrorCode.Timeout, $"the cluster did not respond within {CallTime.TotalSeconds} s");
+                return new BrokerError(ErrorCode.Timeout, $"the cluster did not respond within {CallTimeout.TotalSeconds} s");
             default:
                 Failed(_log, path, failure);
                 return new BrokerError(ErrorCode.Internal, "the console failed; see the broker's log");

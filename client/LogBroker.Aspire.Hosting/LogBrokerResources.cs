@@ -10,7 +10,7 @@ public static class LogBrokerResources
 {
     /// <summary>
     /// Adds a broker of one node, without a container. Its server is the .NET tool <c>logbrokerd</c> in the version of this package, which
-    /// the first start fetches from the AppHost's NuGet sources. It listens on loopback, is healthy when it takes work, and sends its
+    /// the first start fetches from the AppHost's NuGet sources. It listens on loopback, is healthy when it is ready, and sends its
     /// traces and metrics to the dashboard. Its data ends with the AppHost, unless <see cref="WithDataDirectory"/> keeps it.
     /// </summary>
     /// <param name="builder">The AppHost.</param>
@@ -31,7 +31,7 @@ public static class LogBrokerResources
         builder.Services.TryAddSingleton<ServerPackages>();
         var broker = new LogBrokerResource(name, builder.AppHostDirectory);
 
-        // No proxies: a broker advertises the address at which it listens, and they connect there.
+        // No proxies: a broker advertises the address at which it listens, and clients connect there.
         return builder.AddResource(broker)
             .WithArgs(context => Array.ForEach(ServerPackages.ArgumentsOf(broker), context.Args.Add))
             .OnBeforeResourceStarted((_, starting, cancellation) => builder.Resources.OfType<LogBrokerResource>().Count() > 1

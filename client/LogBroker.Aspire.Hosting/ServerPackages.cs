@@ -7,7 +7,7 @@ namespace LogBroker.Aspire.Hosting;
 /// <remarks>Aspire's DotnetToolResource runs the same command. It is experimental, so it cannot be the base of a public type.</remarks>
 internal sealed class ServerPackages
 {
-    private readonly SemaphoreSlim _turn = new(1, 1);
+    private readonly SemaphoreSlim _downloadLock = new(1, 1);
     private readonly HashSet<string> _fetched = new(StringComparer.Ordinal);
 
     private static string OwnVersion =>
@@ -26,22 +26,22 @@ internal sealed class ServerPackages
     /// </summary>
     public async Task FetchAsync(LogBrokerResource broker, CancellationToken cancellation)
     {
-        await _turn.WaitAsync(cancellation).ConfigureAwait(false);
+        await _downloadLock.WaitAsync(cancellation).ConfigureAwait(false);
         try
         {
             string version = broker.ServerVersion ?? OwnVersion;
-            if (!_fetched.Contains(version) && await TryOutAsync(broker, cancellation).ConfigureAwait(false))
+            if (!_fetched.Contains(version) && await TryDownloadAsync(broker, cancellation).ConfigureAwait(false))
             {
                 _fetched.Add(version);
             }
         }
         finally
         {
-            _turn.Release();
+            _downloadLock.Release();
         }
     }
 
-    private static async Task<bool> TryOutAsync(LogBrokerResource broker, CancellationToken cancellation)
+    private static async Task<bool> TryDownloadAsync(LogBrokerResource broker, CancellationToken cancellation)
     {
         var start = new ProcessStartInfo(broker.Command, [.. ArgumentsOf(broker), "--help"])
         {

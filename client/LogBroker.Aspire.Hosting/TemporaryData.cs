@@ -15,7 +15,7 @@ internal sealed class TemporaryData : IDisposable
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
-            // A broker that is still ending uses it. What is left is the system's to clean up.
+            // A broker that is still stopping uses it. The operating system cleans up what is left.
         }
     }
 }

@@ -16,7 +16,7 @@ internal static class CliApp
         try
         {
             ExitCode exit = args is [CompletionCommand.HiddenCommand, var shell, .. var words]
-                ? await CompletionCommand.AnswerAsync(host, shell, words, ct)
+                ? await CompletionCommand.CompleteAsync(host, shell, words, ct)
                 : await RunParsedAsync(args, host, ct);
             host.Stdout.Flush();
             return exit;
@@ -74,7 +74,7 @@ internal static class CliApp
         }
         catch (LogBrokerException e)
         {
-            if (await KafkaPortProbe.IsKafkaPortAsync(e, host.NodePatience, ct))
+            if (await KafkaPortProbe.IsKafkaPortAsync(e, host.NodeTimeout, ct))
             {
                 string message = $"{e.Endpoint} is a Kafka port, for bootstrap.servers; this program speaks gRPC";
                 return Fail(host, context, e, message, ErrorText.GrpcPortHint, ExitCode.Unavailable);

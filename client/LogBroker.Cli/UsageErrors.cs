@@ -28,7 +28,7 @@ internal static class UsageErrors
     {
         Command command = parsed.CommandResult.Command;
         string? unknown = UnknownOption(parsed) ?? parsed.UnmatchedTokens.FirstOrDefault();
-        string message = unknown is null ? Worded(Foremost(parsed).Message) : Unknown(unknown, command, tree);
+        string message = unknown is null ? Reword(MostRelevant(parsed).Message) : Unknown(unknown, command, tree);
         stderr.WriteLine("logbroker: " + message);
         stderr.WriteLine("usage: " + HelpWriter.Usage(command));
         stderr.WriteLine($"try '{HelpWriter.Path(command, null)} --help'");
@@ -36,7 +36,7 @@ internal static class UsageErrors
     }
 
     /// <summary>Prefers an error in a given option to a missing argument, because it is more informative.</summary>
-    private static ParseError Foremost(ParseResult parsed) =>
+    private static ParseError MostRelevant(ParseResult parsed) =>
         parsed.Errors.FirstOrDefault(e => e.SymbolResult is OptionResult { IdentifierToken: not null }) ?? parsed.Errors[0];
 
     /// <summary>Finds an unknown option that the parser took for an argument. With <c>--</c> it counts as an argument.</summary>
@@ -72,7 +72,7 @@ internal static class UsageErrors
         return $"{what} {ShownValue.Of(word)}" + (near is null ? "" : $"; did you mean '{near}'?");
     }
 
-    private static string Worded(string message)
+    private static string Reword(string message)
     {
         string text = message.TrimEnd('.').Replace("\r", "").Replace('\n', ' ').Trim();
         return text switch

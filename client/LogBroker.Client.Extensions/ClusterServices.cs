@@ -19,10 +19,8 @@ internal sealed class ClusterServices(IServiceProvider provider, string? key)
 
     public Producer Producer => Registered<Producer>();
 
-    /// <summary>
-    /// Lets the settings of a group leave out its topics, which the registration names. Settings without topics would be refused.
-    /// </summary>
-    public static void NameTopic(IServiceCollection services, string? key, string group, string topic) =>
+    /// <summary>Uses the registered topic for a group whose settings name none, because they would otherwise fail validation.</summary>
+    public static void SetDefaultTopic(IServiceCollection services, string? key, string group, string topic) =>
         services.AddOptions<LogBrokerSettings>(key).PostConfigure(settings =>
         {
             if (settings.Consumers.TryGetValue(group, out ConsumerOptions? known) && known is { Topics.Count: 0, TopicRegex: null })

@@ -8,7 +8,7 @@ internal sealed class HandlerService(HandlerSetup setup, Func<CancellationToken,
 {
     public override async Task StartAsync(CancellationToken cancellationToken)
     {
-        await setup.TryOutAsync().ConfigureAwait(false);
+        await setup.VerifyAsync().ConfigureAwait(false);
         await base.StartAsync(cancellationToken).ConfigureAwait(false);
     }
 

@@ -11,7 +11,7 @@ internal sealed class HandlerSetup(ClusterServices cluster, Type handler, Consum
     /// <summary>True when it handles the group's dead letters instead of the topic.</summary>
     public bool IsReplay { get; init; }
 
-    /// <summary>Returns what runs the handler. It throws now what can be known now, so that the host does not start.</summary>
+    /// <summary>Returns the function that runs the handler. Invalid settings throw here, so that the host does not start.</summary>
     public Func<CancellationToken, Task> Prepare<TKey, TValue>()
     {
         options.Validate(consumer);
@@ -24,7 +24,7 @@ internal sealed class HandlerSetup(ClusterServices cluster, Type handler, Consum
     }
 
     /// <summary>Creates a handler once as a check. Otherwise a missing dependency would turn every record into a dead letter.</summary>
-    public Task TryOutAsync() => InScopeAsync(static _ => Task.CompletedTask);
+    public Task VerifyAsync() => InScopeAsync(static _ => Task.CompletedTask);
 
     /// <summary>Waits while the cluster is unavailable, as a handler does, so that an outage does not stop the host.</summary>
     private async Task ReplayAsync<TKey, TValue>(LogBrokerClient client, ISerde<TKey> keys, ISerde<TValue> values, CancellationToken stop)

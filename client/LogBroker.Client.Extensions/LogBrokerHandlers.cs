@@ -11,7 +11,7 @@ public static class LogBrokerHandlers
     /// <summary>
     /// Runs a handler for the records of a topic while the host runs, with the retries, dead letters and parallel work of
     /// <see cref="LogBrokerClient.HandleAsync"/>. Its options are those that <see cref="LogBrokerSettings.Handlers"/> and
-    /// <see cref="LogBrokerSettings.Consumers"/> have under the name of the group. When reading fails for good, the host stops.
+    /// <see cref="LogBrokerSettings.Consumers"/> have under the name of the group. When reading fails permanently, the host stops.
     /// </summary>
     /// <typeparam name="THandler">An <see cref="IRecordHandler{TKey, TValue}"/>. It is scoped, unless it is registered already.</typeparam>
     /// <param name="services">The collection.</param>
@@ -59,7 +59,7 @@ public static class LogBrokerHandlers
 
         services.AddSingleton(subscription);
         services.TryAddScoped<THandler>();
-        ClusterServices.NameTopic(services, serviceKey, group, topic);
+        ClusterServices.SetDefaultTopic(services, serviceKey, group, topic);
         return services.AddSingleton<IHostedService>(provider =>
         {
             var cluster = new ClusterServices(provider, serviceKey);

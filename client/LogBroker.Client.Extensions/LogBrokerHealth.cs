@@ -129,15 +129,15 @@ internal sealed class LogBrokerHealthCheck(LogBrokerClient client, LogBrokerHeal
             (bool isHealthy, string summary) = await QueryClusterAsync(cancellationToken).ConfigureAwait(false);
             var data = new Dictionary<string, object> { ["cluster"] = summary };
             HealthStatus worst = isHealthy ? HealthStatus.Healthy : HealthStatus.Degraded;
-            var words = new List<string> { summary };
+            var messages = new List<string> { summary };
             foreach (string group in options.Groups.Distinct(StringComparer.Ordinal))
             {
-                HealthStatus one = await LookAsync(group, data, words, cancellationToken).ConfigureAwait(false);
+                HealthStatus one = await CheckGroupAsync(group, data, messages, cancellationToken).ConfigureAwait(false);
                 worst = one < worst ? one : worst;
             }
 
             worst = worst == HealthStatus.Unhealthy ? context.Registration.FailureStatus : worst;
-            return new HealthCheckResult(worst, string.Join("; ", words), data: data);
+            return new HealthCheckResult(worst, string.Join("; ", messages), data: data);
         }
         catch (LogBrokerException e)
         {
@@ -154,12 +154,12 @@ internal sealed class LogBrokerHealthCheck(LogBrokerClient client, LogBrokerHeal
         }
         catch (LogBrokerException e) when (e.Reason == ErrorCode.NotAuthorized)
         {
-            return (true, $"{e.Endpoint} answers and accepts this client, which may not describe the cluster");
+            return (true, $"{e.Endpoint} is reachable and accepts this client, which is not authorized to describe the cluster");
         }
     }
 
-    private async Task<HealthStatus> LookAsync(
-        string group, Dictionary<string, object> data, List<string> words, CancellationToken cancellation)
+    private async Task<HealthStatus> CheckGroupAsync(
+        string group, Dictionary<string, object> data, List<string> messages, CancellationToken cancellation)
     {
         GroupLag lag;
         try
@@ -168,7 +168,7 @@ internal sealed class LogBrokerHealthCheck(LogBrokerClient client, LogBrokerHeal
         }
         catch (LogBrokerException e) when (e.Reason == ErrorCode.UnknownGroup)
         {
-            words.Add($"group {group} has not begun");
+            messages.Add($"group {group} does not exist yet");
             return HealthStatus.Healthy;
         }
 
@@ -182,7 +182,7 @@ internal sealed class LogBrokerHealthCheck(LogBrokerClient client, LogBrokerHeal
         if (status != HealthStatus.Healthy)
         {
             string time = isLate ? string.Create(CultureInfo.InvariantCulture, $" and {age.TotalSeconds:0} s") : string.Empty;
-            words.Add(string.Create(CultureInfo.InvariantCulture, $"group {group} is {known} records{time} behind"));
+            messages.Add(string.Create(CultureInfo.InvariantCulture, $"group {group} is {known} records{time} behind"));
         }
 
         // An unknown lag may be arbitrarily large.
@@ -191,7 +191,7 @@ internal sealed class LogBrokerHealthCheck(LogBrokerClient client, LogBrokerHeal
         if (unknown.Length > 0)
         {
             string more = unknown.Length > NamedMax ? $" and {unknown.Length - NamedMax} others" : string.Empty;
-            words.Add($"the lag of group {group} is not known for {string.Join(", ", unknown.Take(NamedMax).Select(Name))}{more}");
+            messages.Add($"the lag of group {group} is not known for {string.Join(", ", unknown.Take(NamedMax).Select(Name))}{more}");
         }
 
         return unknown.Length > 0 && status == HealthStatus.Healthy ? HealthStatus.Degraded : status;

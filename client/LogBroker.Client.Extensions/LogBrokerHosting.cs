@@ -25,7 +25,7 @@ public static class LogBrokerHosting
         ArgumentNullException.ThrowIfNull(builder);
         ArgumentException.ThrowIfNullOrEmpty(connectionName);
         builder.Services.AddLogBroker(settings => Bind(builder.Configuration, connectionName, settings, configure));
-        return Observe(builder, null);
+        return AddObservability(builder, null);
     }
 
     /// <summary>As <see cref="AddLogBrokerClient"/>, for one of several clusters. The name is also the key of its services.</summary>
@@ -34,7 +34,7 @@ public static class LogBrokerHosting
     {
         ArgumentNullException.ThrowIfNull(builder);
         builder.Services.AddKeyedLogBroker(name, null, settings => Bind(builder.Configuration, name, settings, configure));
-        return Observe(builder, name);
+        return AddObservability(builder, name);
     }
 
     private static void Bind(IConfiguration configuration, string name, LogBrokerSettings settings, Action<LogBrokerSettings>? configure)
@@ -47,12 +47,12 @@ public static class LogBrokerHosting
         configure?.Invoke(settings);
         if (string.IsNullOrWhiteSpace(settings.Servers))
         {
-            throw SettingValue.Refused(
+            throw SettingValue.Invalid(
                 connection, "is missing; set it to HOST:PORT, or give this project WithReference(…) in the Aspire AppHost");
         }
     }
 
-    private static IHostApplicationBuilder Observe(IHostApplicationBuilder builder, string? key)
+    private static IHostApplicationBuilder AddObservability(IHostApplicationBuilder builder, string? key)
     {
         // A second health check of the same name would be refused.
         if (builder.Properties.TryAdd($"{Section}:{key}", true))

@@ -40,7 +40,7 @@ public static class LogBrokerTopics
         this IServiceCollection services, string topic, string group, string? serviceKey = null)
     {
         new ConsumerOptions { GroupId = group, Topics = [topic] }.Validate();
-        ClusterServices.NameTopic(services, serviceKey, group, topic);
+        ClusterServices.SetDefaultTopic(services, serviceKey, group, topic);
         return Add<IConsumer<TKey, TValue>>(
             services,
             new Source(topic, serviceKey, group),
@@ -63,11 +63,11 @@ public static class LogBrokerTopics
 
         services.AddSingleton(new Registered<TService>(source));
         services.AddKeyedSingleton(source.Topic, (provider, _) => make(new ClusterServices(provider, source.Cluster)));
-        return services.AddSingleton(static provider => TheOnly<TService>(provider));
+        return services.AddSingleton(static provider => ResolveSingle<TService>(provider));
     }
 
-    /// <summary>The container would take the last one, and records would go to the wrong topic without a word.</summary>
-    private static TService TheOnly<TService>(IServiceProvider provider)
+    /// <summary>Throws if several are registered: the container would pick the last, and records would go to the wrong topic.</summary>
+    private static TService ResolveSingle<TService>(IServiceProvider provider)
         where TService : class
     {
         string[] topics = [.. provider.GetServices<Registered<TService>>().Select(static r => r.Source.Topic)];

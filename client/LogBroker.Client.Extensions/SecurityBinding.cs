@@ -2,7 +2,7 @@ using Microsoft.Extensions.Configuration;
 
 namespace LogBroker.Client.Extensions;
 
-/// <summary>Reads the sections <c>Tls</c> and <c>Credentials</c>. An empty value is none, so a later source can take one back.</summary>
+/// <summary>Binds <c>Tls</c> and <c>Credentials</c>. An empty value means unset, so a later source can clear a setting.</summary>
 internal static class SecurityBinding
 {
     private static readonly Dictionary<string, Setter<ClientProfile>> Files = new(StringComparer.OrdinalIgnoreCase)
@@ -23,12 +23,12 @@ internal static class SecurityBinding
     };
 
     public static TlsOptions? TlsOf(IConfigurationSection entry) =>
-        entry.GetChildren().Any() ? Bind(entry, Files).Tls : SettingValue.Truth(entry) ? new TlsOptions() : null;
+        entry.GetChildren().Any() ? Bind(entry, Files).Tls : SettingValue.Bool(entry) ? new TlsOptions() : null;
 
     // A value in the place of the section is not shown: it is likely a secret.
     public static Credentials? CredentialsOf(IConfigurationSection entry) => string.IsNullOrEmpty(entry.Value)
         ? Bind(entry, Secrets).Credentials
-        : throw SettingValue.Refused(entry, $"is a value, not a section with some of {string.Join(", ", Secrets.Keys)}");
+        : throw SettingValue.Invalid(entry, $"is a value, not a section with some of {string.Join(", ", Secrets.Keys)}");
 
     private static LogBrokerClientOptions Bind(IConfigurationSection section, Dictionary<string, Setter<ClientProfile>> setters)
     {
@@ -38,7 +38,7 @@ internal static class SecurityBinding
         }
         catch (ArgumentException e)
         {
-            throw SettingValue.Refused(section, "cannot be used: " + e.Message);
+            throw SettingValue.Invalid(section, "cannot be used: " + e.Message);
         }
     }
 

@@ -11,13 +11,13 @@ internal static class SettingValue
     /// <summary>The entries of a section. A plain value in its place is refused.</summary>
     public static IEnumerable<IConfigurationSection> Entries(IConfiguration section) =>
         section is IConfigurationSection { Value.Length: > 0 } value
-            ? throw Refused(value, $"is \"{value.Value}\", not a section with settings")
+            ? throw Invalid(value, $"is \"{value.Value}\", not a section with settings")
             : section.GetChildren();
 
     public static string Text(IConfigurationSection entry) =>
-        entry.GetChildren().Any() ? throw Refused(entry, "is a section, not a value") : entry.Value ?? string.Empty;
+        entry.GetChildren().Any() ? throw Invalid(entry, "is a section, not a value") : entry.Value ?? string.Empty;
 
-    /// <summary>A list may be written as one, or with commas.</summary>
+    /// <summary>Reads a list that is written as an array or as comma-separated text.</summary>
     public static string[] List(IConfigurationSection entry) => entry.Value is { } text
         ? text.Split(',', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries)
         : [.. entry.GetChildren().Select(Text)];
@@ -28,26 +28,26 @@ internal static class SettingValue
     public static TimeSpan Time(IConfigurationSection entry) =>
         TimeSpan.TryParse(Text(entry), CultureInfo.InvariantCulture, out TimeSpan time)
             ? time
-            : throw Refused(entry, $"is \"{entry.Value}\", which is no time; write hours, minutes and seconds, such as 00:00:10");
+            : throw Invalid(entry, $"is \"{entry.Value}\", which is not a duration; write hours, minutes and seconds, such as 00:00:10");
 
     public static T Number<T>(IConfigurationSection entry)
         where T : IBinaryInteger<T>, IMinMaxValue<T> =>
         T.TryParse(Text(entry), NumberStyles.AllowLeadingSign, CultureInfo.InvariantCulture, out T? number)
             ? number
-            : throw Refused(entry, $"is \"{entry.Value}\", which is no whole number up to {T.MaxValue}");
+            : throw Invalid(entry, $"is \"{entry.Value}\", which is not a whole number up to {T.MaxValue}");
 
-    public static bool Truth(IConfigurationSection entry) =>
-        bool.TryParse(Text(entry), out bool truth) ? truth : throw Refused(entry, $"is \"{entry.Value}\"; write true or false");
+    public static bool Bool(IConfigurationSection entry) =>
+        bool.TryParse(Text(entry), out bool parsed) ? parsed : throw Invalid(entry, $"is \"{entry.Value}\"; write true or false");
 
     public static T Choice<T>(IConfigurationSection entry)
         where T : struct, Enum =>
         Enum.GetNames<T>().Contains(Text(entry), StringComparer.OrdinalIgnoreCase)
             ? Enum.Parse<T>(Text(entry), ignoreCase: true)
-            : throw Refused(entry, $"is \"{entry.Value}\"; it must be one of {string.Join(", ", Enum.GetNames<T>())}");
+            : throw Invalid(entry, $"is \"{entry.Value}\"; it must be one of {string.Join(", ", Enum.GetNames<T>())}");
 
     public static IPartitioner Partitioner(IConfigurationSection entry) => StockPartitioners.Find(Text(entry))
-        ?? throw Refused(entry, $"is \"{entry.Value}\"; it must be one of {string.Join(", ", StockPartitioners.Names)}");
+        ?? throw Invalid(entry, $"is \"{entry.Value}\"; it must be one of {string.Join(", ", StockPartitioners.Names)}");
 
-    public static OptionsValidationException Refused(IConfigurationSection entry, string why) =>
+    public static OptionsValidationException Invalid(IConfigurationSection entry, string why) =>
         new(Options.DefaultName, typeof(LogBrokerSettings), [$"{entry.Path} {why}"]);
 }

@@ -26,7 +26,7 @@ internal static class SettingsBinding
     private static readonly Dictionary<string, Setter<ProducerOptions>> Producer = new(StringComparer.OrdinalIgnoreCase)
     {
         [nameof(ProducerOptions.Acks)] = static (ref o, e) => o = o with { Acks = SettingValue.Choice<Acks>(e) },
-        [nameof(ProducerOptions.EnableIdempotence)] = static (ref o, e) => o = o with { EnableIdempotence = SettingValue.Truth(e) },
+        [nameof(ProducerOptions.EnableIdempotence)] = static (ref o, e) => o = o with { EnableIdempotence = SettingValue.Bool(e) },
         [nameof(ProducerOptions.Linger)] = static (ref o, e) => o = o with { Linger = SettingValue.Time(e) },
         [nameof(ProducerOptions.BatchBytes)] = static (ref o, e) => o = o with { BatchBytes = SettingValue.Number<int>(e) },
         [nameof(ProducerOptions.BufferBytes)] = static (ref o, e) => o = o with { BufferBytes = SettingValue.Number<long>(e) },
@@ -38,15 +38,15 @@ internal static class SettingsBinding
         [nameof(ProducerOptions.CompressionLevel)] = static (ref o, e) =>
             o = o with { CompressionLevel = SettingValue.IsNone(e) ? null : SettingValue.Number<int>(e) },
         [nameof(ProducerOptions.CompressOversizedRecords)] =
-            static (ref o, e) => o = o with { CompressOversizedRecords = SettingValue.Truth(e) },
-        [nameof(ProducerOptions.PropagateTraceContext)] = static (ref o, e) => o = o with { PropagateTraceContext = SettingValue.Truth(e) },
+            static (ref o, e) => o = o with { CompressOversizedRecords = SettingValue.Bool(e) },
+        [nameof(ProducerOptions.PropagateTraceContext)] = static (ref o, e) => o = o with { PropagateTraceContext = SettingValue.Bool(e) },
     };
 
     private static readonly Dictionary<string, Setter<HandlerOptions>> Handler = new(StringComparer.OrdinalIgnoreCase)
     {
         [nameof(HandlerOptions.Concurrency)] = static (ref o, e) => o = o with { Concurrency = SettingValue.Number<int>(e) },
         [nameof(HandlerOptions.Order)] = static (ref o, e) => o = o with { Order = SettingValue.Choice<HandlingOrder>(e) },
-        [nameof(HandlerOptions.SkipTombstones)] = static (ref o, e) => o = o with { SkipTombstones = SettingValue.Truth(e) },
+        [nameof(HandlerOptions.SkipTombstones)] = static (ref o, e) => o = o with { SkipTombstones = SettingValue.Bool(e) },
         [nameof(HandlerOptions.Attempts)] = static (ref o, e) => o = o with { Attempts = SettingValue.Number<int>(e) },
         [nameof(HandlerOptions.RetryBackoff)] = static (ref o, e) => o = o with { RetryBackoff = SettingValue.Time(e) },
         [nameof(HandlerOptions.RetryBackoffMax)] = static (ref o, e) => o = o with { RetryBackoffMax = SettingValue.Time(e) },
@@ -68,8 +68,8 @@ internal static class SettingsBinding
         [nameof(ReadOptions.FetchMaxWait)] = static (ref o, e) => o = o with { FetchMaxWait = SettingValue.Time(e) },
         [nameof(ReadOptions.InflatedBytesMax)] = static (ref o, e) => o = o with { InflatedBytesMax = SettingValue.Number<int>(e) },
         [nameof(ReadOptions.UnreachableTimeout)] = static (ref o, e) => o = o with { UnreachableTimeout = SettingValue.Time(e) },
-        [nameof(ReadOptions.FailOnTruncation)] = static (ref o, e) => o = o with { FailOnTruncation = SettingValue.Truth(e) },
-        [nameof(ReadOptions.AllowFollowers)] = static (ref o, e) => o = o with { AllowFollowers = SettingValue.Truth(e) },
+        [nameof(ReadOptions.FailOnTruncation)] = static (ref o, e) => o = o with { FailOnTruncation = SettingValue.Bool(e) },
+        [nameof(ReadOptions.AllowFollowers)] = static (ref o, e) => o = o with { AllowFollowers = SettingValue.Bool(e) },
     };
 
     private static readonly Dictionary<string, Setter<ConsumerOptions>> Consumer = new(StringComparer.OrdinalIgnoreCase)
@@ -96,7 +96,7 @@ internal static class SettingsBinding
         [nameof(LogBrokerSettings.ClientId)] = static (ref s, e) => s.ClientId = SettingValue.Text(e),
         [nameof(LogBrokerSettings.Tls)] = static (ref s, e) => s.Tls = SecurityBinding.TlsOf(e),
         [nameof(LogBrokerSettings.Credentials)] = static (ref s, e) => s.Credentials = SecurityBinding.CredentialsOf(e),
-        [nameof(LogBrokerSettings.SaslPlaintext)] = static (ref s, e) => s.SaslPlaintext = SettingValue.Truth(e),
+        [nameof(LogBrokerSettings.SaslPlaintext)] = static (ref s, e) => s.SaslPlaintext = SettingValue.Bool(e),
         [nameof(LogBrokerSettings.Rack)] = static (ref s, e) => s.Rack = SettingValue.Text(e),
         [nameof(LogBrokerSettings.ConnectTimeout)] = static (ref s, e) => s.ConnectTimeout = SettingValue.Time(e),
         [nameof(LogBrokerSettings.NodeConnectTimeout)] = static (ref s, e) => s.NodeConnectTimeout = SettingValue.Time(e),
@@ -123,7 +123,7 @@ internal static class SettingsBinding
             if (!setters.TryGetValue(entry.Key, out Setter<T>? set))
             {
                 string known = string.Join(", ", setters.Keys.Order(StringComparer.Ordinal));
-                throw SettingValue.Refused(entry, $"is no setting; there are {known}");
+                throw SettingValue.Invalid(entry, $"is not a setting; the valid keys are {known}");
             }
 
             set(ref options, entry);
@@ -148,26 +148,26 @@ internal sealed class SettingsValidation : IValidateOptions<LogBrokerSettings>
     public ValidateOptionsResult Validate(string? name, LogBrokerSettings options)
     {
         List<string> failures = [];
-        Judge(string.Empty, () => options.ToOptions(null, null).Validate());
+        Collect(string.Empty, () => options.ToOptions(null, null).Validate());
         foreach ((string consumer, ConsumerOptions chosen) in options.Consumers)
         {
-            Judge($"{nameof(options.Consumers)}:{consumer}: ", chosen.Validate);
+            Collect($"{nameof(options.Consumers)}:{consumer}: ", chosen.Validate);
         }
 
         foreach ((string producer, ProducerOptions chosen) in options.Producers)
         {
-            Judge($"{nameof(options.Producers)}:{producer}: ", chosen.Validate);
+            Collect($"{nameof(options.Producers)}:{producer}: ", chosen.Validate);
         }
 
         foreach ((string handler, HandlerOptions chosen) in options.Handlers)
         {
-            Judge($"{nameof(options.Handlers)}:{handler}: ", chosen.Validate);
+            Collect($"{nameof(options.Handlers)}:{handler}: ", chosen.Validate);
         }
 
-        Judge($"{nameof(options.Health)}: ", options.Health.Validate);
+        Collect($"{nameof(options.Health)}: ", options.Health.Validate);
         return failures.Count == 0 ? ValidateOptionsResult.Success : ValidateOptionsResult.Fail(failures);
 
-        void Judge(string where, Action validate)
+        void Collect(string where, Action validate)
         {
             try
             {

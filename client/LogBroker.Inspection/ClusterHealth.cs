@@ -46,7 +46,7 @@ internal sealed record ClusterHealth(IReadOnlyList<ClusterFinding> Findings, str
     {
         ClusterFinding[] findings =
         [
-            .. Strangers(view).Concat(view.IsFormed ? OfFormed(view) : NotFormed(view)).Concat(Disks(view)).Concat(Drains(view))
+            .. ForeignNodes(view).Concat(view.IsFormed ? FormedFindings(view) : NotFormed(view)).Concat(Disks(view)).Concat(Drains(view))
                 .Concat(Removals(view)).Concat(EvenReplicas(view)).OrderByDescending(f => f.Severity),
         ];
         return new ClusterHealth(findings, SummaryOf(view, findings));
@@ -66,15 +66,15 @@ internal sealed record ClusterHealth(IReadOnlyList<ClusterFinding> Findings, str
             return $"{problems[0].Sentence}{more}; see: {problems[0].Command}";
         }
 
-        PartitionView[] users = [.. view.Partitions.Where(p => !p.IsInternal)];
+        PartitionView[] userPartitions = [.. view.Partitions.Where(p => !p.IsInternal)];
         string what = $"healthy: {HumanSize.Counted(view.Nodes.Count, "node")}, "
-            + $"{HumanSize.Counted(users.Select(p => p.Topic).Distinct().Count(), "topic")}, "
-            + $"{HumanSize.Counted(users.Length, "partition")}, "
+            + $"{HumanSize.Counted(userPartitions.Select(p => p.Topic).Distinct().Count(), "topic")}, "
+            + $"{HumanSize.Counted(userPartitions.Length, "partition")}, "
             + (view.Nodes.Count == 1 ? "all online" : "all with a leader and in sync");
         return string.Join("; ", findings.Select(f => f.Sentence).Prepend(what));
     }
 
-    private static IEnumerable<ClusterFinding> Strangers(ClusterView view) => view.Strangers.Select(s => new ClusterFinding(
+    private static IEnumerable<ClusterFinding> ForeignNodes(ClusterView view) => view.ForeignNodes.Select(s => new ClusterFinding(
         Severity.Critical,
         $"{s.Server} belongs to another cluster: {s.Nodes.ClusterId}, not {view.ClusterId}",
         $"logbroker cluster status -s {s.Server}"));
@@ -82,25 +82,25 @@ internal sealed record ClusterHealth(IReadOnlyList<ClusterFinding> Findings, str
     private static IEnumerable<ClusterFinding> NotFormed(ClusterView view)
     {
         string[] missing = [.. view.Nodes.Where(n => n.Status is null).Select(n => $"node {n.NodeId}")];
-        string[] silent = [.. view.SilentServers.Select(s => $"{s.Server} does not respond ({s.Reason})")];
+        string[] unreachable = [.. view.FailedServers.Select(s => $"{s.Server} does not respond ({s.Reason})")];
         string why = missing.Length == 0 ? "its nodes have not agreed yet"
-            : "no response from " + Names(missing) + (silent.Length == 0 ? "" : "; " + string.Join(", ", silent));
+            : "no response from " + Names(missing) + (unreachable.Length == 0 ? "" : "; " + string.Join(", ", unreachable));
         yield return new ClusterFinding(Severity.Critical, "the cluster is not formed: " + why, NodesCommand);
     }
 
-    private static IEnumerable<ClusterFinding> OfFormed(ClusterView view)
+    private static IEnumerable<ClusterFinding> FormedFindings(ClusterView view)
     {
         // In a large cluster, only some nodes are voters of the metadata log.
         IReadOnlyList<int> voters = view.Partitions.FirstOrDefault(p => p.Topic == ClusterView.MetadataTopic)?.ReplicaNodeIds
             ?? [.. view.Nodes.Select(n => n.NodeId)];
-        int silent = view.Nodes.Count(n => n.Presence == NodePresence.Silent && voters.Contains(n.NodeId));
+        int unreachable = view.Nodes.Count(n => n.Presence == NodePresence.Silent && voters.Contains(n.NodeId));
         if (view.ControllerNodeId == 0)
         {
             yield return new ClusterFinding(
                 Severity.Critical,
                 "the cluster has no controller: topics cannot be changed"
-                    + (2 * silent < voters.Count ? ""
-                        : $"; {silent} of {voters.Count} nodes are unreachable, so there is no majority"),
+                    + (2 * unreachable < voters.Count ? ""
+                        : $"; {unreachable} of {voters.Count} nodes are unreachable, so there is no majority"),
                 NodesCommand);
         }
 
@@ -124,7 +124,7 @@ internal sealed record ClusterHealth(IReadOnlyList<ClusterFinding> Findings, str
                 "logbroker cluster partitions");
         }
 
-        foreach (ClusterFinding finding in Absences(view).Concat(UnderReplicated(view)).Concat(Disagreements(view)))
+        foreach (ClusterFinding finding in NodeProblems(view).Concat(UnderReplicated(view)).Concat(LeaderConflicts(view)))
         {
             yield return finding;
         }
@@ -133,22 +133,24 @@ internal sealed record ClusterHealth(IReadOnlyList<ClusterFinding> Findings, str
     private static string Counted(int partitions, string one, string many) =>
         $"{HumanSize.Counted(partitions, "partition")} {(partitions == 1 ? one : many)}";
 
-    private static IEnumerable<ClusterFinding> Absences(ClusterView view)
+    private static IEnumerable<ClusterFinding> NodeProblems(ClusterView view)
     {
         foreach (NodeView node in view.Nodes)
         {
-            string why = node.Failure is null ? "" : $" ({node.Described.Address}: {node.Failure})";
+            string why = node.Failure is null ? "" : $" ({node.Description.Address}: {node.Failure})";
             string? sentence = node.Presence switch
             {
                 NodePresence.Admitted =>
-                    $"node {node.NodeId} was admitted and has never been reachable at {node.Described.PeerAddress}: start it, or remove it",
-                NodePresence.Silent when node.Described.Silence is { } silence && silence > TimeSpan.Zero =>
+                    $"node {node.NodeId} was admitted and has never been reachable at {node.Description.PeerAddress}: "
+                        + "start it, or remove it",
+                NodePresence.Silent when node.Description.Silence is { } silence && silence > TimeSpan.Zero =>
                     $"node {node.NodeId} has been unreachable for {HumanSize.Duration(silence)}{why}",
-                NodePresence.Silent when node.Described.Silence is null => $"node {node.NodeId} has never been reachable{why}",
+                NodePresence.Silent when node.Description.Silence is null => $"node {node.NodeId} has never been reachable{why}",
                 NodePresence.Silent => $"node {node.NodeId} does not respond{why}",
                 NodePresence.Unreachable => $"node {node.NodeId} is unreachable from this client, but other nodes reach it{why}",
                 NodePresence.Partial =>
-                    $"node {node.NodeId} is unreachable from node {string.Join(" and ", node.UnheardBy)}: check the network between them",
+                    $"node {node.NodeId} is unreachable from node {string.Join(" and ", node.UnreachableFrom)}: "
+                        + "check the network between them",
                 _ when !node.HasJoined => $"node {node.NodeId} responds, but has not joined the cluster",
                 _ => null,
             };
@@ -182,7 +184,7 @@ internal sealed record ClusterHealth(IReadOnlyList<ClusterFinding> Findings, str
     private static bool IsReadmitting(ClusterView view, IGrouping<int, ReplicaProgress> replicas) =>
         replicas.Any(r => !r.IsReadmitted) && view.Nodes.Any(n => n.NodeId == replicas.Key && n.Status is not null);
 
-    private static IEnumerable<ClusterFinding> Disagreements(ClusterView view) => view.Partitions
+    private static IEnumerable<ClusterFinding> LeaderConflicts(ClusterView view) => view.Partitions
         .Where(p => p.Claims.Count > 1)
         .GroupBy(p => string.Join(" and ", p.Claims.Select(c => c.NodeId).Order()))
         .Select(g => new ClusterFinding(
@@ -212,16 +214,16 @@ internal sealed record ClusterHealth(IReadOnlyList<ClusterFinding> Findings, str
         : $"a partition with {replicas} replicas survives the failure of only {HumanSize.Counted((replicas - 1) / 2, "node")}";
 
     private static IEnumerable<ClusterFinding> Removals(ClusterView view) => view.Nodes
-        .Where(n => n.Described.IsBeingRemoved)
+        .Where(n => n.Description.IsBeingRemoved)
         .Select(n => new ClusterFinding(
             Severity.Note,
             $"node {n.NodeId} is being removed and still has {HumanSize.Counted(n.Replicas, "replica")}",
             "logbroker cluster moves"));
 
     private static IEnumerable<ClusterFinding> Drains(ClusterView view) => view.Nodes
-        .Where(n => n.Described.IsDraining)
+        .Where(n => n.Description.IsDraining)
         .Select(n => new ClusterFinding(
             Severity.Note,
-            $"node {n.NodeId} is draining and leads " + (n.Leads == 0 ? "nothing" : HumanSize.Counted(n.Leads, "partition")),
+            $"node {n.NodeId} is draining and leads " + (n.LeaderCount == 0 ? "nothing" : HumanSize.Counted(n.LeaderCount, "partition")),
             $"logbroker cluster undrain {n.NodeId}"));
 }

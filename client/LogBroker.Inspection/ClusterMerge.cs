@@ -9,7 +9,7 @@ namespace LogBroker.Inspection;
 internal static class ClusterMerge
 {
     /// <summary>Builds the cluster's state from the responses, of which there must be at least one.</summary>
-    public static ClusterView Merge(IReadOnlyList<NodeReport> responses, IReadOnlyList<NodeSilence> silences)
+    public static ClusterView Merge(IReadOnlyList<NodeReport> responses, IReadOnlyList<QueryFailure> failures)
     {
         // Use the most common cluster id, on a tie that of the first node queried. Responses from other clusters are not merged.
         string clusterId = responses.Where(a => a.Nodes.ClusterId.Length > 0).GroupBy(a => a.Nodes.ClusterId)
@@ -24,16 +24,16 @@ internal static class ClusterMerge
         NodeReport[] members = [.. own.Where(a => a.Nodes.ClusterId == clusterId)];
         PartitionView[] partitions = Partitions(members);
         int controller = Controller(members, partitions);
-        NodeView[] nodes = [.. Nodes(own, silences, clusterId, controller, partitions).Where(n => !removed.Contains(n.NodeId))];
-        var addresses = nodes.Select(n => n.Described.Address).ToHashSet(StringComparer.OrdinalIgnoreCase);
+        NodeView[] nodes = [.. Nodes(own, failures, clusterId, controller, partitions).Where(n => !removed.Contains(n.NodeId))];
+        var addresses = nodes.Select(n => n.Description.Address).ToHashSet(StringComparer.OrdinalIgnoreCase);
         return new ClusterView
         {
             ClusterId = clusterId,
             ControllerNodeId = controller,
             Nodes = nodes,
             Partitions = partitions,
-            Strangers = [.. responses.Where(a => a.Nodes.ClusterId.Length > 0 && a.Nodes.ClusterId != clusterId)],
-            SilentServers = [.. silences.Where(s => !addresses.Contains(s.Server))],
+            ForeignNodes = [.. responses.Where(a => a.Nodes.ClusterId.Length > 0 && a.Nodes.ClusterId != clusterId)],
+            FailedServers = [.. failures.Where(s => !addresses.Contains(s.Server))],
         };
     }
 
@@ -49,16 +49,16 @@ internal static class ClusterMerge
             .OrderByDescending(g => g.Count()).FirstOrDefault()?.Key ?? 0;
 
     private static IEnumerable<NodeView> Nodes(
-        NodeReport[] responses, IReadOnlyList<NodeSilence> silences, string clusterId, int controller, PartitionView[] partitions)
+        NodeReport[] responses, IReadOnlyList<QueryFailure> failures, string clusterId, int controller, PartitionView[] partitions)
     {
         int[] ids = [.. responses.SelectMany(a => a.Nodes.Nodes.Select(n => n.NodeId).Append(a.NodeId)).Distinct().Order()];
         foreach (int id in ids)
         {
-            NodeReport? itself = Array.Find(responses, a => a.NodeId == id);
+            NodeReport? self = Array.Find(responses, a => a.NodeId == id);
             NodeReport[] others = [.. responses.Where(a => a.NodeId != id && ReportOn(a, id) is not null)];
-            int[] deaf = [.. others.Where(a => ReportOn(a, id)!.State != NodeState.Heard).Select(a => a.NodeId)];
-            bool isReachable = others.Length > deaf.Length;
-            NodeDescription described = Described(id, itself, others);
+            int[] unreachableFrom = [.. others.Where(a => ReportOn(a, id)!.State != NodeState.Heard).Select(a => a.NodeId)];
+            bool isReachable = others.Length > unreachableFrom.Length;
+            NodeDescription described = MergeDescriptions(id, self, others);
 
             // In a multi-node cluster, a node must be registered in the metadata before topics are placed on it.
             bool isRegistered = ids.Length == 1 || described.DirectoryId.Length > 0;
@@ -68,23 +68,23 @@ internal static class ClusterMerge
             yield return new NodeView
             {
                 NodeId = id,
-                Presence = itself is not null ? (deaf.Length == 0 ? NodePresence.Online : NodePresence.Partial)
+                Presence = self is not null ? (unreachableFrom.Length == 0 ? NodePresence.Online : NodePresence.Partial)
                     : isReachable ? NodePresence.Unreachable
                     : isUnstarted ? NodePresence.Admitted : NodePresence.Silent,
-                Described = described with
+                Description = described with
                 {
                     // The controller is the first to know of it.
                     IsDraining = ReportOn(Array.Find(responses, a => a.NodeId == controller), id)?.IsDraining ?? described.IsDraining,
-                    Silence = itself is not null || isReachable ? TimeSpan.Zero
+                    Silence = self is not null || isReachable ? TimeSpan.Zero
                         : others.Select(a => ReportOn(a, id)!.Silence).Where(s => s is not null).Min(),
                 },
-                Status = itself?.Status,
-                Failure = itself is not null ? null
-                    : silences.FirstOrDefault(s => s.Server.Equals(described.Address, StringComparison.OrdinalIgnoreCase))?.Reason,
-                UnheardBy = deaf,
+                Status = self?.Status,
+                Failure = self is not null ? null
+                    : failures.FirstOrDefault(s => s.Server.Equals(described.Address, StringComparison.OrdinalIgnoreCase))?.Reason,
+                UnreachableFrom = unreachableFrom,
                 IsController = id == controller,
-                HasJoined = itself is null || (itself.Nodes.ClusterId == clusterId && isRegistered),
-                Leads = partitions.Count(p => p.LeaderNodeId == id),
+                HasJoined = self is null || (self.Nodes.ClusterId == clusterId && isRegistered),
+                LeaderCount = partitions.Count(p => p.LeaderNodeId == id),
                 Replicas = partitions.Count(p => p.ReplicaNodeIds.Contains(id)),
             };
         }
@@ -93,11 +93,11 @@ internal static class ClusterMerge
     private static NodeDescription? ReportOn(NodeReport? response, int id) => response?.Nodes.Nodes.FirstOrDefault(n => n.NodeId == id);
 
     /// <summary>A node's own description, with gaps filled from other nodes: it may not have seen its registration yet.</summary>
-    private static NodeDescription Described(int id, NodeReport? itself, NodeReport[] others)
+    private static NodeDescription MergeDescriptions(int id, NodeReport? self, NodeReport[] others)
     {
-        NodeDescription[] all = [.. new[] { ReportOn(itself, id) }.Concat(others.Select(a => ReportOn(a, id))).OfType<NodeDescription>()];
+        NodeDescription[] all = [.. new[] { ReportOn(self, id) }.Concat(others.Select(a => ReportOn(a, id))).OfType<NodeDescription>()];
         NodeDescription first = all.FirstOrDefault()
-            ?? new NodeDescription(id, NodeState.Heard, itself?.Server ?? "", "", "", "", "", false, TimeSpan.Zero);
+            ?? new NodeDescription(id, NodeState.Heard, self?.Server ?? "", "", "", "", "", false, TimeSpan.Zero);
         return first with
         {
             Address = all.Select(n => n.Address).FirstOrDefault(a => a.Length > 0) ?? "",

@@ -10,40 +10,40 @@ internal static class ClusterSurvey
 
     /// <summary>Queries all nodes, and throws with the cause if none responds.</summary>
     /// <param name="quick">Queries each node once.</param>
-    /// <param name="patient">Fallback: it retries, may know other nodes, and distinguishes a missing permission from a slow node.</param>
+    /// <param name="retrying">Fallback: it retries, may know other nodes, and distinguishes a missing permission from a slow node.</param>
     /// <param name="topic">The topic whose partitions are wanted; null for all.</param>
     /// <param name="ct">Cancels the query.</param>
-    /// <param name="before">An earlier result, whose nodes are also queried; or null.</param>
+    /// <param name="previous">An earlier result, whose nodes are also queried; or null.</param>
     /// <exception cref="LogBrokerException">No node responds, or all reject the request.</exception>
-    public static async Task<ClusterView> TakeAsync(
-        LogBrokerClient quick, LogBrokerClient patient, string? topic, CancellationToken ct, ClusterView? before = null)
+    public static async Task<ClusterView> RunAsync(
+        LogBrokerClient quick, LogBrokerClient retrying, string? topic, CancellationToken ct, ClusterView? previous = null)
     {
-        (List<NodeReport> responses, List<NodeSilence> silences) =
-            await QueryAllAsync(quick, topic, before?.Nodes.Select(n => n.Described) ?? [], ct);
+        (List<NodeReport> responses, List<QueryFailure> failures) =
+            await QueryAllAsync(quick, topic, previous?.Nodes.Select(n => n.Description) ?? [], ct);
         if (responses.Count == 0)
         {
-            ClusterNodes known = await patient.Cluster.ListNodesAsync(server: null, ct);
-            await patient.Cluster.ListPartitionsAsync(topic, server: null, ct);
-            (responses, silences) = await QueryAllAsync(quick, topic, known.Nodes.Where(n => n.NodeId == known.NodeId), ct);
+            ClusterNodes known = await retrying.Cluster.ListNodesAsync(server: null, ct);
+            await retrying.Cluster.ListPartitionsAsync(topic, server: null, ct);
+            (responses, failures) = await QueryAllAsync(quick, topic, known.Nodes.Where(n => n.NodeId == known.NodeId), ct);
         }
 
         return responses.Count > 0
-            ? ClusterMerge.Merge(responses, silences)
-            : throw new ServerUnreachableException($"cannot reach {silences[0].Server}: {silences[0].Reason}");
+            ? ClusterMerge.Merge(responses, failures)
+            : throw new ServerUnreachableException($"cannot reach {failures[0].Server}: {failures[0].Reason}");
     }
 
-    private static async Task<(List<NodeReport> Answers, List<NodeSilence> Silences)> QueryAllAsync(
+    private static async Task<(List<NodeReport> Answers, List<QueryFailure> Silences)> QueryAllAsync(
         LogBrokerClient client, string? topic, IEnumerable<NodeDescription> more, CancellationToken ct)
     {
         var responses = new List<NodeReport>();
-        var silences = new List<NodeSilence>();
+        var failures = new List<QueryFailure>();
         var requested = new HashSet<string>(StringComparer.OrdinalIgnoreCase);
         string[] next = [.. client.Cluster.Servers.Union(more.Select(n => n.Address).Where(a => a.Length > 0))];
         while (next.Length > 0)
         {
             requested.UnionWith(next);
-            (string, NodeReport?, string)[] said = await Task.WhenAll(next.Select(s => AskAsync(client, s, topic, ct)));
-            foreach ((string server, NodeReport? response, string reason) in said)
+            (string, NodeReport?, string)[] results = await Task.WhenAll(next.Select(s => QueryNodeAsync(client, s, topic, ct)));
+            foreach ((string server, NodeReport? response, string reason) in results)
             {
                 if (response is not null)
                 {
@@ -51,7 +51,7 @@ internal static class ClusterSurvey
                 }
                 else
                 {
-                    silences.Add(new NodeSilence(server, reason));
+                    failures.Add(new QueryFailure(server, reason));
                 }
             }
 
@@ -64,10 +64,10 @@ internal static class ClusterSurvey
             ];
         }
 
-        return (responses, silences);
+        return (responses, failures);
     }
 
-    private static async Task<(string Server, NodeReport? Answer, string Reason)> AskAsync(
+    private static async Task<(string Server, NodeReport? Answer, string Reason)> QueryNodeAsync(
         LogBrokerClient client, string server, string? topic, CancellationToken ct)
     {
         try

@@ -1,3 +1,4 @@
+using System.Text.Json.Serialization;
 using LogBroker.Client;
 using LogBroker.Protocol;
 
@@ -30,7 +31,8 @@ internal sealed record NodeView
     public required NodePresence Presence { get; init; }
 
     /// <summary>Its identity and addresses, as the node itself reports them if it responded.</summary>
-    public required NodeDescription Described { get; init; }
+    [JsonPropertyName("described")] // as the console reads it
+    public required NodeDescription Description { get; init; }
 
     /// <summary>The status that the node reported; null if it did not respond.</summary>
     public ClusterStatus? Status { get; init; }
@@ -39,7 +41,7 @@ internal sealed record NodeView
     public string? Failure { get; init; }
 
     /// <summary>The responding nodes that cannot reach it.</summary>
-    public IReadOnlyList<int> UnheardBy { get; init; } = [];
+    public IReadOnlyList<int> UnreachableFrom { get; init; } = [];
 
     /// <summary>True when it leads the metadata log.</summary>
     public bool IsController { get; init; }
@@ -48,7 +50,8 @@ internal sealed record NodeView
     public bool HasJoined { get; init; } = true;
 
     /// <summary>Partitions that it leads, internal ones included.</summary>
-    public int Leads { get; init; }
+    [JsonPropertyName("leads")] // as the console reads it
+    public int LeaderCount { get; init; }
 
     /// <summary>Partitions that it has a replica of, internal ones included.</summary>
     public int Replicas { get; init; }
@@ -115,14 +118,14 @@ internal sealed record ClusterView
     public required IReadOnlyList<PartitionView> Partitions { get; init; }
 
     /// <summary>Nodes that respond but belong to another cluster.</summary>
-    public required IReadOnlyList<NodeReport> Strangers { get; init; }
+    public required IReadOnlyList<NodeReport> ForeignNodes { get; init; }
 
     /// <summary>Servers that did not respond and whose address matches no known node.</summary>
-    public required IReadOnlyList<NodeSilence> SilentServers { get; init; }
+    public required IReadOnlyList<QueryFailure> FailedServers { get; init; }
 
     /// <summary>True once cluster bootstrap has completed.</summary>
     public bool IsFormed => ClusterId.Length > 0;
 
     /// <summary>The number of nodes that responded.</summary>
-    public int NodesAnswering => Nodes.Count(node => node.Status is not null);
+    public int NodesResponding => Nodes.Count(node => node.Status is not null);
 }

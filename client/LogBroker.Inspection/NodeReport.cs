@@ -15,4 +15,4 @@ internal sealed record NodeReport(
 }
 
 /// <summary>The address of a server that did not respond, with a short reason.</summary>
-internal sealed record NodeSilence(string Server, string Reason);
+internal sealed record QueryFailure(string Server, string Reason);

@@ -31,9 +31,9 @@ internal sealed class TopicSurvey : IAsyncDisposable
             return first;
         }
 
-        TopicDescription?[] said =
+        TopicDescription?[] responses =
             await Task.WhenAll(leaders.Select(node => OrNullAsync(() => _quick.Topics.GetAsync(topic, addresses[node], ct))));
-        return Merge(first, leaders.Zip(said, (node, reports) => (node, reports)));
+        return Merge(first, leaders.Zip(responses, (node, reports) => (node, reports)));
     }
 
     /// <summary>All topics by name.</summary>
@@ -42,7 +42,7 @@ internal sealed class TopicSurvey : IAsyncDisposable
         bool includeInternal, [System.Runtime.CompilerServices.EnumeratorCancellation] CancellationToken ct)
     {
         Dictionary<int, string> addresses = await AddressesAsync(ct);
-        (int Node, Dictionary<string, TopicDescription> ById)[] said = addresses.Count == 1
+        (int Node, Dictionary<string, TopicDescription> ById)[] responses = addresses.Count == 1
             ? []
             : await Task.WhenAll(addresses.Select(async node => (
                 node.Key,
@@ -50,7 +50,7 @@ internal sealed class TopicSurvey : IAsyncDisposable
                     .ToDictionary(t => t.TopicId))));
         await foreach (TopicDescription topic in _client.Topics.ListAsync(includeInternal, ct))
         {
-            yield return Merge(topic, said.Select(s => (s.Node, s.ById.GetValueOrDefault(topic.TopicId))));
+            yield return Merge(topic, responses.Select(s => (s.Node, s.ById.GetValueOrDefault(topic.TopicId))));
         }
     }
 
@@ -74,12 +74,12 @@ internal sealed class TopicSurvey : IAsyncDisposable
         (await _client.Cluster.GetMetadataAsync(cancellationToken: ct)).Nodes.Where(n => n.Address.Length > 0)
             .ToDictionary(n => n.NodeId, n => n.Address);
 
-    private static async Task<T?> OrNullAsync<T>(Func<Task<T>> ask)
+    private static async Task<T?> OrNullAsync<T>(Func<Task<T>> query)
         where T : class
     {
         try
         {
-            return await ask();
+            return await query();
         }
         catch (LogBrokerException)
         {

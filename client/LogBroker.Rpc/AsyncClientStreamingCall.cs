@@ -12,7 +12,7 @@ public sealed class AsyncClientStreamingCall<TRequest, TResponse> : AsyncCall
         ResponseAsync = response;
     }
 
-    /// <summary>Takes the requests.</summary>
+    /// <summary>The request writer.</summary>
     public IClientStreamWriter<TRequest> RequestStream { get; }
 
     /// <summary>The response; fails with <see cref="RpcException"/> if the call ends with another status than OK.</summary>

@@ -11,9 +11,9 @@ public sealed class AsyncDuplexStreamingCall<TRequest, TResponse> : AsyncCall
         ResponseStream = responses;
     }
 
-    /// <summary>Takes the requests.</summary>
+    /// <summary>The request writer.</summary>
     public IClientStreamWriter<TRequest> RequestStream { get; }
 
-    /// <summary>Gives the responses.</summary>
+    /// <summary>The response reader.</summary>
     public IAsyncStreamReader<TResponse> ResponseStream { get; }
 }

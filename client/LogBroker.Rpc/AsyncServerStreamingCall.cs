@@ -6,6 +6,6 @@ public sealed class AsyncServerStreamingCall<TResponse> : AsyncCall
     internal AsyncServerStreamingCall(ClientCall call, IAsyncStreamReader<TResponse> responses)
         : base(call) => ResponseStream = responses;
 
-    /// <summary>Gives the responses.</summary>
+    /// <summary>The response reader.</summary>
     public IAsyncStreamReader<TResponse> ResponseStream { get; }
 }

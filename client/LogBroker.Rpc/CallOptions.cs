@@ -1,7 +1,7 @@
 namespace LogBroker.Rpc;
 
 /// <summary>The options of one call. Immutable.</summary>
-/// <param name="headers">Sent with the request; not changed after it was given.</param>
+/// <param name="headers">Sent with the request; must not be modified afterwards.</param>
 /// <param name="timeout">
 /// The call's deadline, from its start; enforced here and, through <c>grpc-timeout</c>, by the server. Null: none.
 /// </param>

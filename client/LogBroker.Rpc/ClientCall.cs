@@ -50,7 +50,7 @@ internal abstract class ClientCall : IDisposable
 
     public Task<Metadata> ResponseHeadersAsync => _headers.Task;
 
-    /// <summary>Fires when the call ends otherwise than by the server's trailers.</summary>
+    /// <summary>Fires when the call ends for any reason other than the server's trailers.</summary>
     public CancellationToken Cancelled => _cancellation.Token;
 
     /// <summary>Status and trailers; null while the call runs.</summary>
@@ -112,7 +112,7 @@ internal abstract class ClientCall : IDisposable
         return CurrentEnd!.ToException();
     }
 
-    /// <summary>The response's body, when it is there; null if the call ended with OK without one.</summary>
+    /// <summary>Waits for the response body; null if the call ended with OK without one.</summary>
     /// <exception cref="RpcException">The call ended before, with another status.</exception>
     public async ValueTask<Stream?> ResponseStreamAsync()
     {
@@ -233,7 +233,7 @@ internal abstract class ClientCall : IDisposable
     private bool DeadlinePassed() =>
         _timeout != TimeSpan.MaxValue && Channel.Options.TimeProvider.GetElapsedTime(_startedAt) >= _timeout;
 
-    /// <summary>Never fails: afterwards either the response's stream is there or the call has ended.</summary>
+    /// <summary>Never throws: afterwards either the response stream is set or the call has ended.</summary>
     private async Task SendAsync(HttpRequestMessage request)
     {
         try
@@ -257,7 +257,7 @@ internal abstract class ClientCall : IDisposable
                     return;
                 }
             }
-            if (ResponseHead.Refusal(response) is { } refusal)
+            if (ResponseHead.Validate(response) is { } refusal)
             {
                 End(refusal, ResponseHead.MetadataOf(response.Headers));
                 return;

@@ -2,12 +2,12 @@ using System.Text;
 
 namespace LogBroker.Rpc;
 
-/// <summary>Makes foreign text fit for error messages and logs: at most 64 characters, control characters escaped.</summary>
+/// <summary>Sanitizes untrusted text for error messages and logs: at most 64 characters, control characters escaped.</summary>
 internal static class Escaped
 {
     private const int CharactersMax = 64;
 
-    public static string Cut(ReadOnlySpan<char> text)
+    public static string Truncate(ReadOnlySpan<char> text)
     {
         var result = new StringBuilder();
         foreach (var c in text)

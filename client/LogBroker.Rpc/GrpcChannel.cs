@@ -54,12 +54,12 @@ public sealed class GrpcChannel : IAsyncDisposable, IDisposable
     /// <summary>
     /// A channel to <c>http://host:port</c> (HTTP/2 without TLS) or <c>https://host:port</c>. Connects with the first call.
     /// </summary>
-    /// <exception cref="ArgumentException">The address is no absolute http or https address, or has a path.</exception>
+    /// <exception cref="ArgumentException">The address is not an absolute http or https address, or has a path.</exception>
     public static GrpcChannel ForAddress(string address, GrpcChannelOptions? options = null)
     {
         if (!Uri.TryCreate(address, UriKind.Absolute, out var uri))
         {
-            throw new ArgumentException($"'{Escaped.Cut(address)}' is no address like http://host:port.", nameof(address));
+            throw new ArgumentException($"'{Escaped.Truncate(address)}' is not an address like http://host:port.", nameof(address));
         }
 
         return ForAddress(uri, options);
@@ -70,7 +70,8 @@ public sealed class GrpcChannel : IAsyncDisposable, IDisposable
     {
         if (!address.IsAbsoluteUri || address.Scheme is not ("http" or "https") || address.PathAndQuery != "/")
         {
-            throw new ArgumentException($"'{Escaped.Cut(address.ToString())}' is no address like http://host:port.", nameof(address));
+            throw new ArgumentException(
+                $"'{Escaped.Truncate(address.ToString())}' is not an address like http://host:port.", nameof(address));
         }
 
         if (options is { Authorization: not null, AllowsPlaintextAuthorization: false } && address.Scheme != Uri.UriSchemeHttps)

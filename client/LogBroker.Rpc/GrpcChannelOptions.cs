@@ -44,7 +44,7 @@ public sealed record GrpcChannelOptions
     /// </summary>
     public Func<SslClientAuthenticationOptions>? Tls { get; init; }
 
-    /// <summary>Sent with every call; not changed after it was given.</summary>
+    /// <summary>Sent with every call; must not be modified afterwards.</summary>
     public Metadata? Headers { get; init; }
 
     /// <summary>

@@ -3,7 +3,7 @@ using System.Security.Authentication;
 
 namespace LogBroker.Rpc;
 
-/// <summary>Which status a failure of the transport is.</summary>
+/// <summary>Maps transport exceptions to gRPC statuses.</summary>
 internal static class HttpErrors
 {
     public static Status StatusOf(Exception exception, Uri address)
@@ -34,7 +34,7 @@ internal static class HttpErrors
         };
     }
 
-    // An alert of the other end is named only by the innermost exception.
+    // Only the innermost exception names the peer's TLS alert.
     private static string ReasonOf(AuthenticationException tls) =>
         tls.Message.Contains("inner exception", StringComparison.Ordinal) ? tls.GetBaseException().Message : tls.Message;
 

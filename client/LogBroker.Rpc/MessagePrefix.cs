@@ -21,7 +21,7 @@ internal static class MessagePrefix
     {
         if (prefix[0] != 0)
         {
-            throw Flagged(prefix[0]);
+            throw BadFlag(prefix[0]);
         }
 
         var length = BinaryPrimitives.ReadUInt32BigEndian(prefix[1..]);
@@ -50,7 +50,7 @@ internal static class MessagePrefix
     public static RpcException TooLargeToSend(int length, int bytesMax) =>
         new(new Status(StatusCode.ResourceExhausted, $"Message to send is too large: {length} bytes > limit {bytesMax}."));
 
-    private static RpcException Flagged(byte flag) => new(new Status(StatusCode.Internal, flag == 1
+    private static RpcException BadFlag(byte flag) => new(new Status(StatusCode.Internal, flag == 1
         ? "Message has the compressed flag set, but the call's grpc-encoding is identity."
         : $"Message has an unknown flag byte: {flag}."));
 

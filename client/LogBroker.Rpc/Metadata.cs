@@ -21,11 +21,11 @@ public sealed class Metadata : IReadOnlyList<Metadata.Entry>
         _entries is { } entries ? entries[index] : throw new ArgumentOutOfRangeException(nameof(index));
 
     /// <summary>Adds a text value.</summary>
-    /// <exception cref="ArgumentException">Key or value has characters that cannot travel, or the key ends in <c>-bin</c>.</exception>
+    /// <exception cref="ArgumentException">Key or value has invalid characters, or the key ends in <c>-bin</c>.</exception>
     public void Add(string key, string value) => Add(new Entry(key, value));
 
     /// <summary>Adds bytes; the key must end in <c>-bin</c>.</summary>
-    /// <exception cref="ArgumentException">The key has characters that cannot travel, or does not end in <c>-bin</c>.</exception>
+    /// <exception cref="ArgumentException">The key has invalid characters, or does not end in <c>-bin</c>.</exception>
     public void Add(string key, byte[] value) => Add(new Entry(key, value));
 
     /// <summary>Adds an entry.</summary>

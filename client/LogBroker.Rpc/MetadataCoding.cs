@@ -26,7 +26,7 @@ internal static class MetadataCoding
         if (lower.AsSpan().ContainsAnyExcept(KeyCharacters))
         {
             throw new ArgumentException(
-                $"Metadata key '{Escaped.Cut(key)}' has characters other than letters, digits and '-_.'.", nameof(key));
+                $"Metadata key '{Escaped.Truncate(key)}' has characters other than letters, digits and '-_.'.", nameof(key));
         }
         return lower;
     }

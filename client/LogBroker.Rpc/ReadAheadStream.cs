@@ -51,21 +51,21 @@ internal sealed class ReadAheadStream(Stream inner) : Stream
 
     public override int Read(Span<byte> buffer)
     {
-        if (!HasEnoughFor(buffer.Length))
+        if (!HasDataOrPrepare(buffer.Length))
         {
-            Filled(inner.Read(_buffer));
+            OnFilled(inner.Read(_buffer));
         }
 
-        return Take(buffer);
+        return CopyBuffered(buffer);
     }
 
     public override int Read(byte[] buffer, int offset, int count) => Read(buffer.AsSpan(offset, count));
 
     public override ValueTask<int> ReadAsync(Memory<byte> buffer, CancellationToken cancellationToken = default)
     {
-        if (HasEnoughFor(buffer.Length))
+        if (HasDataOrPrepare(buffer.Length))
         {
-            return new ValueTask<int>(Take(buffer.Span));
+            return new ValueTask<int>(CopyBuffered(buffer.Span));
         }
 
         // A zero-byte read waits for data without a buffer.
@@ -106,12 +106,12 @@ internal sealed class ReadAheadStream(Stream inner) : Stream
     [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
     private async ValueTask<int> FillAsync(Memory<byte> buffer, CancellationToken cancellationToken)
     {
-        Filled(await inner.ReadAsync(_buffer, cancellationToken).ConfigureAwait(false));
-        return Take(buffer.Span);
+        OnFilled(await inner.ReadAsync(_buffer, cancellationToken).ConfigureAwait(false));
+        return CopyBuffered(buffer.Span);
     }
 
-    /// <summary>True when there is something to hand over; otherwise the buffer is empty and there.</summary>
-    private bool HasEnoughFor(int wanted)
+    /// <summary>True if data is buffered. Otherwise allocates the buffer if the read needs one.</summary>
+    private bool HasDataOrPrepare(int wanted)
     {
         if (_end > _start)
         {
@@ -126,9 +126,9 @@ internal sealed class ReadAheadStream(Stream inner) : Stream
         return false;
     }
 
-    private void Filled(int bytes)
+    private void OnFilled(int bytes)
     {
-        // HTTP/2 begins with a short frame of settings, so with a zero. These are the type and the version of a TLS alert.
+        // HTTP/2 begins with a short SETTINGS frame, whose first byte is zero. These bytes are the type and version of a TLS alert.
         if (_expectsSettings && _buffer.AsSpan(0, bytes) is [0x15, 0x03, ..])
         {
             throw new TlsRequiredException();
@@ -139,7 +139,7 @@ internal sealed class ReadAheadStream(Stream inner) : Stream
         _end = bytes;
     }
 
-    private int Take(Span<byte> buffer)
+    private int CopyBuffered(Span<byte> buffer)
     {
         int count = Math.Min(buffer.Length, _end - _start);
         _buffer.AsSpan(_start, count).CopyTo(buffer);

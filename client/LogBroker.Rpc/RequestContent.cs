@@ -56,7 +56,7 @@ internal sealed class RequestContent : HttpContent
     /// <summary>Ends the body of a stream.</summary>
     public void Complete() => _completed!.TrySetResult();
 
-    /// <summary>The call has ended: gives back what is pooled, or breaks off the stream.</summary>
+    /// <summary>Called when the call ends: returns the pooled buffer, or aborts the stream.</summary>
     public void Release()
     {
         if (_single is null)

@@ -4,9 +4,8 @@ using System.Runtime.CompilerServices;
 namespace LogBroker.Rpc;
 
 /// <summary>
-/// Writes requests into a buffer and sends it: small messages travel together, a message is copied once, and the large tail of one
-/// is not copied at all. For one writer at a time; a message released by its marshaller is not touched again, but for its tail,
-/// until the write has completed.
+/// Buffers and sends requests. Small messages are batched; a message is copied once, and a large tail is not copied. After a message is
+/// released, only its tail is read, until the write completes. One writer at a time.
 /// </summary>
 internal sealed class RequestStreamWriter<T>(ClientCall call, Marshaller<T> marshaller, int bytesMax) : IClientStreamWriter<T>
 {
@@ -34,7 +33,7 @@ internal sealed class RequestStreamWriter<T>(ClientCall call, Marshaller<T> mars
             marshaller.Release(message);
             return ValueTask.FromException(_completed
                 ? new InvalidOperationException("The request stream is complete.")
-                : AfterEnd(call.Ended()));
+                : CallEndedError(call.Ended()));
         }
         var tail = MessageWriting.Write(_buffer, marshaller, message, bytesMax);
         if (tail.Length <= CopiedTailBytesMax)
@@ -61,7 +60,7 @@ internal sealed class RequestStreamWriter<T>(ClientCall call, Marshaller<T> mars
         _http2.Release();
         if (_direct is not null)
         {
-            // The requests end where they began.
+            // Switch back, because the request stream must end on HTTP/2.
             _buffer.Write(DirectProtocol.SwitchMarker.Span);
         }
 
@@ -130,7 +129,7 @@ internal sealed class RequestStreamWriter<T>(ClientCall call, Marshaller<T> mars
         {
             _buffer.Dispose();
             cancellationToken.ThrowIfCancellationRequested();
-            throw Broken(exception);
+            throw WriteFailure(exception);
         }
         finally
         {
@@ -142,12 +141,12 @@ internal sealed class RequestStreamWriter<T>(ClientCall call, Marshaller<T> mars
         }
     }
 
-    private RpcException Broken(Exception exception)
+    private RpcException WriteFailure(Exception exception)
     {
         // The server may have ended the call with a status: that status is read with the responses, so it is not replaced here.
         if (call.CurrentEnd is { } end)
         {
-            return AfterEnd(end);
+            return CallEndedError(end);
         }
 
         var status = HttpErrors.StatusOf(exception, call.Channel.Address);
@@ -156,7 +155,7 @@ internal sealed class RequestStreamWriter<T>(ClientCall call, Marshaller<T> mars
             Metadata.None, exception);
     }
 
-    private static RpcException AfterEnd(CallEnd end) => end.Status.IsOk
+    private static RpcException CallEndedError(CallEnd end) => end.Status.IsOk
         ? new RpcException(new Status(StatusCode.Unavailable, "The server has ended the call with OK and takes no more requests."))
         : end.ToException();
 }

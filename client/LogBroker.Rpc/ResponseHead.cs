@@ -7,8 +7,8 @@ namespace LogBroker.Rpc;
 /// <summary>Reads status and metadata from the headers and trailers of a response.</summary>
 internal static class ResponseHead
 {
-    /// <summary>A status when the response is no gRPC or cannot be read; null when it is fine.</summary>
-    public static Status? Refusal(HttpResponseMessage response)
+    /// <summary>Returns an error status if the response is not gRPC or cannot be read; otherwise null.</summary>
+    public static Status? Validate(HttpResponseMessage response)
     {
         if (response.StatusCode != HttpStatusCode.OK)
         {
@@ -19,7 +19,7 @@ internal static class ResponseHead
         if (!GrpcProtocol.IsGrpcContentType(contentType))
         {
             return new Status(
-                StatusCode.Unknown, $"The response has content-type '{Escaped.Cut(contentType)}' instead of application/grpc.");
+                StatusCode.Unknown, $"The response has content-type '{Escaped.Truncate(contentType)}' instead of application/grpc.");
         }
         var encoding = First(response.Headers, GrpcProtocol.EncodingHeader);
         if (encoding is null or "" or GrpcProtocol.IdentityEncoding)
@@ -27,7 +27,7 @@ internal static class ResponseHead
             return null;
         }
 
-        return new Status(StatusCode.Internal, $"The response has grpc-encoding '{Escaped.Cut(encoding)}', which was not offered.");
+        return new Status(StatusCode.Internal, $"The response has grpc-encoding '{Escaped.Truncate(encoding)}', which was not offered.");
     }
 
     /// <summary>The status in headers or trailers; null if there is none.</summary>
@@ -44,7 +44,7 @@ internal static class ResponseHead
         var message = PercentCoding.Decode(First(headers, GrpcProtocol.MessageHeader) ?? "");
         return known
             ? new Status((StatusCode)code, message)
-            : new Status(StatusCode.Unknown, $"Unknown grpc-status '{Escaped.Cut(text)}': {message}");
+            : new Status(StatusCode.Unknown, $"Unknown grpc-status '{Escaped.Truncate(text)}': {message}");
     }
 
     /// <summary>The metadata in headers or trailers, without what gRPC sets itself.</summary>

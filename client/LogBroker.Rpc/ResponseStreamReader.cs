@@ -11,7 +11,7 @@ namespace LogBroker.Rpc;
 /// </summary>
 internal sealed class ResponseStreamReader<T>(ClientCall call, Marshaller<T> marshaller) : IAsyncStreamReader<T>
 {
-    private const int FirstBytes = 16 * 1024;
+    private const int InitialBytes = 16 * 1024;
 
     /// <summary>Up to this size the array is allocated as the prefix requests; beyond it, it grows to four times what arrived.</summary>
     private const int TrustedBytesMax = 1024 * 1024;
@@ -23,10 +23,10 @@ internal sealed class ResponseStreamReader<T>(ClientCall call, Marshaller<T> mar
     private int _start;
     private int _end;
 
-    /// <summary>Prefix and length of the next message, once its prefix is here; else 0.</summary>
+    /// <summary>The size of the next message including its prefix; 0 until the prefix has arrived.</summary>
     private int _frameBytes;
 
-    /// <summary>The same of the message before.</summary>
+    /// <summary>The size of the previous message including its prefix.</summary>
     private int _lastFrameBytes;
 
     private Stream? _stream;
@@ -90,7 +90,7 @@ internal sealed class ResponseStreamReader<T>(ClientCall call, Marshaller<T> mar
             _lastFrameBytes = _frameBytes;
             _frameBytes = 0;
             message = marshaller.TakesBody
-                ? GiveBody(bodyAt, bodyBytes)
+                ? DeserializeOwned(bodyAt, bodyBytes)
                 : marshaller.Deserialize(new ReadOnlySequence<byte>(_array, bodyAt, bodyBytes));
             call.Direct?.OnResponse();
             return true;
@@ -135,7 +135,7 @@ internal sealed class ResponseStreamReader<T>(ClientCall call, Marshaller<T> mar
                 }
 
                 // The end of the call closes a direct connection, so its reads need no token.
-                var read = await _stream.ReadAsync(MakeRoom(), IsDirect ? default : call.Cancelled).ConfigureAwait(false);
+                var read = await _stream.ReadAsync(GetReadBuffer(), IsDirect ? default : call.Cancelled).ConfigureAwait(false);
                 if (read == 0)
                 {
                     return IsDirect ? throw new EndOfStreamException() : AtEnd();
@@ -168,7 +168,7 @@ internal sealed class ResponseStreamReader<T>(ClientCall call, Marshaller<T> mar
     private bool AtEnd()
     {
         var end = call.CurrentEnd ?? call.EndByTrailers(partialMessage: _end > _start);
-        Return();
+        ReturnArray();
         return end.Status.IsOk ? false : throw end.ToException();
     }
 
@@ -176,7 +176,7 @@ internal sealed class ResponseStreamReader<T>(ClientCall call, Marshaller<T> mar
     /// Returns the space for the next read. For a large message it reads no more than that message (or the size of the previous one), so
     /// that large messages of equal size are never moved within the array.
     /// </summary>
-    private Memory<byte> MakeRoom()
+    private Memory<byte> GetReadBuffer()
     {
         var available = _end - _start;
         if (available == 0)
@@ -184,17 +184,17 @@ internal sealed class ResponseStreamReader<T>(ClientCall call, Marshaller<T> mar
             _start = _end = 0;
             if (_array.Length > KeptBytesMax)
             {
-                Return();
+                ReturnArray();
             }
         }
         var wanted = Math.Max(_frameBytes, available + 1);
-        var capacity = Math.Max(FirstBytes, Math.Min(
+        var capacity = Math.Max(InitialBytes, Math.Min(
             wanted, Math.Max(TrustedBytesMax, (int)Math.Min(Array.MaxLength, 4L * Math.Max(available, _lastFrameBytes)))));
         if (_array.Length < capacity)
         {
             var grown = ArrayPool<byte>.Shared.Rent(capacity);
             _array.AsSpan(_start, available).CopyTo(grown);
-            Return();
+            ReturnArray();
             _array = grown;
             _end = available;
         }
@@ -205,18 +205,18 @@ internal sealed class ResponseStreamReader<T>(ClientCall call, Marshaller<T> mar
             _end = available;
         }
         var expected = _frameBytes > 0 ? _frameBytes : _lastFrameBytes;
-        var room = _array.AsMemory(_end);
-        return expected > FirstBytes && expected > available && expected - available < room.Length
-            ? room[..(expected - available)]
-            : room;
+        var space = _array.AsMemory(_end);
+        return expected > InitialBytes && expected > available && expected - available < space.Length
+            ? space[..(expected - available)]
+            : space;
     }
 
     /// <summary>Gives the marshaller an array with the message. A small message is copied, or it would keep a large array alive.</summary>
-    private T GiveBody(int at, int bytes)
+    private T DeserializeOwned(int at, int bytes)
     {
         if (bytes >= _array.Length / 2)
         {
-            return marshaller.DeserializeTaken(GiveArray(), at, bytes);
+            return marshaller.DeserializeTaken(DetachArray(), at, bytes);
         }
 
         byte[] copy = ArrayPool<byte>.Shared.Rent(bytes);
@@ -225,18 +225,18 @@ internal sealed class ResponseStreamReader<T>(ClientCall call, Marshaller<T> mar
     }
 
     /// <summary>Hands over the array, and copies the bytes after the message to a new one.</summary>
-    private byte[] GiveArray()
+    private byte[] DetachArray()
     {
-        var given = _array;
-        var left = given.AsSpan(_start, _end - _start);
-        _array = left.IsEmpty ? [] : ArrayPool<byte>.Shared.Rent(Math.Max(left.Length, FirstBytes));
+        var detached = _array;
+        var left = detached.AsSpan(_start, _end - _start);
+        _array = left.IsEmpty ? [] : ArrayPool<byte>.Shared.Rent(Math.Max(left.Length, InitialBytes));
         left.CopyTo(_array);
         _start = 0;
         _end = left.Length;
-        return given;
+        return detached;
     }
 
-    private void Return()
+    private void ReturnArray()
     {
         _start = _end = 0;
         if (_array.Length == 0)

@@ -9,7 +9,7 @@ namespace LogBroker.Rpc;
 /// </summary>
 public sealed class RpcException : Exception
 {
-    private readonly Google.Rpc.Status? _given;
+    private readonly Google.Rpc.Status? _rpcStatus;
 
     /// <summary>Ends a call with a status.</summary>
     public RpcException(Status status)
@@ -32,7 +32,7 @@ public sealed class RpcException : Exception
     public RpcException(Google.Rpc.Status status)
         : this(new Status((StatusCode)status.Code, status.Message), new Metadata(), null)
     {
-        _given = status;
+        _rpcStatus = status;
         Trailers.Add(GrpcProtocol.StatusDetailsHeader, status.ToByteArray());
     }
 
@@ -46,7 +46,7 @@ public sealed class RpcException : Exception
     public Metadata Trailers { get; }
 
     /// <summary>The details sent as <c>grpc-status-details-bin</c>; null if there are none or they do not parse.</summary>
-    public Google.Rpc.Status? RpcStatus => _given ?? StatusDetails.Read(Trailers);
+    public Google.Rpc.Status? RpcStatus => _rpcStatus ?? StatusDetails.Read(Trailers);
 
     /// <summary>Finds the first detail of a type, such as <see cref="Google.Rpc.ErrorInfo"/>.</summary>
     public bool TryGetDetail<T>([NotNullWhen(true)] out T? detail)

@@ -37,7 +37,7 @@ public static class StatusDetails
             }
             catch (InvalidProtocolBufferException)
             {
-                // A detail that does not parse is as good as none: the code and the text still stand.
+                // Skip a detail that does not parse: the code and the message are still valid.
             }
         }
         detail = null;

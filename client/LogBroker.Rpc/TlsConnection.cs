@@ -3,7 +3,7 @@ using System.Security.Authentication;
 
 namespace LogBroker.Rpc;
 
-/// <summary>Makes the handshake for SocketsHttpHandler, which would use one set of certificates for all its life.</summary>
+/// <summary>Performs the TLS handshake for SocketsHttpHandler, which would otherwise never pick up renewed certificates.</summary>
 internal static class TlsConnection
 {
     public static async ValueTask<Stream> ConnectAsync(

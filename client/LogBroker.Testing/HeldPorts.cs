@@ -12,7 +12,7 @@ internal sealed class HeldPorts : IDisposable
 {
     private readonly Socket[] _sockets;
 
-    /// <exception cref="SocketException">So many are not free.</exception>
+    /// <exception cref="SocketException">Not enough ports are free.</exception>
     public HeldPorts(int count)
     {
         _sockets = [.. Enumerable.Range(0, count).Select(_ => new Socket(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp))];
@@ -29,7 +29,7 @@ internal sealed class HeldPorts : IDisposable
         Numbers = [.. _sockets.Select(s => ((IPEndPoint)s.LocalEndPoint!).Port)];
     }
 
-    /// <summary>All different.</summary>
+    /// <summary>The reserved ports, all distinct.</summary>
     public IReadOnlyList<int> Numbers { get; }
 
     /// <summary>Releases the ports; a server that listens on one is not affected.</summary>

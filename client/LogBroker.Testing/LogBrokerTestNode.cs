@@ -85,7 +85,7 @@ public sealed class LogBrokerTestNode
     internal string Condition => _node is not { } node ? $"has ended{(_failure is null ? "" : ": " + _failure)}"
         : node.Broker.NotReady?.Message ?? $"has {node.Broker.Status.PartitionsLeaderless} partitions without a leader";
 
-    /// <summary>Starts it with the data of its earlier life. Does nothing when it runs.</summary>
+    /// <summary>Starts the node with the data of its previous run. Does nothing if it is running.</summary>
     /// <exception cref="LogBrokerException">It cannot start.</exception>
     public async Task StartAsync(CancellationToken cancellationToken = default)
     {
@@ -101,14 +101,14 @@ public sealed class LogBrokerTestNode
         {
             if (_node is null)
             {
-                LetGo();
+                ReleaseStorage();
             }
 
             _changes.Release();
         }
     }
 
-    /// <summary>Stops it as SIGTERM does: it hands its leaderships over first.</summary>
+    /// <summary>Stops it as SIGTERM does: it transfers its partition leaderships first.</summary>
     public Task StopAsync() => EndAsync(static async node => await node.DisposeAsync().ConfigureAwait(false), isKill: false);
 
     /// <summary>
@@ -154,18 +154,18 @@ public sealed class LogBrokerTestNode
             .Except(broker.DescribeCluster().Nodes.Where(n => n.Registered is not null).Select(n => n.Node.Value)).Any());
 
     /// <summary>Handles a fatal failure of the broker. The shutdown runs elsewhere, because the caller is a broker thread.</summary>
-    internal void Fail(string what, NodeDisk of, NodeState state)
+    internal void Fail(string what, NodeDisk ownerDisk, NodeState state)
     {
-        if (!of.IsCut && _failure is null)
+        if (!ownerDisk.IsDisconnected && _failure is null)
         {
             _failure = what;
-            of.Cut();
-            state.Cut();
-            _ = Task.Run(() => EndAsync(static node => node.KillAsync(), isKill: false, of));
+            ownerDisk.Disconnect();
+            state.Disconnect();
+            _ = Task.Run(() => EndAsync(static node => node.KillAsync(), isKill: false, ownerDisk));
         }
     }
 
-    /// <summary>Stops it in order, without waiting for what is in flight.</summary>
+    /// <summary>Stops the node without disconnecting its disk first, and without waiting for requests in flight.</summary>
     internal Task CloseAsync()
     {
         _disk?.Resume();
@@ -202,21 +202,19 @@ public sealed class LogBrokerTestNode
         _node = started.Value;
     }
 
-    /// <summary>
-    /// Ends the present life of the node. With a disk given, only if that life still uses it: another may have begun meanwhile.
-    /// </summary>
-    private async Task EndAsync(Func<EmbeddedNode, Task> end, bool isKill, NodeDisk? of = null)
+    /// <summary>Ends the node's current run. If a disk is given, only if that run uses it, because the node may have restarted.</summary>
+    private async Task EndAsync(Func<EmbeddedNode, Task> end, bool isKill, NodeDisk? ownerDisk = null)
     {
         if (isKill)
         {
-            _disk?.Cut();
-            _state?.Cut();
+            _disk?.Disconnect();
+            _state?.Disconnect();
         }
 
         await _changes.WaitAsync().ConfigureAwait(false);
         try
         {
-            if (_node is { } node && (of is null || of == _disk))
+            if (_node is { } node && (ownerDisk is null || ownerDisk == _disk))
             {
                 _node = null;
                 try
@@ -225,7 +223,7 @@ public sealed class LogBrokerTestNode
                 }
                 finally
                 {
-                    LetGo();
+                    ReleaseStorage();
                 }
             }
         }
@@ -235,11 +233,11 @@ public sealed class LogBrokerTestNode
         }
     }
 
-    private void LetGo()
+    private void ReleaseStorage()
     {
-        _disk?.Cut();
+        _disk?.Disconnect();
         _disk?.Dispose();
-        _state?.Cut();
+        _state?.Disconnect();
         _state?.Dispose();
         (_disk, _state) = (null, null);
         _ended.TrySetResult();
@@ -266,10 +264,10 @@ public sealed class LogBrokerTestNode
             configuration[key.Name] = value;
         }
 
-        // A test that sets its clock forward means it.
+        // Tests move the clock forward on purpose, so disable the clock jump guard.
         configuration.TryAdd("Storage:ClockJumpHold", "0");
 
-        // Nor does it wait for seconds until a member of a group is dead.
+        // Allow short session timeouts, so that tests need not wait seconds for a group member to expire.
         configuration.TryAdd("Groups:MinTimeout", "100ms");
 
         return configuration;

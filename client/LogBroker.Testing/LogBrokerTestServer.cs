@@ -31,7 +31,7 @@ public sealed class LogBrokerTestServer : IAsyncDisposable
         _nodes = NewNodes(1, options.Nodes);
         if (_nodes.Length > 1)
         {
-            MakeFounders(_nodes);
+            SetBootstrapPeers(_nodes);
         }
     }
 
@@ -51,7 +51,7 @@ public sealed class LogBrokerTestServer : IAsyncDisposable
 
     /// <summary>Starts one node in memory, which serves when this returns.</summary>
     /// <param name="timeProvider">See <see cref="LogBrokerTestServerOptions.TimeProvider"/>.</param>
-    /// <param name="cancellationToken">Gives up.</param>
+    /// <param name="cancellationToken">Cancels the startup.</param>
     public static Task<LogBrokerTestServer> StartAsync(TimeProvider? timeProvider = null, CancellationToken cancellationToken = default) =>
         StartAsync(new LogBrokerTestServerOptions { TimeProvider = timeProvider ?? TimeProvider.System }, cancellationToken);
 
@@ -86,7 +86,8 @@ public sealed class LogBrokerTestServer : IAsyncDisposable
     public LogBrokerClient CreateClient() => new(Servers);
 
     /// <summary>Waits until every running node takes part in the cluster and every partition has a leader.</summary>
-    /// <exception cref="TimeoutException">That was not so within <see cref="LogBrokerTestServerOptions.StartTimeout"/>.</exception>
+    /// <exception cref="TimeoutException">The cluster was not ready within
+    /// <see cref="LogBrokerTestServerOptions.StartTimeout"/>.</exception>
     public Task UntilReadyAsync(CancellationToken cancellationToken = default) => UntilAsync(
         _ => Task.FromResult(Nodes.All(n => !n.IsRunning || n.IsReadyAmong(Nodes.Where(other => other.IsRunning)))), cancellationToken);
 
@@ -104,7 +105,7 @@ public sealed class LogBrokerTestServer : IAsyncDisposable
             if (_nodes is [{ Cluster: null } alone])
             {
                 await alone.StopAsync().ConfigureAwait(false);
-                MakeFounders(_nodes);
+                SetBootstrapPeers(_nodes);
                 await alone.StartAsync(cancellationToken).ConfigureAwait(false);
             }
 
@@ -137,7 +138,7 @@ public sealed class LogBrokerTestServer : IAsyncDisposable
         }
     }
 
-    private static void MakeFounders(LogBrokerTestNode[] nodes)
+    private static void SetBootstrapPeers(LogBrokerTestNode[] nodes)
     {
         string peers = string.Join(',', nodes.Select(n => $"{n.Id}@{n.PeerAddress}"));
         Array.ForEach(nodes, n => n.Cluster = (ConfigTable.ClusterPeers, peers));
@@ -174,14 +175,14 @@ public sealed class LogBrokerTestServer : IAsyncDisposable
             : error is null;
     }
 
-    private async Task UntilAsync(Func<CancellationToken, Task<bool>> isSo, CancellationToken cancellationToken)
+    private async Task UntilAsync(Func<CancellationToken, Task<bool>> condition, CancellationToken cancellationToken)
     {
         using var timeout = new CancellationTokenSource(_options.StartTimeout);
         using var either = CancellationTokenSource.CreateLinkedTokenSource(timeout.Token, cancellationToken);
         using var timer = new PeriodicTimer(PollInterval);
         try
         {
-            while (!await isSo(either.Token).ConfigureAwait(false))
+            while (!await condition(either.Token).ConfigureAwait(false))
             {
                 await timer.WaitForNextTickAsync(either.Token).ConfigureAwait(false);
             }

@@ -39,7 +39,7 @@ public sealed record LogBrokerTestServerOptions
     public TimeSpan StartTimeout { get; init; } = TimeSpan.FromSeconds(30);
 
     /// <summary>True on Windows and macOS, and where the configuration selects the portable disk.</summary>
-    internal bool IsPortable => !HostSystem.CallsLinux || Configuration.Any(setting =>
+    internal bool IsPortable => !HostSystem.UsesLinuxCalls || Configuration.Any(setting =>
         string.Equals(setting.Key, ConfigTable.Disk.Name, StringComparison.OrdinalIgnoreCase)
         && string.Equals(setting.Value, HostSystem.Portable, StringComparison.OrdinalIgnoreCase));
 }

@@ -8,28 +8,28 @@ namespace LogBroker.Testing;
 /// </summary>
 internal sealed class NodeDisk(IDisk disk) : IDisk, IDisposable
 {
-    private readonly ManualResetEventSlim _runs = new(initialState: true);
+    private readonly ManualResetEventSlim _notPaused = new(initialState: true);
     private readonly Lock _lock = new();
     private readonly HashSet<IDisposable> _held = [];
-    private volatile bool _isCut;
+    private volatile bool _isDisconnected;
     private int _syncsToFail;
 
     public bool IsFull { get; set; }
 
-    /// <summary>True after <see cref="Cut"/>.</summary>
-    public bool IsCut => _isCut;
+    /// <summary>True after <see cref="Disconnect"/>.</summary>
+    public bool IsDisconnected => _isDisconnected;
 
-    public void Pause() => _runs.Reset();
+    public void Pause() => _notPaused.Reset();
 
-    public void Resume() => _runs.Set();
+    public void Resume() => _notPaused.Set();
 
     public void FailNextSync() => Interlocked.Exchange(ref _syncsToFail, 1);
 
     /// <summary>The process was killed: nothing that it does reaches the disk any more.</summary>
-    public void Cut()
+    public void Disconnect()
     {
-        _isCut = true;
-        _runs.Set();
+        _isDisconnected = true;
+        _notPaused.Set();
     }
 
     /// <summary>Closes the files that the killed process had open. Call when the disk is no longer in use.</summary>
@@ -109,21 +109,21 @@ internal sealed class NodeDisk(IDisk disk) : IDisk, IDisposable
     public IDisposable? TryLock(string path)
     {
         Enter("flock", path);
-        return disk.TryLock(path) is { } taken ? new Released(this, Hold(taken)) : null;
+        return disk.TryLock(path) is { } taken ? new LockHandle(this, Hold(taken)) : null;
     }
 
     private void Enter(string operation, string path)
     {
-        _runs.Wait();
-        if (_isCut)
+        _notPaused.Wait();
+        if (_isDisconnected)
         {
             throw new DiskFailedException(operation, path, 0, "the node was killed");
         }
     }
 
-    private void RequireSpace(bool needsRoom, string operation, string path)
+    private void RequireSpace(bool needsSpace, string operation, string path)
     {
-        if (needsRoom && IsFull)
+        if (needsSpace && IsFull)
         {
             throw new DiskFullException(operation, path, 0);
         }
@@ -149,7 +149,7 @@ internal sealed class NodeDisk(IDisk disk) : IDisk, IDisposable
         return held;
     }
 
-    private void LetGo(IDisposable held)
+    private void Release(IDisposable held)
     {
         bool isHeld;
         lock (_lock)
@@ -163,9 +163,9 @@ internal sealed class NodeDisk(IDisk disk) : IDisk, IDisposable
         }
     }
 
-    private sealed class Released(NodeDisk owner, IDisposable held) : IDisposable
+    private sealed class LockHandle(NodeDisk owner, IDisposable held) : IDisposable
     {
-        public void Dispose() => owner.LetGo(held);
+        public void Dispose() => owner.Release(held);
     }
 
     private sealed class NodeFile(NodeDisk owner, IDiskFile file) : IDiskFile
@@ -192,14 +192,14 @@ internal sealed class NodeDisk(IDisk disk) : IDisk, IDisposable
         public void Write(long at, ReadOnlySpan<byte> bytes)
         {
             owner.Enter("pwrite", Path);
-            owner.RequireSpace(needsRoom: true, "pwrite", Path);
+            owner.RequireSpace(needsSpace: true, "pwrite", Path);
             file.Write(at, bytes);
         }
 
         public void Write(long at, ReadOnlySpan<ReadOnlyMemory<byte>> parts, bool isUncached = false)
         {
             owner.Enter("pwritev", Path);
-            owner.RequireSpace(needsRoom: true, "pwritev", Path);
+            owner.RequireSpace(needsSpace: true, "pwritev", Path);
             file.Write(at, parts, isUncached);
         }
 
@@ -231,6 +231,6 @@ internal sealed class NodeDisk(IDisk disk) : IDisk, IDisposable
 
         public bool? IsInMemory(long at, long bytes) => file.IsInMemory(at, bytes);
 
-        public void Dispose() => owner.LetGo(file);
+        public void Dispose() => owner.Release(file);
     }
 }

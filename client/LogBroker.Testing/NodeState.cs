@@ -2,13 +2,13 @@ using LogBroker.Storage;
 
 namespace LogBroker.Testing;
 
-/// <summary>One node run's view of the state store: after <see cref="Cut"/> it refuses everything. Thread-safe.</summary>
+/// <summary>One node run's view of the state store: after <see cref="Disconnect"/> it refuses everything. Thread-safe.</summary>
 internal sealed class NodeState(IStateStore store) : IStateStore
 {
-    private volatile bool _isCut;
+    private volatile bool _isDisconnected;
 
     /// <summary>The process was killed.</summary>
-    public void Cut() => _isCut = true;
+    public void Disconnect() => _isDisconnected = true;
 
     public byte[]? Get(ReadOnlySpan<byte> key)
     {
@@ -32,7 +32,7 @@ internal sealed class NodeState(IStateStore store) : IStateStore
 
     private void RequireUp(string operation)
     {
-        if (_isCut)
+        if (_isDisconnected)
         {
             throw new DiskFailedException(operation, "state", 0, "the node was killed");
         }

@@ -1,8 +1,8 @@
 namespace LogBroker.Cluster;
 
 /// <summary>
-/// Derives the condition of this node from its stalls and its free space. Each relapse doubles the time of recovery and the stall that is
-/// tolerated, so that work which is slow on every node does not send leaderships round in circles. Pure; one thread.
+/// Derives the condition of this node from its stalls and its free space. Each relapse doubles the recovery time and the tolerated
+/// stall, so that leadership does not flap when every node is slow. Pure; one thread.
 /// </summary>
 internal sealed class ConditionTracker
 {
@@ -13,7 +13,7 @@ internal sealed class ConditionTracker
 
     private long _nowMs;
     private long _slowUntilMs;
-    private long _sickUntilMs;
+    private long _unhealthyUntilMs;
     private long _recoveringUntilMs;
     private long _relapseUntilMs;
     private int _episodes;
@@ -21,24 +21,24 @@ internal sealed class ConditionTracker
     /// <summary>True while a stall is longer than tolerated.</summary>
     public bool IsStalled { get; private set; }
 
-    /// <summary>Slow and sick outlast their cause a little: a slow disk finishes a sync now and then.</summary>
-    public NodeCondition Condition => _nowMs < _sickUntilMs ? NodeCondition.Sick
+    /// <summary>Slow and unhealthy states linger briefly, because even a slow disk occasionally completes a sync.</summary>
+    public NodeCondition Condition => _nowMs < _unhealthyUntilMs ? NodeCondition.Unhealthy
         : _nowMs < _slowUntilMs ? NodeCondition.Slow
         : _nowMs < _recoveringUntilMs ? NodeCondition.Recovering
         : NodeCondition.Healthy;
 
     public void Tick(int tickMs, long stallMs, bool isFull, bool isNearlyFull)
     {
-        bool wasSick = Condition == NodeCondition.Sick;
+        bool wasUnhealthy = Condition == NodeCondition.Unhealthy;
         _nowMs += tickMs;
         _episodes = _nowMs < _relapseUntilMs ? _episodes : 0;
         IsStalled = stallMs >= (IsStalled ? StalledMs : StalledMs << Math.Max(0, _episodes - 1));
         _slowUntilMs = stallMs >= SlowMs || isNearlyFull ? _nowMs + StalledMs : _slowUntilMs;
         if (IsStalled || isFull)
         {
-            _episodes = wasSick ? _episodes : Math.Min(_episodes, RelapsesMax) + 1;
+            _episodes = wasUnhealthy ? _episodes : Math.Min(_episodes, RelapsesMax) + 1;
             long recoveryMs = RecoveryMs << (_episodes - 1);
-            _sickUntilMs = _nowMs + StalledMs;
+            _unhealthyUntilMs = _nowMs + StalledMs;
             _recoveringUntilMs = _nowMs + recoveryMs;
             _relapseUntilMs = _nowMs + (4 * recoveryMs);
         }

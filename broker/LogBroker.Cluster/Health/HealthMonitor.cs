@@ -11,7 +11,7 @@ namespace LogBroker.Cluster;
 internal sealed class HealthMonitor(LocalNode self, LogEnvironment logs, PeerRouter peers, IBrokerThreads threads, ClusterView cluster)
 {
     private const int CheckTicks = 5;
-    private const int RestartMs = 30_000;
+    private const int StallBeforeRestartMs = 30_000;
     private const int TakeOverBytesMin = 1024 * 1024;
 
     /// <summary>Time for peers to learn that this node's disk is full, and to report whether theirs are too.</summary>
@@ -26,7 +26,7 @@ internal sealed class HealthMonitor(LocalNode self, LogEnvironment logs, PeerRou
     private readonly LeaderEvacuation _evacuation = new(self, peers, cluster);
     private Dictionary<NodeId, long> _unreachableLeadersMs = [];
     private long _withoutControllerMs;
-    private long _sickMs;
+    private long _unhealthyMs;
     private long _ticks;
 
     public void Tick(int tickMs)
@@ -42,38 +42,38 @@ internal sealed class HealthMonitor(LocalNode self, LogEnvironment logs, PeerRou
         long loopMs = _loops.Tick(elapsedMs);
         long syncMs = _syncs.Tick(elapsedMs);
         bool isFull = logs.Space.IsFull;
-        bool wasSick = _tracker.Condition == NodeCondition.Sick;
+        bool wasUnhealthy = _tracker.Condition == NodeCondition.Unhealthy;
         _tracker.Tick(elapsedMs, Math.Max(loopMs, syncMs), isFull, LacksSpaceToTakeOver());
-        bool isSick = _tracker.Condition == NodeCondition.Sick;
+        bool isUnhealthy = _tracker.Condition == NodeCondition.Unhealthy;
         string? stall = !_tracker.IsStalled ? null
             : syncMs >= loopMs ? $"the disk has finished no sync for {syncMs / 1000} s"
             : $"a partition loop has been stuck for {loopMs / 1000} s";
-        if (isSick && !wasSick)
+        if (isUnhealthy && !wasUnhealthy)
         {
-            HealthLog.Sick(self.Log, stall ?? "the disk is full");
+            HealthLog.Unhealthy(self.Log, stall ?? "the disk is full");
         }
-        else if (wasSick && !isSick)
+        else if (wasUnhealthy && !isUnhealthy)
         {
             HealthLog.WritesAgain(self.Log);
         }
 
         // A loop that waits for free space resumes by itself, and a restart would wait as well.
-        BrokerHealth health = stall is null && loopMs < RestartMs
+        BrokerHealth health = stall is null && loopMs < StallBeforeRestartMs
             ? BrokerHealth.Good
-            : new BrokerHealth { Stall = stall, NeedsRestart = loopMs >= RestartMs && !isFull };
+            : new BrokerHealth { Stall = stall, NeedsRestart = loopMs >= StallBeforeRestartMs && !isFull };
         if (peers.Liveness is { } liveness)
         {
             liveness.Condition = _tracker.Condition;
-            _sickMs = isSick ? _sickMs + elapsedMs : 0;
-            _evacuation.Check(_tracker.IsStalled || _sickMs > PeersReportMs, _tracker.IsStalled);
+            _unhealthyMs = isUnhealthy ? _unhealthyMs + elapsedMs : 0;
+            _evacuation.Check(_tracker.IsStalled || _unhealthyMs > PeersReportMs, _tracker.IsStalled);
             FindUnreachableLeaders(elapsedMs);
-            health = WithContact(health, elapsedMs);
+            health = WithControllerContact(health, elapsedMs);
         }
 
         cluster.Health = health;
     }
 
-    private BrokerHealth WithContact(BrokerHealth health, int elapsedMs)
+    private BrokerHealth WithControllerContact(BrokerHealth health, int elapsedMs)
     {
         _withoutControllerMs = cluster.MetadataIfFormed is { Replica.HasLeader: false } ? _withoutControllerMs + elapsedMs : 0;
         if (health.Stall is null && _withoutControllerMs < UnreachableMs)
@@ -82,21 +82,21 @@ internal sealed class HealthMonitor(LocalNode self, LogEnvironment logs, PeerRou
         }
 
         NodeId[] members = [.. cluster.Members.Select(m => m.Node)];
-        bool isReplaced = health.Stall is not null && _evacuation.HasHealthyMajority(members);
-        if (!isReplaced && _withoutControllerMs < UnreachableMs)
+        bool isReplaceable = health.Stall is not null && _evacuation.HasHealthyMajority(members);
+        if (!isReplaceable && _withoutControllerMs < UnreachableMs)
         {
             return health;
         }
 
-        string why = isReplaced ? health.Stall! : "it cannot reach a controller";
+        string why = isReplaceable ? health.Stall! : "it cannot reach a controller";
         return health with
         {
             Outdated = new BrokerError(ErrorCode.NotLeader, $"the metadata of node {self.Id} may be out of date: {why}; try another node"),
-            ShouldBeAvoided = isReplaced || 2 * peers.CountReachable(members) < members.Length,
+            ShouldBeAvoided = isReplaceable || 2 * peers.CountReachable(members) < members.Length,
         };
     }
 
-    /// <summary>When a reachable majority does not replace an unreachable leader, only the link from this node to it is broken.</summary>
+    /// <summary>If a reachable majority keeps an unreachable leader, only this node's connection to that leader is broken.</summary>
     private void FindUnreachableLeaders(int elapsedMs)
     {
         if (_unreachableLeadersMs.Count == 0 && peers.Liveness!.ReachablePeers.Count + 1 >= cluster.Members.Count)
@@ -124,10 +124,10 @@ internal sealed class HealthMonitor(LocalNode self, LogEnvironment logs, PeerRou
         return peers.CountReachable(voters) >= Quorum.Majority(voters.Count) ? leader : NodeId.None;
     }
 
-    /// <summary>Disks often fill up together, and a follower of a full leader has no write from which it would learn that.</summary>
+    /// <summary>Disks often fill up together. A follower whose leader's disk is full gets no writes, so it must check its own.</summary>
     private bool LacksSpaceToTakeOver()
     {
-        if (peers.Liveness is not { HasSickPeer: true })
+        if (peers.Liveness is not { HasUnhealthyPeer: true })
         {
             return false;
         }

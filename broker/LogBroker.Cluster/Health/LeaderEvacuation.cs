@@ -4,7 +4,7 @@ using LogBroker.Raft;
 namespace LogBroker.Cluster;
 
 /// <summary>
-/// Moves leaderships off this node while it is sick, for those partitions whose other voters are a healthy majority. A stuck loop cannot
+/// Moves leaderships off this node while it is unhealthy, for partitions whose other voters are a healthy majority. A stuck loop cannot
 /// resign, so a stalled node also stops naming these partitions in its heartbeats, and their followers elect another leader (R28).
 /// Owned by the tick thread.
 /// </summary>
@@ -13,30 +13,30 @@ internal sealed class LeaderEvacuation(LocalNode self, PeerRouter peers, Cluster
     private const int TransferWaitMs = 1_000;
 
     private readonly Dictionary<PartitionReplica, Task> _transfers = [];
-    private bool _wasSick;
+    private bool _wasUnhealthy;
 
     private NodeLiveness Liveness => peers.Liveness!;
 
-    public void Check(bool isSick, bool isStalled)
+    public void Check(bool isUnhealthy, bool isStalled)
     {
-        if (!isSick && !_wasSick)
+        if (!isUnhealthy && !_wasUnhealthy)
         {
             return;
         }
 
-        _wasSick = isSick;
+        _wasUnhealthy = isUnhealthy;
         foreach (PartitionReplica replica in peers.All())
         {
             ReplicaView view = replica.View;
 
             // A replica that was elected, and has no space for its epoch marker, shows no leader.
-            bool resigns = isSick && (view.Leader == self.Id || view.Leader == NodeId.None) && CanBeReplaced(replica);
+            bool resigns = isUnhealthy && (view.Leader == self.Id || view.Leader == NodeId.None) && CanBeReplaced(replica);
             if (resigns && _transfers.GetValueOrDefault(replica) is not { IsCompleted: false })
             {
-                Transfer(replica, must: isStalled || !view.Serves);
+                Transfer(replica, force: isStalled || !view.Serves);
             }
 
-            ReplicaView? corrected = isStalled ? Correct(replica, view, resigns) : null;
+            ReplicaView? corrected = isStalled ? CorrectedViewOf(replica, view, resigns) : null;
             if (corrected != replica.CorrectedView)
             {
                 replica.CorrectedView = corrected;
@@ -45,7 +45,7 @@ internal sealed class LeaderEvacuation(LocalNode self, PeerRouter peers, Cluster
             }
         }
 
-        if (!isSick)
+        if (!isUnhealthy)
         {
             _transfers.Clear();
         }
@@ -61,25 +61,25 @@ internal sealed class LeaderEvacuation(LocalNode self, PeerRouter peers, Cluster
     {
         bool IsEnough(IReadOnlyList<NodeId> voters) => Quorum.Majority(voters.Count)
             <= voters.Count(v => IsHealthyPeer(v) && !replica.Progress.Any(p => p.Node == v && !p.IsReadmitted));
-        VoterLists lists = replica.Lists;
-        return IsEnough(lists.Voters) && (!lists.IsJoint || IsEnough(lists.Next));
+        VoterLists config = replica.VoterConfig;
+        return IsEnough(config.Voters) && (!config.IsJoint || IsEnough(config.Next));
     }
 
     /// <summary>Spreads the partitions over the successors, by each partition's order of preference.</summary>
-    private void Transfer(PartitionReplica replica, bool must)
+    private void Transfer(PartitionReplica replica, bool force)
     {
         NodeId successor = replica.Voters
             .Where(v => IsHealthyPeer(v) && replica.Progress.Any(p => p.Node == v && p.IsInSync))
             .OrderBy(cluster.IsDraining)
             .FirstOrDefault(NodeId.None);
-        if (must || successor != NodeId.None)
+        if (force || successor != NodeId.None)
         {
-            _transfers[replica] = replica.Leave(successor, successor == NodeId.None ? 0 : TransferWaitMs, must);
+            _transfers[replica] = replica.TransferLeadership(successor, successor == NodeId.None ? 0 : TransferWaitMs, force);
         }
     }
 
-    /// <summary>The view that the replica would publish if its loop ran; null where its own is right.</summary>
-    private ReplicaView? Correct(PartitionReplica replica, ReplicaView view, bool resigns)
+    /// <summary>The view that the replica would publish if its loop ran; null if its published view is correct.</summary>
+    private ReplicaView? CorrectedViewOf(PartitionReplica replica, ReplicaView view, bool resigns)
     {
         LedBy led = Liveness.LeaderOf(replica.Id);
         return led.Epoch > view.Epoch || (led.Node != NodeId.None && led.Epoch == view.Epoch && view.Leader == NodeId.None)

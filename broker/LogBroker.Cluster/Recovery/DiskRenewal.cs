@@ -36,28 +36,29 @@ internal sealed class DiskRenewal(
         }
 
         _isRenewing = false;
-        var witnesses = new ConfirmingPeers(self.Id, peers.Nodes!.Peers.Others, [], NodeId.None);
+        var confirmers = new ConfirmingPeers(self.Id, peers.Nodes!.Peers.Others, [], NodeId.None);
         if (!disk.MayParticipate && cluster.MetadataIfFormed?.Replica is { } log)
         {
             // A log from before a recovery names voters that may never respond, and the next controller may need this node's vote.
-            IReadOnlyList<NodeId> voters = log.Log.Epochs.Last < peers.Nodes!.StoredMembers!.Recovery.Epoch ? [self.Id] : log.Lists.Voters;
-            witnesses = witnesses with { Voters = voters, Controller = peers.Liveness!.LeaderOf(log.Id).Node };
+            IReadOnlyList<NodeId> voters = log.Log.Epochs.Last < peers.Nodes!.StoredMembers!.Recovery.Epoch
+                ? [self.Id] : log.VoterConfig.Voters;
+            confirmers = confirmers with { Voters = voters, Controller = peers.Liveness!.LeaderOf(log.Id).Node };
         }
 
-        switch (disk.Tick(threads.Flushes.FlushCount + threads.HardStates.Written, mayStore: !logs.Space.IsFull, witnesses))
+        switch (disk.Tick(threads.Flushes.FlushCount + threads.HardStates.Written, mayStore: !logs.Space.IsFull, confirmers))
         {
             case DiskTickResult.Confirmed:
                 peers.StartParticipating();
                 break;
             case DiskTickResult.WaitsForAll:
-                RecoveryLog.Copied(self.Log);
+                RecoveryLog.CopiedDirectory(self.Log);
                 break;
         }
     }
 
     /// <summary>
     /// Reopens all replicas under a new directory id. They keep their records, which their leaders check by position, and cannot vote
-    /// until they are readmitted (R23, R24). Links and the metadata keep the old directory id until the next start.
+    /// until they are readmitted (R23, R24). Peer connections and the metadata keep the old directory id until the next start.
     /// </summary>
     private Task Renew() => changes.Run(async () =>
     {
@@ -94,7 +95,7 @@ internal sealed class DiskRenewal(
         HostedPartition opened = opener.Open(topic.Info, closed.Index, out _, damage);
         if (opened.Replica is { } replica)
         {
-            await opener.Lead([replica]);
+            await opener.StartElections([replica]);
             if (topic.Info.Id == MetadataPartition.TopicId)
             {
                 metadata.ResumeWith(replica);

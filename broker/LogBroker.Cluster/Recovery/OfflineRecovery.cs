@@ -15,7 +15,7 @@ public sealed class OfflineRecovery(IDisk disk, string path)
     /// <summary>Shows what a recovery would do. Changes nothing.</summary>
     /// <param name="lost">The nodes whose data is gone.</param>
     /// <param name="survivors">The nodes that take part; null for all other members that the directory knows.</param>
-    /// <param name="cancellation">Ends the reading.</param>
+    /// <param name="cancellation">Cancels the scan.</param>
     public Result<RecoveryPreview> Preview(IReadOnlyList<NodeId> lost, IReadOnlyList<NodeId>? survivors, CancellationToken cancellation)
     {
         Result<MetaFile> read = ReadMeta();
@@ -27,7 +27,7 @@ public sealed class OfflineRecovery(IDisk disk, string path)
         MetaFile meta = read.Value;
         if (meta.IsSingleNode || !meta.IsFormed)
         {
-            return Refusal($"{path} does not belong to a cluster, so it has no majority to lose: start the node as it is");
+            return Invalid($"{path} does not belong to a cluster, so it has no majority to lose: start the node as it is");
         }
 
         var metadata = new MetadataState(new TopicConfig(), MetadataPartition.TopicWith(Limits.SegmentBytesDefault, meta.FormedWith));
@@ -61,7 +61,7 @@ public sealed class OfflineRecovery(IDisk disk, string path)
         return new RecoveryPreview(meta.NodeId, staying, partitions);
     }
 
-    /// <summary>Asks the next start to recover. The same survivors again leave the request as it is; other ones replace it.</summary>
+    /// <summary>Stores a recovery request for the next start. An existing request is replaced only if it names other survivors.</summary>
     /// <param name="preview">The plan.</param>
     /// <param name="id">A random id for the request.</param>
     public BrokerError? Request(RecoveryPreview preview, Guid id)
@@ -69,7 +69,7 @@ public sealed class OfflineRecovery(IDisk disk, string path)
         using IDisposable? fileLock = DataDirectory.TryLock(disk, path);
         if (fileLock is null)
         {
-            return Refusal($"a broker is using {path}: stop node {preview.Node} first");
+            return Invalid($"a broker is using {path}: stop node {preview.Node} first");
         }
 
         Result<MetaFile> meta = ReadMeta();
@@ -92,31 +92,31 @@ public sealed class OfflineRecovery(IDisk disk, string path)
 
     private static BrokerError? Check(NodeId self, IReadOnlyList<NodeId> lost, NodeId[] survivors, NodeId[]? members) =>
         lost.Contains(self) || !survivors.Contains(self)
-            ? Refusal($"the directory belongs to node {self}, which is not among the survivors: use the directory of a survivor")
+            ? Invalid($"the directory belongs to node {self}, which is not among the survivors: use the directory of a survivor")
         : lost.Intersect(survivors).ToArray() is [var both, ..]
-            ? Refusal($"node {both} is in --lost and in --survivors: name it in one of them")
-        : members is not null && lost.Except(members).ToArray() is [var stranger, ..]
-            ? Refusal(
-                $"--lost: node {stranger} is not a member; the directory knows nodes {string.Join(',', members)}. If its list is out of "
+            ? Invalid($"node {both} is in --lost and in --survivors: name it in one of them")
+        : members is not null && lost.Except(members).ToArray() is [var nonMember, ..]
+            ? Invalid(
+                $"--lost: node {nonMember} is not a member; the directory knows nodes {string.Join(',', members)}. If its list is out of "
                 + "date, name all surviving nodes with --survivors")
         : null;
 
     private static PartitionPreview PreviewOf(PartitionInfo partition, LogTail? tail, NodeId[] survivors)
     {
-        VoterLists lists = tail?.Lists is { } own && own.Change >= partition.Change ? own : VoterLists.Of(partition.Nodes);
-        RecoveryOutlook outlook = RecoveryPlanner.AreMajority(survivors, lists.Voters, lists.Next) ? RecoveryOutlook.Complete
-            : tail is not null || survivors.Any(partition.Names) ? RecoveryOutlook.TailAtRisk
+        VoterLists sets = tail?.Lists is { } own && own.Change >= partition.Change ? own : VoterLists.Of(partition.Nodes);
+        RecoveryOutlook outlook = RecoveryPlanner.AreMajority(survivors, sets.Voters, sets.Next) ? RecoveryOutlook.Complete
+            : tail is not null || survivors.Any(partition.Includes) ? RecoveryOutlook.TailAtRisk
             : RecoveryOutlook.Empty;
-        return new PartitionPreview(partition.Name, [.. lists.All], tail?.End, tail?.LastTimestampMs ?? -1, outlook);
+        return new PartitionPreview(partition.Name, [.. sets.All], tail?.End, tail?.LastTimestampMs ?? -1, outlook);
     }
 
     private static TopicPartition DirectoryOf(PartitionInfo partition) =>
         new(DataDirectory.NameOf(partition.Topic.Name, partition.Topic.Id), partition.Index);
 
-    private static BrokerError Refusal(string message) => new(ErrorCode.InvalidArgument, message);
+    private static BrokerError Invalid(string message) => new(ErrorCode.InvalidArgument, message);
 
     private Result<MetaFile> ReadMeta() =>
-        MetaFile.TryRead(disk, path) ?? Refusal($"{path} is not a data directory: it has no {MetaFile.FileName}");
+        MetaFile.TryRead(disk, path) ?? Invalid($"{path} is not a data directory: it has no {MetaFile.FileName}");
 
     /// <summary>Applies the intact beginning of the metadata log.</summary>
     private BrokerError? Replay(MetadataState metadata, string? directory)

@@ -10,23 +10,23 @@ internal static class RecoveredMetadata
     /// <summary>More producer ids than a lost log tail can have allocated.</summary>
     public const int ProducerIdGap = 1_000_000_000;
 
-    private const int RecordsOfCluster = 3;
+    private const int ClusterRecordCount = 3;
 
     /// <summary>The offset up to which a node must apply the metadata log to know all of the recovery; only moves follow.</summary>
     public static long EndOf(RecoveryDecision decision) =>
-        decision.Change() + RecordsOfCluster + decision.Survivors.Count + decision.Partitions.Count;
+        decision.Change() + ClusterRecordCount + decision.Survivors.Count + decision.Partitions.Count;
 
     public static List<MetadataRecord> RecordsOf(RecoveryDecision decision, MetadataState before) =>
     [
         new MetadataRecord.FeatureUsed(ClusterFeature.Recovery),
         new MetadataRecord.FeatureUsed(ClusterFeature.Membership),
-        new MetadataRecord.ProducerIdsTaken(before.NextProducerId, ProducerIdGap),
+        new MetadataRecord.ProducerIdBlock(before.NextProducerId, ProducerIdGap),
         .. decision.Survivors.Select(s => new MetadataRecord.NodeAdmitted(new NodeId(s.NodeId), s.PeerAddress)),
         .. decision.Partitions.Select(p => new MetadataRecord.PartitionRecovered(
             p.Partition(), p.VoterIds(), decision.Change(), new LogPosition(new Epoch(decision.Epoch), new Offset(p.End)))),
         .. from p in decision.Partitions
-           let wanted = before.Find(p.Partition())!.Value.Wanted
-           where !VoterSets.AreSame(wanted, p.VoterIds())
-           select new MetadataRecord.NodesWanted(p.Partition(), wanted),
+           let target = before.Find(p.Partition())!.Value.FinalNodes
+           where !VoterSets.AreSame(target, p.VoterIds())
+           select new MetadataRecord.TargetAssigned(p.Partition(), target),
     ];
 }

@@ -20,7 +20,7 @@ internal static partial class RecoveryLog
     [LoggerMessage(3035, LogLevel.Warning,
         "The data directory was copied here since its last start: this node rejoins once all other nodes have responded, because an "
         + "unreachable node may know that the copy is stale")]
-    public static partial void Copied(ILogger log);
+    public static partial void CopiedDirectory(ILogger log);
 
     [LoggerMessage(3033, LogLevel.Error,
         "The data directory is a stale copy: node {Node} has seen a later state of it. It is treated as a new directory: it keeps its "

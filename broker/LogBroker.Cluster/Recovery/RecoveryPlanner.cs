@@ -5,7 +5,7 @@ using Replica = LogBroker.Protocol.Peer.V1.RecoveryReport.Types.Replica;
 
 namespace LogBroker.Cluster;
 
-/// <summary>Decides from the reports of all survivors whose log each partition continues, and who votes in it (R46). Pure.</summary>
+/// <summary>Chooses each partition's source log and voters from the reports of all survivors (R46). Pure.</summary>
 internal static class RecoveryPlanner
 {
     /// <summary>More elections than the lost nodes can have held without any survivor noticing.</summary>
@@ -14,17 +14,17 @@ internal static class RecoveryPlanner
     public static RecoveryDecision Decide(IReadOnlyDictionary<int, RecoveryReport> reports, Func<NodeId, string> addressOf, Guid id)
     {
         // The most advanced replica of each partition comes first.
-        ILookup<PartitionId, Held> replicas = reports
-            .SelectMany(r => r.Value.Partitions.Where(p => p.Replica is not null).Select(p => new Held(p.Partition(), r.Key, p.Replica)))
-            .OrderByDescending(held => (held.Replica.Epoch, held.Replica.End, held.Replica.HasVote, -held.Node))
-            .ToLookup(held => held.Partition);
+        ILookup<PartitionId, Copy> replicas = reports
+            .SelectMany(r => r.Value.Partitions.Where(p => p.Replica is not null).Select(p => new Copy(p.Partition(), r.Key, p.Replica)))
+            .OrderByDescending(copy => (copy.Replica.Epoch, copy.Replica.End, copy.Replica.HasVote, -copy.Node))
+            .ToLookup(copy => copy.Partition);
         int metadataSource = replicas[MetadataPartition.PartitionId].First().Node;
         RecoveryReport metadata = reports[metadataSource];
         return new RecoveryDecision
         {
             Id = id.ToBytes(),
 
-            // A replaced request may have led to a decision that only a node that has since been lost applied.
+            // A node that is now lost may have applied a decision for a replaced request.
             Epoch = reports.Values.Max(r => r.Epoch) + (EpochGap * (1 + reports.Values.Max(r => r.Request.Replaced))),
             Survivors =
             {
@@ -41,7 +41,7 @@ internal static class RecoveryPlanner
                     .OrderBy(p => p.Partition() != MetadataPartition.PartitionId)
                     .Select(p => Decide([.. replicas[p.Partition()].DefaultIfEmpty(new(p.Partition(), metadataSource, new Replica()))])),
             },
-            DeletedTopics = { metadata.DeletedTopics.Intersect(replicas.Select(held => held.Key.Topic.Value.ToBytes())) },
+            DeletedTopics = { metadata.DeletedTopics.Intersect(replicas.Select(copy => copy.Key.Topic.Value.ToBytes())) },
         };
     }
 
@@ -50,10 +50,10 @@ internal static class RecoveryPlanner
         2 * voters.Count(nodes.Contains) > voters.Count
         && (nextVoters.Count == 0 || 2 * nextVoters.Count(nodes.Contains) > nextVoters.Count);
 
-    private static RecoveryDecision.Types.Partition Decide(Held[] replicas)
+    private static RecoveryDecision.Types.Partition Decide(Copy[] replicas)
     {
         (PartitionId partition, int source, Replica best) = replicas[0];
-        int[] withVote = [.. replicas.Where(held => held.Replica.HasVote).Select(held => held.Node)];
+        int[] withVote = [.. replicas.Where(copy => copy.Replica.HasVote).Select(copy => copy.Node)];
         bool lostMajority = !AreMajority(withVote, best.Voters, best.NextVoters);
         return new RecoveryDecision.Types.Partition
         {
@@ -63,9 +63,9 @@ internal static class RecoveryPlanner
             End = best.End,
             Voters = { best.Voters.Union(best.NextVoters).Intersect(withVote).Take(VoterLists.NodesMax - 1).Union([source]) },
             LostMajority = lostMajority,
-            Diverging = { replicas.Where(held => lostMajority && held.Replica.Epoch != best.Epoch).Select(held => held.Node) },
+            Diverging = { replicas.Where(copy => lostMajority && copy.Replica.Epoch != best.Epoch).Select(copy => copy.Node) },
         };
     }
 
-    private readonly record struct Held(PartitionId Partition, int Node, Replica Replica);
+    private readonly record struct Copy(PartitionId Partition, int Node, Replica Replica);
 }

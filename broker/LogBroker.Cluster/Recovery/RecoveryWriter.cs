@@ -23,13 +23,13 @@ internal sealed class RecoveryWriter(
         foreach (RecoveryDecision.Types.Partition empty in continued.Where(p => p.End == 0))
         {
             // A log whose files were removed loses its vote when it is first opened, so that must happen before it gets one.
-            surviving.Use(empty.Partition(), (_, _) => { });
+            surviving.WithLog(empty.Partition(), (_, _) => { });
         }
 
         StoreVotes();
         foreach (RecoveryDecision.Types.Partition partition in continued)
         {
-            surviving.Use(partition.Partition(), (log, _) => Continue(log, partition));
+            surviving.WithLog(partition.Partition(), (log, _) => ContinueLog(log, partition));
         }
 
         IEnumerable<ClusterNode> survivors = decision.Survivors.Select(s => new ClusterNode(new NodeId(s.NodeId), s.PeerAddress));
@@ -53,7 +53,7 @@ internal sealed class RecoveryWriter(
         {
             if (id is not { } known || !(recovered.Contains(known) || decision.DeletedTopics.Contains(known.Topic.Value.ToBytes())))
             {
-                RecoveryLog.Orphaned(self.Log, found.Path, directory.SetAside(found, id, logs.State, _mark.Epoch));
+                RecoveryLog.Orphaned(self.Log, found.Path, directory.MoveAside(found, id, logs.State, _mark.Epoch));
             }
         }
     }
@@ -66,8 +66,8 @@ internal sealed class RecoveryWriter(
         {
             PartitionId id = partition.Partition();
             bool isVoter = partition.Voters.Contains(self.Id.Value);
-            long madeFor = isVoter && id != MetadataPartition.PartitionId ? decision.Change() : VoterLists.NoChange;
-            ReplicaIdentityStore.Put(batch, id, new ReplicaIdentity(new DirectoryId(self.Settings.NewId()), isVoter, madeFor));
+            long changeId = isVoter && id != MetadataPartition.PartitionId ? decision.Change() : VoterLists.NoChange;
+            ReplicaIdentityStore.Put(batch, id, new ReplicaIdentity(new DirectoryId(self.Settings.NewId()), isVoter, changeId));
             if (isVoter)
             {
                 HardStateStore.Put(batch, id, new HardState(_mark.Epoch, NodeId.None, default));
@@ -83,19 +83,20 @@ internal sealed class RecoveryWriter(
         logs.StoreState(batch, "votes of recovered partitions");
     }
 
-    private void Continue(PartitionLog log, RecoveryDecision.Types.Partition partition)
+    private void ContinueLog(PartitionLog log, RecoveryDecision.Types.Partition partition)
     {
-        bool hasRow = log.Epochs.Last == _mark.Epoch;
-        if (!hasRow && log.Bounds.End.Value != partition.End)
+        bool hasMarker = log.Epochs.Last == _mark.Epoch;
+        if (!hasMarker && log.Bounds.End.Value != partition.End)
         {
             throw new RecoveryException(
                 $"{log.Directory} ends at offset {log.Bounds.End}, and ended at {partition.End} when the recovery began: stop all "
                 + "survivors, delete their files recovery.request, and run `logbroker storage recover` again");
         }
 
-        if (!hasRow)
+        if (!hasMarker)
         {
-            SurvivingLogs.Require(log.AppendMarker(_mark.Epoch, self.WallClockMs, VoterLists.Of(partition.VoterIds(), decision.Change())));
+            SurvivingLogs.ThrowIfError(
+                log.AppendMarker(_mark.Epoch, self.WallClockMs, VoterLists.Of(partition.VoterIds(), decision.Change())));
         }
 
         if (log.Id == MetadataPartition.PartitionId)
@@ -119,6 +120,6 @@ internal sealed class RecoveryWriter(
         long nowMs = self.WallClockMs;
         using var builder = new BatchBuilder(Limits.BatchBytesDefault);
         Invariant.Require(records.All(record => builder.TryAppend(nowMs, OptionalBytes.Null, record.Write())));
-        SurvivingLogs.Require(log.Append([builder.Finish().ToArray()], _mark.Epoch, nowMs).Error);
+        SurvivingLogs.ThrowIfError(log.Append([builder.Finish().ToArray()], _mark.Epoch, nowMs).Error);
     }
 }

@@ -23,11 +23,11 @@ internal sealed class SurvivingLogs
         (_self, _logs, _directory, _opener) = (self, logs, directory, opener);
         Metadata = new MetadataState(
             self.Settings.TopicDefaults, MetadataPartition.TopicWith(self.Settings.MetadataSegmentBytes, directory.Meta.FormedWith));
-        Use(MetadataPartition.PartitionId, (log, _) =>
+        WithLog(MetadataPartition.PartitionId, (log, _) =>
         {
             log.RaiseHighWatermark(log.Bounds.End); // only lets it be read; it is not stored
             Offset from = log.Bounds.LogStart;
-            Require(MetadataReplay.Apply(Metadata, log, ref from, Offset.Min(metadataLimit, log.Bounds.End), ClusterFeatureName.All));
+            ThrowIfError(MetadataReplay.Apply(Metadata, log, ref from, Offset.Min(metadataLimit, log.Bounds.End), ClusterFeatureName.All));
         });
 
         // The state store may know replicas whose record this metadata log has lost; another survivor may have that record.
@@ -49,7 +49,7 @@ internal sealed class SurvivingLogs
     /// <summary>All directories of partitions, each with its id if that can be found.</summary>
     public List<(PartitionDirectory Directory, PartitionId? Id)> Directories { get; } = [];
 
-    public static void Require(BrokerError? error)
+    public static void ThrowIfError(BrokerError? error)
     {
         if (error is not null)
         {
@@ -71,7 +71,7 @@ internal sealed class SurvivingLogs
             };
             if (_paths.ContainsKey(id))
             {
-                Use(id, (log, identity) => entry.Replica = ReplicaOf(log, identity));
+                WithLog(id, (log, identity) => entry.Replica = ReplicaOf(log, identity));
             }
 
             int seen = Math.Max(entry.Replica?.Epoch ?? 0, HardStateStore.Load(_logs.State, id)?.Epoch.Value ?? 0);
@@ -83,14 +83,14 @@ internal sealed class SurvivingLogs
     }
 
     /// <summary>Opens a log, or makes an empty one. What <paramref name="use"/> appends is durable afterwards.</summary>
-    public void Use(PartitionId id, Action<PartitionLog, ReplicaIdentity> use)
+    public void WithLog(PartitionId id, Action<PartitionLog, ReplicaIdentity> use)
     {
         TopicInfo? topic = Metadata.Topic(id.Topic);
         string path = _paths.GetValueOrDefault(id)
             ?? _directory.CreatePartition(topic?.Name ?? throw new RecoveryException($"the files of {id} are gone"), id.Topic, id.Index);
-        ReplicaIdentity identity = ReplicaIdentityStore.Load(_logs.State, id, _self.Id, _self.Disk, FormingOf(id));
+        ReplicaIdentity identity = ReplicaIdentityStore.Load(_logs.State, id, _self.Id, _self.Disk, BootstrapVoters(id));
         LogOpening opening = _opener.OpenLastCopy(topic?.Config ?? _self.Settings.TopicDefaults, id, path, NameOf(id), ref identity);
-        using PartitionLog log = opening.Log ?? throw new RecoveryException(RefusalOf(opening.Damage!, path));
+        using PartitionLog log = opening.Log ?? throw new RecoveryException(DamageMessage(opening.Damage!, path));
         log.MayUseHeadroom = true;
         use(log, identity);
         log.Close(syncState: false);
@@ -98,23 +98,23 @@ internal sealed class SurvivingLogs
 
     public TopicPartition NameOf(PartitionId id) => new(Metadata.Topic(id.Topic)?.Name ?? id.Topic.ToString(), id.Index);
 
-    private static string RefusalOf(LogDamage damage, string path) => damage.IsTransient
+    private static string DamageMessage(LogDamage damage, string path) => damage.IsTransient
         ? damage.ToString()
         : $"{damage}. This may be the last copy, so it was not changed. Stop the node, repair {path} or move it out of the data "
             + "directory (docs/operations/recovery.md), and start the node again";
 
-    private IReadOnlyList<FormedVoter> FormingOf(PartitionId id) => Metadata.Topic(id.Topic)?.VotersOf(id.Index) ?? [];
+    private IReadOnlyList<FormedVoter> BootstrapVoters(PartitionId id) => Metadata.Topic(id.Topic)?.VotersOf(id.Index) ?? [];
 
     private RecoveryReport.Types.Replica ReplicaOf(PartitionLog log, ReplicaIdentity identity)
     {
-        VoterLists lists = log.Epochs.LastLists ?? VoterLists.Of([.. FormingOf(log.Id).Select(voter => voter.Node)]);
+        VoterLists sets = log.Epochs.LastVoters ?? VoterLists.Of([.. BootstrapVoters(log.Id).Select(voter => voter.Node)]);
         return new RecoveryReport.Types.Replica
         {
-            Epoch = ReplicaRecovery.RowsOf(log)[^1].Epoch.Value,
+            Epoch = ReplicaRecovery.MarkersOf(log)[^1].Epoch.Value,
             End = log.Bounds.End.Value,
             HasVote = identity.IsReadmitted,
-            Voters = { lists.Voters.Select(voter => voter.Value) },
-            NextVoters = { lists.Next.Select(voter => voter.Value) },
+            Voters = { sets.Voters.Select(voter => voter.Value) },
+            NextVoters = { sets.Next.Select(voter => voter.Value) },
         };
     }
 }

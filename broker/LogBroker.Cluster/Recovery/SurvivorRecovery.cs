@@ -32,12 +32,12 @@ internal sealed class SurvivorRecovery(
         if (!_isWorking && Nodes.Recovery.Request is { } request && _ticks++ % RepeatTicks == 0)
         {
             _isWorking = true;
-            threads.Start(() => changes.Run(() => Work(request)));
+            threads.Start(() => changes.Run(() => TryRecover(request)));
         }
     }
 
-    /// <summary>Any thread.</summary>
-    public void Take(NodeId from, RecoveryReport report)
+    /// <summary>Stores a survivor's report, or responds with the decision if there is one. Any thread.</summary>
+    public void Receive(NodeId from, RecoveryReport report)
     {
         if (Nodes.Recovery.Decision is { } decision && decision.IsFor(report.Request.Id))
         {
@@ -53,7 +53,7 @@ internal sealed class SurvivorRecovery(
     }
 
     /// <summary>Any thread.</summary>
-    public void Take(RecoveryDecision decision)
+    public void Receive(RecoveryDecision decision)
     {
         if (Nodes.Recovery.Request is { } request && decision.IsFor(request.Id))
         {
@@ -61,11 +61,11 @@ internal sealed class SurvivorRecovery(
         }
     }
 
-    private async Task Work(RecoveryRequest request)
+    private async Task TryRecover(RecoveryRequest request)
     {
         try
         {
-            CarryOut(Nodes.Recovery.Decision is { } stored && stored.IsFor(request.Id) ? stored : Store(_received ?? Decide(request)));
+            Apply(Nodes.Recovery.Decision is { } stored && stored.IsFor(request.Id) ? stored : Store(_received ?? Decide(request)));
         }
         catch (Exception e) when (e is RecoveryException or DiskFullException or DiskBusyException)
         {
@@ -83,7 +83,7 @@ internal sealed class SurvivorRecovery(
             throw;
         }
 
-        if (await metadata.Begin(null, CancellationToken.None) is { } error)
+        if (await metadata.Start(null, CancellationToken.None) is { } error)
         {
             ControlLog.MetadataUnreadable(self.Log, error.Message);
         }
@@ -96,7 +96,7 @@ internal sealed class SurvivorRecovery(
         {
             own = new SurvivingLogs(self, logs, directory, opener, new Offset(long.MaxValue))
                 .Report(request, Nodes.StoredMembers!.FencedAt);
-            Take(self.Id, own);
+            Receive(self.Id, own);
         }
 
         foreach (int other in request.Survivors.Where(survivor => survivor != self.Id.Value))
@@ -141,7 +141,7 @@ internal sealed class SurvivorRecovery(
         return decision;
     }
 
-    private void CarryOut(RecoveryDecision decision)
+    private void Apply(RecoveryDecision decision)
     {
         // The source of the metadata may have continued its log before a crash.
         var limit = new Offset(decision.Partitions[0].Source == self.Id.Value ? decision.Change() : long.MaxValue);

@@ -9,7 +9,7 @@ internal sealed class PartitionLookup(PeerRouter peers, ClusterView cluster, Tic
     public KnownPartition Find(TopicPartition name)
     {
         _ = cluster.Hosted.Find(name, out HostedPartition? partition);
-        ReplicaView? view = partition?.Replica?.View ?? partition?.Elsewhere?.View;
+        ReplicaView? view = partition?.Replica?.View ?? partition?.RemoteState?.View;
         if (view is null)
         {
             return new KnownPartition(NodeId.None, Epoch.None, Offset.None);
@@ -36,7 +36,7 @@ internal sealed class PartitionLookup(PeerRouter peers, ClusterView cluster, Tic
         BrokerError? error = cluster.Find(name, out HostedPartition? partition);
         return error is null
             ? !partition!.Replica!.HasLeader && partition.Replica.Log.Damage is null
-            : error.Code == ErrorCode.NotLeader && partition?.Elsewhere is null;
+            : error.Code == ErrorCode.NotLeader && partition?.RemoteState is null;
     }
 }
 

@@ -36,11 +36,11 @@ internal sealed class PartitionReader(LocalNode self, PeerRouter peers, IBrokerT
 
             if (FetchesParked >= self.Settings.FetchWaitersMax)
             {
-                attempt.Answer.Dispose();
+                attempt.Response.Dispose();
                 return PartitionErrors.BusyFetches(self.Settings.FetchWaitersMax);
             }
 
-            attempt.Answer.Dispose();
+            attempt.Response.Dispose();
             Interlocked.Increment(ref _fetchesParked);
             try
             {
@@ -54,31 +54,31 @@ internal sealed class PartitionReader(LocalNode self, PeerRouter peers, IBrokerT
             attempt = await ReadOnce(command);
         }
 
-        if (BeyondEnd(command, attempt.Answer) is { } unsure)
+        if (UnconfirmedLeaders(command, attempt.Response) is { } unconfirmed)
         {
-            attempt.Answer.Dispose();
-            attempt = await Confirm(command, unsure);
+            attempt.Response.Dispose();
+            attempt = await Confirm(command, unconfirmed);
         }
 
-        Count(command, attempt.Answer);
-        return attempt.Answer;
+        RecordMetrics(command, attempt.Response);
+        return attempt.Response;
     }
 
     /// <summary>Leaders that got a fetch beyond their log end and have not confirmed their leadership.</summary>
-    private List<PartitionReplica>? BeyondEnd(FetchCommand command, FetchedSlices response)
+    private List<PartitionReplica>? UnconfirmedLeaders(FetchCommand command, FetchedSlices response)
     {
-        List<PartitionReplica>? unsure = null;
+        List<PartitionReplica>? unconfirmed = null;
         HostedTopics hosted = cluster.Hosted;
         for (int i = 0; i < command.Items.Count; i++)
         {
-            bool isUnsure = response.Items[i].Error is { Code: ErrorCode.OffsetNotAvailable };
-            if (isUnsure && hosted.Find(command.Items[i].Partition, out HostedPartition partition) is null)
+            bool isUnconfirmed = response.Items[i].Error is { Code: ErrorCode.OffsetNotAvailable };
+            if (isUnconfirmed && hosted.Find(command.Items[i].Partition, out HostedPartition partition) is null)
             {
-                (unsure ??= []).Add(partition.Replica!);
+                (unconfirmed ??= []).Add(partition.Replica!);
             }
         }
 
-        return unsure;
+        return unconfirmed;
     }
 
     /// <summary>Reads again after a leadership check that started after the first read (R29).</summary>
@@ -215,20 +215,20 @@ internal sealed class PartitionReader(LocalNode self, PeerRouter peers, IBrokerT
     private FetchedItem FetchOne(
         HostedTopics hosted, FetchCommand command, int at, long bytesLeft, bool isFirst, bool isConfirmed, ref bool isFinal)
     {
-        FetchItem wanted = command.Items[at];
-        if ((cluster.Find(hosted, wanted.Partition, out HostedPartition partition)
-            ?? RefusalAtEnd(partition.Replica!, wanted)) is { } error)
+        FetchItem request = command.Items[at];
+        if ((cluster.Find(hosted, request.Partition, out HostedPartition partition)
+            ?? RedirectAtEnd(partition.Replica!, request)) is { } error)
         {
             isFinal = true;
-            return new FetchedItem(error, LogSlice.Empty(wanted.Offset), Offset.None, Offset.None, Epoch.None);
+            return new FetchedItem(error, LogSlice.Empty(request.Offset), Offset.None, Offset.None, Epoch.None);
         }
 
-        FetchedItem item = partition.Replica!.Reads.Fetch(wanted, (int)Math.Min(wanted.BytesMax, bytesLeft), command, isConfirmed);
+        FetchedItem item = partition.Replica!.Reads.Fetch(request, (int)Math.Min(request.BytesMax, bytesLeft), command, isConfirmed);
         isFinal |= item.Error is not null || (item.Slice.Length > 0 && item.Slice.NextOffset < item.HighWatermark);
         if (!isFirst && item.Slice.Length > bytesLeft)
         {
             item.Slice.Dispose();
-            item = item with { Slice = LogSlice.Empty(wanted.Offset) };
+            item = item with { Slice = LogSlice.Empty(request.Offset) };
             isFinal = true;
         }
 
@@ -261,7 +261,7 @@ internal sealed class PartitionReader(LocalNode self, PeerRouter peers, IBrokerT
             }
 
             FetchAttempt attempt = FetchNow(command);
-            attempt.Answer.Dispose();
+            attempt.Response.Dispose();
             waiter.Expect(attempt.IsFinal || changes.IsStopping ? 0 : command.BytesMin - attempt.Bytes);
             await waiter.Done;
         }
@@ -274,31 +274,31 @@ internal sealed class PartitionReader(LocalNode self, PeerRouter peers, IBrokerT
         }
     }
 
-    private void Count(FetchCommand command, FetchedSlices response)
+    private void RecordMetrics(FetchCommand command, FetchedSlices response)
     {
         HostedTopics hosted = cluster.Hosted;
         for (int i = 0; i < command.Items.Count; i++)
         {
-            FetchItem wanted = command.Items[i];
-            if (response.Items[i].Slice.Length > 0 && hosted.Find(wanted.Partition, out HostedPartition partition) is null)
+            FetchItem request = command.Items[i];
+            if (response.Items[i].Slice.Length > 0 && hosted.Find(request.Partition, out HostedPartition partition) is null)
             {
-                partition.Replica!.Reads.OnFetched(response.Items[i], wanted.Offset);
+                partition.Replica!.Reads.OnFetched(response.Items[i], request.Offset);
             }
         }
     }
 
-    /// <param name="Answer">The data that is available.</param>
+    /// <param name="Response">The data that is available.</param>
     /// <param name="Bytes">Its bytes.</param>
     /// <param name="IsFinal">True when waiting would not bring more.</param>
-    private readonly record struct FetchAttempt(FetchedSlices Answer, long Bytes, bool IsFinal);
+    private readonly record struct FetchAttempt(FetchedSlices Response, long Bytes, bool IsFinal);
 
-    /// <summary>A sick or isolated follower gets no more records, so it serves what it has and then redirects to the leader.</summary>
-    private BrokerError? RefusalAtEnd(PartitionReplica replica, in FetchItem wanted)
+    /// <summary>An unhealthy or isolated follower gets no more records, so it serves what it has, then redirects to the leader.</summary>
+    private BrokerError? RedirectAtEnd(PartitionReplica replica, in FetchItem request)
     {
-        bool getsNoRecords = peers.Liveness?.Condition == NodeCondition.Sick
+        bool getsNoRecords = peers.Liveness?.Condition == NodeCondition.Unhealthy
             || ((cluster.Health.Outdated is not null || cluster.UnreachableLeaders.Length > 0) && !replica.HasLeader);
-        return getsNoRecords && replica.View is var view && view.Leader != self.Id && wanted.Offset >= replica.Log.Bounds.HighWatermark
-            ? PartitionErrors.NotLeader(wanted.Partition, view, cluster.ClientAddressOf(view.Leader))
+        return getsNoRecords && replica.View is var view && view.Leader != self.Id && request.Offset >= replica.Log.Bounds.HighWatermark
+            ? PartitionErrors.NotLeader(request.Partition, view, cluster.ClientAddressOf(view.Leader))
             : null;
     }
 }

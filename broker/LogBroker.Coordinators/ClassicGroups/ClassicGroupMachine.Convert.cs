@@ -18,7 +18,7 @@ public sealed partial class ClassicGroupMachine
         }
 
         var owned = new HashSet<PartitionId>();
-        var candidates = new List<(ClassicMember Member, ConsumerProtocolSubscription Says, GroupPartitionSet Held)>();
+        var candidates = new List<(ClassicMember Member, ConsumerProtocolSubscription Subscription, GroupPartitionSet Held)>();
         foreach (ClassicMember member in _members.Values)
         {
             byte[] metadata = member.Protocols.Count == 0 ? [] : member.MetadataFor(_protocol ?? member.Protocols[0].Name);
@@ -42,11 +42,11 @@ public sealed partial class ClassicGroupMachine
         foreach ((ClassicMember member, ConsumerProtocolSubscription subscription, GroupPartitionSet held) in candidates)
         {
             // Partitions that it owned but was not assigned again are not released until it rejoins.
-            GroupPartitionSet leaving = GroupPartitionSet.Of(ConsumerProtocol.OwnedBy(subscription, topics).Where(owned.Add));
-            GroupMemberState state = leaving.Count > 0 ? GroupMemberState.Revoking : GroupMemberState.Stable;
+            GroupPartitionSet revoking = GroupPartitionSet.Of(ConsumerProtocol.OwnedBy(subscription, topics).Where(owned.Add));
+            GroupMemberState state = revoking.Count > 0 ? GroupMemberState.Revoking : GroupMemberState.Stable;
             records.Add(new GroupRecord.MemberKnown(_group, member.Id, ConsumerProtocol.FactsOf(member, subscription)));
             records.Add(new GroupRecord.TargetSet(_group, member.Id, held));
-            records.Add(new GroupRecord.CurrentSet(_group, member.Id, _generation, _generation, state, held, leaving));
+            records.Add(new GroupRecord.CurrentSet(_group, member.Id, _generation, _generation, state, held, revoking));
         }
 
         records.Add(new GroupRecord.TargetEpochSet(_group, _generation));

@@ -89,7 +89,7 @@ public sealed partial class ClassicGroupMachine
             return ($"member {ShownValue.Of(_leaderId ?? "")} to assign the partitions; it has {leftMs} ms left", _phaseBeganMs);
         }
 
-        string[] missing = [.. _members.Values.Where(m => m.JoinRequest == 0).Select(m => m.Id).Concat(_givenIds.Keys)];
+        string[] missing = [.. _members.Values.Where(m => m.JoinRequest == 0).Select(m => m.Id).Concat(_pendingIds.Keys)];
         return missing.Length == 0
             ? ($"more members to join, for {leftMs} ms", _phaseBeganMs)
             : ($"member {ShownValue.Of(missing[0])} to join again; it has {leftMs} ms left", _phaseBeganMs);

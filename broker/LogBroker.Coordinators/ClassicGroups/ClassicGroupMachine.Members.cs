@@ -20,7 +20,7 @@ public sealed partial class ClassicGroupMachine
             return;
         }
 
-        if (join.Member.InstanceId is null && _givenIds.Remove(join.Member.MemberId))
+        if (join.Member.InstanceId is null && _pendingIds.Remove(join.Member.MemberId))
         {
             Add(e, join.Member.MemberId);
             return;
@@ -33,7 +33,7 @@ public sealed partial class ClassicGroupMachine
             return;
         }
 
-        JoinAgain(e, member);
+        Rejoin(e, member);
     }
 
     private KafkaError ValidateJoin(ClassicJoin join)
@@ -51,7 +51,7 @@ public sealed partial class ClassicGroupMachine
         }
 
         bool fits = join.ProtocolType.Length > 0 && join.Protocols.Count > 0 && (_members.Count == 0
-            || (join.ProtocolType == _protocolType && join.Protocols.Any(p => _knownBy.GetValueOrDefault(p.Name) == _members.Count)));
+            || (join.ProtocolType == _protocolType && join.Protocols.Any(p => _supporters.GetValueOrDefault(p.Name) == _members.Count)));
         return fits ? KafkaError.None : KafkaError.InconsistentGroupProtocol;
     }
 
@@ -62,10 +62,10 @@ public sealed partial class ClassicGroupMachine
         {
             ReplaceStatic(earlier, e);
         }
-        else if (join.TakesMemberIdFirst && join.Member.InstanceId is null)
+        else if (join.RequiresMemberId && join.Member.InstanceId is null)
         {
             // If the response is lost, the client rejoins without the id. So only a client that has seen its id becomes a member.
-            _givenIds[e.NewId] = _nowMs + join.SessionTimeoutMs;
+            _pendingIds[e.NewId] = _nowMs + join.SessionTimeoutMs;
             WakeAt(_nowMs + join.SessionTimeoutMs);
             _effects.Responses.Add(new ClassicResponse.Joined(e.RequestId, new ClassicJoined(KafkaError.MemberIdRequired, e.NewId)));
         }
@@ -79,30 +79,30 @@ public sealed partial class ClassicGroupMachine
     {
         var member = new ClassicMember(id, e.Join.Member.InstanceId);
         member.Update(e.Join);
-        _hasNewcomer |= _isDelayed;
+        _hasNewMember |= _inInitialDelay;
         _protocolType = e.Join.ProtocolType;
-        Enter(member);
-        HoldJoin(member, e.RequestId);
+        AddToIndexes(member);
+        DelayJoin(member, e.RequestId);
         Rebalance();
     }
 
     /// <summary>Handles a known member's join. If it only missed the last response, that is resent without a rebalance.</summary>
-    private void JoinAgain(ClassicEvent.Joined e, ClassicMember member)
+    private void Rejoin(ClassicEvent.Joined e, ClassicMember member)
     {
-        bool hasNews = !member.HasProtocols(e.Join.Protocols);
+        bool protocolsChanged = !member.HasProtocols(e.Join.Protocols);
         bool isLeader = member.Id == _leaderId;
         CountProtocols(member, -1);
         member.Update(e.Join);
         CountProtocols(member, 1);
-        if (hasNews || State == ClassicGroupState.PreparingRebalance || (isLeader && State == ClassicGroupState.Stable))
+        if (protocolsChanged || State == ClassicGroupState.PreparingRebalance || (isLeader && State == ClassicGroupState.Stable))
         {
-            HoldJoin(member, e.RequestId);
+            DelayJoin(member, e.RequestId);
             Rebalance();
             return;
         }
 
         RenewSession(member);
-        _effects.Responses.Add(new ClassicResponse.Joined(e.RequestId, JoinedOf(member)));
+        _effects.Responses.Add(new ClassicResponse.Joined(e.RequestId, JoinResponse(member)));
     }
 
     /// <summary>
@@ -117,22 +117,22 @@ public sealed partial class ClassicGroupMachine
         Remove(earlier, KafkaError.FencedInstanceId);
         var member = new ClassicMember(e.NewId, earlier.InstanceId) { Assignment = earlier.Assignment, HasSynced = earlier.HasSynced };
         member.Update(e.Join);
-        Enter(member);
+        AddToIndexes(member);
         _leaderId = wasLeader ? member.Id : _leaderId;
-        bool wantsTheSame = topicsBefore is null || (TopicsOf(member) is { } topics && topicsBefore.ToHashSet().SetEquals(topics));
-        if (State != ClassicGroupState.Stable || ChooseProtocol() != _protocol || !wantsTheSame)
+        bool sameTopics = topicsBefore is null || (TopicsOf(member) is { } topics && topicsBefore.ToHashSet().SetEquals(topics));
+        if (State != ClassicGroupState.Stable || ChooseProtocol() != _protocol || !sameTopics)
         {
-            HoldJoin(member, e.RequestId);
+            DelayJoin(member, e.RequestId);
             Rebalance();
             return;
         }
 
         RenewSession(member);
         _effects.Writes = true;
-        ClassicJoined joined = JoinedOf(member);
+        ClassicJoined joined = JoinResponse(member);
         if (wasLeader)
         {
-            // It must not assign: a newer client is told to skip that, and an older one that another member leads.
+            // It must not assign: a newer client gets SkipAssignment, and an older one gets another member's id as the leader.
             joined = e.Join.MaySkipAssignment
                 ? joined with { SkipsAssignment = true }
                 : joined with { Leader = earlier.Id, Members = [] };
@@ -141,15 +141,15 @@ public sealed partial class ClassicGroupMachine
         _effects.Responses.Add(new ClassicResponse.Joined(e.RequestId, joined));
     }
 
-    private void HoldJoin(ClassicMember member, long requestId)
+    private void DelayJoin(ClassicMember member, long requestId)
     {
-        Release(member, KafkaError.RebalanceInProgress); // the client has abandoned its earlier request
+        FailPending(member, KafkaError.RebalanceInProgress); // the client has abandoned its earlier request
         member.JoinRequest = requestId;
         _joiningCount++;
         RenewSession(member);
     }
 
-    private ClassicJoined JoinedOf(ClassicMember member) => new(KafkaError.None, member.Id)
+    private ClassicJoined JoinResponse(ClassicMember member) => new(KafkaError.None, member.Id)
     {
         Generation = _generation,
         ProtocolType = _protocolType,
@@ -164,10 +164,10 @@ public sealed partial class ClassicGroupMachine
     {
         ClassicSync sync = e.Sync;
         KafkaError error = Find(sync.Member, out ClassicMember member);
-        bool isOfAnother = (sync.ProtocolType is { } type && type != _protocolType) || (sync.Protocol is { } name && name != _protocol);
+        bool isMismatch = (sync.ProtocolType is { } type && type != _protocolType) || (sync.Protocol is { } name && name != _protocol);
         error = error != KafkaError.None ? error
             : sync.Generation != _generation ? KafkaError.IllegalGeneration
-            : isOfAnother ? KafkaError.InconsistentGroupProtocol
+            : isMismatch ? KafkaError.InconsistentGroupProtocol
             : State == ClassicGroupState.PreparingRebalance ? KafkaError.RebalanceInProgress
             : KafkaError.None;
         if (error != KafkaError.None)
@@ -180,11 +180,11 @@ public sealed partial class ClassicGroupMachine
         RenewSession(member);
         if (State == ClassicGroupState.Stable)
         {
-            Give(member, e.RequestId);
+            SendAssignment(member, e.RequestId);
             return;
         }
 
-        Release(member, KafkaError.RebalanceInProgress);
+        FailPending(member, KafkaError.RebalanceInProgress);
         member.SyncRequest = e.RequestId;
         if (member.Id == _leaderId)
         {
@@ -208,14 +208,14 @@ public sealed partial class ClassicGroupMachine
             member.Assignment = given.GetValueOrDefault(member.Id) ?? [];
             if (member.SyncRequest != 0)
             {
-                Give(member, member.SyncRequest);
+                SendAssignment(member, member.SyncRequest);
                 member.SyncRequest = 0;
                 RenewSession(member);
             }
         }
     }
 
-    private void Give(ClassicMember member, long requestId) => _effects.Responses.Add(
+    private void SendAssignment(ClassicMember member, long requestId) => _effects.Responses.Add(
         new ClassicResponse.Synced(requestId, new ClassicSynced(KafkaError.None, _protocolType, _protocol, member.Assignment)));
 
     private KafkaError OnHeartbeat(ClassicEvent.Heartbeat heartbeat)
@@ -237,7 +237,7 @@ public sealed partial class ClassicGroupMachine
         for (int i = 0; i < codes.Length; i++)
         {
             ClassicIdentity identity = left.Members[i];
-            if (identity.InstanceId is null && _givenIds.Remove(identity.MemberId))
+            if (identity.InstanceId is null && _pendingIds.Remove(identity.MemberId))
             {
                 hasLeft = true;
                 continue;
@@ -259,7 +259,6 @@ public sealed partial class ClassicGroupMachine
         }
     }
 
-    /// <summary>Renews the member's session.</summary>
     private void RenewSession(ClassicMember member)
     {
         member.LastSeenMs = _nowMs;

@@ -14,12 +14,12 @@ public sealed partial class ClassicGroupMachine
     private long _phaseBeganMs;
 
     /// <summary>True during the initial rebalance delay, which lets members that start together share a generation.</summary>
-    private bool _isDelayed;
+    private bool _inInitialDelay;
 
     /// <summary>How much longer new members may extend the initial delay.</summary>
     private long _delayLeftMs;
 
-    private bool _hasNewcomer;
+    private bool _hasNewMember;
     private bool _isStarted;
 
     private int RebalanceTimeoutMs => _members.Count == 0 ? 0 : _members.Values.Max(m => m.RebalanceTimeoutMs);
@@ -34,18 +34,18 @@ public sealed partial class ClassicGroupMachine
 
         if (State != ClassicGroupState.PreparingRebalance)
         {
-            Prepare();
+            PrepareRebalance();
         }
 
-        if (!_isDelayed && _joiningCount == _members.Count && _givenIds.Count == 0)
+        if (!_inInitialDelay && _joiningCount == _members.Count && _pendingIds.Count == 0)
         {
-            EndJoin();
+            CompleteJoin();
         }
     }
 
-    private void Prepare()
+    private void PrepareRebalance()
     {
-        _isDelayed = State == ClassicGroupState.Empty && _limits.InitialDelayMs > 0;
+        _inInitialDelay = State == ClassicGroupState.Empty && _limits.InitialDelayMs > 0;
         State = ClassicGroupState.PreparingRebalance;
         _phaseBeganMs = _nowMs;
         foreach (ClassicMember member in _members.Values.Where(m => m.SyncRequest != 0))
@@ -55,17 +55,17 @@ public sealed partial class ClassicGroupMachine
             RenewSession(member);
         }
 
-        long delayMs = _isDelayed ? Math.Min(_limits.InitialDelayMs, RebalanceTimeoutMs) : RebalanceTimeoutMs;
+        long delayMs = _inInitialDelay ? Math.Min(_limits.InitialDelayMs, RebalanceTimeoutMs) : RebalanceTimeoutMs;
         _delayLeftMs = RebalanceTimeoutMs - delayMs;
-        _hasNewcomer = false;
+        _hasNewMember = false;
         _phaseEndsMs = _nowMs + delayMs;
         WakeAt(_phaseEndsMs);
     }
 
     /// <summary>Starts the next generation with the members that joined, plus static members, which stay while they restart.</summary>
-    private void EndJoin()
+    private void CompleteJoin()
     {
-        _isDelayed = false;
+        _inInitialDelay = false;
         foreach (ClassicMember member in _members.Values.Where(m => m is { JoinRequest: 0, InstanceId: null }).ToArray())
         {
             Remove(member, KafkaError.UnknownMemberId);
@@ -102,7 +102,7 @@ public sealed partial class ClassicGroupMachine
             member.HasSynced = false;
             if (member.JoinRequest != 0)
             {
-                _effects.Responses.Add(new ClassicResponse.Joined(member.JoinRequest, JoinedOf(member)));
+                _effects.Responses.Add(new ClassicResponse.Joined(member.JoinRequest, JoinResponse(member)));
                 member.JoinRequest = 0;
                 RenewSession(member);
             }
@@ -113,7 +113,7 @@ public sealed partial class ClassicGroupMachine
 
     /// <summary>Each member votes for its preferred protocol among those that all members support.</summary>
     private string? ChooseProtocol() => _members.Values
-        .Select(m => m.Protocols.Select(p => p.Name).FirstOrDefault(name => _knownBy.GetValueOrDefault(name) == _members.Count))
+        .Select(m => m.Protocols.Select(p => p.Name).FirstOrDefault(name => _supporters.GetValueOrDefault(name) == _members.Count))
         .OfType<string>()
         .CountBy(name => name, StringComparer.Ordinal)
         .OrderByDescending(votes => votes.Value)
@@ -155,7 +155,7 @@ public sealed partial class ClassicGroupMachine
             _phaseEndsMs = _phaseEndsMs == long.MaxValue ? long.MaxValue : _phaseEndsMs + lateMs;
         }
 
-        bool anyExpired = ForgetGivenIds();
+        bool anyExpired = ExpirePendingIds();
         foreach (ClassicMember member in _members.Values.Where(IsExpired).ToArray())
         {
             Remove(member, KafkaError.UnknownMemberId);
@@ -169,48 +169,48 @@ public sealed partial class ClassicGroupMachine
 
         while (_phaseEndsMs <= _nowMs)
         {
-            EndPhase(); // the next one may end immediately if no member is left
+            OnPhaseTimeout(); // the next one may end immediately if no member is left
         }
 
-        WakeForTheNext();
+        ScheduleNextCheck();
     }
 
     private bool IsExpired(ClassicMember member) => !member.IsWaiting && member.LastSeenMs + member.SessionTimeoutMs <= _nowMs;
 
-    private bool ForgetGivenIds()
+    private bool ExpirePendingIds()
     {
-        string[] late = [.. _givenIds.Where(g => g.Value <= _nowMs).Select(g => g.Key)];
-        Array.ForEach(late, id => _givenIds.Remove(id));
-        return late.Length > 0;
+        string[] expired = [.. _pendingIds.Where(g => g.Value <= _nowMs).Select(g => g.Key)];
+        Array.ForEach(expired, id => _pendingIds.Remove(id));
+        return expired.Length > 0;
     }
 
-    private void EndPhase()
+    private void OnPhaseTimeout()
     {
-        if (_isDelayed && _hasNewcomer && _delayLeftMs > 0)
+        if (_inInitialDelay && _hasNewMember && _delayLeftMs > 0)
         {
             long delayMs = Math.Min(_limits.InitialDelayMs, _delayLeftMs);
-            (_hasNewcomer, _delayLeftMs, _phaseEndsMs) = (false, _delayLeftMs - delayMs, _nowMs + delayMs);
+            (_hasNewMember, _delayLeftMs, _phaseEndsMs) = (false, _delayLeftMs - delayMs, _nowMs + delayMs);
         }
         else if (State == ClassicGroupState.PreparingRebalance)
         {
-            EndJoin();
+            CompleteJoin();
         }
         else
         {
             _phaseEndsMs = long.MaxValue;
-            ClassicMember[] late = [.. _members.Values.Where(m => !m.HasSynced)];
-            Array.ForEach(late, m => Remove(m, KafkaError.UnknownMemberId));
-            if (late.Length > 0)
+            ClassicMember[] expired = [.. _members.Values.Where(m => !m.HasSynced)];
+            Array.ForEach(expired, m => Remove(m, KafkaError.UnknownMemberId));
+            if (expired.Length > 0)
             {
                 Rebalance();
             }
         }
     }
 
-    private void WakeForTheNext()
+    private void ScheduleNextCheck()
     {
         _wakeAtMs = _phaseEndsMs;
-        foreach (long untilMs in _givenIds.Values)
+        foreach (long untilMs in _pendingIds.Values)
         {
             WakeAt(untilMs);
         }

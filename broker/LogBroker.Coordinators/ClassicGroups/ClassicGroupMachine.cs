@@ -36,7 +36,7 @@ public sealed partial class ClassicGroupMachine
     private readonly Dictionary<string, ClassicMember> _instances = new(StringComparer.Ordinal);
 
     /// <summary>How many members support each protocol.</summary>
-    private readonly Dictionary<string, int> _knownBy = new(StringComparer.Ordinal);
+    private readonly Dictionary<string, int> _supporters = new(StringComparer.Ordinal);
 
     private int _generation;
     private string _protocolType = "";
@@ -46,7 +46,7 @@ public sealed partial class ClassicGroupMachine
     // Below: in-memory state, not persisted.
 
     /// <summary>Member ids issued to clients that have yet to join with them, and their deadlines.</summary>
-    private readonly Dictionary<string, long> _givenIds = new(StringComparer.Ordinal);
+    private readonly Dictionary<string, long> _pendingIds = new(StringComparer.Ordinal);
 
     private ClassicEffects _effects = new();
     private long _nowMs;
@@ -63,7 +63,7 @@ public sealed partial class ClassicGroupMachine
         (_generation, _protocolType, _protocol, _leaderId) = (record.Generation, record.ProtocolType, record.Protocol, record.Leader);
         foreach (GroupMetadataValue.MemberMetadata member in record.Members)
         {
-            Enter(ClassicMember.Of(member, record.Protocol));
+            AddToIndexes(ClassicMember.Of(member, record.Protocol));
         }
 
         State = _members.Count == 0 ? ClassicGroupState.Empty : ClassicGroupState.Stable;
@@ -88,7 +88,7 @@ public sealed partial class ClassicGroupMachine
     public IReadOnlyCollection<string> MemberIds => _members.Keys;
 
     /// <summary>True if no member has ever joined and none is pending.</summary>
-    public bool IsUnused => _members.Count == 0 && _givenIds.Count == 0 && _generation == 0;
+    public bool IsUnused => _members.Count == 0 && _pendingIds.Count == 0 && _generation == 0;
 
     /// <summary>Generations that have begun since this coordinator took over.</summary>
     public long Rebalances { get; private set; }
@@ -174,7 +174,7 @@ public sealed partial class ClassicGroupMachine
     }
 
     /// <summary>The group's record as it would be written now.</summary>
-    /// <param name="wallClockMs">When the group came to its state, in milliseconds since 1970-01-01.</param>
+    /// <param name="wallClockMs">When the group entered its current state, in milliseconds since 1970-01-01.</param>
     public GroupMetadataValue RecordAt(long wallClockMs) => new()
     {
         ProtocolType = _protocolType,
@@ -210,7 +210,7 @@ public sealed partial class ClassicGroupMachine
     }
 
     /// <summary>Adds a member to the indexes. The caller handles its timers and pending requests.</summary>
-    private void Enter(ClassicMember member)
+    private void AddToIndexes(ClassicMember member)
     {
         _members.Add(member.Id, member);
         if (member.InstanceId is { } instanceId)
@@ -224,7 +224,7 @@ public sealed partial class ClassicGroupMachine
     /// <summary>Removes a member and fails its pending requests.</summary>
     private void Remove(ClassicMember member, KafkaError error)
     {
-        Release(member, error);
+        FailPending(member, error);
         _members.Remove(member.Id);
         if (member.InstanceId is { } instanceId)
         {
@@ -236,7 +236,7 @@ public sealed partial class ClassicGroupMachine
     }
 
     /// <summary>Fails a member's pending requests.</summary>
-    private void Release(ClassicMember member, KafkaError error)
+    private void FailPending(ClassicMember member, KafkaError error)
     {
         if (member.JoinRequest != 0)
         {
@@ -256,7 +256,7 @@ public sealed partial class ClassicGroupMachine
     {
         foreach (string name in member.ProtocolNames)
         {
-            _knownBy[name] = _knownBy.GetValueOrDefault(name) + by;
+            _supporters[name] = _supporters.GetValueOrDefault(name) + by;
         }
     }
 

@@ -35,7 +35,7 @@ public interface IClassicGroups
 
     /// <summary>Deletes committed offsets of topics that no member subscribes to. The group need not be empty.</summary>
     /// <returns>The request-level error, and a code for each partition.</returns>
-    ValueTask<(KafkaError Error, KafkaError[] Partitions)> ForgetOffsets(
+    ValueTask<(KafkaError Error, KafkaError[] Partitions)> DeleteOffsets(
         string group, IReadOnlyList<TopicPartition> partitions, CancellationToken cancellation);
 }
 
@@ -56,7 +56,7 @@ public sealed record ClassicJoin(
     IReadOnlyList<ClassicProtocol> Protocols)
 {
     /// <summary>True from version 4 on: a member without an id is given one first, by <see cref="KafkaError.MemberIdRequired"/>.</summary>
-    public bool TakesMemberIdFirst { get; init; }
+    public bool RequiresMemberId { get; init; }
 
     /// <summary>True from version 9 on: a returning leader may be told to skip the assignment.</summary>
     public bool MaySkipAssignment { get; init; }
@@ -107,5 +107,5 @@ public sealed record ClassicCommit(string Group, ClassicIdentity Member, int Gen
     /// True from version 9 on: the client knows the errors of members that have epochs. Without it such a member is refused with
     /// <see cref="KafkaError.UnsupportedVersion"/>.
     /// </summary>
-    public bool KnowsEpochs { get; init; }
+    public bool SupportsEpochs { get; init; }
 }

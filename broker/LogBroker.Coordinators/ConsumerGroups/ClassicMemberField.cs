@@ -35,15 +35,15 @@ internal static class ClassicMemberField
 
         _ = reader.Int32();
         var read = new List<ClassicProtocol>();
-        for (int left = reader.Count(); left > 0 && !reader.IsShort; left--)
+        for (int left = reader.Count(); left > 0 && !reader.IsMalformed; left--)
         {
             read.Add(new ClassicProtocol(reader.String() ?? "", reader.Bytes()));
             reader.SkipTags();
         }
 
         reader.SkipTags();
-        protocols = reader.IsExact ? [.. read] : [];
-        return reader.IsExact;
+        protocols = reader.IsComplete ? [.. read] : [];
+        return reader.IsComplete;
     }
 }
 

@@ -38,8 +38,8 @@ public static class GroupChecks
     /// <summary>Validates a member's metadata and fills in defaults, or returns the first error.</summary>
     internal static Result<GroupMemberFacts> Facts(GroupEvent.MemberJoined join, GroupLimits limits)
     {
-        bool isOurs = join.Protocol == MemberProtocol.LogBroker;
-        if ((isOurs ? MemberId(join.MemberId) : KafkaMemberId(join.MemberId)) is { } badId)
+        bool isNative = join.Protocol == MemberProtocol.LogBroker;
+        if ((isNative ? MemberId(join.MemberId) : KafkaMemberId(join.MemberId)) is { } badId)
         {
             return badId;
         }
@@ -78,7 +78,7 @@ public static class GroupChecks
         int sessionMs = join.SessionTimeoutMs == 0 ? limits.SessionTimeoutMsDefault : join.SessionTimeoutMs;
         int rebalanceMs = join.RebalanceTimeoutMs == 0 ? limits.RebalanceTimeoutMsDefault : join.RebalanceTimeoutMs;
         BrokerError? badTimeout = Timeout("session_timeout_ms", sessionMs, limits)
-            ?? (isOurs ? Timeout("rebalance_timeout_ms", rebalanceMs, limits) : null); // Kafka's clients may work on a record for days
+            ?? (isNative ? Timeout("rebalance_timeout_ms", rebalanceMs, limits) : null); // Kafka's clients may work on a record for days
         return badTimeout is not null
             ? badTimeout
             : new GroupMemberFacts(
@@ -96,11 +96,11 @@ public static class GroupChecks
             };
     }
 
-    /// <summary>As in Kafka, its clients may subscribe to nothing, and names that no topic can have are skipped.</summary>
+    /// <summary>Kafka clients may have an empty subscription, and their invalid topic names are skipped.</summary>
     private static BrokerError? Subscription(GroupEvent.MemberJoined join, GroupLimits limits)
     {
-        bool isOurs = join.Protocol == MemberProtocol.LogBroker;
-        if (isOurs && join.Topics.Count == 0 && join.TopicRegex.Length == 0)
+        bool isNative = join.Protocol == MemberProtocol.LogBroker;
+        if (isNative && join.Topics.Count == 0 && join.TopicRegex.Length == 0)
         {
             return new BrokerError(ErrorCode.InvalidSubscription, "topics and topic_regex are empty: set at least one of them");
         }
@@ -111,7 +111,7 @@ public static class GroupChecks
                 ErrorCode.InvalidSubscription, $"topics has too many entries: {join.Topics.Count} > {limits.TopicsPerMemberMax}");
         }
 
-        return isOurs ? join.Topics.Select(TopicName.Check).FirstOrDefault(e => e is not null) : null;
+        return isNative ? join.Topics.Select(TopicName.Check).FirstOrDefault(e => e is not null) : null;
     }
 
     private static BrokerError? Timeout(string field, int timeoutMs, GroupLimits limits) =>

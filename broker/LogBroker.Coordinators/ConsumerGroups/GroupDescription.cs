@@ -26,7 +26,7 @@ public enum GroupKind
     Consumer = 2,
 }
 
-/// <summary>A group in the words of Kafka's tools. Immutable.</summary>
+/// <summary>A group as Kafka's tools show it. Immutable.</summary>
 /// <param name="Kind">Its protocol.</param>
 /// <param name="State">
 /// Empty, PreparingRebalance, CompletingRebalance or Stable of the classic kind; Empty, Assigning, Reconciling or Stable of the other.

@@ -111,10 +111,10 @@ internal ref struct GroupFieldReader(ReadOnlySpan<byte> bytes)
     private ReadOnlySpan<byte> _rest = bytes;
 
     /// <summary>True if the input was truncated or malformed.</summary>
-    public bool IsShort { get; private set; }
+    public bool IsMalformed { get; private set; }
 
     /// <summary>True when all was read and nothing was missing.</summary>
-    public readonly bool IsExact => !IsShort && _rest.IsEmpty;
+    public readonly bool IsComplete => !IsMalformed && _rest.IsEmpty;
 
     public sbyte Int8() => (sbyte)Take(1)[0];
 
@@ -129,14 +129,14 @@ internal ref struct GroupFieldReader(ReadOnlySpan<byte> bytes)
     public string PlainString()
     {
         int length = Int16();
-        return length < 0 || length > _rest.Length ? Short() : Encoding.UTF8.GetString(Take(length));
+        return length < 0 || length > _rest.Length ? MarkMalformed() : Encoding.UTF8.GetString(Take(length));
     }
 
     /// <summary>A string of a value; null for null.</summary>
     public string? String()
     {
         int length = Length() - 1;
-        return length < 0 ? null : length > _rest.Length ? Short() : Encoding.UTF8.GetString(Take(length));
+        return length < 0 ? null : length > _rest.Length ? MarkMalformed() : Encoding.UTF8.GetString(Take(length));
     }
 
     /// <summary>The count of an array, 0 for null: never more than there are bytes left.</summary>
@@ -145,7 +145,7 @@ internal ref struct GroupFieldReader(ReadOnlySpan<byte> bytes)
         int count = Length() - 1;
         if (count > _rest.Length)
         {
-            Short();
+            MarkMalformed();
             return 0;
         }
 
@@ -166,7 +166,7 @@ internal ref struct GroupFieldReader(ReadOnlySpan<byte> bytes)
             }
         }
 
-        Short();
+        MarkMalformed();
         return 0;
     }
 
@@ -197,7 +197,7 @@ internal ref struct GroupFieldReader(ReadOnlySpan<byte> bytes)
             return Take(bytesCount);
         }
 
-        Short();
+        MarkMalformed();
         return default;
     }
 
@@ -205,7 +205,7 @@ internal ref struct GroupFieldReader(ReadOnlySpan<byte> bytes)
     {
         if (bytesCount > _rest.Length)
         {
-            Short();
+            MarkMalformed();
         }
         else
         {
@@ -216,15 +216,15 @@ internal ref struct GroupFieldReader(ReadOnlySpan<byte> bytes)
     /// <summary>Skips unknown tagged fields.</summary>
     public void SkipTags()
     {
-        for (int left = Length(); left > 0 && !IsShort; left--)
+        for (int left = Length(); left > 0 && !IsMalformed; left--)
         {
             Tag(-1, 0);
         }
     }
 
-    private string Short()
+    private string MarkMalformed()
     {
-        IsShort = true;
+        IsMalformed = true;
         _rest = default;
         return "";
     }
@@ -233,7 +233,7 @@ internal ref struct GroupFieldReader(ReadOnlySpan<byte> bytes)
     {
         if (count > _rest.Length)
         {
-            Short();
+            MarkMalformed();
             return new byte[count];
         }
 

@@ -29,17 +29,17 @@ internal sealed class GroupLoads
 
         _classesOf = [.. input.Topics.Select(_ => new List<int>())];
         _subscribers = new int[input.Topics.Count];
-        for (int of = 0; of < input.Classes.Count; of++)
+        for (int classId = 0; classId < input.Classes.Count; classId++)
         {
-            foreach (int topic in input.Classes[of])
+            foreach (int topic in input.Classes[classId])
             {
-                _classesOf[topic].Add(of);
-                _subscribers[topic] += _byClass[of].Count;
+                _classesOf[topic].Add(classId);
+                _subscribers[topic] += _byClass[classId].Count;
             }
         }
     }
 
-    public bool IsSubscribed(int of, int topic) => _topicsOf[of].Contains(topic);
+    public bool IsSubscribed(int classId, int topic) => _topicsOf[classId].Contains(topic);
 
     public int SubscribersOf(int topic) => _subscribers[topic];
 
@@ -61,19 +61,19 @@ internal sealed class GroupLoads
     }
 
     /// <summary>The subscriber with the fewest partitions; one must exist.</summary>
-    public int Least(int topic)
+    public int LeastLoaded(int topic)
     {
         (int Load, int Member) least = (int.MaxValue, -1);
-        foreach (int of in _classesOf[topic])
+        foreach (int classId in _classesOf[topic])
         {
-            least = Lower(least, _byClass[of]);
+            least = Lower(least, _byClass[classId]);
         }
 
         return least.Member;
     }
 
     /// <summary>The subscriber in one of these racks with the fewest partitions, or -1.</summary>
-    public int LeastIn(int topic, IReadOnlyList<string> racks)
+    public int LeastLoadedIn(int topic, IReadOnlyList<string> racks)
     {
         (int Load, int Member) least = (int.MaxValue, -1);
         if (_byRack is null)
@@ -83,9 +83,9 @@ internal sealed class GroupLoads
 
         foreach (string rack in racks)
         {
-            foreach (int of in _classesOf[topic])
+            foreach (int classId in _classesOf[topic])
             {
-                least = _byRack.TryGetValue((of, rack), out SortedSet<(int, int)>? members) ? Lower(least, members) : least;
+                least = _byRack.TryGetValue((classId, rack), out SortedSet<(int, int)>? members) ? Lower(least, members) : least;
             }
         }
 

@@ -32,9 +32,9 @@ public sealed partial class GroupMachine
         member.Epoch,
         member.PreviousEpoch,
         member.State,
-        Named(member.Assigned.Union(member.Pending)),
-        Named(member.Target),
-        Named(member.Pending),
+        WithNames(member.Assigned.Union(member.Pending)),
+        WithNames(member.Target),
+        WithNames(member.Pending),
         member.Stream != 0 || member.IsClassic,
         _isStarted ? Math.Max(nowMs - member.LastSeenMs, 0) : 0);
 

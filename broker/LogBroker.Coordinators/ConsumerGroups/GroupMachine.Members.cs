@@ -47,7 +47,7 @@ public sealed partial class GroupMachine
         {
             // A newly started member replaces its predecessor, which was presumably killed. A member that was in the group before is itself
             // the predecessor: letting it reclaim the instance id would make the two fence each other forever.
-            return facts.Protocol == MemberProtocol.Consumer && !holder.IsClassic ? InUse(holder)
+            return facts.Protocol == MemberProtocol.Consumer && !holder.IsClassic ? InstanceInUse(holder)
                 : join.MemberEpoch > 0 || join.HadPlace ? Replaced(join.MemberId, holder.Id, facts.InstanceId)
                 : null;
         }
@@ -128,13 +128,13 @@ public sealed partial class GroupMachine
             _instances.Add(facts.InstanceId, member);
         }
 
-        _isChanged = true;
-        _areTopicsToCheck = true;
+        _needsNewEpoch = true;
+        _mustCheckTopics = true;
         return member;
     }
 
     /// <summary>Rejects the newcomer, like Kafka, whose clients do not report whether they were just started.</summary>
-    private BrokerError InUse(GroupMember holder) => Error(
+    private BrokerError InstanceInUse(GroupMember holder) => Error(
         ErrorCode.UnreleasedInstanceId,
         $"has member {ShownValue.Of(holder.Id)} with instance_id {ShownValue.Of(holder.Facts.InstanceId)}, which is freed when it leaves "
         + $"or sends no heartbeat for {holder.Facts.SessionTimeoutMs} ms");
@@ -157,10 +157,10 @@ public sealed partial class GroupMachine
         }
 
         ReleasePartitions(earlier, earlier.Pending);
-        bool wasChanged = _isChanged;
+        bool wasChanged = _needsNewEpoch;
         Drop(earlier);
         GroupMember member = Add(memberId, earlier.Facts, earlier.Subscription);
-        _isChanged = wasChanged;
+        _needsNewEpoch = wasChanged;
         member.Assigned = earlier.Assigned;
         member.Target = earlier.Target;
         member.HasTarget = earlier.HasTarget;
@@ -190,11 +190,11 @@ public sealed partial class GroupMachine
             subscription.MembersCount++;
             _subscriptions[subscription.Key] = subscription;
             member.Subscription = subscription;
-            _areTopicsToCheck = true;
-            _isChanged = true;
+            _mustCheckTopics = true;
+            _needsNewEpoch = true;
         }
 
-        _isChanged |= facts.Rack != member.Facts.Rack || facts.Assignor != member.Facts.Assignor;
+        _needsNewEpoch |= facts.Rack != member.Facts.Rack || facts.Assignor != member.Facts.Assignor;
         member.Facts = facts;
         _effects.Append.Add(new GroupRecord.MemberKnown(_group, member.Id, facts));
     }
@@ -213,14 +213,14 @@ public sealed partial class GroupMachine
         }
 
         member.Stream = stream;
-        member.Number = 0;
+        member.AssignmentNumber = 0;
         member.Sent = null;
         member.HeldAtOpen = held;
         (member.HasRequest, member.MustRejoin) = (true, false);
         member.LastSeenMs = _nowMs;
         Schedule(member);
         ReleasePartitions(member, member.Pending.Except(held));
-        Touch(member);
+        MarkDirty(member);
     }
 
     private BrokerError? OnHeartbeat(GroupEvent.HeartbeatReceived heartbeat)
@@ -253,10 +253,10 @@ public sealed partial class GroupMachine
         member.HasRequest = true;
         if (!IsAtTarget(member))
         {
-            Touch(member);
+            MarkDirty(member);
         }
 
-        if (heartbeat.Held is not null && heartbeat.Seen == member.Number && member.Number > 0)
+        if (heartbeat.Held is not null && heartbeat.Seen == member.AssignmentNumber && member.AssignmentNumber > 0)
         {
             // It has seen the assignment without these, so it cannot reacquire them. An older heartbeat may have crossed an assignment.
             ReleasePartitions(member, member.Pending.Except(heartbeat.Held));
@@ -283,12 +283,12 @@ public sealed partial class GroupMachine
     /// </summary>
     private void ResendIfIncomplete(GroupMember member, GroupPartitionSet held)
     {
-        member.BeatsLacking = member.Assigned.Except(held).Count > 0 ? member.BeatsLacking + 1 : 0;
-        if (member.BeatsLacking >= 2)
+        member.IncompleteHeartbeats = member.Assigned.Except(held).Count > 0 ? member.IncompleteHeartbeats + 1 : 0;
+        if (member.IncompleteHeartbeats >= 2)
         {
-            member.BeatsLacking = 0;
+            member.IncompleteHeartbeats = 0;
             member.Sent = null;
-            Touch(member);
+            MarkDirty(member);
         }
     }
 
@@ -333,7 +333,7 @@ public sealed partial class GroupMachine
         member.HeldAtOpen = null;
         member.LastSeenMs = _nowMs;
         ReleasePartitions(member, member.Pending);
-        Touch(member);
+        MarkDirty(member);
         return null;
     }
 
@@ -351,16 +351,16 @@ public sealed partial class GroupMachine
     {
         Drop(member);
         Free(member.Assigned.Union(member.Pending));
-        _isChanged = true;
+        _needsNewEpoch = true;
     }
 
     /// <summary>Removes a member from the indexes and writes its tombstones. The caller handles its partitions.</summary>
     private void Drop(GroupMember member)
     {
-        member.IsGone = true;
+        member.IsRemoved = true;
         _dropped.Add(member);
         _members.Remove(member.Id);
-        _touched.Remove(member.Id);
+        _dirty.Remove(member.Id);
         _instances.Remove(member.Facts.InstanceId);
         Release(member.Subscription);
         foreach (PartitionId partition in member.Target)
@@ -373,7 +373,7 @@ public sealed partial class GroupMachine
 
         foreach (short key in (short[])[8, 7, 5])
         {
-            _effects.Append.Add(new GroupRecord.Forgotten(_group, key, member.Id));
+            _effects.Append.Add(new GroupRecord.Tombstone(_group, key, member.Id));
         }
     }
 
@@ -384,7 +384,7 @@ public sealed partial class GroupMachine
             _subscriptions.Remove(subscription.Key);
         }
 
-        _areTopicsToCheck = true;
+        _mustCheckTopics = true;
     }
 
     private Result<GroupSubscription> SubscriptionOf(GroupMemberFacts facts)

@@ -10,24 +10,24 @@ public sealed partial class GroupMachine
     /// <summary>Triggers a new target assignment if the subscribed topics differ from those that it was computed for.</summary>
     private void CheckTopics()
     {
-        if (!_areTopicsToCheck)
+        if (!_mustCheckTopics)
         {
             return;
         }
 
-        _areTopicsToCheck = false;
-        var wanted = new SortedDictionary<string, GroupTopic>(StringComparer.Ordinal);
+        _mustCheckTopics = false;
+        var subscribed = new SortedDictionary<string, GroupTopic>(StringComparer.Ordinal);
         foreach (GroupSubscription subscription in _subscriptions.Values)
         {
             subscription.Resolve(_topics);
             foreach (GroupTopic topic in subscription.Topics)
             {
-                wanted[topic.Name] = topic;
+                subscribed[topic.Name] = topic;
             }
         }
 
         var hash = new GroupTopicsHash();
-        foreach (GroupTopic topic in wanted.Values)
+        foreach (GroupTopic topic in subscribed.Values)
         {
             hash.Add(topic);
         }
@@ -40,16 +40,16 @@ public sealed partial class GroupMachine
         _topicsHash = hash.Value;
         HashSet<TopicId> held = [.. _owners.Keys.Select(p => p.Topic)];
         _formerTopics = [.. _formerTopics.Concat(_knownTopics).Where(t => held.Contains(t.Id)).DistinctBy(t => t.Id)];
-        _knownTopics = [.. wanted.Values.Select(t => t with { Racks = [] })];
+        _knownTopics = [.. subscribed.Values.Select(t => t with { Racks = [] })];
         _effects.Append.Add(new GroupRecord.TopicsKnown(_group, _knownTopics));
-        _isChanged = true;
+        _needsNewEpoch = true;
     }
 
     private void RaiseEpoch()
     {
-        if (_isChanged)
+        if (_needsNewEpoch)
         {
-            _isChanged = false;
+            _needsNewEpoch = false;
             _epoch++;
             _effects.Append.Add(new GroupRecord.EpochSet(_group, _epoch, _topicsHash));
         }
@@ -60,7 +60,7 @@ public sealed partial class GroupMachine
         GroupMember[] members = [.. _members.Values];
         var input = GroupAssignorInput.Of(members, _subscriptions.Values);
         GroupPartitionSet[] targets = GroupAssignors.Assign(GroupAssignors.PreferredBy(members), input);
-        bool isOther = false;
+        bool targetChanged = false;
         _targetOwners.Clear();
         for (int i = 0; i < members.Length; i++)
         {
@@ -69,7 +69,7 @@ public sealed partial class GroupMachine
             {
                 member.HasTarget = true;
                 member.Target = targets[i];
-                isOther = true;
+                targetChanged = true;
                 _effects.Append.Add(new GroupRecord.TargetSet(_group, member.Id, member.Target));
             }
 
@@ -81,14 +81,14 @@ public sealed partial class GroupMachine
             Enqueue(member);
             if (member is { IsClassic: true, HasRequest: true })
             {
-                Touch(member); // its join was waiting for this target
+                MarkDirty(member); // its join was waiting for this target
             }
         }
 
         _targetEpoch = _epoch;
         _effects.Append.Add(new GroupRecord.TargetEpochSet(_group, _targetEpoch));
         _assignNotBeforeMs = _nowMs + _limits.AssignmentIntervalMs + (members.Length / 4);
-        Rebalances += isOther ? 1 : 0;
+        Rebalances += targetChanged ? 1 : 0;
     }
 
     private void ReconcileAll()
@@ -96,7 +96,7 @@ public sealed partial class GroupMachine
         while (_toReconcile.TryDequeue(out GroupMember? member))
         {
             member.IsQueued = false;
-            if (!member.IsGone && member.HasTarget)
+            if (!member.IsRemoved && member.HasTarget)
             {
                 Reconcile(member);
             }
@@ -104,7 +104,7 @@ public sealed partial class GroupMachine
     }
 
     /// <summary>True if an assignment can be sent now. A classic member gets one per join, so it waits for a pending target.</summary>
-    private bool CanReceive(GroupMember member) => member.Listens && !(member.IsClassic && _epoch > _targetEpoch);
+    private bool CanReceive(GroupMember member) => member.IsListening && !(member.IsClassic && _epoch > _targetEpoch);
 
     /// <summary>
     /// True if a classic member must rejoin: to revoke partitions, to confirm a revocation, or to receive more. Until then it keeps its
@@ -129,29 +129,29 @@ public sealed partial class GroupMachine
             return; // it cannot receive an assignment now, or has not revoked yet
         }
 
-        GroupPartitionSet leaving = member.Assigned.Except(member.Target);
-        if (leaving.Count > 0 && member.HeldAtOpen is not null)
+        GroupPartitionSet revoking = member.Assigned.Except(member.Target);
+        if (revoking.Count > 0 && member.HeldAtOpen is not null)
         {
-            ReleasePartitions(member, leaving.Except(member.HeldAtOpen));
-            leaving = leaving.Intersect(member.HeldAtOpen);
+            ReleasePartitions(member, revoking.Except(member.HeldAtOpen));
+            revoking = revoking.Intersect(member.HeldAtOpen);
         }
 
-        _touched[member.Id] = member;
-        if (leaving.Count > 0)
+        _dirty[member.Id] = member;
+        if (revoking.Count > 0)
         {
             member.Assigned = member.Assigned.Intersect(member.Target);
-            member.Pending = leaving;
+            member.Pending = revoking;
             member.State = GroupMemberState.Revoking;
             member.RevokingSinceMs = _nowMs;
             Schedule(member);
             return;
         }
 
-        TakeWhatIsFree(member);
+        AssignFreePartitions(member);
         member.MoveTo(_targetEpoch);
     }
 
-    private void TakeWhatIsFree(GroupMember member)
+    private void AssignFreePartitions(GroupMember member)
     {
         GroupPartitionSet missing = member.Target.Except(member.Assigned);
         PartitionId[] free = missing.Count == 0 ? [] : [.. missing.Where(p => !_owners.ContainsKey(p))];
@@ -176,7 +176,7 @@ public sealed partial class GroupMachine
 
         member.Assigned = member.Assigned.Except(partitions);
         member.Pending = member.Pending.Except(partitions);
-        Touch(member);
+        MarkDirty(member);
         Free(partitions);
     }
 
@@ -194,9 +194,9 @@ public sealed partial class GroupMachine
     }
 
     /// <summary>Marks a member as changed: it is reconciled, persisted and notified before the event ends.</summary>
-    private void Touch(GroupMember member)
+    private void MarkDirty(GroupMember member)
     {
-        if (_touched.TryAdd(member.Id, member))
+        if (_dirty.TryAdd(member.Id, member))
         {
             Enqueue(member);
         }
@@ -213,7 +213,7 @@ public sealed partial class GroupMachine
 
     private void Flush()
     {
-        foreach (GroupMember member in _touched.Values)
+        foreach (GroupMember member in _dirty.Values)
         {
             var current = new GroupRecord.CurrentSet(
                 _group, member.Id, member.Epoch, member.PreviousEpoch, member.State, member.Assigned, member.Pending);
@@ -230,12 +230,12 @@ public sealed partial class GroupMachine
             }
         }
 
-        _touched.Clear();
+        _dirty.Clear();
     }
 
     private void SendAssignment(GroupMember member)
     {
-        member.Number++;
+        member.AssignmentNumber++;
         member.Sent = (member.Epoch, member.Assigned);
         member.HeldAtOpen = null;
         member.HasRequest = false;
@@ -244,10 +244,10 @@ public sealed partial class GroupMachine
         int heartbeatMs = Math.Min(_limits.HeartbeatMsMax, member.Facts.SessionTimeoutMs / 3);
         heartbeatMs = pollsFast ? Math.Min(heartbeatMs, _limits.HeartbeatMsWaiting + _members.Count) : heartbeatMs;
         _effects.Send.Add(new MemberMessage.Assigned(
-            member.Id, member.Stream, member.Number, member.Epoch, Named(member.Assigned), heartbeatMs));
+            member.Id, member.Stream, member.AssignmentNumber, member.Epoch, WithNames(member.Assigned), heartbeatMs));
     }
 
-    private GroupTopicPartitions[] Named(GroupPartitionSet partitions) =>
+    private GroupTopicPartitions[] WithNames(GroupPartitionSet partitions) =>
         [.. partitions.ByTopic().Select(t => new GroupTopicPartitions(NameOf(t.Topic), t.Topic, t.Partitions))];
 
     private string NameOf(TopicId topic) =>

@@ -31,8 +31,8 @@ public sealed partial class GroupMachine
             Schedule(member);
             if (!member.IsAway && streams.TryGetValue(member.Id, out (long Stream, int Number) open))
             {
-                (member.Stream, member.Number, member.HasRequest) = (open.Stream, open.Number, true);
-                Touch(member);
+                (member.Stream, member.AssignmentNumber, member.HasRequest) = (open.Stream, open.Number, true);
+                MarkDirty(member);
             }
         }
     }
@@ -64,25 +64,25 @@ public sealed partial class GroupMachine
                 case GroupRecord.CurrentSet current:
                     currents[current.MemberId] = current;
                     break;
-                case GroupRecord.Forgotten forgotten:
-                    _ = forgotten.KeyVersion switch
+                case GroupRecord.Tombstone tombstone:
+                    _ = tombstone.KeyVersion switch
                     {
-                        5 => facts.Remove(forgotten.MemberId),
-                        7 => targets.Remove(forgotten.MemberId),
-                        8 => currents.Remove(forgotten.MemberId),
-                        _ => ForgetOfGroup(forgotten.KeyVersion),
+                        5 => facts.Remove(tombstone.MemberId),
+                        7 => targets.Remove(tombstone.MemberId),
+                        8 => currents.Remove(tombstone.MemberId),
+                        _ => ApplyGroupTombstone(tombstone.KeyVersion),
                     };
                     break;
             }
         }
 
-        foreach ((string id, GroupMemberFacts of) in facts)
+        foreach ((string id, GroupMemberFacts metadata) in facts)
         {
-            Restore(id, of, targets.GetValueOrDefault(id), currents.GetValueOrDefault(id));
+            Restore(id, metadata, targets.GetValueOrDefault(id), currents.GetValueOrDefault(id));
         }
     }
 
-    private bool ForgetOfGroup(short keyVersion)
+    private bool ApplyGroupTombstone(short keyVersion)
     {
         (_epoch, _topicsHash) = keyVersion == 3 ? (0, 0) : (_epoch, _topicsHash);
         _targetEpoch = keyVersion == 6 ? 0 : _targetEpoch;

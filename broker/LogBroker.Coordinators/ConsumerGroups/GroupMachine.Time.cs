@@ -55,7 +55,7 @@ public sealed partial class GroupMachine
         while (_schedule.TryPeek(out GroupMember? member, out long dueMs) && dueMs <= _nowMs)
         {
             _schedule.Dequeue();
-            if (member.IsGone || member.ScheduledMs != dueMs)
+            if (member.IsRemoved || member.ScheduledMs != dueMs)
             {
                 continue;
             }

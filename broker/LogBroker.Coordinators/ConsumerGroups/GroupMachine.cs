@@ -40,13 +40,13 @@ public sealed partial class GroupMachine
     private readonly List<GroupMember> _dropped = [];
 
     private readonly Queue<GroupMember> _toReconcile = new();
-    private readonly SortedDictionary<string, GroupMember> _touched = new(StringComparer.Ordinal);
+    private readonly SortedDictionary<string, GroupMember> _dirty = new(StringComparer.Ordinal);
     private GroupTopics _topics = GroupTopics.Empty;
     private GroupEffects _effects = new();
     private long _nowMs;
     private bool _isStarted;
-    private bool _isChanged;
-    private bool _areTopicsToCheck = true;
+    private bool _needsNewEpoch;
+    private bool _mustCheckTopics = true;
 
     /// <summary>A group with these records, in the order in which they were appended; none for a new group.</summary>
     /// <param name="groupId">The group's id, already validated.</param>
@@ -106,7 +106,7 @@ public sealed partial class GroupMachine
         if (!ReferenceEquals(topics, _topics))
         {
             _topics = topics;
-            _areTopicsToCheck = true;
+            _mustCheckTopics = true;
         }
 
         switch (e)
@@ -201,19 +201,19 @@ public sealed partial class GroupMachine
     }
 
     /// <summary>True when a member subscribes to the topic by name or regex, whether it exists or not.</summary>
-    public bool IsSubscribedTo(string topic) => _subscriptions.Values.Any(s => s.Wants(topic));
+    public bool IsSubscribedTo(string topic) => _subscriptions.Values.Any(s => s.Matches(topic));
 
     /// <summary>Null when the group has no members, else <see cref="ErrorCode.GroupNotEmpty"/> naming them.</summary>
     public BrokerError? RequireEmpty() =>
         _members.Count == 0 ? null : Error(ErrorCode.GroupNotEmpty, $"has {_members.Count} members: {ShowMembers()}");
 
     /// <summary>Deletes an empty group by appending its tombstones. The machine must not be used afterwards.</summary>
-    public void Forget(GroupEffects effects)
+    public void Delete(GroupEffects effects)
     {
         Invariant.Require(_members.Count == 0);
-        effects.Append.Add(new GroupRecord.Forgotten(_group, 4, ""));
-        effects.Append.Add(new GroupRecord.Forgotten(_group, 6, ""));
-        effects.Append.Add(new GroupRecord.Forgotten(_group, 3, ""));
+        effects.Append.Add(new GroupRecord.Tombstone(_group, 4, ""));
+        effects.Append.Add(new GroupRecord.Tombstone(_group, 6, ""));
+        effects.Append.Add(new GroupRecord.Tombstone(_group, 3, ""));
     }
 
     private static string Text(int number) => number.ToString(System.Globalization.CultureInfo.InvariantCulture);

@@ -46,7 +46,7 @@ internal sealed class GroupMember(string group, string id, GroupMemberFacts fact
     public int Attempt { get; set; }
 
     /// <summary>Number of the last assignment that was sent on the stream.</summary>
-    public int Number { get; set; }
+    public int AssignmentNumber { get; set; }
 
     /// <summary>The assignment that was sent last on the stream.</summary>
     public (int Epoch, GroupPartitionSet Assigned)? Sent { get; set; }
@@ -58,7 +58,7 @@ internal sealed class GroupMember(string group, string id, GroupMemberFacts fact
     public bool HasRequest { get; set; }
 
     /// <summary>True if it can receive a message now.</summary>
-    public bool Listens => Stream != 0 && (HasRequest || Facts.Protocol == MemberProtocol.LogBroker);
+    public bool IsListening => Stream != 0 && (HasRequest || Facts.Protocol == MemberProtocol.LogBroker);
 
     public bool IsClassic => Facts.Protocol == MemberProtocol.Classic;
 
@@ -69,7 +69,7 @@ internal sealed class GroupMember(string group, string id, GroupMemberFacts fact
     public GroupPartitionSet? HeldAtOpen { get; set; }
 
     /// <summary>Consecutive heartbeats that lacked part of its assignment.</summary>
-    public int BeatsLacking { get; set; }
+    public int IncompleteHeartbeats { get; set; }
 
     /// <summary>Time of its last heartbeat.</summary>
     public long LastSeenMs { get; set; }
@@ -80,7 +80,7 @@ internal sealed class GroupMember(string group, string id, GroupMemberFacts fact
     /// <summary>When its deadlines are checked next.</summary>
     public long ScheduledMs { get; set; } = long.MaxValue;
 
-    public bool IsGone { get; set; }
+    public bool IsRemoved { get; set; }
 
     public bool IsQueued { get; set; }
 

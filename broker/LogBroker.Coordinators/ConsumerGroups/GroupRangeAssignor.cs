@@ -13,16 +13,16 @@ internal sealed class GroupRangeAssignor
 {
     private readonly GroupAssignorInput _input;
     private readonly int[] _order;
-    private readonly int[][] _holders;
+    private readonly int[][] _previousOwners;
     private readonly bool _hasRacks;
     private readonly List<PartitionId>[] _assigned;
-    private readonly Dictionary<string, int> _near = new(StringComparer.Ordinal);
+    private readonly Dictionary<string, int> _replicasByRack = new(StringComparer.Ordinal);
 
     public GroupRangeAssignor(GroupAssignorInput input)
     {
         _input = input;
         _order = [.. Enumerable.Range(0, input.Members.Count).OrderBy(m => input.Members[m].OrderKey, StringComparer.Ordinal)];
-        _holders = HoldersBefore(input);
+        _previousOwners = PreviousOwners(input);
         _hasRacks = input.Members.Any(m => m.Rack.Length > 0) && input.Topics.Any(t => t.Racks.Count > 0);
         _assigned = [.. input.Members.Select(_ => new List<PartitionId>())];
     }
@@ -31,11 +31,11 @@ internal sealed class GroupRangeAssignor
     {
         HashSet<int> inUse = [.. _input.Members.Select(m => m.Class)];
         List<int>[] classesOf = [.. _input.Topics.Select(_ => new List<int>())];
-        foreach (int of in inUse.Order())
+        foreach (int classId in inUse.Order())
         {
-            foreach (int topic in _input.Classes[of])
+            foreach (int topic in _input.Classes[classId])
             {
-                classesOf[topic].Add(of);
+                classesOf[topic].Add(classId);
             }
         }
 
@@ -44,14 +44,14 @@ internal sealed class GroupRangeAssignor
             .GroupBy(t => (_input.Topics[t].PartitionCount, string.Join(' ', classesOf[t]))))
         {
             HashSet<int> classes = [.. classesOf[topics.First()]];
-            Deal([.. topics], [.. _order.Where(m => classes.Contains(_input.Members[m].Class))]);
+            Distribute([.. topics], [.. _order.Where(m => classes.Contains(_input.Members[m].Class))]);
         }
 
         return [.. _assigned.Select(GroupPartitionSet.Of)];
     }
 
     /// <summary>The previous target owner by topic and partition; -1 for none.</summary>
-    private static int[][] HoldersBefore(GroupAssignorInput input)
+    private static int[][] PreviousOwners(GroupAssignorInput input)
     {
         int[][] holders = [.. input.Topics.Select(t => new int[t.PartitionCount])];
         var indexOf = new Dictionary<TopicId, int>(input.Topics.Count);
@@ -76,13 +76,13 @@ internal sealed class GroupRangeAssignor
     }
 
     /// <summary>Distributes the units of one set of topics among its subscribers.</summary>
-    private void Deal(int[] topics, int[] members)
+    private void Distribute(int[] topics, int[] members)
     {
         int units = _input.Topics[topics[0]].PartitionCount;
         Dictionary<int, List<int>> held = members.ToDictionary(m => m, _ => new List<int>());
         for (int unit = 0; unit < units; unit++)
         {
-            if (HolderOf(topics, unit, held) is { } holder)
+            if (PreviousOwnerOf(topics, unit, held) is { } holder)
             {
                 held[holder].Add(unit);
             }
@@ -94,10 +94,10 @@ internal sealed class GroupRangeAssignor
             capacity[member] = (units / members.Length) + (capacity.Count < units % members.Length ? 1 : 0);
         }
 
-        bool[] isGiven = new bool[units];
-        void Give(int unit, int member)
+        bool[] isAssigned = new bool[units];
+        void AssignUnit(int unit, int member)
         {
-            isGiven[unit] = true;
+            isAssigned[unit] = true;
             capacity[member]--;
             _assigned[member].AddRange(topics.Select(t => new PartitionId(_input.Topics[t].Id, unit)));
         }
@@ -106,15 +106,15 @@ internal sealed class GroupRangeAssignor
         {
             // Give up units outside the member's rack first, then the highest indexes.
             string rack = _input.Members[member].Rack;
-            foreach (int unit in held[member].OrderByDescending(u => NearTo(topics, u, rack)).Take(capacity[member]).ToArray())
+            foreach (int unit in held[member].OrderByDescending(u => ReplicasIn(topics, u, rack)).Take(capacity[member]).ToArray())
             {
-                Give(unit, member);
+                AssignUnit(unit, member);
             }
         }
 
         if (_hasRacks)
         {
-            AssignByRack(topics, members, isGiven, capacity, Give);
+            AssignByRack(topics, members, isAssigned, capacity, AssignUnit);
         }
 
         int next = 0;
@@ -122,48 +122,48 @@ internal sealed class GroupRangeAssignor
         {
             for (; capacity[member] > 0; next++)
             {
-                if (!isGiven[next])
+                if (!isAssigned[next])
                 {
-                    Give(next, member);
+                    AssignUnit(next, member);
                 }
             }
         }
     }
 
     /// <summary>The subscriber that held a unit in most of its topics, or null.</summary>
-    private int? HolderOf(int[] topics, int unit, Dictionary<int, List<int>> subscribers)
+    private int? PreviousOwnerOf(int[] topics, int unit, Dictionary<int, List<int>> subscribers)
     {
         if (topics.Length == 1)
         {
-            int only = _holders[topics[0]][unit];
+            int only = _previousOwners[topics[0]][unit];
             return subscribers.ContainsKey(only) ? only : null;
         }
 
-        return topics.Select(t => _holders[t][unit]).Where(subscribers.ContainsKey)
+        return topics.Select(t => _previousOwners[t][unit]).Where(subscribers.ContainsKey)
             .GroupBy(m => m).MaxBy(m => m.Count())?.Key; // on a tie, the owner in the first topic
     }
 
     /// <summary>Gives each unassigned unit to the rack with most of its replicas, then most capacity. Members fill up in order.</summary>
-    private void AssignByRack(int[] topics, int[] members, bool[] isGiven, Dictionary<int, int> capacity, Action<int, int> give)
+    private void AssignByRack(int[] topics, int[] members, bool[] isAssigned, Dictionary<int, int> capacity, Action<int, int> assign)
     {
         var queues = members.Where(m => _input.Members[m].Rack.Length > 0 && capacity[m] > 0)
             .GroupBy(m => _input.Members[m].Rack, StringComparer.Ordinal)
             .ToDictionary(r => r.Key, r => new Queue<int>(r), StringComparer.Ordinal);
         var rackCapacity = queues.ToDictionary(q => q.Key, q => q.Value.Sum(m => capacity[m]), StringComparer.Ordinal);
-        for (int unit = 0; unit < isGiven.Length; unit++)
+        for (int unit = 0; unit < isAssigned.Length; unit++)
         {
-            if (isGiven[unit])
+            if (isAssigned[unit])
             {
                 continue;
             }
 
-            CountNear(topics, unit);
-            (int Near, int Room, string Rack) best = (0, 0, "");
-            foreach ((string rack, int near) in _near)
+            CountReplicasByRack(topics, unit);
+            (int Near, int Free, string Rack) best = (0, 0, "");
+            foreach ((string rack, int near) in _replicasByRack)
             {
                 int free = rackCapacity.GetValueOrDefault(rack);
                 bool isBetter = near != best.Near ? near > best.Near
-                    : free != best.Room ? free > best.Room
+                    : free != best.Free ? free > best.Free
                     : string.CompareOrdinal(rack, best.Rack) < 0;
                 best = free > 0 && isBetter ? (near, free, rack) : best;
             }
@@ -171,7 +171,7 @@ internal sealed class GroupRangeAssignor
             if (best.Near > 0)
             {
                 int member = queues[best.Rack].Peek();
-                give(unit, member);
+                assign(unit, member);
                 rackCapacity[best.Rack]--;
                 _ = capacity[member] == 0 ? queues[best.Rack].Dequeue() : 0;
             }
@@ -179,18 +179,18 @@ internal sealed class GroupRangeAssignor
     }
 
     /// <summary>In how many of its topics a unit has a replica in a rack.</summary>
-    private int NearTo(int[] topics, int unit, string rack) =>
+    private int ReplicasIn(int[] topics, int unit, string rack) =>
         _hasRacks && rack.Length > 0 ? topics.Count(t => _input.Topics[t].RacksOf(unit).Contains(rack)) : 0;
 
-    /// <summary>The same for every rack.</summary>
-    private void CountNear(int[] topics, int unit)
+    /// <summary>Computes <see cref="ReplicasIn"/> for every rack.</summary>
+    private void CountReplicasByRack(int[] topics, int unit)
     {
-        _near.Clear();
+        _replicasByRack.Clear();
         foreach (int topic in topics)
         {
             foreach (string rack in _input.Topics[topic].RacksOf(unit).Distinct(StringComparer.Ordinal))
             {
-                _near[rack] = _near.GetValueOrDefault(rack) + 1;
+                _replicasByRack[rack] = _replicasByRack.GetValueOrDefault(rack) + 1;
             }
         }
     }

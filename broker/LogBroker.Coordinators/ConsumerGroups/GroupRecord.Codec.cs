@@ -32,7 +32,7 @@ public abstract partial record GroupRecord
         TargetEpochSet => 6,
         TargetSet => 7,
         CurrentSet => 8,
-        Forgotten forgotten => forgotten.KeyVersion,
+        Tombstone tombstone => tombstone.KeyVersion,
         _ => throw new InvariantViolationException($"a record of kind {GetType().Name} has no key"),
     };
 
@@ -42,7 +42,7 @@ public abstract partial record GroupRecord
         MemberKnown known => known.MemberId,
         TargetSet target => target.MemberId,
         CurrentSet current => current.MemberId,
-        Forgotten forgotten => forgotten.MemberId,
+        Tombstone tombstone => tombstone.MemberId,
         _ => "",
     };
 
@@ -127,19 +127,19 @@ public abstract partial record GroupRecord
         var keyReader = new GroupFieldReader(key[2..]);
         string group = keyReader.PlainString();
         string member = HasMember(version) ? keyReader.PlainString() : "";
-        if (!keyReader.IsExact)
+        if (!keyReader.IsComplete)
         {
             return new BrokerError(ErrorCode.CorruptBatch, $"group record with key version {version}: the key does not parse");
         }
 
         if (isNull)
         {
-            return new Forgotten(group, version, member);
+            return new Tombstone(group, version, member);
         }
 
         var reader = new GroupFieldReader(value);
         short valueVersion = reader.Int16();
-        if (valueVersion != ValueVersion && !reader.IsShort)
+        if (valueVersion != ValueVersion && !reader.IsMalformed)
         {
             return new BrokerError(
                 ErrorCode.UnsupportedVersion,
@@ -147,7 +147,7 @@ public abstract partial record GroupRecord
         }
 
         GroupRecord record = ReadValue(ref reader, version, group, member);
-        return reader.IsExact
+        return reader.IsComplete
             ? record
             : new BrokerError(ErrorCode.CorruptBatch, $"group record with key version {version}: the value does not parse");
     }
@@ -161,7 +161,7 @@ public abstract partial record GroupRecord
             case 3:
                 int epoch = reader.Int32();
                 long hash = 0;
-                for (int left = reader.Length(); left > 0 && !reader.IsShort; left--)
+                for (int left = reader.Length(); left > 0 && !reader.IsMalformed; left--)
                 {
                     hash = reader.Tag(TopicsHashTag, 8) ? reader.Int64() : hash;
                 }
@@ -211,14 +211,14 @@ public abstract partial record GroupRecord
     private static List<GroupTopic> ReadTopics(ref GroupFieldReader reader)
     {
         var topics = new List<GroupTopic>();
-        for (int left = reader.Count(); left > 0 && !reader.IsShort; left--)
+        for (int left = reader.Count(); left > 0 && !reader.IsMalformed; left--)
         {
             var id = new TopicId(reader.Uuid());
             topics.Add(new GroupTopic(reader.String() ?? "", id, reader.Int32()));
-            for (int racks = reader.Count(); racks > 0 && !reader.IsShort; racks--)
+            for (int racks = reader.Count(); racks > 0 && !reader.IsMalformed; racks--)
             {
                 _ = reader.Int32();
-                for (int names = reader.Count(); names > 0 && !reader.IsShort; names--)
+                for (int names = reader.Count(); names > 0 && !reader.IsMalformed; names--)
                 {
                     _ = reader.String();
                 }
@@ -273,7 +273,7 @@ public abstract partial record GroupRecord
         string clientId = reader.String() ?? "";
         string host = reader.String() ?? "";
         var topics = new List<string>();
-        for (int left = reader.Count(); left > 0 && !reader.IsShort; left--)
+        for (int left = reader.Count(); left > 0 && !reader.IsMalformed; left--)
         {
             topics.Add(reader.String() ?? "");
         }
@@ -284,7 +284,7 @@ public abstract partial record GroupRecord
         int sessionTimeoutMs = new GroupLimits().SessionTimeoutMsDefault;
         MemberProtocol protocol = MemberProtocol.LogBroker;
         ClassicProtocol[] classic = [];
-        for (int left = reader.Length(); left > 0 && !reader.IsShort; left--)
+        for (int left = reader.Length(); left > 0 && !reader.IsMalformed; left--)
         {
             switch (reader.TagHead())
             {
@@ -335,10 +335,10 @@ public abstract partial record GroupRecord
     private static GroupPartitionSet ReadPartitions(ref GroupFieldReader reader)
     {
         var partitions = new List<PartitionId>();
-        for (int topics = reader.Count(); topics > 0 && !reader.IsShort; topics--)
+        for (int topics = reader.Count(); topics > 0 && !reader.IsMalformed; topics--)
         {
             var topic = new TopicId(reader.Uuid());
-            for (int left = reader.Count(); left > 0 && !reader.IsShort; left--)
+            for (int left = reader.Count(); left > 0 && !reader.IsMalformed; left--)
             {
                 partitions.Add(new PartitionId(topic, reader.Int32()));
             }

@@ -56,7 +56,7 @@ public abstract partial record GroupRecord(string Group)
     /// <param name="Group">The group's id.</param>
     /// <param name="KeyVersion">3 to 8.</param>
     /// <param name="MemberId">The member, for 5, 7 and 8; else "".</param>
-    public sealed record Forgotten(string Group, short KeyVersion, string MemberId) : GroupRecord(Group);
+    public sealed record Tombstone(string Group, short KeyVersion, string MemberId) : GroupRecord(Group);
 }
 
 /// <summary>The metadata that a member sent when it opened its last stream. Immutable.</summary>

@@ -11,7 +11,7 @@ internal static class GroupRegexSize
     /// <summary>Returns an upper bound on the expanded characters and classes. Nested counts multiply; adjacent ones add up.</summary>
     public static long PartsOf(string pattern)
     {
-        if (HasOddSyntax(pattern))
+        if (HasUnparsedSyntax(pattern))
         {
             return BoundOf(pattern);
         }
@@ -64,7 +64,7 @@ internal static class GroupRegexSize
     /// </summary>
     private static long BoundOf(string pattern) => Math.Min(pattern.Length * ProductOf(pattern), int.MaxValue);
 
-    private static bool HasOddSyntax(string pattern)
+    private static bool HasUnparsedSyntax(string pattern)
     {
         if (pattern.Contains("(?#", StringComparison.Ordinal) || pattern.Contains(@"\c", StringComparison.Ordinal))
         {

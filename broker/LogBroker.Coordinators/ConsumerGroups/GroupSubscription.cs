@@ -53,7 +53,7 @@ internal sealed class GroupSubscription
         try
         {
             const RegexOptions Options = RegexOptions.NonBacktracking | RegexOptions.CultureInvariant;
-            _ = new Regex(pattern, Options); // alone first: "a)|(b" is an expression only between the parentheses below
+            _ = new Regex(pattern, Options); // validate it unwrapped: "a)|(b" would parse inside the parentheses below
             return new Regex($@"\A(?:{pattern})\z", Options);
         }
         catch (NotSupportedException e)
@@ -85,7 +85,7 @@ internal sealed class GroupSubscription
     }
 
     /// <summary>True when the topic is subscribed to, whether it exists or not.</summary>
-    public bool Wants(string topic) =>
+    public bool Matches(string topic) =>
         _names.Contains(topic, StringComparer.Ordinal)
         || (_regex is not null && !TopicName.IsInternal(topic) && _regex.IsMatch(topic));
 

@@ -3,15 +3,14 @@ using LogBroker.Protocol;
 namespace LogBroker.Coordinators;
 
 /// <summary>
-/// Sticky and balanced, in O(partitions log members) when all subscribe to the same. Partitions stay where they were while their
-/// subscription lasts; unassigned ones go to the member with the fewest, in a rack of a replica first; then, as long as that
-/// makes the loads more even, the member with the most gives one to the member with the fewest. So with equal subscriptions the
-/// loads differ by at most one, a member that joins gets at most its share and nothing else moves, and of a member that leaves only
-/// its own partitions move. With different subscriptions no single move makes the result more even. Single use.
+/// Sticky and balanced, in O(partitions log members) for identical subscriptions. Partitions stay with a still subscribed owner.
+/// Unassigned ones go to the least loaded member, preferably in a replica's rack. Then partitions move from the most to the least loaded
+/// member while that improves the balance. With identical subscriptions, loads differ by at most one, a join moves only the new member's
+/// share, and a leave moves only that member's partitions. Otherwise no single move improves the result. Single use.
 /// </summary>
 internal sealed class GroupUniformAssignor
 {
-    /// <summary>Each pass strictly evens the loads, so this bounds odd cases only; what is left uneven is still correct.</summary>
+    /// <summary>Each pass improves the balance, so only pathological inputs hit this limit. Their result is still valid.</summary>
     private const int PassesMax = 32;
 
     private readonly GroupAssignorInput _input;
@@ -46,9 +45,9 @@ internal sealed class GroupUniformAssignor
 
     public GroupPartitionSet[] Assign()
     {
-        KeepWhatMayStay();
-        Place();
-        Even();
+        KeepPreviousOwners();
+        AssignUnowned();
+        Balance();
         return [.. _held.Select(partitions => GroupPartitionSet.Of(partitions.Select(Id)))];
     }
 
@@ -58,7 +57,7 @@ internal sealed class GroupUniformAssignor
     private IReadOnlyList<string> RacksOf(int partition) =>
         _hasRacks ? _input.Topics[_topicOf[partition]].RacksOf(partition - _firstOf[_topicOf[partition]]) : [];
 
-    private void KeepWhatMayStay()
+    private void KeepPreviousOwners()
     {
         var indexOf = new Dictionary<TopicId, int>(_input.Topics.Count);
         for (int topic = 0; topic < _input.Topics.Count; topic++)
@@ -75,16 +74,16 @@ internal sealed class GroupUniformAssignor
                     && _loads.IsSubscribed(_input.Members[member].Class, topic)
                     && _owner[_firstOf[topic] + partition.Index] < 0)
                 {
-                    Give(_firstOf[topic] + partition.Index, member);
+                    AssignTo(_firstOf[topic] + partition.Index, member);
                 }
             }
         }
     }
 
     /// <summary>Assigns the unassigned partitions: those with the fewest subscribers first, alternating between topics.</summary>
-    private void Place()
+    private void AssignUnowned()
     {
-        int[] open = [.. Enumerable.Range(0, _owner.Length)
+        int[] unowned = [.. Enumerable.Range(0, _owner.Length)
             .Where(p => _owner[p] < 0 && _loads.SubscribersOf(_topicOf[p]) > 0)
             .OrderBy(p => _loads.SubscribersOf(_topicOf[p]))
             .ThenBy(p => p - _firstOf[_topicOf[p]])
@@ -92,54 +91,54 @@ internal sealed class GroupUniformAssignor
         if (_hasRacks)
         {
             int share = _owner.Length / Math.Max(_input.Members.Count, 1);
-            foreach (int partition in open)
+            foreach (int partition in unowned)
             {
-                int near = _loads.LeastIn(_topicOf[partition], RacksOf(partition));
-                if (near >= 0 && _loads.Of(near) < share)
+                int inRack = _loads.LeastLoadedIn(_topicOf[partition], RacksOf(partition));
+                if (inRack >= 0 && _loads.Of(inRack) < share)
                 {
-                    Give(partition, near);
+                    AssignTo(partition, inRack);
                 }
             }
         }
 
-        foreach (int partition in open.Where(p => _owner[p] < 0))
+        foreach (int partition in unowned.Where(p => _owner[p] < 0))
         {
-            int least = _loads.Least(_topicOf[partition]);
-            int near = _loads.LeastIn(_topicOf[partition], RacksOf(partition));
-            Give(partition, near >= 0 && _loads.Of(near) <= _loads.Of(least) ? near : least);
+            int least = _loads.LeastLoaded(_topicOf[partition]);
+            int inRack = _loads.LeastLoadedIn(_topicOf[partition], RacksOf(partition));
+            AssignTo(partition, inRack >= 0 && _loads.Of(inRack) <= _loads.Of(least) ? inRack : least);
         }
     }
 
-    private void Even()
+    private void Balance()
     {
         bool hasMoved = true;
         for (int pass = 0; hasMoved && pass < PassesMax; pass++)
         {
             hasMoved = false;
-            var givers = new SortedSet<(int Load, int Member)>();
+            var donors = new SortedSet<(int Load, int Member)>();
             int[] left = new int[_held.Length];
             for (int member = 0; member < _held.Length; member++)
             {
                 // Sort what moves first to the end: partitions outside the member's rack, then the highest indexes, so topics alternate.
                 _held[member].Sort((one, other) => Rank(one, member).CompareTo(Rank(other, member)));
                 left[member] = _held[member].Count;
-                givers.Add((-left[member], member));
+                donors.Add((-left[member], member));
             }
 
-            while (givers.Count > 0)
+            while (donors.Count > 0)
             {
-                (int Load, int Member) most = givers.Min;
-                givers.Remove(most);
-                if (GiveOne(most.Member, ref left[most.Member]) is not { } receiver)
+                (int Load, int Member) most = donors.Min;
+                donors.Remove(most);
+                if (MoveOne(most.Member, ref left[most.Member]) is not { } receiver)
                 {
-                    continue; // nothing of it may move in this pass
+                    continue; // none of its partitions can move in this pass
                 }
 
                 hasMoved = true;
-                givers.Add((-_loads.Of(most.Member), most.Member));
-                if (givers.Remove((1 - _loads.Of(receiver), receiver)))
+                donors.Add((-_loads.Of(most.Member), most.Member));
+                if (donors.Remove((1 - _loads.Of(receiver), receiver)))
                 {
-                    givers.Add((-_loads.Of(receiver), receiver));
+                    donors.Add((-_loads.Of(receiver), receiver));
                 }
             }
         }
@@ -151,24 +150,24 @@ internal sealed class GroupUniformAssignor
         return (isFar, partition - _firstOf[_topicOf[partition]], _topicOf[partition]);
     }
 
-    /// <summary>Moves the first partition, from the end of the list down, that makes the loads more even; the receiver, or null.</summary>
-    private int? GiveOne(int giver, ref int left)
+    /// <summary>Moves the last partition in the member's list that improves the balance. Returns its new owner, or null.</summary>
+    private int? MoveOne(int donor, ref int left)
     {
-        List<int> held = _held[giver];
+        List<int> held = _held[donor];
         for (left = Math.Min(left, held.Count); left > 0; left--)
         {
             int partition = held[left - 1];
-            int receiver = _loads.LeastIn(_topicOf[partition], RacksOf(partition));
-            if (receiver < 0 || _loads.Of(receiver) >= _loads.Of(giver) - 1)
+            int receiver = _loads.LeastLoadedIn(_topicOf[partition], RacksOf(partition));
+            if (receiver < 0 || _loads.Of(receiver) >= _loads.Of(donor) - 1)
             {
-                receiver = _loads.Least(_topicOf[partition]);
+                receiver = _loads.LeastLoaded(_topicOf[partition]);
             }
 
-            if (_loads.Of(receiver) < _loads.Of(giver) - 1)
+            if (_loads.Of(receiver) < _loads.Of(donor) - 1)
             {
                 held.RemoveAt(left - 1);
-                _loads.Add(giver, -1);
-                Give(partition, receiver);
+                _loads.Add(donor, -1);
+                AssignTo(partition, receiver);
                 return receiver;
             }
         }
@@ -176,7 +175,7 @@ internal sealed class GroupUniformAssignor
         return null;
     }
 
-    private void Give(int partition, int member)
+    private void AssignTo(int partition, int member)
     {
         _owner[partition] = member;
         _held[member].Add(partition);

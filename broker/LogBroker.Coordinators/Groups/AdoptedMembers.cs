@@ -24,7 +24,7 @@ internal sealed class AdoptedMembers(CoordinatorRuntime runtime, ServedGroups gr
         }
 
         string id = join.Member.MemberId.Length == 0 ? newId : join.Member.MemberId;
-        if (id == newId && join is { TakesMemberIdFirst: true, Member.InstanceId: null })
+        if (id == newId && join is { RequiresMemberId: true, Member.InstanceId: null })
         {
             response(new ClassicResponse.Joined(0, new ClassicJoined(KafkaError.MemberIdRequired, newId)));
             return;
@@ -51,9 +51,9 @@ internal sealed class AdoptedMembers(CoordinatorRuntime runtime, ServedGroups gr
         if (error == KafkaError.None)
         {
             ClassicProtocol[] protocols = member.Facts.ClassicProtocols;
-            bool isOfAnother = (sync.ProtocolType is { } type && type != ConsumerProtocol.Type)
+            bool isMismatch = (sync.ProtocolType is { } type && type != ConsumerProtocol.Type)
                 || (sync.Protocol is { } name && name != protocols[0].Name);
-            error = isOfAnother ? KafkaError.InconsistentGroupProtocol : KafkaError.None;
+            error = isMismatch ? KafkaError.InconsistentGroupProtocol : KafkaError.None;
         }
 
         if (error != KafkaError.None)
@@ -98,9 +98,9 @@ internal sealed class AdoptedMembers(CoordinatorRuntime runtime, ServedGroups gr
             GroupMember? member = leaving[i].InstanceId is { } instanceId
                 ? group.Machine.FindInstance(instanceId)
                 : group.Machine.Find(leaving[i].MemberId);
-            bool isMeant = member is not null && (leaving[i].MemberId.Length == 0 || leaving[i].MemberId == member.Id);
-            codes[i] = member is null ? KafkaError.UnknownMemberId : isMeant ? KafkaError.None : KafkaError.FencedInstanceId;
-            if (isMeant)
+            bool matches = member is not null && (leaving[i].MemberId.Length == 0 || leaving[i].MemberId == member.Id);
+            codes[i] = member is null ? KafkaError.UnknownMemberId : matches ? KafkaError.None : KafkaError.FencedInstanceId;
+            if (matches)
             {
                 members.Dispatch(group, new GroupEvent.MemberLeft(member!.Id, Math.Max(member.Epoch, 0), IsTemporary: false));
             }
@@ -128,8 +128,8 @@ internal sealed class AdoptedMembers(CoordinatorRuntime runtime, ServedGroups gr
             .Where(other => other != id)
             .Select(other => group.Machine.Find(other)!)
             .Where(m => m.IsClassic);
-        bool sharesOne = join.Protocols.Any(p => others.All(m => Array.Exists(m.Facts.ClassicProtocols, o => o.Name == p.Name)));
-        if (subscription is null || !sharesOne)
+        bool sharesProtocol = join.Protocols.Any(p => others.All(m => Array.Exists(m.Facts.ClassicProtocols, o => o.Name == p.Name)));
+        if (subscription is null || !sharesProtocol)
         {
             return KafkaError.InconsistentGroupProtocol;
         }

@@ -71,7 +71,7 @@ internal sealed class BrokerClassicGroups(ClusterView cluster, ClusterFeatures f
     }
 
     /// <inheritdoc/>
-    public async ValueTask<(KafkaError Error, KafkaError[] Partitions)> ForgetOffsets(
+    public async ValueTask<(KafkaError Error, KafkaError[] Partitions)> DeleteOffsets(
         string group, IReadOnlyList<TopicPartition> partitions, CancellationToken cancellation)
     {
         if ((coordinators.Find(group, out GroupCoordinator coordinator)
@@ -81,7 +81,7 @@ internal sealed class BrokerClassicGroups(ClusterView cluster, ClusterFeatures f
         }
 
         return await coordinators.Host.Call<(KafkaError, KafkaError[])>(
-            completed => coordinator.Offsets.Forget(group, partitions, completed), cancellation);
+            completed => coordinator.Offsets.DeleteOffsets(group, partitions, completed), cancellation);
     }
 
     private static ClassicResponse.Code Refusal(BrokerError error) => new(0, CoordinatorErrors.Of(error));

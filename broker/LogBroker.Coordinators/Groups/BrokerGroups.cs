@@ -111,9 +111,9 @@ internal sealed class BrokerGroups(
         }
 
         // A coordinator that was replaced without knowing it has stale offsets, so it confirms its leadership first.
-        Task<bool> proven = coordinator.Runtime.Replica.ConfirmLeadership();
-        await threads.Until(proven);
-        return await proven.WaitAsync(cancellation)
+        Task<bool> confirmed = coordinator.Runtime.Replica.ConfirmLeadership();
+        await threads.Until(confirmed);
+        return await confirmed.WaitAsync(cancellation)
             ? await coordinators.Host.Call<Result<StoredOffset[]>>(
                 response => coordinator.Offsets.Fetch(group, member, memberEpoch, partitions, response), cancellation)
             : coordinator.Runtime.Redirect(group);
@@ -225,7 +225,7 @@ internal sealed class BrokerGroups(
         ReplicaView Now() => cluster.Hosted.Find(OffsetsTopic.Name)?.Partitions[partition] switch
         {
             { Replica: { } replica } => replica.AdvertisedView,
-            { Elsewhere: { } elsewhere } => elsewhere.View,
+            { RemoteState: { } elsewhere } => elsewhere.View,
             { } missing => ReplicaView.Starting with { Detail = missing.Damage?.ToString() ?? missing.Detail },
             null => ReplicaView.Starting,
         };

@@ -12,7 +12,7 @@ internal sealed class ClassicMembers(LocalNode self, CoordinatorRuntime runtime,
     private static readonly ClassicEvent TimePassed = new ClassicEvent.TimePassed();
 
     private readonly ClassicEffects _effects = new();
-    private readonly Dictionary<long, (string Group, Action<ClassicResponse> Answer)> _pending = [];
+    private readonly Dictionary<long, (string Group, Action<ClassicResponse> Reply)> _pending = [];
     private long _lastRequestId;
 
     /// <summary>Submits a request to a group, which responds immediately or later.</summary>
@@ -67,11 +67,11 @@ internal sealed class ClassicMembers(LocalNode self, CoordinatorRuntime runtime,
     public void FailPending() => FailAll(_ => true, id => CoordinatorErrors.Of(runtime.WhyNotServed(id)));
 
     /// <summary>Applies an event to a group machine and carries out its effects: first the record, then the responses.</summary>
-    private void Dispatch(CoordinatedGroup group, ClassicEvent happened)
+    private void Dispatch(CoordinatedGroup group, ClassicEvent input)
     {
         ClassicGroupMachine machine = group.Classic!;
         _effects.Clear();
-        machine.Apply(happened, self.RunningMs, _effects);
+        machine.Apply(input, self.RunningMs, _effects);
         group.WakeAtMs = _effects.WakeAtMs ?? long.MaxValue;
         runtime.WakeAt(group.WakeAtMs);
         runtime.IsChanged = true;
@@ -113,9 +113,9 @@ internal sealed class ClassicMembers(LocalNode self, CoordinatorRuntime runtime,
         Dispatch(group, TimePassed);
     }
 
-    private void FailAll(Func<string, bool> isMeant, Func<string, KafkaError> error)
+    private void FailAll(Func<string, bool> matches, Func<string, KafkaError> error)
     {
-        foreach ((long requestId, (string group, Action<ClassicResponse> response)) in _pending.Where(a => isMeant(a.Value.Group))
+        foreach ((long requestId, (string group, Action<ClassicResponse> response)) in _pending.Where(a => matches(a.Value.Group))
             .ToArray())
         {
             _pending.Remove(requestId);
@@ -127,9 +127,9 @@ internal sealed class ClassicMembers(LocalNode self, CoordinatorRuntime runtime,
     {
         foreach (ClassicResponse response in responses)
         {
-            if (_pending.Remove(response.RequestId, out (string Group, Action<ClassicResponse> Answer) waiting))
+            if (_pending.Remove(response.RequestId, out (string Group, Action<ClassicResponse> Reply) waiting))
             {
-                waiting.Answer(response);
+                waiting.Reply(response);
             }
         }
     }

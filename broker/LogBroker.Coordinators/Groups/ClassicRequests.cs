@@ -50,7 +50,7 @@ internal sealed class ClassicRequests(
         Route(id, callId => new ClassicEvent.Left(callId, members), group => adopted.Leave(group, members, response), response);
 
     private void Route(
-        string id, Func<long, ClassicEvent> request, Action<CoordinatedGroup> ofAdopted, Action<ClassicResponse> response) =>
+        string id, Func<long, ClassicEvent> request, Action<CoordinatedGroup> handleAdopted, Action<ClassicResponse> response) =>
             runtime.Post(() =>
     {
         if (runtime.Refusal(id) is { } error)
@@ -62,7 +62,7 @@ internal sealed class ClassicRequests(
         CoordinatedGroup? group = groups.Find(id);
         if (group is { Classic: null, MembersCount: > 0 })
         {
-            ofAdopted(group);
+            handleAdopted(group);
         }
         else
         {

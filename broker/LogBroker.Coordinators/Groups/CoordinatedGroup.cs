@@ -45,7 +45,7 @@ internal sealed class CoordinatedGroup(string id) : CoordinatedEntity(id)
         var effects = new GroupEffects();
         if (Machine.Epoch > 0)
         {
-            Machine.Forget(effects);
+            Machine.Delete(effects);
         }
 
         IEnumerable<RecordToWrite> records = effects.Append.Select(r => new RecordToWrite(r.WriteKey(), r.WriteValue()));
@@ -81,7 +81,7 @@ internal sealed class CoordinatedGroup(string id) : CoordinatedEntity(id)
             return Classic.ValidateCommit(commit.Member, commit.Generation, nowMs);
         }
 
-        bool isTooOld = !commit.KnowsEpochs && Machine.Find(commit.Member.MemberId) is { Facts.Protocol: MemberProtocol.Consumer };
+        bool isTooOld = !commit.SupportsEpochs && Machine.Find(commit.Member.MemberId) is { Facts.Protocol: MemberProtocol.Consumer };
         return commit.Generation < 0 && Machine.MembersCount == 0 ? KafkaError.None
             : isTooOld ? KafkaError.UnsupportedVersion
             : Validate(commit.Member, commit.Generation, out _);

@@ -54,7 +54,7 @@ internal sealed class GroupCoordinator : ICoordinator
         if (Runtime.IsServing)
         {
             Members.OnTopicsChanged();
-            Offsets.Forget(isExpiry: false);
+            Offsets.DeleteOffsets(isExpiry: false);
         }
     });
 
@@ -123,7 +123,7 @@ internal sealed class GroupCoordinator : ICoordinator
     {
         Members.StartTimers();
         _classic.StartTimers();
-        Offsets.Forget(isExpiry: false);
+        Offsets.DeleteOffsets(isExpiry: false);
     }
 
     /// <inheritdoc/>

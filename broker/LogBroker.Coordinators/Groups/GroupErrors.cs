@@ -15,7 +15,7 @@ internal static class GroupErrors
         About(ErrorCode.CorruptBatch, group, $"the record of group {ShownValue.Of(group)} with key version 2 does not parse");
 
     /// <summary>The group has classic members that cannot be converted to the consumer protocol.</summary>
-    public static BrokerError OfAnotherKind(string group, ClassicGroupMachine classic) => About(
+    public static BrokerError NotConvertible(string group, ClassicGroupMachine classic) => About(
         ErrorCode.UnknownGroup,
         group,
         $"this member cannot join group {ShownValue.Of(group)}: it has {classic.MembersCount} members of "

@@ -25,7 +25,7 @@ internal sealed class GroupHeartbeats(CoordinatorRuntime runtime, ServedGroups g
         if (request.MemberEpoch > 0 && !request.HasFacts && stream?.Sink is HeartbeatSink open)
         {
             open.Await(response, request.IsFull);
-            members.OnHeartbeat(stream, request.MemberEpoch, member!.Number, request.Held);
+            members.OnHeartbeat(stream, request.MemberEpoch, member!.AssignmentNumber, request.Held);
             return;
         }
 

@@ -39,7 +39,7 @@ internal sealed class GroupKinds(LocalNode self, CoordinatorRuntime runtime, Ser
 
         if (classic.MembersCount >= groups.Limits.MembersMax || classic.ToConsumerGroup(groups.Topics) is not { } records)
         {
-            return GroupErrors.OfAnotherKind(group.Id, classic);
+            return GroupErrors.NotConvertible(group.Id, classic);
         }
 
         if (records.Count > 0 && Write(group, [.. records.Select(r => new RecordToWrite(r.WriteKey(), r.WriteValue()))]) is { } error)

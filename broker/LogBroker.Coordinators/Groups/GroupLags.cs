@@ -63,16 +63,16 @@ internal sealed class GroupLags(
     private static long? GreatestOf(IEnumerable<GroupPartitionLag> lags, Func<GroupPartitionLag, long> value)
     {
         long greatest = 0;
-        int places = 0;
+        int count = 0;
         int known = 0;
         foreach (GroupPartitionLag lag in lags)
         {
-            places++;
+            count++;
             known += lag.IsKnown ? 1 : 0;
             greatest = Math.Max(greatest, value(lag));
         }
 
-        return greatest > 0 || (known > 0 && known == places) ? greatest : null;
+        return greatest > 0 || (known > 0 && known == count) ? greatest : null;
     }
 
     /// <summary>Without a commit, lag counts from the log start, where a group begins by default.</summary>
@@ -83,11 +83,11 @@ internal sealed class GroupLags(
             _remoteEnds.Request(RemotePositions()); // for the next scrape
         }
 
-        foreach ((LagPosition place, string topic, HostedPartition partition) in PositionsOf(group))
+        foreach ((LagPosition position, string topic, HostedPartition partition) in PositionsOf(group))
         {
             (Offset Next, PartitionEnd End)? known = partition.Replica is { View.Serves: true } replica
-                ? (place.Next, EndOf(replica, place.Next, withAge))
-                : _remoteEnds.Find(group.Group, place.Partition);
+                ? (position.Next, EndOf(replica, position.Next, withAge))
+                : _remoteEnds.Find(group.Group, position.Partition);
             yield return known is not { } at
                 ? new GroupPartitionLag(topic, IsKnown: false, 0, 0)
                 : new GroupPartitionLag(
@@ -101,12 +101,12 @@ internal sealed class GroupLags(
     private IEnumerable<RemotePosition> RemotePositions() =>
         from g in Snapshots()
         from at in PositionsOf(g)
-        let leader = at.Partition.Replica?.View.Leader ?? at.Partition.Elsewhere?.View.Leader ?? NodeId.None
+        let leader = at.Partition.Replica?.View.Leader ?? at.Partition.RemoteState?.View.Leader ?? NodeId.None
         where leader != NodeId.None && leader != self.Id
-        select new RemotePosition(leader, g.Group, at.Place);
+        select new RemotePosition(leader, g.Group, at.Position);
 
     /// <summary>Returns the group's positions in the partitions that exist.</summary>
-    private IEnumerable<(LagPosition Place, string Topic, HostedPartition Partition)> PositionsOf(GroupSnapshot group)
+    private IEnumerable<(LagPosition Position, string Topic, HostedPartition Partition)> PositionsOf(GroupSnapshot group)
     {
         HostedTopics hosted = cluster.Hosted;
         foreach (StoredOffset stored in group.Partitions)
@@ -115,8 +115,8 @@ internal sealed class GroupLags(
             if (hosted.Find(topic) is { } found && (uint)index < (uint)found.Partitions.Length)
             {
                 long next = stored is { Offset: LogicalOffset.Latest, IsCommitted: true } ? long.MaxValue : Math.Max(stored.Offset, -1);
-                var place = new LagPosition(new PartitionId(found.Info.Id, index), new Offset(next));
-                yield return (place, topic, found.Partitions[index]);
+                var position = new LagPosition(new PartitionId(found.Info.Id, index), new Offset(next));
+                yield return (position, topic, found.Partitions[index]);
             }
         }
     }
@@ -150,11 +150,11 @@ internal sealed class GroupLags(
     /// <summary>Handles another node's report on the partitions that it leads.</summary>
     public void OnEndsResponse(NodeId from, PartitionEndsReport response) => _remoteEnds.OnResponse(from, response);
 
-    private static PartitionEnd EndAt(HostedTopics hosted, LagPosition place) =>
-        hosted.Catalog.Find(place.Partition.Topic) is { } topic
-        && place.Partition.Index < topic.PartitionCount
-        && hosted.Find(topic.Name)!.Partitions[place.Partition.Index].Replica is { View.Serves: true } replica
-            ? EndOf(replica, place.Next, withAge: true)
+    private static PartitionEnd EndAt(HostedTopics hosted, LagPosition position) =>
+        hosted.Catalog.Find(position.Partition.Topic) is { } topic
+        && position.Partition.Index < topic.PartitionCount
+        && hosted.Find(topic.Name)!.Partitions[position.Partition.Index].Replica is { View.Serves: true } replica
+            ? EndOf(replica, position.Next, withAge: true)
             : PartitionEnd.Unknown;
 
     /// <summary>A group's lag in one partition.</summary>

@@ -12,7 +12,7 @@ internal sealed class GroupMembers(
     private static readonly GroupEvent TimePassed = new GroupEvent.TimePassed();
     private static readonly GroupEvent TopicsChanged = new GroupEvent.TopicsChanged();
 
-    private const int LoadAgainMs = 1_000;
+    private const int RetryDelayMs = 1_000;
 
     private readonly GroupEffects _effects = new();
     private long _streamsOpened;
@@ -50,7 +50,7 @@ internal sealed class GroupMembers(
         {
             GroupPartitionSet? holds = held is null ? null : SetOf(held);
             var heartbeat = new GroupEvent.HeartbeatReceived(stream.Number, stream.Member, memberEpoch, seen, holds);
-            Dispatch(group, heartbeat, EndsWhenRefused(group, stream));
+            Dispatch(group, heartbeat, CloseOnError(group, stream));
         }
     }
 
@@ -126,7 +126,7 @@ internal sealed class GroupMembers(
 
         stream.Number = number;
         group.Streams.Add(number, stream);
-        Dispatch(group, joined, EndsWhenRefused(group, stream));
+        Dispatch(group, joined, CloseOnError(group, stream));
         groups.RemoveIfUnused(group);
     }
 
@@ -155,7 +155,7 @@ internal sealed class GroupMembers(
             Held = SetOf(opening.Held),
         };
 
-    private static Action<BrokerError> EndsWhenRefused(CoordinatedGroup group, MemberStream stream) => error =>
+    private static Action<BrokerError> CloseOnError(CoordinatedGroup group, MemberStream stream) => error =>
     {
         group.Streams.Remove(stream.Number);
         stream.End(error);
@@ -175,34 +175,34 @@ internal sealed class GroupMembers(
     /// reapplied without the new target assignment (which is retried later), and is rejected if it is still too large.
     /// </summary>
     /// <param name="group">The group.</param>
-    /// <param name="happened">The event.</param>
+    /// <param name="input">The event.</param>
     /// <param name="refused">Called immediately if the machine rejects the event or its records cannot be written.</param>
     /// <param name="response">Called with null after the commit, or with a write error (instead of <paramref name="refused"/>).</param>
     public void Dispatch(
-        CoordinatedGroup group, GroupEvent happened, Action<BrokerError>? refused = null, Action<BrokerError?>? response = null)
+        CoordinatedGroup group, GroupEvent input, Action<BrokerError>? refused = null, Action<BrokerError?>? response = null)
     {
-        bool isLast = happened is GroupEvent.MemberJoined;
-        while (Apply(group, happened, ref refused, ref response) is { } change && runtime.Writer.Write(change) is { } error)
+        bool isLastTry = input is GroupEvent.MemberJoined;
+        while (Apply(group, input, ref refused, ref response) is { } change && runtime.Writer.Write(change) is { } error)
         {
             GroupLog.GroupTooLarge(self.Log, group.Id, error.Message);
-            if (isLast)
+            if (isLastTry)
             {
                 RefuseOnce(error, ref refused, ref response);
             }
 
-            if (!TryUndo(group))
+            if (!TryRollBack(group))
             {
                 RefuseOnce(error, ref refused, ref response);
-                runtime.Reload(LoadAgainMs); // it may happen again
+                runtime.Reload(RetryDelayMs); // it may happen again
                 return;
             }
 
-            if (isLast)
+            if (isLastTry)
             {
                 return;
             }
 
-            isLast = true;
+            isLastTry = true;
         }
     }
 
@@ -223,10 +223,10 @@ internal sealed class GroupMembers(
 
     /// <summary>Applies an event and returns the change to write, or null. After a rejection, no callback is called again.</summary>
     private CoordinatorWrite? Apply(
-        CoordinatedGroup group, GroupEvent happened, ref Action<BrokerError>? refused, ref Action<BrokerError?>? response)
+        CoordinatedGroup group, GroupEvent input, ref Action<BrokerError>? refused, ref Action<BrokerError?>? response)
     {
         _effects.Clear();
-        group.Machine.Apply(happened, self.RunningMs, groups.Topics, _effects);
+        group.Machine.Apply(input, self.RunningMs, groups.Topics, _effects);
         group.WakeAtMs = _effects.WakeAtMs ?? long.MaxValue;
         runtime.WakeAt(group.WakeAtMs);
         runtime.IsChanged = true;
@@ -276,7 +276,7 @@ internal sealed class GroupMembers(
     /// Rebuilds a group's machine from committed and pending records, because its current state cannot be written. Members keep their
     /// streams. Returns false if the records are unreadable.
     /// </summary>
-    private bool TryUndo(CoordinatedGroup group)
+    private bool TryRollBack(CoordinatedGroup group)
     {
         if (RecordsOf(group.Id) is not { } records)
         {
@@ -291,9 +291,9 @@ internal sealed class GroupMembers(
             streams[stream.Member] = (stream.Number, stream.AssignmentsMade); // the newer stream wins; the older one is being closed
         }
 
-        machine.ResumeFrom(group.Machine, streams, nowMs, nowMs + LoadAgainMs);
+        machine.ResumeFrom(group.Machine, streams, nowMs, nowMs + RetryDelayMs);
         group.Machine = machine;
-        group.WakeAtMs = nowMs + LoadAgainMs;
+        group.WakeAtMs = nowMs + RetryDelayMs;
         runtime.WakeAt(group.WakeAtMs);
         return true;
     }
@@ -345,13 +345,13 @@ internal sealed class GroupMembers(
         }
     }
 
-    private void DispatchToAll(GroupEvent happened)
+    private void DispatchToAll(GroupEvent input)
     {
         foreach (CoordinatedGroup group in groups.All.ToArray())
         {
             if (runtime.IsServing && group.Machine.MembersCount > 0)
             {
-                Dispatch(group, happened); // an oversized change may unload the groups
+                Dispatch(group, input); // an oversized change may unload the groups
             }
         }
     }

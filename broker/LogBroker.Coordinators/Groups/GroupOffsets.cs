@@ -74,8 +74,8 @@ internal sealed class GroupOffsets(
         Action<Result<StoredOffset[]>> response) => runtime.Post(() =>
     {
         CoordinatedGroup? group = groups.Find(id);
-        bool isFree = member.Length == 0 || group is null or { Classic: not null };
-        BrokerError? notMember = isFree ? null : group!.Machine.ValidateCommit(member, memberEpoch);
+        bool skipsCheck = member.Length == 0 || group is null or { Classic: not null };
+        BrokerError? notMember = skipsCheck ? null : group!.Machine.ValidateCommit(member, memberEpoch);
         if ((runtime.Refusal(id) ?? notMember) is { } error)
         {
             response(error);
@@ -129,7 +129,7 @@ internal sealed class GroupOffsets(
         runtime.Post(() => DeleteNow(id, validateOnly, response));
 
     /// <summary>Deletes offsets of topics that no member subscribes to, and responds after the commit. Any thread.</summary>
-    public void Forget(
+    public void DeleteOffsets(
         string id, IReadOnlyList<TopicPartition> partitions, Action<(KafkaError, KafkaError[])> response) => runtime.Post(() =>
     {
         CoordinatedGroup? group = groups.Find(id);
@@ -145,22 +145,22 @@ internal sealed class GroupOffsets(
 
         Func<string, bool> isSubscribedTo = group!.MembersCount == 0 ? _ => false : group.Subscriptions();
         KafkaError[] codes = [.. partitions.Select(p => isSubscribedTo(p.Topic) ? KafkaError.GroupSubscribedToTopic : KafkaError.None)];
-        var gone = new List<(TopicPartition, CommittedEntry?)>();
+        var tombstones = new List<(TopicPartition, CommittedEntry?)>();
         for (int i = 0; i < codes.Length; i++)
         {
             if (codes[i] == KafkaError.None && group.Offsets.ContainsKey(partitions[i]))
             {
-                gone.Add((partitions[i], null));
+                tombstones.Add((partitions[i], null));
             }
         }
 
-        if (gone.Count == 0)
+        if (tombstones.Count == 0)
         {
             response((KafkaError.None, codes));
             return;
         }
 
-        Store(group, gone, e => response((CoordinatorErrors.Of(e), e is null ? codes : [])));
+        Store(group, tombstones, e => response((CoordinatorErrors.Of(e), e is null ? codes : [])));
     });
 
     /// <summary>Deletes expired offsets, and groups that have nothing left. Any thread.</summary>
@@ -168,7 +168,7 @@ internal sealed class GroupOffsets(
     {
         if (runtime.IsServing)
         {
-            Forget(isExpiry: true);
+            DeleteOffsets(isExpiry: true);
         }
     });
 
@@ -297,9 +297,9 @@ internal sealed class GroupOffsets(
     public StoredOffset StoredOf(CoordinatedGroup? group, TopicPartition partition)
     {
         CommittedEntry? entry = group?.Offsets.GetValueOrDefault(partition);
-        bool isOther = entry is not null
+        bool isRecreated = entry is not null
             && (groups.IsDeleted(entry.Topic) || (groups.Topics.Find(partition.Topic) is { } topic && topic.Id != entry.Topic));
-        return entry is null || isOther
+        return entry is null || isRecreated
             ? StoredOffset.None(partition)
             : AfterRecoveries(
                 new(partition, entry.Offset, entry.LeaderEpoch, entry.Metadata, entry.CommittedAtMs), groups.TopicOf(entry.Topic));
@@ -309,7 +309,7 @@ internal sealed class GroupOffsets(
     /// Deletes the offsets of deleted topics. On expiry, also deletes old offsets of empty groups (aged from when the last member left) and
     /// of unsubscribed topics (aged from the commit), and removes groups that have nothing left.
     /// </summary>
-    public void Forget(bool isExpiry)
+    public void DeleteOffsets(bool isExpiry)
     {
         long beforeMs = isExpiry ? self.DeletionClockMs - settings.OffsetsRetentionMs : long.MinValue;
         foreach (CoordinatedGroup group in runtime.IsServing ? groups.All.ToArray() : [])
@@ -321,37 +321,37 @@ internal sealed class GroupOffsets(
 
             bool isEmpty = group.MembersCount == 0;
             Func<string, bool> isSubscribedTo = group.Subscriptions();
-            var gone = new List<(TopicPartition, CommittedEntry?)>();
+            var tombstones = new List<(TopicPartition, CommittedEntry?)>();
             foreach ((TopicPartition partition, CommittedEntry entry) in group.Offsets)
             {
                 long unusedSinceMs = isEmpty ? Math.Max(group.EmptySinceMs, entry.CommittedAtMs)
                     : isSubscribedTo(partition.Topic) ? long.MaxValue : entry.CommittedAtMs;
                 if (groups.IsDeleted(entry.Topic) || (isExpiry && unusedSinceMs <= beforeMs))
                 {
-                    gone.Add((partition, null));
+                    tombstones.Add((partition, null));
                 }
             }
 
-            bool goes = isEmpty && isExpiry && gone.Count == group.Offsets.Count && group.EmptySinceMs <= beforeMs;
-            if (goes)
+            bool removesGroup = isEmpty && isExpiry && tombstones.Count == group.Offsets.Count && group.EmptySinceMs <= beforeMs;
+            if (removesGroup)
             {
                 Remove(group, response: null);
             }
-            else if (gone.Count > 0)
+            else if (tombstones.Count > 0)
             {
-                Store(group, gone, response: null);
+                Store(group, tombstones, response: null);
             }
         }
     }
 
-    /// <summary>A group's offset, moved back to the first new record if it was committed in records that a recovery lost.</summary>
+    /// <summary>Rewinds a committed offset to the first new record if it points into records that a recovery lost (R50).</summary>
     private static StoredOffset AfterRecoveries(StoredOffset stored, TopicInfo? topic)
     {
         StoredOffset corrected = stored;
         foreach ((LogPosition position, long atMs) in topic?.RecoveredEnds.GetValueOrDefault(stored.Partition.Partition) ?? [])
         {
-            bool isFromBefore = stored.LeaderEpoch > 0 ? stored.LeaderEpoch < position.Epoch.Value : stored.CommittedAtMs <= atMs;
-            if (isFromBefore && corrected.Offset > position.Offset.Value)
+            bool predates = stored.LeaderEpoch > 0 ? stored.LeaderEpoch < position.Epoch.Value : stored.CommittedAtMs <= atMs;
+            if (predates && corrected.Offset > position.Offset.Value)
             {
                 corrected = stored with { Offset = position.Offset.Value, LeaderEpoch = -1, LostOffset = stored.Offset };
             }

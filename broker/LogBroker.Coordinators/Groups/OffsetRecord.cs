@@ -18,7 +18,7 @@ internal sealed record CommittedEntry(long Offset, int LeaderEpoch, string Metad
 /// </summary>
 internal static class OffsetRecord
 {
-    /// <summary>Version of the keys of offsets; 0 means the same.</summary>
+    /// <summary>The key version. Version 0 has the same layout.</summary>
     public const short KeyVersion = 1;
 
     private const short ValueVersion = 4;

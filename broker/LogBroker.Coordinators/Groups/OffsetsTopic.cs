@@ -16,7 +16,7 @@ internal static class OffsetsTopic
 
     public static CoordinatorKind Kind { get; } = new("group", Name);
 
-    /// <summary>The topic as it is created, without an id yet: kept for ever, durable, and large batches for large groups.</summary>
+    /// <summary>The topic to create, without an id yet: unlimited retention, fsync, and a batch limit that fits large groups.</summary>
     public static TopicInfo Plan(GroupSettings settings, TopicConfig defaults, int nodes)
     {
         int odd = nodes % 2 == 0 ? nodes - 1 : nodes;

@@ -3,7 +3,7 @@ using LogBroker.Protocol;
 namespace LogBroker.Coordinators;
 
 /// <summary>A group's position in a partition that another node leads.</summary>
-internal readonly record struct RemotePosition(NodeId Leader, string Group, LagPosition Place);
+internal readonly record struct RemotePosition(NodeId Leader, string Group, LagPosition Position);
 
 /// <summary>
 /// Caches, for lag metrics, the end offsets that other nodes report for partitions they lead. A scrape sends new requests, at most once a
@@ -14,7 +14,7 @@ internal sealed class RemoteEnds(LocalNode self, PeerRouter peers)
     private const int RequestMsMin = 1_000;
 
     /// <summary>Entries expire after this time, which is longer than a scrape interval.</summary>
-    private const int KnownMsMax = 300_000;
+    private const int ExpiryMs = 300_000;
 
     private readonly Lock _lock = new();
     private readonly Dictionary<(string Group, PartitionId Partition), Report> _reports = [];
@@ -23,8 +23,8 @@ internal sealed class RemoteEnds(LocalNode self, PeerRouter peers)
     private long _round;
 
     /// <summary>Sends one request to each leader. Positions that do not fit are requested in later rounds.</summary>
-    /// <param name="places">Enumerated only when a request is due.</param>
-    public void Request(IEnumerable<RemotePosition> places)
+    /// <param name="positions">Enumerated only when a request is due.</param>
+    public void Request(IEnumerable<RemotePosition> positions)
     {
         var requests = new List<(NodeId Leader, PartitionEndsQuery Message)>();
         lock (_lock)
@@ -36,16 +36,16 @@ internal sealed class RemoteEnds(LocalNode self, PeerRouter peers)
             }
 
             (_requestedMs, _round) = (nowMs, _round + 1);
-            foreach (KeyValuePair<(string, PartitionId), Report> old in _reports.Where(t => nowMs - t.Value.AtMs > KnownMsMax).ToArray())
+            foreach (KeyValuePair<(string, PartitionId), Report> old in _reports.Where(t => nowMs - t.Value.AtMs > ExpiryMs).ToArray())
             {
                 _reports.Remove(old.Key);
             }
 
-            foreach (IGrouping<NodeId, RemotePosition> ofLeader in places.GroupBy(p => p.Leader))
+            foreach (IGrouping<NodeId, RemotePosition> ofLeader in positions.GroupBy(p => p.Leader))
             {
-                RemotePosition[] some = [.. ofLeader.OrderBy(ReportedAtMs).Take(PartitionEndsQuery.PlacesMax)];
-                _rounds[ofLeader.Key] = new Round(_round, some);
-                requests.Add((ofLeader.Key, new PartitionEndsQuery(_round, [.. some.Select(p => p.Place)])));
+                RemotePosition[] batch = [.. ofLeader.OrderBy(ReportedAtMs).Take(PartitionEndsQuery.PlacesMax)];
+                _rounds[ofLeader.Key] = new Round(_round, batch);
+                requests.Add((ofLeader.Key, new PartitionEndsQuery(_round, [.. batch.Select(p => p.Position)])));
             }
         }
 
@@ -60,18 +60,18 @@ internal sealed class RemoteEnds(LocalNode self, PeerRouter peers)
     {
         lock (_lock)
         {
-            if (!_rounds.TryGetValue(from, out Round? round) || round.Number != report.Round || round.Places.Length != report.Ends.Count)
+            if (!_rounds.TryGetValue(from, out Round? round) || round.Number != report.Round || round.Positions.Length != report.Ends.Count)
             {
                 return;
             }
 
             _rounds.Remove(from);
-            for (int i = 0; i < round.Places.Length; i++)
+            for (int i = 0; i < round.Positions.Length; i++)
             {
                 if (report.Ends[i].LogStart != Offset.None)
                 {
-                    RemotePosition place = round.Places[i];
-                    _reports[(place.Group, place.Place.Partition)] = new Report(place.Place.Next, report.Ends[i], self.RunningMs);
+                    RemotePosition remote = round.Positions[i];
+                    _reports[(remote.Group, remote.Position.Partition)] = new Report(remote.Position.Next, report.Ends[i], self.RunningMs);
                 }
             }
         }
@@ -82,16 +82,16 @@ internal sealed class RemoteEnds(LocalNode self, PeerRouter peers)
     {
         lock (_lock)
         {
-            return _reports.TryGetValue((group, partition), out Report report) && self.RunningMs - report.AtMs <= KnownMsMax
+            return _reports.TryGetValue((group, partition), out Report report) && self.RunningMs - report.AtMs <= ExpiryMs
                 ? (report.Next, report.End)
                 : null;
         }
     }
 
-    private long ReportedAtMs(RemotePosition place) =>
-        _reports.TryGetValue((place.Group, place.Place.Partition), out Report report) ? report.AtMs : long.MinValue;
+    private long ReportedAtMs(RemotePosition remote) =>
+        _reports.TryGetValue((remote.Group, remote.Position.Partition), out Report report) ? report.AtMs : long.MinValue;
 
     private readonly record struct Report(Offset Next, PartitionEnd End, long AtMs);
 
-    private sealed record Round(long Number, RemotePosition[] Places);
+    private sealed record Round(long Number, RemotePosition[] Positions);
 }

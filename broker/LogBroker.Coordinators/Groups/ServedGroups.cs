@@ -43,9 +43,9 @@ internal sealed class ServedGroups(GroupSettings settings, ClusterView cluster, 
     /// <summary>Removes a placeholder group for which nothing was ever written.</summary>
     public void RemoveIfUnused(CoordinatedGroup group)
     {
-        bool isNothing = group.Pending.Count == 0 && group.Offsets.Count == 0 && group.Streams.Count == 0 && group.Machine.Epoch == 0
+        bool isUnused = group.Pending.Count == 0 && group.Offsets.Count == 0 && group.Streams.Count == 0 && group.Machine.Epoch == 0
             && group.Classic is null or { IsUnused: true };
-        if (isNothing && Find(group.Id) == group)
+        if (isUnused && Find(group.Id) == group)
         {
             Remove(group);
         }

@@ -13,16 +13,16 @@ internal readonly record struct LiveRecord(byte[] Key, byte[] Value, long Timest
 
 /// <summary>
 /// Materializes the live records of a coordinator's partition in the state store. A checkpoint offset is written in the same batch, so a
-/// restart or takeover reads only the log after it. Every replica keeps such a view, so a new leader has little to read. It holds only
+/// restart or takeover reads only the log after it. Every replica keeps this view, so a new leader has little to read. It holds only
 /// committed records and is never rolled back; after a crash it resumes from an earlier offset. Owned by the partition's poll.
 /// Failure policy: a failed write ends the process; unreadable records are reported at takeover.
 /// </summary>
 internal sealed class CoordinatorStore(PartitionReplica replica)
 {
-    private const long TrustMsMax = 12L * 3600 * 1000;
+    private const long StaleAfterMsMax = 12L * 3600 * 1000;
     private const long ClockSlackMs = 60_000;
 
-    private const int MarkBytes = 16;
+    private const int CheckpointBytes = 16;
     private const int TimeBytes = 8;
 
     private readonly StateBatch _batch = new();
@@ -60,7 +60,7 @@ internal sealed class CoordinatorStore(PartitionReplica replica)
     /// <summary>
     /// A view not confirmed current for this long may have missed a tombstone that the cleaner removed, so it is rebuilt.
     /// </summary>
-    private long TrustMs => Math.Min(TrustMsMax, replica.Topic.Config.DeleteRetentionMs / 2);
+    private long StaleAfterMs => Math.Min(StaleAfterMsMax, replica.Topic.Config.DeleteRetentionMs / 2);
 
     /// <summary>
     /// Periodically records that the view is current, and returns true if it did. If the high watermark may be stale (from before a restart
@@ -68,7 +68,7 @@ internal sealed class CoordinatorStore(PartitionReplica replica)
     /// </summary>
     public bool Refresh()
     {
-        if (_upTo is not { } upTo || upTo == Offset.Zero || !IsCaughtUp || AgeMs <= TrustMs / 4)
+        if (_upTo is not { } upTo || upTo == Offset.Zero || !IsCaughtUp || AgeMs <= StaleAfterMs / 4)
         {
             return false;
         }
@@ -89,7 +89,7 @@ internal sealed class CoordinatorStore(PartitionReplica replica)
         && (replica.View.Serves || (replica.View.Leader != replica.Self.Id && replica.Lag.BehindMs == 0));
 
     /// <summary>All live records, those of one entity together.</summary>
-    public IEnumerable<LiveRecord> All() => Under([]);
+    public IEnumerable<LiveRecord> All() => ScanPrefix([]);
 
     /// <summary>The live records of an entity.</summary>
     public IEnumerable<LiveRecord> Of(string id)
@@ -98,10 +98,10 @@ internal sealed class CoordinatorStore(PartitionReplica replica)
         var prefix = new byte[2 + name.Length];
         BinaryPrimitives.WriteInt16BigEndian(prefix, (short)name.Length);
         name.CopyTo(prefix, 2);
-        return Under(prefix);
+        return ScanPrefix(prefix);
     }
 
-    private IEnumerable<LiveRecord> Under(ReadOnlySpan<byte> prefix) => State
+    private IEnumerable<LiveRecord> ScanPrefix(ReadOnlySpan<byte> prefix) => State
         .Scan(StateKey.Of(replica.Id, StateKind.GroupRecord, prefix))
         .Select(pair => new LiveRecord(
             RecordKeyOf(pair.Key.AsSpan(StateKey.Of(replica.Id, StateKind.GroupRecord).Length)),
@@ -117,16 +117,16 @@ internal sealed class CoordinatorStore(PartitionReplica replica)
     {
         if (_upTo is null)
         {
-            byte[]? mark = State.Get(StateKey.Of(replica.Id, StateKind.GroupsUpTo));
-            bool isMark = mark is { Length: MarkBytes };
-            _upTo = new Offset(isMark ? BinaryPrimitives.ReadInt64BigEndian(mark) : 0);
-            _asOfMs = isMark ? BinaryPrimitives.ReadInt64BigEndian(mark.AsSpan(8)) : replica.Self.WallClockMs;
+            byte[]? checkpoint = State.Get(StateKey.Of(replica.Id, StateKind.GroupsUpTo));
+            bool hasCheckpoint = checkpoint is { Length: CheckpointBytes };
+            _upTo = new Offset(hasCheckpoint ? BinaryPrimitives.ReadInt64BigEndian(checkpoint) : 0);
+            _asOfMs = hasCheckpoint ? BinaryPrimitives.ReadInt64BigEndian(checkpoint.AsSpan(8)) : replica.Self.WallClockMs;
         }
 
-        bool isOld = _upTo > Offset.Zero && AgeMs > TrustMs; // regardless of the high watermark, which may not be known yet
+        bool isOld = _upTo > Offset.Zero && AgeMs > StaleAfterMs; // regardless of the high watermark, which may not be known yet
         if (isOld || (isLeading && _upTo > bounds.HighWatermark))
         {
-            Forget();
+            Reset();
         }
     }
 
@@ -163,7 +163,7 @@ internal sealed class CoordinatorStore(PartitionReplica replica)
         return null;
     }
 
-    private void Forget()
+    private void Reset()
     {
         _batch.Clear();
         foreach (KeyValuePair<byte[], byte[]> pair in State.Scan(StateKey.Of(replica.Id, StateKind.GroupRecord)))
@@ -182,10 +182,10 @@ internal sealed class CoordinatorStore(PartitionReplica replica)
             _asOfMs = replica.Self.WallClockMs; // earlier tombstones were applied, or their keys will not be read
         }
 
-        var mark = new byte[MarkBytes];
-        BinaryPrimitives.WriteInt64BigEndian(mark, upTo.Value);
-        BinaryPrimitives.WriteInt64BigEndian(mark.AsSpan(8), _asOfMs);
-        _batch.Put(StateKey.Of(replica.Id, StateKind.GroupsUpTo), mark);
+        var checkpoint = new byte[CheckpointBytes];
+        BinaryPrimitives.WriteInt64BigEndian(checkpoint, upTo.Value);
+        BinaryPrimitives.WriteInt64BigEndian(checkpoint.AsSpan(8), _asOfMs);
+        _batch.Put(StateKey.Of(replica.Id, StateKind.GroupsUpTo), checkpoint);
         replica.Context.WriteState(_batch, sync: false);
         _upTo = upTo;
     }

@@ -9,7 +9,7 @@ namespace LogBroker.Coordinators;
 /// </summary>
 internal sealed class CoordinatorWriter(CoordinatorRuntime runtime, PartitionReplica replica, long waitingBytesMax) : IProduceCallback
 {
-    private const int BatchBytesAim = 1024 * 1024;
+    private const int BatchBytesTarget = 1024 * 1024;
     private const int RetryMs = 100;
 
     private readonly Queue<CoordinatorWrite> _waiting = new();
@@ -32,13 +32,13 @@ internal sealed class CoordinatorWriter(CoordinatorRuntime runtime, PartitionRep
         switch (outcome.Error?.Code)
         {
             case null:
-                Committed(changes);
+                OnCommitted(changes);
                 break;
             case ErrorCode.Busy or ErrorCode.DiskFull when runtime.IsServing:
-                TryAgain(changes);
+                Requeue(changes);
                 break;
             default:
-                Lost(changes, outcome.Error!);
+                OnLeadershipLost(changes, outcome.Error!);
                 break;
         }
 
@@ -80,7 +80,7 @@ internal sealed class CoordinatorWriter(CoordinatorRuntime runtime, PartitionRep
         long nowMs = replica.Self.WallClockMs;
         using var builder = new BatchBuilder(bytesMax);
         while (_waiting.TryPeek(out CoordinatorWrite? change)
-            && (_inFlight.Count == 0 || bytes + change.Bytes <= Math.Min(bytesMax, BatchBytesAim)))
+            && (_inFlight.Count == 0 || bytes + change.Bytes <= Math.Min(bytesMax, BatchBytesTarget)))
         {
             _waiting.Dequeue();
             _inFlight.Add(change);
@@ -97,12 +97,12 @@ internal sealed class CoordinatorWriter(CoordinatorRuntime runtime, PartitionRep
         _ = replica.Produce(command, batch, this, isInternal: true);
     }
 
-    private void Committed(CoordinatorWrite[] changes)
+    private void OnCommitted(CoordinatorWrite[] changes)
     {
-        bool isOurs = runtime.IsServing;
+        bool isServing = runtime.IsServing;
         foreach (CoordinatorWrite change in changes)
         {
-            if (isOurs)
+            if (isServing)
             {
                 Invariant.Require(change.Entity.Pending.Dequeue() == change);
                 change.Apply?.Invoke();
@@ -110,7 +110,7 @@ internal sealed class CoordinatorWriter(CoordinatorRuntime runtime, PartitionRep
 
             change.Complete(null);
             change.Notifications.ForEach(notify => notify());
-            if (isOurs)
+            if (isServing)
             {
                 runtime.Coordinator.OnCommitted(change.Entity);
             }
@@ -120,7 +120,7 @@ internal sealed class CoordinatorWriter(CoordinatorRuntime runtime, PartitionRep
     }
 
     /// <summary>Requeues a rejected batch. None of it was written, and nothing was submitted after it.</summary>
-    private void TryAgain(CoordinatorWrite[] changes)
+    private void Requeue(CoordinatorWrite[] changes)
     {
         CoordinatorWrite[] later = [.. _waiting];
         _waiting.Clear();
@@ -136,7 +136,7 @@ internal sealed class CoordinatorWriter(CoordinatorRuntime runtime, PartitionRep
     }
 
     /// <summary>Handles lost leadership: the state is ahead of what is known to be committed, so it is unloaded.</summary>
-    private void Lost(CoordinatorWrite[] changes, BrokerError error)
+    private void OnLeadershipLost(CoordinatorWrite[] changes, BrokerError error)
     {
         foreach (CoordinatorWrite change in changes)
         {

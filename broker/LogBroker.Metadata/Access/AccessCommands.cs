@@ -46,13 +46,13 @@ internal sealed class AccessCommands(ClusterView cluster, Controller controller,
         if (!features.InUse.Contains(ClusterFeature.Access))
         {
             // The first change rules out a downgrade; a rejected or no-op change must not.
-            Result<AccessChange[]> tried = await controller.Run(cancellation, () => Task.FromResult(Check(plan)));
-            if (!tried.IsOk || tried.Value.Length == 0)
+            Result<AccessChange[]> dryRun = await controller.Run(cancellation, () => Task.FromResult(Check(plan)));
+            if (!dryRun.IsOk || dryRun.Value.Length == 0)
             {
-                return tried;
+                return dryRun;
             }
 
-            BrokerError? tooLarge = cluster.Metadata.CheckSize(RecordOf(tried.Value));
+            BrokerError? tooLarge = cluster.Metadata.CheckSize(RecordOf(dryRun.Value));
             if ((tooLarge ?? await features.Use(ClusterFeature.Access, cancellation)) is { } refusal)
             {
                 return refusal;

@@ -9,44 +9,45 @@ internal static class ByteBalance
     /// <summary>Two nodes are balanced if they differ by at most the average load divided by this.</summary>
     private const int ToleranceDivisor = 10;
 
-    public static void Even(PlanDraft draft)
+    public static void Balance(PlanDraft draft)
     {
-        if (draft.Takers.Count < 2)
+        if (draft.Eligible.Count < 2)
         {
             return;
         }
 
         // Move towards the average first, so that no node receives data only to pass as much on.
-        long average = draft.Takers.Sum(n => n.Weight) / draft.Takers.Count;
+        long average = draft.Eligible.Sum(n => n.Weight) / draft.Eligible.Count;
         long tolerance = average / ToleranceDivisor;
-        Repeat(draft, tolerance, (heavy, light) => Math.Min(heavy.Weight - average, average - light.Weight));
+        ShiftUntilStable(draft, tolerance, (heavy, light) => Math.Min(heavy.Weight - average, average - light.Weight));
 
         // Racks and large partitions can keep nodes from the average.
-        Repeat(draft, tolerance, (heavy, light) => (heavy.Weight - light.Weight + 1) / 2);
+        ShiftUntilStable(draft, tolerance, (heavy, light) => (heavy.Weight - light.Weight + 1) / 2);
     }
 
-    private static void Repeat(PlanDraft draft, long tolerance, Func<DraftNode, DraftNode, long> due)
+    private static void ShiftUntilStable(PlanDraft draft, long tolerance, Func<DraftNode, DraftNode, long> weightToMove)
     {
         for (bool hasMoved = true; hasMoved;)
         {
             hasMoved = false;
-            foreach (DraftNode heavy in draft.Takers.OrderByDescending(n => n.Weight).ToArray())
+            foreach (DraftNode heavy in draft.Eligible.OrderByDescending(n => n.Weight).ToArray())
             {
-                foreach (DraftNode light in draft.Takers.OrderBy(n => n.Weight).ToArray())
+                foreach (DraftNode light in draft.Eligible.OrderBy(n => n.Weight).ToArray())
                 {
-                    hasMoved |= heavy.Weight - light.Weight > tolerance && due(heavy, light) > 0 && Shift(draft, heavy, light, due);
+                    hasMoved |= heavy.Weight - light.Weight > tolerance && weightToMove(heavy, light) > 0
+                        && Shift(draft, heavy, light, weightToMove);
                 }
             }
         }
     }
 
-    private static bool Shift(PlanDraft draft, DraftNode heavy, DraftNode light, Func<DraftNode, DraftNode, long> due)
+    private static bool Shift(PlanDraft draft, DraftNode heavy, DraftNode light, Func<DraftNode, DraftNode, long> weightToMove)
     {
         bool hasMoved = false;
         foreach (DraftPartition partition in heavy.Movable.ToArray())
         {
             // A replica nearly as large as the difference would only reverse it, and move back when sizes change a little.
-            bool helps = partition.Weight * 4 <= (heavy.Weight - light.Weight) * 3 && partition.Weight < 2 * due(heavy, light);
+            bool helps = partition.Weight * 4 <= (heavy.Weight - light.Weight) * 3 && partition.Weight < 2 * weightToMove(heavy, light);
             hasMoved |= helps
                 && !partition.Nodes.Contains(light)
                 && partition.RackMatesOf(light, leaving: heavy) <= partition.RackMatesOf(heavy)

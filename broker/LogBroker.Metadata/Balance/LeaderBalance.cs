@@ -4,7 +4,7 @@ namespace LogBroker.Metadata;
 internal static class LeaderBalance
 {
     /// <summary>Moves leadership off nodes that may not lead, or that lead at least two more partitions than another replica.</summary>
-    public static void Even(PlanDraft draft, IEnumerable<DraftPartition> partitions)
+    public static void Balance(PlanDraft draft, IEnumerable<DraftPartition> partitions)
     {
         // Partitions that move anyway come first, because they add no step to the plan.
         DraftPartition[] inOrder = [.. partitions.OrderBy(p => p.IsChanged ? 0 : 1)];
@@ -16,7 +16,7 @@ internal static class LeaderBalance
                 DraftNode leader = partition.Nodes[0];
                 hasChanged |= partition.Nodes.Where(n => n.MayLead).MinBy(n => n.Leaders) is { } least
                     && (!leader.MayLead || leader.Leaders - least.Leaders > 1)
-                    && draft.Prefer(partition, least);
+                    && draft.PreferLeader(partition, least);
             }
         }
     }

@@ -12,29 +12,29 @@ internal static class MovePlanner
     /// <param name="layout">Where the partitions are.</param>
     /// <param name="mayMove">Which partitions may change; the others only count as load.</param>
     /// <param name="replicas">Their target replication factor, limited by the available nodes; 0 keeps the current one.</param>
-    public static IReadOnlyList<WantedNodes> Even(ClusterLayout layout, Func<TopicPartition, bool> mayMove, int replicas) =>
-        Even(new PlanDraft(layout, mayMove), replicas);
+    public static IReadOnlyList<WantedNodes> Balance(ClusterLayout layout, Func<TopicPartition, bool> mayMove, int replicas) =>
+        Balance(new PlanDraft(layout, mayMove), replicas);
 
-    /// <summary>The first step of <see cref="Even(ClusterLayout, Func{TopicPartition, bool}, int)"/>, or null if balanced.</summary>
+    /// <summary>The first step of <see cref="Balance(ClusterLayout, Func{TopicPartition, bool}, int)"/>, or null if balanced.</summary>
     public static WantedNodes? NextStep(ClusterLayout layout, Func<TopicPartition, bool> mayMove) =>
-        Even(new PlanDraft(layout, mayMove, stepsMax: 1), replicas: 0) is [var step] ? step : null;
+        Balance(new PlanDraft(layout, mayMove, stepsMax: 1), replicas: 0) is [var step] ? step : null;
 
     /// <summary>
     /// Spreads the replicas of a node over the others, and moves nothing else. A partition that no other node can take loses the replica;
     /// the caller decides whether that is allowed.
     /// </summary>
-    public static IReadOnlyList<WantedNodes> Without(ClusterLayout layout, NodeId node)
+    public static IReadOnlyList<WantedNodes> Evacuate(ClusterLayout layout, NodeId node)
     {
         var draft = new PlanDraft(layout, _ => true);
         DraftPartition[] held = [.. draft.Movable.Where(p => p.Nodes.Exists(n => n.Id == node)).Order(DraftPartition.HeaviestFirst)];
         foreach (DraftPartition partition in held)
         {
             DraftNode leaving = partition.Nodes.First(n => n.Id == node);
-            _ = BestPlace(draft, partition, leaving) is { } to ? draft.Move(partition, leaving, to) : draft.Remove(partition, leaving);
+            _ = BestNode(draft, partition, leaving) is { } to ? draft.Move(partition, leaving, to) : draft.Remove(partition, leaving);
         }
 
-        LeaderBalance.Even(draft, held.Where(p => p.Nodes.Count > 0));
-        return draft.Wanted;
+        LeaderBalance.Balance(draft, held.Where(p => p.Nodes.Count > 0));
+        return draft.Targets;
     }
 
     /// <summary>The moves implied by these target assignments, and the load of each node before and after them.</summary>
@@ -56,7 +56,7 @@ internal static class MovePlanner
             ]);
     }
 
-    private static IReadOnlyList<WantedNodes> Even(PlanDraft draft, int replicas)
+    private static IReadOnlyList<WantedNodes> Balance(PlanDraft draft, int replicas)
     {
         foreach (DraftPartition partition in draft.Movable.Order(DraftPartition.HeaviestFirst))
         {
@@ -68,21 +68,21 @@ internal static class MovePlanner
             SpreadOverRacks(draft, partition);
         }
 
-        ByteBalance.Even(draft);
-        LeaderBalance.Even(draft, draft.Movable);
-        return draft.Wanted;
+        ByteBalance.Balance(draft);
+        LeaderBalance.Balance(draft, draft.Movable);
+        return draft.Targets;
     }
 
     private static void Resize(PlanDraft draft, DraftPartition partition, int replicas)
     {
-        while (partition.Nodes.Count < replicas && BestPlace(draft, partition, leaving: null) is { } to)
+        while (partition.Nodes.Count < replicas && BestNode(draft, partition, leaving: null) is { } to)
         {
             draft.Add(partition, to);
         }
 
         while (partition.Nodes.Count > replicas)
         {
-            draft.Remove(partition, partition.Nodes.MaxBy(n => (!n.TakesReplicas, partition.RackMatesOf(n), n.Weight))!);
+            draft.Remove(partition, partition.Nodes.MaxBy(n => (!n.AcceptsReplicas, partition.RackMatesOf(n), n.Weight))!);
         }
     }
 
@@ -92,15 +92,15 @@ internal static class MovePlanner
         {
             DraftNode crowded = partition.Nodes.MaxBy(n => (partition.RackMatesOf(n), n.Weight))!;
             hasMoved = partition.RackMatesOf(crowded) > 0
-                && BestPlace(draft, partition, crowded) is { } to
+                && BestNode(draft, partition, crowded) is { } to
                 && partition.RackMatesOf(to, leaving: crowded) < partition.RackMatesOf(crowded)
                 && draft.Move(partition, crowded, to);
         }
     }
 
     /// <summary>The lightest node without a replica, in a rack with the fewest; null when there is none.</summary>
-    private static DraftNode? BestPlace(PlanDraft draft, DraftPartition partition, DraftNode? leaving) =>
-        draft.Takers.Where(n => !partition.Nodes.Contains(n)).MinBy(n => (partition.RackMatesOf(n, leaving), n.Weight));
+    private static DraftNode? BestNode(PlanDraft draft, DraftPartition partition, DraftNode? leaving) =>
+        draft.Eligible.Where(n => !partition.Nodes.Contains(n)).MinBy(n => (partition.RackMatesOf(n, leaving), n.Weight));
 
     private static Dictionary<NodeId, NodeLoad> Loads(ClusterLayout layout, Func<LayoutPartition, IReadOnlyList<NodeId>> nodesOf)
     {

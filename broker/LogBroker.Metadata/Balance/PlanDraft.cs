@@ -17,7 +17,7 @@ internal sealed class PlanDraft
     {
         _stepsLeft = stepsMax;
         Dictionary<NodeId, DraftNode> nodes = layout.Nodes.ToDictionary(n => n.Node, n => new DraftNode(n));
-        Takers = [.. nodes.Values.Where(n => n.TakesReplicas).OrderBy(n => n.Id.Value)];
+        Eligible = [.. nodes.Values.Where(n => n.AcceptsReplicas).OrderBy(n => n.Id.Value)];
         long baseWeight = 1 + (layout.Partitions.Sum(p => p.Bytes) / Math.Max(1, layout.Partitions.Count) / BaseWeightDivisor);
         var movable = new List<DraftPartition>();
 
@@ -31,7 +31,7 @@ internal sealed class PlanDraft
                 partition.Nodes.Add(node);
             }
 
-            partition.CountOnNodes(1);
+            partition.ApplyLoadToNodes(1);
             if (partition.MayMove)
             {
                 movable.Add(partition);
@@ -42,13 +42,13 @@ internal sealed class PlanDraft
     }
 
     /// <summary>The nodes that may get replicas, in order of id.</summary>
-    public IReadOnlyList<DraftNode> Takers { get; }
+    public IReadOnlyList<DraftNode> Eligible { get; }
 
     /// <summary>The partitions that the plan may change.</summary>
     public IReadOnlyList<DraftPartition> Movable { get; }
 
     /// <summary>The changed partitions, in order of topic and number.</summary>
-    public IReadOnlyList<WantedNodes> Wanted =>
+    public IReadOnlyList<WantedNodes> Targets =>
     [
         .. Movable.Where(p => p.IsChanged)
             .Select(p => new WantedNodes(p.Name, [.. p.Nodes.Select(n => n.Id)]))
@@ -63,7 +63,7 @@ internal sealed class PlanDraft
     public bool Move(DraftPartition partition, DraftNode from, DraftNode to) => Change(partition, nodes => nodes[nodes.IndexOf(from)] = to);
 
     /// <summary>Makes one of its nodes the preferred leader of a partition.</summary>
-    public bool Prefer(DraftPartition partition, DraftNode leader) => Change(partition, nodes =>
+    public bool PreferLeader(DraftPartition partition, DraftNode leader) => Change(partition, nodes =>
     {
         nodes.Remove(leader);
         nodes.Insert(0, leader);
@@ -78,9 +78,9 @@ internal sealed class PlanDraft
         }
 
         _stepsLeft--;
-        partition.CountOnNodes(-1);
+        partition.ApplyLoadToNodes(-1);
         change(partition.Nodes);
-        partition.CountOnNodes(1);
+        partition.ApplyLoadToNodes(1);
         return true;
     }
 }
@@ -92,9 +92,9 @@ internal sealed class DraftNode(LayoutNode node)
 
     public string Rack => node.Rack;
 
-    public bool TakesReplicas => node.TakesReplicas;
+    public bool AcceptsReplicas => node.AcceptsReplicas;
 
-    public bool MayLead => node.MayLead && node.TakesReplicas;
+    public bool MayLead => node.MayLead && node.AcceptsReplicas;
 
     /// <summary>The total weight of its replicas.</summary>
     public long Weight { get; set; }
@@ -107,15 +107,15 @@ internal sealed class DraftNode(LayoutNode node)
 }
 
 /// <summary>A partition of a <see cref="PlanDraft"/>.</summary>
-/// <param name="was">Its state before the plan.</param>
+/// <param name="original">Its state before the plan.</param>
 /// <param name="weight">The weight of one replica.</param>
 /// <param name="rank">Its place among those that may move; -1 when it may not.</param>
-internal sealed class DraftPartition(LayoutPartition was, long weight, int rank)
+internal sealed class DraftPartition(LayoutPartition original, long weight, int rank)
 {
     public static Comparer<DraftPartition> HeaviestFirst { get; } =
         Comparer<DraftPartition>.Create((a, b) => a.Weight != b.Weight ? b.Weight.CompareTo(a.Weight) : a.Rank.CompareTo(b.Rank));
 
-    public TopicPartition Name => was.Name;
+    public TopicPartition Name => original.Name;
 
     public long Weight => weight;
 
@@ -124,7 +124,7 @@ internal sealed class DraftPartition(LayoutPartition was, long weight, int rank)
     /// <summary>Its nodes, the preferred leader first.</summary>
     public List<DraftNode> Nodes { get; } = [];
 
-    public bool IsChanged => !Nodes.Select(n => n.Id).SequenceEqual(was.Nodes);
+    public bool IsChanged => !Nodes.Select(n => n.Id).SequenceEqual(original.Nodes);
 
     private int Rank => rank;
 
@@ -133,7 +133,7 @@ internal sealed class DraftPartition(LayoutPartition was, long weight, int rank)
         node.Rack.Length == 0 ? 0 : Nodes.Count(n => n != node && n != leaving && n.Rack == node.Rack);
 
     /// <summary>Adds its load to its nodes (1), or takes it from them (-1).</summary>
-    public void CountOnNodes(int sign)
+    public void ApplyLoadToNodes(int sign)
     {
         foreach (DraftNode node in Nodes)
         {

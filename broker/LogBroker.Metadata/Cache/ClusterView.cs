@@ -16,7 +16,7 @@ internal sealed class ClusterView
     private volatile bool _wasCaughtUp;
     private NodeRecord[] _nodes = [];
     private volatile MemberList _members = MemberList.Of([]);
-    private volatile string? _obstacle;
+    private volatile string? _notServingReason;
     private long _moveBytesPerSecond;
     private long _hostedUpTo;
     private FrozenSet<NodeId> _draining = FrozenSet<NodeId>.Empty;
@@ -70,10 +70,10 @@ internal sealed class ClusterView
     }
 
     /// <summary>The reason the node cannot serve as a member (yet, or any more), or null. Set by the tick thread.</summary>
-    public string? Obstacle
+    public string? NotServingReason
     {
-        get => _obstacle;
-        set => _obstacle = value;
+        get => _notServingReason;
+        set => _notServingReason = value;
     }
 
     /// <summary>This node's health. Set by the tick thread.</summary>
@@ -93,7 +93,7 @@ internal sealed class ClusterView
     {
         get
         {
-            if (_obstacle is { } why)
+            if (_notServingReason is { } why)
             {
                 return new BrokerError(ErrorCode.NotLeader, why);
             }
@@ -146,7 +146,7 @@ internal sealed class ClusterView
     }
 
     /// <summary>Marks these topics as about to be hosted, so that early requests get a retriable error.</summary>
-    public void Announce(TopicCatalog catalog) => Volatile.Write(ref _toHost, catalog);
+    public void MarkAboutToHost(TopicCatalog catalog) => Volatile.Write(ref _toHost, catalog);
 
     /// <summary>Publishes the nodes from the current metadata state.</summary>
     public void PublishNodes()

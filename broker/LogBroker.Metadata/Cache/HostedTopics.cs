@@ -12,32 +12,32 @@ namespace LogBroker.Metadata;
 internal sealed record HostedPartition(int Index, PartitionReplica? Replica, LogDamage? Damage, string Detail)
 {
     /// <summary>Its location if this node holds no replica of it; otherwise null.</summary>
-    public RemotePartition? Elsewhere { get; init; }
+    public RemotePartition? RemoteState { get; init; }
 
     /// <summary>True if this node should have a replica but could not open it; opening is retried.</summary>
-    public bool IsMissing => Replica is null && Damage is null && Elsewhere is null;
+    public bool IsMissing => Replica is null && Damage is null && RemoteState is null;
 
     /// <summary>A partition that this node holds no replica of.</summary>
     public static HostedPartition Remote(PartitionId id, PeerRouter peers, Func<NodeId, string?> clientAddressOf) =>
-        new(id.Index, null, null, "") { Elsewhere = new RemotePartition(id, peers, clientAddressOf) };
+        new(id.Index, null, null, "") { RemoteState = new RemotePartition(id, peers, clientAddressOf) };
 
     public PartitionState State => Damage is not null || Replica?.Log.Damage is not null
         ? PartitionState.Quarantined
-        : Replica is { HasLeader: true } || Elsewhere?.View.Leader is { Value: > 0 } ? PartitionState.Online : PartitionState.Leaderless;
+        : Replica is { HasLeader: true } || RemoteState?.View.Leader is { Value: > 0 } ? PartitionState.Online : PartitionState.Leaderless;
 
     /// <summary>The error for requests to this partition, or null if it has a local replica.</summary>
     public BrokerError? Refusal(TopicPartition name) => Replica is not null
         ? null
-        : Elsewhere is not null ? Elsewhere.NotLeader(name)
+        : RemoteState is not null ? RemoteState.NotLeader(name)
         : Damage is not null
             ? PartitionErrors.Quarantined(name, Damage)
             : PartitionErrors.NotLeader(name, ReplicaView.Starting with { Detail = Detail });
 
     public PartitionDescription Describe()
     {
-        if (Elsewhere is not null)
+        if (RemoteState is not null)
         {
-            ReplicaView known = Elsewhere.View;
+            ReplicaView known = RemoteState.View;
             return new PartitionDescription(Index, known.Leader, known.Epoch, Offset.Zero, Offset.Zero, 0, State, known.Detail);
         }
 

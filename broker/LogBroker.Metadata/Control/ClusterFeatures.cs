@@ -9,14 +9,14 @@ namespace LogBroker.Metadata;
 /// </summary>
 internal sealed class ClusterFeatures(LocalNode self, PeerRouter peers, ClusterView cluster, Controller controller, TickWatches watches)
 {
-    private const int AskControllerMax = 5;
-    private const int AskControllerWaitMs = 1_000;
+    private const int RequestAttemptsMax = 5;
+    private const int RequestTimeoutMs = 1_000;
 
     /// <summary>Ticks without a heartbeat after which a node counts as dead: five seconds.</summary>
     private const int DeadTicks = 100;
 
-    private readonly HashSet<ClusterFeature> _demanded = [];
-    private ReadByAll? _readByAll;
+    private readonly HashSet<ClusterFeature> _required = [];
+    private SupportedByAll? _supportedByAll;
 
     /// <summary>The features whose data may have been written.</summary>
     public IReadOnlySet<ClusterFeature> InUse => cluster.FeaturesInUse;
@@ -30,11 +30,11 @@ internal sealed class ClusterFeatures(LocalNode self, PeerRouter peers, ClusterV
         }
 
         NodeRecord[] registered = cluster.Nodes;
-        ReadByAll? known = Volatile.Read(ref _readByAll);
+        SupportedByAll? known = Volatile.Read(ref _supportedByAll);
         if (known?.Registered != registered)
         {
-            known = new ReadByAll(registered, [.. ClusterFeatureName.All.Where(f => Lacking(f, registered) is null)]);
-            Volatile.Write(ref _readByAll, known);
+            known = new SupportedByAll(registered, [.. ClusterFeatureName.All.Where(f => CheckSupport(f, registered) is null)]);
+            Volatile.Write(ref _supportedByAll, known);
         }
 
         return Array.IndexOf(known.Features, feature) >= 0;
@@ -45,14 +45,14 @@ internal sealed class ClusterFeatures(LocalNode self, PeerRouter peers, ClusterV
     /// that names the blocking node. Completes synchronously after the first use.
     /// </summary>
     public ValueTask<BrokerError?> Use(ClusterFeature feature, CancellationToken cancellation) =>
-        cluster.FeaturesInUse.Contains(feature) ? default : new ValueTask<BrokerError?>(Begin(feature, cancellation));
+        cluster.FeaturesInUse.Contains(feature) ? default : new ValueTask<BrokerError?>(RequestFirstUse(feature, cancellation));
 
     /// <summary>Marks a feature as in use if every node supports it. Fails on any node but the controller.</summary>
     public async Task<BrokerError?> Commit(ClusterFeature feature, CancellationToken cancellation) =>
-        (await controller.Run<bool>(cancellation, async () => await CommitInTurn(feature) is { } error ? error : true)).Error;
+        (await controller.Run<bool>(cancellation, async () => await CommitUnderLock(feature) is { } error ? error : true)).Error;
 
     /// <summary>As <see cref="Commit"/>, within <see cref="Controller.Run{T}"/>.</summary>
-    public async Task<BrokerError?> CommitInTurn(ClusterFeature feature)
+    public async Task<BrokerError?> CommitUnderLock(ClusterFeature feature)
     {
         if (cluster.Metadata.State.FeaturesInUse.Contains(feature))
         {
@@ -72,25 +72,25 @@ internal sealed class ClusterFeatures(LocalNode self, PeerRouter peers, ClusterV
 
     /// <summary>Null if a feature is in use or can be enabled now, else an error that names the blocking node.</summary>
     public BrokerError? Refusal(ClusterFeature feature) => cluster.FeaturesInUse.Contains(feature) ? null
-        : feature == ClusterFeature.Membership ? LackingMembership()
-        : Lacking(feature, cluster.Nodes);
+        : feature == ClusterFeature.Membership ? CheckMembershipSupport()
+        : CheckSupport(feature, cluster.Nodes);
 
     /// <summary>Makes the transport reject peers that lack a feature in use. Runs on the tick thread.</summary>
     public void Tick()
     {
         foreach (ClusterFeature feature in cluster.FeaturesInUse)
         {
-            if (_demanded.Add(feature))
+            if (_required.Add(feature))
             {
                 peers.Require(feature);
             }
         }
     }
 
-    private async Task<BrokerError?> Begin(ClusterFeature feature, CancellationToken cancellation)
+    private async Task<BrokerError?> RequestFirstUse(ClusterFeature feature, CancellationToken cancellation)
     {
         BrokerError? refusal = null;
-        for (int attempt = 0; attempt < AskControllerMax && !cluster.FeaturesInUse.Contains(feature); attempt++)
+        for (int attempt = 0; attempt < RequestAttemptsMax && !cluster.FeaturesInUse.Contains(feature); attempt++)
         {
             refusal = Refusal(feature);
             if (refusal is { Code: not ErrorCode.Busy })
@@ -112,7 +112,7 @@ internal sealed class ClusterFeatures(LocalNode self, PeerRouter peers, ClusterV
                 peers.Send(leader, new FeatureRequest(feature));
             }
 
-            await watches.Until(() => cluster.FeaturesInUse.Contains(feature), AskControllerWaitMs).WaitAsync(cancellation);
+            await watches.Until(() => cluster.FeaturesInUse.Contains(feature), RequestTimeoutMs).WaitAsync(cancellation);
         }
 
         return cluster.FeaturesInUse.Contains(feature) ? null : refusal ?? new BrokerError(
@@ -120,7 +120,7 @@ internal sealed class ClusterFeatures(LocalNode self, PeerRouter peers, ClusterV
     }
 
     /// <summary>Null if every member supports a feature, else an error that names one that does not; Busy while unknown.</summary>
-    private BrokerError? Lacking(ClusterFeature feature, NodeRecord[] registered)
+    private BrokerError? CheckSupport(ClusterFeature feature, NodeRecord[] registered)
     {
         if (self.IsAlone)
         {
@@ -157,7 +157,7 @@ internal sealed class ClusterFeatures(LocalNode self, PeerRouter peers, ClusterV
     /// Only live nodes count, because a dead machine must be replaceable whatever version it ran (R44). A node that just became
     /// unreachable may be restarting, so this waits for it rather than lock it out by accident.
     /// </summary>
-    private BrokerError? LackingMembership()
+    private BrokerError? CheckMembershipSupport()
     {
         if (self.Settings.Cluster is not { } settings)
         {
@@ -175,12 +175,12 @@ internal sealed class ClusterFeatures(LocalNode self, PeerRouter peers, ClusterV
                 continue;
             }
 
-            long silentMs = peers.Liveness!.SilentMs(node);
-            if (silentMs == 0 && record is not null)
+            long unreachableMs = peers.Liveness!.UnreachableMs(node);
+            if (unreachableMs == 0 && record is not null)
             {
                 old.Add($"node {node} runs version {record.Version}");
             }
-            else if ((silentMs < 0 ? self.RunningMs : silentMs) < (long)DeadTicks * settings.TickMs)
+            else if ((unreachableMs < 0 ? self.RunningMs : unreachableMs) < (long)DeadTicks * settings.TickMs)
             {
                 unknown = NotReported(node);
             }
@@ -206,5 +206,5 @@ internal sealed class ClusterFeatures(LocalNode self, PeerRouter peers, ClusterV
     };
 
     /// <summary>Caches the features that all nodes support, for one snapshot of the registrations.</summary>
-    private sealed record ReadByAll(NodeRecord[] Registered, ClusterFeature[] Features);
+    private sealed record SupportedByAll(NodeRecord[] Registered, ClusterFeature[] Features);
 }

@@ -10,10 +10,10 @@ internal sealed class Controller(LocalNode self, ChangeLock changes, ClusterView
 {
     /// <summary>Runs a change under the lock. The change reads the metadata and commits the resulting records.</summary>
     public Task<Result<T>> Run<T>(CancellationToken cancellation, Func<Task<Result<T>>> change) =>
-        changes.Run(cancellation, async () => Refusal() is { } elsewhere ? elsewhere : await change());
+        changes.Run(cancellation, async () => Refusal() is { } redirect ? redirect : await change());
 
     /// <summary>Like <see cref="Run{T}"/>, but first brings <see cref="ClusterView"/> up to date with all applied records.</summary>
-    public Task<Result<T>> RunOnView<T>(CancellationToken cancellation, Func<Task<Result<T>>> change) => Run(cancellation, async () =>
+    public Task<Result<T>> RunReconciled<T>(CancellationToken cancellation, Func<Task<Result<T>>> change) => Run(cancellation, async () =>
     {
         if (cluster.HostedUpTo < cluster.Metadata.Applied)
         {

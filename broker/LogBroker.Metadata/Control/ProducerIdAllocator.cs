@@ -11,7 +11,7 @@ internal sealed class ProducerIdAllocator(ClusterView cluster, Controller contro
     private const int BlockIds = 1000;
 
     /// <summary>The log that the block came from; a reopened log needs a new block.</summary>
-    private MetadataLog? _from;
+    private MetadataLog? _blockSource;
 
     private long _next;
     private long _end;
@@ -20,17 +20,17 @@ internal sealed class ProducerIdAllocator(ClusterView cluster, Controller contro
     public async ValueTask<Result<ProducerIdentity>> Init(ProducerIdentity? current, CancellationToken cancellation) =>
         await controller.Run<ProducerIdentity>(cancellation, async () =>
         {
-            if (_from != cluster.Metadata)
+            if (_blockSource != cluster.Metadata)
             {
-                (_from, _next, _end) = (cluster.Metadata, 0, 0);
+                (_blockSource, _next, _end) = (cluster.Metadata, 0, 0);
             }
 
             if (current is { } known)
             {
-                if (known.Epoch < 0 || !WasTaken(known.Id))
+                if (known.Epoch < 0 || !WasAllocated(known.Id))
                 {
                     return new BrokerError(
-                        ErrorCode.UnknownProducer, $"producer id {known.Id} with epoch {known.Epoch} was never handed out");
+                        ErrorCode.UnknownProducer, $"producer id {known.Id} with epoch {known.Epoch} was never allocated");
                 }
 
                 if (known.Epoch < short.MaxValue)
@@ -48,7 +48,7 @@ internal sealed class ProducerIdAllocator(ClusterView cluster, Controller contro
         if (_next == _end)
         {
             ProducerId first = cluster.Metadata.State.NextProducerId;
-            if (await controller.Commit(new MetadataRecord.ProducerIdsTaken(first, BlockIds)) is { } error)
+            if (await controller.Commit(new MetadataRecord.ProducerIdBlock(first, BlockIds)) is { } error)
             {
                 return error;
             }
@@ -61,10 +61,10 @@ internal sealed class ProducerIdAllocator(ClusterView cluster, Controller contro
     }
 
     /// <summary>True if this id was allocated, before or after the last restart.</summary>
-    private bool WasTaken(ProducerId id)
+    private bool WasAllocated(ProducerId id)
     {
-        bool isYetToCome = id.Value >= _next && id.Value < _end;
-        return id.Value > 0 && id.Value < cluster.Metadata.State.NextProducerId.Value && !isYetToCome;
+        bool isUnusedInBlock = id.Value >= _next && id.Value < _end;
+        return id.Value > 0 && id.Value < cluster.Metadata.State.NextProducerId.Value && !isUnusedInBlock;
     }
 }
 

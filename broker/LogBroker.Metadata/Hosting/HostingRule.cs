@@ -10,11 +10,11 @@ internal static class HostingRule
     /// then does a leader add it to a voter set (R38). None for a node that is in the current assignment and in every later target, because
     /// it never leaves the voter set; and none for the metadata log, which is never deleted.
     /// </summary>
-    public static long WantedFor(PartitionInfo partition, NodeId node)
+    public static long RequiredMoveId(PartitionInfo partition, NodeId node)
     {
-        IReadOnlyList<ReplicaAssignment> open = partition.Assignments.Pending;
-        bool staysVoter = partition.Nodes.Contains(node) && open.All(w => w.Nodes.Contains(node));
-        ReplicaAssignment? newest = staysVoter || partition.IsMetadata ? null : open.LastOrDefault(w => w.Nodes.Contains(node));
+        IReadOnlyList<ReplicaAssignment> pending = partition.Assignments.Pending;
+        bool staysVoter = partition.Nodes.Contains(node) && pending.All(w => w.Nodes.Contains(node));
+        ReplicaAssignment? newest = staysVoter || partition.IsMetadata ? null : pending.LastOrDefault(w => w.Nodes.Contains(node));
         return newest?.Change ?? VoterLists.NoChange;
     }
 
@@ -22,12 +22,12 @@ internal static class HostingRule
     /// <param name="partition">The partition, as far as this node has read the metadata.</param>
     /// <param name="node">This node.</param>
     /// <param name="madeFor">The reassignment id in the replica's identity.</param>
-    /// <param name="lists">
+    /// <param name="voterSets">
     /// The voter sets in the replica's last epoch marker, or null. After the loss of a disk or state store, only they show that a later
     /// reassignment added it back.
     /// </param>
-    public static bool Deletes(PartitionInfo partition, NodeId node, long madeFor, VoterLists? lists) => !partition.IsMetadata
+    public static bool MustDelete(PartitionInfo partition, NodeId node, long madeFor, VoterLists? voterSets) => !partition.IsMetadata
         && partition.Change > madeFor
-        && !partition.Names(node)
-        && !(lists is not null && lists.Change > partition.Change && lists.Contains(node));
+        && !partition.Includes(node)
+        && !(voterSets is not null && voterSets.Change > partition.Change && voterSets.Contains(node));
 }

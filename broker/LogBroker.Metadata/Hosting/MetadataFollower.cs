@@ -14,7 +14,7 @@ internal sealed class MetadataFollower(
     private int _applyDue;
 
     /// <summary>Opens the metadata log and the partitions it lists. A single-node cluster waits until all are serving.</summary>
-    public async Task<BrokerError?> Begin(IProgress<RecoveryProgress>? progress, CancellationToken cancellation)
+    public async Task<BrokerError?> Start(IProgress<RecoveryProgress>? progress, CancellationToken cancellation)
     {
         TopicInfo topic = MetadataPartition.TopicWith(
             self.Settings.MetadataSegmentBytes, self.IsAlone ? [new FormedVoter(self.Id, self.Directory)] : directory.Meta.FormedWith);
@@ -27,7 +27,7 @@ internal sealed class MetadataFollower(
         }
 
         var metadata = new MetadataLog(replica, threads, self.Settings);
-        await opener.Lead([replica]);
+        await opener.StartElections([replica]);
         if (self.IsAlone && !replica.View.Serves)
         {
             return new BrokerError(
@@ -43,7 +43,7 @@ internal sealed class MetadataFollower(
         cluster.Metadata = metadata;
         cluster.Hosted = new HostedTopics([new HostedTopic(topic, [partition])]);
         hosting.RemoveLeftovers();
-        await hosting.Begin(progress, cancellation);
+        await hosting.Start(progress, cancellation);
         if (!self.IsAlone)
         {
             Follow(replica);

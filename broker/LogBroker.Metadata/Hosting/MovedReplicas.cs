@@ -13,41 +13,41 @@ internal sealed class MovedReplicas(
     List<IReplicaPlugin> plugins)
 {
     private readonly ReplicaIdentities _identities = new(self, logs, directory);
-    private HashSet<PartitionId> _left = [];
-    private volatile bool _hasWorkLeft;
+    private HashSet<PartitionId> _postponed = [];
+    private volatile bool _hasPostponed;
 
     /// <summary>True while work is postponed because the disk is full or busy. Thread-safe.</summary>
-    public bool HasWorkLeft => _hasWorkLeft;
+    public bool HasPostponed => _hasPostponed;
 
     /// <summary>Returns and clears the partitions with postponed work; the caller retries them.</summary>
-    public HashSet<PartitionId> TakeWorkLeft()
+    public HashSet<PartitionId> TakePostponed()
     {
-        HashSet<PartitionId> left = _left;
-        (_left, _hasWorkLeft) = ([], false);
-        return left;
+        HashSet<PartitionId> postponed = _postponed;
+        (_postponed, _hasPostponed) = ([], false);
+        return postponed;
     }
 
     public void Postpone(IEnumerable<PartitionInfo> partitions) =>
-        _left.UnionWith(partitions.Where(p => p.Topic.Assignments.ContainsKey(p.Index)).Select(p => p.Id));
+        _postponed.UnionWith(partitions.Where(p => p.Topic.Assignments.ContainsKey(p.Index)).Select(p => p.Id));
 
     /// <summary>Applies the target and current assignments of these hosted partitions.</summary>
-    public async Task Follow(IEnumerable<PartitionInfo> partitions)
+    public async Task ApplyAssignments(IEnumerable<PartitionInfo> partitions)
     {
         var kept = new List<Task>();
         var gone = new List<PartitionInfo>();
         foreach (PartitionInfo partition in partitions)
         {
-            if (partition.Topic.Assignments.ContainsKey(partition.Index) && cluster.Hosted.Find(partition) is { Elsewhere: null } hosted)
+            if (partition.Topic.Assignments.ContainsKey(partition.Index) && cluster.Hosted.Find(partition) is { RemoteState: null } hosted)
             {
                 long madeFor = _identities.Of(partition).MadeFor;
-                long wantedFor = HostingRule.WantedFor(partition, self.Id);
-                if (HostingRule.Deletes(partition, self.Id, madeFor, hosted.Replica?.Lists))
+                long requiredMoveId = HostingRule.RequiredMoveId(partition, self.Id);
+                if (HostingRule.MustDelete(partition, self.Id, madeFor, hosted.Replica?.VoterConfig))
                 {
                     gone.Add(partition);
                 }
-                else if (wantedFor > madeFor && hosted.Replica is { } replica && Try(partition, _identities.RaiseFormat))
+                else if (requiredMoveId > madeFor && hosted.Replica is { } replica && TryOrPostpone(partition, _identities.RaiseFormat))
                 {
-                    kept.Add(replica.KeepFor(wantedFor));
+                    kept.Add(replica.KeepFor(requiredMoveId));
                 }
             }
         }
@@ -67,11 +67,12 @@ internal sealed class MovedReplicas(
             [.. gone.GroupBy(p => p.Topic.Name, StringComparer.Ordinal).Select(t => Without(hosted.Find(t.Key)!, t))]);
         Array.ForEach(open, peers.Remove);
         await threads.UntilAll([.. open.Select(r => r.Retire("the partition has moved to other nodes"))]);
-        _identities.GiveUp(gone);
+        _identities.RevokeVotes(gone);
         foreach (PartitionInfo partition in gone)
         {
             plugins.ForEach(plugin => plugin.OnDeleted(partition.Id));
-            if (Try(partition, () => directory.DeletePartition(partition.Topic.Name, partition.Topic.Id, partition.Index, logs.State)))
+            if (TryOrPostpone(
+                partition, () => directory.DeletePartition(partition.Topic.Name, partition.Topic.Id, partition.Index, logs.State)))
             {
                 MoveLog.ReplicaDeleted(self.Log, partition.Name.ToString(), string.Join(", ", partition.Nodes));
             }
@@ -90,7 +91,7 @@ internal sealed class MovedReplicas(
     }
 
     /// <summary>Returns false and postpones the partition if the disk is full or busy.</summary>
-    private bool Try(PartitionInfo partition, Action write)
+    private bool TryOrPostpone(PartitionInfo partition, Action write)
     {
         try
         {
@@ -99,9 +100,9 @@ internal sealed class MovedReplicas(
         }
         catch (DiskException e) when (e is DiskFullException or DiskBusyException)
         {
-            MoveLog.NotFollowed(self.Log, partition.Name.ToString(), e.Message);
-            _left.Add(partition.Id);
-            _hasWorkLeft = true;
+            MoveLog.NotApplied(self.Log, partition.Name.ToString(), e.Message);
+            _postponed.Add(partition.Id);
+            _hasPostponed = true;
             return false;
         }
         catch (DiskException e) when (e is not DiskReadException)

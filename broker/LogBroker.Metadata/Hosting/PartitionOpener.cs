@@ -22,7 +22,7 @@ internal sealed class PartitionOpener(
         var name = new TopicPartition(topic.Name, index);
         var id = new PartitionId(topic.Id, index);
         var partition = new PartitionInfo(topic, index);
-        if (!IsHere(partition))
+        if (!IsHostedHere(partition))
         {
             return HostedPartition.Remote(id, env.Peers, env.ClientAddressOf);
         }
@@ -82,7 +82,7 @@ internal sealed class PartitionOpener(
         int count = 0;
         ScanProgress scans = env.Logs.Scans;
         void Report() => progress?.Report(
-            new RecoveryProgress(Volatile.Read(ref count), wanted.Count, Interlocked.Read(ref bytes)) { PartsRead = scans.Parts });
+            new RecoveryProgress(Volatile.Read(ref count), wanted.Count, Interlocked.Read(ref bytes)) { PartsRead = scans.LogsScanned });
         void OpenOne(int i)
         {
             opened[i] = Open(wanted[i].Topic, wanted[i].Index, out long scanned);
@@ -92,7 +92,7 @@ internal sealed class PartitionOpener(
             Report();
         }
 
-        scans.Moved = progress is null ? null : Report;
+        scans.OnProgress = progress is null ? null : Report;
         if (threads.ParallelOpens == 1 || wanted.Count <= 1)
         {
             for (int i = 0; i < wanted.Count; i++)
@@ -107,7 +107,7 @@ internal sealed class PartitionOpener(
             await Task.Run(() => Parallel.For(0, wanted.Count, options, OpenOne), cancellation);
         }
 
-        scans.Moved = null;
+        scans.OnProgress = null;
         if (progress is not null)
         {
             ControlLog.Recovered(env.Self.Log, wanted.Count, bytes, opened.Count(p => p.Damage is not null));
@@ -120,7 +120,7 @@ internal sealed class PartitionOpener(
     /// Starts elections for new replicas. A single-node cluster elects itself and waits until each replica serves or reports why it cannot.
     /// Otherwise the preferred leader campaigns immediately if the partition has never had a leader.
     /// </summary>
-    public async Task Lead(PartitionReplica[] replicas)
+    public async Task StartElections(PartitionReplica[] replicas)
     {
         foreach (PartitionReplica replica in replicas)
         {
@@ -142,10 +142,10 @@ internal sealed class PartitionOpener(
 
     /// <summary>
     /// True if the metadata assigns this node a replica, or a move has left files here: the metadata may be older than the files, and only
-    /// <see cref="HostingRule.Deletes"/> removes a replica. Every node hosts the metadata log (R43).
+    /// <see cref="HostingRule.MustDelete"/> removes a replica. Every node hosts the metadata log (R43).
     /// </summary>
-    private bool IsHere(PartitionInfo partition) => partition.IsMetadata
-        || partition.Names(env.Self.Id)
+    private bool IsHostedHere(PartitionInfo partition) => partition.IsMetadata
+        || partition.Includes(env.Self.Id)
         || ((partition.Change != VoterLists.NoChange || _identities.Of(partition).MadeFor != VoterLists.NoChange)
             && _identities.HasFiles(partition));
 
@@ -171,7 +171,7 @@ internal sealed class PartitionOpener(
     public LogOpening OpenLog(
         TopicConfig config, PartitionId id, string path, TopicPartition name, LogDamage? known, ref ReplicaIdentity identity)
     {
-        if (known is { IsGivenUpInPart: true })
+        if (known is { IsTailAbandoned: true })
         {
             known = null;
             env.Logs.StoreState(new StateBatch().Delete(StateKey.Of(id, StateKind.HighWatermark)), "high watermark of lost records");
@@ -191,13 +191,13 @@ internal sealed class PartitionOpener(
             return tried!;
         }
 
-        if (!damage.IsGivenUp)
+        if (!damage.IsAbandoned)
         {
             ControlLog.Healing(env.Self.Log, name.ToString(), damage.ToString());
         }
 
         GiveUpVote(id, ref identity);
-        opening = PartitionLog.OpenDamaged(env.Logs, id, path, config, options, damage.IsGivenUp);
+        opening = PartitionLog.OpenDamaged(env.Logs, id, path, config, options, damage.IsAbandoned);
         LogTruncation(name, opening);
         return opening;
     }
@@ -240,9 +240,10 @@ internal sealed class PartitionOpener(
 
     private void LogTruncation(TopicPartition name, LogOpening opening)
     {
-        if (opening.Report.Cut is { } cut)
+        if (opening.Report.Truncation is { } truncation)
         {
-            ControlLog.TailTruncated(env.Self.Log, name.ToString(), cut.File, cut.Position, cut.Reason, opening.Report.CutFiles.Count);
+            ControlLog.TailTruncated(
+                env.Self.Log, name.ToString(), truncation.File, truncation.Position, truncation.Reason, opening.Report.CutFiles.Count);
         }
     }
 

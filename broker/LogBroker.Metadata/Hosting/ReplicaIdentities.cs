@@ -26,7 +26,7 @@ internal sealed class ReplicaIdentities(LocalNode self, LogEnvironment logs, Dat
         var batch = new StateBatch();
         foreach (PartitionInfo partition in partitions)
         {
-            long change = HostingRule.WantedFor(partition, self.Id);
+            long change = HostingRule.RequiredMoveId(partition, self.Id);
             if (change != VoterLists.NoChange && Of(partition) is var identity && identity.MadeFor < change && !HasOnlyFiles(partition))
             {
                 bool isNew = !partition.Nodes.Contains(self.Id) && ReplicaIdentityStore.Find(logs.State, partition.Id) is null;
@@ -45,7 +45,7 @@ internal sealed class ReplicaIdentities(LocalNode self, LogEnvironment logs, Dat
     /// Durably revokes the votes of replicas that are about to be deleted. Their reassignment ids stay, so that after a crash the same
     /// assignment deletes the remains.
     /// </summary>
-    public void GiveUp(IEnumerable<PartitionInfo> partitions)
+    public void RevokeVotes(IEnumerable<PartitionInfo> partitions)
     {
         var batch = new StateBatch();
         foreach (PartitionInfo partition in partitions)

@@ -15,13 +15,13 @@ internal sealed class TopicHosting(
     private readonly MovedReplicas _moved = new(self, logs, peers, threads, directory, cluster, plugins);
 
     /// <summary>True while a full disk has postponed a replica's reassignment; the next <see cref="Reconcile"/> retries.</summary>
-    public bool HasWorkLeft => _moved.HasWorkLeft;
+    public bool HasPostponed => _moved.HasPostponed;
 
     /// <summary>
     /// Opens the partitions in the metadata at startup. Replicas that were reassigned away are left to the first <see cref="Reconcile"/>,
     /// so that startup does not wait for their deletion.
     /// </summary>
-    public async Task Begin(IProgress<RecoveryProgress>? progress, CancellationToken cancellation)
+    public async Task Start(IProgress<RecoveryProgress>? progress, CancellationToken cancellation)
     {
         _moved.Postpone(await Host(progress, cancellation));
         Publish();
@@ -30,7 +30,7 @@ internal sealed class TopicHosting(
     /// <summary>Reconciles hosted replicas with the committed metadata and publishes them in <see cref="ClusterView"/>.</summary>
     public async Task Reconcile()
     {
-        await _moved.Follow(await Host(progress: null, CancellationToken.None));
+        await _moved.ApplyAssignments(await Host(progress: null, CancellationToken.None));
         Publish();
     }
 
@@ -45,7 +45,7 @@ internal sealed class TopicHosting(
     {
         MetadataState state = cluster.Metadata.State;
         TopicCatalog catalog = state.Catalog;
-        cluster.Announce(catalog);
+        cluster.MarkAboutToHost(catalog);
         foreach (HostedTopic gone in cluster.Hosted.Topics.Where(t => !t.Info.IsInternal && catalog.Find(t.Info.Id) is null).ToArray())
         {
             await Unhost(gone);
@@ -53,9 +53,9 @@ internal sealed class TopicHosting(
 
         cluster.PublishNodes();
         HostedTopics hosted = cluster.Hosted;
-        HashSet<PartitionId> left = _moved.TakeWorkLeft();
-        TopicInfo[] changed = [.. catalog.Topics.Append(state.MetadataTopic).Where(t => left.Count > 0 || IsChanged(t, hosted))];
-        PartitionInfo[] touched = [.. changed.SelectMany(PartitionInfo.AllOf).Where(p => IsTouched(p, hosted) || left.Contains(p.Id))];
+        HashSet<PartitionId> postponed = _moved.TakePostponed();
+        TopicInfo[] changed = [.. catalog.Topics.Append(state.MetadataTopic).Where(t => postponed.Count > 0 || IsChanged(t, hosted))];
+        PartitionInfo[] touched = [.. changed.SelectMany(PartitionInfo.AllOf).Where(p => IsTouched(p, hosted) || postponed.Contains(p.Id))];
         if (changed.Length > 0)
         {
             await Open(changed, touched, progress, cancellation);
@@ -74,7 +74,7 @@ internal sealed class TopicHosting(
         HostedTopics hosted = cluster.Hosted;
         List<PartitionInfo> closed = [.. touched.Where(p => !p.IsMetadata && hosted.Find(p) is null or { Replica: null, Damage: null })];
         Dictionary<PartitionId, HostedPartition> opened = await opener.OpenAll(closed, progress, cancellation);
-        await opener.Lead([.. closed.Select(p => opened[p.Id].Replica).OfType<PartitionReplica>()]);
+        await opener.StartElections([.. closed.Select(p => opened[p.Id].Replica).OfType<PartitionReplica>()]);
         var topics = new List<HostedTopic>(changed.Length);
         foreach (TopicInfo topic in changed)
         {

@@ -9,11 +9,11 @@ namespace LogBroker.Metadata;
 internal sealed class AutoBalance(LocalNode self, IBrokerThreads threads, ClusterView cluster, ClusterSurvey survey, IMoves moves)
 {
     private const int CheckMs = 5_000;
-    private const int CalmMs = 60_000;
+    private const int StableMsMin = 60_000;
 
     private volatile bool _isChecking;
     private long _checkedMs;
-    private long? _calmSinceMs;
+    private long? _stableSinceMs;
     private TopicPartition? _moved;
 
     /// <summary>True while the last move started here is running. That move does not count as instability.</summary>
@@ -29,7 +29,7 @@ internal sealed class AutoBalance(LocalNode self, IBrokerThreads threads, Cluste
         _checkedMs = self.RunningMs;
         if (!cluster.IsController)
         {
-            _calmSinceMs = null;
+            _stableSinceMs = null;
         }
         else if (!IsMoving)
         {
@@ -42,14 +42,14 @@ internal sealed class AutoBalance(LocalNode self, IBrokerThreads threads, Cluste
     {
         try
         {
-            ClusterCondition condition = await survey.Take(CancellationToken.None);
-            _calmSinceMs = condition.Trouble is null ? _calmSinceMs ?? self.RunningMs : null;
-            if (self.RunningMs - _calmSinceMs >= CalmMs
+            ClusterCondition condition = await survey.Collect(CancellationToken.None);
+            _stableSinceMs = condition.Trouble is null ? _stableSinceMs ?? self.RunningMs : null;
+            if (self.RunningMs - _stableSinceMs >= StableMsMin
                 && MovePlanner.NextStep(condition.Layout, p => p.Topic != MetadataPartition.TopicName) is { } step)
             {
                 // A rejection (for example because of an older node) changes nothing; retry after the next stable minute.
                 _moved = step.Partition;
-                _calmSinceMs = (await moves.Reassign([step], validateOnly: false, CancellationToken.None)).IsOk ? _calmSinceMs : null;
+                _stableSinceMs = (await moves.Reassign([step], validateOnly: false, CancellationToken.None)).IsOk ? _stableSinceMs : null;
             }
         }
         finally

@@ -17,7 +17,7 @@ internal sealed class BrokerMoves(
 
     /// <inheritdoc/>
     public Task<BrokerError?> AddNode(NodeId node, string peerAddress, CancellationToken cancellation) =>
-        Change(map => self.IsAlone ? MoveErrors.Alone(self.Id) : NodeChanges.Add(map, node, peerAddress), cancellation);
+        Change(map => self.IsAlone ? MoveErrors.SingleNode(self.Id) : NodeChanges.Add(map, node, peerAddress), cancellation);
 
     /// <inheritdoc/>
     public Task<Result<MovePlan>> RemoveNode(NodeId node, bool moveReplicas, bool validateOnly, CancellationToken cancellation) =>
@@ -50,11 +50,11 @@ internal sealed class BrokerMoves(
             return notReady;
         }
 
-        LoadRound round = await loads.Query(onlyMoving: false, cancellation);
+        LoadResponses round = await loads.Query(onlyMoving: false, cancellation);
         ClusterMap map = ClusterMap.Of(self, peers, cluster);
-        ClusterLayout layout = map.Layout(loads.SizesBy(round));
+        ClusterLayout layout = map.Layout(loads.SizesFrom(round));
         Result<MoveDecision> decided = PartitionChanges.Plan(map, layout, request);
-        return decided.IsOk ? MovePlanner.Describe(layout, decided.Value.Wanted) : decided.Error;
+        return decided.IsOk ? MovePlanner.Describe(layout, decided.Value.Targets) : decided.Error;
     }
 
     private Result<MoveDecision> Throttled(long bytesPerSecond) => bytesPerSecond < 0
@@ -64,7 +64,7 @@ internal sealed class BrokerMoves(
     /// <summary>Runs a change that reassigns nothing.</summary>
     private async Task<BrokerError?> Change(Func<ClusterMap, Result<MoveDecision>> decide, CancellationToken cancellation)
     {
-        Result<bool> changed = await controller.RunOnView<bool>(cancellation, async () =>
+        Result<bool> changed = await controller.RunReconciled<bool>(cancellation, async () =>
         {
             ClusterMap map = ClusterMap.Of(self, peers, cluster);
             return await Commit(map, decide(map), validateOnly: false) is { } error ? error : true;
@@ -76,13 +76,13 @@ internal sealed class BrokerMoves(
     private async Task<Result<MovePlan>> Move(
         Func<ClusterMap, ClusterLayout, Result<MoveDecision>> decide, bool validateOnly, CancellationToken cancellation)
     {
-        LoadRound round = cluster.IsController ? await loads.Query(onlyMoving: false, cancellation) : new LoadRound([], []);
-        return await controller.RunOnView<MovePlan>(cancellation, async () =>
+        LoadResponses round = cluster.IsController ? await loads.Query(onlyMoving: false, cancellation) : new LoadResponses([], []);
+        return await controller.RunReconciled<MovePlan>(cancellation, async () =>
         {
             ClusterMap map = ClusterMap.Of(self, peers, cluster);
-            ClusterLayout layout = map.Layout(loads.SizesBy(round));
+            ClusterLayout layout = map.Layout(loads.SizesFrom(round));
             Result<MoveDecision> decided = decide(map, layout);
-            return await Commit(map, decided, validateOnly) is { } error ? error : MovePlanner.Describe(layout, decided.Value.Wanted);
+            return await Commit(map, decided, validateOnly) is { } error ? error : MovePlanner.Describe(layout, decided.Value.Targets);
         });
     }
 
@@ -94,14 +94,14 @@ internal sealed class BrokerMoves(
         }
 
         BrokerError? error = self.IsAlone
-            ? MoveErrors.Alone(self.Id)
+            ? MoveErrors.SingleNode(self.Id)
             : cluster.Metadata.CheckSize(records) ?? features.Refusal(ClusterFeature.Membership);
         if (error is not null || validateOnly)
         {
             return error;
         }
 
-        error = await features.CommitInTurn(ClusterFeature.Membership) ?? await controller.CommitAndHost(records);
+        error = await features.CommitUnderLock(ClusterFeature.Membership) ?? await controller.CommitAndHost(records);
         if (error is null)
         {
             MoveLog.Committed(self.Log, cluster.Metadata.State, records);

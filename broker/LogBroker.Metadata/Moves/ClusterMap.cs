@@ -60,6 +60,6 @@ internal sealed record ClusterMap(TopicCatalog Topics, MemberList Members, IRead
     /// <summary>Builds the planner's input.</summary>
     /// <param name="bytesOf">The size of one replica of a partition.</param>
     public ClusterLayout Layout(Func<PartitionId, long> bytesOf) => new(
-        [.. Nodes.Select(n => new LayoutNode(n.Node, n.Rack, TakesReplicas: n.IsReachable && !n.IsLeaving, MayLead: !n.IsDraining))],
-        [.. Partitions.Select(p => new LayoutPartition(p.Name, p.Wanted, bytesOf(p.Id)))]);
+        [.. Nodes.Select(n => new LayoutNode(n.Node, n.Rack, AcceptsReplicas: n.IsReachable && !n.IsLeaving, MayLead: !n.IsDraining))],
+        [.. Partitions.Select(p => new LayoutPartition(p.Name, p.FinalNodes, bytesOf(p.Id)))]);
 }

@@ -9,24 +9,24 @@ internal sealed record ClusterCondition(ClusterLayout Layout, string? Trouble);
 internal sealed class ClusterSurvey(LocalNode self, PeerRouter peers, ClusterView cluster, LeaderLoads loads)
 {
     /// <summary>Takes one round trip, or a timeout if a node does not respond.</summary>
-    public async Task<ClusterCondition> Take(CancellationToken cancellation)
+    public async Task<ClusterCondition> Collect(CancellationToken cancellation)
     {
-        LoadRound round = await loads.Query(onlyMoving: false, cancellation);
+        LoadResponses round = await loads.Query(onlyMoving: false, cancellation);
         ClusterMap map = ClusterMap.Of(self, peers, cluster);
-        return new ClusterCondition(map.Layout(loads.SizesBy(round)), cluster.NotReady?.Message ?? TroubleOf(map, round));
+        return new ClusterCondition(map.Layout(loads.SizesFrom(round)), cluster.NotReady?.Message ?? TroubleOf(map, round));
     }
 
-    private static string? TroubleOf(ClusterMap map, LoadRound round) => map.Nodes.Select(n => TroubleOf(n, round))
+    private static string? TroubleOf(ClusterMap map, LoadResponses round) => map.Nodes.Select(n => TroubleOf(n, round))
         .Concat(map.Partitions.Select(p => TroubleOf(p, round)))
         .FirstOrDefault(t => t is not null);
 
-    private static string? TroubleOf(MapNode node, LoadRound round) => !node.IsReachable ? $"node {node.Node} is unreachable"
+    private static string? TroubleOf(MapNode node, LoadResponses round) => !node.IsReachable ? $"node {node.Node} is unreachable"
         : node.IsLeaving ? $"node {node.Node} is being removed"
         : node.IsDraining ? $"node {node.Node} is drained"
         : !round.Responded.Contains(node.Node) ? $"node {node.Node} has not reported the partitions it leads"
         : null;
 
-    private static string? TroubleOf(PartitionInfo partition, LoadRound round) => partition.Target is not null
+    private static string? TroubleOf(PartitionInfo partition, LoadResponses round) => partition.Target is not null
         ? $"partition {partition.Name} is moving"
         : round.Partitions.GetValueOrDefault(partition.Id) switch
         {

@@ -17,11 +17,12 @@ internal static class InternalReplicas
         var wanted = new List<WantedNodes>();
         foreach (TopicInfo topic in map.Topics.Topics.Where(t => t.IsInternal))
         {
-            Dictionary<NodeId, int> held =
-                PartitionInfo.AllOf(topic).SelectMany(p => nodesOf(p) ?? p.Wanted).CountBy(n => n).ToDictionary();
+            Dictionary<NodeId, int> replicaCounts =
+                PartitionInfo.AllOf(topic).SelectMany(p => nodesOf(p) ?? p.FinalNodes).CountBy(n => n).ToDictionary();
             foreach (PartitionInfo partition in PartitionInfo.AllOf(topic))
             {
-                if (nodesOf(partition) is { } nodes && Fit(map, partition, nodes, held) is var fit && !fit.SequenceEqual(partition.Wanted))
+                if (nodesOf(partition) is { } nodes && Fit(map, partition, nodes, replicaCounts) is var fit
+                    && !fit.SequenceEqual(partition.FinalNodes))
                 {
                     wanted.Add(new WantedNodes(partition.Name, fit));
                 }
@@ -32,7 +33,7 @@ internal static class InternalReplicas
     }
 
     private static IReadOnlyList<NodeId> Fit(
-        ClusterMap map, PartitionInfo partition, IReadOnlyList<NodeId> nodes, Dictionary<NodeId, int> held)
+        ClusterMap map, PartitionInfo partition, IReadOnlyList<NodeId> nodes, Dictionary<NodeId, int> replicaCounts)
     {
         // An admitted node counts once it has joined, or if an assignment includes it.
         MapNode[] candidates =
@@ -48,23 +49,23 @@ internal static class InternalReplicas
         List<MapNode> chosen = [.. nodes.Select(n => Array.Find(candidates, s => s.Node == n)).OfType<MapNode>()];
 
         // An unreachable node that is only in an earlier target has no replica yet: keep it only if there is no better node.
-        chosen.RemoveAll(n => !n.IsReachable && !partition.Nodes.Contains(n.Node) && partition.Wanted.Contains(n.Node));
+        chosen.RemoveAll(n => !n.IsReachable && !partition.Nodes.Contains(n.Node) && partition.FinalNodes.Contains(n.Node));
         (bool, int, int) Cost(MapNode node) => (
             !node.IsReachable,
             node.Rack.Length == 0 ? 0 : chosen.Count(c => c.Node != node.Node && c.Rack == node.Rack),
-            held.GetValueOrDefault(node.Node));
+            replicaCounts.GetValueOrDefault(node.Node));
         while (chosen.Count > count)
         {
             MapNode worst = chosen.OrderBy(Cost).Last();
             chosen.Remove(worst);
-            held[worst.Node]--;
+            replicaCounts[worst.Node]--;
         }
 
         while (chosen.Count < count)
         {
             MapNode best = candidates.Except(chosen).MinBy(Cost)!;
             chosen.Add(best);
-            held[best.Node] = held.GetValueOrDefault(best.Node) + 1;
+            replicaCounts[best.Node] = replicaCounts.GetValueOrDefault(best.Node) + 1;
         }
 
         // Rotate the preferred leader; otherwise the cluster's first node would coordinate all groups forever.

@@ -5,7 +5,7 @@ namespace LogBroker.Metadata;
 /// <summary>The reports of the partition leaders for one request. Immutable once returned.</summary>
 /// <param name="Partitions">The report for each partition.</param>
 /// <param name="Responded">The nodes that responded, including this one.</param>
-internal sealed record LoadRound(Dictionary<PartitionId, PartitionLoad> Partitions, HashSet<NodeId> Responded);
+internal sealed record LoadResponses(Dictionary<PartitionId, PartitionLoad> Partitions, HashSet<NodeId> Responded);
 
 /// <summary>
 /// Requests the sizes and reassignment progress of the partitions that other nodes lead, and responds to such requests. Messages may be
@@ -16,14 +16,14 @@ internal sealed class LeaderLoads(LocalNode self, PeerRouter peers, ClusterView 
     private const int WaitMsMax = 1_500;
 
     private readonly Lock _lock = new();
-    private readonly Dictionary<long, LoadRound> _rounds = [];
+    private readonly Dictionary<long, LoadResponses> _rounds = [];
     private long _round;
 
     /// <summary>Queries all reachable nodes that support the request.</summary>
-    public async Task<LoadRound> Query(bool onlyMoving, CancellationToken cancellation)
+    public async Task<LoadResponses> Query(bool onlyMoving, CancellationToken cancellation)
     {
         NodeId[] requested = [.. cluster.Nodes.Where(ShouldQuery).Select(n => n.Node)];
-        var round = new LoadRound(Own(onlyMoving).ToDictionary(l => l.Partition), [self.Id]);
+        var round = new LoadResponses(LocalLoads(onlyMoving).ToDictionary(l => l.Partition), [self.Id]);
         long number;
         lock (_lock)
         {
@@ -51,7 +51,7 @@ internal sealed class LeaderLoads(LocalNode self, PeerRouter peers, ClusterView 
     }
 
     /// <summary>The size of a partition: as reported by its leader, else that of the local replica, else 0.</summary>
-    public Func<PartitionId, long> SizesBy(LoadRound round)
+    public Func<PartitionId, long> SizesFrom(LoadResponses round)
     {
         Dictionary<PartitionId, long> here = peers.All().ToDictionary(r => r.Id, r => r.Log.SizeBytes);
         return id => round.Partitions.GetValueOrDefault(id)?.Bytes ?? here.GetValueOrDefault(id);
@@ -60,7 +60,7 @@ internal sealed class LeaderLoads(LocalNode self, PeerRouter peers, ClusterView 
     /// <summary>Responds to another node's request.</summary>
     public void Respond(NodeId to, LoadsQuery requested)
     {
-        PartitionLoad[][] parts = [.. Own(requested.OnlyMoving).Chunk(LoadsReport.LoadsMax).DefaultIfEmpty([])];
+        PartitionLoad[][] parts = [.. LocalLoads(requested.OnlyMoving).Chunk(LoadsReport.LoadsMax).DefaultIfEmpty([])];
         for (int i = 0; i < parts.Length; i++)
         {
             peers.Send(to, new LoadsReport(requested.Round, parts[i], IsLast: i == parts.Length - 1));
@@ -68,21 +68,21 @@ internal sealed class LeaderLoads(LocalNode self, PeerRouter peers, ClusterView 
     }
 
     /// <summary>Handles a response; late ones are ignored.</summary>
-    public void OnResponse(NodeId from, LoadsReport told)
+    public void OnResponse(NodeId from, LoadsReport report)
     {
         lock (_lock)
         {
-            if (!_rounds.TryGetValue(told.Round, out LoadRound? round))
+            if (!_rounds.TryGetValue(report.Round, out LoadResponses? round))
             {
                 return;
             }
 
-            foreach (PartitionLoad load in told.Loads)
+            foreach (PartitionLoad load in report.Loads)
             {
                 round.Partitions[load.Partition] = load;
             }
 
-            if (told.IsLast)
+            if (report.IsLast)
             {
                 round.Responded.Add(from);
             }
@@ -92,7 +92,7 @@ internal sealed class LeaderLoads(LocalNode self, PeerRouter peers, ClusterView 
     private bool ShouldQuery(NodeRecord node) =>
         node.Node != self.Id && peers.IsReachable(node.Node) && node.Reads(ClusterFeature.Membership);
 
-    private bool HasAll(LoadRound round, NodeId[] requested)
+    private bool HasAll(LoadResponses round, NodeId[] requested)
     {
         lock (_lock)
         {
@@ -100,7 +100,7 @@ internal sealed class LeaderLoads(LocalNode self, PeerRouter peers, ClusterView 
         }
     }
 
-    private IEnumerable<PartitionLoad> Own(bool onlyMoving) => peers.All()
+    private IEnumerable<PartitionLoad> LocalLoads(bool onlyMoving) => peers.All()
         .Where(r => r.View.Leader == self.Id && (!onlyMoving || r.Move is not null))
         .Select(r => new PartitionLoad(r.Id, r.Log.SizeBytes, r.View.Serves && r.Progress.All(p => p.IsInSync), r.Move));
 }

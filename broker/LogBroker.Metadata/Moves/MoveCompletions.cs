@@ -24,7 +24,7 @@ internal sealed class MoveCompletions(LocalNode self, PeerRouter peers, IBrokerT
         || (members.Leaving.Count > 0 && cluster.HostedUpTo.Value != Volatile.Read(ref _followedUpTo)));
 
     /// <summary>Handles completions reported by a leader. Ignored unless this node is the controller.</summary>
-    public void Take(IReadOnlyList<ReportedVoters> outcomes)
+    public void OnReported(IReadOnlyList<ReportedVoters> completions)
     {
         if (!cluster.IsController)
         {
@@ -33,7 +33,7 @@ internal sealed class MoveCompletions(LocalNode self, PeerRouter peers, IBrokerT
 
         lock (_lock)
         {
-            foreach ((PartitionId partition, SettledVoters settled) in outcomes)
+            foreach ((PartitionId partition, SettledVoters settled) in completions)
             {
                 if (!_reported.TryGetValue(partition, out ReplicaAssignment? known) || known.Change < settled.Voters.Change)
                 {
@@ -64,14 +64,14 @@ internal sealed class MoveCompletions(LocalNode self, PeerRouter peers, IBrokerT
     internal static MetadataRecord? RecordOf(MetadataState state, PartitionId id, ReplicaAssignment reported) =>
         state.Find(id)?.Assignments.Pending.FirstOrDefault(w => w.Change == reported.Change) is { } target
             && target.Nodes.ToHashSet().SetEquals(reported.Nodes)
-            ? new MetadataRecord.MoveEnded(id, target.Nodes, target.Change)
+            ? new MetadataRecord.MoveCompleted(id, target.Nodes, target.Change)
             : null;
 
     private async Task Work()
     {
         try
         {
-            _ = await controller.RunOnView<bool>(
+            _ = await controller.RunReconciled<bool>(
                 CancellationToken.None, async () => (await CommitCompleted() ?? await FollowUp()) is { } error ? error : true);
         }
         finally

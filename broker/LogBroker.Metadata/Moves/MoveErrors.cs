@@ -8,20 +8,20 @@ internal static class MoveErrors
 {
     public static BrokerError Invalid(string message) => new(ErrorCode.InvalidArgument, message);
 
-    public static BrokerError Alone(NodeId node) => Invalid(
+    public static BrokerError SingleNode(NodeId node) => Invalid(
         $"node {node} runs alone: to let other nodes join, start it again with --cluster {node}@HOST:PORT, "
             + "where HOST:PORT is the address at which it will accept them");
 
     /// <summary>Null for a member that may get replicas; otherwise the error.</summary>
     public static BrokerError? NotStaying(ClusterMap map, NodeId node) => map.Find(node) switch
     {
-        null => NoMember(map, node),
+        null => NotAMember(map, node),
         { IsLeaving: true } leaving => Invalid(
             $"node {node} is being removed and gets no replicas; keep it with: logbroker cluster add-node {node} {leaving.PeerAddress}"),
         _ => null,
     };
 
-    public static BrokerError NoMember(ClusterMap map, NodeId node) => Invalid(
+    public static BrokerError NotAMember(ClusterMap map, NodeId node) => Invalid(
         $"node {node} {(map.Members.IsRemoved(node) ? "was removed from" : "is not a member of")} the cluster, which has the nodes "
             + $"{string.Join(", ", map.Nodes.Select(n => n.Node))}; a node is added with: logbroker cluster add-node ID HOST:PORT");
 

@@ -22,7 +22,7 @@ internal sealed class MoveReports(LocalNode self, PeerRouter peers, ClusterView 
         }
 
         bool isMoving = cluster.Hosted.Catalog.Topics.SelectMany(PartitionInfo.MovingOf).Any();
-        LoadRound round = isMoving ? await loads.Query(onlyMoving: true, cancellation) : new LoadRound([], []);
+        LoadResponses round = isMoving ? await loads.Query(onlyMoving: true, cancellation) : new LoadResponses([], []);
         ClusterMap map = ClusterMap.Of(self, peers, cluster);
         long nowMs = self.WallClockMs;
         PartitionMove[] moves =
@@ -50,27 +50,28 @@ internal sealed class MoveReports(LocalNode self, PeerRouter peers, ClusterView 
             : new BrokerError(ErrorCode.Busy, "the controller has not applied all metadata changes yet; try again");
     }
 
-    private PartitionMove MoveOf(ClusterMap map, PartitionInfo partition, LoadRound round, long sinceMs)
+    private PartitionMove MoveOf(ClusterMap map, PartitionInfo partition, LoadResponses round, long sinceMs)
     {
         HostedPartition? hosted = cluster.Hosted.Find(partition);
-        NodeId leader = (hosted?.Replica?.View ?? hosted?.Elsewhere?.View)?.Leader ?? NodeId.None;
+        NodeId leader = (hosted?.Replica?.View ?? hosted?.RemoteState?.View)?.Leader ?? NodeId.None;
         leader = leader != NodeId.None && peers.IsReachable(leader) ? leader : NodeId.None;
         if (partition.Target is not { } target)
         {
             IReadOnlyList<NodeId> before = partition.Assignments.Before;
-            bool isBack = before.SequenceEqual(partition.Nodes);
-            string reason = $"it {(isBack ? "stays" : "is")} on {Named(partition.Nodes)}";
-            var ended = new MoveProgress(isBack ? MoveState.Cancelled : MoveState.Done, reason, sinceMs, 0, 0, 0);
+            bool isCancelled = before.SequenceEqual(partition.Nodes);
+            string reason = $"it {(isCancelled ? "stays" : "is")} on {FormatNodes(partition.Nodes)}";
+            var ended = new MoveProgress(isCancelled ? MoveState.Cancelled : MoveState.Done, reason, sinceMs, 0, 0, 0);
             return new PartitionMove(partition.Name, before, partition.Nodes, leader, ended);
         }
 
-        MoveProgress? told = round.Partitions.GetValueOrDefault(partition.Id)?.Move;
-        MoveProgress progress = told switch
+        MoveProgress? fromLeader = round.Partitions.GetValueOrDefault(partition.Id)?.Move;
+        MoveProgress progress = fromLeader switch
         {
             null => new MoveProgress(MoveState.Waiting, WhyUnreported(map, partition, leader, round), sinceMs, 0, 0, -1),
-            { State: MoveState.Waiting } when NeverStarted(map, target) is { } why => told with { Reason = why },
-            { State: MoveState.Changing } when !HasController => told with { Reason = $"{told.Reason}; no controller is available" },
-            _ => told,
+            { State: MoveState.Waiting } when NeverStarted(map, target) is { } why => fromLeader with { Reason = why },
+            { State: MoveState.Changing } when !HasController =>
+                fromLeader with { Reason = $"{fromLeader.Reason}; no controller is available" },
+            _ => fromLeader,
         };
         return new PartitionMove(partition.Name, partition.Nodes, target.Nodes, leader, progress);
     }
@@ -78,14 +79,14 @@ internal sealed class MoveReports(LocalNode self, PeerRouter peers, ClusterView 
     private bool HasController => cluster.Metadata.Replica.HasLeader;
 
     /// <summary>Explains why no leader has reported a reassignment's progress.</summary>
-    private string WhyUnreported(ClusterMap map, PartitionInfo partition, NodeId leader, LoadRound round)
+    private string WhyUnreported(ClusterMap map, PartitionInfo partition, NodeId leader, LoadResponses round)
     {
         if (leader == NodeId.None)
         {
-            NodeId[] unreachable = [.. partition.Nodes.Union(partition.Wanted).Where(n => !peers.IsReachable(n))];
+            NodeId[] unreachable = [.. partition.Nodes.Union(partition.FinalNodes).Where(n => !peers.IsReachable(n))];
             return unreachable.Length == 0
                 ? "the partition has no leader: one is being elected"
-                : $"the partition has no leader, and {Named(unreachable)} {(unreachable.Length == 1 ? "is" : "are")} unreachable";
+                : $"the partition has no leader, and {FormatNodes(unreachable)} {(unreachable.Length == 1 ? "is" : "are")} unreachable";
         }
 
         return !round.Responded.Contains(leader) ? $"its leader, node {leader}, has not reported its progress"
@@ -101,9 +102,10 @@ internal sealed class MoveReports(LocalNode self, PeerRouter peers, ClusterView 
             return null;
         }
 
-        string through = map.Nodes.FirstOrDefault(n => n is { IsReachable: true, IsLeaving: false })?.PeerAddress ?? "HOST:PORT";
-        return $"node {node.Node} has never joined; start it with: logbrokerd --node-id {node.Node} --join {through}";
+        string joinAddress = map.Nodes.FirstOrDefault(n => n is { IsReachable: true, IsLeaving: false })?.PeerAddress ?? "HOST:PORT";
+        return $"node {node.Node} has never joined; start it with: logbrokerd --node-id {node.Node} --join {joinAddress}";
     }
 
-    private static string Named(IReadOnlyList<NodeId> nodes) => $"{(nodes.Count == 1 ? "node" : "the nodes")} {string.Join(", ", nodes)}";
+    private static string FormatNodes(IReadOnlyList<NodeId> nodes) =>
+        $"{(nodes.Count == 1 ? "node" : "the nodes")} {string.Join(", ", nodes)}";
 }

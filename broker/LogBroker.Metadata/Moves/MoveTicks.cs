@@ -8,7 +8,7 @@ namespace LogBroker.Metadata;
 /// </summary>
 internal sealed class MoveTicks(
     LocalNode self, PeerRouter peers, IBrokerThreads threads, ChangeLock changes, ClusterView cluster, TopicHosting hosting,
-    MoveCompletions endings)
+    MoveCompletions moveCompletions)
 {
     private const int RepeatTicks = 10;
     private const int RetryTicks = 100;
@@ -30,7 +30,7 @@ internal sealed class MoveTicks(
             _reported.Clear();
         }
 
-        if (_ticks % RetryTicks == 0 && hosting.HasWorkLeft)
+        if (_ticks % RetryTicks == 0 && hosting.HasPostponed)
         {
             threads.Start(() => changes.Run(() => hosting.Reconcile()));
         }
@@ -41,7 +41,7 @@ internal sealed class MoveTicks(
             Report(controller);
         }
 
-        endings.Tick();
+        moveCompletions.Tick();
     }
 
     private void FindMoving()
@@ -63,24 +63,25 @@ internal sealed class MoveTicks(
 
     private void Report(NodeId controller)
     {
-        var outcomes = new List<ReportedVoters>();
-        foreach ((PartitionReplica replica, long outcome) in _moving)
+        var completions = new List<ReportedVoters>();
+        foreach ((PartitionReplica replica, long currentMoveId) in _moving)
         {
-            if (replica.Settled is { } settled && settled.Voters.Change > outcome && _reported.Add((replica.Id, settled.Voters.Change)))
+            if (replica.Settled is { } settled && settled.Voters.Change > currentMoveId
+                && _reported.Add((replica.Id, settled.Voters.Change)))
             {
-                outcomes.Add(new ReportedVoters(replica.Id, settled));
+                completions.Add(new ReportedVoters(replica.Id, settled));
             }
         }
 
-        foreach (ReportedVoters[] some in outcomes.Chunk(VotersReport.OutcomesMax))
+        foreach (ReportedVoters[] chunk in completions.Chunk(VotersReport.OutcomesMax))
         {
             if (controller == self.Id)
             {
-                endings.Take(some);
+                moveCompletions.OnReported(chunk);
             }
             else
             {
-                peers.Send(controller, new VotersReport(some));
+                peers.Send(controller, new VotersReport(chunk));
             }
         }
     }

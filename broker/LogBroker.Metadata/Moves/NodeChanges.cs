@@ -56,7 +56,7 @@ internal static class NodeChanges
     {
         if (map.Find(node) is not { } member)
         {
-            return map.Members.IsRemoved(node) ? MoveDecision.Nothing : MoveErrors.NoMember(map, node);
+            return map.Members.IsRemoved(node) ? MoveDecision.Nothing : MoveErrors.NotAMember(map, node);
         }
 
         if (!map.Nodes.Any(n => n.Node != node && !n.IsLeaving && n.Registered is not null))
@@ -64,7 +64,7 @@ internal static class NodeChanges
             return MoveErrors.Invalid($"node {node} is the last node of the cluster, and of its partitions: it cannot be removed");
         }
 
-        PartitionInfo[] held = [.. map.Partitions.Where(p => !p.Topic.IsInternal && p.Wanted.Contains(node))];
+        PartitionInfo[] held = [.. map.Partitions.Where(p => !p.Topic.IsInternal && p.FinalNodes.Contains(node))];
         if (held.Length > 0 && !moveReplicas)
         {
             return MoveErrors.HasReplicas(node, held.Length);
@@ -95,7 +95,7 @@ internal static class NodeChanges
 
         return map.Find(node) is { } member ? Leave(map, layout, member, by)
             : map.Members.IsRemoved(node) ? MoveDecision.Nothing
-            : MoveErrors.NoMember(map, node);
+            : MoveErrors.NotAMember(map, node);
     }
 
     /// <summary>
@@ -104,7 +104,8 @@ internal static class NodeChanges
     /// </summary>
     public static MoveDecision FollowUp(ClusterMap map)
     {
-        List<WantedNodes> wanted = InternalReplicas.Fit(map, p => (p.Target?.Change ?? p.Change) < map.Members.ChangedAt ? p.Wanted : null);
+        List<WantedNodes> wanted = InternalReplicas.Fit(
+            map, p => (p.Target?.Change ?? p.Change) < map.Members.ChangedAt ? p.FinalNodes : null);
         return new MoveDecision([.. map.Nodes.Where(n => n.IsLeaving && IsEmpty(map, n)).Select(n => Removal(map, n))], wanted);
     }
 
@@ -115,32 +116,32 @@ internal static class NodeChanges
         IReadOnlyList<NodeId> Replaced(IReadOnlyList<NodeId> nodes) =>
             by == NodeId.None || nodes.Contains(by) ? nodes : [.. nodes.Select(n => n == node ? by : n)];
         var rest = new ClusterLayout(
-            [.. layout.Nodes.Select(n => n.Node == node ? n with { TakesReplicas = false } : n)],
+            [.. layout.Nodes.Select(n => n.Node == node ? n with { AcceptsReplicas = false } : n)],
             [.. layout.Partitions.Where(p => !TopicName.IsInternal(p.Name.Topic)).Select(p => p with { Nodes = Replaced(p.Nodes) })]);
         Dictionary<TopicPartition, IReadOnlyList<NodeId>> spread =
-            MovePlanner.Without(rest, node).ToDictionary(w => w.Partition, w => w.Nodes);
+            MovePlanner.Evacuate(rest, node).ToDictionary(w => w.Partition, w => w.Nodes);
 
         // Internal partitions come first, so their reassignments start first. A repeated request leaves them unchanged.
         List<WantedNodes> wanted = InternalReplicas.Fit(
-            map.WithLeaving(node), p => member.IsLeaving && !p.Wanted.Contains(node) ? null : Replaced(p.Wanted));
-        foreach (PartitionInfo partition in map.Partitions.Where(p => !p.Topic.IsInternal && p.Wanted.Contains(node)))
+            map.WithLeaving(node), p => member.IsLeaving && !p.FinalNodes.Contains(node) ? null : Replaced(p.FinalNodes));
+        foreach (PartitionInfo partition in map.Partitions.Where(p => !p.Topic.IsInternal && p.FinalNodes.Contains(node)))
         {
-            IReadOnlyList<NodeId> nodes = spread.GetValueOrDefault(partition.Name) ?? Replaced(partition.Wanted);
-            if (nodes.Count < partition.Wanted.Count)
+            IReadOnlyList<NodeId> nodes = spread.GetValueOrDefault(partition.Name) ?? Replaced(partition.FinalNodes);
+            if (nodes.Count < partition.FinalNodes.Count)
             {
-                return MoveErrors.TooFewNodes(partition.Name, partition.Wanted.Count, nodes.Count);
+                return MoveErrors.TooFewNodes(partition.Name, partition.FinalNodes.Count, nodes.Count);
             }
 
             wanted.Add(new WantedNodes(partition.Name, nodes));
         }
 
-        MetadataRecord[] ofNode = IsEmpty(map, member) ? [Removal(map, member)]
+        MetadataRecord[] nodeRecords = IsEmpty(map, member) ? [Removal(map, member)]
             : member.IsLeaving ? []
             : [new MetadataRecord.NodeLeaving(node, IsLeaving: true)];
-        return new MoveDecision(ofNode, wanted);
+        return new MoveDecision(nodeRecords, wanted);
     }
 
-    private static bool IsEmpty(ClusterMap map, MapNode node) => !map.Partitions.Any(p => p.Names(node.Node));
+    private static bool IsEmpty(ClusterMap map, MapNode node) => !map.Partitions.Any(p => p.Includes(node.Node));
 
     /// <summary>A founder that never registered is identified by the directory it had at bootstrap.</summary>
     private static MetadataRecord.NodeRemoved Removal(ClusterMap map, MapNode node) => new(

@@ -10,7 +10,7 @@ internal static class PartitionChanges
     {
         HashSet<NodeId> staying = [.. map.Nodes.Where(n => !n.IsLeaving).Select(n => n.Node)];
         var named = new HashSet<TopicPartition>();
-        var others = new List<WantedNodes>();
+        var changed = new List<WantedNodes>();
         foreach (WantedNodes target in wanted)
         {
             Result<PartitionInfo> found = map.Find(target.Partition);
@@ -29,13 +29,13 @@ internal static class PartitionChanges
                 return refusal;
             }
 
-            if (!target.Nodes.SequenceEqual(found.Value.Wanted))
+            if (!target.Nodes.SequenceEqual(found.Value.FinalNodes))
             {
-                others.Add(target with { Nodes = [.. target.Nodes] });
+                changed.Add(target with { Nodes = [.. target.Nodes] });
             }
         }
 
-        return new MoveDecision([], others);
+        return new MoveDecision([], changed);
     }
 
     /// <summary>See <see cref="IMoves.Cancel"/>.</summary>
@@ -53,11 +53,11 @@ internal static class PartitionChanges
             named.Add(found.Value);
         }
 
-        PartitionInfo[] back = [.. named.Where(p => !p.Wanted.SequenceEqual(p.Nodes))];
-        IEnumerable<NodeId> staying = map.Members.Leaving.Where(n => names is null || back.Any(p => p.Nodes.Contains(n)));
+        PartitionInfo[] reverted = [.. named.Where(p => !p.FinalNodes.SequenceEqual(p.Nodes))];
+        IEnumerable<NodeId> staying = map.Members.Leaving.Where(n => names is null || reverted.Any(p => p.Nodes.Contains(n)));
         return new MoveDecision(
             [.. staying.Select(n => new MetadataRecord.NodeLeaving(n, IsLeaving: false))],
-            [.. back.Select(p => new WantedNodes(p.Name, p.Nodes))]);
+            [.. reverted.Select(p => new WantedNodes(p.Name, p.Nodes))]);
     }
 
     /// <summary>See <see cref="IMoves.Plan"/>.</summary>
@@ -81,7 +81,7 @@ internal static class PartitionChanges
         bool MayMove(TopicPartition name) => topics.Count > 0 ? topics.Contains(name.Topic)
             : request.Replicas > 0 ? !TopicName.IsInternal(name.Topic)
             : name.Topic != MetadataPartition.TopicName;
-        IReadOnlyList<WantedNodes> wanted = MovePlanner.Even(layout, MayMove, request.Replicas);
+        IReadOnlyList<WantedNodes> wanted = MovePlanner.Balance(layout, MayMove, request.Replicas);
         Dictionary<TopicPartition, int> counts = wanted.ToDictionary(w => w.Partition, w => w.Nodes.Count);
         foreach (LayoutPartition partition in layout.Partitions.Where(p => MayMove(p.Name)))
         {
@@ -121,7 +121,7 @@ internal static class PartitionChanges
     /// others would leave a grown cluster with a single copy of its metadata. An unreachable node may just be restarting.
     /// </summary>
     private static bool GrowsWithCluster(ClusterMap map, PartitionInfo partition) => partition.Topic.IsInternal
-        && partition.Wanted.Count > partition.Nodes.Count
-        && partition.Nodes.All(partition.Wanted.Contains)
-        && partition.Wanted.Except(partition.Nodes).All(n => map.Find(n) is { IsReachable: true } or { Registered: not null });
+        && partition.FinalNodes.Count > partition.Nodes.Count
+        && partition.Nodes.All(partition.FinalNodes.Contains)
+        && partition.FinalNodes.Except(partition.Nodes).All(n => map.Find(n) is { IsReachable: true } or { Registered: not null });
 }

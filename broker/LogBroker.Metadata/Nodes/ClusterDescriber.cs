@@ -110,7 +110,7 @@ internal sealed class ClusterDescriber(LocalNode self, LogEnvironment logs, Peer
                 peers.Nodes!.Peers.MovedTo(n.Node)
                     ?? (peers.Nodes.AddressOf(n.Node) is { Length: > 0 } dialed ? dialed : n.PeerAddress),
                 peers.IsReachable(n.Node),
-                liveness.SilentMs(n.Node),
+                liveness.UnreachableMs(n.Node),
                 cluster.IsDraining(n.Node))
             {
                 IsBeingRemoved = cluster.MemberList.Leaving.Contains(n.Node),

@@ -3,24 +3,24 @@ using LogBroker.Protocol;
 namespace LogBroker.Metadata;
 
 /// <summary>
-/// Searches for the cluster while this node has no contact with it, and reports what it waits for in <see cref="ClusterView.Obstacle"/>. An
-/// empty node probes its join addresses. A member that cannot reach a controller probes those too, plus the configured nodes missing from
-/// its member list, because all the nodes it knows may be gone. Tick thread only.
+/// Searches for the cluster while this node has no contact with it, and reports what it waits for in
+/// <see cref="ClusterView.NotServingReason"/>. An empty node probes its join addresses. A member that cannot reach a controller probes
+/// those too, plus the configured nodes missing from its member list, because all the nodes it knows may be gone. Tick thread only.
 /// </summary>
 internal sealed class ClusterSearch
 {
-    private const int JoinTicks = 10;
-    private const int LostTicks = 20;
-    private const int AddressTicks = 200;
+    private const int JoinProbeTicks = 10;
+    private const int NoControllerProbeTicks = 20;
+    private const int AddressCheckTicks = 200;
 
     private readonly LocalNode _self;
     private readonly PeerRouter _peers;
     private readonly ClusterView _cluster;
     private readonly HashSet<ClusterNode> _loggedAddresses = [];
     private long _ticks;
-    private long _lostTicks;
+    private long _ticksWithoutController;
     private string? _loggedRefusal;
-    private bool _hasArrived;
+    private bool _hasCaughtUp;
     private bool _hasReachedController;
 
     public ClusterSearch(LocalNode self, PeerRouter peers, ClusterView cluster)
@@ -28,7 +28,7 @@ internal sealed class ClusterSearch
         (_self, _peers, _cluster) = (self, peers, cluster);
         if (!self.IsAlone)
         {
-            cluster.Obstacle = Obstacle();
+            cluster.NotServingReason = WhyNotServing();
         }
     }
 
@@ -39,11 +39,11 @@ internal sealed class ClusterSearch
     public void Tick()
     {
         _ticks++;
-        _cluster.Obstacle = Obstacle();
+        _cluster.NotServingReason = WhyNotServing();
         if (Nodes.StoredMembers is not { } members)
         {
             LogRefusal();
-            if (_ticks % JoinTicks == 1)
+            if (_ticks % JoinProbeTicks == 1)
             {
                 Probe(Settings.Join);
             }
@@ -51,7 +51,7 @@ internal sealed class ClusterSearch
             return;
         }
 
-        if (_ticks % AddressTicks == 0)
+        if (_ticks % AddressCheckTicks == 0)
         {
             LogOutdatedAddresses(members);
         }
@@ -59,10 +59,10 @@ internal sealed class ClusterSearch
         NodeId controller = _cluster.MetadataIfFormed?.Replica.View.Leader ?? NodeId.None;
         if (controller != NodeId.None && _peers.IsReachable(controller))
         {
-            _lostTicks = 0;
+            _ticksWithoutController = 0;
             LogNonMembersOnce(members);
         }
-        else if (++_lostTicks % LostTicks == 0 && !Nodes.IsRemoved)
+        else if (++_ticksWithoutController % NoControllerProbeTicks == 0 && !Nodes.IsRemoved)
         {
             Probe(Settings.Join.Union(Settings.Nodes.Where(n => !members.Has(n.Node)).Select(n => n.PeerAddress)));
         }
@@ -76,7 +76,7 @@ internal sealed class ClusterSearch
         }
     }
 
-    private string? Obstacle()
+    private string? WhyNotServing()
     {
         if (Nodes.StoredMembers is not { } members)
         {
@@ -96,9 +96,9 @@ internal sealed class ClusterSearch
         }
 
         // A replica that has just found its leader has no high watermark yet, and would mistake its empty log for the complete one.
-        _hasArrived = _hasArrived || (_cluster.MetadataIfFormed is { } metadata
+        _hasCaughtUp = _hasCaughtUp || (_cluster.MetadataIfFormed is { } metadata
             && (!members.IsChangeable || (metadata.Applied.Value >= members.Version && IsRegistered)));
-        return _hasArrived || (!members.IsChangeable && Settings.Join.Count == 0)
+        return _hasCaughtUp || (!members.IsChangeable && Settings.Join.Count == 0)
             ? null
             : $"the metadata of the cluster is not known yet: node {_self.Id} reads it from the controller";
     }

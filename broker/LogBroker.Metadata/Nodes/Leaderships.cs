@@ -15,7 +15,7 @@ internal sealed class Leaderships(LocalNode self, PeerRouter peers, ClusterView 
     private const int BalanceTicks = 20;
     private const int PreferredReachableMsMin = 5_000;
     private const int MovesPerPass = 32;
-    private const int LeaveWaitMs = 1_500;
+    private const int TransferWaitMs = 1_500;
     private const int SuccessorWaitMs = 500;
 
     private long _ticks;
@@ -29,9 +29,9 @@ internal sealed class Leaderships(LocalNode self, PeerRouter peers, ClusterView 
         }
 
         long startedMs = self.RunningMs;
-        peers.Leave();
+        peers.AnnounceShutdown();
         PartitionReplica[] led = [.. peers.All().Where(r => r.View.Leader == self.Id)];
-        Task<bool>[] leaving = [.. led.Select(r => r.Leave(NodeId.None, LeaveWaitMs, must: true))];
+        Task<bool>[] leaving = [.. led.Select(r => r.TransferLeadership(NodeId.None, TransferWaitMs, force: true))];
         await Waiting.All(leaving).WaitAsync(cancellation);
 
         // Wait until the new leaders are known, so that clients can be redirected to them.
@@ -77,7 +77,7 @@ internal sealed class Leaderships(LocalNode self, PeerRouter peers, ClusterView 
                 ErrorCode.Timeout, $"node {target} is stopping; node {self.Id} still leads partition {partition}");
         }
 
-        if (peers.Liveness?.ConditionOf(target) == NodeCondition.Sick)
+        if (peers.Liveness?.ConditionOf(target) == NodeCondition.Unhealthy)
         {
             return new BrokerError(
                 ErrorCode.Timeout, $"the disk of node {target} is full or hangs; node {self.Id} still leads partition {partition}");
@@ -85,8 +85,8 @@ internal sealed class Leaderships(LocalNode self, PeerRouter peers, ClusterView 
 
         // Pause producers only for a target that is nearly caught up; otherwise they would wait in vain.
         if (!peers.IsReachable(target)
-            || !await watches.Until(() => !IsFarBehind(replica, target), LeaveWaitMs).WaitAsync(cancellation)
-            || !await replica.Leave(target, LeaveWaitMs, must: false).WaitAsync(cancellation))
+            || !await watches.Until(() => !IsFarBehind(replica, target), TransferWaitMs).WaitAsync(cancellation)
+            || !await replica.TransferLeadership(target, TransferWaitMs, force: false).WaitAsync(cancellation))
         {
             return new BrokerError(
                 ErrorCode.Timeout, $"node {target} did not catch up on partition {partition} in time; node {self.Id} still leads it");
@@ -164,7 +164,7 @@ internal sealed class Leaderships(LocalNode self, PeerRouter peers, ClusterView 
             if (successor != NodeId.None)
             {
                 moves++;
-                _ = replica.Leave(successor, LeaveWaitMs, must: false);
+                _ = replica.TransferLeadership(successor, TransferWaitMs, force: false);
             }
         }
     }
@@ -176,7 +176,7 @@ internal sealed class Leaderships(LocalNode self, PeerRouter peers, ClusterView 
     private NodeId SuccessorOfDraining(PartitionReplica replica)
     {
         IReadOnlyList<NodeId> wanted = replica.Topic.TargetOf(replica.Index)?.Nodes ?? replica.Voters;
-        IEnumerable<NodeId> successors = replica.Lists.IsJoint ? []
+        IEnumerable<NodeId> successors = replica.VoterConfig.IsJoint ? []
             : wanted.Contains(self.Id) ? replica.Voters.Intersect(wanted)
             : replica.Voters.OrderBy(v => !wanted.Contains(v));
         return successors.FirstOrDefault(v => !cluster.IsDraining(v) && MayLead(replica, v), NodeId.None);
@@ -201,6 +201,6 @@ internal sealed class Leaderships(LocalNode self, PeerRouter peers, ClusterView 
     private bool MayLead(PartitionReplica replica, NodeId node) =>
         peers.IsReachable(node)
         && !peers.Liveness!.IsLeaving(node)
-        && peers.Liveness.ConditionOf(node) != NodeCondition.Sick
+        && peers.Liveness.ConditionOf(node) != NodeCondition.Unhealthy
         && replica.Progress.Any(p => p.Node == node && p.IsInSync);
 }

@@ -20,7 +20,7 @@ internal sealed class MembersKeeper(
     private ClusterMembers? _seen;
     private ClusterMembers? _sent = peers.Nodes?.StoredMembers;
     private bool _isUnstored;
-    private bool _hasEnded;
+    private bool _hasReportedRemoval;
     private volatile bool _isBusy;
     private long _ticks;
 
@@ -45,7 +45,7 @@ internal sealed class MembersKeeper(
         members = MembersFile.Read(disk, directory, out bool isDamaged) ?? KnownNodes.OfBootstrap(meta.ClusterId, meta.FormedWith);
         if (isDamaged)
         {
-            MembershipLog.RosterDamaged(log, MembersFile.PathOf(directory));
+            MembershipLog.MembersFileDamaged(log, MembersFile.PathOf(directory));
         }
 
         return members.IsRemoved(meta.NodeId, meta.DirectoryId)
@@ -60,7 +60,7 @@ internal sealed class MembersKeeper(
         if (!_isBusy && (HasMetadataChanged || !ReferenceEquals(Nodes.StoredMembers, _seen) || (_isUnstored && _ticks % RetryTicks == 0)))
         {
             _isBusy = true;
-            threads.Start(() => changes.Run(Keep));
+            threads.Start(() => changes.Run(Update));
         }
     }
 
@@ -79,7 +79,7 @@ internal sealed class MembersKeeper(
         }
     }
 
-    private Task Keep()
+    private Task Update()
     {
         if (HasMetadataChanged)
         {
@@ -99,9 +99,9 @@ internal sealed class MembersKeeper(
             Broadcast(members);
         }
 
-        if (Nodes.IsRemoved && ReferenceEquals(Nodes.StoredMembers, members) && !_hasEnded)
+        if (Nodes.IsRemoved && ReferenceEquals(Nodes.StoredMembers, members) && !_hasReportedRemoval)
         {
-            _hasEnded = true;
+            _hasReportedRemoval = true;
             string why = Nodes.WhyRemoved!;
             MembershipLog.Removed(self.Log, why);
             self.Settings.Cluster!.Removed(why);

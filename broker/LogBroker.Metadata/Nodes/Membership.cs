@@ -28,10 +28,10 @@ internal sealed class Membership(
 
     private KnownNodes Nodes => peers.Nodes!;
 
-    private NodeId Lowest => new(Settings.Nodes.Min(n => n.Node.Value));
+    private NodeId LowestNode => new(Settings.Nodes.Min(n => n.Node.Value));
 
     /// <summary>True for an empty node that knows of no cluster and has waited long enough to be contacted by one.</summary>
-    private bool MayForm => Settings.Join.Count == 0
+    private bool MayBootstrap => Settings.Join.Count == 0
         && Nodes is { StoredMembers: null, Excluding: null }
         && Volatile.Read(ref _ticks) >= Settings.BootstrapWaitTicks;
 
@@ -56,10 +56,10 @@ internal sealed class Membership(
             case BootstrapQuery when meta.IsFormed:
                 peers.Send(from.Node, new ClusterOffered(meta.ClusterId, meta.FormedWith));
                 break;
-            case BootstrapQuery when MayForm:
+            case BootstrapQuery when MayBootstrap:
                 peers.Send(from.Node, new BootstrapReport(IsEmpty: true, null));
                 break;
-            case BootstrapReport { IsEmpty: true } when MayForm && Lowest == self.Id:
+            case BootstrapReport { IsEmpty: true } when MayBootstrap && LowestNode == self.Id:
                 threads.Start(() => OnPeerEmpty(from));
                 break;
             case ClusterOffered offer when !meta.IsFormed:
@@ -84,7 +84,7 @@ internal sealed class Membership(
             _keeper.Tick();
             if (_ticks % RegisterTicks == 1)
             {
-                OfferRegistration(log.Replica.View.Leader);
+                SendRegistration(log.Replica.View.Leader);
             }
         }
         else if (Nodes.StoredMembers is null)
@@ -110,18 +110,18 @@ internal sealed class Membership(
             peers.Send(node.Node, new BootstrapQuery());
         }
 
-        if (MayForm && Settings.Nodes.Count == 1)
+        if (MayBootstrap && Settings.Nodes.Count == 1)
         {
             threads.Start(() => OnPeerEmpty(null)); // there are no peers to wait for
         }
-        else if (MayForm && isWaitOver && Lowest != self.Id)
+        else if (MayBootstrap && isWaitOver && LowestNode != self.Id)
         {
-            peers.Send(Lowest, new BootstrapReport(IsEmpty: true, null)); // its earlier requests got no response
+            peers.Send(LowestNode, new BootstrapReport(IsEmpty: true, null)); // its earlier requests got no response
         }
     }
 
     /// <summary>Sends this node's registration to the controller as long as the metadata differs from it.</summary>
-    private void OfferRegistration(NodeId controllerNode)
+    private void SendRegistration(NodeId controllerNode)
     {
         ClusterSettings settings = Settings;
         string clients = settings.ClientAddress();
@@ -286,7 +286,7 @@ internal sealed class Membership(
         }
 
         peers.Joined(members.Cluster);
-        if (await metadata.Begin(null, CancellationToken.None) is { } error)
+        if (await metadata.Start(null, CancellationToken.None) is { } error)
         {
             ControlLog.MetadataUnreadable(self.Log, error.Message);
         }

@@ -9,28 +9,28 @@ namespace LogBroker.Metadata;
 internal sealed class TopicLocator(LocalNode self, PeerRouter peers, ClusterView cluster)
 {
     /// <summary>Implements <c>IBroker.Locate</c>.</summary>
-    public TopicPlaces? Locate(string topic)
+    public TopicLocations? Locate(string topic)
     {
         if (cluster.Hosted.Find(topic) is not { } hosted)
         {
             return null;
         }
 
-        var places = new PartitionPlace[hosted.Partitions.Length];
-        for (int i = 0; i < places.Length; i++)
+        var locations = new PartitionLocation[hosted.Partitions.Length];
+        for (int i = 0; i < locations.Length; i++)
         {
-            places[i] = PlaceOf(hosted.Info, hosted.Partitions[i]);
+            locations[i] = LocationOf(hosted.Info, hosted.Partitions[i]);
         }
 
-        return new TopicPlaces(hosted.Info, places);
+        return new TopicLocations(hosted.Info, locations);
     }
 
-    private PartitionPlace PlaceOf(TopicInfo topic, HostedPartition partition)
+    private PartitionLocation LocationOf(TopicInfo topic, HostedPartition partition)
     {
         LedBy led = peers.Liveness?.LeaderOf(new PartitionId(topic.Id, partition.Index)) ?? default;
         if (partition.Replica is not { Log.Damage: null } replica)
         {
-            return PlaceOf(topic, partition.Index, led);
+            return LocationOf(topic, partition.Index, led);
         }
 
         // The local replica may know of a newer leader, or that there is none, before that leader has announced itself.
@@ -38,13 +38,13 @@ internal sealed class TopicLocator(LocalNode self, PeerRouter peers, ClusterView
         LedBy known = view.Leader == self.Id ? new LedBy(view.Leader, view.Epoch) { Lagging = replica.Lagging }
             : view.Leader == led.Node && view.Epoch == led.Epoch ? led
             : new LedBy(view.Leader, view.Epoch);
-        return PlaceOf(topic, partition.Index, known);
+        return LocationOf(topic, partition.Index, known);
     }
 
-    private PartitionPlace PlaceOf(TopicInfo topic, int index, LedBy led)
+    private PartitionLocation LocationOf(TopicInfo topic, int index, LedBy led)
     {
         IReadOnlyList<NodeId> replicas = topic.ReplicasOf(index, led.Node);
-        return new PartitionPlace(led.Node, led.Epoch, replicas, InSync(replicas, led));
+        return new PartitionLocation(led.Node, led.Epoch, replicas, InSync(replicas, led));
     }
 
     /// <summary>The leader's in-sync replicas, minus unreachable nodes: this node detects a failed peer sooner.</summary>

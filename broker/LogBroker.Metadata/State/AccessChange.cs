@@ -7,7 +7,7 @@ namespace LogBroker.Metadata;
 public abstract record AccessChange
 {
     /// <summary>Adds or deletes an ACL.</summary>
-    public sealed record OfRule(AccessRule Rule, bool Holds) : AccessChange
+    public sealed record OfRule(AccessRule Rule, bool IsAdded) : AccessChange
     {
         /// <summary>True for a Kafka client, which may add harmless rules that match nothing here. Not stored.</summary>
         public bool IsFromKafka { get; init; }
@@ -25,7 +25,7 @@ public abstract record AccessChange
     /// <inheritdoc/>
     public sealed override string ToString() => this switch
     {
-        OfRule change => $"{(change.Holds ? "added" : "deleted")} rule: {change.Rule}",
+        OfRule change => $"{(change.IsAdded ? "added" : "deleted")} rule: {change.Rule}",
         OfUser change => $"{(change.Credential is null ? "deleted" : "set")} {change.Mechanism.Name} credential of user {change.User}",
         OfQuota { Value: { } value } change => $"set quota {change.Key}={value.ToString(CultureInfo.InvariantCulture)} of {change.Entity}",
         OfQuota change => $"deleted quota {change.Key} of {change.Entity}",

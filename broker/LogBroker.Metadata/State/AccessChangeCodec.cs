@@ -49,7 +49,7 @@ internal static class AccessChangeCodec
     {
         switch (change)
         {
-            case AccessChange.OfRule(var rule, var holds):
+            case AccessChange.OfRule(var rule, var isAdded):
                 writer.Int8(Rule);
                 writer.String(rule.Principal, isFlexible: false);
                 writer.Int8((sbyte)rule.Operation);
@@ -58,7 +58,7 @@ internal static class AccessChangeCodec
                 writer.Int8((sbyte)rule.Pattern);
                 writer.String(rule.Host, isFlexible: false);
                 writer.Int8((sbyte)rule.Permission);
-                writer.Bool(holds);
+                writer.Bool(isAdded);
                 break;
             case AccessChange.OfUser(var user, var mechanism, var credential):
                 writer.Int8(User);

@@ -44,12 +44,12 @@ public static class AccessChecks
         user == AccessRule.Any ? "user \"*\" stands for everybody, and cannot be a name" : ProblemOfName("user", user);
 
     /// <summary>Normalizes a client address: unwraps IPv4-mapped IPv6 addresses and drops the zone.</summary>
-    public static IPAddress Plain(IPAddress address) =>
+    public static IPAddress Normalize(IPAddress address) =>
         address.IsIPv4MappedToIPv6 ? address.MapToIPv4() : new IPAddress(address.GetAddressBytes());
 
     /// <summary>Parses the address in an ACL or quota; null if invalid. Rejects misleading short and octal forms such as 10.1.</summary>
     public static IPAddress? AddressOf(string text) =>
-        IPAddress.TryParse(text, out IPAddress? address) && (text.Contains(':') || address.ToString() == text) ? Plain(address) : null;
+        IPAddress.TryParse(text, out IPAddress? address) && (text.Contains(':') || address.ToString() == text) ? Normalize(address) : null;
 
     private static BrokerError? Invalid(string? problem) => problem is null ? null : new BrokerError(ErrorCode.InvalidArgument, problem);
 
@@ -93,7 +93,7 @@ public static class AccessChecks
             $"principal {ShownValue.Of(rule.Principal)} must be User:NAME or User:*",
         { Pattern: not (AccessPattern.Literal or AccessPattern.Prefixed) } => $"pattern {rule.Pattern} is neither Literal nor Prefixed",
         { Resource: AccessResource.Cluster } when !rule.Covers(AccessRule.ClusterName) =>
-            $"name {ShownValue.Of(rule.Name)} is not that of the cluster, {AccessRule.ClusterName}",
+            $"name {ShownValue.Of(rule.Name)} is not the cluster resource name, {AccessRule.ClusterName}",
         { Resource: AccessResource.Topic } and not { Name: AccessRule.Any, Pattern: AccessPattern.Literal }
             when !rule.Name.All(c => char.IsAsciiLetterOrDigit(c) || c is '.' or '_' or '-') =>
             $"name {ShownValue.Of(rule.Name)} would match no topic: give one name or prefix of letters, digits and . _ -, or * alone",

@@ -36,11 +36,11 @@ public sealed class AccessRules
         .ThenBy(rule => rule.Operation);
 
     /// <summary>A copy with one ACL added or removed.</summary>
-    public AccessRules With(AccessRule rule, bool holds)
+    public AccessRules With(AccessRule rule, bool isAdded)
     {
         var key = new Key(rule.Principal, rule.Resource, rule.Pattern, rule.Name);
         ImmutableHashSet<AccessRule> before = _rules.GetValueOrDefault(key, []);
-        ImmutableHashSet<AccessRule> after = holds ? before.Add(rule) : before.Remove(rule);
+        ImmutableHashSet<AccessRule> after = isAdded ? before.Add(rule) : before.Remove(rule);
         return new AccessRules(after.IsEmpty ? _rules.Remove(key) : _rules.SetItem(key, after), Count + after.Count - before.Count);
     }
 

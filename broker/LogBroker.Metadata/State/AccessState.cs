@@ -50,7 +50,7 @@ public sealed record AccessState
     /// Completes changes of one user's credentials. A new password for one mechanism deletes the other credential of a password that
     /// was set for all mechanisms, because the old password would still work there.
     /// </summary>
-    public IEnumerable<AccessChange.OfUser> EndingOldPassword(string user, IReadOnlyList<AccessChange.OfUser> changes) => changes.Concat(
+    public IEnumerable<AccessChange.OfUser> RevokingOldPassword(string user, IReadOnlyList<AccessChange.OfUser> changes) => changes.Concat(
         ScramMechanism.All
             .Except(changes.Select(change => change.Mechanism))
             .Where(other => SetTogether.Contains((user, other)) && changes.Any(change => change.Credential is not null))
@@ -70,7 +70,7 @@ public sealed record AccessState
 
     private AccessState With(AccessChange change) => change switch
     {
-        AccessChange.OfRule(var rule, var holds) => this with { Rules = Rules.With(rule, holds) },
+        AccessChange.OfRule(var rule, var isAdded) => this with { Rules = Rules.With(rule, isAdded) },
         AccessChange.OfUser(var user, var mechanism, { } set) => this with { Credentials = Credentials.SetItem((user, mechanism), set) },
         AccessChange.OfUser(var user, var mechanism, null) => this with { Credentials = Credentials.Remove((user, mechanism)) },
         AccessChange.OfQuota(var entity, var key, { } value) => this with { Quotas = Quotas.SetItem((entity, key), value) },

@@ -23,7 +23,7 @@ public sealed record MemberList(
     public bool Has(NodeId node) => Members.Any(m => m.Node == node);
 
     /// <summary>True for a member that is not leaving.</summary>
-    public bool Stays(NodeId node) => Has(node) && !Leaving.Contains(node);
+    public bool IsStaying(NodeId node) => Has(node) && !Leaving.Contains(node);
 
     /// <summary>True for a node that was removed and not admitted again.</summary>
     public bool IsRemoved(NodeId node) => !Has(node) && Removed.Any(r => r.Node == node);

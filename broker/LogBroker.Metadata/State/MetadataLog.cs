@@ -47,7 +47,7 @@ internal sealed class MetadataLog(PartitionReplica replica, IBrokerThreads threa
             return tooLarge;
         }
 
-        var callback = new OneOutcome();
+        var callback = new AwaitableCallback();
         int timeoutMs = settings.Cluster is null ? int.MaxValue : CommitMsMax;
         var command = new ProduceCommand(replica.Name, 0, RequiredAcks.Quorum, timeoutMs, Epoch.None);
         await replica.Produce(command, BatchBuffer.CopyOf(new ReadOnlySequence<byte>(batch)), callback, isInternal: true);
@@ -74,7 +74,7 @@ internal sealed class MetadataLog(PartitionReplica replica, IBrokerThreads threa
                 ErrorCode.LimitExceeded, $"the metadata change is larger than {bytesMax} bytes; nothing was changed: split it");
     }
 
-    private sealed class OneOutcome : IProduceCallback
+    private sealed class AwaitableCallback : IProduceCallback
     {
         private readonly TaskCompletionSource<ProduceOutcome> _done = new(TaskCreationOptions.RunContinuationsAsynchronously);
 

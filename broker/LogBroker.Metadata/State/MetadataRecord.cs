@@ -13,7 +13,7 @@ namespace LogBroker.Metadata;
 ///   2 config changed       16 bytes topic id | all config overrides from now on
 ///   3 partitions added     16 bytes topic id | i32 partitions in sum
 ///   4 topic deleted        16 bytes topic id
-///   5 producer ids taken   i64 first id | i32 count
+///   5 producer id block    i64 first id | i32 count
 ///   6 node registered      i32 node | 16 bytes directory id | client address | peer address | rack | about (see NodeRecord)
 ///   7 partitions placed    16 bytes topic id | i32 first partition | i16 count, then per partition i16 voters, and per voter, the
 ///                          preferred leader first: i32 node | 16 bytes directory id
@@ -23,8 +23,8 @@ namespace LogBroker.Metadata;
 ///  11 node admitted        i32 node | peer address; this kind and those up to 16 need the feature "membership"
 ///  12 node leaving         i32 node | i16 1, or 0 when the removal is cancelled
 ///  13 node removed         i32 node | 16 bytes directory id
-///  14 nodes wanted         16 bytes topic id | i32 partition | i16 count, then i32 nodes, the preferred leader first
-///  15 move ended           as 14 | i64 reassignment id: the offset of the completed record of kind 14
+///  14 target assigned      16 bytes topic id | i32 partition | i16 count, then i32 nodes, the preferred leader first
+///  15 move completed       as 14 | i64 reassignment id: the offset of the completed record of kind 14
 ///  16 moves throttled      i64 bytes per second, 0 for no limit
 ///  17 recompression on     16 bytes topic id; needs the feature "topic-settings"
 ///  18 partition recovered  as 15 | i32 epoch | i64 offset at which the epoch begins; needs the feature "recovery"
@@ -41,7 +41,7 @@ public abstract record MetadataRecord
         ConfigChanged = 2,
         PartitionsAdded = 3,
         TopicDeleted = 4,
-        ProducerIdsTaken = 5,
+        ProducerIdBlock = 5,
         NodeRegistered = 6,
         PartitionsPlaced = 7,
         NodeDraining = 8,
@@ -50,8 +50,8 @@ public abstract record MetadataRecord
         NodeAdmitted = 11,
         NodeLeaving = 12,
         NodeRemoved = 13,
-        NodesWanted = 14,
-        MoveEnded = 15,
+        TargetAssigned = 14,
+        MoveCompleted = 15,
         MovesThrottled = 16,
         RecompressionEnabled = 17,
         PartitionRecovered = 18,
@@ -76,7 +76,7 @@ public abstract record MetadataRecord
     public sealed record TopicDeleted(TopicId Id) : MetadataRecord;
 
     /// <summary>Reserves a block of producer ids, which is never allocated again.</summary>
-    public sealed record ProducerIdsTaken(ProducerId First, int Count) : MetadataRecord;
+    public sealed record ProducerIdBlock(ProducerId First, int Count) : MetadataRecord;
 
     /// <summary>Registers a node or updates its registration.</summary>
     public sealed record NodeRegistered(NodeRecord Node) : MetadataRecord;
@@ -103,10 +103,10 @@ public abstract record MetadataRecord
     public sealed record NodeRemoved(NodeId Node, DirectoryId Directory) : MetadataRecord;
 
     /// <summary>Sets a partition's target assignment. The offset of this record is the reassignment id (R42).</summary>
-    public sealed record NodesWanted(PartitionId Partition, IReadOnlyList<NodeId> Nodes) : MetadataRecord;
+    public sealed record TargetAssigned(PartitionId Partition, IReadOnlyList<NodeId> Nodes) : MetadataRecord;
 
     /// <summary>Completes the reassignment with this id: its target becomes the current assignment (R39).</summary>
-    public sealed record MoveEnded(PartitionId Partition, IReadOnlyList<NodeId> Nodes, long Change) : MetadataRecord;
+    public sealed record MoveCompleted(PartitionId Partition, IReadOnlyList<NodeId> Nodes, long Change) : MetadataRecord;
 
     /// <summary>Limits each node's reassignment traffic, in bytes per second; 0 for no limit.</summary>
     public sealed record MovesThrottled(long BytesPerSecond) : MetadataRecord;
@@ -148,8 +148,8 @@ public abstract record MetadataRecord
                 bytes.WriteByte((byte)Kind.TopicDeleted);
                 WriteId(bytes, deleted.Id);
                 break;
-            case ProducerIdsTaken taken:
-                bytes.WriteByte((byte)Kind.ProducerIdsTaken);
+            case ProducerIdBlock taken:
+                bytes.WriteByte((byte)Kind.ProducerIdBlock);
                 WriteInt64(bytes, taken.First.Value);
                 WriteInt32(bytes, taken.Count);
                 break;
@@ -179,14 +179,14 @@ public abstract record MetadataRecord
                 WriteId(bytes, enabled.Id);
                 break;
             default:
-                WriteOfMembership(bytes);
+                WriteMembershipRecord(bytes);
                 break;
         }
 
         return bytes.ToArray();
     }
 
-    private void WriteOfMembership(MemoryStream bytes)
+    private void WriteMembershipRecord(MemoryStream bytes)
     {
         switch (this)
         {
@@ -205,12 +205,12 @@ public abstract record MetadataRecord
                 WriteInt32(bytes, removed.Node.Value);
                 WriteGuid(bytes, removed.Directory.Value);
                 break;
-            case NodesWanted wanted:
-                bytes.WriteByte((byte)Kind.NodesWanted);
+            case TargetAssigned wanted:
+                bytes.WriteByte((byte)Kind.TargetAssigned);
                 WriteNodesOf(bytes, wanted.Partition, wanted.Nodes);
                 break;
-            case MoveEnded ended:
-                bytes.WriteByte((byte)Kind.MoveEnded);
+            case MoveCompleted ended:
+                bytes.WriteByte((byte)Kind.MoveCompleted);
                 WriteNodesOf(bytes, ended.Partition, ended.Nodes);
                 WriteInt64(bytes, ended.Change);
                 break;
@@ -258,15 +258,15 @@ public abstract record MetadataRecord
             Kind.ConfigChanged => new ConfigChanged(reader.Id(), reader.Config()),
             Kind.PartitionsAdded => new PartitionsAdded(reader.Id(), reader.Int32()),
             Kind.TopicDeleted => new TopicDeleted(reader.Id()),
-            Kind.ProducerIdsTaken => new ProducerIdsTaken(new ProducerId(reader.Int64()), reader.Int32()),
+            Kind.ProducerIdBlock => new ProducerIdBlock(new ProducerId(reader.Int64()), reader.Int32()),
             Kind.NodeRegistered => new NodeRegistered(reader.Node()),
             Kind.PartitionsPlaced => new PartitionsPlaced(reader.Id(), reader.Int32(), reader.Placements()),
             Kind.NodeDraining => new NodeDraining(new NodeId(reader.Int32()), reader.Int16() != 0),
             Kind.NodeAdmitted => new NodeAdmitted(new NodeId(reader.Int32()), reader.String()),
             Kind.NodeLeaving => new NodeLeaving(new NodeId(reader.Int32()), reader.Int16() != 0),
             Kind.NodeRemoved => new NodeRemoved(new NodeId(reader.Int32()), new DirectoryId(reader.Guid())),
-            Kind.NodesWanted => new NodesWanted(new PartitionId(reader.Id(), reader.Int32()), reader.Nodes()),
-            Kind.MoveEnded => new MoveEnded(new PartitionId(reader.Id(), reader.Int32()), reader.Nodes(), reader.Int64()),
+            Kind.TargetAssigned => new TargetAssigned(new PartitionId(reader.Id(), reader.Int32()), reader.Nodes()),
+            Kind.MoveCompleted => new MoveCompleted(new PartitionId(reader.Id(), reader.Int32()), reader.Nodes(), reader.Int64()),
             Kind.MovesThrottled => new MovesThrottled(reader.Int64()),
             Kind.RecompressionEnabled => new RecompressionEnabled(reader.Id()),
             Kind.PartitionRecovered => new PartitionRecovered(

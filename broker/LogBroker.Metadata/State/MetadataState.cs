@@ -35,7 +35,7 @@ public sealed class MetadataState(TopicConfig topicDefaults, TopicInfo metadataT
     public MemberList Members { get; private set; } = MemberList.Of(metadataTopic.NodesOf(0));
 
     /// <summary>The nodes that new partitions may be placed on: registered, and not leaving.</summary>
-    public IReadOnlyList<NodeRecord> Seats => [.. _nodes.Values.Where(n => !Members.Leaving.Contains(n.Node))];
+    public IReadOnlyList<NodeRecord> EligibleNodes => [.. _nodes.Values.Where(n => !Members.Leaving.Contains(n.Node))];
 
     /// <summary>The topic of the metadata log, with its reassignments. It is not in <see cref="Catalog"/>.</summary>
     public TopicInfo MetadataTopic { get; private set; } = metadataTopic;
@@ -73,7 +73,7 @@ public sealed class MetadataState(TopicConfig topicDefaults, TopicInfo metadataT
         Version++;
         switch (record)
         {
-            case MetadataRecord.ProducerIdsTaken taken:
+            case MetadataRecord.ProducerIdBlock taken:
                 NextProducerId = new ProducerId(Math.Max(NextProducerId.Value, taken.First.Value + taken.Count));
                 break;
             case MetadataRecord.NodeRegistered { Node: var node } when Members.Has(node.Node):
@@ -94,10 +94,10 @@ public sealed class MetadataState(TopicConfig topicDefaults, TopicInfo metadataT
                 _nodes.Remove(removed.Node.Value);
                 _draining.Remove(removed.Node);
                 break;
-            case MetadataRecord.NodesWanted wanted when Find(wanted.Partition) is { } partition:
+            case MetadataRecord.TargetAssigned wanted when Find(wanted.Partition) is { } partition:
                 Put(partition.WithTarget(new ReplicaAssignment(wanted.Nodes, offset), timeMs));
                 break;
-            case MetadataRecord.MoveEnded ended when Find(ended.Partition) is { } partition && ended.Change > partition.Change:
+            case MetadataRecord.MoveCompleted ended when Find(ended.Partition) is { } partition && ended.Change > partition.Change:
                 Put(partition.WithCompleted(new ReplicaAssignment(ended.Nodes, ended.Change), timeMs));
                 break;
             case MetadataRecord.PartitionRecovered recovered when Find(recovered.Partition) is { } partition:
@@ -131,7 +131,7 @@ public sealed class MetadataState(TopicConfig topicDefaults, TopicInfo metadataT
         switch (record)
         {
             case MetadataRecord.TopicCreated created when _names.Add(created.Name): // names are unique: the first one wins
-                Put(OnFounders(new TopicInfo(
+                Put(PlaceOnFounders(new TopicInfo(
                     created.Name,
                     created.Id,
                     created.Partitions,
@@ -147,7 +147,7 @@ public sealed class MetadataState(TopicConfig topicDefaults, TopicInfo metadataT
                 Put(topic with { IsRecompressionEnabled = true });
                 break;
             case MetadataRecord.PartitionsAdded added when _topics.TryGetValue(added.Id, out TopicInfo? topic):
-                Put(OnFounders(topic with { PartitionCount = Math.Max(topic.PartitionCount, added.Partitions) }));
+                Put(PlaceOnFounders(topic with { PartitionCount = Math.Max(topic.PartitionCount, added.Partitions) }));
                 break;
             case MetadataRecord.PartitionsPlaced placed when _topics.TryGetValue(placed.Id, out TopicInfo? topic):
                 Put(topic with { Placements = [.. topic.Placements.Take(placed.First), .. placed.Placements] });
@@ -164,7 +164,7 @@ public sealed class MetadataState(TopicConfig topicDefaults, TopicInfo metadataT
     /// A single-node cluster writes no placements: its partitions are placed on its one node, the founder of any cluster it may grow into.
     /// In a multi-node cluster, the next record of the batch places them.
     /// </summary>
-    private TopicInfo OnFounders(TopicInfo topic) => topic with
+    private TopicInfo PlaceOnFounders(TopicInfo topic) => topic with
     {
         Placements =
             [.. topic.Placements, .. Enumerable.Repeat(MetadataTopic.Placements[0], topic.PartitionCount - topic.Placements.Count)],

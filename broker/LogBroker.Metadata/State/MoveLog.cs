@@ -18,10 +18,10 @@ internal static partial class MoveLog
     public static partial void NodeRemoved(ILogger log, int node);
 
     [LoggerMessage(3084, LogLevel.Information, "Reassigning partition {Partition} to nodes {Nodes}")]
-    public static partial void Wanted(ILogger log, string partition, string nodes);
+    public static partial void Reassigning(ILogger log, string partition, string nodes);
 
     [LoggerMessage(3085, LogLevel.Information, "Reassignment of partition {Partition} finished: it is on nodes {Nodes}")]
-    public static partial void Ended(ILogger log, string partition, string nodes);
+    public static partial void Completed(ILogger log, string partition, string nodes);
 
     [LoggerMessage(3086, LogLevel.Information, "Deleted the local replica of partition {Partition}: it is assigned to nodes {Nodes}")]
     public static partial void ReplicaDeleted(ILogger log, string partition, string nodes);
@@ -30,7 +30,7 @@ internal static partial class MoveLog
     public static partial void Throttled(ILogger log, long bytesPerSecond);
 
     [LoggerMessage(3088, LogLevel.Warning, "Cannot apply the reassignment of {Partition} to the local replica: {Reason}; will retry")]
-    public static partial void NotFollowed(ILogger log, string partition, string reason);
+    public static partial void NotApplied(ILogger log, string partition, string reason);
 
     /// <summary>Logs the records that the controller has just committed.</summary>
     public static void Committed(ILogger log, MetadataState state, IEnumerable<MetadataRecord> records)
@@ -51,11 +51,11 @@ internal static partial class MoveLog
                 case MetadataRecord.NodeRemoved removed:
                     NodeRemoved(log, removed.Node.Value);
                     break;
-                case MetadataRecord.NodesWanted wanted when state.Find(wanted.Partition) is { } partition:
-                    Wanted(log, partition.Name.ToString(), string.Join(", ", wanted.Nodes));
+                case MetadataRecord.TargetAssigned wanted when state.Find(wanted.Partition) is { } partition:
+                    Reassigning(log, partition.Name.ToString(), string.Join(", ", wanted.Nodes));
                     break;
-                case MetadataRecord.MoveEnded ended when state.Find(ended.Partition) is { } partition:
-                    Ended(log, partition.Name.ToString(), string.Join(", ", ended.Nodes));
+                case MetadataRecord.MoveCompleted ended when state.Find(ended.Partition) is { } partition:
+                    Completed(log, partition.Name.ToString(), string.Join(", ", ended.Nodes));
                     break;
                 case MetadataRecord.MovesThrottled throttled:
                     Throttled(log, throttled.BytesPerSecond);

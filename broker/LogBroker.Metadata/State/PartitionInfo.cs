@@ -26,7 +26,7 @@ internal readonly record struct PartitionInfo(TopicInfo Topic, int Index)
     public ReplicaAssignment? Target => Topic.TargetOf(Index);
 
     /// <summary>The nodes it will have once all reassignments complete.</summary>
-    public IReadOnlyList<NodeId> Wanted => Target?.Nodes ?? Nodes;
+    public IReadOnlyList<NodeId> FinalNodes => Target?.Nodes ?? Nodes;
 
     public static IEnumerable<PartitionInfo> AllOf(TopicInfo topic) =>
         Enumerable.Range(0, topic.PartitionCount).Select(i => new PartitionInfo(topic, i));
@@ -36,7 +36,7 @@ internal readonly record struct PartitionInfo(TopicInfo Topic, int Index)
         topic.Assignments.Where(w => w.Value.Pending.Count > 0).Select(w => new PartitionInfo(topic, w.Key));
 
     /// <summary>True if the current or any pending assignment includes the node, which may therefore be a voter.</summary>
-    public bool Names(NodeId node) => Nodes.Contains(node) || Assignments.Pending.Any(w => w.Nodes.Contains(node));
+    public bool Includes(NodeId node) => Nodes.Contains(node) || Assignments.Pending.Any(w => w.Nodes.Contains(node));
 
     /// <summary>The topic with a new target assignment for this partition.</summary>
     public TopicInfo WithTarget(ReplicaAssignment target, long timeMs) =>

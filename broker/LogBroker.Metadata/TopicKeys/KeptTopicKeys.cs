@@ -29,14 +29,14 @@ internal static class KeptTopicKeys
         Flag("preallocate", "Segment files grow as they are written."),
         Flag("remote.log.copy.disable", "There is no remote storage."),
         Flag("remote.log.delete.on.disable", "There is no remote storage."),
-        Never("remote.storage.enable", "There is no remote storage.", NoTiers),
+        AlwaysFalse("remote.storage.enable", "There is no remote storage.", NoTiers),
         Number("segment.index.bytes", "Indexes grow with their segment.", 10 * 1024 * 1024, 4, int.MaxValue, TopicConfigType.Int32),
         Number("segment.jitter.ms", "Segments are rolled by segment.ms alone.", 0, 0, long.MaxValue, TopicConfigType.Int64),
         Flag("unclean.leader.election.enable", "Only a replica that has every acknowledged record is elected, whatever is set here."),
     ];
 
     /// <summary>The key and error message of a guarantee that the configuration cannot provide, or null.</summary>
-    public static (string Key, string Fault)? Broken(TopicConfig config)
+    public static (string Key, string Fault)? FindViolation(TopicConfig config)
     {
         string? key = config.Durability == TopicDurability.Fsync ? null
             : config.Kept.ContainsKey(FlushCountKey) ? FlushCountKey
@@ -69,7 +69,7 @@ internal static class KeptTopicKeys
         text => bool.TryParse(text, out bool value) ? Text(value) : Refused(key, text, "is neither true nor false"));
 
     /// <summary>A flag that cannot be true.</summary>
-    private static TopicConfigKey Never(string key, string documentation, string why) => Kept(
+    private static TopicConfigKey AlwaysFalse(string key, string documentation, string why) => Kept(
         key,
         documentation,
         "false",

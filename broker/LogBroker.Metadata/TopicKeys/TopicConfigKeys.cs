@@ -166,12 +166,12 @@ public static class TopicConfigKeys
     public static Result<TopicConfig> Resolve(TopicConfig defaults, IReadOnlyDictionary<string, string> overrides)
     {
         TopicConfig config = defaults;
-        var faults = new SortedDictionary<string, string>(StringComparer.Ordinal);
+        var errors = new SortedDictionary<string, string>(StringComparer.Ordinal);
         foreach ((string key, string value) in overrides)
         {
             if (Find(key) is not { } known)
             {
-                faults[key] = UnknownKey(key);
+                errors[key] = UnknownKey(key);
                 continue;
             }
 
@@ -184,22 +184,22 @@ public static class TopicConfigKeys
             }
             else
             {
-                faults[key] = applied.Error.Message;
+                errors[key] = applied.Error.Message;
             }
         }
 
-        if (faults.Count == 0 && config.CompactionLagMsMin > config.CompactionLagMsMax)
+        if (errors.Count == 0 && config.CompactionLagMsMin > config.CompactionLagMsMax)
         {
-            faults["min.compaction.lag.ms"] =
+            errors["min.compaction.lag.ms"] =
                 $"min.compaction.lag.ms {config.CompactionLagMsMin} is above max.compaction.lag.ms {config.CompactionLagMsMax}";
         }
 
-        if (faults.Count == 0 && KeptTopicKeys.Broken(config) is { } broken)
+        if (errors.Count == 0 && KeptTopicKeys.FindViolation(config) is { } violation)
         {
-            faults[broken.Key] = broken.Fault;
+            errors[violation.Key] = violation.Fault;
         }
 
-        return faults.Count == 0 ? config : InvalidConfig(faults);
+        return errors.Count == 0 ? config : InvalidConfig(errors);
     }
 
     /// <summary>The key of this name, or null.</summary>
@@ -213,15 +213,15 @@ public static class TopicConfigKeys
     }
 
     /// <summary>The error that lists problems by key.</summary>
-    public static BrokerError InvalidConfig(IReadOnlyDictionary<string, string> faults)
+    public static BrokerError InvalidConfig(IReadOnlyDictionary<string, string> errors)
     {
         var metadata = new Dictionary<string, string>();
-        foreach ((string key, string fault) in faults)
+        foreach ((string key, string error) in errors)
         {
             string shown = ShownValue.Of(key);
-            metadata[shown[1..^1]] = fault;
+            metadata[shown[1..^1]] = error;
         }
 
-        return new BrokerError(ErrorCode.InvalidConfig, "config: " + string.Join("; ", faults.Values)) { Metadata = metadata };
+        return new BrokerError(ErrorCode.InvalidConfig, "config: " + string.Join("; ", errors.Values)) { Metadata = metadata };
     }
 }

@@ -15,22 +15,22 @@ internal static class Placement
     /// <param name="state">Nodes and topics as committed.</param>
     /// <param name="isReachable">Whether a node is currently reachable.</param>
     /// <param name="count">New partitions.</param>
-    /// <param name="replicas">Replicas of each; at most <see cref="MetadataState.Seats"/>.</param>
+    /// <param name="replicas">Replicas of each; at most <see cref="MetadataState.EligibleNodes"/>.</param>
     public static IReadOnlyList<PartitionPlacement> Choose(MetadataState state, Func<NodeId, bool> isReachable, int count, int replicas)
     {
         NodeCandidate[] candidates =
-            [.. state.Seats.Select(n => new NodeCandidate(n, isReachable(n.Node), state.Draining.Contains(n.Node)))];
+            [.. state.EligibleNodes.Select(n => new NodeCandidate(n, isReachable(n.Node), state.Draining.Contains(n.Node)))];
         Invariant.Require(replicas > 0 && replicas <= candidates.Length);
-        Dictionary<NodeId, NodeCandidate> seatOf = candidates.ToDictionary(s => s.Node.Node);
-        foreach (IReadOnlyList<NodeId> nodes in state.Catalog.Topics.SelectMany(PartitionInfo.AllOf).Select(p => p.Wanted))
+        Dictionary<NodeId, NodeCandidate> candidateOf = candidates.ToDictionary(s => s.Node.Node);
+        foreach (IReadOnlyList<NodeId> nodes in state.Catalog.Topics.SelectMany(PartitionInfo.AllOf).Select(p => p.FinalNodes))
         {
             for (int i = 0; i < nodes.Count; i++)
             {
-                if (seatOf.TryGetValue(nodes[i], out NodeCandidate? candidate))
+                if (candidateOf.TryGetValue(nodes[i], out NodeCandidate? candidate))
                 {
                     candidate.Replicas++;
                     candidate.Leaders += i == 0 ? 1 : 0;
-                    candidate.Seconds += i == 1 ? 1 : 0;
+                    candidate.SecondReplicas += i == 1 ? 1 : 0;
                 }
             }
         }
@@ -62,13 +62,13 @@ internal static class Placement
             chosen.Add(candidates.Except(chosen)
                 .OrderBy(s => s.IsReachable ? 0 : 1)
                 .ThenBy(s => chosen.Count(c => c.Node.Rack == s.Node.Rack && s.Node.Rack.Length > 0))
-                .ThenBy(s => isSecond ? s.Seconds : 0)
+                .ThenBy(s => isSecond ? s.SecondReplicas : 0)
                 .ThenBy(s => s.Replicas).ThenBy(s => s.Leaders).ThenBy(s => s.Node.Node.Value).First());
         }
 
         if (chosen.Count > 1)
         {
-            chosen[1].Seconds++;
+            chosen[1].SecondReplicas++;
         }
 
         foreach (NodeCandidate candidate in chosen)
@@ -89,7 +89,7 @@ internal static class Placement
 
         public int Leaders { get; set; }
 
-        public int Seconds { get; set; }
+        public int SecondReplicas { get; set; }
 
         public int Replicas { get; set; }
     }

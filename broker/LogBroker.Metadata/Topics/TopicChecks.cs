@@ -50,7 +50,7 @@ internal static class TopicChecks
         Result<TopicConfig> config = TopicConfigKeys.Resolve(settings.TopicDefaults, command.Config);
         return config.IsOk
             ? new TopicInfo(
-                command.Name, default, partitions, replicas, Normal(command.Config, config.Value), config.Value, command.RequestId)
+                command.Name, default, partitions, replicas, Normalize(command.Config, config.Value), config.Value, command.RequestId)
             : config.Error;
     }
 
@@ -61,16 +61,16 @@ internal static class TopicChecks
         ILookup<bool, KeyValuePair<string, string>> known = topic.Overrides.ToLookup(o => TopicConfigKeys.Find(o.Key) is not null);
         var foreign = known[false].ToDictionary(o => o.Key, o => o.Value, StringComparer.Ordinal);
         var overrides = known[true].ToDictionary(o => o.Key, o => o.Value, StringComparer.Ordinal);
-        var faults = new SortedDictionary<string, string>(StringComparer.Ordinal);
+        var errors = new SortedDictionary<string, string>(StringComparer.Ordinal);
         foreach (string key in command.Unset)
         {
             if (TopicConfigKeys.Find(key) is null && !foreign.Remove(key))
             {
-                faults[key] = TopicConfigKeys.UnknownKey(key);
+                errors[key] = TopicConfigKeys.UnknownKey(key);
             }
             else if (command.Set.ContainsKey(key))
             {
-                faults[key] = $"{key} is both set and unset";
+                errors[key] = $"{key} is both set and unset";
             }
 
             overrides.Remove(key);
@@ -84,18 +84,18 @@ internal static class TopicChecks
         Result<TopicConfig> config = TopicConfigKeys.Resolve(defaults, overrides);
         if (!config.IsOk)
         {
-            foreach ((string key, string fault) in config.Error.Metadata)
+            foreach ((string key, string error) in config.Error.Metadata)
             {
-                faults.TryAdd(key, fault);
+                errors.TryAdd(key, error);
             }
         }
 
-        if (faults.Count > 0)
+        if (errors.Count > 0)
         {
-            return TopicConfigKeys.InvalidConfig(faults);
+            return TopicConfigKeys.InvalidConfig(errors);
         }
 
-        Dictionary<string, string> normal = Normal(overrides, config.Value);
+        Dictionary<string, string> normal = Normalize(overrides, config.Value);
         foreach ((string key, string value) in foreign)
         {
             normal[key] = value;
@@ -115,7 +115,8 @@ internal static class TopicChecks
                 && topic.ReplicationFactor == existing.ReplicationFactor
                 && topic.Overrides.Count == existing.Overrides.Count
                 && topic.Overrides.All(o => existing.Overrides.TryGetValue(o.Key, out string? value) && value == o.Value);
-            return isSame ? existing : About(ErrorCode.TopicAlreadyExists, topic.Name, $"topic {ShownValue.Of(topic.Name)} exists already");
+            return isSame
+                ? existing : TopicError(ErrorCode.TopicAlreadyExists, topic.Name, $"topic {ShownValue.Of(topic.Name)} exists already");
         }
 
         string folded = Fold(topic.Name);
@@ -124,7 +125,7 @@ internal static class TopicChecks
             return null;
         }
 
-        return About(
+        return TopicError(
             ErrorCode.TopicCollision,
             topic.Name,
             $"topic {ShownValue.Of(topic.Name)} collides with {ShownValue.Of(other.Name)}: they differ only in '.' and '_'");
@@ -190,12 +191,12 @@ internal static class TopicChecks
     }
 
     /// <summary>Normalizes overrides, so that equivalent requests compare equal.</summary>
-    private static Dictionary<string, string> Normal(IReadOnlyDictionary<string, string> overrides, TopicConfig config) =>
+    private static Dictionary<string, string> Normalize(IReadOnlyDictionary<string, string> overrides, TopicConfig config) =>
         overrides.ToDictionary(o => o.Key, o => TopicConfigKeys.Find(o.Key)!.Show(config), StringComparer.Ordinal);
 
     private static string Fold(string name) => name.Replace('.', '_');
 
-    private static BrokerError About(ErrorCode code, string topic, string message) => new(code, message)
+    private static BrokerError TopicError(ErrorCode code, string topic, string message) => new(code, message)
     {
         Metadata = new Dictionary<string, string> { ["topic"] = ShownValue.Of(topic)[1..^1] },
     };

@@ -25,7 +25,7 @@ internal sealed class TopicCommands(
         // Version 0.1.0 treats every such name as internal and would reject the records. Newer versions support classic groups.
         if (command.Name.StartsWith(TopicName.InternalPrefix, StringComparison.Ordinal) && !features.Supports(ClusterFeature.ClassicGroups))
         {
-            return PartitionErrors.InternalYet(command.Name);
+            return PartitionErrors.ReservedName(command.Name);
         }
 
         // Count members, not only the nodes registered so far, so that a topic created early gets all its replicas.
@@ -76,7 +76,7 @@ internal sealed class TopicCommands(
     /// <summary>The partitions that a topic would have if it were created now, each with the node that would lead it first.</summary>
     private PartitionDescription[] Planned(TopicInfo topic, IReadOnlyList<IReadOnlyList<NodeId>>? replicas)
     {
-        bool hasNodes = !self.IsAlone && topic.ReplicationFactor <= cluster.Metadata.State.Seats.Count;
+        bool hasNodes = !self.IsAlone && topic.ReplicationFactor <= cluster.Metadata.State.EligibleNodes.Count;
         IReadOnlyList<PartitionPlacement> placed = hasNodes ? Place(topic, topic.PartitionCount, replicas) : [];
         return
         [
@@ -286,13 +286,13 @@ internal sealed class TopicCommands(
         return cluster.Hosted.Find(topic) is { } hosted ? hosted : PartitionErrors.UnknownTopic(topic);
     }
 
-    private bool IsNode(NodeId node) => cluster.Metadata.State.Members.Stays(node);
+    private bool IsNode(NodeId node) => cluster.Metadata.State.Members.IsStaying(node);
 
     /// <summary>Null if there is a node for each replica. The error is retriable if nodes have yet to register.</summary>
     private BrokerError? TooFewNodes(TopicInfo topic)
     {
         MetadataState state = cluster.Metadata.State;
-        int candidates = state.Seats.Count;
+        int candidates = state.EligibleNodes.Count;
         int staying = state.Members.CountStaying(state.Nodes);
         string needs = $"topic {ShownValue.Of(topic.Name)} needs {topic.ReplicationFactor} nodes";
         return self.IsAlone || topic.ReplicationFactor <= candidates ? null

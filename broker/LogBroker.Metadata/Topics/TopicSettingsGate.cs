@@ -20,7 +20,7 @@ internal sealed class TopicSettingsGate(LocalNode self, ClusterFeatures features
 
         BrokerError? refusal = validateOnly
             ? features.Refusal(ClusterFeature.TopicSettings)
-            : await features.CommitInTurn(ClusterFeature.TopicSettings);
+            : await features.CommitUnderLock(ClusterFeature.TopicSettings);
         if (refusal is null)
         {
             return enablesRecompression ? topic with { IsRecompressionEnabled = true } : topic;

@@ -58,7 +58,7 @@ internal sealed class Cleaning(LocalNode self, LogEnvironment logs, IBrokerThrea
     }
 
     /// <summary>Allows the next compaction to begin.</summary>
-    public void End() => Volatile.Write(ref _isBusy, 0);
+    public void OnFinished() => Volatile.Write(ref _isBusy, 0);
 
     /// <summary>Cancels a running compaction, leaving the log unchanged.</summary>
     public void Stop() => _stop.Cancel();

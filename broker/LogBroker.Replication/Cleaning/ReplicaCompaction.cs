@@ -16,12 +16,12 @@ internal sealed class ReplicaCompaction(PartitionReplica replica, Cleaning clean
 
     private PublishedDirt _dirt = new(default);
     private int _pauseMs;
-    private long _againMs; // monotonic time
+    private long _retryAtMs; // monotonic time
 
-    private sealed record PublishedDirt(LogDirt Dirt);
+    private sealed record PublishedDirt(DirtyStats Dirt);
 
     /// <summary>The uncompacted part of the log as of the last check.</summary>
-    public LogDirt Dirt => Volatile.Read(ref _dirt).Dirt;
+    public DirtyStats Dirt => Volatile.Read(ref _dirt).Dirt;
 
     public static ReplicaCompaction Of(PartitionReplica replica) => replica.Hooks.Find<ReplicaCompaction>()!;
 
@@ -34,18 +34,18 @@ internal sealed class ReplicaCompaction(PartitionReplica replica, Cleaning clean
         Volatile.Write(ref _dirt, new PublishedDirt(default)); // anything left over is checked again at the next interval
         if (Plan() is not { } plan)
         {
-            cleaning.End();
+            cleaning.OnFinished();
             return;
         }
 
         cleaning.Run(plan, result => replica.Post(() =>
         {
             Finish(result);
-            cleaning.End();
+            cleaning.OnFinished();
         }));
     });
 
-    private bool IsPossible => replica.Context.Life == ReplicaLife.Running && replica.Log.Damage is null;
+    private bool IsPossible => replica.Context.Life == ReplicaLifecycle.Running && replica.Log.Damage is null;
 
     private CompactionPlan? Plan()
     {
@@ -90,7 +90,7 @@ internal sealed class ReplicaCompaction(PartitionReplica replica, Cleaning clean
         }
 
         _pauseMs = Math.Clamp(2 * _pauseMs, PauseMsMin, PauseMsMax);
-        _againMs = replica.Self.RunningMs + _pauseMs;
+        _retryAtMs = replica.Self.RunningMs + _pauseMs;
         ReplicationLog.CompactionAborted(replica.Self.Log, replica.Name.ToString(), _pauseMs / 1000);
     }
 
@@ -102,13 +102,13 @@ internal sealed class ReplicaCompaction(PartitionReplica replica, Cleaning clean
         }
 
         int segments = replica.Log.SegmentCount;
-        LogDirt dirt = replica.Log.MeasureDirt(replica.Self.WallClockMs);
+        DirtyStats dirt = replica.Log.MeasureDirty(replica.Self.WallClockMs);
         if (replica.Log.SegmentCount > segments)
         {
             replica.Context.RequestFlush(); // a closed segment must be flushed before compaction, and an idle log requests no flush
         }
 
-        bool isPaused = replica.Self.RunningMs < _againMs;
+        bool isPaused = replica.Self.RunningMs < _retryAtMs;
         Volatile.Write(ref _dirt, new PublishedDirt(dirt with { IsDue = dirt.IsDue && !isPaused }));
         if (Dirt.IsDue)
         {

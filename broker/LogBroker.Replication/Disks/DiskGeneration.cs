@@ -18,14 +18,14 @@ public readonly record struct DiskGeneration(DirectoryId Directory, long Generat
     private const int StartBits = 16;
 
     /// <summary>The generation at the next start.</summary>
-    internal DiskGeneration Started => this with { Generation = Generation + 1 };
+    internal DiskGeneration AfterStart => this with { Generation = Generation + 1 };
 
     /// <summary>The generation one second later, which is above that after any number of restarts.</summary>
-    internal DiskGeneration Later => this with { Generation = ((Generation >> StartBits) + 1) << StartBits };
+    internal DiskGeneration AfterSecond => this with { Generation = ((Generation >> StartBits) + 1) << StartBits };
 
     /// <summary>
     /// The state store key of this node's own generation, numbers big-endian:
-    /// <code>ndisk-age  u8 version = 1 | 16 bytes directory id | i64 age | i64 birth of the files, 0 when not known</code>
+    /// <code>ndisk-age  u8 version = 1 | 16 bytes directory id | i64 generation | i64 creation time of the files, 0 if unknown</code>
     /// </summary>
     internal static byte[] Key { get; } = StateKey.OfNode("disk-age"u8);
 

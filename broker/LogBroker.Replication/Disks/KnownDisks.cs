@@ -6,7 +6,7 @@ namespace LogBroker.Replication;
 
 /// <summary>
 /// Records the peers' data directories and their generations in the state store, so that they survive a restart:
-/// <code>ndisk-of/ID  u8 version = 1 | i32 node | 16 bytes boot id | i64 age | u8 1 when another disk took its place</code>
+/// <code>ndisk-of/ID  u8 version = 1 | i32 node | 16 bytes boot id | i64 generation | u8 1 if another directory replaced it</code>
 /// One entry for each directory that a node ever had. Failure policy: a malformed value is treated as missing.
 /// Thread-safe: one lock; writes go through the hard state queue.
 /// </summary>
@@ -34,8 +34,9 @@ internal sealed class KnownDisks
     }
 
     /// <summary>True if a store proves that a directory which restarts at this generation is stale.</summary>
-    internal static bool Proves(IStateStore state, DiskGeneration disk) =>
-        state.Get(KeyOf(disk.Directory)) is { } value && Read(value) is { } known && (known.IsReplaced || known.Age >= disk.Generation);
+    internal static bool ProvesStale(IStateStore state, DiskGeneration disk) =>
+        state.Get(KeyOf(disk.Directory)) is { } value && Read(value) is { } known
+            && (known.IsReplaced || known.Generation >= disk.Generation);
 
     /// <summary>Adds the deletion of all entries to a batch.</summary>
     internal static void Forget(IStateStore state, StateBatch batch)
@@ -57,27 +58,27 @@ internal sealed class KnownDisks
         lock (_lock)
         {
             Known? known = _disks.GetValueOrDefault(disk.Directory);
-            bool isStale = known is not null && (known.IsReplaced || (known.Boot != from.Boot && disk.Generation <= known.Age));
+            bool isStale = known is not null && (known.IsReplaced || (known.Boot != from.Boot && disk.Generation <= known.Generation));
             _last[from.Node] = (from.Boot, disk.Directory, isStale);
-            if (isStale || (known is not null && known.Boot == from.Boot && disk.Generation <= known.Age))
+            if (isStale || (known is not null && known.Boot == from.Boot && disk.Generation <= known.Generation))
             {
                 return;
             }
 
             if (known is null)
             {
-                ReplaceOthers(from.Node);
+                MarkOthersReplaced(from.Node);
                 _disks.Add(disk.Directory, known = new Known());
             }
 
             known.Stored = known.Boot == from.Boot ? known.Stored : 0;
-            (known.Node, known.Boot, known.Age) = (from.Node, from.Boot, disk.Generation);
+            (known.Node, known.Boot, known.Generation) = (from.Node, from.Boot, disk.Generation);
             Store(disk.Directory, known);
         }
     }
 
     /// <summary>The response to one run of a peer about its data directory.</summary>
-    public StoredGeneration NoteFor(NodeId peer, BootId boot)
+    public StoredGeneration GenerationFor(NodeId peer, BootId boot)
     {
         lock (_lock)
         {
@@ -88,7 +89,7 @@ internal sealed class KnownDisks
     }
 
     /// <summary>A node has one data directory at a time, so any earlier one is stale if it comes back.</summary>
-    private void ReplaceOthers(NodeId node)
+    private void MarkOthersReplaced(NodeId node)
     {
         foreach ((DirectoryId directory, Known other) in _disks)
         {
@@ -102,12 +103,12 @@ internal sealed class KnownDisks
 
     private void Store(DirectoryId directory, Known known)
     {
-        (BootId boot, long age) = (known.Boot, known.Age);
+        (BootId boot, long generation) = (known.Boot, known.Generation);
         _store.Request(KeyOf(directory), ValueOf(known), () =>
         {
             lock (_lock)
             {
-                known.Stored = known.Boot == boot ? Math.Max(known.Stored, age) : known.Stored;
+                known.Stored = known.Boot == boot ? Math.Max(known.Stored, generation) : known.Stored;
             }
         });
     }
@@ -120,7 +121,7 @@ internal sealed class KnownDisks
         value[0] = Version;
         BinaryPrimitives.WriteInt32BigEndian(value.AsSpan(1), known.Node.Value);
         known.Boot.Value.TryWriteBytes(value.AsSpan(5), bigEndian: true, out _);
-        BinaryPrimitives.WriteInt64BigEndian(value.AsSpan(21), known.Age);
+        BinaryPrimitives.WriteInt64BigEndian(value.AsSpan(21), known.Generation);
         value[29] = known.IsReplaced ? (byte)1 : (byte)0;
         return value;
     }
@@ -129,7 +130,7 @@ internal sealed class KnownDisks
     {
         Node = new NodeId(BinaryPrimitives.ReadInt32BigEndian(value.AsSpan(1))),
         Boot = new BootId(new Guid(value.AsSpan(5, 16), bigEndian: true)),
-        Age = BinaryPrimitives.ReadInt64BigEndian(value.AsSpan(21)),
+        Generation = BinaryPrimitives.ReadInt64BigEndian(value.AsSpan(21)),
         IsReplaced = value[29] != 0,
         Stored = BinaryPrimitives.ReadInt64BigEndian(value.AsSpan(21)),
     };
@@ -140,7 +141,7 @@ internal sealed class KnownDisks
 
         public BootId Boot { get; set; }
 
-        public long Age { get; set; }
+        public long Generation { get; set; }
 
         public bool IsReplaced { get; set; }
 

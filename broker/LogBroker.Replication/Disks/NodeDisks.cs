@@ -18,6 +18,6 @@ internal sealed record NodeDisks(OwnDisk Own, KnownDisks Others)
     }
 
     /// <summary>Adds the data directory fields to an outgoing heartbeat.</summary>
-    public Heartbeat Complete(NodeId to, Heartbeat heartbeat) =>
-        heartbeat with { Disk = Own.Generation, Noted = Others.NoteFor(to, heartbeat.EchoBoot) };
+    public Heartbeat AddDiskFields(NodeId to, Heartbeat heartbeat) =>
+        heartbeat with { Disk = Own.Generation, EchoDisk = Others.GenerationFor(to, heartbeat.EchoBoot) };
 }

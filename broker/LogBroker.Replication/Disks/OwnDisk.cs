@@ -17,20 +17,20 @@ internal sealed class OwnDisk
     public const int TimeoutTicks = 40;
 
     /// <summary>Ticks between generation increments while there are writes: a second.</summary>
-    public const int StampTicks = 20;
+    public const int GenerationTicks = 20;
 
     private readonly HardStateQueue _store;
     private readonly BootId _boot;
     private readonly long _birth;
     private readonly Lock _lock = new();
-    private readonly HashSet<NodeId> _heard = [];
+    private readonly HashSet<NodeId> _responded = [];
     private readonly HashSet<NodeId> _confirmed = [];
-    private DiskGeneration _age;
-    private long _startAge;
+    private DiskGeneration _generation;
+    private long _startGeneration;
     private long _knownBirth;
     private long _ticks;
     private long _written;
-    private bool _isStamping;
+    private bool _isAdvancing;
     private bool _isNew;
     private volatile bool _mayParticipate;
     private NodeId _staleReporter;
@@ -41,15 +41,15 @@ internal sealed class OwnDisk
         _store = store;
         _boot = boot;
         _isNew = isNew;
-        _birth = directory.Birth;
+        _birth = directory.CreationTime;
         DirectoryId id = directory.Meta.DirectoryId;
         DiskGeneration before = DiskGeneration.Load(state, out long birth);
         bool isKnown = before.Directory == id;
         _knownBirth = isKnown && birth != 0 ? birth : _birth;
-        _age = (isKnown ? before : new DiskGeneration(id, 0)).Started;
-        _startAge = _age.Generation;
+        _generation = (isKnown ? before : new DiskGeneration(id, 0)).AfterStart;
+        _startGeneration = _generation.Generation;
         _mayParticipate = isNew || !hasPeers;
-        state.Write(new StateBatch().Put(DiskGeneration.Key, _age.ToValue(_knownBirth)), sync: true);
+        state.Write(new StateBatch().Put(DiskGeneration.Key, _generation.ToValue(_knownBirth)), sync: true);
     }
 
     /// <summary>The directory and its durable generation.</summary>
@@ -59,7 +59,7 @@ internal sealed class OwnDisk
         {
             lock (_lock)
             {
-                return _age;
+                return _generation;
             }
         }
     }
@@ -86,15 +86,15 @@ internal sealed class OwnDisk
     {
         lock (_lock)
         {
-            _heard.Add(from);
-            StoredGeneration note = heartbeat.Noted;
-            bool isOfThis = heartbeat.EchoBoot == _boot && note.Disk.Directory == _age.Directory;
-            if (isOfThis && note.IsStale)
+            _responded.Add(from);
+            StoredGeneration stored = heartbeat.EchoDisk;
+            bool isAboutThisRun = heartbeat.EchoBoot == _boot && stored.Disk.Directory == _generation.Directory;
+            if (isAboutThisRun && stored.IsStale)
             {
                 _staleReporter = from;
                 _mayParticipate = false;
             }
-            else if (heartbeat.Disk.Generation == 0 || (isOfThis && note.Disk.Generation >= _startAge))
+            else if (heartbeat.Disk.Generation == 0 || (isAboutThisRun && stored.Disk.Generation >= _startGeneration))
             {
                 _confirmed.Add(from); // an older version tracks no generations, so it cannot object
             }
@@ -104,12 +104,12 @@ internal sealed class OwnDisk
     /// <summary>Switches to a new directory id. It is stored after any in-flight write of the old directory's generation.</summary>
     public void Renew(DirectoryId directory)
     {
-        var age = new DiskGeneration(directory, 1);
-        _store.Request(DiskGeneration.Key, age.ToValue(_birth), () =>
+        var generation = new DiskGeneration(directory, 1);
+        _store.Request(DiskGeneration.Key, generation.ToValue(_birth), () =>
         {
             lock (_lock)
             {
-                (_age, _startAge, _knownBirth) = (age, age.Generation, _birth);
+                (_generation, _startGeneration, _knownBirth) = (generation, generation.Generation, _birth);
                 _staleReporter = NodeId.None;
                 _isNew = true;
             }
@@ -119,8 +119,8 @@ internal sealed class OwnDisk
     /// <summary>Advances one tick.</summary>
     /// <param name="written">Rises with everything that is made durable.</param>
     /// <param name="mayStore">False while the disk is full.</param>
-    /// <param name="witnesses">The peers whose responses count.</param>
-    public DiskTickResult Tick(long written, bool mayStore, in ConfirmingPeers witnesses)
+    /// <param name="confirming">The peers whose responses count.</param>
+    public DiskTickResult Tick(long written, bool mayStore, in ConfirmingPeers confirming)
     {
         lock (_lock)
         {
@@ -130,10 +130,10 @@ internal sealed class OwnDisk
                 return DiskTickResult.None;
             }
 
-            if (_ticks % StampTicks == 0 && written != _written && mayStore && !_isStamping)
+            if (_ticks % GenerationTicks == 0 && written != _written && mayStore && !_isAdvancing)
             {
                 _written = written;
-                Stamp();
+                AdvanceGeneration();
             }
 
             if (_mayParticipate)
@@ -141,9 +141,9 @@ internal sealed class OwnDisk
                 return DiskTickResult.None;
             }
 
-            int patience = _confirmed.Count == _heard.Count ? TimeoutTicks : 5 * TimeoutTicks;
-            bool isOver = _ticks >= patience && witnesses.AreEnough(_confirmed) && !IsCopied;
-            if (_isNew || witnesses.AreAll(_confirmed) || isOver)
+            int timeoutTicks = _confirmed.Count == _responded.Count ? TimeoutTicks : 5 * TimeoutTicks;
+            bool hasTimedOut = _ticks >= timeoutTicks && confirming.AreEnough(_confirmed) && !IsCopied;
+            if (_isNew || confirming.AreAll(_confirmed) || hasTimedOut)
             {
                 AcceptFiles();
                 _written = -1; // forces a new generation: the node votes from now on, so earlier copies are stale
@@ -161,20 +161,20 @@ internal sealed class OwnDisk
         if (IsCopied)
         {
             _knownBirth = _birth;
-            Stamp();
+            AdvanceGeneration();
         }
     }
 
-    private void Stamp()
+    private void AdvanceGeneration()
     {
-        _isStamping = true;
-        DiskGeneration next = _age.Later;
+        _isAdvancing = true;
+        DiskGeneration next = _generation.AfterSecond;
         _store.Request(DiskGeneration.Key, next.ToValue(_knownBirth), () =>
         {
             lock (_lock)
             {
-                _isStamping = false;
-                _age = next;
+                _isAdvancing = false;
+                _generation = next;
             }
         });
     }

@@ -6,7 +6,7 @@ namespace LogBroker.Replication;
 internal sealed class ByteRate(long bytes, long sinceMs)
 {
     private const int SampleMsMin = 250;
-    private const int MemoryMs = 3_000;
+    private const int WindowMs = 3_000;
 
     private long _bytes = bytes;
     private long _atMs = sinceMs;
@@ -24,7 +24,7 @@ internal sealed class ByteRate(long bytes, long sinceMs)
             return;
         }
 
-        long keptMs = Math.Min(_coveredMs, Math.Max(0, MemoryMs - elapsedMs));
+        long keptMs = Math.Min(_coveredMs, Math.Max(0, WindowMs - elapsedMs));
         _coveredMs = keptMs + elapsedMs;
         PerSecond = ((PerSecond * keptMs) + ((total - _bytes) * 1000)) / _coveredMs;
         (_bytes, _atMs) = (total, nowMs);

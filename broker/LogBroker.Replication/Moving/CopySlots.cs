@@ -10,7 +10,7 @@ internal sealed class CopySlots
     public const int CopiesMax = 8;
 
     private readonly Lock _lock = new();
-    private readonly SortedSet<CopySlot> _wanting = new(
+    private readonly SortedSet<CopySlot> _requests = new(
         Comparer<CopySlot>.Create(static (a, b) => (a.Change, a.Number).CompareTo((b.Change, b.Number))));
 
     private CopySlot[] _granted = [];
@@ -29,8 +29,8 @@ internal sealed class CopySlots
         CopySlot[] woken;
         lock (_lock)
         {
-            _ = isWanted ? _wanting.Add(slot) : _wanting.Remove(slot);
-            CopySlot[] first = [.. _wanting.Take(CopiesMax)];
+            _ = isWanted ? _requests.Add(slot) : _requests.Remove(slot);
+            CopySlot[] first = [.. _requests.Take(CopiesMax)];
             woken = [.. first.Where(t => !t.IsGranted)];
             foreach (CopySlot other in _granted.Concat(woken))
             {

@@ -58,8 +58,8 @@ internal sealed class LearnerCopies(ReplicaContext replica)
             if (replica.Core.FindPeer(wanted[i]) is { HasFetched: true } learner && replica.Env.Peers.IsReachable(learner.Voter))
             {
                 Copy copy = CopyOf(learner.Voter);
-                copy.Look(learner, isServed: _rates is not null && !OwesThrottle(copy, nowMs), nowMs);
-                wantsSlot |= !learner.IsNear && !copy.IsStalled;
+                copy.Observe(learner, isServed: _rates is not null && !OwesThrottle(copy, nowMs), nowMs);
+                wantsSlot |= !learner.IsKeepingUp && !copy.IsStalled;
             }
         }
 
@@ -96,7 +96,7 @@ internal sealed class LearnerCopies(ReplicaContext replica)
 
         // A learner outside the target is left over from a reassignment, or belongs to one that this node has not read yet.
         bool isServed = _wanted.Contains(peer.Voter)
-            ? HasSlot || peer.IsNear || IsStalled(peer.Voter)
+            ? HasSlot || peer.IsKeepingUp || IsStalled(peer.Voter)
             : peer.MadeFor <= replica.Core.Lists.Change;
         long rate = replica.Env.MoveBytesPerSecond();
         if (!isServed || rate == 0)
@@ -114,7 +114,7 @@ internal sealed class LearnerCopies(ReplicaContext replica)
         }
 
         IsThrottled = true;
-        copy.MovedAtMs = nowMs;
+        copy.ProgressAtMs = nowMs;
         return 0;
     }
 
@@ -161,7 +161,7 @@ internal sealed class LearnerCopies(ReplicaContext replica)
     {
         if (!_copies.TryGetValue(node, out Copy? copy))
         {
-            _copies.Add(node, copy = new Copy { MovedAtMs = replica.Self.RunningMs });
+            _copies.Add(node, copy = new Copy { ProgressAtMs = replica.Self.RunningMs });
         }
 
         return copy;
@@ -176,16 +176,16 @@ internal sealed class LearnerCopies(ReplicaContext replica)
         public long? Ticket { get; set; }
 
         /// <summary>When it last made progress, or was held back.</summary>
-        public long MovedAtMs { get; set; }
+        public long ProgressAtMs { get; set; }
 
         public bool IsStalled { get; private set; }
 
-        public void Look(Progress learner, bool isServed, long nowMs)
+        public void Observe(Progress learner, bool isServed, long nowMs)
         {
-            bool hasMoved = learner.Position != _position || learner.IsNear;
+            bool hasMoved = learner.Position != _position || learner.IsKeepingUp;
             _position = learner.Position;
-            MovedAtMs = hasMoved || !isServed ? nowMs : MovedAtMs;
-            IsStalled = !hasMoved && (IsStalled || nowMs - MovedAtMs >= StalledMs);
+            ProgressAtMs = hasMoved || !isServed ? nowMs : ProgressAtMs;
+            IsStalled = !hasMoved && (IsStalled || nowMs - ProgressAtMs >= StalledMs);
         }
     }
 }

@@ -8,20 +8,20 @@ internal enum MoveCause
 {
     /// <summary>The leader's epoch marker is not committed, or its voters are unreachable.</summary>
     NoMajority,
-    LearnerUnheard,
+    LearnerUnreachable,
     LearnerMissing,
     LearnerStalled,
-    NoTurn,
+    NoCopySlot,
     Copying,
 
     /// <summary>A learner has the log, but not yet its vote, the latest target assignment or the last records.</summary>
     LearnerNotReady,
 
     /// <summary>The target nodes have no majority without a current voter that is unreachable or out of sync.</summary>
-    StayerUnfit,
-    HandingOver,
+    VoterOutOfSync,
+    Transferring,
     Changing,
-    Telling,
+    Reporting,
 }
 
 /// <summary>
@@ -30,33 +30,34 @@ internal enum MoveCause
 /// </summary>
 internal sealed class MoveReport(ReplicaContext replica, LearnerCopies copies)
 {
-    private const int ShowMs = 250;
+    private const int PublishIntervalMs = 250;
 
-    private volatile Shown? _shown;
+    private volatile PublishedProgress? _published;
     private (MoveCause Cause, NodeId Node, long Change) _about;
-    private long _shownMs;
+    private long _publishedMs;
 
-    private sealed record Shown(MoveProgress Progress, long SinceMs);
+    private sealed record PublishedProgress(MoveProgress Progress, long SinceMs);
 
     /// <summary>Null while nothing moves. Any thread.</summary>
-    public MoveProgress? Progress => _shown is { } shown ? shown.Progress with { StateMs = replica.Self.RunningMs - shown.SinceMs } : null;
+    public MoveProgress? Progress =>
+        _published is { } published ? published.Progress with { StateMs = replica.Self.RunningMs - published.SinceMs } : null;
 
     /// <summary>True while there is a move to show. Any thread.</summary>
-    public bool IsShown => _shown is not null;
+    public bool IsPublished => _published is not null;
 
     /// <summary>The throttle that applies to this partition; 0 for none.</summary>
     private long Throttle => replica.IsMetadata ? 0 : replica.Env.MoveBytesPerSecond();
 
     /// <summary>Batches are sent whole and charged afterwards, so the measured rate can briefly exceed the throttle.</summary>
-    private long LastingRate => Math.Min(copies.SentBytesPerSecond, Throttle > 0 ? Throttle : long.MaxValue);
+    private long SustainedRate => Math.Min(copies.SentBytesPerSecond, Throttle > 0 ? Throttle : long.MaxValue);
 
-    public void Clear() => _shown = null;
+    public void Clear() => _published = null;
 
     /// <summary>Publishes a cause, and the node that it is about, if any.</summary>
-    public void Show(MoveCause cause, NodeId node, ReplicaAssignment target, long nowMs)
+    public void Publish(MoveCause cause, NodeId node, ReplicaAssignment target, long nowMs)
     {
-        Shown? before = _shown;
-        if (before is not null && _about == (cause, node, target.Change) && nowMs - _shownMs < ShowMs)
+        PublishedProgress? before = _published;
+        if (before is not null && _about == (cause, node, target.Change) && nowMs - _publishedMs < PublishIntervalMs)
         {
             return;
         }
@@ -64,32 +65,32 @@ internal sealed class MoveReport(ReplicaContext replica, LearnerCopies copies)
         MoveState state = cause switch
         {
             MoveCause.Copying => MoveState.Copying,
-            MoveCause.HandingOver or MoveCause.Changing or MoveCause.Telling => MoveState.Changing,
+            MoveCause.Transferring or MoveCause.Changing or MoveCause.Reporting => MoveState.Changing,
             _ => MoveState.Waiting,
         };
         long bytesLeft = state == MoveState.Changing ? 0 : copies.BytesLeft;
-        long rate = state == MoveState.Copying ? LastingRate : 0;
+        long rate = state == MoveState.Copying ? SustainedRate : 0;
         long gain = ThrottleTooLow() is null ? rate - copies.WrittenBytesPerSecond : 0;
         long timeLeftMs = state == MoveState.Changing ? 0 : gain > 0 ? (long)(bytesLeft * 1000.0 / gain) : -1;
         bool isSame = before?.Progress.State == state && _about.Change == target.Change;
         var progress = new MoveProgress(state, ReasonOf(cause, node, target), 0, bytesLeft, rate, timeLeftMs);
-        _shown = new Shown(progress, isSame ? before!.SinceMs : nowMs);
-        (_about, _shownMs) = ((cause, node, target.Change), nowMs);
+        _published = new PublishedProgress(progress, isSame ? before!.SinceMs : nowMs);
+        (_about, _publishedMs) = ((cause, node, target.Change), nowMs);
     }
 
     private string ReasonOf(MoveCause cause, NodeId node, ReplicaAssignment target) => cause switch
     {
         MoveCause.NoMajority => $"the leader has no majority of the voters {Listed(replica.Voters)} yet",
-        MoveCause.LearnerUnheard => $"node {node} is unreachable; start it, or cancel the move",
+        MoveCause.LearnerUnreachable => $"node {node} is unreachable; start it, or cancel the move",
         MoveCause.LearnerMissing => $"node {node} has not started copying",
         MoveCause.LearnerStalled => $"node {node} has stopped accepting records; its disk may be full"
             + (Throttle > 0 ? ", or other moves use up its throttle" : ""),
-        MoveCause.NoTurn => $"node {replica.Self.Id} copies {CopySlots.CopiesMax} other partitions first",
+        MoveCause.NoCopySlot => $"node {replica.Self.Id} copies {CopySlots.CopiesMax} other partitions first",
         MoveCause.Copying => ThrottleTooLow() ?? $"the log is being copied to {Learners(target)}{Throttled()}",
         MoveCause.LearnerNotReady => $"node {node} has the log, and is about to get its vote and the last records",
-        MoveCause.StayerUnfit => $"the nodes {Listed(target.Nodes)} have no majority without node {node}, which is "
+        MoveCause.VoterOutOfSync => $"the nodes {Listed(target.Nodes)} have no majority without node {node}, which is "
             + (replica.Env.Peers.IsReachable(node) ? "not in sync" : "unreachable"),
-        MoveCause.HandingOver => $"leadership is being transferred to node {node}",
+        MoveCause.Transferring => $"leadership is being transferred to node {node}",
         MoveCause.Changing => $"the voters are being changed to {Listed(target.Nodes)}",
         _ => $"the voters are {Listed(target.Nodes)}; the controller is being notified",
     };

@@ -13,23 +13,23 @@ internal sealed class ProducersFirst(ReplicaContext replica)
     internal const int WaitMsMax = 500;
 
     /// <summary>A record this recent indicates active producers. The log knows its last append time to within a second.</summary>
-    internal const int LatelyMs = 5_000;
+    internal const int RecentMs = 5_000;
 
     private (Epoch Epoch, long UntilMs) _wait;
 
     /// <summary>True while the step is delayed. A leader in a joint configuration gets every tick, so it notices the timeout.</summary>
-    public bool Holds(long nowMs)
+    public bool MustWait(long nowMs)
     {
         RaftCore core = replica.Core;
         if (_wait.Epoch != core.Epoch)
         {
-            bool areExpected = replica.View.ServesSince == core.Epoch && WasWrittenLately();
+            bool areExpected = replica.View.ServesSince == core.Epoch && WasWrittenRecently();
             _wait = (core.Epoch, areExpected ? nowMs + WaitMsMax : nowMs);
         }
 
         return nowMs < _wait.UntilMs && core.HighWatermark <= core.Table.LastStart;
     }
 
-    private bool WasWrittenLately() =>
-        replica.Core.End > Offset.Zero && replica.Self.WallClockMs - replica.Log.AppendedMsOf(replica.Core.End - 1, 0) < LatelyMs;
+    private bool WasWrittenRecently() =>
+        replica.Core.End > Offset.Zero && replica.Self.WallClockMs - replica.Log.AppendedMsOf(replica.Core.End - 1, 0) < RecentMs;
 }

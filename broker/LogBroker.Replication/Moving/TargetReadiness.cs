@@ -10,24 +10,24 @@ namespace LogBroker.Replication;
 /// </summary>
 /// <param name="replica">The leader.</param>
 /// <param name="copies">What it sends to learners.</param>
-/// <param name="lists">The current voter set.</param>
+/// <param name="voterSets">The current voter set.</param>
 /// <param name="target">The target assignment.</param>
-internal sealed class TargetReadiness(ReplicaContext replica, LearnerCopies copies, VoterLists lists, ReplicaAssignment target)
+internal sealed class TargetReadiness(ReplicaContext replica, LearnerCopies copies, VoterLists voterSets, ReplicaAssignment target)
 {
     /// <summary>How long a change waits for its learners to be almost fully caught up, because producers wait for the remainder.</summary>
-    private const int CloseWaitMs = 1_000;
+    private const int CatchUpWaitMs = 1_000;
 
     /// <summary>A remaining voter is in sync if it has reached a high watermark sampled at most this long ago.</summary>
-    private const int GoalMs = 500;
+    private const int SampleIntervalMs = 500;
 
-    private readonly NodeId[] _learners = [.. target.Nodes.Except(lists.Voters)];
+    private readonly NodeId[] _learners = [.. target.Nodes.Except(voterSets.Voters)];
     private long? _readySinceMs;
-    private Offset _goal;
-    private long _goalUntilMs;
+    private Offset _sampledWatermark;
+    private long _nextSampleMs;
 
     /// <summary>True if this instance was created for the given voter set and target.</summary>
-    public bool IsAbout(VoterLists otherLists, ReplicaAssignment otherTarget) =>
-        ReferenceEquals(lists, otherLists) && target.Change == otherTarget.Change;
+    public bool Matches(VoterLists otherSets, ReplicaAssignment otherTarget) =>
+        ReferenceEquals(voterSets, otherSets) && target.Change == otherTarget.Change;
 
     /// <summary>Updates the copies to learners. Returns null if the change may start, else the obstacle and its node.</summary>
     public (MoveCause Cause, NodeId Node)? FindObstacle(long nowMs)
@@ -47,8 +47,9 @@ internal sealed class TargetReadiness(ReplicaContext replica, LearnerCopies copi
     }
 
     /// <summary>True for a voter that is reachable, has its vote and is in sync.</summary>
-    public bool IsFit(NodeId voter) => voter == replica.Self.Id
-        || (replica.Env.Peers.IsReachable(voter) && replica.Core.FindPeer(voter) is { IsReadmitted: true } peer && peer.Counted >= _goal);
+    public bool IsInSync(NodeId voter) => voter == replica.Self.Id
+        || (replica.Env.Peers.IsReachable(voter) && replica.Core.FindPeer(voter) is { IsReadmitted: true } peer
+            && peer.MatchOffset >= _sampledWatermark);
 
     /// <summary>A learner of the metadata partition is never deleted, so its reassignment id does not matter.</summary>
     private bool IsReady(NodeId learner, int ticksMax) =>
@@ -58,38 +59,38 @@ internal sealed class TargetReadiness(ReplicaContext replica, LearnerCopies copi
     {
         if (!replica.Env.Peers.IsReachable(learner))
         {
-            return MoveCause.LearnerUnheard;
+            return MoveCause.LearnerUnreachable;
         }
 
         return replica.Core.FindPeer(learner) switch
         {
             null or { HasFetched: false } => MoveCause.LearnerMissing,
-            { IsNear: true } => IsReady(learner, int.MaxValue) ? null : MoveCause.LearnerNotReady,
+            { IsKeepingUp: true } => IsReady(learner, int.MaxValue) ? null : MoveCause.LearnerNotReady,
             _ when copies.IsStalled(learner) => MoveCause.LearnerStalled,
-            _ => copies.HasSlot || replica.IsMetadata ? MoveCause.Copying : MoveCause.NoTurn,
+            _ => copies.HasSlot || replica.IsMetadata ? MoveCause.Copying : MoveCause.NoCopySlot,
         };
     }
 
     private (MoveCause, NodeId)? ObstacleOfVoters(long nowMs)
     {
-        if (nowMs >= _goalUntilMs)
+        if (nowMs >= _nextSampleMs)
         {
-            (_goal, _goalUntilMs) = (replica.Core.HighWatermark, nowMs + GoalMs);
+            (_sampledWatermark, _nextSampleMs) = (replica.Core.HighWatermark, nowMs + SampleIntervalMs);
         }
 
-        if (!VoterSets.HasMajority(lists.Voters, IsFit))
+        if (!VoterSets.HasMajority(voterSets.Voters, IsInSync))
         {
             return (MoveCause.NoMajority, NodeId.None);
         }
 
-        bool Counts(NodeId node) => _learners.Contains(node) || IsFit(node);
-        return VoterSets.HasMajority(target.Nodes, Counts) ? null : (MoveCause.StayerUnfit, target.Nodes.First(n => !Counts(n)));
+        bool Counts(NodeId node) => _learners.Contains(node) || IsInSync(node);
+        return VoterSets.HasMajority(target.Nodes, Counts) ? null : (MoveCause.VoterOutOfSync, target.Nodes.First(n => !Counts(n)));
     }
 
     private (MoveCause, NodeId)? ObstacleOfLag(long nowMs)
     {
         _readySinceMs ??= nowMs;
         NodeId late = _learners.FirstOrDefault(l => !IsReady(l, ticksMax: 1), NodeId.None);
-        return late == NodeId.None || nowMs - _readySinceMs >= CloseWaitMs ? null : (MoveCause.LearnerNotReady, late);
+        return late == NodeId.None || nowMs - _readySinceMs >= CatchUpWaitMs ? null : (MoveCause.LearnerNotReady, late);
     }
 }

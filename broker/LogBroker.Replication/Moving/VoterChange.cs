@@ -15,7 +15,7 @@ internal sealed class VoterChange
     private const int TransferWaitMs = 500;
 
     /// <summary>Delay before a failed leadership transfer is retried.</summary>
-    private const int TransferEveryMs = 1_000;
+    private const int TransferRetryMs = 1_000;
 
     private readonly ReplicaContext _replica;
     private readonly LearnerCopies _copies;
@@ -24,7 +24,7 @@ internal sealed class VoterChange
     private readonly ProducersFirst _producersFirst;
     private volatile SettledVoters? _settled;
     private TargetReadiness? _readiness;
-    private (Epoch Epoch, NodeId To, long AtMs) _handedOver;
+    private (Epoch Epoch, NodeId To, long AtMs) _lastTransfer;
     private TopicInfo? _seenTopic;
     private (Epoch Epoch, bool HoldsLeadership, bool IsMarkerCommitted) _seenLeaderState;
 
@@ -44,7 +44,7 @@ internal sealed class VoterChange
     public MoveProgress? Progress => _report.Progress;
 
     /// <summary>True while this replica leads, and a reassignment is pending or the configuration is joint. Any thread.</summary>
-    public bool IsMoving => _report.IsShown;
+    public bool IsMoving => _report.IsPublished;
 
     /// <summary>Takes the next step, if one is due. True when the core has decisions to apply.</summary>
     public bool Step()
@@ -58,7 +58,8 @@ internal sealed class VoterChange
         }
 
         (_seenTopic, _seenLeaderState) = (topic, leaderState);
-        ReplicaAssignment? target = core.HoldsLeadership && _replica.Life == ReplicaLife.Running ? LatestTarget(topic, core.Lists) : null;
+        ReplicaAssignment? target = core.HoldsLeadership && _replica.Life == ReplicaLifecycle.Running
+            ? LatestTarget(topic, core.Lists) : null;
         if (target is null)
         {
             Reset();
@@ -70,8 +71,8 @@ internal sealed class VoterChange
         _replica.NextLeader = NextLeader.Of(_replica, target);
         long nowMs = _replica.Self.RunningMs;
         bool wasLeader = core.IsLeader;
-        (MoveCause cause, NodeId node) = _settled is null ? Advance(target, nowMs) : (MoveCause.Telling, NodeId.None);
-        _report.Show(cause, node, target, nowMs);
+        (MoveCause cause, NodeId node) = _settled is null ? Advance(target, nowMs) : (MoveCause.Reporting, NodeId.None);
+        _report.Publish(cause, node, target, nowMs);
         return wasLeader && !core.IsLeader;
     }
 
@@ -95,9 +96,9 @@ internal sealed class VoterChange
     }
 
     /// <summary>The target with the highest reassignment id, including the one in a joint configuration's marker.</summary>
-    private ReplicaAssignment? LatestTarget(TopicInfo topic, VoterLists lists) =>
-        topic.TargetOf(_replica.Index) is { } target && target.Change >= lists.Change ? target
-        : lists.IsJoint ? new ReplicaAssignment(lists.Next, lists.Change)
+    private ReplicaAssignment? LatestTarget(TopicInfo topic, VoterLists sets) =>
+        topic.TargetOf(_replica.Index) is { } target && target.Change >= sets.Change ? target
+        : sets.IsJoint ? new ReplicaAssignment(sets.Next, sets.Change)
         : null;
 
     /// <summary>
@@ -108,47 +109,47 @@ internal sealed class VoterChange
     private SettledVoters? SettledAs(ReplicaAssignment? target)
     {
         RaftCore core = _replica.Core;
-        VoterLists lists = core.Lists;
-        if (!core.IsMarkerCommitted || lists.IsJoint || target?.Change != lists.Change || !VoterSets.AreSame(lists.Voters, target.Nodes))
+        VoterLists sets = core.Lists;
+        if (!core.IsMarkerCommitted || sets.IsJoint || target?.Change != sets.Change || !VoterSets.AreSame(sets.Voters, target.Nodes))
         {
             return null;
         }
 
-        return _settled?.Epoch == core.Epoch ? _settled : new SettledVoters(core.Epoch, new ReplicaAssignment(lists.Voters, lists.Change));
+        return _settled?.Epoch == core.Epoch ? _settled : new SettledVoters(core.Epoch, new ReplicaAssignment(sets.Voters, sets.Change));
     }
 
     private (MoveCause, NodeId) Advance(ReplicaAssignment target, long nowMs)
     {
         RaftCore core = _replica.Core;
-        VoterLists lists = core.Lists;
-        bool keepsNodes = !lists.IsJoint && VoterSets.AreSame(lists.Voters, target.Nodes);
-        if (!core.IsMarkerCommitted || lists.IsJoint || keepsNodes)
+        VoterLists sets = core.Lists;
+        bool keepsNodes = !sets.IsJoint && VoterSets.AreSame(sets.Voters, target.Nodes);
+        if (!core.IsMarkerCommitted || sets.IsJoint || keepsNodes)
         {
             _readiness = null;
             _copies.Reset();
         }
 
-        if (_transfer.IsUnderWay && _handedOver.Epoch == core.Epoch)
+        if (_transfer.IsInProgress && _lastTransfer.Epoch == core.Epoch)
         {
-            return (MoveCause.HandingOver, _handedOver.To);
+            return (MoveCause.Transferring, _lastTransfer.To);
         }
 
         if (!core.IsMarkerCommitted || !_replica.View.Serves)
         {
-            return (lists.IsJoint || keepsNodes || _replica.HasServed ? MoveCause.Changing : MoveCause.NoMajority, NodeId.None);
+            return (sets.IsJoint || keepsNodes || _replica.HasServed ? MoveCause.Changing : MoveCause.NoMajority, NodeId.None);
         }
 
         return keepsNodes ? Renew(VoterLists.Of(target.Nodes, target.Change))
-            : lists.IsJoint ? Finish(lists, target, nowMs)
-            : Begin(lists, target, nowMs);
+            : sets.IsJoint ? LeaveJoint(sets, target, nowMs)
+            : EnterJoint(sets, target, nowMs);
     }
 
     /// <summary>Starts the change from a single voter set. A departing leader first transfers to a voter that stays, if any.</summary>
-    private (MoveCause, NodeId) Begin(VoterLists lists, ReplicaAssignment target, long nowMs)
+    private (MoveCause, NodeId) EnterJoint(VoterLists sets, ReplicaAssignment target, long nowMs)
     {
-        if (_readiness?.IsAbout(lists, target) != true)
+        if (_readiness?.Matches(sets, target) != true)
         {
-            _readiness = new TargetReadiness(_replica, _copies, lists, target);
+            _readiness = new TargetReadiness(_replica, _copies, sets, target);
         }
 
         TargetReadiness readiness = _readiness!;
@@ -157,54 +158,54 @@ internal sealed class VoterChange
             return obstacle;
         }
 
-        bool handsOver = !target.Nodes.Contains(_replica.Self.Id) && _handedOver.Epoch != _replica.Core.Epoch;
-        NodeId stayer = handsOver ? target.Nodes.FirstOrDefault(n => readiness.IsFit(n) && MayLead(n), NodeId.None) : NodeId.None;
-        return stayer != NodeId.None ? HandOverTo(stayer, nowMs) : Renew(new VoterLists(lists.Voters, target.Nodes, target.Change));
+        bool transfers = !target.Nodes.Contains(_replica.Self.Id) && _lastTransfer.Epoch != _replica.Core.Epoch;
+        NodeId successor = transfers ? target.Nodes.FirstOrDefault(n => readiness.IsInSync(n) && MayLead(n), NodeId.None) : NodeId.None;
+        return successor != NodeId.None ? TransferTo(successor, nowMs) : Renew(new VoterLists(sets.Voters, target.Nodes, target.Change));
     }
 
     /// <summary>Leaves a joint configuration for the target, or else for the old set. The leader must be in that set (R33).</summary>
-    private (MoveCause, NodeId) Finish(VoterLists lists, ReplicaAssignment target, long nowMs)
+    private (MoveCause, NodeId) LeaveJoint(VoterLists sets, ReplicaAssignment target, long nowMs)
     {
-        if (VoterSets.AreSame(lists.Next, target.Nodes) && lists.Next.Contains(_replica.Self.Id) && _producersFirst.Holds(nowMs))
+        if (VoterSets.AreSame(sets.Next, target.Nodes) && sets.Next.Contains(_replica.Self.Id) && _producersFirst.MustWait(nowMs))
         {
             return (MoveCause.Changing, NodeId.None);
         }
 
-        bool isOneOfThem = VoterSets.AreSame(lists.Next, target.Nodes) || VoterSets.AreSame(lists.Voters, target.Nodes);
-        VoterLists next = isOneOfThem ? VoterLists.Of(target.Nodes, target.Change) : lists with { Next = [] };
+        bool isOneOfThem = VoterSets.AreSame(sets.Next, target.Nodes) || VoterSets.AreSame(sets.Voters, target.Nodes);
+        VoterLists next = isOneOfThem ? VoterLists.Of(target.Nodes, target.Change) : sets with { Next = [] };
         if (next.Contains(_replica.Self.Id))
         {
             return Renew(next);
         }
 
-        bool hasFailed = _handedOver.Epoch == _replica.Core.Epoch;
-        if (hasFailed && nowMs - _handedOver.AtMs < TransferEveryMs)
+        bool hasFailed = _lastTransfer.Epoch == _replica.Core.Epoch;
+        if (hasFailed && nowMs - _lastTransfer.AtMs < TransferRetryMs)
         {
             return (MoveCause.Changing, NodeId.None);
         }
 
         // A new node was ready a moment ago, even if it lacks the marker so far. A remaining voter may be far behind.
         NodeId successor = next.Voters
-            .Where(n => MayLead(n) && (_replica.Core.FindPeer(n)?.Counted is not null || !lists.Voters.Contains(n)))
-            .OrderBy(n => hasFailed && n == _handedOver.To)
+            .Where(n => MayLead(n) && (_replica.Core.FindPeer(n)?.MatchOffset is not null || !sets.Voters.Contains(n)))
+            .OrderBy(n => hasFailed && n == _lastTransfer.To)
             .FirstOrDefault(NodeId.None);
-        return successor == NodeId.None ? (MoveCause.Changing, NodeId.None) : HandOverTo(successor, nowMs);
+        return successor == NodeId.None ? (MoveCause.Changing, NodeId.None) : TransferTo(successor, nowMs);
     }
 
     private bool MayLead(NodeId node) => _replica.Env.Peers.IsReachable(node)
         && _replica.Env.Peers.Liveness?.IsLeaving(node) != true
-        && _replica.Env.Peers.Liveness?.ConditionOf(node) != NodeCondition.Sick;
+        && _replica.Env.Peers.Liveness?.ConditionOf(node) != NodeCondition.Unhealthy;
 
-    private (MoveCause, NodeId) HandOverTo(NodeId successor, long nowMs)
+    private (MoveCause, NodeId) TransferTo(NodeId successor, long nowMs)
     {
-        _handedOver = (_replica.Core.Epoch, successor, nowMs);
+        _lastTransfer = (_replica.Core.Epoch, successor, nowMs);
         _transfer.BeginNow(successor, TransferWaitMs);
-        return (MoveCause.HandingOver, successor);
+        return (MoveCause.Transferring, successor);
     }
 
-    private (MoveCause, NodeId) Renew(VoterLists lists)
+    private (MoveCause, NodeId) Renew(VoterLists sets)
     {
-        _replica.Core.Renew(lists);
+        _replica.Core.Renew(sets);
         return (MoveCause.Changing, NodeId.None);
     }
 }

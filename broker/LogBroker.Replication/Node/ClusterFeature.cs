@@ -33,7 +33,7 @@ public enum ClusterFeature
     /// <summary>A recovery from a lost majority: metadata records of kind 18, and the fencing of lost directories (R49).</summary>
     Recovery,
 
-    /// <summary>The proof of the peer secret on links with TLS. Nothing of it is stored, so it is never marked as in use.</summary>
+    /// <summary>Peers prove the shared secret on TLS connections too. It stores nothing, so it is never marked as in use.</summary>
     PeerSecretOverTls,
 }
 

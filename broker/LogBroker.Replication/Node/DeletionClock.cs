@@ -10,19 +10,19 @@ internal sealed class DeletionClock
     private const long JumpMsMin = 10 * 60_000;
 
     private readonly long _holdMs;
-    private readonly Action<long, long> _held;
+    private readonly Action<long, long> _onJump;
     private readonly Lock _gate = new();
-    private long _leadMs; // the accepted difference: wall clock minus monotonic time
+    private long _offsetMs; // the accepted difference: wall clock minus monotonic time
     private long _jumpedAtMs = -1;
 
     /// <param name="wallAtStartMs">The wall clock when monotonic time was 0, in milliseconds since 1970-01-01.</param>
     /// <param name="holdMs">Milliseconds of monotonic time until a jump is accepted; 0 accepts it immediately.</param>
-    /// <param name="held">Called once per jump with its size and how long it will be ignored, both in milliseconds.</param>
-    public DeletionClock(long wallAtStartMs, long holdMs, Action<long, long> held)
+    /// <param name="onJump">Called once per jump with its size and how long it will be ignored, both in milliseconds.</param>
+    public DeletionClock(long wallAtStartMs, long holdMs, Action<long, long> onJump)
     {
         _holdMs = holdMs;
-        _held = held;
-        _leadMs = wallAtStartMs;
+        _onJump = onJump;
+        _offsetMs = wallAtStartMs;
     }
 
     /// <summary>The time to measure ages with, in milliseconds since 1970-01-01.</summary>
@@ -32,20 +32,20 @@ internal sealed class DeletionClock
     {
         lock (_gate)
         {
-            long leadMs = wallMs - monotonicMs;
-            bool isJump = leadMs - _leadMs > JumpMsMin;
+            long offsetMs = wallMs - monotonicMs;
+            bool isJump = offsetMs - _offsetMs > JumpMsMin;
             if (!isJump || (_jumpedAtMs >= 0 && monotonicMs - _jumpedAtMs >= _holdMs) || _holdMs == 0)
             {
-                _leadMs = leadMs;
+                _offsetMs = offsetMs;
                 _jumpedAtMs = -1;
             }
             else if (_jumpedAtMs < 0)
             {
                 _jumpedAtMs = monotonicMs;
-                _held(leadMs - _leadMs, _holdMs);
+                _onJump(offsetMs - _offsetMs, _holdMs);
             }
 
-            return monotonicMs + _leadMs;
+            return monotonicMs + _offsetMs;
         }
     }
 }

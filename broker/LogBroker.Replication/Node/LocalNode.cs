@@ -17,7 +17,7 @@ internal sealed class LocalNode(TimeProvider time)
 
     public required NodeId Id { get; init; }
 
-    /// <summary>The data directory, as links and the metadata name it.</summary>
+    /// <summary>The directory id used in peer handshakes and in the metadata.</summary>
     public required DirectoryId Directory { get; init; }
 
     /// <summary>The directory id that replicas use: <see cref="Directory"/>, unless that turned out to be stale.</summary>

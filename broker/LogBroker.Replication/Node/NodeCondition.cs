@@ -6,12 +6,12 @@ public enum NodeCondition
     /// <summary>Nothing is wrong, or the node runs an older version.</summary>
     Healthy = 0,
 
-    /// <summary>It was sick a short time ago. It can lead, but its preferred leaderships do not return yet.</summary>
+    /// <summary>It was unhealthy recently. It can lead, but its preferred leaderships do not return yet.</summary>
     Recovering = 1,
 
-    /// <summary>It is slow, or its disk is nearly full. It keeps its leaderships, and takes none from a sick node.</summary>
+    /// <summary>It is slow, or its disk is nearly full. It keeps its leaderships, and takes none from an unhealthy node.</summary>
     Slow = 2,
 
-    /// <summary>Its disk is full or hangs, or a partition loop is stuck. It gives its leaderships to healthy nodes.</summary>
-    Sick = 3,
+    /// <summary>Its disk is full or hangs, or a partition loop is stuck. It transfers its leaderships to healthy nodes.</summary>
+    Unhealthy = 3,
 }

@@ -60,14 +60,14 @@ public sealed record ClusterMembers(
         : null;
 
     /// <summary>The error and remedy for a peer whose member list has a different restore count; null otherwise.</summary>
-    public string? ConflictWith(ClusterMembers shown, NodeId self, NodeId peer)
+    public string? ConflictWith(ClusterMembers theirs, NodeId self, NodeId peer)
     {
-        if (!IsOfOtherHistory(shown))
+        if (!IsOfOtherHistory(theirs))
         {
             return null;
         }
 
-        (NodeId restored, NodeId other) = Restores > shown.Restores ? (self, peer) : (peer, self);
+        (NodeId restored, NodeId other) = Restores > theirs.Restores ? (self, peer) : (peer, self);
         return $"node {restored} belongs to a cluster that was restored with restored.signal, and node {other} has data from before that. "
             + $"If only node {restored} was to be restored, start node {restored} with an empty data directory. "
             + $"If the whole cluster was, start node {other} from its copy with that file, or empty if it was added later";
@@ -75,13 +75,13 @@ public sealed record ClusterMembers(
 
     /// <summary>True when a restore of the whole cluster lies between two member lists.</summary>
     public bool IsOfOtherHistory(ClusterMembers other) =>
-        Cluster == other.Cluster && Restores is { } own && other.Restores is { } shown && own != shown;
+        Cluster == other.Cluster && Restores is { } own && other.Restores is { } theirs && own != theirs;
 
     /// <summary>True when the versions of two member lists refer to the same metadata log.</summary>
     public bool IsComparableTo(ClusterMembers other) => Cluster == other.Cluster && Recovery == other.Recovery && !IsOfOtherHistory(other);
 
     /// <summary>The copy for an unauthenticated non-member, which reveals only whether that node was removed.</summary>
-    public ClusterMembers ForStranger(NodeId node) =>
+    public ClusterMembers ForNonMember(NodeId node) =>
         this with { FormedWith = [], Members = [], Removed = [.. Removed.Where(r => r.Node == node)] };
 
     /// <summary>True when both name the same nodes at the same addresses, after as many restores.</summary>
@@ -94,19 +94,19 @@ public sealed record ClusterMembers(
 /// <summary>A node that was removed, and the data directory that it had registered last.</summary>
 public readonly record struct RemovedDisk(NodeId Node, DirectoryId Directory);
 
-/// <summary>The data that a node sends in a handshake, after both ends have authenticated. Immutable.</summary>
+/// <summary>The data that a node sends in a handshake, after both nodes have authenticated. Immutable.</summary>
 /// <param name="Address">Its peer HOST:PORT according to its own configuration, or "".</param>
 /// <param name="Roster">Its cluster's member list; null while it has none.</param>
-public sealed record PeerCard(string Address, ClusterMembers? Roster)
+public sealed record HandshakeData(string Address, ClusterMembers? Roster)
 {
     /// <summary>The id of its pending recovery request, else null.</summary>
     public Guid? RecoveryRequest { get; init; }
 
-    /// <summary>The card of a node that does not support <see cref="ClusterFeature.Membership"/>.</summary>
-    public static PeerCard Blank { get; } = new("", null);
+    /// <summary>The handshake data of a node that does not support <see cref="ClusterFeature.Membership"/>.</summary>
+    public static HandshakeData Blank { get; } = new("", null);
 }
 
-/// <summary>The peers to which a transport keeps links. Immutable.</summary>
+/// <summary>The peers to which a transport keeps connections. Immutable.</summary>
 /// <param name="OwnAddress">HOST:PORT at which this node is dialed; "" while that is not known.</param>
 /// <param name="Others">The other nodes, in order of id. One whose address is "" is accepted, and not dialed.</param>
 public sealed record PeerList(string OwnAddress, IReadOnlyList<ClusterNode> Others)

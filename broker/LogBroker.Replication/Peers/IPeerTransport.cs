@@ -12,18 +12,18 @@ public interface IPeerTransport : IAsyncDisposable
     /// <param name="self">The identity presented to peers.</param>
     /// <param name="cluster">The cluster, or null while the node belongs to none; peers of another cluster are rejected, naming
     /// both.</param>
-    /// <param name="receiver">Receives messages and link events.</param>
+    /// <param name="receiver">Receives messages and connection events.</param>
     void Start(PeerIdentity self, ClusterId? cluster, IPeerReceiver receiver);
 
     /// <summary>
-    /// Sets the peers: new ones are dialed and accepted, and links to all others are closed. A changed address applies from the next
+    /// Sets the peers: new ones are dialed and accepted, and all others are disconnected. A changed address applies from the next
     /// attempt to dial. Called before <see cref="Start"/> too, and from within <see cref="IPeerReceiver.OnHandshake"/>; one caller at a
     /// time.
     /// </summary>
-    void Follow(PeerList peers);
+    void SetPeers(PeerList peers);
 
     /// <summary>
-    /// Handshakes with an address, without a link: both ends get <see cref="IPeerReceiver.OnHandshake"/>. Fails silently.
+    /// Performs only a handshake with an address: both nodes get <see cref="IPeerReceiver.OnHandshake"/>. Fails silently.
     /// </summary>
     void Probe(string address);
 
@@ -44,23 +44,23 @@ public interface IPeerTransport : IAsyncDisposable
 public interface IPeerReceiver
 {
     /// <summary>The data that this node sends in a handshake.</summary>
-    PeerCard Card => PeerCard.Blank;
+    HandshakeData Card => HandshakeData.Blank;
 
     /// <summary>
-    /// Called at both ends of each handshake with an authenticated node that is not from another cluster, even if the other end rejects it.
-    /// The dialing end is called first, and sends its own card afterwards. The link is established if neither end rejects it and each is in
+    /// Called on both nodes in each handshake with an authenticated node that is not from another cluster, even if that node rejects it.
+    /// The dialing node is called first, and sends its own data afterwards. They connect if neither rejects the other and each is in
     /// the other's peer list by then.
     /// </summary>
     /// <returns>Why the node is refused, or null.</returns>
-    string? OnHandshake(PeerIdentity peer, PeerCard card) => null;
+    string? OnHandshake(PeerIdentity peer, HandshakeData card) => null;
 
     /// <summary>Handles a message from an authenticated peer. Buffers in it belong to the receiver.</summary>
     void Received(PeerIdentity from, PeerMessage message);
 
-    /// <summary>A link in one direction was established or re-established. Earlier messages may have been lost.</summary>
+    /// <summary>A peer connection in one direction was established or re-established. Earlier messages may have been lost.</summary>
     void LinkUp(PeerIdentity peer);
 
-    /// <summary>A link is gone.</summary>
+    /// <summary>A peer connection was lost.</summary>
     /// <param name="peer">The node.</param>
     /// <param name="isGone">True if its process is dead (connection reset, then refused). It is unreachable immediately.</param>
     void LinkDown(NodeId peer, bool isGone);

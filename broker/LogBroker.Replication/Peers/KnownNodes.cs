@@ -30,7 +30,7 @@ internal sealed class KnownNodes
         _self = self;
         _directory = directory;
         _members = members is null ? null : WithAddresses(members);
-        _peers = PeersNow();
+        _peers = BuildPeerList();
     }
 
     /// <summary>The newest member list; null until the node belongs to a cluster or is about to join one.</summary>
@@ -39,7 +39,7 @@ internal sealed class KnownNodes
     /// <summary>The member list of a running cluster that does not include this empty node, or null.</summary>
     public ClusterMembers? Excluding => _excluding;
 
-    /// <summary>The peers to keep links to; a new object after each change.</summary>
+    /// <summary>The peers to stay connected to; a new object after each change.</summary>
     public PeerList Peers => _peers;
 
     /// <summary>True once this node knows that it was removed, or fenced by a recovery; it stays so.</summary>
@@ -55,13 +55,13 @@ internal sealed class KnownNodes
         set => _recovery = value;
     }
 
-    public PeerCard Card
+    public HandshakeData Card
     {
         get
         {
-            // Read the request first: a card without a request must carry the recovered member list.
+            // Read the request first: a handshake without a request must carry the recovered member list.
             Guid? request = _recovery.Request?.Id.ToId();
-            return new PeerCard(Configured(_self), _members is { } members ? members with { FencedAt = Epoch.None } : null)
+            return new HandshakeData(Configured(_self), _members is { } members ? members with { FencedAt = Epoch.None } : null)
             {
                 RecoveryRequest = request,
             };
@@ -87,23 +87,23 @@ internal sealed class KnownNodes
     }
 
     /// <summary>See <see cref="IPeerReceiver.OnHandshake"/>.</summary>
-    public string? OnHandshake(PeerIdentity peer, PeerCard card)
+    public string? OnHandshake(PeerIdentity peer, HandshakeData handshake)
     {
         lock (_lock)
         {
-            if (RefusalOfRecovery(peer.Node, card) is { } across)
+            if (RefusalOfRecovery(peer.Node, handshake) is { } recoveryRefusal)
             {
-                return across;
+                return recoveryRefusal;
             }
 
-            if (card.Roster is { } shown)
+            if (handshake.Roster is { } offered)
             {
-                if (_members?.ConflictWith(shown, _self, peer.Node) is { } conflict)
+                if (_members?.ConflictWith(offered, _self, peer.Node) is { } conflict)
                 {
                     return conflict;
                 }
 
-                Take(shown, peer.Node);
+                Merge(offered, peer.Node);
             }
 
             if (_isRemoved)
@@ -112,9 +112,9 @@ internal sealed class KnownNodes
             }
 
             string? refusal = _members?.RefusalOf(peer.Node, peer.Directory);
-            if (refusal is null && _members is not null && card.Address != _announced.GetValueOrDefault(peer.Node, ""))
+            if (refusal is null && _members is not null && handshake.Address != _announced.GetValueOrDefault(peer.Node, ""))
             {
-                _announced[peer.Node] = card.Address;
+                _announced[peer.Node] = handshake.Address;
                 Publish();
             }
 
@@ -127,7 +127,7 @@ internal sealed class KnownNodes
     {
         lock (_lock)
         {
-            Take(members, NodeId.None);
+            Merge(members, NodeId.None);
         }
     }
 
@@ -168,74 +168,74 @@ internal sealed class KnownNodes
         }
     }
 
-    /// <summary>R49: no link crosses a recovery, and a directory that was left out of one is fenced.</summary>
-    private string? RefusalOfRecovery(NodeId peer, PeerCard card)
+    /// <summary>R49: nodes that disagree on the last recovery do not connect, and a directory left out of one is fenced.</summary>
+    private string? RefusalOfRecovery(NodeId peer, HandshakeData handshake)
     {
         if (_members is not { } own)
         {
             // An empty node joins when the recovery is over, and forms no cluster meanwhile.
-            _excluding ??= card.RecoveryRequest is null ? null : card.Roster;
-            return card.RecoveryRequest is null ? null : RecoveryState.WaitingMessage(peer);
+            _excluding ??= handshake.RecoveryRequest is null ? null : handshake.Roster;
+            return handshake.RecoveryRequest is null ? null : RecoveryState.WaitingMessage(peer);
         }
 
-        if (card.Roster?.Cluster == own.Cluster && _recovery.IsFencedBy(own, card))
+        if (handshake.Roster?.Cluster == own.Cluster && _recovery.IsFencedBy(own, handshake))
         {
-            Set(own with { FencedAt = card.Roster.Recovery.Epoch });
+            Set(own with { FencedAt = handshake.Roster.Recovery.Epoch });
         }
 
-        return _recovery.RefusalOf(_self, own, peer, card);
+        return _recovery.RefusalOf(_self, own, peer, handshake);
     }
 
-    private void Take(ClusterMembers shown, NodeId from)
+    private void Merge(ClusterMembers offered, NodeId from)
     {
         if (_members is { } own)
         {
-            TakeNewer(own, shown);
+            MergeIfNewer(own, offered);
             return;
         }
 
         // While the membership is unchanged, bootstrap nodes join by R27, which compares their configurations.
-        if (!shown.IsChangeable && _settings.Join.Count == 0)
+        if (!offered.IsChangeable && _settings.Join.Count == 0)
         {
-            _ofFounders = shown.Restores is null ? _ofFounders : shown;
+            _ofFounders = offered.Restores is null ? _ofFounders : offered;
             return;
         }
 
-        if (_excluding is { } known && known.IsComparableTo(shown) && known.Version > shown.Version)
+        if (_excluding is { } known && known.IsComparableTo(offered) && known.Version > offered.Version)
         {
             return;
         }
 
-        if (shown.RefusalOf(_self, _directory) is null)
+        if (offered.RefusalOf(_self, _directory) is null)
         {
-            if (shown.Recovery != default)
+            if (offered.Recovery != default)
             {
-                // While it was empty it may have linked to a directory from before the recovery: all others shake hands again.
+                // While it was empty it may have connected to a node from before the recovery, so reconnect to all other peers.
                 _peers = _peers with { Others = [.. _peers.Others.Where(other => other.Node == from)] };
                 _watcher?.Invoke(_peers);
             }
 
             // An added node must know the restore count, because it may have no backup when the cluster is restored.
-            Set(shown.IsChangeable ? shown with { Restores = shown.Restores ?? 0 } : shown);
+            Set(offered.IsChangeable ? offered with { Restores = offered.Restores ?? 0 } : offered);
         }
         else
         {
-            _excluding = shown;
+            _excluding = offered;
         }
     }
 
-    private void TakeNewer(ClusterMembers own, ClusterMembers shown)
+    private void MergeIfNewer(ClusterMembers own, ClusterMembers offered)
     {
-        if (_isRemoved || !own.IsComparableTo(shown))
+        if (_isRemoved || !own.IsComparableTo(offered))
         {
             return;
         }
 
-        int? restores = own.Restores ?? shown.Restores;
-        bool isNewer = shown.Version > own.Version && IsAboutThisNode(shown);
+        int? restores = own.Restores ?? offered.Restores;
+        bool isNewer = offered.Version > own.Version && IsAboutThisNode(offered);
         if (isNewer || restores != own.Restores)
         {
-            Set((isNewer ? shown : own) with { Restores = restores, FencedAt = own.FencedAt });
+            Set((isNewer ? offered : own) with { Restores = restores, FencedAt = own.FencedAt });
         }
     }
 
@@ -260,13 +260,14 @@ internal sealed class KnownNodes
     {
         Members =
         [
-            .. members.Members.Select(m => m with { PeerAddress = First(m.PeerAddress, Configured(m.Node), _members?.AddressOf(m.Node)) }),
+            .. members.Members.Select(
+                m => m with { PeerAddress = FirstNonEmpty(m.PeerAddress, Configured(m.Node), _members?.AddressOf(m.Node)) }),
         ],
     };
 
     private void Publish()
     {
-        PeerList peers = PeersNow();
+        PeerList peers = BuildPeerList();
         if (peers.OwnAddress != _peers.OwnAddress || !peers.Others.SequenceEqual(_peers.Others) || !peers.Moved.SequenceEqual(_peers.Moved))
         {
             _peers = peers;
@@ -274,14 +275,15 @@ internal sealed class KnownNodes
         }
     }
 
-    private PeerList PeersNow()
+    private PeerList BuildPeerList()
     {
         IReadOnlyList<ClusterNode> nodes = _isRemoved ? [] : _members?.Members ?? _settings.Nodes;
         return new PeerList(
-            First(Configured(_self), _members?.AddressOf(_self), _peers?.OwnAddress),
+            FirstNonEmpty(Configured(_self), _members?.AddressOf(_self), _peers?.OwnAddress),
             [
                 .. nodes.Where(n => n.Node != _self).OrderBy(n => n.Node.Value)
-                    .Select(n => n with { PeerAddress = First(Configured(n.Node), _announced.GetValueOrDefault(n.Node), n.PeerAddress) }),
+                    .Select(n => n with { PeerAddress = FirstNonEmpty(
+                        Configured(n.Node), _announced.GetValueOrDefault(n.Node), n.PeerAddress) }),
             ])
         {
             Moved =
@@ -294,6 +296,6 @@ internal sealed class KnownNodes
 
     private string Configured(NodeId node) => _settings.Nodes.FirstOrDefault(n => n.Node == node).PeerAddress ?? "";
 
-    private static string First(string? best, string? next, string? last) =>
+    private static string FirstNonEmpty(string? best, string? next, string? last) =>
         best is { Length: > 0 } ? best : next is { Length: > 0 } ? next : last ?? "";
 }

@@ -15,7 +15,7 @@ internal static partial class MembershipLog
     public static partial void Removed(ILogger log, string why);
 
     [LoggerMessage(3093, LogLevel.Warning, "{Path} is damaged: the nodes of the cluster are taken from the metadata log and the peers")]
-    public static partial void RosterDamaged(ILogger log, string path);
+    public static partial void MembersFileDamaged(ILogger log, string path);
 
     [LoggerMessage(3094, LogLevel.Warning,
         "--cluster names node {Node}, which is not a member of the cluster: add it with `logbroker cluster add-node {Id} {Address}`")]

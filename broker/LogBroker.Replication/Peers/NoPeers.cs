@@ -9,7 +9,7 @@ internal sealed class NoPeers : IPeerTransport
     {
     }
 
-    public void Follow(PeerList peers)
+    public void SetPeers(PeerList peers)
     {
     }
 

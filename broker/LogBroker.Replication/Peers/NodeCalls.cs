@@ -57,20 +57,20 @@ internal sealed class NodeCalls(LocalNode self, PeerRouter peers, ChangeLock cha
         Volatile.Write(ref _handler, response);
 
     /// <summary>Handles another node's request in the background, because it may take a while.</summary>
-    public void Take(NodeId from, ForwardedRequest requested)
+    public void Handle(NodeId from, ForwardedRequest forwarded)
     {
         if (Volatile.Read(ref _handler) is { } response)
         {
-            _ = Task.Run(() => Respond(from, requested, response));
+            _ = Task.Run(() => Respond(from, forwarded, response));
         }
         else
         {
-            peers.Send(from, new ForwardedResponse(requested.Id, ReadOnlyMemory<byte>.Empty));
+            peers.Send(from, new ForwardedResponse(forwarded.Id, ReadOnlyMemory<byte>.Empty));
         }
     }
 
     /// <summary>Completes a pending request. A late response is dropped.</summary>
-    public void Take(ForwardedResponse completed)
+    public void Handle(ForwardedResponse completed)
     {
         if (_waiting.TryRemove(completed.Id, out TaskCompletionSource<ReadOnlyMemory<byte>>? waiting))
         {
@@ -79,7 +79,7 @@ internal sealed class NodeCalls(LocalNode self, PeerRouter peers, ChangeLock cha
     }
 
     private async Task Respond(
-        NodeId from, ForwardedRequest requested, Func<ReadOnlyMemory<byte>, CancellationToken, Task<ReadOnlyMemory<byte>>> response)
+        NodeId from, ForwardedRequest forwarded, Func<ReadOnlyMemory<byte>, CancellationToken, Task<ReadOnlyMemory<byte>>> response)
     {
         // Requests over the limit are dropped: the sender retries or reports an unknown outcome.
         if (Interlocked.Increment(ref _inFlight) <= InFlightMax)
@@ -87,10 +87,10 @@ internal sealed class NodeCalls(LocalNode self, PeerRouter peers, ChangeLock cha
             using var timeout = new CancellationTokenSource(TimeSpan.FromMilliseconds(WaitMsMax), self.Time);
             try
             {
-                ReadOnlyMemory<byte> bytes = await response(requested.Payload, timeout.Token);
+                ReadOnlyMemory<byte> bytes = await response(forwarded.Payload, timeout.Token);
                 if (!changes.IsStopping)
                 {
-                    peers.Send(from, new ForwardedResponse(requested.Id, bytes));
+                    peers.Send(from, new ForwardedResponse(forwarded.Id, bytes));
                 }
             }
             catch (OperationCanceledException)

@@ -10,7 +10,7 @@ namespace LogBroker.Replication;
 /// </summary>
 internal sealed class NodeLiveness
 {
-    private const int SentRemembered = 64;
+    private const int SentHistorySize = 64;
 
     private readonly ClusterSettings _settings;
     private readonly NodeId _self;
@@ -37,8 +37,8 @@ internal sealed class NodeLiveness
     /// <summary>The condition of this node, which its heartbeats report.</summary>
     public NodeCondition Condition { get => _condition; set => _condition = value; }
 
-    /// <summary>True when a reachable peer reports that it is sick.</summary>
-    public bool HasSickPeer => Array.Exists(_reachable, node => ConditionOf(node) == NodeCondition.Sick);
+    /// <summary>True when a reachable peer reports that it is unhealthy.</summary>
+    public bool HasUnhealthyPeer => Array.Exists(_reachable, node => ConditionOf(node) == NodeCondition.Unhealthy);
 
     /// <summary>The condition that a peer reported last.</summary>
     public NodeCondition ConditionOf(NodeId node)
@@ -50,7 +50,7 @@ internal sealed class NodeLiveness
     }
 
     /// <summary>Sets the peers. Returns the dropped ones, whose state is discarded.</summary>
-    public NodeId[] Follow(IEnumerable<NodeId> nodes)
+    public NodeId[] SetPeers(IEnumerable<NodeId> nodes)
     {
         lock (_lock)
         {
@@ -86,7 +86,7 @@ internal sealed class NodeLiveness
             _tick++;
             foreach (Peer peer in _peers.Values)
             {
-                peer.HeardSinceTick = !IsReachable(peer) ? null : peer.HeardSinceTick ?? _tick;
+                peer.ReachableSinceTick = !IsReachable(peer) ? null : peer.ReachableSinceTick ?? _tick;
             }
 
             UpdateReachable();
@@ -96,17 +96,17 @@ internal sealed class NodeLiveness
                 return null;
             }
 
-            return DueNow();
+            return BuildHeartbeats();
         }
     }
 
     /// <summary>Marks this node as shutting down, and returns heartbeats that announce it, to be sent immediately.</summary>
-    public List<(NodeId To, Heartbeat Heartbeat)> Leave()
+    public List<(NodeId To, Heartbeat Heartbeat)> BeginShutdown()
     {
         lock (_lock)
         {
             _isLeaving = true;
-            return DueNow();
+            return BuildHeartbeats();
         }
     }
 
@@ -123,7 +123,7 @@ internal sealed class NodeLiveness
             if (isRestarted)
             {
                 peer.Boot = from.Boot;
-                peer.HeardSequence = 0;
+                peer.ReceivedSequence = 0;
                 peer.EchoTick = null;
                 peer.Led = [];
                 peer.LedDigest = 0;
@@ -133,27 +133,27 @@ internal sealed class NodeLiveness
             peer.IsGone = false;
             peer.IsLeaving = heartbeat is { IsLeaving: true, Condition: NodeCondition.Healthy };
             peer.Condition = heartbeat.Condition;
-            peer.HeardSequence = Math.Max(peer.HeardSequence, heartbeat.Sequence);
-            peer.HeardTick = _tick;
+            peer.ReceivedSequence = Math.Max(peer.ReceivedSequence, heartbeat.Sequence);
+            peer.ReceivedTick = _tick;
             bool isEcho = heartbeat.EchoBoot == self
                 && heartbeat.EchoSequence > 0
                 && heartbeat.EchoSequence <= peer.Sequence
-                && heartbeat.EchoSequence > peer.Sequence - SentRemembered;
+                && heartbeat.EchoSequence > peer.Sequence - SentHistorySize;
             if (isEcho)
             {
-                (long tick, long ms) = peer.SentAt[heartbeat.EchoSequence % SentRemembered];
+                (long tick, long ms) = peer.SentAt[heartbeat.EchoSequence % SentHistorySize];
                 peer.EchoTick = Math.Max(peer.EchoTick ?? 0, tick);
-                peer.AnsweredMs = Math.Max(peer.AnsweredMs, ms);
+                peer.EchoedSendMs = Math.Max(peer.EchoedSendMs, ms);
             }
 
             UpdateReachable();
             bool isKnown = heartbeat.LedDigest == peer.LedDigest
                 && heartbeat.LedCount == peer.Led.Count
                 && heartbeat.LaggingDigest == peer.LaggingDigest;
-            bool isListDue = !isKnown && peer.AskedTick < _tick;
+            bool isListDue = !isKnown && peer.ListRequestedTick < _tick;
             if (isListDue)
             {
-                peer.AskedTick = _tick;
+                peer.ListRequestedTick = _tick;
             }
 
             return new HeartbeatResult(isRestarted, isListDue);
@@ -161,7 +161,7 @@ internal sealed class NodeLiveness
     }
 
     /// <summary>Marks a node whose process is known to be dead as unreachable, until its next heartbeat.</summary>
-    public void Gone(NodeId node)
+    public void MarkDead(NodeId node)
     {
         lock (_lock)
         {
@@ -174,7 +174,7 @@ internal sealed class NodeLiveness
     }
 
     /// <summary>Records the partitions that a node reports it leads; false if the list is from another run of its process.</summary>
-    public bool Leads(PeerIdentity from, IReadOnlyList<LedPartition> partitions)
+    public bool SetLedPartitions(PeerIdentity from, IReadOnlyList<LedPartition> partitions)
     {
         lock (_lock)
         {
@@ -225,9 +225,9 @@ internal sealed class NodeLiveness
             return true;
         }
 
-        foreach (NodeId heard in _reachable)
+        foreach (NodeId reachable in _reachable)
         {
-            if (heard == node)
+            if (reachable == node)
             {
                 return true;
             }
@@ -247,13 +247,13 @@ internal sealed class NodeLiveness
 
     public int CountReachable(IReadOnlyList<NodeId> nodes)
     {
-        int heard = 0;
+        int reachable = 0;
         for (int i = 0; i < nodes.Count; i++)
         {
-            heard += IsReachable(nodes[i]) ? 1 : 0;
+            reachable += IsReachable(nodes[i]) ? 1 : 0;
         }
 
-        return heard;
+        return reachable;
     }
 
     /// <summary>
@@ -263,30 +263,30 @@ internal sealed class NodeLiveness
     /// </summary>
     /// <param name="voters">The nodes.</param>
     /// <param name="nowMs">Monotonic time, as passed to <see cref="Tick"/>, because ticks stop while the process is paused.</param>
-    public long MajoritySilentMs(IReadOnlyList<NodeId> voters, long nowMs)
+    public long MajorityContactAgeMs(IReadOnlyList<NodeId> voters, long nowMs)
     {
         lock (_lock)
         {
             long latest = 0;
             for (int i = 0; i < voters.Count; i++)
             {
-                long candidate = AnsweredMs(voters[i], nowMs);
+                long candidate = EchoedSendMs(voters[i], nowMs);
                 int having = 0;
                 for (int j = 0; j < voters.Count; j++)
                 {
-                    having += AnsweredMs(voters[j], nowMs) >= candidate ? 1 : 0;
+                    having += EchoedSendMs(voters[j], nowMs) >= candidate ? 1 : 0;
                 }
 
                 latest = having >= Quorum.Majority(voters.Count) ? Math.Max(latest, candidate) : latest;
             }
 
-            long silentMs = nowMs - latest;
-            return silentMs <= ((2 * _settings.HeartbeatTicks) + 1) * _settings.TickMs ? 0 : silentMs;
+            long ageMs = nowMs - latest;
+            return ageMs <= ((2 * _settings.HeartbeatTicks) + 1) * _settings.TickMs ? 0 : ageMs;
         }
     }
 
     /// <summary>Milliseconds since a node's last heartbeat: 0 if it is reachable, -1 if it never sent one.</summary>
-    public long SilentMs(NodeId node)
+    public long UnreachableMs(NodeId node)
     {
         lock (_lock)
         {
@@ -296,7 +296,7 @@ internal sealed class NodeLiveness
                 return 0;
             }
 
-            return peer is null || peer.HeardTick < 0 ? -1 : Math.Max(1, (_tick - peer.HeardTick) * _settings.TickMs);
+            return peer is null || peer.ReceivedTick < 0 ? -1 : Math.Max(1, (_tick - peer.ReceivedTick) * _settings.TickMs);
         }
     }
 
@@ -305,16 +305,16 @@ internal sealed class NodeLiveness
     {
         lock (_lock)
         {
-            return _peers.TryGetValue(node.Value, out Peer? peer) && peer.HeardSinceTick is { } since
+            return _peers.TryGetValue(node.Value, out Peer? peer) && peer.ReachableSinceTick is { } since
                 ? (_tick - since) * _settings.TickMs
                 : 0;
         }
     }
 
-    private long AnsweredMs(NodeId node, long nowMs) =>
-        node == _self ? nowMs : _peers.TryGetValue(node.Value, out Peer? peer) ? peer.AnsweredMs : 0;
+    private long EchoedSendMs(NodeId node, long nowMs) =>
+        node == _self ? nowMs : _peers.TryGetValue(node.Value, out Peer? peer) ? peer.EchoedSendMs : 0;
 
-    private List<(NodeId To, Heartbeat Heartbeat)> DueNow()
+    private List<(NodeId To, Heartbeat Heartbeat)> BuildHeartbeats()
     {
         var due = new List<(NodeId, Heartbeat)>(_peers.Count);
         _sent++;
@@ -323,8 +323,8 @@ internal sealed class NodeLiveness
         foreach (Peer peer in _peers.Values)
         {
             peer.Sequence++;
-            peer.SentAt[peer.Sequence % SentRemembered] = (_tick, _nowMs);
-            due.Add((peer.Node, new Heartbeat(peer.Sequence, peer.Boot, peer.HeardSequence, 0, 0, isLeaving) { Condition = condition }));
+            peer.SentAt[peer.Sequence % SentHistorySize] = (_tick, _nowMs);
+            due.Add((peer.Node, new Heartbeat(peer.Sequence, peer.Boot, peer.ReceivedSequence, 0, 0, isLeaving) { Condition = condition }));
         }
 
         return due;
@@ -350,8 +350,8 @@ internal sealed class NodeLiveness
     }
 
     private bool IsReachable(Peer peer) => !peer.IsGone
-        && peer.HeardTick >= 0
-        && _tick - peer.HeardTick <= _settings.SilenceTicks
+        && peer.ReceivedTick >= 0
+        && _tick - peer.ReceivedTick <= _settings.SilenceTicks
         && peer.EchoTick is { } echo
         && _tick - echo <= _settings.SilenceTicks;
 
@@ -359,20 +359,20 @@ internal sealed class NodeLiveness
     {
         public NodeId Node => node;
 
-        public (long Tick, long Ms)[] SentAt { get; } = new (long, long)[SentRemembered];
+        public (long Tick, long Ms)[] SentAt { get; } = new (long, long)[SentHistorySize];
 
         public long Sequence { get; set; }
 
         public BootId Boot { get; set; }
 
-        public long HeardSequence { get; set; }
+        public long ReceivedSequence { get; set; }
 
-        public long HeardTick { get; set; } = -1;
+        public long ReceivedTick { get; set; } = -1;
 
         public long? EchoTick { get; set; }
 
         /// <summary>Send time of the newest heartbeat that any run of the node has echoed.</summary>
-        public long AnsweredMs { get; set; }
+        public long EchoedSendMs { get; set; }
 
         public bool IsGone { get; set; }
 
@@ -380,9 +380,9 @@ internal sealed class NodeLiveness
 
         public NodeCondition Condition { get; set; }
 
-        public long? HeardSinceTick { get; set; }
+        public long? ReachableSinceTick { get; set; }
 
-        public long AskedTick { get; set; }
+        public long ListRequestedTick { get; set; }
 
         public Dictionary<PartitionId, LedPartition> Led { get; set; } = [];
 

@@ -4,7 +4,7 @@ using LogBroker.Storage;
 
 namespace LogBroker.Replication;
 
-/// <summary>The identity of a peer, authenticated when the link was established.</summary>
+/// <summary>The identity of a peer, authenticated when the connection was established.</summary>
 /// <param name="Node">The node.</param>
 /// <param name="Directory">Its data directory.</param>
 /// <param name="Boot">The run of its process.</param>
@@ -48,7 +48,7 @@ public sealed record Heartbeat(
     public DiskGeneration Disk { get; init; }
 
     /// <summary>The sender's stored record of the data directory of the run <see cref="EchoBoot"/>.</summary>
-    public StoredGeneration Noted { get; init; }
+    public StoredGeneration EchoDisk { get; init; }
 
     /// <summary>A digest over <see cref="LedPartition.Lagging"/> of all that the sender leads; 0 when all replicas are in sync.</summary>
     public ulong LaggingDigest { get; init; }

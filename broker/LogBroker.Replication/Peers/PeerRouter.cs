@@ -58,13 +58,13 @@ internal sealed class PeerRouter : IPeerReceiver
     /// <summary>False until the data directory is known not to be stale. Until then all partition messages are dropped.</summary>
     public bool MayParticipate => Disks is null || Disks.Own.MayParticipate;
 
-    public PeerCard Card => Nodes?.Card ?? PeerCard.Blank;
+    public HandshakeData Card => Nodes?.Card ?? HandshakeData.Blank;
 
     /// <summary>Starts the transport. Node-level messages go to <paramref name="node"/>.</summary>
     public void Start(PeerIdentity self, ClusterId? cluster, INodeMessages node)
     {
         _node = node;
-        Nodes?.Watch(Follow);
+        Nodes?.Watch(ApplyPeers);
         _transport.Start(self, cluster, this);
         if (Nodes?.StoredMembers is { IsChangeable: true })
         {
@@ -72,7 +72,7 @@ internal sealed class PeerRouter : IPeerReceiver
         }
     }
 
-    public string? OnHandshake(PeerIdentity peer, PeerCard card) => Nodes?.OnHandshake(peer, card);
+    public string? OnHandshake(PeerIdentity peer, HandshakeData card) => Nodes?.OnHandshake(peer, card);
 
     /// <summary>Exchanges member lists with whichever node is at an address.</summary>
     public void Probe(string address) => _transport.Probe(address);
@@ -89,7 +89,7 @@ internal sealed class PeerRouter : IPeerReceiver
     public int CountReachable(IReadOnlyList<NodeId> nodes) => Liveness is null ? nodes.Count : Liveness.CountReachable(nodes);
 
     /// <summary>Milliseconds since a majority was last known to be in contact with this node; 0 in a single-node cluster.</summary>
-    public long MajoritySilentMs(IReadOnlyList<NodeId> voters, long nowMs) => Liveness?.MajoritySilentMs(voters, nowMs) ?? 0;
+    public long MajorityContactAgeMs(IReadOnlyList<NodeId> voters, long nowMs) => Liveness?.MajorityContactAgeMs(voters, nowMs) ?? 0;
 
     /// <summary>Routes messages to the replica from now on, and delivers one that arrived shortly before it existed.</summary>
     public void Add(PartitionReplica replica)
@@ -192,7 +192,7 @@ internal sealed class PeerRouter : IPeerReceiver
     }
 
     /// <summary>Announces this node's shutdown, so that peers do not transfer leaderships back to it.</summary>
-    public void Leave() => Send(Liveness?.Leave() ?? []);
+    public void AnnounceShutdown() => Send(Liveness?.BeginShutdown() ?? []);
 
     public void Received(PeerIdentity from, PeerMessage message)
     {
@@ -211,8 +211,8 @@ internal sealed class PeerRouter : IPeerReceiver
             case LedPartitions led:
                 Received(from, led);
                 break;
-            case MemberListUpdate told:
-                Nodes?.Receive(told.Roster);
+            case MemberListUpdate update:
+                Nodes?.Receive(update.Roster);
                 break;
             default:
                 _node?.Received(from, message);
@@ -234,7 +234,7 @@ internal sealed class PeerRouter : IPeerReceiver
     {
         if (isGone)
         {
-            Liveness?.Gone(peer);
+            Liveness?.MarkDead(peer);
             LeaderGone(peer);
         }
     }
@@ -274,11 +274,11 @@ internal sealed class PeerRouter : IPeerReceiver
         }
     }
 
-    /// <summary>Applies a new peer list. Liveness is updated first, because a new link must find its node there.</summary>
-    private void Follow(PeerList peers)
+    /// <summary>Applies a new peer list. Liveness is updated first, because a new connection must find its node there.</summary>
+    private void ApplyPeers(PeerList peers)
     {
-        NodeId[] dropped = Liveness!.Follow(peers.Others.Select(n => n.Node));
-        _transport.Follow(peers);
+        NodeId[] dropped = Liveness!.SetPeers(peers.Others.Select(n => n.Node));
+        _transport.SetPeers(peers);
         foreach (NodeId node in dropped)
         {
             LeaderGone(node);
@@ -297,7 +297,7 @@ internal sealed class PeerRouter : IPeerReceiver
                 LedCount = _led.Partitions.Count,
                 LaggingDigest = _laggingDigest,
             };
-            _transport.Send(to, Disks?.Complete(to, whole) ?? whole);
+            _transport.Send(to, Disks?.AddDiskFields(to, whole) ?? whole);
         }
     }
 
@@ -335,13 +335,13 @@ internal sealed class PeerRouter : IPeerReceiver
         }
 
         Disks?.OnHeartbeat(from, heartbeat);
-        HeartbeatResult heard = Liveness.OnHeartbeat(from, Boot, heartbeat);
-        if (heard.IsRestarted)
+        HeartbeatResult result = Liveness.OnHeartbeat(from, Boot, heartbeat);
+        if (result.IsRestarted)
         {
             LeaderGone(from.Node);
         }
 
-        if (heard.IsListDue)
+        if (result.IsListDue)
         {
             _transport.Send(from.Node, new LedPartitionsQuery());
         }
@@ -349,7 +349,7 @@ internal sealed class PeerRouter : IPeerReceiver
 
     private void Received(PeerIdentity from, LedPartitions led)
     {
-        if (Liveness is null || !Liveness.Leads(from, led.Partitions))
+        if (Liveness is null || !Liveness.SetLedPartitions(from, led.Partitions))
         {
             return;
         }
@@ -361,7 +361,7 @@ internal sealed class PeerRouter : IPeerReceiver
                 ReplicaView view = replica.View;
                 if (view.Epoch < partition.Epoch || (view.Epoch == partition.Epoch && view.Leader == NodeId.None))
                 {
-                    replica.Inbox.LeaderHeard(from.Node, partition.Epoch);
+                    replica.Inbox.OnLeaderClaim(from.Node, partition.Epoch);
                 }
             }
         }
@@ -389,7 +389,7 @@ internal sealed class PeerRouter : IPeerReceiver
             && led.Node != NodeId.None
             && IsReachable(led.Node))
         {
-            replica.Inbox.LeaderHeard(led.Node, led.Epoch);
+            replica.Inbox.OnLeaderClaim(led.Node, led.Epoch);
         }
     }
 
@@ -416,9 +416,9 @@ internal sealed class PeerRouter : IPeerReceiver
 
             var leader = new LedBy(view.Leader, view.Epoch);
             bool isKnown = _suspects.TryGetValue(replica.Id, out (LedBy Leader, int Looks) before) && before.Leader == leader;
-            int looks = isKnown ? before.Looks + 1 : 1;
-            _suspects[replica.Id] = (leader, looks);
-            if (looks > SuspectChecks)
+            int checks = isKnown ? before.Looks + 1 : 1;
+            _suspects[replica.Id] = (leader, checks);
+            if (checks > SuspectChecks)
             {
                 _ = _suspects.Remove(replica.Id);
                 replica.Inbox.LeaderGone(view.Leader);

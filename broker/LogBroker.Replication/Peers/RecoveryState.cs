@@ -5,7 +5,7 @@ using RecoveryRequest = LogBroker.Protocol.Peer.V1.RecoveryRequest;
 
 namespace LogBroker.Replication;
 
-/// <summary>This node's progress in a recovery, and which peers it may therefore link to (R49). Immutable.</summary>
+/// <summary>This node's progress in a recovery, and which peers it may therefore connect to (R49). Immutable.</summary>
 /// <param name="Request">The pending request, or null.</param>
 /// <param name="Decision">The last decision that was stored here, or null. It stays, because another survivor may still need it.</param>
 internal sealed record RecoveryState(RecoveryRequest? Request, RecoveryDecision? Decision)
@@ -44,7 +44,7 @@ internal sealed record RecoveryState(RecoveryRequest? Request, RecoveryDecision?
 
         if (loaded.Request is not null)
         {
-            StateBatch batch = new StateBatch().Put(DiskGeneration.Key, DiskGeneration.Load(state, out _).ToValue(directory.Birth));
+            StateBatch batch = new StateBatch().Put(DiskGeneration.Key, DiskGeneration.Load(state, out _).ToValue(directory.CreationTime));
             KnownDisks.Forget(state, batch);
             state.Write(batch, sync: true);
         }
@@ -56,14 +56,14 @@ internal sealed record RecoveryState(RecoveryRequest? Request, RecoveryDecision?
         $"node {node} is fenced: the cluster was recovered without its data directory. Move that directory aside, because it may have "
         + "records that the cluster lost, and start the node with an empty one";
 
-    public static string WaitingMessage(NodeId node) => $"node {node} is recovering from a lost majority, and links only to the survivors";
+    public static string WaitingMessage(NodeId node) => $"node {node} is recovering from a lost majority and accepts only the survivors";
 
     /// <summary>True if a peer shows that the cluster was recovered without this node's directory.</summary>
-    public bool IsFencedBy(ClusterMembers own, PeerCard peer) =>
-        Request is null && peer is { RecoveryRequest: null, Roster: { } shown } && shown.Recovery.Epoch > own.Recovery.Epoch;
+    public bool IsFencedBy(ClusterMembers own, HandshakeData peer) =>
+        Request is null && peer is { RecoveryRequest: null, Roster: { } theirs } && theirs.Recovery.Epoch > own.Recovery.Epoch;
 
     /// <summary>The error and remedy for a rejected peer; null if no recovery separates the two nodes.</summary>
-    public string? RefusalOf(NodeId self, ClusterMembers own, NodeId peer, PeerCard card)
+    public string? RefusalOf(NodeId self, ClusterMembers own, NodeId peer, HandshakeData card)
     {
         if (Request is not null)
         {
@@ -77,8 +77,8 @@ internal sealed record RecoveryState(RecoveryRequest? Request, RecoveryDecision?
             return Decision?.IsFor(request.ToBytes()) == true ? null : NotRequested(peer, self);
         }
 
-        return card.Roster is not { } shown || shown.Recovery == own.Recovery ? null
-            : shown.Recovery.Epoch != own.Recovery.Epoch ? FencedMessage(shown.Recovery.Epoch < own.Recovery.Epoch ? peer : self)
+        return card.Roster is not { } theirs || theirs.Recovery == own.Recovery ? null
+            : theirs.Recovery.Epoch != own.Recovery.Epoch ? FencedMessage(theirs.Recovery.Epoch < own.Recovery.Epoch ? peer : self)
             : $"nodes {self} and {peer} were recovered without each other: keep one, and start the other with an empty data directory";
     }
 

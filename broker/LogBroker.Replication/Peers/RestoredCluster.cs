@@ -16,15 +16,15 @@ internal static class RestoredCluster
     private const int EpochGap = 10_000;
 
     /// <summary>Numbers the restore in progress, so that a crash does not count it twice: <c>nrestoring  i32, big-endian</c>.</summary>
-    private static readonly byte[] UnderWayKey = StateKey.OfNode("restoring"u8);
+    private static readonly byte[] InProgressKey = StateKey.OfNode("restoring"u8);
 
     /// <summary>Performs the restore if the signal file exists, and returns whether it did. Repeated after a crash.</summary>
-    public static bool TakeSignal(IDisk disk, DataDirectory directory, IStateStore state, ref ClusterMembers? members)
+    public static bool RestoreIfSignaled(IDisk disk, DataDirectory directory, IStateStore state, ref ClusterMembers? members)
     {
         bool isRestored = directory.IsRestored;
         if (isRestored)
         {
-            int restores = state.Get(UnderWayKey) is { Length: sizeof(int) } stored
+            int restores = state.Get(InProgressKey) is { Length: sizeof(int) } stored
                 ? BinaryPrimitives.ReadInt32BigEndian(stored)
                 : (members?.Restores ?? 0) + 1;
             ResetState(state, restores);
@@ -38,9 +38,9 @@ internal static class RestoredCluster
             directory.RestoreDone();
         }
 
-        if (state.Get(UnderWayKey) is not null)
+        if (state.Get(InProgressKey) is not null)
         {
-            state.Write(new StateBatch().Delete(UnderWayKey), sync: true);
+            state.Write(new StateBatch().Delete(InProgressKey), sync: true);
         }
 
         return isRestored;
@@ -63,7 +63,7 @@ internal static class RestoredCluster
     {
         var number = new byte[sizeof(int)];
         BinaryPrimitives.WriteInt32BigEndian(number, restores);
-        StateBatch batch = new StateBatch().Put(UnderWayKey, number);
+        StateBatch batch = new StateBatch().Put(InProgressKey, number);
         KnownDisks.Forget(state, batch);
         ForgetCommitted(state, StateKey.OfPartitions(), batch);
         foreach ((byte[] key, byte[] value) in state.Scan(StateKey.OfPartitions()))

@@ -13,7 +13,7 @@ internal sealed class EarlierRefusals
 {
     internal const int RefusalsPerStreamMax = 1024;
 
-    private readonly ConditionalWeakTable<IProduceCallback, RefusedOfStream> _streams = new();
+    private readonly ConditionalWeakTable<IProduceCallback, StreamRefusals> _streams = new();
     private volatile bool _isUsed;
 
     /// <summary>
@@ -22,17 +22,17 @@ internal sealed class EarlierRefusals
     /// </summary>
     public void Add(IProduceCallback callback, TopicPartition partition, in ProducerBatch batch)
     {
-        RefusedOfStream stream = _streams.GetOrCreateValue(callback);
+        StreamRefusals stream = _streams.GetOrCreateValue(callback);
         lock (stream.Lock)
         {
             var key = new Key(partition, batch.Id.Value);
             int first = batch.BaseSequence;
             int last = first;
-            if (stream.Refused.TryGetValue(key, out Refusals noted) && noted.Epoch == batch.Epoch)
+            if (stream.Refused.TryGetValue(key, out Refusals known) && known.Epoch == batch.Epoch)
             {
-                bool isSentAgain = !IsBefore(noted.Newest, first);
-                first = isSentAgain || IsBefore(first, noted.First) ? first : noted.First;
-                last = IsBefore(noted.Last, last) ? last : noted.Last;
+                bool isSentAgain = !IsBefore(known.Newest, first);
+                first = isSentAgain || IsBefore(first, known.First) ? first : known.First;
+                last = IsBefore(known.Last, last) ? last : known.Last;
             }
 
             if (!stream.Refused.Remove(key) && stream.Refused.Count == RefusalsPerStreamMax)
@@ -50,21 +50,21 @@ internal sealed class EarlierRefusals
     public bool TryFind(IProduceCallback callback, TopicPartition partition, in ProducerBatch batch, out int sequence)
     {
         sequence = -1;
-        if (!_isUsed || !_streams.TryGetValue(callback, out RefusedOfStream? stream))
+        if (!_isUsed || !_streams.TryGetValue(callback, out StreamRefusals? stream))
         {
             return false;
         }
 
         lock (stream.Lock)
         {
-            if (!stream.Refused.TryGetValue(new Key(partition, batch.Id.Value), out Refusals noted)
-                || noted.Epoch != batch.Epoch
-                || !IsBefore(noted.First, batch.BaseSequence))
+            if (!stream.Refused.TryGetValue(new Key(partition, batch.Id.Value), out Refusals known)
+                || known.Epoch != batch.Epoch
+                || !IsBefore(known.First, batch.BaseSequence))
             {
                 return false;
             }
 
-            sequence = noted.First;
+            sequence = known.First;
             return true;
         }
     }
@@ -75,7 +75,7 @@ internal sealed class EarlierRefusals
     /// </summary>
     public void Clear(IProduceCallback callback, TopicPartition partition, in ProducerBatch batch)
     {
-        if (!_isUsed || !_streams.TryGetValue(callback, out RefusedOfStream? stream))
+        if (!_isUsed || !_streams.TryGetValue(callback, out StreamRefusals? stream))
         {
             return;
         }
@@ -83,18 +83,18 @@ internal sealed class EarlierRefusals
         lock (stream.Lock)
         {
             var key = new Key(partition, batch.Id.Value);
-            if (!stream.Refused.TryGetValue(key, out Refusals noted) || noted.Epoch > batch.Epoch)
+            if (!stream.Refused.TryGetValue(key, out Refusals known) || known.Epoch > batch.Epoch)
             {
                 return;
             }
 
-            if (noted.Epoch < batch.Epoch || !IsBefore(batch.LastSequence, noted.Last))
+            if (known.Epoch < batch.Epoch || !IsBefore(batch.LastSequence, known.Last))
             {
                 stream.Refused.Remove(key);
             }
-            else if (!IsBefore(batch.LastSequence, noted.First))
+            else if (!IsBefore(batch.LastSequence, known.First))
             {
-                stream.Refused[key] = noted with { First = (int)((batch.LastSequence + 1L) & int.MaxValue) };
+                stream.Refused[key] = known with { First = (int)((batch.LastSequence + 1L) & int.MaxValue) };
             }
         }
     }
@@ -106,7 +106,7 @@ internal sealed class EarlierRefusals
 
     private readonly record struct Refusals(short Epoch, int First, int Last, int Newest);
 
-    private sealed class RefusedOfStream
+    private sealed class StreamRefusals
     {
         public Lock Lock { get; } = new();
 

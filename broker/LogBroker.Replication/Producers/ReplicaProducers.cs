@@ -8,8 +8,8 @@ namespace LogBroker.Replication;
 /// the batches before an offset: a leader adds what it appends, a follower only what is committed, so truncation never affects a follower's
 /// table. A leader that steps down may have added batches that will be truncated; it then drops the table and rebuilds it on demand from
 /// the last snapshot.
-/// Records may be deleted only once a stored snapshot covers them (<see cref="Keeps"/>), because a resent batch must be recognized after a
-/// restart too. Owned by the partition's loop.
+/// Records may be deleted only once a stored snapshot covers them (<see cref="EnsureSnapshotCovers"/>), because a resent batch must be
+/// recognized after a restart too. Owned by the partition's loop.
 /// </summary>
 internal sealed class ReplicaProducers(ReplicaContext replica)
 {
@@ -35,12 +35,12 @@ internal sealed class ReplicaProducers(ReplicaContext replica)
     public void OnAppended(int bytes) => _bytesSinceSnapshot += bytes;
 
     /// <summary>Queues the producer batches among the entries that a follower appended up to an end; returns the bytes appended.</summary>
-    public int OnReplicated(ReadOnlySpan<byte> items, Offset end)
+    public int OnReplicated(ReadOnlySpan<byte> entries, Offset end)
     {
         int bytes = 0;
-        while (items.Length >= BatchHeader.Bytes)
+        while (entries.Length >= BatchHeader.Bytes)
         {
-            var batch = new RecordBatch(items[..BatchHeader.Bytes]);
+            var batch = new RecordBatch(entries[..BatchHeader.Bytes]);
             if (!batch.IsEpochRow)
             {
                 if (batch.NextOffset > end)
@@ -56,7 +56,7 @@ internal sealed class ReplicaProducers(ReplicaContext replica)
                 }
             }
 
-            items = items[batch.TotalBytes..];
+            entries = entries[batch.TotalBytes..];
         }
 
         _bytesSinceSnapshot += bytes;
@@ -170,7 +170,7 @@ internal sealed class ReplicaProducers(ReplicaContext replica)
     }
 
     /// <summary>True if a stored snapshot covers the records before an offset, so they may be deleted. Else starts one.</summary>
-    public bool Keeps(Offset before)
+    public bool EnsureSnapshotCovers(Offset before)
     {
         if (_storedUpTo < before)
         {
@@ -224,7 +224,7 @@ internal sealed class ReplicaProducers(ReplicaContext replica)
     }
 
     /// <summary>True if records were deleted that the snapshot does not cover.</summary>
-    public bool IsLacking(byte[]? snapshot) =>
+    public bool MissesDeleted(byte[]? snapshot) =>
         (snapshot is null ? Offset.Zero : ProducerSnapshot.UpToOf(snapshot)) < replica.Core.LogStart;
 
     /// <summary>True when the table covers the log up to the high watermark, after reading what it lacks.</summary>
@@ -246,7 +246,7 @@ internal sealed class ReplicaProducers(ReplicaContext replica)
             return null; // it covers records that this replica does not yet know to be committed; usable later
         }
 
-        if (!replica.Core.IsReadmitted && IsLacking(snapshot))
+        if (!replica.Core.IsReadmitted && MissesDeleted(snapshot))
         {
             return null; // the snapshot comes with the readmission, and until then this replica does not lead
         }

@@ -24,7 +24,7 @@ internal sealed class SentProducers(ReplicaContext replica, ReplicaProducers pro
     /// True if this leader's stored snapshot reaches the start of its epoch. No replica's log starts after that, unless it starts where
     /// this leader's does.
     /// </summary>
-    public bool MayReadmit() => producers.Keeps(replica.Core.Table.LastStart);
+    public bool MayReadmit() => producers.EnsureSnapshotCovers(replica.Core.Table.LastStart);
 
     /// <summary>The message, with the snapshot if it is one that carries it.</summary>
     public PartitionMessage With(PartitionMessage message)
@@ -49,7 +49,7 @@ internal sealed class SentProducers(ReplicaContext replica, ReplicaProducers pro
     }
 
     /// <summary>The received snapshot if it covers everything before a log start; else null.</summary>
-    public byte[]? Take(Offset start)
+    public byte[]? TakeReceived(Offset start)
     {
         byte[]? snapshot = _received;
         _received = null;

@@ -46,7 +46,7 @@ internal static class SequenceErrors
     public static BrokerError EarlierFailed(in ProducerBatch batch, int refused) => new(
         ErrorCode.EarlierBatchFailed,
         $"producer id {batch.Id} epoch {batch.Epoch}: the batch at sequence {refused} was refused; "
-            + $"resend from it on before {batch.BaseSequence}")
+            + $"resend from that batch before sending sequence {batch.BaseSequence}")
     {
         Metadata = Facts(batch, refused),
     };

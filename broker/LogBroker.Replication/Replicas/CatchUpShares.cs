@@ -9,7 +9,7 @@ namespace LogBroker.Replication;
 /// </summary>
 internal sealed class CatchUpShares
 {
-    /// <summary>Largest response, as a multiple of the normal size. Responses for other partitions queue after it on the link.</summary>
+    /// <summary>Largest response, as a multiple of the normal size. Responses for other partitions to that peer queue after it.</summary>
     private const int SizeFactorMax = 4;
 
     /// <summary>A partition that has not fetched for twice this long counts as caught up.</summary>
@@ -42,7 +42,7 @@ internal sealed class CatchUpShares
         private long _period;
         private int _before;
 
-        public int Count(PartitionId asking, long period)
+        public int Count(PartitionId partition, long period)
         {
             if (period > _period)
             {
@@ -51,7 +51,7 @@ internal sealed class CatchUpShares
                 _present.Clear();
             }
 
-            _present.Add(asking);
+            _present.Add(partition);
             return Math.Max(_before, _present.Count);
         }
     }

@@ -5,19 +5,19 @@ namespace LogBroker.Replication;
 
 /// <summary>
 /// Pauses a replica's fetching while the move throttle applies, or while it catches up faster than its disk syncs. All partitions on a disk
-/// share each group commit, so one backlog would delay the acknowledgements of all. One portion is fetched while the previous one is
+/// share each group commit, so one backlog would delay the acknowledgements of all. One chunk is fetched while the previous one is
 /// synced. Owned by the partition's loop.
 /// </summary>
 internal sealed class FetchPace(ReplicaContext replica, LearnerPace throttle)
 {
-    private LogPosition _portionEnd; // of the previous portion
-    private long _portionBytes; // received since then
+    private LogPosition _chunkEnd; // of the previous chunk
+    private long _chunkBytes; // received since then
 
     /// <summary>Records bytes of log entries received from a leader with the given high watermark.</summary>
     public void OnReceived(int bytes, Offset committed)
     {
         throttle.OnReceived(bytes);
-        _portionBytes = replica.Core.End < committed && !replica.Core.CountsAppended ? _portionBytes + bytes : 0;
+        _chunkBytes = replica.Core.End < committed && !replica.Core.CountsAppended ? _chunkBytes + bytes : 0;
         Update();
     }
 
@@ -25,24 +25,24 @@ internal sealed class FetchPace(ReplicaContext replica, LearnerPace throttle)
     public void Update()
     {
         throttle.Update();
-        replica.Core.HoldBack(IsAheadOfDisk() || throttle.IsWaiting);
+        replica.Core.PauseFetching(IsAheadOfDisk() || throttle.IsWaiting);
     }
 
     private bool IsAheadOfDisk()
     {
-        if (_portionBytes == 0 || _portionBytes < replica.Self.Settings.Cluster!.FetchBytesMax)
+        if (_chunkBytes == 0 || _chunkBytes < replica.Self.Settings.Cluster!.FetchBytesMax)
         {
             return false;
         }
 
-        // A truncation may have removed the end of the previous portion.
+        // A truncation may have removed the end of the previous chunk.
         RaftCore core = replica.Core;
-        if (core.Durable < _portionEnd && core.Durable < core.AppendedPosition)
+        if (core.Durable < _chunkEnd && core.Durable < core.AppendedPosition)
         {
             return true;
         }
 
-        (_portionEnd, _portionBytes) = (core.AppendedPosition, 0);
+        (_chunkEnd, _chunkBytes) = (core.AppendedPosition, 0);
         return false;
     }
 }

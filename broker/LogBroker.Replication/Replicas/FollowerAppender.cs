@@ -26,7 +26,7 @@ internal sealed class FollowerAppender(
     /// Handles a fetch response. Returns false if the core did not accept it as entries; the caller must then apply the core's decision
     /// (truncation or reset) before the next message.
     /// </summary>
-    public bool TryTake(in RaftSender sender, FetchResult result, BatchBuffer? received, long appendedMs)
+    public bool TryApplyResponse(in RaftSender sender, FetchResult result, BatchBuffer? received, long appendedMs)
     {
         sentProducers.Receive(result, received);
         if (!replica.Core.Receive(sender, result))
@@ -35,7 +35,7 @@ internal sealed class FollowerAppender(
         }
 
         logStart.OnLeaderLogStart(result.LogStart);
-        if (received is not { Length: > 0 } items || SentProducers.AreCarriedBy(result))
+        if (received is not { Length: > 0 } entries || SentProducers.AreCarriedBy(result))
         {
             replica.Core.EntriesAppended(result, NoMarkers, replica.Core.End, isRefused: false);
             lag.OnResponse(result.HighWatermark);
@@ -43,7 +43,7 @@ internal sealed class FollowerAppender(
             return true;
         }
 
-        Append(sender.Node, result, items, appendedMs);
+        Append(sender.Node, result, entries, appendedMs);
         return true;
     }
 
@@ -58,14 +58,14 @@ internal sealed class FollowerAppender(
             return;
         }
 
-        ReplicaHooks? losing = replica.Core.CountsAppended ? replica.Hooks : null; // only a memory topic loses committed records
-        losing?.Each(hook => hook.BeforeTruncate(end));
+        ReplicaHooks? hooks = replica.Core.CountsAppended ? replica.Hooks : null; // only a memory topic loses committed records
+        hooks?.Each(hook => hook.BeforeTruncate(end));
         if (!replica.Log.Truncate(at.Epoch, at.Offset))
         {
             return; // it is damaged, and will be healed
         }
 
-        losing?.Each(hook => hook.AfterTruncate(end));
+        hooks?.Each(hook => hook.AfterTruncate(end));
         LogBounds bounds = replica.Log.Bounds;
         ReplicationLog.Truncated(replica.Self.Log, replica.Name.ToString(), before.ToString(), bounds.Appended.ToString());
         producers.Truncate(bounds.End);
@@ -77,7 +77,7 @@ internal sealed class FollowerAppender(
     public void Reset(LogPosition start, VoterLists? lists)
     {
         ReplicationLog.Reset(replica.Self.Log, replica.Name.ToString(), replica.Log.Bounds.Appended.ToString(), start.ToString());
-        if (sentProducers.Take(start.Offset) is { } sent)
+        if (sentProducers.TakeReceived(start.Offset) is { } sent)
         {
             producers.Store(sent, ProducerSnapshot.UpToOf(sent)); // durable with the reset
         }
@@ -98,16 +98,16 @@ internal sealed class FollowerAppender(
     public void GiveUp(bool isWhole)
     {
         ReplicationLog.GivenUp(replica.Self.Log, replica.Name.ToString(), replica.Log.Bounds.Appended.ToString());
-        replica.Log.GiveUp(isWhole);
+        replica.Log.Abandon(isWhole);
     }
 
-    private void Append(NodeId leader, FetchResult result, BatchBuffer items, long appendedMs)
+    private void Append(NodeId leader, FetchResult result, BatchBuffer entries, long appendedMs)
     {
         ImmutableArray<EpochRow> before = replica.Log.Epochs.Markers;
         Offset from = replica.Log.Bounds.End;
         ReplicationOutcome outcome = replica.Log.AppendReplicated(
-            items.Memory, replica.Core.Epoch, replica.Self.WallClockMs, appendedMs > 0 ? appendedMs : null, result.HighWatermark);
-        ImmutableArray<EpochRow> rows = replica.Log.Epochs.Markers;
+            entries.Memory, replica.Core.Epoch, replica.Self.WallClockMs, appendedMs > 0 ? appendedMs : null, result.HighWatermark);
+        ImmutableArray<EpochRow> markers = replica.Log.Epochs.Markers;
         if (outcome.Error is { } error)
         {
             faults.OnEntriesRefused(leader, error);
@@ -117,15 +117,15 @@ internal sealed class FollowerAppender(
         TopicInfo topic = replica.Topic;
         replica.Core.IsPatient = !reads.HasServedAsFollower && !topic.Config.IsCompacted && !TopicName.IsInternal(topic.Name);
         Offset end = outcome.Position.Offset;
-        bool hasMarker = rows.Length > before.Length;
-        replica.Core.EntriesAppended(result, hasMarker ? [.. rows.Skip(before.Length)] : NoMarkers, end, outcome.Error is not null);
+        bool hasMarker = markers.Length > before.Length;
+        replica.Core.EntriesAppended(result, hasMarker ? [.. markers.Skip(before.Length)] : NoMarkers, end, outcome.Error is not null);
         lag.OnResponse(result.HighWatermark);
-        consistency.OnEntries(items.Span);
-        replica.Env.Metrics.ReplicatedBytes.Add(items.Length);
-        pace.OnReceived(items.Length, result.HighWatermark);
+        consistency.OnEntries(entries.Span);
+        replica.Env.Metrics.ReplicatedBytes.Add(entries.Length);
+        pace.OnReceived(entries.Length, result.HighWatermark);
         if (end > from)
         {
-            reads.OnAppended(end, producers.OnReplicated(items.Span, end));
+            reads.OnAppended(end, producers.OnReplicated(entries.Span, end));
         }
 
         if (hasMarker || (end > from && !replica.Core.CountsAppended))

@@ -24,7 +24,7 @@ internal sealed class FollowerLag(ReplicaContext replica)
     /// deposed without knowing it, so it counts from its last confirmed contact with a majority (R7).
     /// </summary>
     public long BehindMs => replica.View.Leader == replica.Self.Id
-        ? MajoritySilentMs(replica.Lists, replica.Self.RunningMs)
+        ? MajorityContactAgeMs(replica.VoterConfig, replica.Self.RunningMs)
         : Volatile.Read(ref _isAtEnd) && replica.HasLeader ? 0
         : Math.Max(1, replica.Self.RunningMs - Volatile.Read(ref _atEndMs));
 
@@ -36,9 +36,9 @@ internal sealed class FollowerLag(ReplicaContext replica)
             OnAllCommitted();
         }
 
-        bool isThere = replica.Core.End >= highWatermark;
-        Volatile.Write(ref _isAtEnd, isThere);
-        if (isThere)
+        bool isAtEnd = replica.Core.End >= highWatermark;
+        Volatile.Write(ref _isAtEnd, isAtEnd);
+        if (isAtEnd)
         {
             Volatile.Write(ref _hasReachedEnd, true);
             Volatile.Write(ref _atEndMs, replica.Self.RunningMs);
@@ -78,6 +78,7 @@ internal sealed class FollowerLag(ReplicaContext replica)
         Volatile.Write(ref _hasReachedEnd, false);
     }
 
-    private long MajoritySilentMs(VoterLists lists, long nowMs) => Math.Max(
-        replica.Env.Peers.MajoritySilentMs(lists.Voters, nowMs), lists.IsJoint ? replica.Env.Peers.MajoritySilentMs(lists.Next, nowMs) : 0);
+    private long MajorityContactAgeMs(VoterLists sets, long nowMs) => Math.Max(
+        replica.Env.Peers.MajorityContactAgeMs(sets.Voters, nowMs),
+        sets.IsJoint ? replica.Env.Peers.MajorityContactAgeMs(sets.Next, nowMs) : 0);
 }

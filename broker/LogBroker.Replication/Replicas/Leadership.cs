@@ -33,7 +33,7 @@ internal sealed class Leadership(
 
     /// <summary>True while batches must wait in the queue, for a successor or for this leader's next epoch.</summary>
     public bool IsHolding() => Transfer.IsHolding()
-        || (!replica.Core.MayServe && replica.Core.HoldsLeadership && replica.View.Serves && replica.Life == ReplicaLife.Running);
+        || (!replica.Core.MayServe && replica.Core.HoldsLeadership && replica.View.Serves && replica.Life == ReplicaLifecycle.Running);
 
     /// <summary>Called when the core has won an election, with the marker that starts its epoch.</summary>
     public void Begin(EpochRow marker) => _pendingMarker = marker;
@@ -46,7 +46,7 @@ internal sealed class Leadership(
             AppendMarker(marker);
         }
 
-        if (!replica.View.Serves && replica.Core.KnowsHighWatermark && !Transfer.IsUnderWay)
+        if (!replica.View.Serves && replica.Core.KnowsHighWatermark && !Transfer.IsInProgress)
         {
             StartServing();
         }
@@ -57,11 +57,11 @@ internal sealed class Leadership(
     }
 
     /// <summary>Advances a leadership transfer. The leader resumes serving if its successor did not catch up in time.</summary>
-    /// <param name="carryOut">Applies the core's decisions.</param>
-    public void AdvanceTransfer(Action carryOut)
+    /// <param name="applyReady">Applies the core's decisions.</param>
+    public void AdvanceTransfer(Action applyReady)
     {
-        bool hasEnded = Transfer.TryEnd(carryOut);
-        if (hasEnded && replica.Core.IsLeader && replica.Core.KnowsHighWatermark && replica.Life == ReplicaLife.Running)
+        bool hasEnded = Transfer.TryComplete(applyReady);
+        if (hasEnded && replica.Core.IsLeader && replica.Core.KnowsHighWatermark && replica.Life == ReplicaLifecycle.Running)
         {
             StartServing();
         }
@@ -88,7 +88,7 @@ internal sealed class Leadership(
         reads.Waiters.WakeAll();
     }
 
-    public void Lose()
+    public void StepDown()
     {
         _pendingMarker = null;
         producers.OnLeadershipLost();
@@ -108,7 +108,7 @@ internal sealed class Leadership(
     /// <summary>Releases all waiters, because the replica is stopping.</summary>
     public void Stop()
     {
-        Transfer.End(isDone: false);
+        Transfer.Complete(isDone: false);
         _served.TrySetResult();
     }
 
@@ -123,7 +123,7 @@ internal sealed class Leadership(
 
         _pendingMarker = null;
         replica.Core.MarkerAppended(marker);
-        replica.PublishLists();
+        replica.PublishVoters();
         replica.Env.Metrics.Elections.Add(replica.HasServed ? 0 : 1);
         replica.RequestFlush();
     }

@@ -18,7 +18,7 @@ internal sealed class LeadershipChecks(ReplicaContext replica)
         replica.Scheduler.Post(() =>
         {
             bool leads = replica.Core.MayServe || (replica.Core.HoldsLeadership && replica.HasServed); // R33: also between epochs
-            if (replica.Life == ReplicaLife.Stopped || !leads)
+            if (replica.Life == ReplicaLifecycle.Stopped || !leads)
             {
                 done.SetResult(false);
             }
@@ -40,7 +40,7 @@ internal sealed class LeadershipChecks(ReplicaContext replica)
         for (int i = 0; i < _waiting.Count; i++)
         {
             (long round, TaskCompletionSource<bool> done) = _waiting[i];
-            bool holds = replica.Core.HoldsLeadership && replica.Life != ReplicaLife.Stopped;
+            bool holds = replica.Core.HoldsLeadership && replica.Life != ReplicaLifecycle.Stopped;
             if (!holds || replica.Core.ConfirmedRound >= round)
             {
                 done.SetResult(holds);

@@ -23,27 +23,28 @@ internal sealed class LeadershipTransfer(ReplicaContext replica)
     /// <param name="Done">True when it resigned to a caught-up successor.</param>
     private sealed record Request(NodeId To, long UntilMs, bool Must, TaskCompletionSource<bool>? Done);
 
-    public bool IsUnderWay => _pending is not null;
+    public bool IsInProgress => _pending is not null;
 
     /// <summary>True while batches may be held until a deadline, waiting for a leader.</summary>
     public bool HasDeadline => _holdUntilMs is not null;
 
     /// <summary>
-    /// Stops appends, waits up to a timeout for a successor to catch up, and resigns in its favour. With <paramref name="must"/> it resigns
-    /// in any case. Returns true if the successor was caught up.
+    /// Stops appends, waits up to a timeout for a successor to catch up, and resigns in its favour. With <paramref name="force"/> it
+    /// resigns in any case. Returns true if the successor was caught up.
     /// </summary>
-    public Task<bool> Begin(NodeId to, int waitMs, bool must)
+    public Task<bool> Begin(NodeId to, int waitMs, bool force)
     {
         var done = new TaskCompletionSource<bool>(TaskCreationOptions.RunContinuationsAsynchronously);
         replica.Scheduler.Post(() =>
         {
-            if (replica.Life == ReplicaLife.Stopped || !replica.Core.HoldsLeadership || _pending is not null || replica.Voters.Count == 1)
+            if (replica.Life == ReplicaLifecycle.Stopped || !replica.Core.HoldsLeadership || _pending is not null
+                || replica.Voters.Count == 1)
             {
                 done.SetResult(false);
                 return;
             }
 
-            Start(new Request(to, replica.Self.RunningMs + waitMs, must, done));
+            Start(new Request(to, replica.Self.RunningMs + waitMs, force, done));
         });
         return done.Task;
     }
@@ -64,7 +65,7 @@ internal sealed class LeadershipTransfer(ReplicaContext replica)
 
         bool isBeginning = replica.Core.IsLeader && !replica.HasServed;
         bool isSettled = _pending is null && replica.Core.Leader != NodeId.None && !isBeginning;
-        if (isSettled || replica.Self.RunningMs >= untilMs || replica.Life != ReplicaLife.Running)
+        if (isSettled || replica.Self.RunningMs >= untilMs || replica.Life != ReplicaLifecycle.Running)
         {
             _holdUntilMs = null;
         }
@@ -76,8 +77,8 @@ internal sealed class LeadershipTransfer(ReplicaContext replica)
     /// Resigns when the successor has caught up, or on timeout if the transfer is forced. Returns true when the transfer has ended; a
     /// replica that is still leader then resumes serving.
     /// </summary>
-    /// <param name="carryOut">Applies the core's decisions; the transfer is still in progress while it runs.</param>
-    public bool TryEnd(Action carryOut)
+    /// <param name="applyReady">Applies the core's decisions; the transfer is still in progress while it runs.</param>
+    public bool TryComplete(Action applyReady)
     {
         if (_pending is not { } transfer)
         {
@@ -97,16 +98,16 @@ internal sealed class LeadershipTransfer(ReplicaContext replica)
             if (hasAll || transfer.Must)
             {
                 replica.Core.Resign(hasAll ? to : NodeId.None);
-                carryOut();
+                applyReady();
             }
         }
 
-        End(hasAll);
+        Complete(hasAll);
         return true;
     }
 
     /// <summary>Ends the transfer in progress, if any.</summary>
-    public void End(bool isDone)
+    public void Complete(bool isDone)
     {
         Request? transfer = _pending;
         _pending = null;

@@ -10,14 +10,14 @@ namespace LogBroker.Replication;
 internal static class MinInSyncReplicas
 {
     /// <summary>True when enough voters have all records before an offset.</summary>
-    public static bool Have(ReplicaContext replica, Offset next) =>
-        Suffice(replica, replica.Lists.Voters, next) && Suffice(replica, replica.Lists.Next, next);
+    public static bool HaveReached(ReplicaContext replica, Offset next) =>
+        AreEnough(replica, replica.VoterConfig.Voters, next) && AreEnough(replica, replica.VoterConfig.Next, next);
 
     /// <summary>True when enough voters are reachable, and are not being rebuilt after the loss of their disk.</summary>
     public static bool AreAvailable(ReplicaContext replica) =>
-        Suffice(replica, replica.Lists.Voters, null) && Suffice(replica, replica.Lists.Next, null);
+        AreEnough(replica, replica.VoterConfig.Voters, null) && AreEnough(replica, replica.VoterConfig.Next, null);
 
-    private static bool Suffice(ReplicaContext replica, IReadOnlyList<NodeId> voters, Offset? next)
+    private static bool AreEnough(ReplicaContext replica, IReadOnlyList<NodeId> voters, Offset? next)
     {
         int required = Math.Min(replica.Topic.Config.InSyncReplicasMin, voters.Count);
         if (required <= 1 || required <= Quorum.Majority(voters.Count))
@@ -28,15 +28,15 @@ internal static class MinInSyncReplicas
         int count = 0;
         for (int i = 0; i < voters.Count; i++)
         {
-            count += (next is { } offset ? Has(replica, voters[i], offset) : IsAvailable(replica, voters[i])) ? 1 : 0;
+            count += (next is { } offset ? HasReached(replica, voters[i], offset) : IsAvailable(replica, voters[i])) ? 1 : 0;
         }
 
         return count >= required;
     }
 
-    private static bool Has(ReplicaContext replica, NodeId voter, Offset next) => voter == replica.Self.Id
+    private static bool HasReached(ReplicaContext replica, NodeId voter, Offset next) => voter == replica.Self.Id
         ? replica.Core.CountsAppended || replica.Core.Durable.Offset >= next
-        : replica.Core.FindPeer(voter)?.Counted >= next;
+        : replica.Core.FindPeer(voter)?.MatchOffset >= next;
 
     private static bool IsAvailable(ReplicaContext replica, NodeId voter) => voter == replica.Self.Id
         || (replica.Env.Peers.IsReachable(voter) && replica.Core.FindPeer(voter) is not { HasFetched: true, IsReadmitted: false });

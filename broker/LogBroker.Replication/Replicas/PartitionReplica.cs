@@ -88,9 +88,11 @@ internal sealed class PartitionReplica
     public KeyValuePair<string, object?> TopicTag => _replica.TopicTag;
 
     /// <summary>The voter sets of the last epoch marker in this replica's log (R31). Any thread.</summary>
-    public VoterLists Lists => _replica.Lists;
+    public VoterLists VoterConfig => _replica.VoterConfig;
 
-    /// <summary>All nodes in <see cref="Lists"/>, preferred leader first; the new set first in a joint configuration. Any thread.</summary>
+    /// <summary>
+    /// All nodes in <see cref="VoterConfig"/>, preferred leader first; the new set first in a joint configuration. Any thread.
+    /// </summary>
     public IReadOnlyList<NodeId> Voters => _replica.Voters;
 
     /// <summary>The assignment to report (R39): set while it leads and has committed a marker of the target. Any thread.</summary>
@@ -103,7 +105,7 @@ internal sealed class PartitionReplica
     public bool IsMoving => _move.Change.IsMoving;
 
     /// <summary>True once it has released its log. Any thread.</summary>
-    public bool IsStopped => _replica.Life == ReplicaLife.Stopped;
+    public bool IsStopped => _replica.Life == ReplicaLifecycle.Stopped;
 
     public PartitionLog Log => _replica.Log;
 
@@ -207,10 +209,10 @@ internal sealed class PartitionReplica
     public Task<bool> ConfirmLeadership() => _checks.Request();
 
     /// <summary>
-    /// Stops appends, waits up to a timeout for a successor to catch up, and resigns in its favour (R18). With <paramref name="must"/> it
+    /// Stops appends, waits up to a timeout for a successor to catch up, and resigns in its favour (R18). With <paramref name="force"/> it
     /// resigns in any case. Returns true if the successor was caught up. Any thread.
     /// </summary>
-    public Task<bool> Leave(NodeId to, int waitMs, bool must) => _leadership.Transfer.Begin(to, waitMs, must);
+    public Task<bool> TransferLeadership(NodeId to, int waitMs, bool force) => _leadership.Transfer.Begin(to, waitMs, force);
 
     /// <summary>Schedules an update of <see cref="Progress"/>. Any thread.</summary>
     public void UpdateProgress() => Scheduler.Post(_leadership.Progress.Update);
@@ -250,7 +252,7 @@ internal sealed class PartitionReplica
     {
         Scheduler.Post(() =>
         {
-            _replica.Life = _replica.Life == ReplicaLife.Running ? ReplicaLife.Stopping : _replica.Life;
+            _replica.Life = _replica.Life == ReplicaLifecycle.Running ? ReplicaLifecycle.Stopping : _replica.Life;
             if (IsStopped)
             {
                 _drained.TrySetResult();
@@ -270,7 +272,7 @@ internal sealed class PartitionReplica
             return;
         }
 
-        TakeFlushed();
+        HandleFlushed();
         bool hasServed = _replica.HasServed;
         Core.Resign();
         ApplyReady(isClosing: true);
@@ -310,11 +312,11 @@ internal sealed class PartitionReplica
     {
         if (!IsStopped)
         {
-            TakeEvents();
+            HandleEvents();
             ApplyReady();
         }
 
-        TakeMessages();
+        HandleMessages();
         if (!IsStopped)
         {
             ApplyReady();
@@ -342,7 +344,7 @@ internal sealed class PartitionReplica
                 ApplyReady();
             }
 
-            if (_leadership.Transfer.IsUnderWay)
+            if (_leadership.Transfer.IsInProgress)
             {
                 _leadership.AdvanceTransfer(() => ApplyReady());
                 _move.Change.ResetIfDeposed();
@@ -355,16 +357,16 @@ internal sealed class PartitionReplica
 
         _checks.CompleteReady();
         _acks.CompleteReady();
-        if (_replica.Life == ReplicaLife.Stopping && _acks.Count == 0)
+        if (_replica.Life == ReplicaLifecycle.Stopping && _acks.Count == 0)
         {
             _drained.TrySetResult();
         }
     }
 
     /// <summary>Passes completed flushes, persisted hard states and ticks to the core.</summary>
-    private void TakeEvents()
+    private void HandleEvents()
     {
-        TakeFlushed();
+        HandleFlushed();
         while (Inbox.TryTakeWritten(out HardState state))
         {
             Core.HardStatePersisted(state);
@@ -376,7 +378,7 @@ internal sealed class PartitionReplica
         }
     }
 
-    private void TakeFlushed()
+    private void HandleFlushed()
     {
         if (Inbox.TakeFlushed() is { } flushed && Log.CompleteFlush(flushed))
         {
@@ -384,24 +386,24 @@ internal sealed class PartitionReplica
         }
     }
 
-    private void TakeMessages()
+    private void HandleMessages()
     {
-        while (Inbox.TryTakeMail(out PeerMail mail))
+        while (Inbox.TryTakeMessage(out InboundMessage inbound))
         {
-            BatchBuffer? received = mail.Message.Received;
+            BatchBuffer? received = inbound.Message.Received;
             if (!IsStopped && Log.Damage is null)
             {
-                var sender = new RaftSender(mail.From.Node, mail.Message.Directory);
-                if (mail.Message.Message is not FetchResult result)
+                var sender = new RaftSender(inbound.From.Node, inbound.Message.Directory);
+                if (inbound.Message.Message is not FetchResult result)
                 {
-                    Core.Receive(sender, mail.Message.Message);
+                    Core.Receive(sender, inbound.Message.Message);
                 }
-                else if (!_appender.TryTake(sender, result, received, mail.Message.AppendedMs))
+                else if (!_appender.TryApplyResponse(sender, result, received, inbound.Message.AppendedMs))
                 {
                     ApplyReady(); // apply a truncation or reset before the next message
                 }
 
-                Faults.OnMessage(mail.From.Node);
+                Faults.OnMessage(inbound.From.Node);
             }
 
             received?.Return();
@@ -415,7 +417,7 @@ internal sealed class PartitionReplica
         {
             if (ready.LeadershipLost)
             {
-                _leadership.Lose();
+                _leadership.StepDown();
             }
 
             if (ready.LeaderChanged)
@@ -428,17 +430,17 @@ internal sealed class PartitionReplica
                 _replica.Env.Threads.HardStates.Request(this, state);
             }
 
-            if (ready.Truncate is { } cut)
+            if (ready.Truncate is { } truncation)
             {
-                _appender.Truncate(cut);
+                _appender.Truncate(truncation);
             }
 
             if (ready.Reset is { } start)
             {
-                _appender.Reset(start, ready.ResetLists);
+                _appender.Reset(start, ready.ResetVoters);
             }
 
-            if (ready.GiveUp)
+            if (ready.AbandonLog)
             {
                 _appender.GiveUp(isWhole: Log.Bounds.HighWatermark == Log.Bounds.LogStart);
             }
@@ -448,23 +450,23 @@ internal sealed class PartitionReplica
                 _vote.StoreReadmission();
             }
 
-            if (ready.AppendMarker is { } row)
+            if (ready.AppendMarker is { } marker)
             {
-                _leadership.Begin(row);
+                _leadership.Begin(marker);
             }
 
             if (ready.HighWatermark is { } highWatermark)
             {
                 Log.RaiseHighWatermark(highWatermark);
                 _producers.Commit(highWatermark);
-                Reads.ShowVisible(highWatermark);
+                Reads.OnHighWatermark(highWatermark);
                 Hooks.Each(static hook => hook.OnCommitted());
             }
 
             Outbox.Send(ready.Messages);
         }
 
-        _replica.PublishLists();
+        _replica.PublishVoters();
         if (!isClosing)
         {
             _leadership.Advance();
@@ -473,7 +475,7 @@ internal sealed class PartitionReplica
 
     private void Stop(string why)
     {
-        _replica.Life = ReplicaLife.Stopped;
+        _replica.Life = ReplicaLifecycle.Stopped;
         _replica.Publish(View with { Leader = NodeId.None, Serves = false, Detail = why });
         LogStart.Stop();
         _checks.CompleteReady();

@@ -12,26 +12,26 @@ internal sealed class PeerFaults(ReplicaContext replica)
     private const int RefusalQuietMs = 60_000;
 
     private long _implausibleEpochs;
-    private long _breaches;
+    private long _violations;
     private long _violationQuietUntilMs;
     private (NodeId Leader, ErrorCode Code) _refusal;
     private long _refusalQuietUntilMs;
     private long _refusalsUnlogged;
 
     /// <summary>Total number of times that entries from the leader could not be appended.</summary>
-    public long ItemsRefused { get; private set; }
+    public long EntriesRefused { get; private set; }
 
     /// <summary>Reports a message that the core rejected: an implausibly high epoch, or a protocol violation.</summary>
     public void OnMessage(NodeId from)
     {
         RaftCore core = replica.Core;
-        if (core.ImplausibleEpochs == _implausibleEpochs && core.Violations == _breaches)
+        if (core.ImplausibleEpochs == _implausibleEpochs && core.Violations == _violations)
         {
             return;
         }
 
         bool isImplausible = core.ImplausibleEpochs != _implausibleEpochs;
-        (_implausibleEpochs, _breaches) = (core.ImplausibleEpochs, core.Violations);
+        (_implausibleEpochs, _violations) = (core.ImplausibleEpochs, core.Violations);
         replica.Env.Metrics.PeerViolations.Add(1);
         if (replica.Self.RunningMs < _violationQuietUntilMs)
         {
@@ -45,14 +45,14 @@ internal sealed class PeerFaults(ReplicaContext replica)
         }
         else
         {
-            ReplicationLog.ProtocolViolation(replica.Self.Log, from.Value, replica.Name.ToString(), _breaches);
+            ReplicationLog.ProtocolViolation(replica.Self.Log, from.Value, replica.Name.ToString(), _violations);
         }
     }
 
     /// <summary>Reports that the log rejected entries from the leader.</summary>
     public void OnEntriesRefused(NodeId leader, BrokerError error)
     {
-        ItemsRefused++;
+        EntriesRefused++;
         if (_refusal == (leader, error.Code) && replica.Self.RunningMs < _refusalQuietUntilMs)
         {
             _refusalsUnlogged++;

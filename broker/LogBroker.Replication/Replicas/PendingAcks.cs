@@ -29,7 +29,7 @@ internal sealed class PendingAcks(ReplicaContext replica)
             if (ack.Error is null ? reached is null : !IsConfirmed(ack))
             {
                 nowMs = nowMs < 0 ? replica.Self.RunningMs : nowMs;
-                bool isStopped = replica.Life == ReplicaLife.Stopped;
+                bool isStopped = replica.Life == ReplicaLifecycle.Stopped;
                 bool lacksReplicas = ack is { Error: null, Acks: RequiredAcks.Quorum } && !MinInSyncReplicas.AreAvailable(replica);
                 if (nowMs < ack.DeadlineMs && !isStopped && !lacksReplicas)
                 {
@@ -74,7 +74,7 @@ internal sealed class PendingAcks(ReplicaContext replica)
         }
 
         bool hasOffset = ack.Error is null && reached != ReachedDurability.None;
-        ack.Sink.Completed(ack.CorrelationId, new ProduceOutcome(
+        ack.Callback.Completed(ack.CorrelationId, new ProduceOutcome(
             ack.Error,
             hasOffset ? ack.BaseOffset : Offset.None,
             ack.LeaderEpoch,
@@ -101,7 +101,7 @@ internal sealed class PendingAcks(ReplicaContext replica)
             case RequiredAcks.Leader:
                 return null;
             default:
-                if (replica.Core.HighWatermark < ack.NextOffset || !MinInSyncReplicas.Have(replica, ack.NextOffset))
+                if (replica.Core.HighWatermark < ack.NextOffset || !MinInSyncReplicas.HaveReached(replica, ack.NextOffset))
                 {
                     return null;
                 }

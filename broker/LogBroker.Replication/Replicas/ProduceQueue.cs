@@ -7,7 +7,7 @@ internal sealed class ProduceBudget(long bytesMax)
 
     public long Bytes => Interlocked.Read(ref _bytes);
 
-    public bool TryTake(int bytes)
+    public bool TryReserve(int bytes)
     {
         if (Interlocked.Add(ref _bytes, bytes) <= bytesMax)
         {
@@ -36,10 +36,12 @@ internal sealed class ProduceQueue(long bytesMax, int batchesMax, ProduceBudget 
     /// <summary>Bytes of batches that wait.</summary>
     public long Bytes => Interlocked.Read(ref _bytes);
 
-    /// <summary>Reserves capacity. Follow with <see cref="Put"/> of the batch, or <see cref="GiveBack"/> and a rejection.</summary>
+    /// <summary>
+    /// Reserves capacity. Follow with <see cref="Put"/> of the batch, or <see cref="CancelReservation"/> and a rejection.
+    /// </summary>
     public bool TryReserve(int bytes)
     {
-        if (!budget.TryTake(bytes))
+        if (!budget.TryReserve(bytes))
         {
             return false;
         }
@@ -59,7 +61,7 @@ internal sealed class ProduceQueue(long bytesMax, int batchesMax, ProduceBudget 
     }
 
     /// <summary>Releases the capacity reserved for a batch that was then rejected.</summary>
-    public void GiveBack(int bytes)
+    public void CancelReservation(int bytes)
     {
         lock (_lock)
         {
@@ -77,7 +79,7 @@ internal sealed class ProduceQueue(long bytesMax, int batchesMax, ProduceBudget 
     }
 
     /// <summary>Appends entries to <paramref name="into"/>, up to <paramref name="groupBytesMax"/> but at least one, if any.</summary>
-    public void Take(List<ProduceEntry> into, int groupBytesMax)
+    public void DequeueGroup(List<ProduceEntry> into, int groupBytesMax)
     {
         TaskCompletionSource? capacity = null;
         lock (_lock)

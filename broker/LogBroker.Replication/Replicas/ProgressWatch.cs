@@ -90,7 +90,7 @@ internal sealed class ProgressWatch(ReplicaContext replica)
         for (int i = 0; i < peers.Count; i++)
         {
             Progress peer = peers[i];
-            if (peer.IsVoter && !(peer.Counted == core.End && peer.IsReadmitted && replica.Env.Peers.IsReachable(peer.Voter)))
+            if (peer.IsVoter && !(peer.MatchOffset == core.End && peer.IsReadmitted && replica.Env.Peers.IsReachable(peer.Voter)))
             {
                 return false;
             }
@@ -105,9 +105,10 @@ internal sealed class ProgressWatch(ReplicaContext replica)
 
         // If a replica has not fetched from this leader, all that is known is that it lacks this epoch's records.
         Offset epochStart = core.Table.LastEpoch == core.Epoch ? core.Table.LastStart : core.End;
-        Offset has = peer.Counted ?? (peer.Directory == default ? epochStart : Offset.Min(peer.Position.Offset, core.HighWatermark));
-        long lag = Math.Max(0, core.End - has);
-        bool lags = lag > 0 || peer.Counted is null;
+        Offset reached = peer.MatchOffset
+            ?? (peer.Directory == default ? epochStart : Offset.Min(peer.Position.Offset, core.HighWatermark));
+        long lag = Math.Max(0, core.End - reached);
+        bool lags = lag > 0 || peer.MatchOffset is null;
         if (!lags)
         {
             _ = _laggingSinceMs.Remove(peer.Voter);
@@ -118,10 +119,10 @@ internal sealed class ProgressWatch(ReplicaContext replica)
         }
 
         long lagMs = lags ? Math.Max(1, nowMs - _laggingSinceMs[peer.Voter]) : 0;
-        bool isLittle = core.End - (peer.Counted ?? Offset.Zero) <= InSyncLagRecords;
-        bool isInSync = replica.Env.Peers.IsReachable(peer.Voter) && peer.IsReadmitted && peer.Counted is not null
-            && (isLittle || lagMs < InSyncLagMs)
-            && !(lags && replica.Env.Peers.Liveness?.ConditionOf(peer.Voter) == NodeCondition.Sick);
+        bool isLagSmall = core.End - (peer.MatchOffset ?? Offset.Zero) <= InSyncLagRecords;
+        bool isInSync = replica.Env.Peers.IsReachable(peer.Voter) && peer.IsReadmitted && peer.MatchOffset is not null
+            && (isLagSmall || lagMs < InSyncLagMs)
+            && !(lags && replica.Env.Peers.Liveness?.ConditionOf(peer.Voter) == NodeCondition.Unhealthy);
 
         // A replica that has not made contact in this epoch is not known to be wiped.
         bool isWiped = peer.Directory != default && !peer.IsReadmitted;

@@ -19,7 +19,7 @@ internal sealed class ReplicaAppends(ReplicaContext replica, ReplicaProducers pr
         replica.Self.Settings.ProduceQueueBytesMax, replica.Self.Settings.ProduceQueueBatchesMax, replica.Env.Budget);
 
     // The group that is being appended, owned by the loop.
-    private readonly List<ProduceEntry> _taken = [];
+    private readonly List<ProduceEntry> _dequeued = [];
     private readonly List<PendingAck> _group = [];
     private long _groupRound; // leadership check for this group's rejections, 0 for none
     private Memory<byte>[] _batches = new Memory<byte>[16];
@@ -30,7 +30,7 @@ internal sealed class ReplicaAppends(ReplicaContext replica, ReplicaProducers pr
         TopicInfo topic = replica.Topic;
         var entry = new ProduceEntry
         {
-            Sink = callback,
+            Callback = callback,
             CorrelationId = command.CorrelationId,
             Acks = command.Acks,
             LeaderEpoch = command.LeaderEpoch,
@@ -53,7 +53,7 @@ internal sealed class ReplicaAppends(ReplicaContext replica, ReplicaProducers pr
         {
             entry.Buffer = batch;
             entry.RecordsCount = facts.RecordsCount;
-            entry.Producer = command.IsFromKafka ? ProducerBatch.Of(facts).ByNumbers() : ProducerBatch.Of(facts);
+            entry.Producer = command.IsFromKafka ? ProducerBatch.Of(facts).BySequenceOnly() : ProducerBatch.Of(facts);
         }
         else
         {
@@ -80,9 +80,9 @@ internal sealed class ReplicaAppends(ReplicaContext replica, ReplicaProducers pr
     {
         while (true)
         {
-            _taken.Clear();
-            _queue.Take(_taken, replica.Self.Settings.GroupAppendBytesMax);
-            if (_taken.Count == 0)
+            _dequeued.Clear();
+            _queue.DequeueGroup(_dequeued, replica.Self.Settings.GroupAppendBytesMax);
+            if (_dequeued.Count == 0)
             {
                 return;
             }
@@ -107,7 +107,7 @@ internal sealed class ReplicaAppends(ReplicaContext replica, ReplicaProducers pr
         Invariant.Require(error is null ? needsCapacity : !isInternal);
         if (error is not null && needsCapacity)
         {
-            _queue.GiveBack(batch.Length);
+            _queue.CancelReservation(batch.Length);
         }
 
         return error;
@@ -122,7 +122,7 @@ internal sealed class ReplicaAppends(ReplicaContext replica, ReplicaProducers pr
             return null;
         }
 
-        _queue.GiveBack(reserved);
+        _queue.CancelReservation(reserved);
         return _queue.TryReserve(batch.Length) ? null : PartitionErrors.Busy(replica.Name, batch.Length);
     }
 
@@ -157,7 +157,7 @@ internal sealed class ReplicaAppends(ReplicaContext replica, ReplicaProducers pr
         Offset next = replica.Core.End;
         long nowMs = replica.Self.RunningMs;
         long wallClockMs = replica.Self.WallClockMs;
-        foreach (ref ProduceEntry entry in CollectionsMarshal.AsSpan(_taken))
+        foreach (ref ProduceEntry entry in CollectionsMarshal.AsSpan(_dequeued))
         {
             PendingAck ack = Validate(entry, next, nowMs, wallClockMs);
             _group.Add(ack);
@@ -188,7 +188,7 @@ internal sealed class ReplicaAppends(ReplicaContext replica, ReplicaProducers pr
             Write(batches, bytes, records);
         }
 
-        foreach (ref ProduceEntry entry in CollectionsMarshal.AsSpan(_taken))
+        foreach (ref ProduceEntry entry in CollectionsMarshal.AsSpan(_dequeued))
         {
             entry.Buffer.Return();
         }
@@ -204,7 +204,7 @@ internal sealed class ReplicaAppends(ReplicaContext replica, ReplicaProducers pr
     {
         var ack = new PendingAck
         {
-            Sink = entry.Sink,
+            Callback = entry.Callback,
             CorrelationId = entry.CorrelationId,
             Acks = entry.Acks,
             DeadlineMs = entry.DeadlineMs,
@@ -230,7 +230,7 @@ internal sealed class ReplicaAppends(ReplicaContext replica, ReplicaProducers pr
         ack.ValidatedAt = ack.Error is not null && !ReferenceEquals(ack.Error, entry.Error) ? next : default;
         if (hasProducer && ack.Error is { Code: not ErrorCode.ProducerFenced })
         {
-            replica.Env.Refusals.Add(entry.Sink, replica.Name, entry.Producer);
+            replica.Env.Refusals.Add(entry.Callback, replica.Name, entry.Producer);
         }
 
         if (ack.Error is not null || ack.IsDuplicate)
@@ -249,7 +249,7 @@ internal sealed class ReplicaAppends(ReplicaContext replica, ReplicaProducers pr
         if (hasProducer)
         {
             producers.Table.Append(entry.Producer, ack.BaseOffset, ack.NextOffset, ack.LeaderEpoch, ack.AppendTimeMs, nowMs);
-            replica.Env.Refusals.Clear(entry.Sink, replica.Name, entry.Producer);
+            replica.Env.Refusals.Clear(entry.Callback, replica.Name, entry.Producer);
         }
 
         return ack;
@@ -257,7 +257,7 @@ internal sealed class ReplicaAppends(ReplicaContext replica, ReplicaProducers pr
 
     private BrokerError? RefusalNow(in ProduceEntry entry, long nowMs)
     {
-        if (replica.Life != ReplicaLife.Running)
+        if (replica.Life != ReplicaLifecycle.Running)
         {
             return replica.IsTopicDeleted
                 ? PartitionErrors.Unknown(replica.Name, isTopicKnown: false)
@@ -287,7 +287,7 @@ internal sealed class ReplicaAppends(ReplicaContext replica, ReplicaProducers pr
     {
         SequenceVerdict verdict = producers.Table.Check(entry.Producer);
         if (verdict.Error is not null
-            && producers.Table.Check(entry.Producer.ByNumbers()) is { IsDuplicate: true } stored
+            && producers.Table.Check(entry.Producer.BySequenceOnly()) is { IsDuplicate: true } stored
             && Recompression.ExplainsMismatch(replica, entry.Buffer, stored))
         {
             verdict = stored;
@@ -305,7 +305,7 @@ internal sealed class ReplicaAppends(ReplicaContext replica, ReplicaProducers pr
         }
 
         bool isGap = verdict.Error?.Code is ErrorCode.OutOfOrderSequence or ErrorCode.UnknownProducer;
-        ack.Error = isGap && replica.Env.Refusals.TryFind(entry.Sink, replica.Name, entry.Producer, out int refused)
+        ack.Error = isGap && replica.Env.Refusals.TryFind(entry.Callback, replica.Name, entry.Producer, out int refused)
             ? SequenceErrors.EarlierFailed(entry.Producer, refused)
             : verdict.Error;
         if (ack.Error is not null)
@@ -407,10 +407,10 @@ internal sealed class ReplicaAppends(ReplicaContext replica, ReplicaProducers pr
 
             if (!isRefused && ack.NextOffset <= end)
             {
-                producersInLog += !ack.IsDuplicate && _taken[i].Producer.Id.IsSome ? 1 : 0;
+                producersInLog += !ack.IsDuplicate && _dequeued[i].Producer.Id.IsSome ? 1 : 0;
                 if (!ack.IsDuplicate)
                 {
-                    reads.OnAppended(ack.NextOffset, _taken[i].Buffer.Length);
+                    reads.OnAppended(ack.NextOffset, _dequeued[i].Buffer.Length);
                 }
 
                 continue;
@@ -419,9 +419,9 @@ internal sealed class ReplicaAppends(ReplicaContext replica, ReplicaProducers pr
             ack.Error = error;
             ack.IsDuplicate = false;
             _group[i] = ack;
-            if (_taken[i].Producer.Id.IsSome)
+            if (_dequeued[i].Producer.Id.IsSome)
             {
-                replica.Env.Refusals.Add(ack.Sink, replica.Name, _taken[i].Producer);
+                replica.Env.Refusals.Add(ack.Callback, replica.Name, _dequeued[i].Producer);
             }
         }
 

@@ -14,8 +14,8 @@ internal sealed class ReplicaContext(
 {
     private ReplicaView _view = ReplicaView.Starting;
     private TopicInfo _topic = null!;
-    private volatile ReplicaLife _life;
-    private volatile VoterLists _lists = core.Lists;
+    private volatile ReplicaLifecycle _life;
+    private volatile VoterLists _voterConfig = core.Lists;
     private volatile IReadOnlyList<NodeId> _voters = AllVoters(core.Lists);
 
     public ReplicaEnvironment Env => env;
@@ -33,9 +33,9 @@ internal sealed class ReplicaContext(
     public ReplicaIdentity Identity => identity;
 
     /// <summary>The voter sets of the log's last epoch marker (R31).</summary>
-    public VoterLists Lists => _lists;
+    public VoterLists VoterConfig => _voterConfig;
 
-    /// <summary>All nodes in <see cref="Lists"/>, the preferred leader first. Immutable.</summary>
+    /// <summary>All nodes in <see cref="VoterConfig"/>, the preferred leader first. Immutable.</summary>
     public IReadOnlyList<NodeId> Voters => _voters;
 
     public PartitionId Id => log.Id;
@@ -75,7 +75,7 @@ internal sealed class ReplicaContext(
     /// <summary>See <see cref="PartitionReplica.CorrectedView"/>; written by the tick thread.</summary>
     public ReplicaView? CorrectedView { get => Volatile.Read(ref field); set => Volatile.Write(ref field, value); }
 
-    public ReplicaLife Life
+    public ReplicaLifecycle Life
     {
         get => _life;
         set => _life = value;
@@ -108,12 +108,12 @@ internal sealed class ReplicaContext(
     }
 
     /// <summary>Publishes the core's voter sets if an epoch marker has changed them.</summary>
-    public void PublishLists()
+    public void PublishVoters()
     {
-        if (!ReferenceEquals(core.Lists, _lists))
+        if (!ReferenceEquals(core.Lists, _voterConfig))
         {
             _voters = AllVoters(core.Lists);
-            _lists = core.Lists;
+            _voterConfig = core.Lists;
         }
     }
 
@@ -142,7 +142,7 @@ internal sealed class ReplicaContext(
     /// </summary>
     public BrokerError? RefusalOfRead(ReplicaView view, Epoch requested, bool allowsFollower)
     {
-        bool mayRead = view.Serves || view.Leader == env.Self.Id || (allowsFollower && Life == ReplicaLife.Running);
+        bool mayRead = view.Serves || view.Leader == env.Self.Id || (allowsFollower && Life == ReplicaLifecycle.Running);
         return !mayRead || log.Damage is not null ? RefusalOfLeader(view, requested) : PartitionErrors.CheckEpoch(Name, requested, view);
     }
 

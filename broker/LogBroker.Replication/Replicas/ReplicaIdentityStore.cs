@@ -22,8 +22,8 @@ internal readonly record struct ReplicaIdentity(DirectoryId Directory, bool IsRe
 /// </summary>
 internal static class ReplicaIdentityStore
 {
-    private const int FirstBytes = 1 + 16 + 1;
-    private const int SecondBytes = FirstBytes + 8;
+    private const int Version1Bytes = 1 + 16 + 1;
+    private const int Version2Bytes = Version1Bytes + 8;
 
     /// <summary>Loads the identity of a replica whose partition was created with these voters.</summary>
     public static ReplicaIdentity Load(
@@ -47,13 +47,13 @@ internal static class ReplicaIdentityStore
     private static byte[] ValueOf(ReplicaIdentity identity)
     {
         bool hasMoveId = identity.MadeFor != VoterLists.NoChange;
-        var value = new byte[hasMoveId ? SecondBytes : FirstBytes];
+        var value = new byte[hasMoveId ? Version2Bytes : Version1Bytes];
         value[0] = hasMoveId ? (byte)2 : (byte)1;
         identity.Directory.Value.TryWriteBytes(value.AsSpan(1), bigEndian: true, out _);
         value[17] = identity.IsReadmitted ? (byte)1 : (byte)0;
         if (hasMoveId)
         {
-            BinaryPrimitives.WriteInt64BigEndian(value.AsSpan(FirstBytes), identity.MadeFor);
+            BinaryPrimitives.WriteInt64BigEndian(value.AsSpan(Version1Bytes), identity.MadeFor);
         }
 
         return value;
@@ -61,12 +61,12 @@ internal static class ReplicaIdentityStore
 
     private static ReplicaIdentity? Read(byte[]? value)
     {
-        if (value is not ([1, ..] and { Length: FirstBytes }) and not ([2, ..] and { Length: SecondBytes }))
+        if (value is not ([1, ..] and { Length: Version1Bytes }) and not ([2, ..] and { Length: Version2Bytes }))
         {
             return null;
         }
 
-        long madeFor = value![0] == 1 ? VoterLists.NoChange : BinaryPrimitives.ReadInt64BigEndian(value.AsSpan(FirstBytes));
+        long madeFor = value![0] == 1 ? VoterLists.NoChange : BinaryPrimitives.ReadInt64BigEndian(value.AsSpan(Version1Bytes));
         return new ReplicaIdentity(new DirectoryId(new Guid(value.AsSpan(1, 16), bigEndian: true)), value[17] != 0, madeFor);
     }
 }

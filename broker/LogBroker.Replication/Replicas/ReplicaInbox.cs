@@ -12,27 +12,27 @@ namespace LogBroker.Replication;
 internal sealed class ReplicaInbox(ReplicaContext replica) : IFlushListener
 {
     /// <summary>Maximum queued messages. Further ones are dropped; senders retry those that matter.</summary>
-    private const int MailMax = 10_000;
+    private const int MessagesMax = 10_000;
 
-    private readonly ConcurrentQueue<PeerMail> _mail = new();
+    private readonly ConcurrentQueue<InboundMessage> _messages = new();
     private readonly ConcurrentQueue<HardState> _written = new();
     private readonly Lock _flushedLock = new();
     private FlushMark? _flushed;
-    private int _mailCount;
+    private int _messageCount;
     private int _tickIsDue;
     private bool _isLeaderReachable;
 
     /// <summary>Queues a peer message, and takes ownership of its buffer.</summary>
     public void Deliver(PeerIdentity from, PartitionMessage message)
     {
-        if (Interlocked.Increment(ref _mailCount) > MailMax)
+        if (Interlocked.Increment(ref _messageCount) > MessagesMax)
         {
-            Interlocked.Decrement(ref _mailCount);
+            Interlocked.Decrement(ref _messageCount);
             message.Received?.Return();
             return;
         }
 
-        _mail.Enqueue(new PeerMail(from, message));
+        _messages.Enqueue(new InboundMessage(from, message));
         replica.Scheduler.ScheduleSubmitted();
     }
 
@@ -66,9 +66,9 @@ internal sealed class ReplicaInbox(ReplicaContext replica) : IFlushListener
     public void LeaderGone(NodeId node) => replica.Scheduler.Post(() => replica.Core.LeaderGone(node));
 
     /// <summary>A node reports that it leads the partition.</summary>
-    public void LeaderHeard(NodeId leader, Epoch epoch) => replica.Scheduler.Post(() => replica.Core.OnLeaderClaim(leader, epoch));
+    public void OnLeaderClaim(NodeId leader, Epoch epoch) => replica.Scheduler.Post(() => replica.Core.OnLeaderClaim(leader, epoch));
 
-    /// <summary>The link to a peer was reconnected; messages in flight in either direction may be lost.</summary>
+    /// <summary>A peer connection was re-established; messages in flight in either direction may be lost.</summary>
     public void LinkUp(NodeId peer)
     {
         NodeId leader = replica.View.Leader; // may be outside the voter sets known here, and may have learners
@@ -87,14 +87,14 @@ internal sealed class ReplicaInbox(ReplicaContext replica) : IFlushListener
         });
     }
 
-    public bool TryTakeMail(out PeerMail mail)
+    public bool TryTakeMessage(out InboundMessage inbound)
     {
-        if (!_mail.TryDequeue(out mail))
+        if (!_messages.TryDequeue(out inbound))
         {
             return false;
         }
 
-        Interlocked.Decrement(ref _mailCount);
+        Interlocked.Decrement(ref _messageCount);
         return true;
     }
 
@@ -125,4 +125,4 @@ internal sealed class ReplicaInbox(ReplicaContext replica) : IFlushListener
 }
 
 /// <summary>A message of another replica.</summary>
-internal readonly record struct PeerMail(PeerIdentity From, PartitionMessage Message);
+internal readonly record struct InboundMessage(PeerIdentity From, PartitionMessage Message);

@@ -112,7 +112,7 @@ internal sealed class ReplicaLogStart(ReplicaContext replica, ReplicaProducers p
     public void SyncLogStart()
     {
         LogPosition start = replica.Log.Bounds.Start;
-        replica.Core.LogStartAdvanced(start, ReplicaRecovery.RowsOf(replica.Log)[0], replica.Log.EntryStartOf(start.Offset));
+        replica.Core.LogStartAdvanced(start, ReplicaRecovery.MarkersOf(replica.Log)[0], replica.Log.EntryStartOf(start.Offset));
     }
 
     /// <summary>Fails the pending deletions, because this replica is no longer the leader.</summary>
@@ -142,7 +142,7 @@ internal sealed class ReplicaLogStart(ReplicaContext replica, ReplicaProducers p
 
     private BrokerError? RefusalOf(Offset wanted, bool validateOnly)
     {
-        BrokerError? error = replica.Life == ReplicaLife.Running
+        BrokerError? error = replica.Life == ReplicaLifecycle.Running
             ? replica.RefusalOfLeader(replica.View, Epoch.None)
             : PartitionErrors.ShuttingDown(replica.Name);
         if (error is not null)
@@ -164,14 +164,14 @@ internal sealed class ReplicaLogStart(ReplicaContext replica, ReplicaProducers p
         for (int i = 0; i < _trims.Count; i++)
         {
             (Offset before, long deadlineMs, TaskCompletionSource<Result<Offset>> done) = _trims[i];
-            bool isHere = before <= replica.Core.LogStart || TryAdvance(before);
-            if (isHere && replica.Core.IsLogStartKept(before))
+            bool isAppliedLocally = before <= replica.Core.LogStart || TryAdvance(before);
+            if (isAppliedLocally && replica.Core.IsLogStartOnMajority(before))
             {
                 done.SetResult(replica.Core.LogStart);
             }
             else if (replica.Self.RunningMs >= deadlineMs)
             {
-                done.SetResult(isHere
+                done.SetResult(isAppliedLocally
                     ? PartitionErrors.TrimUnknown(replica.Name, before, "a majority did not have it in time")
                     : PartitionErrors.TrimTimedOut(replica.Name, before));
             }
@@ -187,7 +187,7 @@ internal sealed class ReplicaLogStart(ReplicaContext replica, ReplicaProducers p
     /// <summary>Returns false until the offset is committed, locally durable, and covered by a stored producer snapshot.</summary>
     private bool TryAdvance(Offset to)
     {
-        if (replica.Core.LogStartFor(to).Offset < to || !producers.Keeps(to))
+        if (replica.Core.LogStartFor(to).Offset < to || !producers.EnsureSnapshotCovers(to))
         {
             return false;
         }

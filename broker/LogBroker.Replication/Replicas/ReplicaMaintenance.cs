@@ -7,7 +7,7 @@ internal sealed class ReplicaMaintenance(ReplicaContext replica, ReplicaProducer
 {
     public void Maintain()
     {
-        if (replica.Life != ReplicaLife.Running || replica.Log.Damage is not null)
+        if (replica.Life != ReplicaLifecycle.Running || replica.Log.Damage is not null)
         {
             return;
         }
@@ -36,7 +36,7 @@ internal sealed class ReplicaMaintenance(ReplicaContext replica, ReplicaProducer
     /// <summary>Stores the high watermark, a hint for the next start.</summary>
     public void StoreHighWatermark()
     {
-        if (replica.Life != ReplicaLife.Stopped)
+        if (replica.Life != ReplicaLifecycle.Stopped)
         {
             var batch = new StateBatch();
             HardStateStore.PutHighWatermark(batch, replica.Id, replica.Core.HighWatermark);

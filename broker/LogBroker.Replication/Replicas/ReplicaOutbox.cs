@@ -39,7 +39,7 @@ internal sealed class ReplicaOutbox(ReplicaContext replica, SentProducers produc
     public void ServeFollowers()
     {
         copies.IsThrottled = false;
-        if (!replica.Core.IsLeader || replica.Life == ReplicaLife.Stopped)
+        if (!replica.Core.IsLeader || replica.Life == ReplicaLifecycle.Stopped)
         {
             return;
         }
@@ -47,7 +47,7 @@ internal sealed class ReplicaOutbox(ReplicaContext replica, SentProducers produc
         IReadOnlyList<Progress> peers = replica.Core.Peers;
         for (int i = 0; i < peers.Count; i++)
         {
-            if (replica.Core.IsReadmissionOwed(peers[i]) && producers.MayReadmit())
+            if (replica.Core.MustSendReadmission(peers[i]) && producers.MayReadmit())
             {
                 Respond(peers[i], null, readmits: true); // sent separately: its payload is not log entries
             }
@@ -60,12 +60,12 @@ internal sealed class ReplicaOutbox(ReplicaContext replica, SentProducers produc
     }
 
     /// <summary>Sends the entries that were read, unless the follower no longer waits for them.</summary>
-    internal void TakeColdRead(in ColdRead request, Result<LogSlice> read)
+    internal void CompleteColdRead(in ColdRead request, Result<LogSlice> read)
     {
         _isColdReading = false;
         NodeId to = request.To;
-        bool leadsStill = replica.Core.IsLeader && replica.Core.Epoch == request.Epoch && replica.Life != ReplicaLife.Stopped;
-        Progress? peer = leadsStill ? replica.Core.FindPeer(to) : null;
+        bool isStillLeader = replica.Core.IsLeader && replica.Core.Epoch == request.Epoch && replica.Life != ReplicaLifecycle.Stopped;
+        Progress? peer = isStillLeader ? replica.Core.FindPeer(to) : null;
         if (peer is { WantsItems: true } && peer.Position == request.Position)
         {
             SendEntries(peer, read);
@@ -78,8 +78,8 @@ internal sealed class ReplicaOutbox(ReplicaContext replica, SentProducers produc
 
     private void Serve(Progress peer)
     {
-        bool hasItems = peer.WantsItems && peer.Position < replica.Core.AppendedPosition;
-        if (!hasItems)
+        bool hasEntries = peer.WantsItems && peer.Position < replica.Core.AppendedPosition;
+        if (!hasEntries)
         {
             Respond(peer, null);
             return;
@@ -126,26 +126,26 @@ internal sealed class ReplicaOutbox(ReplicaContext replica, SentProducers produc
         var request = new ColdRead(peer.Voter, peer.Position, replica.Core.Epoch);
         _ = cold.Run(() =>
         {
-            Action taken;
+            Action completion;
             try
             {
                 Result<LogSlice> read = replica.Log.ReadEntries(request.Position, bytesMax);
-                taken = read is { IsOk: false, Error: { Code: ErrorCode.Busy } busy }
-                    ? () => EndColdRead(request, new IOException(busy.Message))
-                    : () => TakeColdRead(request, read);
+                completion = read is { IsOk: false, Error: { Code: ErrorCode.Busy } busy }
+                    ? () => FailColdRead(request, new IOException(busy.Message))
+                    : () => CompleteColdRead(request, read);
             }
             catch (Exception e)
             {
-                taken = () => EndColdRead(request, e);
+                completion = () => FailColdRead(request, e);
             }
 
-            replica.Scheduler.Post(taken);
+            replica.Scheduler.Post(completion);
             return true;
         });
     }
 
     /// <summary>Handles a read failure that is not caused by the log. The read is retried at the follower's next fetch.</summary>
-    private void EndColdRead(in ColdRead request, Exception why)
+    private void FailColdRead(in ColdRead request, Exception why)
     {
         _isColdReading = false;
         ReplicationLog.CatchUpUnreadable(replica.Self.Log, replica.Name.ToString(), request.Position.ToString(), request.To.Value, why);
@@ -170,19 +170,19 @@ internal sealed class ReplicaOutbox(ReplicaContext replica, SentProducers produc
         Respond(peer, read.Value);
     }
 
-    private void Respond(Progress peer, LogSlice? items, bool readmits = false)
+    private void Respond(Progress peer, LogSlice? entries, bool readmits = false)
     {
-        FetchResult result = replica.Core.Respond(peer, items is not null, readmits);
+        FetchResult result = replica.Core.Respond(peer, entries is not null, readmits);
         if (result.Outcome != FetchOutcome.Items)
         {
-            items?.Dispose(); // the log start has overtaken the position
-            items = null;
+            entries?.Dispose(); // the log start has overtaken the position
+            entries = null;
         }
 
         Send(peer.Voter, new PartitionMessage(replica.Id, replica.Identity.Directory, result)
         {
-            Items = items,
-            AppendedMs = items is null ? 0 : replica.Log.AppendedMsOf(result.Echoed.Offset, timestampMs: 0),
+            Items = entries,
+            AppendedMs = entries is null ? 0 : replica.Log.AppendedMsOf(result.Echoed.Offset, timestampMs: 0),
         });
     }
 

@@ -5,8 +5,8 @@ namespace LogBroker.Replication;
 
 /// <summary>
 /// Serves consumer requests to one replica (R29), and holds its parked fetches. Requests may come from any thread and use the state that
-/// the log and the replica publish. <see cref="OnAppended"/>, <see cref="ShowVisible"/> and <see cref="Truncate"/> run on the partition's
-/// loop.
+/// the log and the replica publish. <see cref="OnAppended"/>, <see cref="OnHighWatermark"/> and <see cref="Truncate"/> run on the
+/// partition's loop.
 /// </summary>
 internal sealed class ReplicaReads(ReplicaContext replica)
 {
@@ -27,7 +27,7 @@ internal sealed class ReplicaReads(ReplicaContext replica)
     /// <param name="isConfirmed">True if leadership was confirmed; only then is an offset beyond the log end out of range.</param>
     public FetchedItem Fetch(in FetchItem item, int bytesMax, FetchCommand command, bool isConfirmed)
     {
-        (ReplicaView view, LogBounds bounds) = OfOneEpoch();
+        (ReplicaView view, LogBounds bounds) = ConsistentState();
         BrokerError? error = replica.RefusalOfRead(view, item.LeaderEpoch, command.AllowsFollower);
         if (error is null && view.Leader != replica.Self.Id && view.Leader != NodeId.None)
         {
@@ -112,7 +112,7 @@ internal sealed class ReplicaReads(ReplicaContext replica)
     public void OnAppended(Offset next, int bytes) => _invisible.Enqueue((next, bytes));
 
     /// <summary>Reports to parked fetches how many bytes the high watermark passed.</summary>
-    public void ShowVisible(Offset highWatermark)
+    public void OnHighWatermark(Offset highWatermark)
     {
         long bytes = 0;
         while (_invisible.TryPeek(out (Offset Next, int Bytes) group) && group.Next <= highWatermark)
@@ -131,7 +131,7 @@ internal sealed class ReplicaReads(ReplicaContext replica)
     public void Truncate(Offset end) => _invisible.Keep(g => g.Next <= end);
 
     /// <summary>A consistent leader state and log bounds: no record below the high watermark is from a later epoch.</summary>
-    private (ReplicaView View, LogBounds Bounds) OfOneEpoch()
+    private (ReplicaView View, LogBounds Bounds) ConsistentState()
     {
         while (true)
         {

@@ -15,7 +15,7 @@ internal static class ReplicaRecovery
     public static ReplicaIdentity IdentityOf(
         ReplicaEnvironment env, PartitionLog log, ReplicaIdentity identity, IReadOnlyList<NodeId> voters, TopicInfo topic)
     {
-        VoterLists lists = log.Epochs.LastLists ?? VoterLists.Of(voters);
+        VoterLists lists = log.Epochs.LastVoters ?? VoterLists.Of(voters);
         if (identity.IsReadmitted || log.Epochs.Last == Epoch.None || !lists.IsOnly(env.Self.Id))
         {
             return identity;
@@ -41,12 +41,12 @@ internal static class ReplicaRecovery
         LogBounds bounds = log.Bounds;
         var recovered = new RecoveredReplica(
             StoredState(env, log),
-            RowsOf(log),
+            MarkersOf(log),
             bounds.LogStart,
             bounds.End,
             HardStateStore.LoadHighWatermark(env.Logs.State, log.Id))
         {
-            ItemStart = log.EntryStartOf(bounds.LogStart),
+            BatchStart = log.EntryStartOf(bounds.LogStart),
         };
         var core = new RaftCore(ConfigOf(env, log.Id, identity, voters), recovered);
         core.CountAppended(topic.Config.Durability == TopicDurability.Memory);
@@ -54,16 +54,16 @@ internal static class ReplicaRecovery
     }
 
     /// <summary>The log's epoch markers in the form that the core needs: the first is the one in effect where the files start.</summary>
-    public static IReadOnlyList<EpochRow> RowsOf(PartitionLog log)
+    public static IReadOnlyList<EpochRow> MarkersOf(PartitionLog log)
     {
-        ImmutableArray<EpochRow> rows = log.Epochs.Markers;
-        if (rows.IsEmpty)
+        ImmutableArray<EpochRow> markers = log.Epochs.Markers;
+        if (markers.IsEmpty)
         {
             LogPosition start = log.Bounds.Start;
             return [new EpochRow(start.Epoch, start.Offset)];
         }
 
-        return rows[0].Start == Offset.Zero ? [new EpochRow(Epoch.None, Offset.Zero), .. rows] : rows;
+        return markers[0].Start == Offset.Zero ? [new EpochRow(Epoch.None, Offset.Zero), .. markers] : markers;
     }
 
     private static RaftConfig ConfigOf(ReplicaEnvironment env, PartitionId id, ReplicaIdentity identity, IReadOnlyList<NodeId> voters)
@@ -74,7 +74,7 @@ internal static class ReplicaRecovery
             ElectionTicksMin = cluster.ElectionTicksMin,
             ElectionTicksMax = cluster.ElectionTicksMax,
             RecoveryEpoch = RecoveryMark.Load(env.Logs.State, RecoveryMark.KeyOf(id)).Epoch,
-            RaiseTicks = 60_000 / cluster.TickMs,
+            EpochBumpTicks = 60_000 / cluster.TickMs,
             Seed = LedDigest.Of([new LedPartition(id, new Epoch(env.Self.Id.Value))]) ^ cluster.Seed,
         };
     }

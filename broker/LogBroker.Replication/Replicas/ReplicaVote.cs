@@ -17,7 +17,7 @@ internal sealed class ReplicaVote(ReplicaContext replica, ReplicaProducers produ
         var batch = new StateBatch();
         _written = _written with { IsReadmitted = true };
         ReplicaIdentityStore.Put(batch, replica.Id, _written);
-        if (producers.IsLacking(producers.Stored) && sentProducers.Take(replica.Core.LogStart) is { } sent)
+        if (producers.MissesDeleted(producers.Stored) && sentProducers.TakeReceived(replica.Core.LogStart) is { } sent)
         {
             producers.Replace(sent, batch);
         }
@@ -36,7 +36,7 @@ internal sealed class ReplicaVote(ReplicaContext replica, ReplicaProducers produ
         var done = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         replica.Scheduler.Post(() =>
         {
-            if (replica.Life == ReplicaLife.Stopped || change <= _madeFor)
+            if (replica.Life == ReplicaLifecycle.Stopped || change <= _madeFor)
             {
                 done.SetResult();
                 return;
@@ -46,7 +46,7 @@ internal sealed class ReplicaVote(ReplicaContext replica, ReplicaProducers produ
             replica.Env.Threads.HardStates.RequestSync(() => replica.Scheduler.Post(() =>
             {
                 _madeFor = Math.Max(change, _madeFor);
-                replica.Core.KeptFor(_madeFor);
+                replica.Core.OnKeptByReassignment(_madeFor);
                 done.SetResult();
             }));
         });

@@ -14,7 +14,7 @@ public enum LogQueryKind
     /// <summary>The first record with a timestamp of at least <see cref="LogQuery.Value"/> ms, or the high watermark.</summary>
     Timestamp,
 
-    /// <summary><see cref="LogQuery.Value"/> itself, checked against both ends.</summary>
+    /// <summary><see cref="LogQuery.Value"/> itself, checked against the log start and the high watermark.</summary>
     Offset,
 
     /// <summary>The first record with the largest timestamp; <see cref="Protocol.Offset.None"/> when there is none.</summary>

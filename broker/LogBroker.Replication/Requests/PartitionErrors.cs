@@ -54,7 +54,7 @@ internal static class PartitionErrors
         Metadata = new Dictionary<string, string> { ["topic"] = ShownValue.Of(topic)[1..^1], ["topicId"] = actual.ToString() },
     };
 
-    public static BrokerError InternalYet(string topic) => new(
+    public static BrokerError ReservedName(string topic) => new(
         ErrorCode.InternalTopic,
         $"topic {ShownValue.Of(topic)}: names that begin with \"__\" are reserved while a node of the cluster runs 0.1.0 (format 1)")
     {

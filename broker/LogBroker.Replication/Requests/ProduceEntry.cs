@@ -5,7 +5,7 @@ namespace LogBroker.Replication;
 /// <summary>A batch, or a rejection that keeps its place in the order, queued for the partition's loop.</summary>
 internal struct ProduceEntry
 {
-    public IProduceCallback Sink;
+    public IProduceCallback Callback;
     public ulong CorrelationId;
     public RequiredAcks Acks;
     public Epoch LeaderEpoch;
@@ -35,7 +35,7 @@ internal struct ProduceEntry
 /// <summary>A pending acknowledgement: the condition it waits for and the result to send.</summary>
 internal struct PendingAck
 {
-    public IProduceCallback Sink;
+    public IProduceCallback Callback;
     public ulong CorrelationId;
     public RequiredAcks Acks;
     public long DeadlineMs;

@@ -31,7 +31,7 @@ public readonly record struct ProducerBatch(ProducerId Id, short Epoch, int Base
     /// A copy whose duplicates are detected by sequence alone. Kafka compares nothing else, and some clients rely on that: kafkajs rebuilds
     /// a batch with new timestamps for each attempt.
     /// </summary>
-    internal ProducerBatch ByNumbers() => this with { Bytes = 0, Crc = null };
+    internal ProducerBatch BySequenceOnly() => this with { Bytes = 0, Crc = null };
 
     /// <summary>Reads the producer fields from an unvalidated header; none if the header is incomplete.</summary>
     internal static ProducerBatch OfHeader(ReadOnlySpan<byte> batch)

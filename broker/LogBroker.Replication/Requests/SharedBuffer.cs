@@ -6,13 +6,13 @@ namespace LogBroker.Replication;
 /// <summary>A reference-counted pooled pinned buffer; the last release returns it to the pool. The count is thread-safe.</summary>
 public sealed class SharedBuffer
 {
-    private readonly Action<int>? _ended;
+    private readonly Action<int>? _onReturned;
     private readonly byte[] _array;
-    private int _holders = 1;
+    private int _references = 1;
 
-    private SharedBuffer(int length, Action<int>? ended)
+    private SharedBuffer(int length, Action<int>? onReturned)
     {
-        _ended = ended;
+        _onReturned = onReturned;
         _array = PinnedBufferPool.Shared.Rent(length);
         Length = length;
     }
@@ -25,8 +25,8 @@ public sealed class SharedBuffer
 
     /// <summary>Rents an uninitialized buffer, with one reference held by the caller.</summary>
     /// <param name="length">How many bytes; at most 128 MiB.</param>
-    /// <param name="ended">Called with the length when the buffer returns to the pool.</param>
-    public static SharedBuffer Rent(int length, Action<int>? ended = null) => new(length, ended);
+    /// <param name="onReturned">Called with the length when the buffer returns to the pool.</param>
+    public static SharedBuffer Rent(int length, Action<int>? onReturned = null) => new(length, onReturned);
 
     /// <summary>
     /// Wraps part of this buffer as a batch without copying; the batch holds a reference until it is returned. Bytes from elsewhere are
@@ -39,17 +39,17 @@ public sealed class SharedBuffer
             return BatchBuffer.CopyOf(bytes);
         }
 
-        Interlocked.Increment(ref _holders);
+        Interlocked.Increment(ref _references);
         return BatchBuffer.PartOf(this, part);
     }
 
     /// <summary>Releases one reference.</summary>
     public void Release()
     {
-        if (Interlocked.Decrement(ref _holders) == 0)
+        if (Interlocked.Decrement(ref _references) == 0)
         {
             PinnedBufferPool.Shared.Return(_array);
-            _ended?.Invoke(Length);
+            _onReturned?.Invoke(Length);
         }
     }
 }

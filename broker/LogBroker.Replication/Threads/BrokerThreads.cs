@@ -48,15 +48,15 @@ internal interface IBrokerThreads
 internal sealed class BrokerThreads : IBrokerThreads
 {
     private readonly PartitionLoop[] _loops;
-    private readonly InlinePolls _guests;
+    private readonly InlinePolls _inlinePolls;
     private readonly CleanerThread _cleaner;
     private readonly IFatalFailure _fatal;
 
     public BrokerThreads(LogEnvironment env, int loops)
     {
         int count = loops > 0 ? loops : Environment.ProcessorCount;
-        _guests = new InlinePolls(env.Fatal);
-        _loops = [.. Enumerable.Range(0, count).Select(i => new PartitionLoop(i, env.Fatal, _guests))];
+        _inlinePolls = new InlinePolls(env.Fatal);
+        _loops = [.. Enumerable.Range(0, count).Select(i => new PartitionLoop(i, env.Fatal, _inlinePolls))];
         Flushes = new FlushQueue(env, withThread: true);
         HardStates = new HardStateQueue(env, withThread: true);
         _cleaner = new CleanerThread(env.Fatal);
@@ -69,7 +69,7 @@ internal sealed class BrokerThreads : IBrokerThreads
 
     public HardStateQueue HardStates { get; }
 
-    public IReadOnlyList<IWorker> Loops => [.. _loops, _guests];
+    public IReadOnlyList<IWorker> Loops => [.. _loops, _inlinePolls];
 
     public ColdReads? Cold { get; } = new();
 
@@ -99,7 +99,7 @@ internal sealed class BrokerThreads : IBrokerThreads
 
     public void StopLoops()
     {
-        _guests.Close();
+        _inlinePolls.Close();
         foreach (PartitionLoop loop in _loops)
         {
             loop.Dispose();
@@ -226,7 +226,7 @@ internal sealed class PumpedThreads(LogEnvironment env, bool isOneOfSeveral) : I
         return true;
     }
 
-    public bool WriteHardStates() => HardStates.RunTurn() > 0;
+    public bool WriteHardStates() => HardStates.RunCommit() > 0;
 
     /// <summary>Runs a group commit; false if none was requested.</summary>
     public bool Flush() => Flushes.RunFlush() > 0;

@@ -44,7 +44,7 @@ internal sealed class CleanerThread(IFatalFailure fatal) : IDisposable
 
     private void Serve()
     {
-        LogCleaner.LowerThisThread();
+        LogCleaner.LowerThreadPriority();
         try
         {
             foreach (Action work in _work.GetConsumingEnumerable())

@@ -7,7 +7,7 @@ namespace LogBroker.Replication;
 /// Group commit of hard states (R2): one synced state store batch covers all requests since the previous one, so the elections of hundreds
 /// of partitions share an fsync. Each replica is notified of its states in request order. <see cref="KnownDisks"/> is written the same way.
 /// Failure policy: a failed write terminates the process, and no notification follows it.
-/// Ownership: requests may come from any thread. Commits run on a dedicated thread or, without one, in <see cref="RunTurn"/>'s caller.
+/// Ownership: requests may come from any thread. Commits run on a dedicated thread or, without one, in <see cref="RunCommit"/>'s caller.
 /// </summary>
 internal sealed class HardStateQueue : IWorker, IDisposable
 {
@@ -23,7 +23,7 @@ internal sealed class HardStateQueue : IWorker, IDisposable
     private volatile bool _isStopping;
     private volatile bool _hasFailed;
     private long _written;
-    private long _turns;
+    private long _commits;
 
     public HardStateQueue(LogEnvironment env, bool withThread)
     {
@@ -51,7 +51,7 @@ internal sealed class HardStateQueue : IWorker, IDisposable
     }
 
     /// <inheritdoc/>
-    public long StepsDone => Volatile.Read(ref _turns);
+    public long StepsDone => Volatile.Read(ref _commits);
 
     /// <summary>Queues a hard state for writing; the replica is notified through <see cref="ReplicaInbox.HardStateWritten"/>.</summary>
     public void Request(PartitionReplica replica, HardState state)
@@ -87,7 +87,7 @@ internal sealed class HardStateQueue : IWorker, IDisposable
     }
 
     /// <summary>Writes all queued states and values, and returns their number.</summary>
-    public int RunTurn()
+    public int RunCommit()
     {
         lock (_gate)
         {
@@ -134,7 +134,7 @@ internal sealed class HardStateQueue : IWorker, IDisposable
         }
 
         Volatile.Write(ref _written, _written + _writing.Count);
-        Volatile.Write(ref _turns, _turns + 1);
+        Volatile.Write(ref _commits, _commits + 1);
         _writing.Clear();
         _writingValues.Clear();
         return count;
@@ -156,7 +156,7 @@ internal sealed class HardStateQueue : IWorker, IDisposable
             {
                 _wake.WaitOne();
                 bool isLast = _isStopping;
-                while (RunTurn() > 0)
+                while (RunCommit() > 0)
                 {
                 }
 

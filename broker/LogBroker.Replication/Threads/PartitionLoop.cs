@@ -19,7 +19,7 @@ internal interface IPartitionScheduler
 internal sealed class PartitionLoop : IPartitionScheduler, IWorker, IDisposable
 {
     private readonly IFatalFailure _fatal;
-    private readonly InlinePolls _guests;
+    private readonly InlinePolls _inlinePolls;
     private readonly Thread _thread;
     private readonly Lock _lock = new();
     private readonly AutoResetEvent _wake = new(false);
@@ -28,10 +28,10 @@ internal sealed class PartitionLoop : IPartitionScheduler, IWorker, IDisposable
     private volatile bool _isStopping;
     private long _polls;
 
-    public PartitionLoop(int index, IFatalFailure fatal, InlinePolls guests)
+    public PartitionLoop(int index, IFatalFailure fatal, InlinePolls inlinePolls)
     {
         _fatal = fatal;
-        _guests = guests;
+        _inlinePolls = inlinePolls;
         _thread = new Thread(Run) { IsBackground = true, Name = $"partitions-{index}" };
         _thread.Start();
     }
@@ -71,7 +71,7 @@ internal sealed class PartitionLoop : IPartitionScheduler, IWorker, IDisposable
         }
     }
 
-    public bool TryPollHere(ReplicaScheduler replica) => _guests.TryPoll(replica);
+    public bool TryPollHere(ReplicaScheduler replica) => _inlinePolls.TryPoll(replica);
 
     /// <summary>Stops the thread without polling the replicas that are still scheduled.</summary>
     public void Dispose()

@@ -14,8 +14,8 @@ internal sealed class DirectConnection
 {
     private const int BufferBytes = 64 * 1024;
 
-    private static readonly StreamPipeReaderOptions Reading = new(bufferSize: BufferBytes, minimumReadSize: 4096);
-    private static readonly StreamPipeWriterOptions Writing = new(minimumBufferSize: BufferBytes);
+    private static readonly StreamPipeReaderOptions ReaderOptions = new(bufferSize: BufferBytes, minimumReadSize: 4096);
+    private static readonly StreamPipeWriterOptions WriterOptions = new(minimumBufferSize: BufferBytes);
 
     private readonly ConnectionContext _connection;
     private readonly TaskCompletionSource<bool> _released = new(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -28,7 +28,7 @@ internal sealed class DirectConnection
         {
             // These pipes receive and send on the thread of their caller, and a flush ends when the socket has all bytes.
             var stream = new PingPongStream(socket);
-            (Input, Output) = (PipeReader.Create(stream, Reading), PipeWriter.Create(stream, Writing));
+            (Input, Output) = (PipeReader.Create(stream, ReaderOptions), PipeWriter.Create(stream, WriterOptions));
             PlainSocket = socket.SafeHandle;
         }
         else
@@ -51,7 +51,8 @@ internal sealed class DirectConnection
     public Task<bool> Released => _released.Task;
 
     /// <summary>True for the exceptions with which the pipes report that the connection has ended.</summary>
-    public static bool IsLoss(Exception e) => e is IOException or SocketException or ObjectDisposedException or ConnectionAbortedException;
+    public static bool IsConnectionLoss(Exception e) =>
+        e is IOException or SocketException or ObjectDisposedException or ConnectionAbortedException;
 
     /// <summary>Notifies the client that its ticket is valid. If that fails, the client does not switch.</summary>
     public async Task AcceptAsync()
@@ -62,7 +63,7 @@ internal sealed class DirectConnection
             await Output.FlushAsync();
             _isAccepted = true;
         }
-        catch (Exception e) when (IsLoss(e))
+        catch (Exception e) when (IsConnectionLoss(e))
         {
             Abort();
         }

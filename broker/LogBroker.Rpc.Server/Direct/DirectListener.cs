@@ -29,7 +29,7 @@ internal sealed class DirectListener(GrpcServerOptions options)
         if (!options.OffersDirectConnections
             || call.Method.Type != Grpc.Core.MethodType.DuplexStreaming
             || context.Request.Headers[DirectProtocol.RequestHeader] != DirectProtocol.Version
-            || call.Pass is { MayConnectDirectly: false })
+            || call.Authorization is { MayConnectDirectly: false })
         {
             return null;
         }

@@ -19,7 +19,7 @@ internal sealed record BrokerOptions
     public required IReadOnlyList<IPEndPoint> KafkaEndPoints { get; init; }
 
     /// <summary>True when the Kafka address was set explicitly, so there is no fallback port.</summary>
-    public bool IsKafkaChosen => IsChosen(Config, ConfigTable.ListenKafka);
+    public bool IsKafkaExplicit => IsExplicit(Config, ConfigTable.ListenKafka);
 
     /// <summary>The advertised Kafka address, or null for the bound address.</summary>
     public HostPort? AdvertisedKafka { get; init; }
@@ -46,7 +46,7 @@ internal sealed record BrokerOptions
     public required SecurityOptions Security { get; init; }
 
     /// <summary>One sentence for each port that other machines can reach without encryption or authentication.</summary>
-    public IReadOnlyList<string> OpenPorts =>
+    public IReadOnlyList<string> InsecurePorts =>
     [
         .. from port in ((IEnumerable<(ListenerKind Kind, Listener Listener, IReadOnlyList<IPEndPoint> At)>)
                [
@@ -60,13 +60,13 @@ internal sealed record BrokerOptions
            where (security.AllowsAnonymous || !security.UsesTls) && !IPAddress.IsLoopback(at.Address)
            select $"the {port.Kind.Name} port {at} has no "
                + (security.UsesTls ? "authentication" : security.AllowsAnonymous ? "TLS and no authentication" : "TLS"),
-        .. OpenPeerPorts(Cluster?.EndPoints ?? []),
+        .. InsecurePeerPorts(Cluster?.EndPoints ?? []),
     ];
 
-    /// <summary><see cref="OpenPorts"/> plus the peer port that a joining node binds later. Evaluated on each enumeration.</summary>
-    public IEnumerable<string> OpenPortsWith(Func<IReadOnlyList<IPEndPoint>> boundForPeers)
+    /// <summary><see cref="InsecurePorts"/> plus the peer port that a joining node binds later. Evaluated on each enumeration.</summary>
+    public IEnumerable<string> InsecurePortsWith(Func<IReadOnlyList<IPEndPoint>> boundForPeers)
     {
-        foreach (string sentence in OpenPorts.Concat(Cluster is { EndPoints: [] } ? OpenPeerPorts(boundForPeers()) : []))
+        foreach (string sentence in InsecurePorts.Concat(Cluster is { EndPoints: [] } ? InsecurePeerPorts(boundForPeers()) : []))
         {
             yield return sentence;
         }
@@ -76,40 +76,40 @@ internal sealed record BrokerOptions
     public required OtlpSettings Otlp { get; init; }
 
     /// <summary>Returns the advertised HOST:PORT of a port: the configured one, else Node:Host, else the bound address.</summary>
-    public string AddressOf(HostPort? chosen, IPEndPoint bound)
+    public string AddressOf(HostPort? configured, IPEndPoint bound)
     {
         string host = Config.Text(ConfigTable.NodeHost);
-        return (chosen ?? new HostPort(host.Length > 0 ? host : bound.Address.ToString(), bound.Port)).ToString();
+        return (configured ?? new HostPort(host.Length > 0 ? host : bound.Address.ToString(), bound.Port)).ToString();
     }
 
     /// <summary>Runs the checks that involve several keys or name resolution. Returns null if any fails.</summary>
     /// <param name="config">The keys.</param>
     /// <param name="environment">Where OpenTelemetry's own variables are read; null for none of them.</param>
-    /// <param name="faults">All errors found.</param>
+    /// <param name="errors">All errors found.</param>
     public static BrokerOptions? From(
-        EffectiveConfig config, Func<string, string?>? environment, out IReadOnlyList<ConfigFault> faults)
+        EffectiveConfig config, Func<string, string?>? environment, out IReadOnlyList<ConfigError> errors)
     {
-        var found = new List<ConfigFault>();
-        faults = found;
+        var found = new List<ConfigError>();
+        errors = found;
         var grpc = Listen(config, ConfigTable.ListenGrpc, found);
         var http = Listen(config, ConfigTable.ListenHttp, found);
         if (grpc.Any(g => g.Port != 0 && http.Contains(g)))
         {
-            found.Add(config.Fault(ConfigTable.ListenHttp, "has the same address as Listen:Grpc", "give each a port of its own"));
+            found.Add(config.Error(ConfigTable.ListenHttp, "has the same address as Listen:Grpc", "give each a port of its own"));
         }
 
         var cluster = ClusterOptions.From(config, found);
         if (cluster is not null && cluster.EndPoints.Any(p => p.Port != 0 && (grpc.Contains(p) || http.Contains(p))))
         {
-            found.Add(config.Fault(cluster.EndPointsKey, "gives the peer port the same address as Listen:Grpc or Listen:Http",
+            found.Add(config.Error(cluster.EndPointsKey, "gives the peer port the same address as Listen:Grpc or Listen:Http",
                 "give each a port of its own"));
         }
 
         var kafka = config.Text(ConfigTable.ListenKafka).Length > 0 ? Listen(config, ConfigTable.ListenKafka, found) : [];
         var others = grpc.Concat(http).Concat(cluster?.EndPoints ?? []);
-        if (IsChosen(config, ConfigTable.ListenKafka) && kafka.Any(k => k.Port != 0 && others.Contains(k)))
+        if (IsExplicit(config, ConfigTable.ListenKafka) && kafka.Any(k => k.Port != 0 && others.Contains(k)))
         {
-            found.Add(config.Fault(ConfigTable.ListenKafka, "has the same address as another port of this node",
+            found.Add(config.Error(ConfigTable.ListenKafka, "has the same address as another port of this node",
                 "give each a port of its own"));
         }
 
@@ -119,16 +119,16 @@ internal sealed record BrokerOptions
             new TopicConfig(), ConfigTable.All.Where(key => key.TopicKey is not null).ToDictionary(key => key.TopicKey!, config.Text));
         if (!topics.IsOk)
         {
-            found.Add(config.Fault(ConfigTable.TopicMaxBatchBytes, topics.Error.Message, "change one of them"));
+            found.Add(config.Error(ConfigTable.TopicMaxBatchBytes, topics.Error.Message, "change one of them"));
         }
         else if (config.Number(ConfigTable.MaxRequestBytes) < topics.Value.BatchBytesMax + (64L << 10))
         {
-            found.Add(config.Fault(ConfigTable.MaxRequestBytes, "is too small for a batch of TopicDefaults:MaxBatchBytes",
+            found.Add(config.Error(ConfigTable.MaxRequestBytes, "is too small for a batch of TopicDefaults:MaxBatchBytes",
                 "give at least 64KiB more than that"));
         }
 
-        found.AddRange(TimeoutsOfGroups(config));
-        found.AddRange(ConsoleKeys.FaultsOf(config));
+        found.AddRange(ValidateGroupTimeouts(config));
+        found.AddRange(ConsoleKeys.Validate(config));
         var ports = ListenerPort.From(config, others.Concat(kafka), found);
         string kafkaHost = advertisedKafka?.Host ?? config.Text(ConfigTable.NodeHost);
         found.AddRange(cluster is null ? [] : ListenerPort.CheckSize(config, ports, kafkaHost));
@@ -151,35 +151,35 @@ internal sealed record BrokerOptions
         };
     }
 
-    private IEnumerable<string> OpenPeerPorts(IReadOnlyList<IPEndPoint> endPoints) =>
+    private IEnumerable<string> InsecurePeerPorts(IReadOnlyList<IPEndPoint> endPoints) =>
         from at in endPoints
         where Cluster is { Tls: not PeerTlsMode.Require } && !IPAddress.IsLoopback(at.Address)
         select $"the peer port {at} accepts connections without TLS";
 
-    private static bool IsChosen(EffectiveConfig config, ConfigKey key) => config[key].Origin != ConfigOrigin.Default;
+    private static bool IsExplicit(EffectiveConfig config, ConfigKey key) => config[key].Origin != ConfigOrigin.Default;
 
-    private static IReadOnlyList<IPEndPoint> Listen(EffectiveConfig config, ConfigKey key, List<ConfigFault> faults)
+    private static IReadOnlyList<IPEndPoint> Listen(EffectiveConfig config, ConfigKey key, List<ConfigError> errors)
     {
         HostPort.TryParse(config.Text(key), out var at);
-        return Listen(config, key, Listener.DefaultName, at, faults);
+        return Listen(config, key, Listener.DefaultName, at, errors);
     }
 
     /// <summary>Resolves an address of a listener, and checks that it is not open to other machines by mistake.</summary>
     internal static IReadOnlyList<IPEndPoint> Listen(
-        EffectiveConfig config, ConfigKey key, string listener, HostPort at, List<ConfigFault> faults)
+        EffectiveConfig config, ConfigKey key, string listener, HostPort at, List<ConfigError> errors)
     {
         var endPoints = at.Resolve();
         if (endPoints.Count == 0)
         {
-            ConfigFault fault = config.Fault(key, "names a host that this machine cannot resolve", "give an address of this machine");
-            faults.Add(fault with { IsUnresolvedName = true });
+            ConfigError error = config.Error(key, "names a host that this machine cannot resolve", "give an address of this machine");
+            errors.Add(error with { IsUnresolvedName = true });
             return [];
         }
 
         bool isLoopback = endPoints.All(endPoint => IPAddress.IsLoopback(endPoint.Address));
         if (!isLoopback && ListenerSecurity.Of(config, listener).Security.AllowsAnonymous && config.Number(ConfigTable.ListenInsecure) == 0)
         {
-            faults.Add(config.Fault(key, "is reachable from other machines, and there is no authentication",
+            errors.Add(config.Error(key, "is reachable from other machines, and there is no authentication",
                 $"{ListenerSecurity.HowToSecure(config, listener)}, listen on 127.0.0.1, "
                 + "or pass --insecure to accept any client"));
         }
@@ -188,7 +188,7 @@ internal sealed record BrokerOptions
     }
 
     private static HostPort? Advertise(
-        EffectiveConfig config, ConfigKey key, ConfigKey listen, IReadOnlyList<IPEndPoint> bound, List<ConfigFault> faults)
+        EffectiveConfig config, ConfigKey key, ConfigKey listen, IReadOnlyList<IPEndPoint> bound, List<ConfigError> errors)
     {
         string text = config.Text(key);
         if (text.Length > 0)
@@ -196,12 +196,12 @@ internal sealed record BrokerOptions
             HostPort.TryParse(text, out var advertised);
             if (advertised.IsWildcard)
             {
-                faults.Add(config.Fault(key, "is a wildcard: clients cannot connect to it", "give HOST:PORT"));
+                errors.Add(config.Error(key, "is a wildcard: clients cannot connect to it", "give HOST:PORT"));
             }
 
             if (advertised.Port == 0)
             {
-                faults.Add(config.Fault(key, "has port 0: clients cannot connect to it", "give HOST:PORT"));
+                errors.Add(config.Error(key, "has port 0: clients cannot connect to it", "give HOST:PORT"));
             }
 
             return advertised;
@@ -210,18 +210,18 @@ internal sealed record BrokerOptions
         if (config.Text(ConfigTable.NodeHost).Length == 0
             && bound.Any(e => HostPort.IsEveryInterface(e.Address)))
         {
-            faults.Add(config.Fault(listen, "is a wildcard, which cannot be advertised to clients",
+            errors.Add(config.Error(listen, "is a wildcard, which cannot be advertised to clients",
                 $"set the advertised address with {key.ShortFlag} HOST:PORT"));
         }
 
         return null;
     }
 
-    private static IEnumerable<ConfigFault> TimeoutsOfGroups(EffectiveConfig config)
+    private static IEnumerable<ConfigError> ValidateGroupTimeouts(EffectiveConfig config)
     {
         (long min, long max) = (config.Number(ConfigTable.GroupsMinTimeout), config.Number(ConfigTable.GroupsMaxTimeout));
         return ((ConfigKey[])[ConfigTable.GroupsMaxTimeout, ConfigTable.GroupsSessionTimeout, ConfigTable.GroupsRebalanceTimeout])
             .Where(key => config.Number(key) < min || config.Number(key) > max)
-            .Select(key => config.Fault(key, "is not between Groups:MinTimeout and Groups:MaxTimeout", "change one of them"));
+            .Select(key => config.Error(key, "is not between Groups:MinTimeout and Groups:MaxTimeout", "change one of them"));
     }
 }

@@ -32,17 +32,17 @@ internal sealed record ClusterOptions
     /// <summary>The shared secret that authenticates peers, or null.</summary>
     public PeerSecret? Secret { get; init; }
 
-    /// <summary>How links use mutual TLS; null on a node without a certificate.</summary>
+    /// <summary>How peer connections use mutual TLS; null on a node without a certificate.</summary>
     public PeerTlsMode? Tls { get; init; }
 
-    /// <summary>True when peer links need no authentication.</summary>
+    /// <summary>True when peer connections need no authentication.</summary>
     public bool IsLoopbackOnly => Secret is null && Tls != PeerTlsMode.Require;
 
     /// <summary>Startup warnings about settings that are valid but probably unintended.</summary>
     public required IReadOnlyList<string> Warnings { get; init; }
 
     /// <summary>Reads and validates. Returns null for a single node, or after adding an error.</summary>
-    public static ClusterOptions? From(EffectiveConfig config, List<ConfigFault> faults)
+    public static ClusterOptions? From(EffectiveConfig config, List<ConfigError> errors)
     {
         if (config.Text(ConfigTable.ClusterPeers).Length + config.Text(ClusterKeys.Join).Length == 0)
         {
@@ -50,7 +50,7 @@ internal sealed record ClusterOptions
             {
                 if (config.Text(key).Length > 0)
                 {
-                    faults.Add(config.Fault(
+                    errors.Add(config.Error(
                         key, "has no effect on a single node", "list all nodes with --cluster, name one with --join, or remove it"));
                 }
             }
@@ -58,11 +58,11 @@ internal sealed record ClusterOptions
             return null;
         }
 
-        int before = faults.Count;
-        var nodes = NodesOf(config, faults);
-        var join = JoinOf(config, faults);
-        var secret = SecretOf(config, faults);
-        if (faults.Count > before)
+        int before = errors.Count;
+        var nodes = NodesOf(config, errors);
+        var join = JoinOf(config, errors);
+        var secret = SecretOf(config, errors);
+        if (errors.Count > before)
         {
             return null;
         }
@@ -70,23 +70,23 @@ internal sealed record ClusterOptions
         string? own = nodes.SingleOrDefault(n => n.Node.Value == config.Number(ConfigTable.NodeId)).PeerAddress;
         if (own is null && nodes.Count > 0)
         {
-            faults.Add(config.Fault(ConfigTable.ClusterPeers, $"does not name this node, {config.Text(ConfigTable.NodeId)}",
+            errors.Add(config.Error(ConfigTable.ClusterPeers, $"does not name this node, {config.Text(ConfigTable.NodeId)}",
                 "add it, or set --node-id to one of the listed ids"));
             return null;
         }
 
         var endPointsKey = config.Text(ConfigTable.ListenPeer).Length > 0 ? ConfigTable.ListenPeer : ConfigTable.ClusterPeers;
         string? listen = endPointsKey == ConfigTable.ListenPeer ? config.Text(ConfigTable.ListenPeer) : own;
-        var endPoints = listen is null ? [] : EndPointsOf(config, endPointsKey, listen, faults);
+        var endPoints = listen is null ? [] : EndPointsOf(config, endPointsKey, listen, errors);
         PeerTlsMode? tls = SecurityOptions.HasCertificate(config)
             ? Enum.Parse<PeerTlsMode>(config.Text(SecurityKeys.PeerTls), ignoreCase: true)
             : null;
         if (secret is null && tls != PeerTlsMode.Require)
         {
-            RequireLoopback(config, nodes, join, endPointsKey, endPoints, faults);
+            RequireLoopback(config, nodes, join, endPointsKey, endPoints, errors);
         }
 
-        return faults.Count > before ? null : new ClusterOptions
+        return errors.Count > before ? null : new ClusterOptions
         {
             Nodes = nodes,
             Join = join,
@@ -99,7 +99,7 @@ internal sealed record ClusterOptions
         };
     }
 
-    private static List<ClusterNode> NodesOf(EffectiveConfig config, List<ConfigFault> faults)
+    private static List<ClusterNode> NodesOf(EffectiveConfig config, List<ConfigError> errors)
     {
         var nodes = new List<ClusterNode>();
         foreach (string entry in EntriesOf(config, ConfigTable.ClusterPeers))
@@ -110,23 +110,23 @@ internal sealed record ClusterOptions
                 continue;
             }
 
-            faults.Add(config.Fault(
+            errors.Add(config.Error(
                 ConfigTable.ClusterPeers, $"has an entry {ShownValue.Of(entry)} that {problem}", "give ID@HOST:PEERPORT"));
         }
 
-        foreach (var twice in nodes.GroupBy(n => n.Node).Where(g => g.Count() > 1))
+        foreach (var duplicate in nodes.GroupBy(n => n.Node).Where(g => g.Count() > 1))
         {
-            faults.Add(config.Fault(ConfigTable.ClusterPeers, $"names node {twice.Key} twice", "give each node an id of its own"));
+            errors.Add(config.Error(ConfigTable.ClusterPeers, $"names node {duplicate.Key} twice", "give each node an id of its own"));
         }
 
-        foreach (var twice in nodes.GroupBy(n => n.PeerAddress, StringComparer.OrdinalIgnoreCase).Where(g => g.Count() > 1))
+        foreach (var duplicate in nodes.GroupBy(n => n.PeerAddress, StringComparer.OrdinalIgnoreCase).Where(g => g.Count() > 1))
         {
-            faults.Add(config.Fault(ConfigTable.ClusterPeers, $"names {twice.Key} twice", "give each node an address of its own"));
+            errors.Add(config.Error(ConfigTable.ClusterPeers, $"names {duplicate.Key} twice", "give each node an address of its own"));
         }
 
         if (nodes.Count > NodesMax)
         {
-            faults.Add(config.Fault(ConfigTable.ClusterPeers, $"names {nodes.Count} nodes, at most {NodesMax} are allowed",
+            errors.Add(config.Error(ConfigTable.ClusterPeers, $"names {nodes.Count} nodes, at most {NodesMax} are allowed",
                 "list fewer, and add the others with `logbroker cluster add-node`; they need not be listed here"));
         }
 
@@ -134,7 +134,7 @@ internal sealed record ClusterOptions
         return nodes;
     }
 
-    private static List<string> JoinOf(EffectiveConfig config, List<ConfigFault> faults)
+    private static List<string> JoinOf(EffectiveConfig config, List<ConfigError> errors)
     {
         var join = new List<string>();
         foreach (string entry in EntriesOf(config, ClusterKeys.Join))
@@ -142,7 +142,7 @@ internal sealed record ClusterOptions
             // Also accepts the ID@HOST:PORT form of --cluster.
             if (ParseAddress(entry[(entry.IndexOf('@', StringComparison.Ordinal) + 1)..], out string address) is { } problem)
             {
-                faults.Add(config.Fault(
+                errors.Add(config.Error(
                     ClusterKeys.Join, $"has an entry {ShownValue.Of(entry)} that {problem}", "give HOST:PEERPORT of a member"));
             }
             else if (!join.Contains(address))
@@ -153,7 +153,7 @@ internal sealed record ClusterOptions
 
         if (join.Count > 0 && config[ConfigTable.NodeId].Origin == ConfigOrigin.Default)
         {
-            faults.Add(config.Fault(
+            errors.Add(config.Error(
                 ClusterKeys.Join, "requires the id of this node", "give --node-id as in `logbroker cluster add-node`"));
         }
 
@@ -195,7 +195,7 @@ internal sealed record ClusterOptions
         return null;
     }
 
-    private static PeerSecret? SecretOf(EffectiveConfig config, List<ConfigFault> faults)
+    private static PeerSecret? SecretOf(EffectiveConfig config, List<ConfigError> errors)
     {
         string path = config.Text(ConfigTable.ClusterPeerSecretFile);
         if (path.Length == 0)
@@ -206,22 +206,22 @@ internal sealed record ClusterOptions
         var (secret, problem) = PeerSecret.Read(path);
         if (problem is not null)
         {
-            faults.Add(config.Fault(ConfigTable.ClusterPeerSecretFile, problem,
+            errors.Add(config.Error(ConfigTable.ClusterPeerSecretFile, problem,
                 $"name a file with a secret of at least {PeerSecret.BytesMin} bytes, the same on every node"));
         }
 
         return secret;
     }
 
-    private static IReadOnlyList<IPEndPoint> EndPointsOf(EffectiveConfig config, ConfigKey key, string listen, List<ConfigFault> faults)
+    private static IReadOnlyList<IPEndPoint> EndPointsOf(EffectiveConfig config, ConfigKey key, string listen, List<ConfigError> errors)
     {
         HostPort.TryParse(listen, out var at);
         var endPoints = at.Resolve();
         if (endPoints.Count == 0)
         {
-            ConfigFault fault = config.Fault(key, $"names a host that this machine cannot resolve: {ShownValue.Of(at.Host)}",
+            ConfigError error = config.Error(key, $"names a host that this machine cannot resolve: {ShownValue.Of(at.Host)}",
                 "give an address of this machine, or set the listen address with --peer");
-            faults.Add(fault with { IsUnresolvedName = true });
+            errors.Add(error with { IsUnresolvedName = true });
         }
 
         return endPoints;
@@ -233,21 +233,21 @@ internal sealed record ClusterOptions
         List<string> join,
         ConfigKey endPointsKey,
         IReadOnlyList<IPEndPoint> endPoints,
-        List<ConfigFault> faults)
+        List<ConfigError> errors)
     {
         const string Remedy = "give every node the same secret with --peer-secret-file, or mutual TLS: --tls-dir without --peer-tls";
         if (nodes.Find(n => !HostPort.IsLoopback(n.PeerAddress)) is { PeerAddress: not null } node)
         {
-            faults.Add(config.Fault(ConfigTable.ClusterPeers,
+            errors.Add(config.Error(ConfigTable.ClusterPeers,
                 $"has node {node.Node} on another machine, {node.PeerAddress}, and peers are not authenticated", Remedy));
         }
-        else if (join.Find(address => !HostPort.IsLoopback(address)) is { } far)
+        else if (join.Find(address => !HostPort.IsLoopback(address)) is { } remote)
         {
-            faults.Add(config.Fault(ClusterKeys.Join, $"names another machine, {far}, and peers are not authenticated", Remedy));
+            errors.Add(config.Error(ClusterKeys.Join, $"names another machine, {remote}, and peers are not authenticated", Remedy));
         }
         else if (!endPoints.All(e => IPAddress.IsLoopback(e.Address)))
         {
-            faults.Add(config.Fault(endPointsKey, "is reachable from other machines, and peers are not authenticated", Remedy));
+            errors.Add(config.Error(endPointsKey, "is reachable from other machines, and peers are not authenticated", Remedy));
         }
     }
 

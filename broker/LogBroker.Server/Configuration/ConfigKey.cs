@@ -94,10 +94,10 @@ internal sealed record ConfigKey(string Name, ConfigType Type, string Default, s
         ConfigType.Path => "a path" + (AllowsEmpty ? " or empty" : ""),
         ConfigType.Bytes when TopicKey is not null => "a size",
         ConfigType.Duration when TopicKey is not null => "a length of time",
-        _ => Shown(Min) + " to " + (Max == long.MaxValue ? "any" : Shown(Max)),
+        _ => Format(Min) + " to " + (Max == long.MaxValue ? "any" : Format(Max)),
     };
 
-    private string Shown(long number) => Type switch
+    private string Format(long number) => Type switch
     {
         ConfigType.Bytes => HumanUnits.OfBytes(number),
         ConfigType.Duration => HumanUnits.OfMilliseconds(number),

@@ -35,7 +35,7 @@ internal sealed class EffectiveConfig
     public TimeSpan Duration(ConfigKey key) => TimeSpan.FromMilliseconds(Math.Min(_values[key].Number, 1L << 50));
 
     /// <summary>Creates an error for the value of a key.</summary>
-    public ConfigFault Fault(ConfigKey key, string problem, string remedy) => new(this[key].Place, key.Name, Text(key), problem, remedy);
+    public ConfigError Error(ConfigKey key, string problem, string remedy) => new(this[key].Source, key.Name, Text(key), problem, remedy);
 }
 
 /// <summary>Merges the sources by precedence: default &lt; file &lt; environment &lt; flag. Reports every error it finds.</summary>
@@ -45,12 +45,12 @@ internal static class ConfigLoader
     /// <param name="file">The path of --config, or null.</param>
     /// <param name="environment">The environment variables.</param>
     /// <param name="flags">The values from the command line.</param>
-    /// <param name="faults">All errors found.</param>
+    /// <param name="errors">All errors found.</param>
     public static EffectiveConfig? Load(
-        string? file, IDictionary environment, IEnumerable<WrittenValue> flags, out IReadOnlyList<ConfigFault> faults)
+        string? file, IDictionary environment, IEnumerable<RawConfigValue> flags, out IReadOnlyList<ConfigError> errors)
     {
-        var found = new List<ConfigFault>();
-        faults = found;
+        var found = new List<ConfigError>();
+        errors = found;
         var values = new Dictionary<ConfigKey, ConfigValue>();
         var overridden = new List<ConfigValue>();
         foreach (var key in ConfigTable.All)
@@ -59,18 +59,18 @@ internal static class ConfigLoader
             values[key] = value ?? throw new InvalidOperationException($"the default of {key.Name} is not valid");
         }
 
-        var written = (file is null ? [] : ConfigSources.FromFile(file, found))
+        var rawValues = (file is null ? [] : ConfigSources.FromFile(file, found))
             .Concat(ConfigSources.FromEnvironment(environment))
             .Concat(flags);
-        foreach (var one in written)
+        foreach (var raw in rawValues)
         {
-            if (ConfigTable.Find(one.Name) is not { } key)
+            if (ConfigTable.Find(raw.Name) is not { } key)
             {
-                found.Add(Unknown(one));
+                found.Add(UnknownKeyError(raw));
             }
-            else if (ConfigValue.TryParse(key, one.Text, one.Origin, one.Place, out var value) is { } fault)
+            else if (ConfigValue.TryParse(key, raw.Text, raw.Origin, raw.Source, out var value) is { } error)
             {
-                found.Add(fault);
+                found.Add(error);
             }
             else
             {
@@ -83,7 +83,7 @@ internal static class ConfigLoader
             }
         }
 
-        ListenAtHost(values, found);
+        ApplyNodeHost(values, found);
         FitToMemory(values);
         return found.Count == 0 ? new EffectiveConfig(values, overridden) : null;
     }
@@ -95,13 +95,13 @@ internal static class ConfigLoader
         {
             if (values[key] is { Origin: ConfigOrigin.Default } full && MemoryBudget.Scale(full.Number) is var bytes && bytes < full.Number)
             {
-                values[key] = full with { Number = bytes, Text = HumanUnits.OfBytes(bytes), Place = "the memory limit" };
+                values[key] = full with { Number = bytes, Text = HumanUnits.OfBytes(bytes), Source = "the memory limit" };
             }
         }
     }
 
     /// <summary>Replaces 127.0.0.1 with Node:Host in the listen addresses left at their default.</summary>
-    private static void ListenAtHost(Dictionary<ConfigKey, ConfigValue> values, List<ConfigFault> faults)
+    private static void ApplyNodeHost(Dictionary<ConfigKey, ConfigValue> values, List<ConfigError> errors)
     {
         if (values[ConfigTable.NodeHost] is not { Text.Length: > 0 } host)
         {
@@ -110,7 +110,7 @@ internal static class ConfigLoader
 
         if (!HostPort.TryParse(new HostPort(host.Text, 0).ToString(), out var parsed) || parsed.IsWildcard)
         {
-            faults.Add(new(host.Place, host.Key.Name, host.Text, "is not a host that clients can connect to", "give one without a port"));
+            errors.Add(new(host.Source, host.Key.Name, host.Text, "is not a host that clients can connect to", "give one without a port"));
             return;
         }
 
@@ -118,15 +118,15 @@ internal static class ConfigLoader
         {
             if (values[key].Origin == ConfigOrigin.Default && HostPort.TryParse(key.Default, out var at))
             {
-                values[key] = values[key] with { Text = (at with { Host = host.Text }).ToString(), Place = host.Place };
+                values[key] = values[key] with { Text = (at with { Host = host.Text }).ToString(), Source = host.Source };
             }
         }
     }
 
-    private static ConfigFault Unknown(WrittenValue one)
+    private static ConfigError UnknownKeyError(RawConfigValue raw)
     {
-        string? nearest = NearestName.Of(one.Name, ConfigTable.All.Select(key => key.Name));
+        string? nearest = NearestName.Of(raw.Name, ConfigTable.All.Select(key => key.Name));
         string remedy = nearest is null ? "`logbrokerd config list` shows all keys" : $"did you mean {nearest}?";
-        return new ConfigFault(one.Place, one.Name, one.Text, "there is no such key", remedy);
+        return new ConfigError(raw.Source, raw.Name, raw.Text, "there is no such key", remedy);
     }
 }

@@ -5,7 +5,7 @@ using LogBroker.Protocol;
 namespace LogBroker.Server;
 
 /// <summary>A raw value from one source. Its key name may be unknown.</summary>
-internal readonly record struct WrittenValue(string Name, string Text, ConfigOrigin Origin, string Place);
+internal readonly record struct RawConfigValue(string Name, string Text, ConfigOrigin Origin, string Source);
 
 /// <summary>Collects the raw values of each source; validates only the syntax of the file.</summary>
 internal static class ConfigSources
@@ -19,12 +19,12 @@ internal static class ConfigSources
     private const long FileBytesMax = 1024 * 1024;
 
     /// <summary>Every <c>LOGBROKER__Section__Key</c> variable, by name. Strips the byte-order mark that an env file may add.</summary>
-    public static IEnumerable<WrittenValue> FromEnvironment(IDictionary variables) =>
+    public static IEnumerable<RawConfigValue> FromEnvironment(IDictionary variables) =>
         variables.Cast<DictionaryEntry>()
             .Select(entry => (Name: ((string)entry.Key).TrimStart('\ufeff'), Text: (string?)entry.Value ?? ""))
             .Where(entry => entry.Name.StartsWith(EnvironmentPrefix, StringComparison.OrdinalIgnoreCase))
             .OrderBy(entry => entry.Name, StringComparer.Ordinal)
-            .Select(entry => new WrittenValue(
+            .Select(entry => new RawConfigValue(
                 entry.Name[EnvironmentPrefix.Length..].Replace("__", ":", StringComparison.Ordinal),
                 entry.Text,
                 ConfigOrigin.Environment,
@@ -32,9 +32,9 @@ internal static class ConfigSources
 
     /// <summary>
     /// Reads every leaf of a JSON file: sections are objects, keys are their members, and comments are allowed. A root object "LogBroker"
-    /// is optional. Adds errors to <paramref name="faults"/>.
+    /// is optional. Adds errors to <paramref name="errors"/>.
     /// </summary>
-    public static IReadOnlyList<WrittenValue> FromFile(string path, List<ConfigFault> faults)
+    public static IReadOnlyList<RawConfigValue> FromFile(string path, List<ConfigError> errors)
     {
         byte[] text = [];
         try
@@ -53,7 +53,7 @@ internal static class ConfigSources
                 CommentHandling = JsonCommentHandling.Skip,
             };
             using var document = JsonDocument.Parse(text, options);
-            var values = new List<WrittenValue>();
+            var values = new List<RawConfigValue>();
             var root = document.RootElement;
             if (root.ValueKind == JsonValueKind.Object && root.EnumerateObject().Count() == 1
                 && root.EnumerateObject().First() is { } only && only.NameEquals(RootSection))
@@ -61,20 +61,20 @@ internal static class ConfigSources
                 root = only.Value;
             }
 
-            Walk(root, "", path, values, faults);
+            Walk(root, "", path, values, errors);
             return values;
         }
         catch (JsonException e)
         {
-            faults.Add(new ConfigFault(path, "", null, ProblemOf(text, e), "correct it, or start without --config"));
+            errors.Add(new ConfigError(path, "", null, ProblemOf(text, e), "correct it, or start without --config"));
         }
         catch (FormatException e)
         {
-            faults.Add(new ConfigFault(path, "", null, e.Message, "save it as UTF-8"));
+            errors.Add(new ConfigError(path, "", null, e.Message, "save it as UTF-8"));
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
-            faults.Add(new ConfigFault(path, "", null, $"cannot be read: {e.Message}", "name a readable file with --config"));
+            errors.Add(new ConfigError(path, "", null, $"cannot be read: {e.Message}", "name a readable file with --config"));
         }
 
         return [];
@@ -92,29 +92,29 @@ internal static class ConfigSources
             return "is not valid JSON: " + e.Message;
         }
 
-        string? disguise = SavedText.Disguise(text, line, column);
-        return $"is not valid JSON at line {line + 1}, byte {column + 1}" + (disguise is null ? "" : $": there is {disguise}");
+        string? lookalike = SavedText.Disguise(text, line, column);
+        return $"is not valid JSON at line {line + 1}, byte {column + 1}" + (lookalike is null ? "" : $": there is {lookalike}");
     }
 
-    private static void Walk(JsonElement element, string name, string path, List<WrittenValue> values, List<ConfigFault> faults)
+    private static void Walk(JsonElement element, string name, string path, List<RawConfigValue> values, List<ConfigError> errors)
     {
         switch (element.ValueKind)
         {
             case JsonValueKind.Object:
                 foreach (var member in element.EnumerateObject())
                 {
-                    Walk(member.Value, name.Length == 0 ? member.Name : name + ":" + member.Name, path, values, faults);
+                    Walk(member.Value, name.Length == 0 ? member.Name : name + ":" + member.Name, path, values, errors);
                 }
 
                 break;
             case JsonValueKind.String:
-                values.Add(new WrittenValue(name, element.GetString()!, ConfigOrigin.File, path));
+                values.Add(new RawConfigValue(name, element.GetString()!, ConfigOrigin.File, path));
                 break;
             case JsonValueKind.Number or JsonValueKind.True or JsonValueKind.False when name.Length > 0:
-                values.Add(new WrittenValue(name, element.GetRawText(), ConfigOrigin.File, path));
+                values.Add(new RawConfigValue(name, element.GetRawText(), ConfigOrigin.File, path));
                 break;
             default:
-                faults.Add(new ConfigFault(
+                errors.Add(new ConfigError(
                     path, name, element.GetRawText(), "is neither text, number nor true/false", "give a single value"));
                 break;
         }

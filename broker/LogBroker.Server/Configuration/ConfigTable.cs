@@ -68,7 +68,7 @@ internal static class ConfigTable
 
     public static readonly ConfigKey ClusterPeerSecretFile = new("Cluster:PeerSecretFile", ConfigType.Path, "",
         "A file with the shared secret that authenticates peers, the same on every node: at least 16 bytes without surrounding "
-        + "white space, readable only by its owner. It is read for each new link. Links with mutual TLS check it too.")
+        + "white space, readable only by its owner. It is read for each new peer connection, and checked with mutual TLS too.")
     { AllowsEmpty = true, ShortFlag = "--peer-secret-file", HelpName = "FILE" };
 
     public static readonly ConfigKey DataDirectory = new("Storage:DataDirectory", ConfigType.Path, "./data",

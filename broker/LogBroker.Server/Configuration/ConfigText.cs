@@ -20,7 +20,7 @@ internal static class ConfigText
         int textWidth = Math.Min(40, config.Values.Max(value => value.Text.Length));
         foreach (var value in config.Values)
         {
-            output.WriteLine($"{value.Key.Name.PadRight(keyWidth)}  {value.Text.PadRight(textWidth)}  {value.Place}");
+            output.WriteLine($"{value.Key.Name.PadRight(keyWidth)}  {value.Text.PadRight(textWidth)}  {value.Source}");
         }
     }
 
@@ -32,7 +32,7 @@ internal static class ConfigText
         output.WriteLine($"  {key.Documentation}");
         output.WriteLine($"  values:      {key.Range}");
         output.WriteLine($"  default:     {(key.Default.Length == 0 ? "(empty)" : key.Default)}");
-        output.WriteLine($"  now:         {(value.Text.Length == 0 ? "(empty)" : value.Text)} ({value.Place})");
+        output.WriteLine($"  now:         {(value.Text.Length == 0 ? "(empty)" : value.Text)} ({value.Source})");
         output.WriteLine($"  flag:        {(key.ShortFlag is null ? key.Flag : key.ShortFlag + " or " + key.Flag)}");
         output.WriteLine($"  environment: {key.EnvironmentVariable}");
         if (key.TopicKey is not null)

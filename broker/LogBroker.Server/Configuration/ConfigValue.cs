@@ -26,11 +26,11 @@ internal enum ConfigOrigin
 /// <param name="Text">As it was written.</param>
 /// <param name="Number">In the unit of the key; 0 or 1 for a flag; 0 for texts.</param>
 /// <param name="Origin">The kind of source.</param>
-/// <param name="Place">The file, variable or flag.</param>
-internal sealed record ConfigValue(ConfigKey Key, string Text, long Number, ConfigOrigin Origin, string Place)
+/// <param name="Source">The file, variable or flag.</param>
+internal sealed record ConfigValue(ConfigKey Key, string Text, long Number, ConfigOrigin Origin, string Source)
 {
     /// <summary>Parses and validates a value; the returned error states what is allowed.</summary>
-    public static ConfigFault? TryParse(ConfigKey key, string text, ConfigOrigin origin, string place, out ConfigValue? value)
+    public static ConfigError? TryParse(ConfigKey key, string text, ConfigOrigin origin, string source, out ConfigValue? value)
     {
         value = null;
         text = text.Trim();
@@ -40,14 +40,14 @@ internal sealed record ConfigValue(ConfigKey Key, string Text, long Number, Conf
             : ProblemOf(key, text, out number);
         if (problem is not null)
         {
-            return new ConfigFault(place, key.Name, text, problem, key.TopicKey is null ? $"give {key.Range}" : "correct it");
+            return new ConfigError(source, key.Name, text, problem, key.TopicKey is null ? $"give {key.Range}" : "correct it");
         }
 
-        value = new ConfigValue(key, key.Type is ConfigType.Choice ? Spelled(key, text) : text, number, origin, place);
+        value = new ConfigValue(key, key.Type is ConfigType.Choice ? CanonicalChoice(key, text) : text, number, origin, source);
         return null;
     }
 
-    private static string Spelled(ConfigKey key, string text) =>
+    private static string CanonicalChoice(ConfigKey key, string text) =>
         key.Choices.First(choice => choice.Equals(text, StringComparison.OrdinalIgnoreCase));
 
     private static string? ProblemOf(ConfigKey key, string text, out long number)

@@ -24,8 +24,8 @@ internal static class ConsoleKeys
             || options.HttpEndPoints.All(at => IPAddress.IsLoopback(at.Address)));
 
     /// <summary>The entries of <see cref="AllowedHosts"/> that no browser would send.</summary>
-    public static IEnumerable<ConfigFault> FaultsOf(EffectiveConfig config) => SecurityOptions.ListOf(config, AllowedHosts)
+    public static IEnumerable<ConfigError> Validate(EffectiveConfig config) => SecurityOptions.ListOf(config, AllowedHosts)
         .Where(host => Uri.CheckHostName(host) == UriHostNameType.Unknown)
-        .Select(host => config.Fault(
+        .Select(host => config.Error(
             AllowedHosts, $"has {ShownValue.Of(host)}, which is not a host name", "give names without scheme, port or wildcard"));
 }

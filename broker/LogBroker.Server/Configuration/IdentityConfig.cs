@@ -39,7 +39,7 @@ internal static partial class IdentityConfig
         .OfType<string>()
         .Select(warning => $"{SecurityKeys.SuperUsers.Name}: {warning}");
 
-    public static PrincipalMapping MappingOf(EffectiveConfig config, List<ConfigFault> faults)
+    public static PrincipalMapping MappingOf(EffectiveConfig config, List<ConfigError> errors)
     {
         try
         {
@@ -48,15 +48,15 @@ internal static partial class IdentityConfig
         catch (FormatException e)
         {
             const string Syntax = @"give DEFAULT or RULE:PATTERN/REPLACEMENT/[L|U], separated by commas; write a slash within them as \/";
-            faults.Add(config.Fault(SecurityKeys.PrincipalRules, e.Message, Syntax));
+            errors.Add(config.Error(SecurityKeys.PrincipalRules, e.Message, Syntax));
             return new PrincipalMapping("");
         }
     }
 
-    public static RevocationList? RevocationsOf(EffectiveConfig config, List<ConfigFault> faults) =>
-        ReadFile(config, SecurityKeys.TlsRevocations, file => RevocationList.Read(file), "give the list that the CA publishes", faults);
+    public static RevocationList? RevocationsOf(EffectiveConfig config, List<ConfigError> errors) =>
+        ReadFile(config, SecurityKeys.TlsRevocations, file => RevocationList.Read(file), "give the list that the CA publishes", errors);
 
-    public static TokenOptions TokensOf(EffectiveConfig config, List<ConfigFault> faults)
+    public static TokenOptions TokensOf(EffectiveConfig config, List<ConfigError> errors)
     {
         var options = new TokenOptions(
             config.Text(SecurityKeys.TokenIssuer),
@@ -70,28 +70,28 @@ internal static partial class IdentityConfig
         ConfigKey source = options.Keys.Length > 0 ? SecurityKeys.TokenKeys : SecurityKeys.TokenIssuer;
         if (options.HasKeyFile)
         {
-            ReadFile(config, source, ProviderKeySource.ReadFile, "give the provider's jwks_uri, or a file with its content", faults);
+            ReadFile(config, source, ProviderKeySource.ReadFile, "give the provider's jwks_uri, or a file with its content", errors);
         }
         else if (!Uri.TryCreate(config.Text(source), UriKind.Absolute, out Uri? address)
             || address is not ({ Scheme: "https" } or { Scheme: "http", IsLoopback: true }))
         {
-            faults.Add(config.Fault(source, "would have signing keys fetched without TLS", "give an https address"));
+            errors.Add(config.Error(source, "would have signing keys fetched without TLS", "give an https address"));
         }
 
-        ReadFile(config, SecurityKeys.TokenAuthority, PemFiles.ReadCertificates, "give the CA of the provider's certificate", faults);
-        faults.AddRange(((ConfigKey[])[SecurityKeys.TokenAudience, SecurityKeys.TokenUserClaim])
+        ReadFile(config, SecurityKeys.TokenAuthority, PemFiles.ReadCertificates, "give the CA of the provider's certificate", errors);
+        errors.AddRange(((ConfigKey[])[SecurityKeys.TokenAudience, SecurityKeys.TokenUserClaim])
             .Where(key => config.Text(key).Length == 0)
-            .Select(key => config.Fault(key, "is empty, so no token would be accepted", "give the value used in the provider's tokens")));
+            .Select(key => config.Error(key, "is empty, so no token would be accepted", "give the value used in the provider's tokens")));
         return options;
     }
 
     /// <summary>Errors for settings that lack the setting they depend on.</summary>
-    public static IEnumerable<ConfigFault> UnusedOf(EffectiveConfig config) =>
+    public static IEnumerable<ConfigError> CheckIneffectiveKeys(EffectiveConfig config) =>
         ((ConfigKey[])[SecurityKeys.TokenKeys, SecurityKeys.TokenAuthority])
             .Where(key => config.Text(key).Length > 0 && config.Text(SecurityKeys.TokenIssuer).Length == 0)
-            .Select(key => config.Fault(key, "has no effect without Auth:TokenIssuer", "set that to the iss claim of the tokens"));
+            .Select(key => config.Error(key, "has no effect without Auth:TokenIssuer", "set that to the iss claim of the tokens"));
 
-    private static T? ReadFile<T>(EffectiveConfig config, ConfigKey key, Func<string, T> read, string remedy, List<ConfigFault> faults)
+    private static T? ReadFile<T>(EffectiveConfig config, ConfigKey key, Func<string, T> read, string remedy, List<ConfigError> errors)
         where T : class
     {
         try
@@ -100,7 +100,7 @@ internal static partial class IdentityConfig
         }
         catch (InvalidDataException e)
         {
-            faults.Add(config.Fault(key, $"cannot be used: {e.Message}", remedy));
+            errors.Add(config.Error(key, $"cannot be used: {e.Message}", remedy));
             return null;
         }
     }

@@ -11,7 +11,7 @@ namespace LogBroker.Server;
 internal sealed record OtlpTarget(Uri Endpoint, bool IsHttp, string? Headers, int? TimeoutMs, bool IsCompressed)
 {
     /// <summary>The address without credentials and query, safe to log.</summary>
-    public string Shown => Endpoint.GetComponents(UriComponents.SchemeAndServer | UriComponents.Path, UriFormat.UriEscaped);
+    public string SafeUrl => Endpoint.GetComponents(UriComponents.SchemeAndServer | UriComponents.Path, UriFormat.UriEscaped);
 }
 
 /// <summary>
@@ -25,7 +25,7 @@ internal sealed class OtlpSettings
 
     private readonly EffectiveConfig _config;
     private readonly Func<string, string?> _environment;
-    private readonly List<string> _notes = [];
+    private readonly List<string> _warnings = [];
 
     private OtlpSettings(EffectiveConfig config, Func<string, string?> environment)
     {
@@ -37,7 +37,7 @@ internal sealed class OtlpSettings
             MetricsIntervalMs = interval;
         }
 
-        if ("true".Equals(Of("OTEL_SDK_DISABLED"), StringComparison.OrdinalIgnoreCase))
+        if ("true".Equals(Env("OTEL_SDK_DISABLED"), StringComparison.OrdinalIgnoreCase))
         {
             return;
         }
@@ -56,7 +56,7 @@ internal sealed class OtlpSettings
     public int MetricsIntervalMs { get; }
 
     /// <summary>One sentence for each setting that was ignored.</summary>
-    public IReadOnlyList<string> Notes => _notes;
+    public IReadOnlyList<string> Warnings => _warnings;
 
     /// <summary>Reads the configuration and the environment.</summary>
     public static OtlpSettings From(EffectiveConfig config, Func<string, string?> environment) => new(config, environment);
@@ -71,21 +71,21 @@ internal sealed class OtlpSettings
 
         bool isHttp = IsHttp(signal);
         string? own = _config.Text(ConfigTable.OtlpEndpoint) is { Length: > 0 } written ? written : null;
-        string? ofSignal = own is null ? Of($"{Prefix}{signal}_ENDPOINT") : null;
-        string? ofAll = own ?? Of(Prefix + "ENDPOINT") ?? (isRequested is true ? $"http://localhost:{(isHttp ? 4318 : 4317)}" : null);
-        if ((ofSignal ?? ofAll) is not { } address)
+        string? signalUrl = own is null ? Env($"{Prefix}{signal}_ENDPOINT") : null;
+        string? baseUrl = own ?? Env(Prefix + "ENDPOINT") ?? (isRequested is true ? $"http://localhost:{(isHttp ? 4318 : 4317)}" : null);
+        if ((signalUrl ?? baseUrl) is not { } address)
         {
             return null;
         }
 
         if (AddressOf(signal, address) is not { } endpoint)
         {
-            _notes.Add($"{(ofSignal is null ? Prefix : Prefix + signal + "_")}ENDPOINT is not an address such as http://HOST:PORT: "
+            _warnings.Add($"{(signalUrl is null ? Prefix : Prefix + signal + "_")}ENDPOINT is not an address such as http://HOST:PORT: "
                 + $"no {signal.ToLowerInvariant()} are sent");
             return null;
         }
 
-        if (isHttp && ofSignal is null)
+        if (isHttp && signalUrl is null)
         {
             endpoint = new Uri(endpoint.GetLeftPart(UriPartial.Path).TrimEnd('/') + "/" + path);
         }
@@ -93,7 +93,7 @@ internal sealed class OtlpSettings
         string compression = OfSignalOrAll(signal, "COMPRESSION") ?? "none";
         if (compression is not ("none" or "gzip"))
         {
-            _notes.Add($"{Prefix}COMPRESSION={compression} is neither gzip nor none: nothing is compressed");
+            _warnings.Add($"{Prefix}COMPRESSION={compression} is neither gzip nor none: nothing is compressed");
         }
 
         return new OtlpTarget(endpoint, isHttp, HeadersOf(signal), TimeoutOf(signal), compression == "gzip");
@@ -102,7 +102,7 @@ internal sealed class OtlpSettings
     /// <summary>False for "none" and for unsupported exporters; null when the variable is not set.</summary>
     private bool? IsRequested(string variable)
     {
-        if (Of(variable) is not { } text)
+        if (Env(variable) is not { } text)
         {
             return null;
         }
@@ -111,7 +111,7 @@ internal sealed class OtlpSettings
         string[] unknown = [.. exporters.Where(e => e is not ("otlp" or "none"))];
         if (unknown.Length > 0)
         {
-            _notes.Add($"{variable} names {string.Join(", ", unknown)}; only otlp and none are supported; Prometheus uses /metrics");
+            _warnings.Add($"{variable} names {string.Join(", ", unknown)}; only otlp and none are supported; Prometheus uses /metrics");
         }
 
         return exporters.Contains("otlp");
@@ -132,7 +132,7 @@ internal sealed class OtlpSettings
                 return false;
             case var other:
                 bool isHttp = other.StartsWith("http", StringComparison.OrdinalIgnoreCase);
-                _notes.Add($"{Prefix}PROTOCOL={other} is neither grpc nor http/protobuf: {(isHttp ? "http/protobuf" : "grpc")} is used");
+                _warnings.Add($"{Prefix}PROTOCOL={other} is neither grpc nor http/protobuf: {(isHttp ? "http/protobuf" : "grpc")} is used");
                 return isHttp;
         }
     }
@@ -161,7 +161,7 @@ internal sealed class OtlpSettings
         string[] good = [.. pairs.Where(p => p.IndexOf('=', StringComparison.Ordinal) > 0)];
         if (good.Length < pairs.Length)
         {
-            _notes.Add($"{Prefix}HEADERS has {pairs.Length - good.Length} parts that are not KEY=VALUE: they are not sent");
+            _warnings.Add($"{Prefix}HEADERS has {pairs.Length - good.Length} parts that are not KEY=VALUE: they are not sent");
         }
 
         return good.Length == 0 ? null : string.Join(',', good);
@@ -171,7 +171,7 @@ internal sealed class OtlpSettings
 
     private int? PositiveOf(string variable)
     {
-        if (Of(variable) is not { } text)
+        if (Env(variable) is not { } text)
         {
             return null;
         }
@@ -181,14 +181,14 @@ internal sealed class OtlpSettings
             return number;
         }
 
-        _notes.Add($"{variable} is not a number of milliseconds above 0: using the default");
+        _warnings.Add($"{variable} is not a number of milliseconds above 0: using the default");
         return null;
     }
 
-    private string? OfSignalOrAll(string signal, string name) => Of($"{Prefix}{signal}_{name}") ?? Of(Prefix + name);
+    private string? OfSignalOrAll(string signal, string name) => Env($"{Prefix}{signal}_{name}") ?? Env(Prefix + name);
 
     private bool IsSet(ConfigKey key) => _config[key].Origin is not ConfigOrigin.Default;
 
     /// <summary>An empty variable counts as one that is not set.</summary>
-    private string? Of(string variable) => _environment(variable)?.Trim() is { Length: > 0 } text ? text : null;
+    private string? Env(string variable) => _environment(variable)?.Trim() is { Length: > 0 } text ? text : null;
 }

@@ -7,11 +7,11 @@ namespace LogBroker.Server;
 internal static class PortProbe
 {
     /// <summary>Null when all can be bound, else why not, naming key and remedy.</summary>
-    public static ConfigFault? Check(BrokerOptions options) =>
+    public static ConfigError? Check(BrokerOptions options) =>
         Check(options, ConfigTable.ListenGrpc, options.GrpcEndPoints)
         ?? Check(options, ConfigTable.ListenHttp, options.HttpEndPoints)
-        ?? (options.IsKafkaChosen ? Check(options, ConfigTable.ListenKafka, options.KafkaEndPoints) : null)
-        ?? options.ListenerPorts.Select(port => Check(options, port.Key, port.EndPoints)).FirstOrDefault(fault => fault is not null)
+        ?? (options.IsKafkaExplicit ? Check(options, ConfigTable.ListenKafka, options.KafkaEndPoints) : null)
+        ?? options.ListenerPorts.Select(port => Check(options, port.Key, port.EndPoints)).FirstOrDefault(error => error is not null)
         ?? (options.Cluster is { } cluster ? Check(options, cluster.EndPointsKey, cluster.EndPoints) : null);
 
     /// <summary>Why binding failed, to follow the address in a sentence.</summary>
@@ -28,7 +28,7 @@ internal static class PortProbe
     }
 
     /// <summary>Creates the configuration error for a failed bind.</summary>
-    public static ConfigFault Fault(BrokerOptions options, ConfigKey key, Exception e)
+    public static ConfigError BindError(BrokerOptions options, ConfigKey key, Exception e)
     {
         string problem = ProblemOf(e);
         if (key == ConfigTable.ClusterPeers)
@@ -36,11 +36,11 @@ internal static class PortProbe
             problem = "gives this node a peer address that " + problem;
         }
 
-        return new ConfigFault(options.Config[key].Place, key.Name, options.Config.Text(key), problem,
+        return new ConfigError(options.Config[key].Source, key.Name, options.Config.Text(key), problem,
             $"stop the other process or choose another address with {key.ShortFlag}");
     }
 
-    private static ConfigFault? Check(BrokerOptions options, ConfigKey key, IReadOnlyList<IPEndPoint> endPoints)
+    private static ConfigError? Check(BrokerOptions options, ConfigKey key, IReadOnlyList<IPEndPoint> endPoints)
     {
         foreach (var endPoint in endPoints.Where(endPoint => endPoint.Port != 0))
         {
@@ -57,7 +57,7 @@ internal static class PortProbe
             }
             catch (SocketException e)
             {
-                return Fault(options, key, e);
+                return BindError(options, key, e);
             }
         }
 

@@ -21,7 +21,7 @@ internal static class SecurityKeys
     { AllowsEmpty = true, ShortFlag = "--tls-ca", HelpName = "FILE" };
 
     public static readonly ConfigKey TlsPeerDirectory = new("Tls:PeerDirectory", ConfigType.Path, "",
-        "A directory with tls.crt, tls.key and ca.crt for links between nodes. The other files are then for clients only, and their "
+        "A directory with tls.crt, tls.key and ca.crt for peer connections. The other files are then for clients only, and their "
         + "certificate may come from a public CA. Empty: peers use the same files as clients.")
     { AllowsEmpty = true, ShortFlag = "--peer-tls-dir" };
 
@@ -33,7 +33,8 @@ internal static class SecurityKeys
         "False keeps the gRPC, Kafka and HTTP ports in plaintext and without authentication: the certificate is for peers only.");
 
     public static readonly ConfigKey PeerTls = new("Cluster:PeerTls", ConfigType.Choice, "require",
-        "How a node with a certificate links to its peers. require: mutual TLS only. prefer: it dials with TLS and accepts plaintext too. "
+        "How a node with a certificate connects to its peers. require: mutual TLS only. "
+        + "prefer: it dials with TLS and accepts plaintext too. "
         + "accept: it dials in plaintext and accepts TLS too. To migrate a running cluster, roll out accept, prefer, require.")
     { Choices = ["require", "prefer", "accept"], ShortFlag = "--peer-tls" };
 

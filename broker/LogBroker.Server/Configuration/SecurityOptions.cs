@@ -8,7 +8,7 @@ internal sealed record SecurityOptions
     /// <summary>The files and their contents at startup; null without a certificate.</summary>
     public (TlsFiles Files, TlsMaterial First)? Tls { get; init; }
 
-    /// <summary>The same for links between nodes; null when they use <see cref="Tls"/>.</summary>
+    /// <summary>The same for peer connections; null when they use <see cref="Tls"/>.</summary>
     public (TlsFiles Files, TlsMaterial First)? PeerTls { get; init; }
 
     /// <summary>The revoked certificates at the start, or null.</summary>
@@ -41,11 +41,11 @@ internal sealed record SecurityOptions
     /// <summary>The audit log, or "".</summary>
     public string AuditFile { get; init; } = "";
 
-    /// <summary>The directory that a node with authentication closes to other accounts.</summary>
+    /// <summary>The data directory. A node with authentication makes it inaccessible to other accounts.</summary>
     public string DataDirectory { get; init; } = "";
 
     /// <summary>Time for the TLS handshake.</summary>
-    public TimeSpan HandshakeTime { get; init; } = TimeSpan.FromSeconds(5);
+    public TimeSpan HandshakeTimeout { get; init; } = TimeSpan.FromSeconds(5);
 
     /// <summary>Startup warnings about settings that are valid but probably unintended.</summary>
     public IReadOnlyList<string> Warnings { get; init; } = [];
@@ -55,7 +55,7 @@ internal sealed record SecurityOptions
         config.Text(SecurityKeys.TlsDirectory).Length + config.Text(SecurityKeys.TlsCertificate).Length > 0;
 
     /// <summary>True when clients can authenticate on any listener.</summary>
-    public static bool AsksForIdentities(EffectiveConfig config) => ListenerSecurity.AnyAuthenticates(config);
+    public static bool IsAuthEnabled(EffectiveConfig config) => ListenerSecurity.AnyAuthenticates(config);
 
     /// <summary>Returns advice on how to enable authentication.</summary>
     public static string HowToSecure(EffectiveConfig config) =>
@@ -65,7 +65,7 @@ internal sealed record SecurityOptions
         : "remove Auth:Methods=none";
 
     /// <summary>Reads and validates. The result is unusable if an error was added.</summary>
-    public static SecurityOptions From(EffectiveConfig config, ClusterOptions? cluster, ListenerPort[] ports, List<ConfigFault> faults)
+    public static SecurityOptions From(EffectiveConfig config, ClusterOptions? cluster, ListenerPort[] ports, List<ConfigError> errors)
     {
         Listener listener = ListenerSecurity.Of(config, Listener.DefaultName);
         bool encrypts = listener.Security.UsesTls;
@@ -73,38 +73,38 @@ internal sealed record SecurityOptions
         TlsFiles? files = HasCertificate(config) ? FilesOf(config, peerFiles is null ? cluster : null, encrypts) : null;
         var hosts = ports.Where(port => port.Listener.Security.UsesTls).Select(port => port.Advertised.Host).Where(host => host.Length > 0);
         files = files is null ? null : files with { ClientHosts = [.. files.ClientHosts, .. hosts] };
-        string[] methods = AsksForIdentities(config) ? MethodsOf(config, files, faults) : [];
+        string[] methods = IsAuthEnabled(config) ? MethodsOf(config, files, errors) : [];
         string[] superUsers = IdentityConfig.SuperUsersOf(config);
-        PrincipalMapping principals = IdentityConfig.MappingOf(config, faults);
-        faults.AddRange(IdentityConfig.UnusedOf(config));
+        PrincipalMapping principals = IdentityConfig.MappingOf(config, errors);
+        errors.AddRange(IdentityConfig.CheckIneffectiveKeys(config));
 
         // An operator who sets one of these believes that the node is secured.
-        ConfigKey[] idle = AsksForIdentities(config) ? [] : [SecurityKeys.Methods, SecurityKeys.SuperUsers, SecurityKeys.TokenIssuer];
-        idle = files is null ? [.. idle, SecurityKeys.TlsKey, SecurityKeys.TlsAuthority, SecurityKeys.PeerTls] : idle;
-        idle = files is null ? [.. idle, SecurityKeys.TlsPeerDirectory, SecurityKeys.TlsRevocations, SecurityKeys.PrincipalRules] : idle;
-        faults.AddRange(idle
-            .Where(key => config[key].Origin != ConfigOrigin.Default && config.Text(key) is not ("" or Identity.ByNothing))
-            .Select(key => config.Fault(key, $"has no effect without {(encrypts ? "authentication" : "TLS")}", HowToSecure(config))));
+        ConfigKey[] inert = IsAuthEnabled(config) ? [] : [SecurityKeys.Methods, SecurityKeys.SuperUsers, SecurityKeys.TokenIssuer];
+        inert = files is null ? [.. inert, SecurityKeys.TlsKey, SecurityKeys.TlsAuthority, SecurityKeys.PeerTls] : inert;
+        inert = files is null ? [.. inert, SecurityKeys.TlsPeerDirectory, SecurityKeys.TlsRevocations, SecurityKeys.PrincipalRules] : inert;
+        errors.AddRange(inert
+            .Where(key => config[key].Origin != ConfigOrigin.Default && config.Text(key) is not ("" or Identity.NoMethod))
+            .Select(key => config.Error(key, $"has no effect without {(encrypts ? "authentication" : "TLS")}", HowToSecure(config))));
 
         string data = Path.GetFullPath(config.Text(ConfigTable.DataDirectory));
         ConfigKey named = config.Text(SecurityKeys.TlsCertificate).Length > 0 ? SecurityKeys.TlsCertificate : SecurityKeys.TlsDirectory;
-        var tls = files is null ? null : Read(config, named, files, faults);
-        var peerTls = peerFiles is null ? null : Read(config, SecurityKeys.TlsPeerDirectory, peerFiles, faults);
+        var tls = files is null ? null : Read(config, named, files, errors);
+        var peerTls = peerFiles is null ? null : Read(config, SecurityKeys.TlsPeerDirectory, peerFiles, errors);
         return new SecurityOptions
         {
             Tls = tls,
             PeerTls = peerTls,
-            Revocations = files is null ? null : IdentityConfig.RevocationsOf(config, faults),
+            Revocations = files is null ? null : IdentityConfig.RevocationsOf(config, errors),
             Principals = principals,
             DefaultListener = listener,
             Methods = methods,
             SuperUsers = superUsers,
-            Tokens = methods.Contains(Identity.ByToken) ? IdentityConfig.TokensOf(config, faults) : null,
+            Tokens = methods.Contains(Identity.ByToken) ? IdentityConfig.TokensOf(config, errors) : null,
             AuditFile = config.Text(SecurityKeys.AuditFile) is { Length: > 0 } file ? Path.GetFullPath(file)
                 : methods.Length > 0 ? Path.Combine(data, "audit.jsonl")
                 : "",
             DataDirectory = data,
-            HandshakeTime = config.Duration(ConfigTable.HandshakeTimeout),
+            HandshakeTimeout = config.Duration(ConfigTable.HandshakeTimeout),
             Warnings =
             [
                 .. WarningsOf(tls, lacksSuperUser: methods.Length > 0 && superUsers.Length == 0),
@@ -156,13 +156,13 @@ internal sealed record SecurityOptions
         ? null
         : (new NodeId((int)config.Number(ConfigTable.NodeId)), cluster.OwnAddress is { } own ? HostPort.HostOf(own) : null);
 
-    private static (TlsFiles, TlsMaterial)? Read(EffectiveConfig config, ConfigKey key, TlsFiles files, List<ConfigFault> faults)
+    private static (TlsFiles, TlsMaterial)? Read(EffectiveConfig config, ConfigKey key, TlsFiles files, List<ConfigError> errors)
     {
         if (files.Key.Length == 0 || (files.Node is not null && files.Authority.Length == 0))
         {
-            faults.Add(files.Key.Length == 0
-                ? config.Fault(key, "has no private key", "set it with --tls-key")
-                : config.Fault(key, "has no CA to verify peers with", "give --tls-ca or --peer-tls-dir"));
+            errors.Add(files.Key.Length == 0
+                ? config.Error(key, "has no private key", "set it with --tls-key")
+                : config.Error(key, "has no CA to verify peers with", "give --tls-ca or --peer-tls-dir"));
             return null;
         }
 
@@ -172,12 +172,12 @@ internal sealed record SecurityOptions
         }
         catch (InvalidDataException e)
         {
-            faults.Add(config.Fault(key, $"cannot be used: {e.Message}", "`logbroker certs` creates and renews certificates"));
+            errors.Add(config.Error(key, $"cannot be used: {e.Message}", "`logbroker certs` creates and renews certificates"));
             return null;
         }
     }
 
-    private static string[] MethodsOf(EffectiveConfig config, TlsFiles? files, List<ConfigFault> faults)
+    private static string[] MethodsOf(EffectiveConfig config, TlsFiles? files, List<ConfigError> errors)
     {
         string? ProblemOf(string method) => method switch
         {
@@ -188,7 +188,7 @@ internal sealed record SecurityOptions
         };
 
         string[] requested = [.. ListOf(config, SecurityKeys.Methods).Select(method => method.ToLowerInvariant())];
-        faults.AddRange(requested.Where(method => ProblemOf(method) is not null).Select(method => config.Fault(
+        errors.AddRange(requested.Where(method => ProblemOf(method) is not null).Select(method => config.Error(
             SecurityKeys.Methods,
             $"has {ShownValue.Of(method)}, which {ProblemOf(method)}",
             "give certificate, password, token; or none")));

@@ -10,21 +10,21 @@ using Microsoft.Extensions.Logging;
 namespace LogBroker.Server;
 
 /// <summary>The node as the web console sees it. Thread-safe.</summary>
-internal sealed class ConsoleHost(BrokerOptions options, Authenticator gate, Func<Tuple<string, IPEndPoint>?> grpc) : IConsoleHost
+internal sealed class ConsoleHost(BrokerOptions options, Authenticator auth, Func<Tuple<string, IPEndPoint>?> grpc) : IConsoleHost
 {
     public int NodeId => (int)options.Config.Number(ConfigTable.NodeId);
 
     public string Version => ServerVersion.Text;
 
     public IReadOnlyList<string> Methods =>
-        options.Security.DefaultListener.Security is { AllowsAnonymous: false } security ? security.Accepted(gate.Options.Methods) : [];
+        options.Security.DefaultListener.Security is { AllowsAnonymous: false } security ? security.Accepted(auth.Options.Methods) : [];
 
     /// <summary>Loads the console. Not inlined, because compiling the caller would then load the console assembly.</summary>
     [MethodImpl(MethodImplOptions.NoInlining)]
     public static (RequestDelegate Serve, IAsyncDisposable End) Start(
-        BrokerOptions options, Authenticator gate, Func<Tuple<string, IPEndPoint>?> grpc, ILoggerFactory loggers)
+        BrokerOptions options, Authenticator auth, Func<Tuple<string, IPEndPoint>?> grpc, ILoggerFactory loggers)
     {
-        var console = new ConsoleApplication(new ConsoleHost(options, gate, grpc), gate.Time, loggers.CreateLogger("LogBroker.Console"));
+        var console = new ConsoleApplication(new ConsoleHost(options, auth, grpc), auth.Time, loggers.CreateLogger("LogBroker.Console"));
         return (console.ServeAsync, console);
     }
 
@@ -54,45 +54,45 @@ internal sealed class ConsoleHost(BrokerOptions options, Authenticator gate, Fun
             return caller.Error;
         }
 
-        var user = new User(caller.Value, gate);
-        return user.Review() is { } refusal ? refusal : user;
+        var user = new User(caller.Value, auth);
+        return user.Revalidate() is { } refusal ? refusal : user;
     }
 
     /// <summary>The trust anchor for the node's certificate: the CA file, or else the certificate itself.</summary>
     private string OwnAuthority()
     {
-        var (files, material) = (options.Security.Tls!.Value.Files, gate.Certificates!.Current);
+        var (files, material) = (options.Security.Tls!.Value.Files, auth.Certificates!.Current);
         return material.Path.IsTrusted ? files.Authority : files.Certificate;
     }
 
-    private sealed class User(Caller caller, Authenticator gate) : IConsoleUser
+    private sealed class User(Caller caller, Authenticator auth) : IConsoleUser
     {
-        private volatile AccessRules? _passed;
+        private volatile AccessRules? _checkedRules;
 
         public string Name => caller.Identity.User;
 
-        public BrokerError? Review()
+        public BrokerError? Revalidate()
         {
-            if (caller.Review() is { } why)
+            if (caller.Revalidate() is { } why)
             {
                 return new BrokerError(ErrorCode.Unauthenticated, why);
             }
 
-            AccessRules rules = gate.State.Rules;
-            if (caller.IsUnrestricted || rules == _passed)
+            AccessRules rules = auth.State.Rules;
+            if (caller.IsUnrestricted || rules == _checkedRules)
             {
                 return null;
             }
 
             string principal = caller.Identity.Principal;
-            if (ConsoleRouter.DependOnHost(rules, principal))
+            if (ConsoleRouter.HasHostAcl(rules, principal))
             {
                 return new BrokerError(
                     ErrorCode.Unauthenticated,
                     $"an ACL for {principal} names a host, and the console cannot enforce that; use the command line or another user");
             }
 
-            _passed = rules;
+            _checkedRules = rules;
             return null;
         }
     }

@@ -11,7 +11,7 @@ namespace LogBroker.Server;
 /// Routes requests to the web console and rejects cross-site ones. It references no console type, so the console assembly is loaded only
 /// with the first accepted request. Thread-safe.
 /// </summary>
-internal sealed class ConsoleRouter(BrokerOptions options, Authenticator gate, ILoggerFactory loggers) : IAsyncDisposable
+internal sealed class ConsoleRouter(BrokerOptions options, Authenticator auth, ILoggerFactory loggers) : IAsyncDisposable
 {
     private const string Root = "/console";
 
@@ -30,10 +30,8 @@ internal sealed class ConsoleRouter(BrokerOptions options, Authenticator gate, I
             : $"off, because any client of that port could change everything; set {ConsoleKeys.Enabled.Name} to true to allow that";
     }
 
-    /// <summary>
-    /// True when an ACL of a principal names a host. The console cannot enforce it, because its calls come from this node.
-    /// </summary>
-    public static bool DependOnHost(AccessRules rules, string principal) => rules
+    /// <summary>True when a principal's ACL names a host. The console cannot enforce it: its calls come from this node.</summary>
+    public static bool HasHostAcl(AccessRules rules, string principal) => rules
         .Find([new() { Principal = principal }, new() { Principal = AccessRule.UserPrefix + AccessRule.Any }])
         .Any(rule => rule.Host != AccessRule.Any);
 
@@ -60,8 +58,8 @@ internal sealed class ConsoleRouter(BrokerOptions options, Authenticator gate, I
                 + $"add it to {ConsoleKeys.AllowedHosts.Name}";
         }
 
-        if (gate.Options is { Authenticates: true, DefaultListener.Security.AllowsAnonymous: true }
-            && DependOnHost(gate.State.Rules, Identity.Anonymous.Principal))
+        if (auth.Options is { Authenticates: true, DefaultListener.Security.AllowsAnonymous: true }
+            && HasHostAcl(auth.State.Rules, Identity.Anonymous.Principal))
         {
             return $"an ACL for {Identity.Anonymous.Principal} names a host, and the console cannot enforce that; use the command line";
         }
@@ -86,7 +84,7 @@ internal sealed class ConsoleRouter(BrokerOptions options, Authenticator gate, I
         RequestDelegate serve;
         lock (_lock)
         {
-            _console ??= ConsoleHost.Start(options, gate, () => _grpc, loggers);
+            _console ??= ConsoleHost.Start(options, auth, () => _grpc, loggers);
             serve = _console.Value.Serve;
         }
 

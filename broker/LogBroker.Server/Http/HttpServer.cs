@@ -22,8 +22,8 @@ internal sealed class HttpServer : IHttpApplication<IFeatureCollection>, IAsyncD
 {
     private const string ProbesPath = "/healthz/";
     private const string PlainText = "text/plain; charset=utf-8";
-    private static readonly TimeSpan IdleTime = TimeSpan.FromSeconds(75);
-    private static readonly TimeSpan StopTime = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan IdleTimeout = TimeSpan.FromSeconds(75);
+    private static readonly TimeSpan StopTimeout = TimeSpan.FromSeconds(1);
 
     private readonly KestrelServer _kestrel;
     private readonly Dictionary<string, Func<IFeatureCollection, ValueTask<HttpPage>>> _pages = new(StringComparer.Ordinal);
@@ -32,18 +32,18 @@ internal sealed class HttpServer : IHttpApplication<IFeatureCollection>, IAsyncD
     private readonly HttpConnectionLimit _limit;
 
     /// <summary>Prepares a server; nothing listens yet.</summary>
-    public HttpServer(BrokerOptions options, Authenticator gate, ILoggerFactory loggers)
+    public HttpServer(BrokerOptions options, Authenticator auth, ILoggerFactory loggers)
     {
         _logger = loggers.CreateLogger<HttpServer>();
-        ConsoleRouter = new ConsoleRouter(options, gate, loggers);
+        ConsoleRouter = new ConsoleRouter(options, auth, loggers);
         _limit = new HttpConnectionLimit(options.Config.Number(ConfigTable.MaxHttpConnections));
         var kestrel = new KestrelServerOptions { AddServerHeader = false, AllowSynchronousIO = false };
         kestrel.Limits.MaxConcurrentUpgradedConnections = 0;
-        kestrel.Limits.KeepAliveTimeout = IdleTime;
+        kestrel.Limits.KeepAliveTimeout = IdleTimeout;
         kestrel.Limits.RequestHeadersTimeout = options.Config.Duration(ConfigTable.HandshakeTimeout);
         kestrel.Limits.MaxRequestBodySize = 0;
         kestrel.Limits.MaxRequestLineSize = 4 * 1024;
-        kestrel.Limits.MaxRequestHeadersTotalSize = (16 * 1024) + gate.Options.TokenBytesMax;
+        kestrel.Limits.MaxRequestHeadersTotalSize = (16 * 1024) + auth.Options.TokenBytesMax;
         kestrel.Limits.MaxRequestHeaderCount = 50;
         foreach (var endPoint in options.HttpEndPoints)
         {
@@ -51,10 +51,10 @@ internal sealed class HttpServer : IHttpApplication<IFeatureCollection>, IAsyncD
             {
                 listen.Protocols = HttpProtocols.Http1;
                 listen.Use(next => connection => _limit.ServeAsync(connection, next));
-                gate.Guard(listen, ListenerKind.Http);
+                auth.Guard(listen, ListenerKind.Http);
                 if (!options.Security.EncryptsClients)
                 {
-                    TlsPort.RefuseTls(listen, ListenerKind.Http, options.Security.HandshakeTime, _logger);
+                    TlsPort.RefuseTls(listen, ListenerKind.Http, options.Security.HandshakeTimeout, _logger);
                 }
 
                 _listens.Add(listen);
@@ -98,7 +98,7 @@ internal sealed class HttpServer : IHttpApplication<IFeatureCollection>, IAsyncD
     public async ValueTask DisposeAsync()
     {
         await ConsoleRouter.DisposeAsync();
-        using var timeout = new CancellationTokenSource(StopTime);
+        using var timeout = new CancellationTokenSource(StopTimeout);
         await _kestrel.StopAsync(timeout.Token);
         _kestrel.Dispose();
     }

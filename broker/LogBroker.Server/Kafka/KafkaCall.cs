@@ -7,12 +7,12 @@ namespace LogBroker.Server;
 /// <summary>The context of one Kafka request: its header, client and connection controls. Used by one handler at a time.</summary>
 /// <param name="header">The request's header.</param>
 /// <param name="client">The client that sent it.</param>
-/// <param name="ends">Fires when the client disconnects or the shutdown grace period ends.</param>
-internal sealed class KafkaCall(KafkaHeader header, KafkaClient client, CancellationToken ends) : IValueTaskSource
+/// <param name="aborted">Fires when the client disconnects or the shutdown grace period ends.</param>
+internal sealed class KafkaCall(KafkaHeader header, KafkaClient client, CancellationToken aborted) : IValueTaskSource
 {
     private ManualResetValueTaskSourceCore<bool> _next;
     private int _isNextAllowed;
-    private List<IDisposable>? _atEnd;
+    private List<IDisposable>? _disposables;
 
     /// <summary>The request's header.</summary>
     public KafkaHeader Header => header;
@@ -30,7 +30,7 @@ internal sealed class KafkaCall(KafkaHeader header, KafkaClient client, Cancella
     public Throttle Throttle => Caller.ThrottleOf(header.ClientId ?? "");
 
     /// <summary>Fires when the client disconnects or the shutdown grace period ends: the response will not be read.</summary>
-    public CancellationToken Ends => ends;
+    public CancellationToken Aborted => aborted;
 
     /// <summary>Fires when shutdown begins: a handler that is waiting must respond immediately.</summary>
     public CancellationToken Stopping { get; init; }
@@ -42,25 +42,23 @@ internal sealed class KafkaCall(KafkaHeader header, KafkaClient client, Cancella
     public void AllowNext() => Allow(isLast: false);
 
     /// <summary>Disposes of an object once the response has been sent or abandoned.</summary>
-    public void DisposeAtEnd(IDisposable thing) => (_atEnd ??= []).Add(thing);
+    public void DisposeAtEnd(IDisposable resource) => (_disposables ??= []).Add(resource);
 
     /// <summary>The buffer that holds the request, or null.</summary>
     public SharedBuffer? Frame { get; init; }
 
-    /// <summary>
-    /// Lends a request's records to the broker without copying; the broker releases them. Only until the handler returns.
-    /// </summary>
+    /// <summary>Lends a request's records to the broker, which releases them. No copy; call before the handler returns.</summary>
     public BatchBuffer BatchOf(in KafkaRecords records) => Frame?.BatchOf(records.Bytes) ?? BatchBuffer.CopyOf(records.Bytes);
 
     /// <summary>Called once the response has been sent or abandoned.</summary>
     public void End()
     {
-        foreach (IDisposable thing in _atEnd ?? [])
+        foreach (IDisposable resource in _disposables ?? [])
         {
-            thing.Dispose();
+            resource.Dispose();
         }
 
-        _atEnd = null;
+        _disposables = null;
         Allow(isLast: true);
     }
 

@@ -27,7 +27,7 @@ internal sealed class KafkaClient(ClientConnection connection, TlsPeer? tls, Nam
     public bool ShouldTryAnotherNode { get; set; }
 
     /// <summary>The group for which it last committed without being a member, or null.</summary>
-    public string? LastGroupSet { get; set; }
+    public string? LastAuditedGroup { get; set; }
 
     /// <summary>The client software name from ApiVersions, or "".</summary>
     public string Software { get; set; } = "";

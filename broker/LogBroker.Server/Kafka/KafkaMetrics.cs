@@ -63,7 +63,7 @@ internal sealed class KafkaMetrics
     public void Disconnected(string software) => _connections.Add(-1, new KeyValuePair<string, object?>("software", software));
 
     /// <summary>Moves a connection to the label of the software name that its client reported, if any. Returns the label.</summary>
-    public string Named(string before, KafkaClient client)
+    public string RelabelConnection(string before, KafkaClient client)
     {
         string reported = client.Software;
         string name = reported.Length == 0 ? NoSoftware

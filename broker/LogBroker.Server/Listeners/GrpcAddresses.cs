@@ -6,8 +6,8 @@ using LogBroker.Replication;
 namespace LogBroker.Server;
 
 /// <summary>
-/// Gives a gRPC client the addresses of the listener that it has connected to. The broker itself names those of the default listener,
-/// which the default value of this type leaves unchanged. A node without the listener has the address "".
+/// Maps node addresses to the listener that a gRPC client connected to. The broker reports the default listener's addresses, and
+/// <c>default(GrpcAddresses)</c> leaves them unchanged. A node without the listener has the address "".
 /// </summary>
 internal readonly struct GrpcAddresses(IBroker broker, Listener? listener)
 {

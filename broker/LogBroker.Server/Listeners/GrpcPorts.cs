@@ -8,7 +8,7 @@ namespace LogBroker.Server;
 /// The ports of a node's gRPC server, and the listener of each. One server has them all, so they share its limits. A server that is
 /// started again gets the same ports. Used by one caller at a time, except for <see cref="Named"/>.
 /// </summary>
-internal sealed class GrpcPorts(BrokerOptions options, Authenticator gate)
+internal sealed class GrpcPorts(BrokerOptions options, Authenticator auth)
 {
     private volatile ListenerPort[] _named = [.. options.ListenerPorts.Where(port => port.Kind == ListenerKind.Grpc)];
 
@@ -25,7 +25,7 @@ internal sealed class GrpcPorts(BrokerOptions options, Authenticator gate)
     public void Guard(ListenOptions listen)
     {
         bool IsIn(IReadOnlyList<IPEndPoint> endPoints) => endPoints.Any(at => ReferenceEquals(at, listen.EndPoint));
-        gate.Guard(listen, ListenerKind.Grpc, IsIn(Default) ? null : _named.Single(port => IsIn(port.EndPoints)).Listener);
+        auth.Guard(listen, ListenerKind.Grpc, IsIn(Default) ? null : _named.Single(port => IsIn(port.EndPoints)).Listener);
     }
 
     /// <summary>Starts a server that was made with <see cref="EndPoints"/>, and records the addresses that it has bound.</summary>

@@ -39,11 +39,11 @@ internal static class ListenerKeys
         select (parts[0].ToLowerInvariant(), parts.Length == 2 ? parts[1] : "");
 
     /// <summary>Reports the names that a key has twice, and those that are not among the known ones.</summary>
-    public static IEnumerable<ConfigFault> CheckNames(EffectiveConfig config, ConfigKey key, string[] known) =>
+    public static IEnumerable<ConfigError> CheckNames(EffectiveConfig config, ConfigKey key, string[] known) =>
         from named in EntriesOf(config, key).CountBy(entry => entry.Name)
         where named.Value > 1 || !known.Contains(named.Key)
         let name = Protocol.ShownValue.Of(named.Key)
         select named.Value > 1
-            ? config.Fault(key, $"names {name} twice", "give each listener one entry")
-            : config.Fault(key, $"names {name}, which is not a listener", $"give {key.HelpName} for these: [{string.Join(", ", known)}]");
+            ? config.Error(key, $"names {name} twice", "give each listener one entry")
+            : config.Error(key, $"names {name}, which is not a listener", $"give {key.HelpName} for these: [{string.Join(", ", known)}]");
 }

@@ -25,19 +25,19 @@ internal sealed record ListenerPort(ListenerKind Kind, Listener Listener, IReadO
         default(ListenerAddresses), (addresses, port) => addresses.With(port.Kind.Name, port.Listener.Name, $"{port.Advertised}"));
 
     /// <summary>Reads the ports of all named listeners. They must differ from each other and from <paramref name="taken"/>.</summary>
-    public static ListenerPort[] From(EffectiveConfig config, IEnumerable<IPEndPoint> taken, List<ConfigFault> faults)
+    public static ListenerPort[] From(EffectiveConfig config, IEnumerable<IPEndPoint> taken, List<ConfigError> errors)
     {
         ListenerPort[] ports =
         [
-            .. Read(config, ListenerKind.Grpc, ListenerKeys.Grpc, ListenerKeys.AdvertisedGrpc, faults),
-            .. Read(config, ListenerKind.Kafka, ListenerKeys.Kafka, ListenerKeys.AdvertisedKafka, faults),
+            .. Read(config, ListenerKind.Grpc, ListenerKeys.Grpc, ListenerKeys.AdvertisedGrpc, errors),
+            .. Read(config, ListenerKind.Kafka, ListenerKeys.Kafka, ListenerKeys.AdvertisedKafka, errors),
         ];
         List<IPEndPoint> used = [.. taken];
         foreach (ListenerPort port in ports)
         {
-            if (used.Find(other => port.EndPoints.Any(own => Overlap(own, other))) is { } twice)
+            if (used.Find(other => port.EndPoints.Any(own => Overlap(own, other))) is { } conflict)
             {
-                faults.Add(config.Fault(port.Key, $"gives {port.Listener.Name} the port of {twice}, where this node listens already",
+                errors.Add(config.Error(port.Key, $"gives {port.Listener.Name} the port of {conflict}, where this node listens already",
                     "give each a port of its own; --kafka \"\" turns the default Kafka listener off"));
             }
 
@@ -47,8 +47,8 @@ internal sealed record ListenerPort(ListenerKind Kind, Listener Listener, IReadO
         return ports;
     }
 
-    /// <summary>Checks that the addresses fit into the node's registration, whose size nodes of every version limit.</summary>
-    public static IEnumerable<ConfigFault> CheckSize(EffectiveConfig config, ListenerPort[] ports, string kafkaHost)
+    /// <summary>Checks that the addresses fit into the node's registration. All versions enforce its size limit.</summary>
+    public static IEnumerable<ConfigError> CheckSize(EffectiveConfig config, ListenerPort[] ports, string kafkaHost)
     {
         // The rest is for the version and the features, which grow from release to release.
         const int CharsMax = PeerChecks.TextCharsMax - 128;
@@ -56,7 +56,7 @@ internal sealed record ListenerPort(ListenerKind Kind, Listener Listener, IReadO
         int chars = kafkaHost.Length + (AddressesOf(ports.Select(port => port.BoundTo(longest))).Words?.Length ?? 0);
         if (ports.Length > 0 && chars > CharsMax)
         {
-            yield return config.Fault(ports[^1].Key,
+            yield return config.Error(ports[^1].Key,
                 $"makes the names and advertised addresses of the listeners {chars} characters long, and a cluster stores {CharsMax}",
                 "use shorter names or fewer listeners");
         }
@@ -66,21 +66,21 @@ internal sealed record ListenerPort(ListenerKind Kind, Listener Listener, IReadO
         a.Port != 0 && a.Port == b.Port && (a.Equals(b) || HostPort.IsEveryInterface(a.Address) || HostPort.IsEveryInterface(b.Address));
 
     private static IEnumerable<ListenerPort> Read(
-        EffectiveConfig config, ListenerKind listener, ConfigKey key, ConfigKey advertisedKey, List<ConfigFault> faults)
+        EffectiveConfig config, ListenerKind listener, ConfigKey key, ConfigKey advertisedKey, List<ConfigError> errors)
     {
         string[] names = [.. ListenerKeys.EntriesOf(config, key).Select(entry => entry.Name)];
-        faults.AddRange([.. ListenerKeys.CheckNames(config, key, names), .. ListenerKeys.CheckNames(config, advertisedKey, names)]);
+        errors.AddRange([.. ListenerKeys.CheckNames(config, key, names), .. ListenerKeys.CheckNames(config, advertisedKey, names)]);
         foreach (var (name, address) in ListenerKeys.EntriesOf(config, key))
         {
             // As in Kafka, a listener without a host listens on every interface.
             if (!HostPort.TryParse(address.StartsWith(':') ? IPAddress.Any + address : address, out HostPort at))
             {
-                faults.Add(config.Fault(key, $"has no valid address for {ShownValue.Of(name)}", "give NAME://HOST:PORT"));
+                errors.Add(config.Error(key, $"has no valid address for {ShownValue.Of(name)}", "give NAME://HOST:PORT"));
             }
             else if (name is Listener.DefaultName or { Length: 0 or > NameCharsMax }
                 || !name.All(c => char.IsAsciiLetterOrDigit(c) || c is '_' or '-'))
             {
-                faults.Add(config.Fault(key, $"has the name {ShownValue.Of(name)}",
+                errors.Add(config.Error(key, $"has the name {ShownValue.Of(name)}",
                     $"use 1 to {NameCharsMax} letters, digits, - and _, and not the name {Listener.DefaultName}"));
             }
             else
@@ -88,24 +88,24 @@ internal sealed record ListenerPort(ListenerKind Kind, Listener Listener, IReadO
                 yield return new ListenerPort(
                     listener,
                     ListenerSecurity.Of(config, name),
-                    BrokerOptions.Listen(config, key, name, at, faults),
-                    AdvertisedOf(config, advertisedKey, name, at, faults));
+                    BrokerOptions.Listen(config, key, name, at, errors),
+                    AdvertisedOf(config, advertisedKey, name, at, errors));
             }
         }
     }
 
-    private static HostPort AdvertisedOf(EffectiveConfig config, ConfigKey key, string name, HostPort listens, List<ConfigFault> faults)
+    private static HostPort AdvertisedOf(EffectiveConfig config, ConfigKey key, string name, HostPort listens, List<ConfigError> errors)
     {
-        string? chosen = ListenerKeys.EntriesOf(config, key).FirstOrDefault(entry => entry.Name == name).Value;
+        string? configured = ListenerKeys.EntriesOf(config, key).FirstOrDefault(entry => entry.Name == name).Value;
         string host = listens.IsWildcard ? config.Text(ConfigTable.NodeHost) : listens.Host;
-        if (chosen is not null && HostPort.TryParse(chosen, out HostPort at) && at is { IsWildcard: false, Port: > 0 })
+        if (configured is not null && HostPort.TryParse(configured, out HostPort at) && at is { IsWildcard: false, Port: > 0 })
         {
             return at;
         }
 
-        if (chosen is not null || host.Length == 0)
+        if (configured is not null || host.Length == 0)
         {
-            faults.Add(config.Fault(
+            errors.Add(config.Error(
                 key, $"has no address for {name} that clients can connect to", $"give {name}://HOST:PORT, without a wildcard or port 0"));
         }
 

@@ -6,7 +6,7 @@ namespace LogBroker.Server;
 internal static class ListenerSecurity
 {
     /// <summary>Returns the listener with this name. It uses SASL_PLAINTEXT only if configured explicitly for that listener.</summary>
-    public static Listener Of(EffectiveConfig config, string name) => new(name, ChosenFor(config, name) ?? (
+    public static Listener Of(EffectiveConfig config, string name) => new(name, ConfiguredFor(config, name) ?? (
         !SecurityOptions.HasCertificate(config) || config.Number(SecurityKeys.TlsClients) == 0 ? SecurityProtocol.Plaintext
         : IsAuthenticationOff(config) ? SecurityProtocol.Ssl
         : SecurityProtocol.SaslSsl));
@@ -16,27 +16,27 @@ internal static class ListenerSecurity
         !IsAuthenticationOff(config) && NamesOf(config).Any(name => Of(config, name).Security != SecurityProtocol.Plaintext);
 
     /// <summary>Returns advice on how to make a listener require credentials.</summary>
-    public static string HowToSecure(EffectiveConfig config, string name) => ChosenFor(config, name) is null
+    public static string HowToSecure(EffectiveConfig config, string name) => ConfiguredFor(config, name) is null
         ? SecurityOptions.HowToSecure(config)
         : $"set {name}:SASL_SSL or {name}:MTLS in {ListenerKeys.Security.Name}";
 
     /// <summary>Reports the protocols that are unknown, or cannot work with the node's certificate and authentication methods.</summary>
-    public static IEnumerable<ConfigFault> Check(EffectiveConfig config, string[] methods)
+    public static IEnumerable<ConfigError> Check(EffectiveConfig config, string[] methods)
     {
         ConfigKey key = ListenerKeys.Security;
         string[] names = NamesOf(config);
         var unknown =
             from entry in ListenerKeys.EntriesOf(config, key)
             where names.Contains(entry.Name) && SecurityProtocol.Find(entry.Value) is null
-            select config.Fault(key, $"has {ShownValue.Of(entry.Value)} for {entry.Name}, which is not a security protocol",
+            select config.Error(key, $"has {ShownValue.Of(entry.Value)} for {entry.Name}, which is not a security protocol",
                 $"give one of {string.Join(", ", SecurityProtocol.All.Select(protocol => protocol.Name))}");
-        return [.. ListenerKeys.CheckNames(config, key, names), .. unknown, .. names.Select(Unusable).OfType<ConfigFault>()];
+        return [.. ListenerKeys.CheckNames(config, key, names), .. unknown, .. names.Select(Unusable).OfType<ConfigError>()];
 
-        ConfigFault? Unusable(string name) => ChosenFor(config, name) switch
+        ConfigError? Unusable(string name) => ConfiguredFor(config, name) switch
         {
-            { UsesTls: true } chosen when !SecurityOptions.HasCertificate(config) => config.Fault(
+            { UsesTls: true } chosen when !SecurityOptions.HasCertificate(config) => config.Error(
                 SecurityKeys.TlsDirectory, $"is empty, and the listener {name} uses {chosen.Name}", SecurityOptions.HowToSecure(config)),
-            { AllowsAnonymous: false } chosen when chosen.Accepted(methods).Length == 0 => config.Fault(
+            { AllowsAnonymous: false } chosen when chosen.Accepted(methods).Length == 0 => config.Error(
                 SecurityKeys.Methods,
                 $"leaves no way to authenticate on the listener {name}, which uses {chosen.Name}",
                 chosen.UsesSasl ? "allow password or token" : "allow certificate, and name the clients' CA with --tls-ca"),
@@ -45,9 +45,9 @@ internal static class ListenerSecurity
     }
 
     private static bool IsAuthenticationOff(EffectiveConfig config) =>
-        config.Text(SecurityKeys.Methods).Equals(Identity.ByNothing, StringComparison.OrdinalIgnoreCase);
+        config.Text(SecurityKeys.Methods).Equals(Identity.NoMethod, StringComparison.OrdinalIgnoreCase);
 
-    private static SecurityProtocol? ChosenFor(EffectiveConfig config, string name) =>
+    private static SecurityProtocol? ConfiguredFor(EffectiveConfig config, string name) =>
         SecurityProtocol.Find(ListenerKeys.EntriesOf(config, ListenerKeys.Security).FirstOrDefault(e => e.Name == name).Value ?? name);
 
     private static string[] NamesOf(EffectiveConfig config) =>

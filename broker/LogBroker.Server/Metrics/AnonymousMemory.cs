@@ -13,7 +13,7 @@ internal static class AnonymousMemory
             return Environment.WorkingSet;
         }
 
-        // In pages: the address space, the resident part, and the part of that which files back.
+        // In pages: virtual size, resident size, and file-backed resident size.
         string[] pages = File.ReadAllText("/proc/self/statm").Split(' ');
         long anonymous = long.Parse(pages[1], CultureInfo.InvariantCulture) - long.Parse(pages[2], CultureInfo.InvariantCulture);
         return anonymous * Environment.SystemPageSize;

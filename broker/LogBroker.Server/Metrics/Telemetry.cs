@@ -11,7 +11,7 @@ namespace LogBroker.Server;
 /// <summary>Sends traces and metrics by OTLP while it lives; does nothing without an endpoint.</summary>
 internal sealed class Telemetry : IDisposable
 {
-    private static readonly TimeSpan FlushTime = TimeSpan.FromMilliseconds(1000);
+    private static readonly TimeSpan FlushTimeout = TimeSpan.FromMilliseconds(1000);
 
     private readonly TracerProvider? _traces;
     private readonly MeterProvider? _metrics;
@@ -20,9 +20,9 @@ internal sealed class Telemetry : IDisposable
     public Telemetry(BrokerOptions options, ILogger logger)
     {
         var otlp = options.Otlp;
-        foreach (string note in otlp.Notes)
+        foreach (string warning in otlp.Warnings)
         {
-            Log.ConfigWarning(logger, note);
+            Log.ConfigWarning(logger, warning);
         }
 
         int node = (int)options.Config.Number(ConfigTable.NodeId);
@@ -38,7 +38,7 @@ internal sealed class Telemetry : IDisposable
                 .AddSource("LogBroker.*")
                 .AddOtlpExporter(exporter => Configure(exporter, traces))
                 .Build();
-            Log.Exporting(logger, "traces", traces.Shown, traces.IsHttp ? "HTTP" : "gRPC");
+            Log.Exporting(logger, "traces", traces.SafeUrl, traces.IsHttp ? "HTTP" : "gRPC");
         }
 
         if (otlp.Metrics is { } metrics)
@@ -52,15 +52,15 @@ internal sealed class Telemetry : IDisposable
                     reader.PeriodicExportingMetricReaderOptions.ExportIntervalMilliseconds = otlp.MetricsIntervalMs;
                 })
                 .Build();
-            Log.Exporting(logger, "metrics", metrics.Shown, metrics.IsHttp ? "HTTP" : "gRPC");
+            Log.Exporting(logger, "metrics", metrics.SafeUrl, metrics.IsHttp ? "HTTP" : "gRPC");
         }
     }
 
     /// <summary>Sends what is left, for a second at most, and stops.</summary>
     public void Dispose()
     {
-        _traces?.ForceFlush((int)FlushTime.TotalMilliseconds);
-        _metrics?.ForceFlush((int)FlushTime.TotalMilliseconds);
+        _traces?.ForceFlush((int)FlushTimeout.TotalMilliseconds);
+        _metrics?.ForceFlush((int)FlushTimeout.TotalMilliseconds);
         _traces?.Dispose();
         _metrics?.Dispose();
     }

@@ -5,7 +5,7 @@ using ServerCallContext = Grpc.Core.ServerCallContext;
 
 namespace LogBroker.Server;
 
-/// <summary>Adapts an accepted stream to the client-side interfaces, so that both ends of a link run the same code.</summary>
+/// <summary>Adapts an accepted stream to the client-side interfaces, so that dialer and acceptor run the same code.</summary>
 internal sealed class AcceptedStream(
     Grpc.Core.IAsyncStreamReader<PeerFrame> requests, Grpc.Core.IServerStreamWriter<PeerFrame> responses, ServerCallContext context)
     : Rpc.IAsyncStreamReader<PeerFrame>, Rpc.IAsyncStreamWriter<PeerFrame>

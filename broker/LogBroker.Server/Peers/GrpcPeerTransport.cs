@@ -8,7 +8,7 @@ namespace LogBroker.Server;
 
 /// <summary>
 /// The peer transport: gRPC on a dedicated port. Each node dials every other node. A node sends everything but responses on the stream
-/// that it dialed, and responses on the stream that carried the request. Messages for a peer without a link are dropped.
+/// that it dialed, and responses on the stream that carried the request. Messages for a disconnected peer are dropped.
 /// Lifecycle: <see cref="ListenAsync"/> binds the port but rejects all peers; <see cref="Start"/> begins to accept and dial.
 /// A node dials only while it listens, because peers take a refused connection to mean that the process has exited.
 /// <see cref="DisposeAsync"/> closes all links, and no callback follows. Failure policy: a peer or network failure only ends a link.
@@ -78,7 +78,7 @@ internal sealed class GrpcPeerTransport : IPeerTransport
     }
 
     /// <inheritdoc/>
-    public void Follow(PeerList peers)
+    public void SetPeers(PeerList peers)
     {
         lock (_lock)
         {
@@ -107,7 +107,7 @@ internal sealed class GrpcPeerTransport : IPeerTransport
     public void Joined(ClusterId cluster) => _connections?.Joined(cluster);
 
     /// <inheritdoc/>
-    public void Require(ClusterFeature feature) => _connections?.Demand(feature);
+    public void Require(ClusterFeature feature) => _connections?.RequireFeature(feature);
 
     /// <inheritdoc/>
     public void Send(NodeId to, PeerMessage message)
@@ -149,7 +149,7 @@ internal sealed class GrpcPeerTransport : IPeerTransport
 
     private void DialNewPeers(PeerConnections connections)
     {
-        foreach (var node in connections.Follow(_peers))
+        foreach (var node in connections.UpdatePeers(_peers))
         {
             var client = new PeerClient(node, connections, _dialer!, _settings, _log);
             Run(async () =>
@@ -180,9 +180,9 @@ internal sealed class GrpcPeerTransport : IPeerTransport
     private GrpcServerOptions ServerOptions(PeerTransportSettings settings, IReadOnlyList<IPEndPoint> endPoints) => new()
     {
         EndPoints = endPoints,
-        Guard = settings.Tls is not { } tls ? null : new TlsPort(ListenerKind.Peer, tls.Certificates, settings.HandshakeTime, _log)
+        Guard = settings.Tls is not { } tls ? null : new TlsPort(ListenerKind.Peer, tls.Certificates, settings.HandshakeTimeout, _log)
         {
-            AsksForCertificate = true,
+            RequestsCertificate = true,
             AllowsPlaintext = tls.Mode != PeerTlsMode.Require,
         }.AddTo,
         ReceiveBytesMax = settings.RequestBytesMax,
@@ -191,7 +191,7 @@ internal sealed class GrpcPeerTransport : IPeerTransport
         ConnectionsMax = LinksMax,
         Descriptors = DescriptorBudget.Preferred,
         StreamsPerConnectionMax = 4,
-        HandshakeTimeout = settings.HandshakeTime,
+        HandshakeTimeout = settings.HandshakeTimeout,
         ConnectionIdleTimeout = TimeSpan.FromMinutes(1),
         KeepAlivePingDelay = settings.PingDelay,
         KeepAlivePingTimeout = settings.PingTimeout,

@@ -9,7 +9,7 @@ namespace LogBroker.Server;
 /// <summary>Converts member lists and peer cards to and from protobuf, and validates what it reads. Pure.</summary>
 internal static class MemberListTranslation
 {
-    public static Wire.Card ToWire(PeerCard card) => new()
+    public static Wire.Card ToWire(HandshakeData card) => new()
     {
         Address = card.Address,
         Roster = card.Roster is { } members ? ToWire(members) : null,
@@ -32,27 +32,27 @@ internal static class MemberListTranslation
         new() { NodeId = node.Value, DirectoryId = PeerTranslation.ToWire(directory.Value) };
 
     /// <summary>Reads a peer's card and checks it against the cluster id that the peer reported, if any.</summary>
-    public static PeerCard ToCard(Wire.Card card, ClusterId? cluster)
+    public static HandshakeData ToCard(Wire.Card card, ClusterId? cluster)
     {
-        ClusterMembers? members = card.Roster is null ? null : ToRoster(card.Roster);
+        ClusterMembers? members = card.Roster is null ? null : ToMemberList(card.Roster);
         Guid? request = card.RecoveryRequest.IsEmpty ? null : PeerTranslation.Id(card.RecoveryRequest, "recovery_request");
         return members is null || cluster is null || members.Cluster == cluster
-            ? new PeerCard(PeerChecks.Text(card.Address, "address"), members) { RecoveryRequest = request }
-            : throw PeerViolation.Because($"the member list of cluster {members.Cluster} as a node of cluster {cluster}");
+            ? new HandshakeData(PeerChecks.Text(card.Address, "address"), members) { RecoveryRequest = request }
+            : throw PeerViolation.Create($"the member list of cluster {members.Cluster} as a node of cluster {cluster}");
     }
 
-    public static ClusterMembers ToRoster(Wire.Roster wire)
+    public static ClusterMembers ToMemberList(Wire.Roster wire)
     {
-        var roster = new ClusterMembers(
+        var list = new ClusterMembers(
             new ClusterId(PeerTranslation.Id(wire.ClusterId, "cluster_id")),
             ToVoters(wire.FormedWith),
             [
                 .. PeerChecks.AtMost(wire.Members, "members", ClusterMembers.NodesMax)
-                    .Select(m => new ClusterNode(PeerChecks.SomeNode(m.NodeId), PeerChecks.Text(m.Address, "address"))),
+                    .Select(m => new ClusterNode(PeerChecks.RequiredNode(m.NodeId), PeerChecks.Text(m.Address, "address"))),
             ],
             [
                 .. PeerChecks.AtMost(wire.Removed, "removed", ClusterMembers.NodesMax)
-                    .Select(r => new RemovedDisk(PeerChecks.SomeNode(r.NodeId), DirectoryOf(r))),
+                    .Select(r => new RemovedDisk(PeerChecks.RequiredNode(r.NodeId), DirectoryOf(r))),
             ],
             PeerChecks.Count(wire.Version, "version"))
         {
@@ -63,16 +63,16 @@ internal static class MemberListTranslation
         };
 
         // Validate fully: a joining node stores this member list.
-        bool isWhole = roster.Cluster != default && (roster.Members.Count == 0 || roster.FormedWith.Count > 0);
-        return isWhole && roster.Members.DistinctBy(m => m.Node).Count() == roster.Members.Count
-            ? roster
-            : throw PeerViolation.Because("a member list without a cluster id or initial voters, or with a node twice");
+        bool isComplete = list.Cluster != default && (list.Members.Count == 0 || list.FormedWith.Count > 0);
+        return isComplete && list.Members.DistinctBy(m => m.Node).Count() == list.Members.Count
+            ? list
+            : throw PeerViolation.Create("a member list without a cluster id or initial voters, or with a node twice");
     }
 
     public static FormedVoter[] ToVoters(IReadOnlyCollection<WireVoter> voters) =>
     [
         .. PeerChecks.AtMost(voters, "formed_with", VoterLists.NodesMax)
-            .Select(v => new FormedVoter(PeerChecks.SomeNode(v.NodeId), DirectoryOf(v))),
+            .Select(v => new FormedVoter(PeerChecks.RequiredNode(v.NodeId), DirectoryOf(v))),
     ];
 
     private static DirectoryId DirectoryOf(WireVoter voter) => new(PeerTranslation.Id(voter.DirectoryId, "directory_id"));

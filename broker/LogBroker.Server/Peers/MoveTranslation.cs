@@ -9,11 +9,11 @@ namespace LogBroker.Server;
 /// <summary>Converts reassignment messages to and from protobuf, and validates what it reads. Pure.</summary>
 internal static class MoveTranslation
 {
-    public static Wire.VotersTold ToWire(VotersReport told) => new()
+    public static Wire.VotersTold ToWire(VotersReport report) => new()
     {
         Outcomes =
         {
-            told.Outcomes.Select(o => new Wire.VotersTold.Types.Outcome
+            report.Outcomes.Select(o => new Wire.VotersTold.Types.Outcome
             {
                 TopicId = PeerTranslation.ToWire(o.Partition.Topic.Value),
                 Partition = o.Partition.Index,
@@ -24,20 +24,20 @@ internal static class MoveTranslation
         },
     };
 
-    public static VotersReport ToMessage(Wire.VotersTold told) => new(
+    public static VotersReport ToMessage(Wire.VotersTold report) => new(
     [
-        .. PeerChecks.AtMost(told.Outcomes, "outcomes", VotersReport.OutcomesMax).Select(o => new ReportedVoters(
+        .. PeerChecks.AtMost(report.Outcomes, "outcomes", VotersReport.OutcomesMax).Select(o => new ReportedVoters(
             PeerTranslation.Partition(o.TopicId, o.Partition),
-            new SettledVoters(PeerChecks.Epoch(o.Epoch), new ReplicaAssignment(ListOf(o.Nodes), PeerChecks.Change(o.Change))))),
+            new SettledVoters(PeerChecks.Epoch(o.Epoch), new ReplicaAssignment(VotersOf(o.Nodes), PeerChecks.ChangeId(o.Change))))),
     ]);
 
-    public static Wire.LoadsTold ToWire(LoadsReport told) => new()
+    public static Wire.LoadsTold ToWire(LoadsReport report) => new()
     {
-        Round = told.Round,
-        Last = told.IsLast,
+        Round = report.Round,
+        Last = report.IsLast,
         Loads =
         {
-            told.Loads.Select(l => new Wire.LoadsTold.Types.Load
+            report.Loads.Select(l => new Wire.LoadsTold.Types.Load
             {
                 TopicId = PeerTranslation.ToWire(l.Partition.Topic.Value),
                 Partition = l.Partition.Index,
@@ -48,17 +48,17 @@ internal static class MoveTranslation
         },
     };
 
-    public static LoadsReport ToMessage(Wire.LoadsTold told) => new(
-        told.Round,
+    public static LoadsReport ToMessage(Wire.LoadsTold report) => new(
+        report.Round,
         [
-            .. PeerChecks.AtMost(told.Loads, "loads", LoadsReport.LoadsMax).Select(l => new PartitionLoad(
+            .. PeerChecks.AtMost(report.Loads, "loads", LoadsReport.LoadsMax).Select(l => new PartitionLoad(
                 PeerTranslation.Partition(l.TopicId, l.Partition), Math.Max(0, l.Bytes), l.InSync, l.Move is null ? null : ToMove(l.Move))),
         ],
-        told.Last);
+        report.Last);
 
-    private static NodeId[] ListOf(IReadOnlyCollection<int> nodes) => nodes.Count > 0 && nodes.Distinct().Count() == nodes.Count
-        ? [.. PeerChecks.AtMost(nodes, "nodes", VoterLists.NodesMax).Select(PeerChecks.SomeNode)]
-        : throw PeerViolation.Because("a voter set that is empty or has a node twice");
+    private static NodeId[] VotersOf(IReadOnlyCollection<int> nodes) => nodes.Count > 0 && nodes.Distinct().Count() == nodes.Count
+        ? [.. PeerChecks.AtMost(nodes, "nodes", VoterLists.NodesMax).Select(PeerChecks.RequiredNode)]
+        : throw PeerViolation.Create("a voter set that is empty or has a node twice");
 
     private static WireMove ToWire(MoveProgress move) => new()
     {

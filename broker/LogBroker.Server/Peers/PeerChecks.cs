@@ -9,16 +9,16 @@ internal static class PeerChecks
     public const int TextCharsMax = 512;
 
     /// <summary>An epoch; 0 is that of an empty log.</summary>
-    public static Epoch Epoch(int epoch) => epoch >= 0 ? new Epoch(epoch) : throw PeerViolation.Because($"epoch {epoch}");
+    public static Epoch Epoch(int epoch) => epoch >= 0 ? new Epoch(epoch) : throw PeerViolation.Create($"epoch {epoch}");
 
     /// <summary>A node, or none.</summary>
-    public static NodeId Node(int node) => node >= 0 ? new NodeId(node) : throw PeerViolation.Because($"node {node}");
+    public static NodeId Node(int node) => node >= 0 ? new NodeId(node) : throw PeerViolation.Create($"node {node}");
 
     /// <summary>A node, not none.</summary>
-    public static NodeId SomeNode(int node) => node > 0 ? new NodeId(node) : throw PeerViolation.Because($"node {node}");
+    public static NodeId RequiredNode(int node) => node > 0 ? new NodeId(node) : throw PeerViolation.Create($"node {node}");
 
     /// <summary>A reassignment id, or the initial value from cluster bootstrap.</summary>
-    public static long Change(long change) => change >= VoterLists.NoChange ? change : throw PeerViolation.Because($"change {change}");
+    public static long ChangeId(long change) => change >= VoterLists.NoChange ? change : throw PeerViolation.Create($"change {change}");
 
     /// <summary>A position.</summary>
     public static LogPosition Position(int epoch, long offset) => Position(new LogPosition(new Epoch(epoch), new Offset(offset)));
@@ -26,27 +26,27 @@ internal static class PeerChecks
     /// <inheritdoc cref="Position(int, long)"/>
     public static LogPosition Position(LogPosition position) => position.Epoch.Value >= 0 && position.Offset.Value >= 0
         ? position
-        : throw PeerViolation.Because($"position {position}");
+        : throw PeerViolation.Create($"position {position}");
 
     /// <summary>An offset, or none.</summary>
     public static Offset Offset(Offset offset) =>
-        offset >= Protocol.Offset.None ? offset : throw PeerViolation.Because($"offset {offset}");
+        offset >= Protocol.Offset.None ? offset : throw PeerViolation.Create($"offset {offset}");
 
     /// <summary>A partition by id.</summary>
     public static PartitionId Partition(PartitionId partition) => partition.Index >= 0 && partition.Topic.Value != Guid.Empty
         ? partition
-        : throw PeerViolation.Because($"partition {partition}");
+        : throw PeerViolation.Create($"partition {partition}");
 
     /// <summary>A number that cannot be negative.</summary>
-    public static long Count(long count, string field) => count >= 0 ? count : throw PeerViolation.Because($"{field} {count}");
+    public static long Count(long count, string field) => count >= 0 ? count : throw PeerViolation.Create($"{field} {count}");
 
     /// <summary>A collection of at most <paramref name="max"/> entries.</summary>
     public static IReadOnlyCollection<T> AtMost<T>(IReadOnlyCollection<T> items, string field, int max) => items.Count <= max
         ? items
-        : throw PeerViolation.Because($"{field} of {items.Count} > {max} entries");
+        : throw PeerViolation.Create($"{field} of {items.Count} > {max} entries");
 
     /// <summary>A text of at most <see cref="TextCharsMax"/> characters.</summary>
     public static string Text(string text, string field) => text.Length <= TextCharsMax
         ? text
-        : throw PeerViolation.Because($"{field} of {text.Length} > {TextCharsMax} characters");
+        : throw PeerViolation.Create($"{field} of {text.Length} > {TextCharsMax} characters");
 }

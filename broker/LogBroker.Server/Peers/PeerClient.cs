@@ -27,7 +27,7 @@ internal sealed class PeerClient(PeerNode node, PeerConnections connections, Pee
                 accepted = node.NextAccepted;
                 foreach (string address in node.Addresses)
                 {
-                    if (await LinkAsync(address, stop))
+                    if (await ConnectAndRunAsync(address, stop))
                     {
                         break;
                     }
@@ -48,19 +48,19 @@ internal sealed class PeerClient(PeerNode node, PeerConnections connections, Pee
     {
         if (_backoff > TimeSpan.Zero)
         {
-            using var over = CancellationTokenSource.CreateLinkedTokenSource(stop);
-            await Task.WhenAny(Task.Delay(_backoff, settings.Time, over.Token), accepted);
-            await over.CancelAsync();
+            using var delay = CancellationTokenSource.CreateLinkedTokenSource(stop);
+            await Task.WhenAny(Task.Delay(_backoff, settings.Time, delay.Token), accepted);
+            await delay.CancelAsync();
             stop.ThrowIfCancellationRequested();
         }
 
         var doubled = _backoff * 2;
-        var longest = connections.IsChangeable ? settings.BackoffMaxChangeable : settings.BackoffMax;
+        var longest = connections.HasDynamicMembership ? settings.BackoffMaxDynamic : settings.BackoffMax;
         _backoff = doubled < settings.BackoffMin ? settings.BackoffMin : doubled < longest ? doubled : longest;
     }
 
     /// <summary>Dials once and runs the link until it ends. Returns false if no link was established.</summary>
-    private async Task<bool> LinkAsync(string address, CancellationToken stop)
+    private async Task<bool> ConnectAndRunAsync(string address, CancellationToken stop)
     {
         if (address.Length == 0 || !MayDial(address))
         {
@@ -72,7 +72,7 @@ internal sealed class PeerClient(PeerNode node, PeerConnections connections, Pee
         PeerLink link;
         try
         {
-            link = connections.Up(node, LinkSide.Dialed, await dialer.HandshakeAsync(node.Node, call, stop));
+            link = connections.Register(node, LinkSide.Dialed, await dialer.HandshakeAsync(node.Node, call, stop));
         }
         catch (Exception e) when (e is RpcException or OperationCanceledException && !stop.IsCancellationRequested)
         {
@@ -89,21 +89,21 @@ internal sealed class PeerClient(PeerNode node, PeerConnections connections, Pee
             return true;
         }
 
-        if (settings.Time.GetElapsedTime(upAt) >= settings.SteadyTime)
+        if (settings.Time.GetElapsedTime(upAt) >= settings.StableAfter)
         {
             _backoff = TimeSpan.Zero;
         }
 
-        await connections.LostAsync(node, link, end);
+        await connections.OnClosedAsync(node, link, end);
         return true;
     }
 
     private bool MayDial(string address)
     {
         string? refusal = dialer.RefusalOf(address);
-        if (refusal is not null && node.Refused.TryTake(out long more))
+        if (refusal is not null && node.Refused.TryAcquire(out long suppressed))
         {
-            PeerLog.DialRefused(log, node.Node.Value, address, refusal, more);
+            PeerLog.DialRefused(log, node.Node.Value, address, refusal, suppressed);
         }
 
         return refusal is null;
@@ -121,35 +121,35 @@ internal sealed class PeerClient(PeerNode node, PeerConnections connections, Pee
 
     private void LogFailure(string address, Exception e)
     {
-        if (PeerViolation.In(e) is { } what)
+        if (PeerViolation.Describe(e) is { } what)
         {
-            if (node.Violations.TryTake(out long more))
+            if (node.Violations.TryAcquire(out long suppressed))
             {
-                PeerLog.Violation(log, node.Node.Value, address, PeerLog.Plain(what), more);
+                PeerLog.Violation(log, node.Node.Value, address, PeerLog.Sanitize(what), suppressed);
             }
         }
         else if (e is RpcException { StatusCode: not (StatusCode.Unavailable or StatusCode.Cancelled) } refused)
         {
-            if (node.Refused.TryTake(out long more))
+            if (node.Refused.TryAcquire(out long suppressed))
             {
-                PeerLog.DialRefused(log, node.Node.Value, address, PeerLog.Plain(refused.Message), more);
+                PeerLog.DialRefused(log, node.Node.Value, address, PeerLog.Sanitize(refused.Message), suppressed);
             }
         }
         else if (e.GetBaseException() is AuthenticationException untrusted)
         {
-            if (node.Refused.TryTake(out long more))
+            if (node.Refused.TryAcquire(out long suppressed))
             {
-                PeerLog.DialRefused(log, node.Node.Value, address, PeerLog.Plain(untrusted.Message), more);
+                PeerLog.DialRefused(log, node.Node.Value, address, PeerLog.Sanitize(untrusted.Message), suppressed);
             }
         }
         else if (_unreachableAt is null)
         {
             _unreachableAt = settings.Time.GetTimestamp();
-            PeerLog.Unreachable(log, node.Node.Value, address, PeerLog.Plain(dialer.WhyUnreachable(e)));
+            PeerLog.Unreachable(log, node.Node.Value, address, PeerLog.Sanitize(dialer.WhyUnreachable(e)));
         }
         else
         {
-            PeerLog.StillUnreachable(log, node.Node.Value, address, PeerLog.Plain(dialer.WhyUnreachable(e)));
+            PeerLog.StillUnreachable(log, node.Node.Value, address, PeerLog.Sanitize(dialer.WhyUnreachable(e)));
         }
     }
 }

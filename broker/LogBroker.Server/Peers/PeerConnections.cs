@@ -9,7 +9,7 @@ namespace LogBroker.Server;
 
 /// <summary>
 /// The state of a started transport: this node's identity, the peers with their links, and the receiver. Handles what both directions
-/// share: links going up and down, and comparing the cluster ids of both ends when either changes. Thread-safe.
+/// share: links going up and down, and comparing the cluster ids of the two nodes when either changes. Thread-safe.
 /// </summary>
 internal sealed class PeerConnections
 {
@@ -19,10 +19,10 @@ internal sealed class PeerConnections
     private readonly ILogger _log;
     private readonly CancellationToken _stop;
     private readonly Lock _lock = new();
-    private readonly PeriodicLine _unreadable;
+    private readonly LogRateLimiter _unreadable;
     private volatile Dictionary<NodeId, PeerNode> _nodes = []; // replaced, never changed
     private KnownCluster? _cluster;
-    private volatile string[] _demanded = [];
+    private volatile string[] _requiredFeatures = [];
 
     public PeerConnections(
         PeerTransportSettings settings,
@@ -37,7 +37,7 @@ internal sealed class PeerConnections
         _receiver = new ReceiverGate(receiver, stop);
         _log = log;
         _stop = stop;
-        _unreadable = new PeriodicLine(settings.LogPeriod, settings.Time);
+        _unreadable = new LogRateLimiter(settings.LogPeriod, settings.Time);
         _cluster = cluster is { } known ? new KnownCluster(known) : null;
         Handshake = new PeerHandshake(settings, self, () => Cluster, () => Nodes, _receiver);
     }
@@ -45,7 +45,7 @@ internal sealed class PeerConnections
     /// <summary>The last frame of a handshake.</summary>
     public static PeerFrame Accepted { get; } = new(PeerFrameKind.Accepted, null, new Wire.Accepted());
 
-    /// <summary>Identifies and authenticates both ends.</summary>
+    /// <summary>Identifies and authenticates both nodes.</summary>
     public PeerHandshake Handshake { get; }
 
     /// <summary>The other nodes.</summary>
@@ -54,14 +54,14 @@ internal sealed class PeerConnections
     private ClusterId? Cluster => Volatile.Read(ref _cluster)?.Value;
 
     /// <summary>True once membership may differ from that at cluster bootstrap.</summary>
-    public bool IsChangeable => _demanded.Contains(ClusterFeatureName.Of(ClusterFeature.Membership));
+    public bool HasDynamicMembership => _requiredFeatures.Contains(ClusterFeatureName.Of(ClusterFeature.Membership));
 
     /// <summary>A peer, or null.</summary>
     public PeerNode? NodeOf(NodeId node) => _nodes.GetValueOrDefault(node);
 
     /// <summary>Replaces the set of peers and closes the links of all others. One caller at a time.</summary>
     /// <returns>The new peers, which are not being dialed yet.</returns>
-    public PeerNode[] Follow(PeerList peers)
+    public PeerNode[] UpdatePeers(PeerList peers)
     {
         var before = _nodes;
         var now = peers.Others.ToDictionary(p => p.Node, p => before.GetValueOrDefault(p.Node) ?? new PeerNode(p, _settings));
@@ -73,7 +73,7 @@ internal sealed class PeerConnections
         _nodes = now;
         foreach (var dropped in before.Values.Where(n => !now.ContainsKey(n.Node)))
         {
-            dropped.Stop(PeerRefusals.NoMember($"node {dropped.Node} and node {_self.Node} are no longer members of one cluster"));
+            dropped.Stop(PeerRefusals.NotAMember($"node {dropped.Node} and node {_self.Node} are no longer members of one cluster"));
         }
 
         return [.. now.Values.Where(n => !before.ContainsKey(n.Node))];
@@ -81,15 +81,15 @@ internal sealed class PeerConnections
 
     /// <summary>Installs the link after a handshake, and notifies the receiver.</summary>
     /// <exception cref="RpcException">The node id is used twice, or the node lacks a feature that the cluster uses.</exception>
-    public PeerLink Up(PeerNode node, LinkSide side, PeerFacts facts)
+    public PeerLink Register(PeerNode node, LinkSide side, PeerInfo facts)
     {
-        if (CheckFeatures(node, facts.Reads) is { } refusal)
+        if (CheckFeatures(node, facts.Features) is { } refusal)
         {
             throw refusal;
         }
 
-        var link = new PeerLink(side, facts, _settings, _receiver, Compare);
-        if (node.TryUp(link, _receiver) is { } other)
+        var link = new PeerLink(side, facts, _settings, _receiver, OnPeerJoinedCluster);
+        if (node.TryAddLink(link, _receiver) is { } other)
         {
             throw PeerRefusals.Duplicate(node.Node, other, facts.Identity.Directory);
         }
@@ -99,7 +99,7 @@ internal sealed class PeerConnections
         // This node may have joined while the handshake ran.
         if (Cluster is { } ours && facts.Cluster != ours)
         {
-            Announce(link, ours);
+            SendClusterId(link, ours);
         }
 
         return link;
@@ -111,16 +111,16 @@ internal sealed class PeerConnections
         Volatile.Write(ref _cluster, new KnownCluster(cluster));
         foreach (var link in _nodes.Values.SelectMany(n => n.Links))
         {
-            Announce(link, cluster);
+            SendClusterId(link, cluster);
         }
     }
 
     /// <summary>Requires a feature: peers that do not support it are disconnected and rejected from then on.</summary>
-    public void Demand(ClusterFeature feature)
+    public void RequireFeature(ClusterFeature feature)
     {
         lock (_lock)
         {
-            _demanded = [.. _demanded.Union([ClusterFeatureName.Of(feature)])];
+            _requiredFeatures = [.. _requiredFeatures.Union([ClusterFeatureName.Of(feature)])];
         }
 
         foreach (var node in _nodes.Values)
@@ -133,25 +133,25 @@ internal sealed class PeerConnections
     }
 
     /// <summary>Handles the end of a link: probes whether the peer's process has exited, and notifies the receiver.</summary>
-    public async Task LostAsync(PeerNode node, PeerLink link, Exception? end)
+    public async Task OnClosedAsync(PeerNode node, PeerLink link, Exception? end)
     {
-        string? violation = link.CloseReason is null ? PeerViolation.In(end) : null;
-        if (violation is not null && node.Violations.TryTake(out long more))
+        string? violation = link.CloseReason is null ? PeerViolation.Describe(end) : null;
+        if (violation is not null && node.Violations.TryAcquire(out long suppressed))
         {
-            PeerLog.Violation(_log, node.Node.Value, node.Address, PeerLog.Plain(violation), more);
+            PeerLog.Violation(_log, node.Node.Value, node.Address, PeerLog.Sanitize(violation), suppressed);
         }
 
         bool isClosedHere = link.CloseReason is not null || violation is not null;
         bool isRefused = end is RpcException { StatusCode: StatusCode.FailedPrecondition }; // so the process is alive
         bool isGone = !isClosedHere && !isRefused && node.Address.Length > 0
-            && await PeerProbe.IsRefusedAsync(node.Address, _settings.ProbeTime, _stop);
+            && await PeerProbe.IsRefusedAsync(node.Address, _settings.ProbeTimeout, _stop);
         if (_stop.IsCancellationRequested)
         {
             return;
         }
 
-        node.Down(link, isGone, _receiver);
-        string why = PeerLog.Plain(link.CloseReason?.Status.Detail ?? end?.Message ?? "the other end closed it");
+        node.RemoveLink(link, isGone, _receiver);
+        string why = PeerLog.Sanitize(link.CloseReason?.Status.Detail ?? end?.Message ?? "the peer closed it");
         string direction = link.Side is LinkSide.Dialed ? "to" : "from";
         if (isGone)
         {
@@ -163,31 +163,31 @@ internal sealed class PeerConnections
         }
     }
 
-    /// <summary>As <see cref="LostAsync"/>, for callers that cannot wait.</summary>
-    public void LostInBackground(PeerNode node, PeerLink link, Exception? end) =>
-        _ = Task.Run(() => LostAsync(node, link, end), CancellationToken.None);
+    /// <summary>As <see cref="OnClosedAsync"/>, for callers that cannot wait.</summary>
+    public void OnClosedInBackground(PeerNode node, PeerLink link, Exception? end) =>
+        _ = Task.Run(() => OnClosedAsync(node, link, end), CancellationToken.None);
 
     /// <summary>Logs that the entries of a fetch response could not be read while it was being sent.</summary>
     public void LogUnreadable(PartitionId partition, Exception cause)
     {
-        if (_unreadable.TryTake(out long more))
+        if (_unreadable.TryAcquire(out long suppressed))
         {
-            PeerLog.Unreadable(_log, partition.ToString(), more, cause);
+            PeerLog.Unreadable(_log, partition.ToString(), suppressed, cause);
         }
     }
 
-    private RpcException? CheckFeatures(PeerNode node, IReadOnlyCollection<string> reads) =>
-        _demanded.FirstOrDefault(f => !reads.Contains(f)) is { } feature ? PeerRefusals.Unsupported(node.Node, feature) : null;
+    private RpcException? CheckFeatures(PeerNode node, IReadOnlyCollection<string> features) =>
+        _requiredFeatures.FirstOrDefault(f => !features.Contains(f)) is { } feature ? PeerRefusals.Unsupported(node.Node, feature) : null;
 
     private void CloseIfUnsupported(PeerNode node, PeerLink link)
     {
-        if (CheckFeatures(node, link.Reads) is { } refusal)
+        if (CheckFeatures(node, link.Features) is { } refusal)
         {
             link.Close(refusal);
         }
     }
 
-    private void Announce(PeerLink link, ClusterId ours)
+    private void SendClusterId(PeerLink link, ClusterId ours)
     {
         if (link.Cluster is { } theirs && theirs != ours)
         {
@@ -200,7 +200,7 @@ internal sealed class PeerConnections
     }
 
     /// <summary>Called when the peer reports which cluster it has joined.</summary>
-    private void Compare(PeerLink link, ClusterId theirs)
+    private void OnPeerJoinedCluster(PeerLink link, ClusterId theirs)
     {
         if (Cluster is { } ours && theirs != ours)
         {
@@ -211,7 +211,7 @@ internal sealed class PeerConnections
     private void CloseOtherCluster(PeerLink link, ClusterId theirs, ClusterId ours)
     {
         link.Close(PeerRefusals.Cluster(link.Peer.Node, theirs, _self.Node, ours));
-        if (NodeOf(link.Peer.Node) is { } node && node.Refused.TryTake(out _))
+        if (NodeOf(link.Peer.Node) is { } node && node.Refused.TryAcquire(out _))
         {
             PeerLog.OtherCluster(_log, link.Peer.Node.Value, theirs.ToString(), ours.ToString());
         }

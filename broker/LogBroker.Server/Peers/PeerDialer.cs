@@ -19,7 +19,7 @@ internal sealed class PeerDialer(PeerTransportSettings settings, PeerHandshake h
         GrpcChannel.ForAddress((settings.DialsWithTls ? "https://" : "http://") + address, new()
         {
             Tls = settings.DialsWithTls ? () => settings.Tls!.OptionsFor(node, address) : null,
-            ConnectTimeout = settings.DialsWithTls ? settings.HandshakeTime : settings.ConnectTime,
+            ConnectTimeout = settings.DialsWithTls ? settings.HandshakeTimeout : settings.ConnectTimeout,
             KeepAlivePingDelay = settings.PingDelay,
             KeepAlivePingTimeout = settings.PingTimeout,
             ReceiveBytesMax = settings.ResponseBytesMax,
@@ -28,12 +28,12 @@ internal sealed class PeerDialer(PeerTransportSettings settings, PeerHandshake h
     public AsyncDuplexStreamingCall<PeerFrame, PeerFrame> Call(GrpcChannel channel, CancellationToken stop) =>
         channel.Duplex(method, new CallOptions(cancellationToken: stop));
 
-    /// <summary>Authenticates the other end: the expected node, or any member if none is expected.</summary>
+    /// <summary>Authenticates the peer: the expected node, or any member if none is expected.</summary>
     /// <exception cref="RpcException">The peer is unreachable, or one side rejects the other.</exception>
-    public async Task<PeerFacts> HandshakeAsync(
+    public async Task<PeerInfo> HandshakeAsync(
         NodeId expected, AsyncDuplexStreamingCall<PeerFrame, PeerFrame> call, CancellationToken stop)
     {
-        using var time = new CancellationTokenSource(settings.HandshakeTime, settings.Time);
+        using var time = new CancellationTokenSource(settings.HandshakeTimeout, settings.Time);
         using var both = CancellationTokenSource.CreateLinkedTokenSource(time.Token, stop);
         call.ReceiveBytesMax = settings.HandshakeFrameBytesMax;
         return await handshake.DialAsync(
@@ -51,6 +51,6 @@ internal sealed class PeerDialer(PeerTransportSettings settings, PeerHandshake h
             }
         }
 
-        return e is OperationCanceledException ? $"no handshake within {settings.HandshakeTime.TotalSeconds} s" : e.Message;
+        return e is OperationCanceledException ? $"no handshake within {settings.HandshakeTimeout.TotalSeconds} s" : e.Message;
     }
 }

@@ -14,7 +14,7 @@ namespace LogBroker.Server;
 internal sealed class PeerDiscovery(PeerDialer dialer, PeerTransportSettings settings, ILogger log)
 {
     private readonly ConcurrentDictionary<string, bool> _inProgress = new(StringComparer.Ordinal);
-    private readonly ConcurrentDictionary<string, PeriodicLine> _lines = new(StringComparer.Ordinal);
+    private readonly ConcurrentDictionary<string, LogRateLimiter> _logLimiters = new(StringComparer.Ordinal);
 
     /// <summary>False while a handshake with the address is running; otherwise <see cref="RunAsync"/> must follow.</summary>
     public bool TryBegin(string address) => _inProgress.TryAdd(address, true);
@@ -24,9 +24,9 @@ internal sealed class PeerDiscovery(PeerDialer dialer, PeerTransportSettings set
         string? problem = dialer.RefusalOf(address) ?? await DiscoverAsync(address, stop);
         if (problem is not null
             && !stop.IsCancellationRequested
-            && _lines.GetOrAdd(address, _ => new PeriodicLine(settings.LogPeriod, settings.Time)).TryTake(out long more))
+            && _logLimiters.GetOrAdd(address, _ => new LogRateLimiter(settings.LogPeriod, settings.Time)).TryAcquire(out long suppressed))
         {
-            PeerLog.DiscoveryFailed(log, address, PeerLog.Plain(problem), more);
+            PeerLog.DiscoveryFailed(log, address, PeerLog.Sanitize(problem), suppressed);
         }
 
         _inProgress.TryRemove(address, out _);

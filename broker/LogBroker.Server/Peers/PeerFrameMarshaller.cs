@@ -60,7 +60,7 @@ internal sealed class PeerFrameMarshaller : Marshaller<PeerFrame>
     {
         if (!PeerFrameCodec.TryOpen(body, out var kind, out var member))
         {
-            throw PeerViolation.Because($"{body.Length} bytes that are not a frame, or a frame of an unknown kind");
+            throw PeerViolation.Create($"{body.Length} bytes that are not a frame, or a frame of an unknown kind");
         }
 
         return kind switch
@@ -74,23 +74,23 @@ internal sealed class PeerFrameMarshaller : Marshaller<PeerFrame>
             PeerFrameKind.Card => new PeerFrame(kind, null, Parse(Wire.Card.Parser, member)),
             PeerFrameKind.Accepted => new PeerFrame(kind, null, Parse(Wire.Accepted.Parser, member)),
             PeerFrameKind.ClusterJoined => new PeerFrame(kind, null, Parse(Wire.ClusterJoined.Parser, member)),
-            PeerFrameKind.Replica => Rare(kind, Parse(Wire.Replica.Parser, member)),
-            PeerFrameKind.Led => Rare(kind, Parse(Wire.Led.Parser, member)),
-            PeerFrameKind.LedAsked => Rare(kind, Parse(Wire.LedAsked.Parser, member)),
-            PeerFrameKind.FormingAsked => Rare(kind, Parse(Wire.FormingAsked.Parser, member)),
-            PeerFrameKind.FormingAnswered => Rare(kind, Parse(Wire.FormingAnswered.Parser, member)),
-            PeerFrameKind.OffsetsTopicAsked => Rare(kind, Parse(Wire.OffsetsTopicAsked.Parser, member)),
-            PeerFrameKind.EndsTold => Rare(kind, Parse(Wire.EndsTold.Parser, member)),
-            PeerFrameKind.FeatureAsked => Rare(kind, Parse(Wire.FeatureAsked.Parser, member)),
-            PeerFrameKind.DoorAnswered => Rare(kind, Parse(Wire.DoorAnswered.Parser, member)),
-            PeerFrameKind.ClusterOffered => Rare(kind, Parse(Wire.ClusterOffered.Parser, member)),
-            PeerFrameKind.Roster => Rare(kind, Parse(Wire.Roster.Parser, member)),
-            PeerFrameKind.VotersTold => Rare(kind, Parse(Wire.VotersTold.Parser, member)),
-            PeerFrameKind.LoadsAsked => Rare(kind, Parse(Wire.LoadsAsked.Parser, member)),
-            PeerFrameKind.LoadsTold => Rare(kind, Parse(Wire.LoadsTold.Parser, member)),
-            PeerFrameKind.RecoveryReport => Rare(kind, Parse(Wire.RecoveryReport.Parser, member)),
-            PeerFrameKind.RecoveryDecision => Rare(kind, Parse(Wire.RecoveryDecision.Parser, member)),
-            _ => Rare(kind, Parse(Wire.Registration.Parser, member)),
+            PeerFrameKind.Replica => Translate(kind, Parse(Wire.Replica.Parser, member)),
+            PeerFrameKind.Led => Translate(kind, Parse(Wire.Led.Parser, member)),
+            PeerFrameKind.LedAsked => Translate(kind, Parse(Wire.LedAsked.Parser, member)),
+            PeerFrameKind.FormingAsked => Translate(kind, Parse(Wire.FormingAsked.Parser, member)),
+            PeerFrameKind.FormingAnswered => Translate(kind, Parse(Wire.FormingAnswered.Parser, member)),
+            PeerFrameKind.OffsetsTopicAsked => Translate(kind, Parse(Wire.OffsetsTopicAsked.Parser, member)),
+            PeerFrameKind.EndsTold => Translate(kind, Parse(Wire.EndsTold.Parser, member)),
+            PeerFrameKind.FeatureAsked => Translate(kind, Parse(Wire.FeatureAsked.Parser, member)),
+            PeerFrameKind.DoorAnswered => Translate(kind, Parse(Wire.DoorAnswered.Parser, member)),
+            PeerFrameKind.ClusterOffered => Translate(kind, Parse(Wire.ClusterOffered.Parser, member)),
+            PeerFrameKind.Roster => Translate(kind, Parse(Wire.Roster.Parser, member)),
+            PeerFrameKind.VotersTold => Translate(kind, Parse(Wire.VotersTold.Parser, member)),
+            PeerFrameKind.LoadsAsked => Translate(kind, Parse(Wire.LoadsAsked.Parser, member)),
+            PeerFrameKind.LoadsTold => Translate(kind, Parse(Wire.LoadsTold.Parser, member)),
+            PeerFrameKind.RecoveryReport => Translate(kind, Parse(Wire.RecoveryReport.Parser, member)),
+            PeerFrameKind.RecoveryDecision => Translate(kind, Parse(Wire.RecoveryDecision.Parser, member)),
+            _ => Translate(kind, Parse(Wire.Registration.Parser, member)),
         };
     }
 
@@ -141,7 +141,7 @@ internal sealed class PeerFrameMarshaller : Marshaller<PeerFrame>
             await SliceWriting.FlushIfFullAsync(output, cancellationToken);
             try
             {
-                at += isIntact ? SliceWriting.WritePiece(message.Items, at, output) : WriteZeros(message.Items.Length - at, output);
+                at += isIntact ? SliceWriting.WriteChunk(message.Items, at, output) : WriteZeros(message.Items.Length - at, output);
             }
             catch (IOException e)
             {
@@ -155,7 +155,7 @@ internal sealed class PeerFrameMarshaller : Marshaller<PeerFrame>
 
     private static int WriteZeros(int bytes, IBufferWriter<byte> output)
     {
-        int count = Math.Min(SliceWriting.PieceBytesMax, bytes);
+        int count = Math.Min(SliceWriting.ChunkBytesMax, bytes);
         output.GetSpan(count)[..count].Clear();
         output.Advance(count);
         return count;
@@ -188,7 +188,7 @@ internal sealed class PeerFrameMarshaller : Marshaller<PeerFrame>
         }
     }
 
-    private static PeerFrame Rare(PeerFrameKind kind, IMessage body) => new(kind, PeerTranslation.ToMessage(body), null);
+    private static PeerFrame Translate(PeerFrameKind kind, IMessage body) => new(kind, PeerTranslation.ToMessage(body), null);
 
     private static T Parse<T>(MessageParser<T> parser, in ReadOnlySequence<byte> body)
         where T : IMessage<T>
@@ -199,7 +199,7 @@ internal sealed class PeerFrameMarshaller : Marshaller<PeerFrame>
         }
         catch (InvalidProtocolBufferException)
         {
-            throw PeerViolation.Because($"{body.Length} bytes that are not a valid {typeof(T).Name}");
+            throw PeerViolation.Create($"{body.Length} bytes that are not a valid {typeof(T).Name}");
         }
     }
 
@@ -229,15 +229,15 @@ internal sealed class PeerFrameMarshaller : Marshaller<PeerFrame>
         };
     }
 
-    private static byte[]? BytesOf(VoterLists? lists)
+    private static byte[]? BytesOf(VoterLists? voters)
     {
-        if (lists is null)
+        if (voters is null)
         {
             return null;
         }
 
-        var bytes = new byte[lists.Length];
-        lists.WriteTo(bytes);
+        var bytes = new byte[voters.Length];
+        voters.WriteTo(bytes);
         return bytes;
     }
 
@@ -250,9 +250,9 @@ internal sealed class PeerFrameMarshaller : Marshaller<PeerFrame>
         {
             Disk = heartbeat.Disk.Directory.Value,
             DiskAge = heartbeat.Disk.Generation,
-            NotedDisk = heartbeat.Noted.Disk.Directory.Value,
-            NotedAge = heartbeat.Noted.Disk.Generation,
-            IsOldCopy = heartbeat.Noted.IsStale,
+            NotedDisk = heartbeat.EchoDisk.Disk.Directory.Value,
+            NotedAge = heartbeat.EchoDisk.Disk.Generation,
+            IsOldCopy = heartbeat.EchoDisk.IsStale,
             Condition = (int)heartbeat.Condition,
             LaggingDigest = heartbeat.LaggingDigest,
         };
@@ -262,7 +262,7 @@ internal sealed class PeerFrameMarshaller : Marshaller<PeerFrame>
     {
         if (!PeerFetchCodec.TryParse(body, out var fetch))
         {
-            throw PeerViolation.Because($"{body.Length} bytes that are not a valid Fetch");
+            throw PeerViolation.Create($"{body.Length} bytes that are not a valid Fetch");
         }
 
         return new PartitionMessage(PeerChecks.Partition(fetch.Partition), fetch.Directory, new FetchRequest(
@@ -275,7 +275,7 @@ internal sealed class PeerFrameMarshaller : Marshaller<PeerFrame>
             fetch.WantsItems,
             PeerChecks.Offset(fetch.LogStart))
         {
-            MadeFor = PeerChecks.Change(fetch.MadeFor),
+            MadeFor = PeerChecks.ChangeId(fetch.MadeFor),
             IsPatient = fetch.IsPatient,
         });
     }
@@ -284,18 +284,18 @@ internal sealed class PeerFrameMarshaller : Marshaller<PeerFrame>
     {
         if (!PeerFetchAnswerCodec.TryParse(body, out var response, out var items, out bool isIntact))
         {
-            throw PeerViolation.Because($"{body.Length} bytes that are not a valid FetchAnswer");
+            throw PeerViolation.Create($"{body.Length} bytes that are not a valid FetchAnswer");
         }
 
         bool mayHaveItems = (FetchOutcome)response.Outcome is FetchOutcome.Items or FetchOutcome.Reset;
         if (!Enum.IsDefined((FetchOutcome)response.Outcome) || (!items.IsEmpty && !mayHaveItems))
         {
-            throw PeerViolation.Because($"a FetchAnswer of outcome {response.Outcome} with {items.Length} bytes of log entries");
+            throw PeerViolation.Create($"a FetchAnswer of outcome {response.Outcome} with {items.Length} bytes of log entries");
         }
 
-        if (!VoterLists.TryReadOptional(response.TargetLists.Span, out var lists))
+        if (!VoterLists.TryReadOptional(response.TargetLists.Span, out var voters))
         {
-            throw PeerViolation.Because($"target_lists of {response.TargetLists.Length} bytes that are not valid voter sets");
+            throw PeerViolation.Create($"target_lists of {response.TargetLists.Length} bytes that are not valid voter sets");
         }
 
         var message = new PartitionMessage(PeerChecks.Partition(response.Partition), response.Directory, new FetchResult(
@@ -310,7 +310,7 @@ internal sealed class PeerFrameMarshaller : Marshaller<PeerFrame>
             response.Readmit,
             PeerChecks.Node(response.Leader.Value))
         {
-            TargetLists = lists,
+            TargetLists = voters,
         });
         if (items.IsEmpty)
         {
@@ -324,7 +324,7 @@ internal sealed class PeerFrameMarshaller : Marshaller<PeerFrame>
     {
         if (!PeerHeartbeatCodec.TryParse(body, out var heartbeat))
         {
-            throw PeerViolation.Because($"{body.Length} bytes that are not a valid Heartbeat");
+            throw PeerViolation.Create($"{body.Length} bytes that are not a valid Heartbeat");
         }
 
         return new Heartbeat(
@@ -336,10 +336,10 @@ internal sealed class PeerFrameMarshaller : Marshaller<PeerFrame>
             heartbeat.IsLeaving)
         {
             Disk = new DiskGeneration(new DirectoryId(heartbeat.Disk), PeerChecks.Count(heartbeat.DiskAge, "disk_age")),
-            Noted = new StoredGeneration(
+            EchoDisk = new StoredGeneration(
                 new DiskGeneration(new DirectoryId(heartbeat.NotedDisk), PeerChecks.Count(heartbeat.NotedAge, "noted_age")),
                 heartbeat.IsOldCopy),
-            Condition = (NodeCondition)Math.Clamp(heartbeat.Condition, 0, (int)NodeCondition.Sick),
+            Condition = (NodeCondition)Math.Clamp(heartbeat.Condition, 0, (int)NodeCondition.Unhealthy),
             LaggingDigest = heartbeat.LaggingDigest,
         };
     }

@@ -8,10 +8,10 @@ using Wire = LogBroker.Protocol.Peer.V1;
 namespace LogBroker.Server;
 
 /// <summary>
-/// The first frames of a stream: Hello, Challenge, Proof, a Card of each end, Accepted. Both ends say who they are and, when there is a
-/// secret, prove that they know it; nothing of the other end goes further before. Then each shows what it knows of the cluster, and the
-/// receiver says whether the other belongs to it. Whatever is wrong ends the stream with a status of <see cref="PeerRefusals"/>.
-/// No state of its own; thread-safe.
+/// The first frames of a stream: Hello, Challenge, Proof, one Card (address and member list) per node, Accepted. Both nodes identify
+/// themselves and prove that they know the secret, if any; no peer data reaches the receiver before that. They then exchange cards,
+/// and the receiver decides whether the peer is a member. Any failure ends the stream with a <see cref="PeerRefusals"/> status.
+/// Stateless; thread-safe.
 /// </summary>
 internal sealed class PeerHandshake(
     PeerTransportSettings settings,
@@ -20,9 +20,9 @@ internal sealed class PeerHandshake(
     Func<IReadOnlyCollection<PeerNode>> peers,
     IPeerReceiver receiver)
 {
-    /// <summary>The end that was dialed: takes Hello, gives Challenge, takes Proof, trades cards. The caller says Accepted.</summary>
-    /// <returns>The dialer, proven by its certificate where the connection has TLS.</returns>
-    public async ValueTask<PeerFacts> AcceptAsync(
+    /// <summary>The acceptor: reads Hello, sends Challenge, reads Proof, exchanges cards. The caller sends Accepted.</summary>
+    /// <returns>The dialer, authenticated by its certificate if the connection has TLS.</returns>
+    public async ValueTask<PeerInfo> AcceptAsync(
         IAsyncStreamReader<PeerFrame> requests,
         IAsyncStreamWriter<PeerFrame> responses,
         TlsPeer? tls,
@@ -38,106 +38,104 @@ internal sealed class PeerHandshake(
         }
 
         var secret = SecretFor(claimed, hello.Reads, tls is not null);
-        var here = PeerFacts.Of(self, cluster());
-        var there = Check(hello, here);
+        var local = PeerInfo.Of(self, cluster());
+        var remote = Check(hello, local);
         var expected = new NodeId(hello.DialedNodeId);
         var challenge = new Wire.Challenge
         {
-            FormatVersion = here.FormatVersion,
-            ClusterId = OptionalId(here.Cluster),
+            FormatVersion = local.FormatVersion,
+            ClusterId = OptionalId(local.Cluster),
             NodeId = self.Node.Value,
             DirectoryId = PeerTranslation.ToWire(self.Directory.Value),
             BootId = PeerTranslation.ToWire(self.Boot.Value),
-            Nonce = UnsafeByteOperations.UnsafeWrap(here.Nonce),
-            Mac = MacOf(secret, PeerFacts.DialedRole, there, here, expected),
-            Reads = { settings.Reads.Select(ClusterFeatureName.Of) },
+            Nonce = UnsafeByteOperations.UnsafeWrap(local.Nonce),
+            Mac = MacOf(secret, PeerInfo.DialedRole, remote, local, expected),
+            Reads = { settings.Features.Select(ClusterFeatureName.Of) },
         };
         await responses.WriteAsync(new PeerFrame(PeerFrameKind.Challenge, null, challenge), WriteHint.Flush, cancellationToken);
         var proof = await NextAsync<Wire.Proof>(requests, cancellationToken);
-        Demand(proof.Mac, MacOf(secret, PeerFacts.DialerRole, there, here, expected), there.Identity.Node, tls is not null);
+        VerifyMac(proof.Mac, MacOf(secret, PeerInfo.DialerRole, remote, local, expected), remote.Identity.Node, tls is not null);
 
-        // A certificate that names only a host proves no node whose address is not known here.
+        // A certificate that names only a host cannot authenticate a node whose address is unknown here.
         bool isProven = address is not null || tls?.Certificate is not { } certificate || CertificateChecks.NodeOf(certificate) is not null;
-        var card = PeerCard.Blank;
-        if (TradesCards(there.Reads))
+        var card = HandshakeData.Blank;
+        if (ExchangesCards(remote.Features))
         {
-            CheckVisitor(there);
+            CheckDiscoveryId(remote);
             allowCards();
-            var own = isProven ? receiver.Card : new PeerCard("", receiver.Card.Roster?.ForStranger(claimed));
+            var own = isProven ? receiver.Card : new HandshakeData("", receiver.Card.Roster?.ForNonMember(claimed));
             await WriteAsync(responses, own, cancellationToken);
-            card = MemberListTranslation.ToCard(await NextAsync<Wire.Card>(requests, cancellationToken), there.Cluster);
+            card = MemberListTranslation.ToCard(await NextAsync<Wire.Card>(requests, cancellationToken), remote.Cluster);
         }
 
-        if (receiver.OnHandshake(there.Identity, isProven ? card : PeerCard.Blank) is { } refusal)
+        if (receiver.OnHandshake(remote.Identity, isProven ? card : HandshakeData.Blank) is { } refusal)
         {
-            throw PeerRefusals.NoMember(refusal);
+            throw PeerRefusals.NotAMember(refusal);
         }
 
-        return isProven ? there : throw PeerRefusals.Unauthenticated(
+        return isProven ? remote : throw PeerRefusals.Unauthenticated(
             $"node {self.Node} does not know the address of node {claimed} yet, and its certificate names only a host");
     }
 
-    /// <summary>
-    /// The end that dials: says Hello, takes Challenge, says Proof, trades cards, takes Accepted. Who expects no node makes a visit.
-    /// </summary>
-    /// <returns>The proven other end.</returns>
-    public async ValueTask<PeerFacts> DialAsync(
+    /// <summary>The dialer: sends Hello, reads Challenge, sends Proof, exchanges cards, reads Accepted.</summary>
+    /// <returns>The authenticated peer. If no particular node is expected, this is a discovery handshake.</returns>
+    public async ValueTask<PeerInfo> DialAsync(
         NodeId expected,
         IAsyncStreamWriter<PeerFrame> requests,
         IAsyncStreamReader<PeerFrame> responses,
         Action allowCards,
         CancellationToken cancellationToken)
     {
-        var here = PeerFacts.Of(self, cluster());
+        var local = PeerInfo.Of(self, cluster());
         var hello = new Wire.Hello
         {
-            FormatVersion = here.FormatVersion,
-            ClusterId = OptionalId(here.Cluster),
+            FormatVersion = local.FormatVersion,
+            ClusterId = OptionalId(local.Cluster),
             NodeId = self.Node.Value,
             DirectoryId = PeerTranslation.ToWire(self.Directory.Value),
             BootId = PeerTranslation.ToWire(self.Boot.Value),
-            Nonce = UnsafeByteOperations.UnsafeWrap(here.Nonce),
+            Nonce = UnsafeByteOperations.UnsafeWrap(local.Nonce),
             DialedNodeId = expected.Value,
-            Reads = { settings.Reads.Select(ClusterFeatureName.Of) },
+            Reads = { settings.Features.Select(ClusterFeatureName.Of) },
         };
         await requests.WriteAsync(new PeerFrame(PeerFrameKind.Hello, null, hello), WriteHint.Flush, cancellationToken);
         var challenge = await NextAsync<Wire.Challenge>(responses, cancellationToken);
-        if (challenge.FormatVersion != here.FormatVersion)
+        if (challenge.FormatVersion != local.FormatVersion)
         {
             throw PeerRefusals.Version(self.Node, challenge.FormatVersion);
         }
 
-        var there = PeerFacts.Of(challenge);
-        if (expected != NodeId.None && there.Identity.Node != expected)
+        var remote = PeerInfo.Of(challenge);
+        if (expected != NodeId.None && remote.Identity.Node != expected)
         {
-            throw PeerRefusals.OtherNode(expected, there.Identity.Node);
+            throw PeerRefusals.WrongNode(expected, remote.Identity.Node);
         }
 
-        CheckCluster(there, here);
-        var secret = SecretFor(there.Identity.Node, there.Reads, settings.DialsWithTls);
-        Demand(challenge.Mac, MacOf(secret, PeerFacts.DialedRole, here, there, expected), there.Identity.Node, settings.DialsWithTls);
+        CheckCluster(remote, local);
+        var secret = SecretFor(remote.Identity.Node, remote.Features, settings.DialsWithTls);
+        VerifyMac(challenge.Mac, MacOf(secret, PeerInfo.DialedRole, local, remote, expected), remote.Identity.Node, settings.DialsWithTls);
         allowCards();
-        var proof = new Wire.Proof { Mac = MacOf(secret, PeerFacts.DialerRole, here, there, expected) };
+        var proof = new Wire.Proof { Mac = MacOf(secret, PeerInfo.DialerRole, local, remote, expected) };
         await requests.WriteAsync(new PeerFrame(PeerFrameKind.Proof, null, proof), WriteHint.Flush, cancellationToken);
-        bool tradesCards = TradesCards(there.Reads);
-        var card = tradesCards
-            ? MemberListTranslation.ToCard(await NextAsync<Wire.Card>(responses, cancellationToken), there.Cluster)
-            : PeerCard.Blank;
-        string? refusal = receiver.OnHandshake(there.Identity, card);
-        if (tradesCards)
+        bool exchangesCards = ExchangesCards(remote.Features);
+        var card = exchangesCards
+            ? MemberListTranslation.ToCard(await NextAsync<Wire.Card>(responses, cancellationToken), remote.Cluster)
+            : HandshakeData.Blank;
+        string? refusal = receiver.OnHandshake(remote.Identity, card);
+        if (exchangesCards)
         {
-            // Also to one that is refused: that is how a removed node learns it.
+            // Sent even to a rejected peer: that is how a node learns that it was removed.
             await WriteAsync(requests, receiver.Card, cancellationToken);
         }
 
         await NextAsync<Wire.Accepted>(responses, cancellationToken);
-        return refusal is null ? there : throw PeerRefusals.NoMember(refusal);
+        return refusal is null ? remote : throw PeerRefusals.NotAMember(refusal);
     }
 
-    /// <summary>The refusal of a node that is no peer.</summary>
+    /// <summary>The error for a node that is not a peer.</summary>
     public RpcException Unknown(NodeId node) => PeerRefusals.Unknown(node, self.Node, peers().Select(n => n.Node).Append(self.Node));
 
-    private static ValueTask WriteAsync(IAsyncStreamWriter<PeerFrame> frames, PeerCard card, CancellationToken cancellationToken) =>
+    private static ValueTask WriteAsync(IAsyncStreamWriter<PeerFrame> frames, HandshakeData card, CancellationToken cancellationToken) =>
         frames.WriteAsync(new PeerFrame(PeerFrameKind.Card, null, MemberListTranslation.ToWire(card)), WriteHint.Flush, cancellationToken);
 
     private static async ValueTask<T> NextAsync<T>(IAsyncStreamReader<PeerFrame> frames, CancellationToken cancellationToken)
@@ -145,7 +143,7 @@ internal sealed class PeerHandshake(
     {
         if (!await frames.MoveNext(cancellationToken))
         {
-            throw PeerRefusals.Unauthenticated($"the stream ended where a {typeof(T).Name} was due");
+            throw PeerRefusals.Unauthenticated($"the stream ended, expected a {typeof(T).Name} frame");
         }
 
         var frame = frames.Current;
@@ -156,92 +154,92 @@ internal sealed class PeerHandshake(
 
         frame.Release();
         throw PeerRefusals.Unauthenticated(
-            $"a {frame.Kind} frame came where a {typeof(T).Name} was due: nothing is accepted before a proof");
+            $"got a {frame.Kind} frame, expected {typeof(T).Name}: nothing is accepted before a proof");
     }
 
     private static ByteString OptionalId(ClusterId? id) => id is { } some ? PeerTranslation.ToWire(some.Value) : ByteString.Empty;
 
-    private PeerFacts Check(Wire.Hello hello, PeerFacts here)
+    private PeerInfo Check(Wire.Hello hello, PeerInfo local)
     {
-        if (hello.FormatVersion != here.FormatVersion)
+        if (hello.FormatVersion != local.FormatVersion)
         {
             throw PeerRefusals.Version(self.Node, hello.FormatVersion);
         }
 
-        var there = PeerFacts.Of(hello);
-        if (hello.DialedNodeId != self.Node.Value && !(there.IsDiscovery && TradesCards(there.Reads)))
+        var remote = PeerInfo.Of(hello);
+        if (hello.DialedNodeId != self.Node.Value && !(remote.IsDiscovery && ExchangesCards(remote.Features)))
         {
-            throw PeerRefusals.OtherNode(new NodeId(hello.DialedNodeId), self.Node);
+            throw PeerRefusals.WrongNode(new NodeId(hello.DialedNodeId), self.Node);
         }
 
-        CheckCluster(there, here);
-        if (there.Identity.Node == self.Node)
+        CheckCluster(remote, local);
+        if (remote.Identity.Node == self.Node)
         {
-            throw PeerRefusals.Duplicate(self.Node, self.Directory, there.Identity.Directory);
+            throw PeerRefusals.Duplicate(self.Node, self.Directory, remote.Identity.Directory);
         }
 
-        // One that has a card may bring the news that it belongs here.
-        return TradesCards(there.Reads) || NodeOf(there.Identity.Node) is not null ? there : throw Unknown(there.Identity.Node);
+        // An unknown node that sends a card may have a newer member list that includes it.
+        return ExchangesCards(remote.Features) || NodeOf(remote.Identity.Node) is not null ? remote : throw Unknown(remote.Identity.Node);
     }
 
-    /// <summary>An empty directory must not join under the id of a node that lives.</summary>
-    private void CheckVisitor(PeerFacts there)
+    /// <summary>An empty data directory must not join under the id of a running node.</summary>
+    private void CheckDiscoveryId(PeerInfo remote)
     {
-        if (there.IsDiscovery && NodeOf(there.Identity.Node)?.OtherDirectory(there.Identity.Directory) is { } other)
+        if (remote.IsDiscovery && NodeOf(remote.Identity.Node)?.OtherDirectory(remote.Identity.Directory) is { } other)
         {
-            throw PeerRefusals.Duplicate(there.Identity.Node, other, there.Identity.Directory);
+            throw PeerRefusals.Duplicate(remote.Identity.Node, other, remote.Identity.Directory);
         }
     }
 
     private PeerNode? NodeOf(NodeId node) => peers().FirstOrDefault(n => n.Node == node);
 
-    private bool TradesCards(IReadOnlyCollection<string> reads) => BothRead(ClusterFeature.Membership, reads);
+    private bool ExchangesCards(IReadOnlyCollection<string> features) => BothSupport(ClusterFeature.Membership, features);
 
-    private bool BothRead(ClusterFeature feature, IReadOnlyCollection<string> reads) =>
-        settings.Reads.Contains(feature) && reads.Contains(ClusterFeatureName.Of(feature));
+    private bool BothSupport(ClusterFeature feature, IReadOnlyCollection<string> features) =>
+        settings.Features.Contains(feature) && features.Contains(ClusterFeatureName.Of(feature));
 
     /// <summary>The secret of a handshake, or null. Older versions neither send nor accept its proof over TLS.</summary>
-    private PeerSecret? SecretFor(NodeId node, IReadOnlyCollection<string> reads, bool hasTls) =>
-        !hasTls || BothRead(ClusterFeature.PeerSecretOverTls, reads) ? settings.Secret?.Newest()
+    private PeerSecret? SecretFor(NodeId node, IReadOnlyCollection<string> features, bool hasTls) =>
+        !hasTls || BothSupport(ClusterFeature.PeerSecretOverTls, features) ? settings.Secret?.Newest()
         : settings is { Secret: not null, Tls: { Mode: PeerTlsMode.Require } tls } && tls.AllProveSecret()
             ? throw PeerRefusals.Unauthenticated(
             $"node {node} is too old to prove the peer secret over TLS: upgrade it, or start node {self.Node} with --peer-tls prefer")
         : null;
 
-    private void CheckCluster(PeerFacts there, PeerFacts here)
+    private void CheckCluster(PeerInfo remote, PeerInfo local)
     {
-        if (there.Cluster is { } theirs && here.Cluster is { } ours && theirs != ours)
+        if (remote.Cluster is { } theirs && local.Cluster is { } ours && theirs != ours)
         {
-            throw PeerRefusals.Cluster(there.Identity.Node, theirs, self.Node, ours);
+            throw PeerRefusals.Cluster(remote.Identity.Node, theirs, self.Node, ours);
         }
     }
 
     private static ByteString MacOf(
-        PeerSecret? secret, ReadOnlySpan<byte> role, PeerFacts dialer, PeerFacts dialed, NodeId expected) => secret is not null
-        ? UnsafeByteOperations.UnsafeWrap(PeerFacts.Prove(secret, role, dialer, dialed, expected))
+        PeerSecret? secret, ReadOnlySpan<byte> role, PeerInfo dialer, PeerInfo dialed, NodeId expected) => secret is not null
+        ? UnsafeByteOperations.UnsafeWrap(PeerInfo.ComputeProof(secret, role, dialer, dialed, expected))
         : ByteString.Empty;
 
-    private void Demand(ByteString given, ByteString due, NodeId node, bool hasTls)
+    private void VerifyMac(ByteString given, ByteString expectedMac, NodeId node, bool hasTls)
     {
-        // The certificate suffices for a node without a secret, and for one that is changing over: so a secret can be added or removed.
-        if (hasTls && (due.IsEmpty || (given.IsEmpty && settings.Tls is { Mode: not PeerTlsMode.Require })))
+        // The certificate suffices if this node has no secret or is migrating, so that a secret can be added or removed.
+        if (hasTls && (expectedMac.IsEmpty || (given.IsEmpty && settings.Tls is { Mode: not PeerTlsMode.Require })))
         {
             return;
         }
 
-        if (due.IsEmpty && !given.IsEmpty)
+        if (expectedMac.IsEmpty && !given.IsEmpty)
         {
             throw PeerRefusals.Unauthenticated(
                 $"node {node} proves a peer secret, and node {self.Node} has none: give it --peer-secret-file");
         }
 
-        if (!due.IsEmpty && given.IsEmpty)
+        if (!expectedMac.IsEmpty && given.IsEmpty)
         {
             throw PeerRefusals.Unauthenticated(
                 $"node {node} proves no peer secret, and node {self.Node} has one: give it --peer-secret-file");
         }
 
-        if (!CryptographicOperations.FixedTimeEquals(given.Span, due.Span))
+        if (!CryptographicOperations.FixedTimeEquals(given.Span, expectedMac.Span))
         {
             throw PeerRefusals.Unauthenticated($"node {node} has another peer secret than node {self.Node}");
         }

@@ -5,7 +5,7 @@ using Wire = LogBroker.Protocol.Peer.V1;
 
 namespace LogBroker.Server;
 
-/// <summary>Which end of a stream this node is.</summary>
+/// <summary>Whether this node dialed or accepted a stream.</summary>
 internal enum LinkSide
 {
     /// <summary>Outbound link: this node sends everything but responses, and receives responses.</summary>
@@ -30,25 +30,25 @@ internal sealed class PeerLink
     /// Cancels a pending write, but only some time after the link ends: Kestrel resets a stream whose write is cancelled, and a peer that
     /// is still reading should receive the reason.
     /// </summary>
-    private readonly CancellationTokenSource _unread;
-    private readonly Action<PeerLink, ClusterId> _joined;
+    private readonly CancellationTokenSource _writeCancellation;
+    private readonly Action<PeerLink, ClusterId> _onClusterJoined;
     private RpcException? _closeReason;
 
     public PeerLink(
-        LinkSide side, PeerFacts peer, PeerTransportSettings settings, IPeerReceiver receiver, Action<PeerLink, ClusterId> joined)
+        LinkSide side, PeerInfo peer, PeerTransportSettings settings, IPeerReceiver receiver, Action<PeerLink, ClusterId> joined)
     {
         Side = side;
         Peer = peer.Identity;
         Cluster = peer.Cluster;
-        Reads = peer.Reads;
+        Features = peer.Features;
         _settings = settings;
         _receiver = receiver;
-        _joined = joined;
+        _onClusterJoined = joined;
         _outbox = new PeerOutbox(settings.MessagesMax);
-        _unread = new CancellationTokenSource(Timeout.InfiniteTimeSpan, settings.Time);
+        _writeCancellation = new CancellationTokenSource(Timeout.InfiniteTimeSpan, settings.Time);
     }
 
-    /// <summary>Which end this node is.</summary>
+    /// <summary>Whether this node dialed or accepted the link.</summary>
     public LinkSide Side { get; }
 
     /// <summary>The identity of the peer.</summary>
@@ -58,7 +58,7 @@ internal sealed class PeerLink
     public ClusterId? Cluster { get; private set; }
 
     /// <summary>The features that the peer supports.</summary>
-    public IReadOnlyCollection<string> Reads { get; }
+    public IReadOnlyCollection<string> Features { get; }
 
     /// <summary>Bytes of log entries queued for writing.</summary>
     public long EntryBytes => _outbox.EntryBytes;
@@ -66,7 +66,7 @@ internal sealed class PeerLink
     /// <summary>True until the link is closed or lost.</summary>
     public bool IsOpen => !_ended.IsCancellationRequested;
 
-    /// <summary>Why this end closed the link, or null if it did not.</summary>
+    /// <summary>Why this node closed the link, or null if it did not.</summary>
     public RpcException? CloseReason => Volatile.Read(ref _closeReason);
 
     /// <summary>Queues a frame; the link takes ownership.</summary>
@@ -79,35 +79,35 @@ internal sealed class PeerLink
     }
 
     /// <summary>Closes the link; the first reason is kept.</summary>
-    public void Close(RpcException because)
+    public void Close(RpcException reason)
     {
-        if (Interlocked.CompareExchange(ref _closeReason, because, null) is null)
+        if (Interlocked.CompareExchange(ref _closeReason, reason, null) is null)
         {
             End();
         }
     }
 
     /// <summary>Reads and writes until the link ends in whatever way.</summary>
-    /// <returns>The failure that ended it, or null if either end closed it.</returns>
+    /// <returns>The failure that ended it, or null if either node closed it.</returns>
     public async Task<Exception?> RunAsync(IAsyncStreamReader<PeerFrame> input, IAsyncStreamWriter<PeerFrame> output)
     {
-        var reading = Caught(ReadAsync(input));
-        var writing = Caught(WriteAsync(output));
+        var reading = CaptureException(ReadAsync(input));
+        var writing = CaptureException(WriteAsync(output));
         if (await Task.WhenAny(reading, writing) == writing && IsOpen)
         {
             // Prefer the reader's error: a broken stream fails on both sides, but only the reader gets the status.
-            await Task.WhenAny(reading, Task.Delay(_settings.ProbeTime, _settings.Time, _ended.Token));
+            await Task.WhenAny(reading, Task.Delay(_settings.ProbeTimeout, _settings.Time, _ended.Token));
         }
 
         End();
-        var failed = await reading;
+        var readFailure = await reading;
 
         // Always await the writer: it may be using stream memory that is valid only until this method returns.
-        var unwritten = await writing;
-        return failed ?? unwritten;
+        var writeFailure = await writing;
+        return readFailure ?? writeFailure;
     }
 
-    private static async Task<Exception?> Caught(Task task)
+    private static async Task<Exception?> CaptureException(Task task)
     {
         try
         {
@@ -124,7 +124,7 @@ internal sealed class PeerLink
     {
         // Cancel asynchronously: this may be a broker thread, and cancellation runs reader, writer and receiver code.
         _ = _ended.CancelAsync();
-        _unread.CancelAfter(_settings.ProbeTime);
+        _writeCancellation.CancelAfter(_settings.ProbeTimeout);
         if (_outbox.Close())
         {
             ThreadPool.UnsafeQueueUserWorkItem(static link => link._receiver.Drained(link.Peer.Node), this, preferLocal: false);
@@ -136,22 +136,22 @@ internal sealed class PeerLink
         var token = _ended.Token;
         while (await input.MoveNext(token))
         {
-            Take(input.Current);
+            HandleFrame(input.Current);
             while (IsOpen && input.TryRead(out var frame))
             {
-                Take(frame);
+                HandleFrame(frame);
             }
         }
     }
 
-    private void Take(PeerFrame frame)
+    private void HandleFrame(PeerFrame frame)
     {
         if (frame.Message is { } message)
         {
             if (frame.IsResponse != (Side is LinkSide.Dialed))
             {
                 frame.Release();
-                throw PeerViolation.Because($"a {frame.Kind} frame in the wrong direction");
+                throw PeerViolation.Create($"a {frame.Kind} frame in the wrong direction");
             }
 
             _receiver.Received(Peer, message);
@@ -159,17 +159,17 @@ internal sealed class PeerLink
         else if (frame.Body is Wire.ClusterJoined joined)
         {
             Cluster = new ClusterId(PeerTranslation.Id(joined.ClusterId, "cluster_id"));
-            _joined(this, Cluster.Value);
+            _onClusterJoined(this, Cluster.Value);
         }
         else if (frame.Kind is not PeerFrameKind.FetchAnswer)
         {
-            throw PeerViolation.Because($"a {frame.Kind} frame after the handshake");
+            throw PeerViolation.Create($"a {frame.Kind} frame after the handshake");
         }
     }
 
     private async Task WriteAsync(IAsyncStreamWriter<PeerFrame> output)
     {
-        var token = _unread.Token;
+        var token = _writeCancellation.Token;
         while (await _outbox.WaitAsync())
         {
             while (_outbox.TryTake(out var frame))

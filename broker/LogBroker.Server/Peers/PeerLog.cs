@@ -2,13 +2,13 @@ using Microsoft.Extensions.Logging;
 
 namespace LogBroker.Server;
 
-/// <summary>The log lines of links between nodes; event ids 1050 to 1069 never change their meaning.</summary>
+/// <summary>The log lines of peer connections; event ids 1050 to 1069 never change their meaning.</summary>
 internal static partial class PeerLog
 {
     private const int TextCharsMax = 400;
 
     /// <summary>Sanitizes text from a peer for the log: printable ASCII, bounded length.</summary>
-    public static string Plain(string text)
+    public static string Sanitize(string text)
     {
         bool isTruncated = text.Length > TextCharsMax;
         return string.Create(isTruncated ? TextCharsMax : text.Length, text, static (plain, given) =>
@@ -35,17 +35,17 @@ internal static partial class PeerLog
         "Cluster discovery at {Address} failed: {Why} ({Suppressed} more attempts since the last such line)")]
     public static partial void DiscoveryFailed(ILogger logger, string address, string why, long suppressed);
 
-    [LoggerMessage(1051, LogLevel.Information, "Link to node {Node} at {Address} is up")]
+    [LoggerMessage(1051, LogLevel.Information, "Peer connection to node {Node} at {Address} is up")]
     public static partial void Dialed(ILogger logger, int node, string address);
 
-    [LoggerMessage(1052, LogLevel.Information, "Link from node {Node} at {Remote} is up")]
+    [LoggerMessage(1052, LogLevel.Information, "Peer connection from node {Node} at {Remote} is up")]
     public static partial void Accepted(ILogger logger, int node, string remote);
 
-    [LoggerMessage(1053, LogLevel.Information, "Link {Direction} node {Node} is down: {Why}")]
+    [LoggerMessage(1053, LogLevel.Information, "Peer connection {Direction} node {Node} is down: {Why}")]
     public static partial void Down(ILogger logger, string direction, int node, string why);
 
     [LoggerMessage(1054, LogLevel.Information,
-        "Link {Direction} node {Node} is down and its process is gone, {Address} refuses connections: {Why}")]
+        "Peer connection {Direction} node {Node} is down and its process is gone, {Address} refuses connections: {Why}")]
     public static partial void Gone(ILogger logger, string direction, int node, string address, string why);
 
     [LoggerMessage(1055, LogLevel.Warning, "Node {Node} at {Address} cannot be reached: {Why}. Retrying until it responds")]
@@ -58,7 +58,7 @@ internal static partial class PeerLog
     public static partial void Reached(ILogger logger, int node, string address, double seconds);
 
     [LoggerMessage(1056, LogLevel.Warning,
-        "Node {Node} at {Address}: no link, {Why} ({Suppressed} more attempts since the last such line)")]
+        "Node {Node} at {Address}: no peer connection, {Why} ({Suppressed} more attempts since the last such line)")]
     public static partial void DialRefused(ILogger logger, int node, string address, string why, long suppressed);
 
     [LoggerMessage(1057, LogLevel.Warning, "Refused a peer at {Remote}: {Why} ({Suppressed} more since the last such line)")]
@@ -75,6 +75,6 @@ internal static partial class PeerLog
     [LoggerMessage(1060, LogLevel.Error, "Dialing node {Node} failed unexpectedly; retrying")]
     public static partial void DialFailed(ILogger logger, int node, Exception exception);
 
-    [LoggerMessage(1061, LogLevel.Warning, "Node {Node} joined cluster {Theirs}, this one belongs to {Ours}: closing its links")]
+    [LoggerMessage(1061, LogLevel.Warning, "Node {Node} joined cluster {Theirs}, this one belongs to {Ours}: disconnecting it")]
     public static partial void OtherCluster(ILogger logger, int node, string theirs, string ours);
 }

@@ -17,7 +17,7 @@ internal sealed class PeerNode(ClusterNode node, PeerTransportSettings settings)
     private readonly CancellationTokenSource _stopped = new();
     private volatile string[] _addresses = [node.PeerAddress];
     private volatile string? _reachedAt;
-    private RpcException? _stoppedBecause;
+    private RpcException? _stopReason;
     private TaskCompletionSource _nextAccepted = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
     public NodeId Node => node.Node;
@@ -38,10 +38,10 @@ internal sealed class PeerNode(ClusterNode node, PeerTransportSettings settings)
     public CancellationToken Stopped => _stopped.Token;
 
     /// <summary>Rate-limits log lines about attempts that either side rejected.</summary>
-    public PeriodicLine Refused { get; } = new(settings.LogPeriod, settings.Time);
+    public LogRateLimiter Refused { get; } = new(settings.LogPeriod, settings.Time);
 
     /// <summary>Rate-limits log lines about protocol violations.</summary>
-    public PeriodicLine Violations { get; } = new(settings.LogPeriod, settings.Time);
+    public LogRateLimiter Violations { get; } = new(settings.LogPeriod, settings.Time);
 
     /// <summary>Completes when the peer dials this node. That proves it is up, so the dial backoff can end.</summary>
     public Task NextAccepted => Volatile.Read(ref _nextAccepted).Task;
@@ -72,7 +72,7 @@ internal sealed class PeerNode(ClusterNode node, PeerTransportSettings settings)
 
     /// <summary>Installs a new link, replacing any older one in its direction. Fails if a live link has another data directory.</summary>
     /// <returns>Null, or the other directory.</returns>
-    public DirectoryId? TryUp(PeerLink link, IPeerReceiver receiver)
+    public DirectoryId? TryAddLink(PeerLink link, IPeerReceiver receiver)
     {
         lock (_lock)
         {
@@ -81,9 +81,9 @@ internal sealed class PeerNode(ClusterNode node, PeerTransportSettings settings)
                 return other;
             }
 
-            if (_stoppedBecause is not null)
+            if (_stopReason is not null)
             {
-                link.Close(_stoppedBecause);
+                link.Close(_stopReason);
                 return null;
             }
 
@@ -107,7 +107,7 @@ internal sealed class PeerNode(ClusterNode node, PeerTransportSettings settings)
     }
 
     /// <summary>Removes a lost link, unless a newer one has replaced it.</summary>
-    public void Down(PeerLink link, bool isGone, IPeerReceiver receiver)
+    public void RemoveLink(PeerLink link, bool isGone, IPeerReceiver receiver)
     {
         lock (_lock)
         {
@@ -122,18 +122,18 @@ internal sealed class PeerNode(ClusterNode node, PeerTransportSettings settings)
     }
 
     /// <summary>Closes the current links and rejects new ones.</summary>
-    public void Stop(RpcException because)
+    public void Stop(RpcException reason)
     {
         PeerLink[] links;
         lock (_lock)
         {
-            _stoppedBecause ??= because;
+            _stopReason ??= reason;
             links = [.. Links];
         }
 
         foreach (var link in links)
         {
-            link.Close(because);
+            link.Close(reason);
         }
 
         _ = _stopped.CancelAsync(); // not on this thread, which may be the broker's

@@ -12,9 +12,9 @@ internal sealed class PeerOutbox(int messagesMax)
 {
     // All guarded by the lock.
     private readonly Lock _lock = new();
-    private readonly Queue<PeerFrame> _light = new();
-    private readonly Queue<PeerFrame> _heavy = new();
-    private TaskCompletionSource? _wanted;
+    private readonly Queue<PeerFrame> _control = new();
+    private readonly Queue<PeerFrame> _entries = new();
+    private TaskCompletionSource? _waiter;
     private bool _isClosed;
     private long _entryBytes;
 
@@ -25,22 +25,22 @@ internal sealed class PeerOutbox(int messagesMax)
     public bool TryAdd(PeerFrame frame)
     {
         int bytes = frame.EntryBytes;
-        TaskCompletionSource? wanted = null;
+        TaskCompletionSource? waiter = null;
         bool isAdded = false;
         bool isClosed;
         lock (_lock)
         {
             isClosed = _isClosed;
-            if (!isClosed && _light.Count + _heavy.Count < messagesMax)
+            if (!isClosed && _control.Count + _entries.Count < messagesMax)
             {
                 isAdded = true;
                 _entryBytes += bytes;
-                (bytes > 0 ? _heavy : _light).Enqueue(frame);
-                (wanted, _wanted) = (_wanted, null);
+                (bytes > 0 ? _entries : _control).Enqueue(frame);
+                (waiter, _waiter) = (_waiter, null);
             }
         }
 
-        wanted?.SetResult();
+        waiter?.SetResult();
         if (!isAdded)
         {
             frame.Release();
@@ -54,7 +54,7 @@ internal sealed class PeerOutbox(int messagesMax)
     {
         while (true)
         {
-            Task wanted;
+            Task waiter;
             lock (_lock)
             {
                 if (_isClosed)
@@ -62,15 +62,15 @@ internal sealed class PeerOutbox(int messagesMax)
                     return false;
                 }
 
-                if (_light.Count + _heavy.Count > 0)
+                if (_control.Count + _entries.Count > 0)
                 {
                     return true;
                 }
 
-                wanted = (_wanted ??= new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously)).Task;
+                waiter = (_waiter ??= new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously)).Task;
             }
 
-            await wanted;
+            await waiter;
         }
     }
 
@@ -79,7 +79,7 @@ internal sealed class PeerOutbox(int messagesMax)
     {
         lock (_lock)
         {
-            return _light.TryDequeue(out frame) || _heavy.TryDequeue(out frame);
+            return _control.TryDequeue(out frame) || _entries.TryDequeue(out frame);
         }
     }
 
@@ -104,7 +104,7 @@ internal sealed class PeerOutbox(int messagesMax)
             long before = _entryBytes;
             _entryBytes -= entryBytes;
             Invariant.Require(_entryBytes >= 0);
-            return _entryBytes == 0 || IsPassed(entryBytesMax / 2, before, _entryBytes) || IsPassed(entryBytesMax / 8, before, _entryBytes);
+            return _entryBytes == 0 || Crossed(entryBytesMax / 2, before, _entryBytes) || Crossed(entryBytesMax / 8, before, _entryBytes);
         }
     }
 
@@ -113,7 +113,7 @@ internal sealed class PeerOutbox(int messagesMax)
     {
         PeerFrame[] dropped;
         bool hadEntries;
-        TaskCompletionSource? wanted;
+        TaskCompletionSource? waiter;
         lock (_lock)
         {
             if (_isClosed)
@@ -122,15 +122,15 @@ internal sealed class PeerOutbox(int messagesMax)
             }
 
             _isClosed = true;
-            dropped = [.. _light, .. _heavy];
-            _light.Clear();
-            _heavy.Clear();
+            dropped = [.. _control, .. _entries];
+            _control.Clear();
+            _entries.Clear();
             hadEntries = _entryBytes > 0;
             _entryBytes = 0;
-            (wanted, _wanted) = (_wanted, null);
+            (waiter, _waiter) = (_waiter, null);
         }
 
-        wanted?.SetResult();
+        waiter?.SetResult();
         foreach (var frame in dropped)
         {
             frame.Release();
@@ -139,5 +139,5 @@ internal sealed class PeerOutbox(int messagesMax)
         return hadEntries;
     }
 
-    private static bool IsPassed(long mark, long before, long after) => before >= mark && after < mark;
+    private static bool Crossed(long mark, long before, long after) => before >= mark && after < mark;
 }

@@ -11,13 +11,13 @@ namespace LogBroker.Server;
 /// </summary>
 internal sealed class PeerPort(PeerTransportSettings settings, Func<IReadOnlyList<IPEndPoint>, GrpcServer> serverAt, ILogger log)
 {
-    private static readonly TimeSpan StopTime = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan StopTimeout = TimeSpan.FromSeconds(1);
 
     private readonly TaskCompletionSource _listening = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly SemaphoreSlim _moved = new(0);
-    private readonly PeriodicLine _failed = new(settings.LogPeriod, settings.Time);
+    private readonly LogRateLimiter _failed = new(settings.LogPeriod, settings.Time);
     private volatile GrpcServer? _server;
-    private volatile string _wanted = "";
+    private volatile string _targetAddress = "";
 
     /// <summary>The bound addresses; empty while not listening.</summary>
     public IReadOnlyList<IPEndPoint> BoundEndPoints => _server?.BoundEndPoints ?? [];
@@ -35,9 +35,9 @@ internal sealed class PeerPort(PeerTransportSettings settings, Func<IReadOnlyLis
     /// <summary>Sets this node's address from the member list; "" if there is none yet.</summary>
     public void MoveTo(string address)
     {
-        if (!IsConfigured && address != _wanted)
+        if (!IsConfigured && address != _targetAddress)
         {
-            _wanted = address;
+            _targetAddress = address;
             _moved.Release();
         }
     }
@@ -50,13 +50,13 @@ internal sealed class PeerPort(PeerTransportSettings settings, Func<IReadOnlyLis
         {
             while (!IsConfigured)
             {
-                string wanted = _wanted;
-                if (wanted != bound && wanted.Length > 0)
+                string target = _targetAddress;
+                if (target != bound && target.Length > 0)
                 {
-                    bound = await TryMoveAsync(wanted, stop) ? wanted : "";
+                    bound = await TryMoveAsync(target, stop) ? target : "";
                 }
 
-                await _moved.WaitAsync(wanted == bound ? Timeout.InfiniteTimeSpan : settings.BackoffMax, stop);
+                await _moved.WaitAsync(target == bound ? Timeout.InfiniteTimeSpan : settings.BackoffMax, stop);
             }
         }
         catch (OperationCanceledException) when (stop.IsCancellationRequested)
@@ -66,7 +66,7 @@ internal sealed class PeerPort(PeerTransportSettings settings, Func<IReadOnlyLis
     }
 
     /// <summary>Closes the port; not while <see cref="RunAsync"/> runs.</summary>
-    public Task StopAsync() => _server?.StopAsync(StopTime) ?? Task.CompletedTask;
+    public Task StopAsync() => _server?.StopAsync(StopTimeout) ?? Task.CompletedTask;
 
     private async Task<bool> TryMoveAsync(string address, CancellationToken stop)
     {
@@ -90,9 +90,9 @@ internal sealed class PeerPort(PeerTransportSettings settings, Func<IReadOnlyLis
             problem = "it " + PortProbe.ProblemOf(e);
         }
 
-        if (problem is not null && _failed.TryTake(out _))
+        if (problem is not null && _failed.TryAcquire(out _))
         {
-            PeerLog.CannotListen(log, PeerLog.Plain(address), problem);
+            PeerLog.CannotListen(log, PeerLog.Sanitize(address), problem);
         }
 
         return problem is null;

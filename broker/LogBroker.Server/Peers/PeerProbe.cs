@@ -13,9 +13,9 @@ internal static class PeerProbe
     private static readonly TimeSpan PauseMin = TimeSpan.FromMilliseconds(1);
 
     /// <summary>HTTP/2's preface and empty settings (RFC 9113 §3.4), which a server answers with its own.</summary>
-    private static readonly byte[] Greeting = [.. "PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n"u8, 0, 0, 0, 4, 0, 0, 0, 0, 0];
+    private static readonly byte[] Http2Preface = [.. "PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n"u8, 0, 0, 0, 4, 0, 0, 0, 0, 0];
 
-    private enum Answer
+    private enum ProbeOutcome
     {
         Refused,
         Alive,
@@ -33,9 +33,9 @@ internal static class PeerProbe
             for (var pause = PauseMin; ; pause *= 2)
             {
                 var response = await ProbeAsync(new DnsEndPoint(at.Host, at.Port), timeout.Token);
-                if (response is not Answer.Unclear)
+                if (response is not ProbeOutcome.Unclear)
                 {
-                    return response is Answer.Refused;
+                    return response is ProbeOutcome.Refused;
                 }
 
                 await Task.Delay(pause, timeout.Token);
@@ -47,18 +47,18 @@ internal static class PeerProbe
         }
     }
 
-    private static async Task<Answer> ProbeAsync(DnsEndPoint at, CancellationToken cancellationToken)
+    private static async Task<ProbeOutcome> ProbeAsync(DnsEndPoint at, CancellationToken cancellationToken)
     {
         try
         {
             using var socket = new Socket(SocketType.Stream, ProtocolType.Tcp) { NoDelay = true };
             await socket.ConnectAsync(at, cancellationToken);
-            await socket.SendAsync(Greeting, cancellationToken);
-            return await socket.ReceiveAsync(new byte[1], cancellationToken) > 0 ? Answer.Alive : Answer.Unclear;
+            await socket.SendAsync(Http2Preface, cancellationToken);
+            return await socket.ReceiveAsync(new byte[1], cancellationToken) > 0 ? ProbeOutcome.Alive : ProbeOutcome.Unclear;
         }
         catch (SocketException e)
         {
-            return e.SocketErrorCode is SocketError.ConnectionRefused ? Answer.Refused : Answer.Unclear;
+            return e.SocketErrorCode is SocketError.ConnectionRefused ? ProbeOutcome.Refused : ProbeOutcome.Unclear;
         }
     }
 }

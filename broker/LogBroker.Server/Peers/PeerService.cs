@@ -11,16 +11,16 @@ namespace LogBroker.Server;
 /// </summary>
 internal sealed class PeerService(PeerTransportSettings settings, PeerFrameMarshaller marshaller, ILogger log)
 {
-    private readonly PeriodicLine _refused = new(settings.LogPeriod, settings.Time);
+    private readonly LogRateLimiter _refused = new(settings.LogPeriod, settings.Time);
     private volatile PeerConnections? _connections;
 
     /// <summary>Registers the method.</summary>
-    public void AddTo(GrpcServices services) => services.Duplex(PeerMethods.Link(marshaller), LinkAsync);
+    public void AddTo(GrpcServices services) => services.Duplex(PeerMethods.Link(marshaller), ServeStreamAsync);
 
     /// <summary>Starts accepting links.</summary>
     public void Open(PeerConnections connections) => _connections = connections;
 
-    private async Task LinkAsync(
+    private async Task ServeStreamAsync(
         Grpc.Core.IAsyncStreamReader<PeerFrame> requests,
         Grpc.Core.IServerStreamWriter<PeerFrame> responses,
         ServerCallContext context)
@@ -38,10 +38,10 @@ internal sealed class PeerService(PeerTransportSettings settings, PeerFrameMarsh
 
         PeerLog.Accepted(log, link.Peer.Node.Value, context.Peer);
         var end = await link.RunAsync(stream, stream);
-        connections.LostInBackground(node, link, end);
-        if (link.CloseReason is { } because)
+        connections.OnClosedInBackground(node, link, end);
+        if (link.CloseReason is { } reason)
         {
-            throw because;
+            throw reason;
         }
 
         if (end is RpcException violation)
@@ -53,9 +53,9 @@ internal sealed class PeerService(PeerTransportSettings settings, PeerFrameMarsh
     private async ValueTask<(PeerNode Node, PeerLink Link)?> HandshakeAsync(
         PeerConnections connections, AcceptedStream stream, ServerCallContext context)
     {
-        using var time = new CancellationTokenSource(settings.HandshakeTime, settings.Time);
+        using var time = new CancellationTokenSource(settings.HandshakeTimeout, settings.Time);
         using var any = CancellationTokenSource.CreateLinkedTokenSource(time.Token, context.CancellationToken, context.Stopping);
-        (PeerNode Node, PeerLink Link)? made = null;
+        (PeerNode Node, PeerLink Link)? registered = null;
         try
         {
             context.ReceiveBytesMax = settings.HandshakeFrameBytesMax;
@@ -66,24 +66,24 @@ internal sealed class PeerService(PeerTransportSettings settings, PeerFrameMarsh
             if (!facts.IsDiscovery)
             {
                 var node = connections.NodeOf(facts.Identity.Node) ?? throw connections.Handshake.Unknown(facts.Identity.Node);
-                made = (node, connections.Up(node, LinkSide.Accepted, facts));
+                registered = (node, connections.Register(node, LinkSide.Accepted, facts));
             }
 
             await stream.WriteAsync(PeerConnections.Accepted, WriteHint.Flush, any.Token);
-            return made;
+            return registered;
         }
         catch (Exception e)
         {
-            if (made is { } lost)
+            if (registered is { } lost)
             {
-                connections.LostInBackground(lost.Node, lost.Link, e);
+                connections.OnClosedInBackground(lost.Node, lost.Link, e);
             }
 
             var status = e switch
             {
                 RpcException rpc => rpc.Status,
                 OperationCanceledException when time.IsCancellationRequested => new Status(
-                    StatusCode.DeadlineExceeded, $"no handshake within {settings.HandshakeTime.TotalSeconds} s"),
+                    StatusCode.DeadlineExceeded, $"no handshake within {settings.HandshakeTimeout.TotalSeconds} s"),
                 _ => (Status?)null,
             };
             if (status is null)
@@ -91,9 +91,9 @@ internal sealed class PeerService(PeerTransportSettings settings, PeerFrameMarsh
                 throw;
             }
 
-            if (_refused.TryTake(out long more))
+            if (_refused.TryAcquire(out long suppressed))
             {
-                PeerLog.Refused(log, context.Peer, PeerLog.Plain(status.Value.Detail), more);
+                PeerLog.Refused(log, context.Peer, PeerLog.Sanitize(status.Value.Detail), suppressed);
             }
 
             throw new RpcException(status.Value);

@@ -5,7 +5,7 @@ using LogBroker.Protocol;
 
 namespace LogBroker.Server;
 
-/// <summary>The steps by which a running cluster changes over to mutual TLS.</summary>
+/// <summary>The steps by which a running cluster migrates to mutual TLS.</summary>
 internal enum PeerTlsMode
 {
     /// <summary>Dials in plaintext, and accepts both.</summary>
@@ -18,7 +18,7 @@ internal enum PeerTlsMode
     Require,
 }
 
-/// <summary>Mutual TLS between nodes: each end proves by its certificate which node it is. Thread-safe.</summary>
+/// <summary>Mutual TLS between nodes: each node is identified by its certificate. Thread-safe.</summary>
 internal sealed record PeerTls(TlsCertificates Certificates, PeerTlsMode Mode)
 {
     /// <summary>Returns true once all members can prove the secret over TLS. No peer can then claim to be too old for that.</summary>
@@ -47,8 +47,8 @@ internal sealed record PeerTls(TlsCertificates Certificates, PeerTlsMode Mode)
                 var peer = new TlsPeer();
                 errors &= ~SslPolicyErrors.RemoteCertificateNameMismatch;
                 peer.OnHandshake(certificate as X509Certificate2, chain, errors, Certificates.Revocations);
-                NodeId meant = node == NodeId.None && peer.Certificate is { } shown ? CertificateChecks.NodeOf(shown) ?? node : node;
-                return ProblemOf(peer, meant, address) is { } problem ? throw new AuthenticationException(problem) : true;
+                NodeId expected = node == NodeId.None && peer.Certificate is { } cert ? CertificateChecks.NodeOf(cert) ?? node : node;
+                return ProblemOf(peer, expected, address) is { } problem ? throw new AuthenticationException(problem) : true;
             },
         };
     }

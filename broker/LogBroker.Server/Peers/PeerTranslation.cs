@@ -20,35 +20,35 @@ internal static class PeerTranslation
         LedPartitions led => new PeerFrame(PeerFrameKind.Led, message, ToWire(led)),
         LedPartitionsQuery => new PeerFrame(PeerFrameKind.LedAsked, message, new Wire.LedAsked()),
         PartitionEndsQuery requested => new PeerFrame(PeerFrameKind.LedAsked, message, ToWire(requested)),
-        PartitionEndsReport told => new PeerFrame(PeerFrameKind.EndsTold, message, ToWire(told)),
+        PartitionEndsReport report => new PeerFrame(PeerFrameKind.EndsTold, message, ToWire(report)),
         ForwardedRequest requested => new PeerFrame(PeerFrameKind.LedAsked, message, new Wire.LedAsked
         {
             DoorId = ToWire(requested.Id),
             DoorQuestion = ByteString.CopyFrom(requested.Payload.Span),
         }),
-        ForwardedResponse completed => new PeerFrame(PeerFrameKind.DoorAnswered, message, new Wire.DoorAnswered
+        ForwardedResponse reply => new PeerFrame(PeerFrameKind.DoorAnswered, message, new Wire.DoorAnswered
         {
-            Id = ToWire(completed.Id),
-            Answer = ByteString.CopyFrom(completed.Payload.Span),
+            Id = ToWire(reply.Id),
+            Answer = ByteString.CopyFrom(reply.Payload.Span),
         }),
         BootstrapQuery => new PeerFrame(PeerFrameKind.FormingAsked, message, new Wire.FormingAsked()),
         OffsetsTopicRequest => new PeerFrame(PeerFrameKind.OffsetsTopicAsked, message, new Wire.OffsetsTopicAsked()),
         FeatureRequest requested => new PeerFrame(
             PeerFrameKind.FeatureAsked, message, new Wire.FeatureAsked { Feature = ClusterFeatureName.Of(requested.Feature) }),
-        BootstrapReport completed => new PeerFrame(PeerFrameKind.FormingAnswered, message, new Wire.FormingAnswered
+        BootstrapReport reply => new PeerFrame(PeerFrameKind.FormingAnswered, message, new Wire.FormingAnswered
         {
-            Empty = completed.IsEmpty,
-            ClusterId = completed.Cluster is { } cluster ? ToWire(cluster.Value) : ByteString.Empty,
+            Empty = reply.IsEmpty,
+            ClusterId = reply.Cluster is { } cluster ? ToWire(cluster.Value) : ByteString.Empty,
         }),
         ClusterOffered offered => new PeerFrame(PeerFrameKind.ClusterOffered, message, ToWire(offered)),
         NodeRegistration registration => new PeerFrame(PeerFrameKind.Registration, message, ToWire(registration.Node)),
-        MemberListUpdate told => new PeerFrame(PeerFrameKind.Roster, message, MemberListTranslation.ToWire(told.Roster)),
-        VotersReport told => new PeerFrame(PeerFrameKind.VotersTold, message, MoveTranslation.ToWire(told)),
+        MemberListUpdate report => new PeerFrame(PeerFrameKind.Roster, message, MemberListTranslation.ToWire(report.Roster)),
+        VotersReport report => new PeerFrame(PeerFrameKind.VotersTold, message, MoveTranslation.ToWire(report)),
         LoadsQuery requested => new PeerFrame(
             PeerFrameKind.LoadsAsked, message, new Wire.LoadsAsked { Round = requested.Round, OnlyMoving = requested.OnlyMoving }),
         RecoveryReported reported => new PeerFrame(PeerFrameKind.RecoveryReport, message, reported.Report),
         RecoveryDecided decided => new PeerFrame(PeerFrameKind.RecoveryDecision, message, decided.Decision),
-        LoadsReport told => new PeerFrame(PeerFrameKind.LoadsTold, message, MoveTranslation.ToWire(told)),
+        LoadsReport report => new PeerFrame(PeerFrameKind.LoadsTold, message, MoveTranslation.ToWire(report)),
         _ => throw new ArgumentException($"{message.GetType()} has no form on the wire", nameof(message)),
     };
 
@@ -62,7 +62,7 @@ internal static class PeerTranslation
         [
             .. led.Partitions.Select(p => new LedPartition(Partition(p.TopicId, p.Partition), PeerChecks.Epoch(p.Epoch))
             {
-                Lagging = [.. p.LaggingNodes.Select(PeerChecks.SomeNode)],
+                Lagging = [.. p.LaggingNodes.Select(PeerChecks.RequiredNode)],
             }),
         ]),
         Wire.LedAsked { Places.Count: > 0 } requested => ToMessage(requested),
@@ -70,22 +70,22 @@ internal static class PeerTranslation
             new ForwardedRequest(Id(requested.DoorId, "door_id"), requested.DoorQuestion.Memory),
         Wire.LedAsked => new LedPartitionsQuery(),
         Wire.EndsTold told => ToMessage(told),
-        Wire.DoorAnswered completed => new ForwardedResponse(Id(completed.Id, "id"), completed.Answer.Memory),
+        Wire.DoorAnswered reply => new ForwardedResponse(Id(reply.Id, "id"), reply.Answer.Memory),
         Wire.FormingAsked => new BootstrapQuery(),
         Wire.OffsetsTopicAsked => new OffsetsTopicRequest(),
         Wire.FeatureAsked requested => new FeatureRequest(
             ClusterFeatureName.Find(requested.Feature)
-                ?? throw PeerViolation.Because($"the feature {PeerChecks.Text(requested.Feature, "feature")}")),
-        Wire.FormingAnswered completed => new BootstrapReport(completed.Empty, OptionalCluster(completed.ClusterId)),
+                ?? throw PeerViolation.Create($"the feature {PeerChecks.Text(requested.Feature, "feature")}")),
+        Wire.FormingAnswered reply => new BootstrapReport(reply.Empty, OptionalCluster(reply.ClusterId)),
         Wire.ClusterOffered offered => ToMessage(offered),
         Wire.Registration registration => new NodeRegistration(ToMessage(registration)),
-        Wire.Roster members => new MemberListUpdate(MemberListTranslation.ToRoster(members)),
+        Wire.Roster members => new MemberListUpdate(MemberListTranslation.ToMemberList(members)),
         Wire.VotersTold told => MoveTranslation.ToMessage(told),
         Wire.LoadsAsked requested => new LoadsQuery(requested.Round, requested.OnlyMoving),
         Wire.RecoveryReport report when RecoveryMessages.IsValid(report) => new RecoveryReported(report),
         Wire.RecoveryDecision decision when RecoveryMessages.IsValid(decision) => new RecoveryDecided(decision),
         Wire.LoadsTold told => MoveTranslation.ToMessage(told),
-        _ => throw PeerViolation.Because($"a {body.Descriptor.Name}, which is not a valid peer message"),
+        _ => throw PeerViolation.Create($"a {body.Descriptor.Name}, which is not a valid peer message"),
     };
 
     /// <summary>An id as bytes.</summary>
@@ -100,7 +100,7 @@ internal static class PeerTranslation
     /// <exception cref="Rpc.RpcException">A <see cref="PeerViolation"/>.</exception>
     public static Guid Id(ByteString bytes, string field) => bytes.Length == IdBytes
         ? new Guid(bytes.Span, bigEndian: true)
-        : throw PeerViolation.Because($"{field} of {bytes.Length} bytes");
+        : throw PeerViolation.Create($"{field} of {bytes.Length} bytes");
 
     /// <summary>A cluster id, or null when there is none.</summary>
     /// <exception cref="Rpc.RpcException">A <see cref="PeerViolation"/>.</exception>
@@ -136,7 +136,7 @@ internal static class PeerTranslation
                 replica.VoteAnswer = new Wire.VoteAnswer
                 {
                     Epoch = result.Epoch.Value,
-                    AskedEpoch = result.AskedEpoch.Value,
+                    AskedEpoch = result.RequestedEpoch.Value,
                     Granted = result.IsGranted,
                     PreVote = result.IsPreVote,
                     Leader = result.Leader.Value,
@@ -182,7 +182,7 @@ internal static class PeerTranslation
         {
             HighWatermark = PeerChecks.Offset(new Offset(replica.EndEpoch.HighWatermark)),
         },
-        _ => throw PeerViolation.Because("a Replica frame without a message"),
+        _ => throw PeerViolation.Create("a Replica frame without a message"),
     };
 
     private static Wire.Led ToWire(LedPartitions led)
@@ -223,12 +223,12 @@ internal static class PeerTranslation
                 Partition(p.TopicId, p.Partition), PeerChecks.Offset(new Offset(p.Next)))),
         ]);
 
-    private static Wire.EndsTold ToWire(PartitionEndsReport told) => new()
+    private static Wire.EndsTold ToWire(PartitionEndsReport report) => new()
     {
-        Round = told.Round,
+        Round = report.Round,
         Ends =
         {
-            told.Ends.Select(e => new Wire.EndsTold.Types.End
+            report.Ends.Select(e => new Wire.EndsTold.Types.End
             {
                 LogStart = e.LogStart.Value,
                 HighWatermark = e.HighWatermark.Value,
@@ -237,10 +237,10 @@ internal static class PeerTranslation
         },
     };
 
-    private static PartitionEndsReport ToMessage(Wire.EndsTold told) => new(
-        PeerChecks.Count(told.Round, "round"),
+    private static PartitionEndsReport ToMessage(Wire.EndsTold report) => new(
+        PeerChecks.Count(report.Round, "round"),
         [
-            .. PeerChecks.AtMost(told.Ends, "ends", PartitionEndsQuery.PlacesMax).Select(e => new PartitionEnd(
+            .. PeerChecks.AtMost(report.Ends, "ends", PartitionEndsQuery.PlacesMax).Select(e => new PartitionEnd(
                 PeerChecks.Offset(new Offset(e.LogStart)),
                 PeerChecks.Offset(new Offset(e.HighWatermark)),
                 Math.Max(0, e.FirstMs))),

@@ -10,7 +10,7 @@ internal sealed record PeerTransportSettings
     /// <summary>This node.</summary>
     public required NodeId Self { get; init; }
 
-    /// <summary>The configured nodes: the peers until <see cref="IPeerTransport.Follow"/> names others.</summary>
+    /// <summary>The configured nodes: the peers until <see cref="IPeerTransport.SetPeers"/> names others.</summary>
     public required IReadOnlyList<ClusterNode> Nodes { get; init; }
 
     /// <summary>Where the peer listener binds; port 0 picks a free one. Empty: this node's address in the member list.</summary>
@@ -29,7 +29,7 @@ internal sealed record PeerTransportSettings
     public bool IsLoopbackOnly { get; init; }
 
     /// <summary>The features that this node supports.</summary>
-    public IReadOnlyList<ClusterFeature> Reads { get; init; } = ClusterFeatureName.All;
+    public IReadOnlyList<ClusterFeature> Features { get; init; } = ClusterFeatureName.All;
 
     /// <summary>The limit that senders observe for bytes of log entries in flight to one peer; decides when they may resume.</summary>
     public long EntryBytesMax { get; init; } = 16L * 1024 * 1024;
@@ -47,10 +47,10 @@ internal sealed record PeerTransportSettings
     public int ResponseBytesMax { get; init; } = Limits.RequestBytesMax;
 
     /// <summary>The connect timeout.</summary>
-    public TimeSpan ConnectTime { get; init; } = TimeSpan.FromSeconds(1);
+    public TimeSpan ConnectTimeout { get; init; } = TimeSpan.FromSeconds(1);
 
     /// <summary>The handshake timeout.</summary>
-    public TimeSpan HandshakeTime { get; init; } = TimeSpan.FromSeconds(5);
+    public TimeSpan HandshakeTimeout { get; init; } = TimeSpan.FromSeconds(5);
 
     /// <summary>Wait before the second attempt to dial; it doubles from attempt to attempt.</summary>
     public TimeSpan BackoffMin { get; init; } = TimeSpan.FromMilliseconds(50);
@@ -62,13 +62,13 @@ internal sealed record PeerTransportSettings
     /// The longest wait once nodes may have been added. An initial node that lost its data directory does not know those, and one of them
     /// must dial it before it bootstraps another cluster (<see cref="ClusterSettings.BootstrapWaitTicks"/>).
     /// </summary>
-    public TimeSpan BackoffMaxChangeable { get; init; } = TimeSpan.FromMilliseconds(250);
+    public TimeSpan BackoffMaxDynamic { get; init; } = TimeSpan.FromMilliseconds(250);
 
     /// <summary>A link that lasted this long is redialed without backoff when it is lost.</summary>
-    public TimeSpan SteadyTime { get; init; } = TimeSpan.FromSeconds(1);
+    public TimeSpan StableAfter { get; init; } = TimeSpan.FromSeconds(1);
 
     /// <summary>How long reporting a lost link is delayed to probe whether the process has exited.</summary>
-    public TimeSpan ProbeTime { get; init; } = TimeSpan.FromMilliseconds(250);
+    public TimeSpan ProbeTimeout { get; init; } = TimeSpan.FromMilliseconds(250);
 
     /// <summary>
     /// A connection that is idle this long is pinged. Heartbeats decide reachability; the ping only closes half-open connections, which TCP

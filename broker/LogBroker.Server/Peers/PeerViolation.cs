@@ -14,11 +14,11 @@ internal sealed class PeerViolation : Exception
     }
 
     /// <summary>Creates the error; <paramref name="what"/> completes "the peer sent …".</summary>
-    public static RpcException Because(string what) =>
+    public static RpcException Create(string what) =>
         new(new Status(StatusCode.InvalidArgument, what), new Rpc.Metadata(), new PeerViolation(what));
 
     /// <summary>Describes the violation, or returns null if the exception is something else.</summary>
-    public static string? In(Exception? exception) => exception switch
+    public static string? Describe(Exception? exception) => exception switch
     {
         RpcException { InnerException: PeerViolation violation } => violation.Message,
         // Errors from the framing layer: a length over the limit, an unknown flag, a truncated message.

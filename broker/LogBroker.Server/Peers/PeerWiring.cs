@@ -32,8 +32,8 @@ internal static class PeerWiring
         };
 
     /// <summary>Creates the transport and binds its port, or returns the bind error. Both are null for a single node.</summary>
-    public static async Task<(GrpcPeerTransport? Transport, ConfigFault? Fault)> ListenAsync(
-        BrokerOptions options, ClusterSettings? settings, Authenticator gate, ILoggerFactory loggers, ILogger log)
+    public static async Task<(GrpcPeerTransport? Transport, ConfigError? Fault)> ListenAsync(
+        BrokerOptions options, ClusterSettings? settings, Authenticator auth, ILoggerFactory loggers, ILogger log)
     {
         if (options.Cluster is not { } cluster || settings is null)
         {
@@ -53,11 +53,11 @@ internal static class PeerWiring
                 EndPoints = cluster.EndPoints,
                 Secret = cluster.Secret,
                 Tls = cluster.Tls is { } mode
-                    ? new PeerTls(gate.PeerCertificates!, mode) { AllProveSecret = () => gate.PeersProveSecretOverTls }
+                    ? new PeerTls(auth.PeerCertificates!, mode) { AllProveSecret = () => auth.PeersProveSecretOverTls }
                     : null,
                 IsLoopbackOnly = cluster.IsLoopbackOnly,
                 EntryBytesMax = settings.PeerBytesMax,
-                Reads = settings.Reads,
+                Features = settings.Reads,
             },
             loggers);
         try
@@ -68,7 +68,7 @@ internal static class PeerWiring
         catch (IOException e)
         {
             await transport.DisposeAsync();
-            return (null, PortProbe.Fault(options, cluster.EndPointsKey, e));
+            return (null, PortProbe.BindError(options, cluster.EndPointsKey, e));
         }
     }
 }

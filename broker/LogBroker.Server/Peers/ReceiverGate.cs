@@ -7,10 +7,11 @@ namespace LogBroker.Server;
 internal sealed class ReceiverGate(IPeerReceiver receiver, CancellationToken stop) : IPeerReceiver
 {
     /// <inheritdoc/>
-    public PeerCard Card => receiver.Card;
+    public HandshakeData Card => receiver.Card;
 
     /// <inheritdoc/>
-    public string? OnHandshake(PeerIdentity peer, PeerCard card) => stop.IsCancellationRequested ? null : receiver.OnHandshake(peer, card);
+    public string? OnHandshake(PeerIdentity peer, HandshakeData card) =>
+        stop.IsCancellationRequested ? null : receiver.OnHandshake(peer, card);
 
     /// <inheritdoc/>
     public void Received(PeerIdentity from, PeerMessage message)

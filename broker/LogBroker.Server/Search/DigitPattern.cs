@@ -28,10 +28,10 @@ internal sealed class DigitPattern(NumberText number)
         {
             Vector128<byte> ends = Vector128.Equals(Vector128.Create(bytes[(at + count - 1)..]), last)
                 | Vector128.Equals(Vector128.Create(bytes[(at + count)..]), last);
-            uint places = (Vector128.Equals(Vector128.Create(bytes[at..]), first) & ends).ExtractMostSignificantBits();
-            for (; places != 0; places &= places - 1)
+            uint candidates = (Vector128.Equals(Vector128.Create(bytes[at..]), first) & ends).ExtractMostSignificantBits();
+            for (; candidates != 0; candidates &= candidates - 1)
             {
-                if (Begin(bytes[(at + BitOperations.TrailingZeroCount(places))..]))
+                if (MatchesAtStart(bytes[(at + BitOperations.TrailingZeroCount(candidates))..]))
                 {
                     return true;
                 }
@@ -40,7 +40,7 @@ internal sealed class DigitPattern(NumberText number)
 
         for (; at <= bytes.Length - count; at++)
         {
-            if (bytes[at] == _digits[0] && Begin(bytes[at..]))
+            if (bytes[at] == _digits[0] && MatchesAtStart(bytes[at..]))
             {
                 return true;
             }
@@ -49,7 +49,7 @@ internal sealed class DigitPattern(NumberText number)
         return false;
     }
 
-    private bool Begin(ReadOnlySpan<byte> bytes)
+    private bool MatchesAtStart(ReadOnlySpan<byte> bytes)
     {
         int at = 0;
         foreach (byte digit in _digits)

@@ -77,7 +77,7 @@ internal ref struct JsonWalk
     }
 
     /// <summary>
-    /// Visits an array for a name that is a number. It names the member of each element that has one, and else the element at that index.
+    /// Visits an array for a numeric path step. The step selects that member of each element that has one, else the element at that index.
     /// No element is followed both ways, because nested arrays would then cost exponential time.
     /// </summary>
     private bool VisitNumbered(int step, int index, bool opensArray)
@@ -217,10 +217,10 @@ internal ref struct JsonWalk
             // A square bracket is a curly one without bit 5.
             Vector128<byte> bytes = BlockAt(json, block);
             Vector128<byte> curly = bytes | Vector128.Create((byte)0x20);
-            uint places = (Equal(bytes, '"') | Equal(bytes, '\\') | Equal(curly, '{') | Equal(curly, '}')).ExtractMostSignificantBits();
-            for (; places != 0; places &= places - 1)
+            uint mask = (Equal(bytes, '"') | Equal(bytes, '\\') | Equal(curly, '{') | Equal(curly, '}')).ExtractMostSignificantBits();
+            for (; mask != 0; mask &= mask - 1)
             {
-                int at = block + BitOperations.TrailingZeroCount(places);
+                int at = block + BitOperations.TrailingZeroCount(mask);
                 int found = at == escapedAt ? 0 : json[at];
                 if (found == '"')
                 {
@@ -251,14 +251,14 @@ internal ref struct JsonWalk
         while (at < json.Length)
         {
             Vector128<byte> bytes = BlockAt(json, at);
-            uint places = (Equal(bytes, '"') | Equal(bytes, '\\')).ExtractMostSignificantBits();
-            if (places == 0)
+            uint mask = (Equal(bytes, '"') | Equal(bytes, '\\')).ExtractMostSignificantBits();
+            if (mask == 0)
             {
                 at += Vector128<byte>.Count;
                 continue;
             }
 
-            at += BitOperations.TrailingZeroCount(places);
+            at += BitOperations.TrailingZeroCount(mask);
             if (json[at++] == '"')
             {
                 break;

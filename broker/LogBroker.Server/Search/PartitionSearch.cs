@@ -32,7 +32,7 @@ internal sealed class PartitionSearch(IBroker broker, SearchRequest request, Sea
         request.HasUntilTimestampMs ? Math.Max(request.UntilTimestampMs, long.MinValue + 1) - 1 : long.MaxValue);
 
     /// <summary>True at its end, and after an error.</summary>
-    public bool IsOver => Pending.Done || Pending.Error is not null;
+    public bool IsFinished => Pending.Done || Pending.Error is not null;
 
     /// <summary>Fetches the next batches. Null when there are none now; <see cref="Pending"/> has the reason.</summary>
     public async ValueTask<LogSlice?> ReadAsync(int bytesMax, CancellationToken cancellation)
@@ -130,12 +130,12 @@ internal sealed class PartitionSearch(IBroker broker, SearchRequest request, Sea
         }
 
         MoveTo(_next);
-        if (!IsOver && item.Slice.Length == 0)
+        if (!IsFinished && item.Slice.Length == 0)
         {
             FailRetriable("its log is being closed");
         }
 
-        return !IsOver;
+        return !IsFinished;
     }
 
     private void MoveTo(Offset next)

@@ -7,7 +7,7 @@ namespace LogBroker.Server;
 /// <summary>Turns UTF-8 to upper case, per character and culture-invariant. Bytes that are not UTF-8 stay as they are. Pure.</summary>
 internal static class UpperCase
 {
-    /// <summary>The upper case of the characters of one and two bytes, which most alphabets have.</summary>
+    /// <summary>Upper-case table for characters of one or two UTF-8 bytes, which covers most alphabets.</summary>
     private static readonly char[] Short = [.. Enumerable.Range(0, 0x800).Select(static code => (char)Of(new Rune(code)).Value)];
 
     /// <summary>The maximum size after conversion: some two-byte letters grow to three bytes.</summary>

@@ -17,13 +17,13 @@ namespace LogBroker.Server;
 /// <param name="log">The broker's log.</param>
 internal sealed class Audit(string path, SecurityMetrics metrics, TimeProvider time, ILogger log)
 {
-    private const int OfKindInPeriodMax = 500;
+    private const int EventsPerKindMax = 500;
 
     private static readonly TimeSpan Period = TimeSpan.FromSeconds(10);
 
     private readonly Lock _lock = new();
     private readonly HashSet<string> _written = [];
-    private readonly Dictionary<string, int> _ofKind = [];
+    private readonly Dictionary<string, int> _countByKind = [];
     private volatile AuditFile? _file;
     private long _periodAt = time.GetTimestamp();
 
@@ -71,12 +71,12 @@ internal sealed class Audit(string path, SecurityMetrics metrics, TimeProvider t
             {
                 _periodAt = time.GetTimestamp();
                 _written.Clear();
-                _ofKind.Clear();
+                _countByKind.Clear();
             }
 
-            int count = _ofKind.GetValueOrDefault(kind);
-            bool isNew = count < OfKindInPeriodMax && _written.Add(what);
-            _ofKind[kind] = isNew ? count + 1 : count;
+            int count = _countByKind.GetValueOrDefault(kind);
+            bool isNew = count < EventsPerKindMax && _written.Add(what);
+            _countByKind[kind] = isNew ? count + 1 : count;
             return isNew;
         }
     }

@@ -12,7 +12,7 @@ internal sealed class AuditFile(string path, TimeProvider time, ILogger log, lon
     private const int OldFiles = 4;
 
     private readonly Lock _lock = new();
-    private readonly PeriodicLine _failures = new(TimeSpan.FromSeconds(10), time);
+    private readonly LogRateLimiter _failures = new(TimeSpan.FromSeconds(10), time);
 
     /// <summary>Returns why the path is unusable, or null. A full disk does not prevent startup.</summary>
     public string? Check() => TryAppend([]) is (UnauthorizedAccessException or DirectoryNotFoundException) and var failure
@@ -21,7 +21,7 @@ internal sealed class AuditFile(string path, TimeProvider time, ILogger log, lon
 
     public void Append(ReadOnlySpan<byte> line)
     {
-        if (TryAppend(line) is { } failure && _failures.TryTake(out long suppressed))
+        if (TryAppend(line) is { } failure && _failures.TryAcquire(out long suppressed))
         {
             SecurityLog.AuditFailed(log, path, failure.Message, suppressed);
         }

@@ -14,7 +14,7 @@ internal readonly struct AuditedChanges(IBroker broker, Caller caller, Cancellat
 
         // The broker names the other topic, which the caller may not be allowed to see.
         return created.Error is { Code: ErrorCode.TopicCollision } && !caller.IsUnrestricted
-            ? new BrokerError(ErrorCode.TopicCollision, $"topic {ShownValue.Of(command.Name)} is too like another name; choose a new one")
+            ? new BrokerError(ErrorCode.TopicCollision, $"topic {ShownValue.Of(command.Name)} collides with another name; choose a new one")
             : Audit(created, command.ValidateOnly, $"created topic {command.Name}");
     }
 
@@ -65,15 +65,15 @@ internal readonly struct AuditedChanges(IBroker broker, Caller caller, Cancellat
             return refusal is null ? planned : [];
         }
 
-        Result<AccessChange[]> made = await broker.Access.Change(CheckedPlan, cancellation);
-        made = refusal ?? made;
-        principals.Warn(made.IsOk ? made.Value : []);
+        Result<AccessChange[]> applied = await broker.Access.Change(CheckedPlan, cancellation);
+        applied = refusal ?? applied;
+        principals.Warn(applied.IsOk ? applied.Value : []);
         foreach (AccessChange change in planned)
         {
-            caller.Changed(change.ToString(), made.Error);
+            caller.AuditChange(change.ToString(), applied.Error);
         }
 
-        return made;
+        return applied;
     }
 
     /// <summary>Deletes the rules that match any of the filters, and returns them.</summary>
@@ -85,8 +85,8 @@ internal readonly struct AuditedChanges(IBroker broker, Caller caller, Cancellat
             return tooMany;
         }
 
-        Result<AccessChange[]> made = await ChangeAccess(now => now.Rules.Find(filters).Select(r => new AccessChange.OfRule(r, false)));
-        return made.IsOk ? Array.ConvertAll(made.Value, change => ((AccessChange.OfRule)change).Rule) : made.Error;
+        Result<AccessChange[]> applied = await ChangeAccess(now => now.Rules.Find(filters).Select(r => new AccessChange.OfRule(r, false)));
+        return applied.IsOk ? Array.ConvertAll(applied.Value, change => ((AccessChange.OfRule)change).Rule) : applied.Error;
     }
 
     private Result<T> Audit<T>(Result<T> result, bool validateOnly, string what)
@@ -99,7 +99,7 @@ internal readonly struct AuditedChanges(IBroker broker, Caller caller, Cancellat
     {
         if (!validateOnly)
         {
-            caller.Changed(what, error);
+            caller.AuditChange(what, error);
         }
 
         return error;

@@ -23,28 +23,28 @@ internal readonly struct AuditedMoves(IMoves moves, Caller caller, CancellationT
     public async Task<Result<MovePlan>> ReplaceNode(NodeId node, NodeId by, bool validateOnly) =>
         Audit(await moves.ReplaceNode(node, by, validateOnly, cancellation), validateOnly, $"replaced node {node} by node {by}");
 
-    public async Task<Result<MovePlan>> Reassign(IReadOnlyList<WantedNodes> wanted, bool validateOnly) => Audit(
-        await moves.Reassign(wanted, validateOnly, cancellation),
-        validateOnly || wanted.Count == 0,
-        "reassigned " + Some(wanted, one => $"{one.Partition} to {string.Join(',', one.Nodes.Take(NamedMax))}"));
+    public async Task<Result<MovePlan>> Reassign(IReadOnlyList<WantedNodes> targets, bool validateOnly) => Audit(
+        await moves.Reassign(targets, validateOnly, cancellation),
+        validateOnly || targets.Count == 0,
+        "reassigned " + Summarize(targets, one => $"{one.Partition} to {string.Join(',', one.Nodes.Take(NamedMax))}"));
 
     public async Task<Result<MovePlan>> Cancel(IReadOnlyList<TopicPartition>? partitions) => Audit(
         await moves.Cancel(partitions, cancellation),
         validateOnly: partitions is { Count: 0 },
-        partitions is null ? "cancelled all moves" : "cancelled the moves of " + Some(partitions, partition => partition.ToString()));
+        partitions is null ? "cancelled all moves" : "cancelled the moves of " + Summarize(partitions, partition => partition.ToString()));
 
     public async Task<BrokerError?> Throttle(long bytesPerSecond) => Audit(
         await moves.Throttle(bytesPerSecond, cancellation),
         bytesPerSecond == 0 ? "lifted the throttle of moves" : $"throttled moves to {bytesPerSecond} bytes per second");
 
-    private static string Some<T>(IReadOnlyList<T> all, Func<T, string> name) =>
+    private static string Summarize<T>(IReadOnlyList<T> all, Func<T, string> name) =>
         string.Join("; ", all.Take(NamedMax).Select(name)) + (all.Count > NamedMax ? $" and {all.Count - NamedMax} more partitions" : "");
 
     private Result<MovePlan> Audit(Result<MovePlan> result, bool validateOnly, string what)
     {
         if (!validateOnly)
         {
-            caller.Changed(what, result.Error);
+            caller.AuditChange(what, result.Error);
         }
 
         return result;
@@ -52,7 +52,7 @@ internal readonly struct AuditedMoves(IMoves moves, Caller caller, CancellationT
 
     private BrokerError? Audit(BrokerError? error, string what)
     {
-        caller.Changed(what, error);
+        caller.AuditChange(what, error);
         return error;
     }
 }

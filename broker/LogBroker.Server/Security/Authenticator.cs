@@ -38,7 +38,7 @@ internal sealed class Authenticator : IDisposable
     /// <summary>Null without TLS.</summary>
     public TlsCertificates? Certificates { get; }
 
-    /// <summary>The certificates for links between nodes: their own, or <see cref="Certificates"/>.</summary>
+    /// <summary>The certificates for peer connections: their own, or <see cref="Certificates"/>.</summary>
     public TlsCertificates? PeerCertificates { get; }
 
     /// <summary>A problem with certificates that an operator must attend to, or null.</summary>
@@ -79,7 +79,7 @@ internal sealed class Authenticator : IDisposable
         if (Options.Authenticates)
         {
             SecurityLog.Secured(_log, string.Join(", ", Options.Methods), string.Join(", ", Options.SuperUsers), Options.AuditFile);
-            CloseToOthers(Options.DataDirectory);
+            RestrictPermissions(Options.DataDirectory);
 
             // The first read starts the check, so trigger it before a client does.
             _ = access.IsKnown;
@@ -89,14 +89,14 @@ internal sealed class Authenticator : IDisposable
     }
 
     /// <summary>Adds per-address quotas and TLS to a port of a listener; null is the default listener.</summary>
-    public void Guard(ListenOptions listen, ListenerKind door, Listener? listener = null)
+    public void Guard(ListenOptions listen, ListenerKind kind, Listener? listener = null)
     {
         listener ??= Options.DefaultListener;
-        listen.Use(next => connection => AcceptAsync(connection, door, listener, next));
+        listen.Use(next => connection => AcceptAsync(connection, kind, listener, next));
         if (listener.Security.UsesTls)
         {
-            bool asks = Options.Methods.Contains(Identity.ByCertificate);
-            new TlsPort(door, Certificates!, Options.HandshakeTime, _log) { AsksForCertificate = asks }.AddTo(listen);
+            bool requestsCert = Options.Methods.Contains(Identity.ByCertificate);
+            new TlsPort(kind, Certificates!, Options.HandshakeTimeout, _log) { RequestsCertificate = requestsCert }.AddTo(listen);
         }
     }
 
@@ -113,23 +113,21 @@ internal sealed class Authenticator : IDisposable
     private TlsCertificates? Watch((TlsFiles, TlsMaterial)? tls) =>
         tls is var (files, first) ? new TlsCertificates(files, first, Time, _log) { Revocations = _revocations } : null;
 
-    private async Task AcceptAsync(ConnectionContext connection, ListenerKind door, Listener listener, ConnectionDelegate next)
+    private async Task AcceptAsync(ConnectionContext connection, ListenerKind kind, Listener listener, ConnectionDelegate next)
     {
-        IPAddress host = AccessChecks.Plain(((IPEndPoint)connection.RemoteEndPoint!).Address);
-        using var client = new ClientConnection(this, door, host) { Listener = listener };
+        IPAddress host = AccessChecks.Normalize(((IPEndPoint)connection.RemoteEndPoint!).Address);
+        using var client = new ClientConnection(this, kind, host) { Listener = listener };
         connection.Features.Set(client);
 
         // HTTP is exempt: a health probe rejected by a quota would get the node restarted.
-        if (door == ListenerKind.Http || await client.CountAddressAsync() is null)
+        if (kind == ListenerKind.Http || await client.CountAddressAsync() is null)
         {
             await next(connection);
         }
     }
 
-    /// <summary>
-    /// Denies other accounts access to the data directory, whose records and password hashes would otherwise bypass ACLs.
-    /// </summary>
-    private void CloseToOthers(string directory)
+    /// <summary>Denies other accounts access to the data directory: reading its records and password hashes would bypass ACLs.</summary>
+    private void RestrictPermissions(string directory)
     {
         const UnixFileMode Others = UnixFileMode.OtherRead | UnixFileMode.OtherWrite | UnixFileMode.OtherExecute;
         try

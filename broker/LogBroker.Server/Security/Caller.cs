@@ -12,7 +12,7 @@ internal sealed class Caller(ClientConnection connection, Identity identity)
 {
     private const int DecisionsMax = 4_096;
 
-    private readonly Authenticator _gate = connection.Authenticator;
+    private readonly Authenticator _auth = connection.Authenticator;
     private volatile Decisions? _decisions;
 
     public ClientConnection Connection => connection;
@@ -24,27 +24,27 @@ internal sealed class Caller(ClientConnection connection, Identity identity)
         || connection.Authenticator.Options.SuperUsers.Contains(identity.User);
 
     /// <summary>Why the identity is no longer valid, or null.</summary>
-    public string? WhyEnded =>
-        identity.ExpiresAt is { } end && _gate.Time.GetUtcNow() >= end ? "the token has expired"
+    public string? InvalidReason =>
+        identity.ExpiresAt is { } end && _auth.Time.GetUtcNow() >= end ? "the token has expired"
         : identity.Password is var (mechanism, credential)
-            && !ReferenceEquals(_gate.State.Credentials.GetValueOrDefault((identity.User, mechanism)), credential)
+            && !ReferenceEquals(_auth.State.Credentials.GetValueOrDefault((identity.User, mechanism)), credential)
             ? "the user was deleted, or has another password"
         : null;
 
-    /// <summary>Returns <see cref="WhyEnded"/> and audits it. For code that then ends the call or connection.</summary>
-    public string? Review()
+    /// <summary>Returns <see cref="InvalidReason"/> and audits it. For code that then ends the call or connection.</summary>
+    public string? Revalidate()
     {
-        string? why = WhyEnded;
+        string? why = InvalidReason;
         if (why is not null)
         {
-            _gate.Audit.Ended(this, why);
+            _auth.Audit.Ended(this, why);
         }
 
         return why;
     }
 
     /// <summary>The caller's quotas under a client id.</summary>
-    public Throttle ThrottleOf(string clientId) => new(_gate, identity.User, clientId);
+    public Throttle ThrottleOf(string clientId) => new(_auth, identity.User, clientId);
 
     /// <summary>The allowed operations on a resource, as the bits of <see cref="AccessRules.BitOf"/>.</summary>
     public int OperationsOn(AccessResource resource, string name)
@@ -52,7 +52,7 @@ internal sealed class Caller(ClientConnection connection, Identity identity)
         int operations = IsUnrestricted ? ~0 : Decide(resource, name);
 
         // The metadata log holds password hashes, so no client may read it.
-        bool isMetadata = resource == AccessResource.Topic && name == TopicName.ClusterMetadata && _gate.Options.Authenticates;
+        bool isMetadata = resource == AccessResource.Topic && name == TopicName.ClusterMetadata && _auth.Options.Authenticates;
         return isMetadata ? operations & ~AccessRules.BitOf(AccessOperation.Read) : operations;
     }
 
@@ -64,7 +64,7 @@ internal sealed class Caller(ClientConnection connection, Identity identity)
     public bool SeesTopic(string topic) => May(AccessOperation.Describe, AccessResource.Topic, topic);
 
     /// <summary>True when the caller may describe the topic, or it is an internal topic that every cluster has.</summary>
-    public bool KnowsOf(string topic) => SeesTopic(topic) || TopicName.IsInternal(topic);
+    public bool MayList(string topic) => SeesTopic(topic) || TopicName.IsInternal(topic);
 
     /// <summary>True when the caller may describe a group.</summary>
     public bool SeesGroup(string group) => May(AccessOperation.Describe, AccessResource.Group, group);
@@ -97,7 +97,7 @@ internal sealed class Caller(ClientConnection connection, Identity identity)
     public BrokerError? CheckCluster(AccessOperation operation) => Check(operation, AccessResource.Cluster, AccessRule.ClusterName);
 
     /// <summary>Requires Describe on every user topic. The denial names none of them.</summary>
-    public BrokerError? CheckAllTopics(TopicCatalog topics) => topics.Topics.All(topic => KnowsOf(topic.Name))
+    public BrokerError? CheckAllTopics(TopicCatalog topics) => topics.Topics.All(topic => MayList(topic.Name))
         ? null
         : Deny(AccessOperation.Describe, AccessResource.Topic, AccessRule.Any, "all topics");
 
@@ -108,22 +108,22 @@ internal sealed class Caller(ClientConnection connection, Identity identity)
     /// <summary>Write on some topic, or IdempotentWrite on the cluster.</summary>
     public BrokerError? CheckProducerId() =>
         May(AccessOperation.IdempotentWrite, AccessResource.Cluster, AccessRule.ClusterName)
-        || _gate.State.Rules.AllowsSomeWrite(identity.Principal, connection.Host)
+        || _auth.State.Rules.AllowsSomeWrite(identity.Principal, connection.Host)
             ? null
             : Deny(AccessOperation.Write, AccessResource.Topic, AccessRule.Any, "any topic");
 
     /// <summary>Audits a change that the caller requested, if it was made or may have been.</summary>
-    public void Changed(string what, BrokerError? error = null)
+    public void AuditChange(string what, BrokerError? error = null)
     {
         if (error is null or { Code: ErrorCode.OutcomeUnknown })
         {
-            _gate.Audit.Changed(this, error is null ? what : $"{what} (outcome unknown)");
+            _auth.Audit.Changed(this, error is null ? what : $"{what} (outcome unknown)");
         }
     }
 
     private int Decide(AccessResource resource, string name)
     {
-        AccessRules rules = _gate.State.Rules;
+        AccessRules rules = _auth.State.Rules;
         if (_decisions is not { } decisions || decisions.Rules != rules || decisions.Count > DecisionsMax)
         {
             _decisions = decisions = new Decisions(rules);
@@ -157,7 +157,7 @@ internal sealed class Caller(ClientConnection connection, Identity identity)
                 ["name"] = name,
             },
         };
-        _gate.Audit.Denied(this, denied);
+        _auth.Audit.Denied(this, denied);
         return denied;
     }
 

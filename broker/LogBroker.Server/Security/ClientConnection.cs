@@ -4,91 +4,91 @@ using LogBroker.Protocol;
 namespace LogBroker.Server;
 
 /// <summary>One client connection: its origin and the quotas it counts against. Admits authenticated callers. Thread-safe.</summary>
-internal sealed class ClientConnection(Authenticator gate, ListenerKind listener, IPAddress host) : IDisposable
+internal sealed class ClientConnection(Authenticator auth, ListenerKind listener, IPAddress host) : IDisposable
 {
     /// <summary>As in Kafka: a connection is throttled for at most this long, and rejected if that is not enough.</summary>
     private static readonly TimeSpan WaitMax = TimeSpan.FromSeconds(1);
 
     private readonly Lock _lock = new();
     private readonly List<Quota> _counted = [];
-    private volatile Task<string?>? _ofClient;
-    private bool _hasEnded;
+    private volatile Task<string?>? _clientAdmission;
+    private bool _isDisposed;
 
     /// <summary>The retriable failure for clients that connect before the node has loaded users and ACLs.</summary>
-    public static Proof NotReady { get; } =
-        Proof.Failed("the node has not caught up with the users and ACLs of its cluster yet") with { IsRetriable = true };
+    public static AuthResult NotReady { get; } =
+        AuthResult.Failed("the node has not caught up with the users and ACLs of its cluster yet") with { IsRetriable = true };
 
-    public Authenticator Authenticator => gate;
+    public Authenticator Authenticator => auth;
 
     public ListenerKind Kind => listener;
 
     public IPAddress Host => host;
 
     /// <summary>The listener that accepted the connection.</summary>
-    public Listener Listener { get => field ?? gate.Options.DefaultListener; init; }
+    public Listener Listener { get => field ?? auth.Options.DefaultListener; init; }
 
     /// <summary>The authentication methods of that listener, for messages.</summary>
-    public string Methods => string.Join(", ", Listener.Security.Accepted(gate.Options.Methods));
+    public string Methods => string.Join(", ", Listener.Security.Accepted(auth.Options.Methods));
 
     /// <summary>The last <c>authorization</c> header that was accepted, so that it is not checked for each call.</summary>
     public AcceptedHeader? Accepted { get; set; }
 
     /// <summary>Authenticates a client that sent no password or token, by its certificate.</summary>
-    public Proof ProofBy(TlsPeer? peer)
+    public AuthResult Authenticate(TlsPeer? peer)
     {
-        if (!gate.Options.Authenticates)
+        if (!auth.Options.Authenticates)
         {
-            return new Proof(Identity.Anonymous, "");
+            return new AuthResult(Identity.Anonymous, "");
         }
 
         if (Listener.Security.AllowsAnonymous && peer is null or { Certificate: null, Problem: null })
         {
-            return new Proof(Identity.Unauthenticated, "");
+            return new AuthResult(Identity.Unauthenticated, "");
         }
 
         if (peer?.Certificate is not { } certificate)
         {
-            return Proof.Failed(peer?.Problem ?? $"no credentials were given; this node accepts: {Methods}");
+            return AuthResult.Failed(peer?.Problem ?? $"no credentials were given; this node accepts: {Methods}");
         }
 
-        return gate.Options.Principals.ProofOf(certificate);
+        return auth.Options.Principals.Authenticate(certificate);
     }
 
     /// <summary>Admits an authenticated client, and audits the result. The error is Busy if the client should retry.</summary>
-    public Result<Caller> Admit(Proof proof)
+    public Result<Caller> Admit(AuthResult result)
     {
-        if (proof.Identity is not { } identity)
+        if (result.Identity is not { } identity)
         {
-            if (proof != NotReady)
+            if (result != NotReady)
             {
-                gate.Audit.Refused(this, proof.Cause ?? proof.Problem);
+                auth.Audit.Refused(this, result.Cause ?? result.Problem);
             }
 
-            return new BrokerError(proof.IsRetriable ? ErrorCode.Busy : ErrorCode.Unauthenticated, proof.Problem);
+            return new BrokerError(result.IsRetriable ? ErrorCode.Busy : ErrorCode.Unauthenticated, result.Problem);
         }
 
         // Super users need no ACLs, so they can inspect a cluster that has no majority.
         var caller = new Caller(this, identity);
-        if (!caller.IsUnrestricted && !gate.IsStateKnown)
+        if (!caller.IsUnrestricted && !auth.IsStateKnown)
         {
             return Admit(NotReady);
         }
 
-        gate.Audit.Authenticated(caller);
+        auth.Audit.Authenticated(caller);
         return caller;
     }
 
     /// <summary>Counts the connection against its address. Returns the reason to reject it, or null.</summary>
-    public Task<string?> CountAddressAsync() => CountAsync(key => gate.Quotas.Find(key, host));
+    public Task<string?> CountAddressAsync() => CountAsync(key => auth.Quotas.Find(key, host));
 
     /// <summary>Counts the connection against its first user and client id. Returns the reason to reject it for now, or null.</summary>
     public Task<string?> CountClientAsync(Caller caller, string clientId) =>
-        _ofClient is { IsCompletedSuccessfully: true, Result: null } counted ? counted : BeginCount(caller.Identity.User, clientId);
+        _clientAdmission is { IsCompletedSuccessfully: true, Result: null } counted ? counted : BeginCount(caller.Identity.User, clientId);
 
     /// <summary>True when a quota limits the connections of this address, or of a user with a client id.</summary>
     public bool HasConnectionQuota(string user, string clientId)
     {
-        bool IsSet(string key) => gate.Quotas.Find(key, host) is not null || gate.Quotas.Find(key, user, clientId) is not null;
+        bool IsSet(string key) => auth.Quotas.Find(key, host) is not null || auth.Quotas.Find(key, user, clientId) is not null;
         return IsSet(QuotaKeys.MaxConnections) || IsSet(QuotaKeys.ConnectionCreationRate);
     }
 
@@ -97,8 +97,8 @@ internal sealed class ClientConnection(Authenticator gate, ListenerKind listener
     {
         lock (_lock)
         {
-            _hasEnded = true;
-            _counted.ForEach(gate.Quotas.Disconnect);
+            _isDisposed = true;
+            _counted.ForEach(auth.Quotas.Disconnect);
             _counted.Clear();
         }
     }
@@ -107,9 +107,9 @@ internal sealed class ClientConnection(Authenticator gate, ListenerKind listener
     {
         lock (_lock)
         {
-            return _ofClient is null or { IsCompleted: true, Result: not null }
-                ? _ofClient = CountAsync(key => gate.Quotas.Find(key, user, clientId))
-                : _ofClient;
+            return _clientAdmission is null or { IsCompleted: true, Result: not null }
+                ? _clientAdmission = CountAsync(key => auth.Quotas.Find(key, user, clientId))
+                : _clientAdmission;
         }
     }
 
@@ -117,30 +117,30 @@ internal sealed class ClientConnection(Authenticator gate, ListenerKind listener
     {
         if (quotaOf(QuotaKeys.ConnectionCreationRate) is { } rate)
         {
-            TimeSpan owed = gate.Quotas.Charge(rate, 0);
-            if (owed > WaitMax)
+            TimeSpan throttleTime = auth.Quotas.Charge(rate, 0);
+            if (throttleTime > WaitMax)
             {
                 return Reject(rate);
             }
 
-            gate.Quotas.Charge(rate, 1);
-            gate.Metrics.Throttled(rate.Key, owed);
-            await Task.Delay(owed, gate.Time);
+            auth.Quotas.Charge(rate, 1);
+            auth.Metrics.Throttled(rate.Key, throttleTime);
+            await Task.Delay(throttleTime, auth.Time);
         }
 
         lock (_lock)
         {
-            if (_hasEnded || quotaOf(QuotaKeys.MaxConnections) is not { } most)
+            if (_isDisposed || quotaOf(QuotaKeys.MaxConnections) is not { } limit)
             {
                 return null;
             }
 
-            if (!gate.Quotas.TryConnect(most))
+            if (!auth.Quotas.TryConnect(limit))
             {
-                return Reject(most);
+                return Reject(limit);
             }
 
-            _counted.Add(most);
+            _counted.Add(limit);
             return null;
         }
     }
@@ -148,7 +148,7 @@ internal sealed class ClientConnection(Authenticator gate, ListenerKind listener
     private string Reject(Quota quota)
     {
         string why = $"the quota {quota.Key}={quota.Limit} of {ShownValue.Of(quota.Account.ToString())} is used up";
-        gate.Audit.Refused(this, why);
+        auth.Audit.Refused(this, why);
         return why;
     }
 }

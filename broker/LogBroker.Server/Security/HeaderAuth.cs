@@ -13,7 +13,7 @@ internal sealed class AcceptedHeader(string header, Caller caller)
     /// <summary>The caller, if the header is the same and still valid. Behind a proxy, different clients share a connection.</summary>
     public Caller? CallerOf(string other) =>
         CryptographicOperations.FixedTimeEquals(MemoryMarshal.AsBytes(header.AsSpan()), MemoryMarshal.AsBytes(other.AsSpan()))
-        && caller.WhyEnded is null ? caller : null;
+        && caller.InvalidReason is null ? caller : null;
 }
 
 /// <summary>Authenticates a gRPC call or HTTP request by its <c>authorization</c> header, else by the connection's certificate.</summary>
@@ -33,7 +33,8 @@ internal static class HeaderAuth
     public static async ValueTask<Result<Caller>> AuthenticateAsync(IFeatureCollection request, ClientConnection connection, string header)
     {
         CancellationToken aborted = request.GetRequiredFeature<IHttpRequestLifetimeFeature>().RequestAborted;
-        Proof proof = header.Length == 0 ? connection.ProofBy(request.Get<TlsPeer>()) : await CheckAsync(header, connection, aborted);
+        AuthResult proof = header.Length == 0
+            ? connection.Authenticate(request.Get<TlsPeer>()) : await CheckAsync(header, connection, aborted);
         Result<Caller> caller = connection.Admit(proof);
         if (caller.IsOk)
         {
@@ -43,11 +44,11 @@ internal static class HeaderAuth
         return caller;
     }
 
-    private static async Task<Proof> CheckAsync(string header, ClientConnection connection, CancellationToken cancellation)
+    private static async Task<AuthResult> CheckAsync(string header, ClientConnection connection, CancellationToken cancellation)
     {
         if (connection.Listener is { Security.UsesSasl: false } listener)
         {
-            return Proof.Failed($"the listener {listener.Name} uses {listener.Security.Name}, which accepts no password and no token");
+            return AuthResult.Failed($"the listener {listener.Name} uses {listener.Security.Name}, which accepts no password and no token");
         }
 
         string[] words = header.Split(' ', 2, StringSplitOptions.TrimEntries);
@@ -60,9 +61,10 @@ internal static class HeaderAuth
             case ("BASIC", var pair, { Passwords: { } passwords }):
                 return Base64.IsValid(pair) && Encoding.UTF8.GetString(Convert.FromBase64String(pair)).Split(':', 2) is [var user, var word]
                     ? await passwords.CheckAsync(user, word, connection.Host, cancellation)
-                    : Proof.Failed("the authorization header must be Basic and USER:PASSWORD in Base64");
+                    : AuthResult.Failed("the authorization header must be Basic and USER:PASSWORD in Base64");
             default:
-                return Proof.Failed("the authorization header is neither a password (Basic) nor a token (Bearer) that this node accepts; "
+                return AuthResult.Failed(
+                    "the authorization header is neither a password (Basic) nor a token (Bearer) that this node accepts; "
                     + $"it accepts: {connection.Methods}");
         }
     }

@@ -27,7 +27,7 @@ internal static class VisibleGroups
             Partitions = [.. found.Value.Partitions.Where(partition => caller.SeesTopic(partition.Committed.Partition.Topic))],
             Group = whole.Members.All(member => SeesAll(caller, member)) ? whole : whole with
             {
-                Members = [.. whole.Members.Select(member => SeesAll(caller, member) ? member : Reduced(caller, member))],
+                Members = [.. whole.Members.Select(member => SeesAll(caller, member) ? member : Redact(caller, member))],
                 WaitingFor = "",
             },
         };
@@ -40,7 +40,7 @@ internal static class VisibleGroups
     private static bool SeesAll(Caller caller, GroupMemberDescription member) =>
         member.Held.Concat(member.Target).Select(topic => topic.Name).Concat(member.Facts.Topics).All(caller.SeesTopic);
 
-    private static GroupMemberDescription Reduced(Caller caller, GroupMemberDescription member) => member with
+    private static GroupMemberDescription Redact(Caller caller, GroupMemberDescription member) => member with
     {
         Facts = member.Facts with { Topics = [.. member.Facts.Topics.Where(caller.SeesTopic)] },
         Held = caller.Visible(member.Held),

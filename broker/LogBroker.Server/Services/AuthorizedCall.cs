@@ -50,11 +50,11 @@ internal sealed class AuthorizedCall(Caller caller, string clientId) : IAuthoriz
             return Unavailable(tooMany);
         }
 
-        var pass = new AuthorizedCall(caller.Value, clientId) { Addresses = new(broker, caller.Value.Connection.Listener) };
-        context.Features.Set<IAuthorizedCall>(pass);
-        if (pass.Throttle.Owes(QuotaKeys.RequestPercentage))
+        var call = new AuthorizedCall(caller.Value, clientId) { Addresses = new(broker, caller.Value.Connection.Listener) };
+        context.Features.Set<IAuthorizedCall>(call);
+        if (call.Throttle.IsOverQuota(QuotaKeys.RequestPercentage))
         {
-            await pass.Throttle.WaitAsync(QuotaKeys.RequestPercentage, context.RequestAborted);
+            await call.Throttle.WaitAsync(QuotaKeys.RequestPercentage, context.RequestAborted);
         }
 
         return null;
@@ -70,12 +70,12 @@ internal sealed class AuthorizedCall(Caller caller, string clientId) : IAuthoriz
     }
 
     /// <inheritdoc/>
-    public string? Review() => caller.Review() ?? CheckAgain()?.Message;
+    public string? Recheck() => caller.Revalidate() ?? CheckAgain()?.Message;
 
-    /// <summary>Ends the call now if the next <see cref="Review"/> would. For streams, before they send records.</summary>
+    /// <summary>Ends the call now if the next <see cref="Recheck"/> would. For streams, before they send records.</summary>
     public void RequireValid()
     {
-        if (Review() is { } why)
+        if (Recheck() is { } why)
         {
             throw Unavailable(why).ToException();
         }

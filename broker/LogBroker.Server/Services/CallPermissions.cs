@@ -46,9 +46,9 @@ internal static class CallPermissions
         AlterQuotaRequest or ThrottleMovesRequest => caller.CheckCluster(AlterConfigs),
 
         AddNodeRequest or RemoveNodeRequest or ReplaceNodeRequest => caller.CheckCluster(Alter),
-        PlanMovesRequest r => caller.CheckCluster(Describe) ?? CheckKnown(caller, r.Topics),
-        ReassignRequest r => caller.CheckCluster(Alter) ?? CheckKnown(caller, r.Partitions.Select(p => p.Topic)),
-        CancelMovesRequest r => caller.CheckCluster(Alter) ?? CheckKnown(caller, r.Partitions.Select(p => p.Topic)),
+        PlanMovesRequest r => caller.CheckCluster(Describe) ?? CheckUserTopics(caller, r.Topics),
+        ReassignRequest r => caller.CheckCluster(Alter) ?? CheckUserTopics(caller, r.Partitions.Select(p => p.Topic)),
+        CancelMovesRequest r => caller.CheckCluster(Alter) ?? CheckUserTopics(caller, r.Partitions.Select(p => p.Topic)),
         ListMovesRequest => caller.CheckCluster(Describe),
 
         // The lists leave out what the caller may not see.
@@ -57,6 +57,6 @@ internal static class CallPermissions
     };
 
     /// <summary>Plans show internal topics to every caller, so a plan can be submitted without permission on those.</summary>
-    private static BrokerError? CheckKnown(Caller caller, IEnumerable<string> topics) =>
+    private static BrokerError? CheckUserTopics(Caller caller, IEnumerable<string> topics) =>
         caller.CheckTopics(Describe, topics.Where(topic => !TopicName.IsInternal(topic)));
 }

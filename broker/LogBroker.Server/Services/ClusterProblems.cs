@@ -11,7 +11,7 @@ internal static class ClusterProblems
     private const string NodesCommand = "logbroker cluster nodes";
 
     /// <summary>The problems, those that matter most first.</summary>
-    public static List<Problem> Of(BrokerStatus status, ClusterDescription cluster, long diskLowPercent, string? ofCertificate = null)
+    public static List<Problem> Of(BrokerStatus status, ClusterDescription cluster, long diskLowPercent, string? certProblem = null)
     {
         var problems = new List<Problem>();
         AddCluster(problems, status, cluster);
@@ -32,9 +32,9 @@ internal static class ClusterProblems
             Add(problems, Problem.Types.Scope.Node, false, NodesCommand, $"the disk is nearly full: {freePercent} % free");
         }
 
-        if (ofCertificate is not null)
+        if (certProblem is not null)
         {
-            Add(problems, Problem.Types.Scope.Node, false, "logbroker certs list", $"{ofCertificate}");
+            Add(problems, Problem.Types.Scope.Node, false, "logbroker certs list", $"{certProblem}");
         }
 
         return [.. problems.OrderByDescending(problem => problem.Critical)];

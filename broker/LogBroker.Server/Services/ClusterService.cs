@@ -28,7 +28,7 @@ internal sealed class ClusterService(IBroker broker, NodeFacts facts)
         table.Unary<ListClusterPartitionsRequest, ListClusterPartitionsResponse>(nameof(ListClusterPartitions), ListClusterPartitions);
         table.Unary<TransferLeaderRequest, TransferLeaderResponse>(nameof(TransferLeader), TransferLeader);
         table.Unary<SetNodeDrainingRequest, SetNodeDrainingResponse>(nameof(SetNodeDraining), SetNodeDraining);
-        new MoveMethods(broker, _recent).AddTo(table);
+        new ReassignmentMethods(broker, _recent).AddTo(table);
     }
 
     private Task<GetMetadataResponse> GetMetadata(GetMetadataRequest request, ServerCallContext context)
@@ -129,7 +129,7 @@ internal sealed class ClusterService(IBroker broker, NodeFacts facts)
         response.NodeIdsUnheard.Add(cluster.Nodes.Where(node => !node.IsReachable).Select(node => node.Node.Value));
         response.Nodes.Add(KnownNodes(cluster, context.Addresses));
         response.Problems.Add(problems);
-        response.OpenPorts.Add(facts.OpenPorts);
+        response.OpenPorts.Add(facts.InsecurePorts);
         return Task.FromResult(response);
     }
 
@@ -168,7 +168,7 @@ internal sealed class ClusterService(IBroker broker, NodeFacts facts)
         int size = request.PageSize == 0 ? PageSizeDefault : Math.Min(request.PageSize, PageSizeMax);
         var response = new ListClusterPartitionsResponse { NodeId = broker.NodeId.Value };
         Caller caller = context.Caller;
-        foreach (var partition in broker.DescribeCluster().Partitions.Where(p => IsRequested(request, p) && caller.KnowsOf(p.Name.Topic)))
+        foreach (var partition in broker.DescribeCluster().Partitions.Where(p => IsRequested(request, p) && caller.MayList(p.Name.Topic)))
         {
             if (last is { } before && !ClusterMessages.IsAfter(partition.Name, before))
             {
@@ -248,14 +248,12 @@ internal sealed class ClusterService(IBroker broker, NodeFacts facts)
 /// <param name="Uptime">Time since the process started.</param>
 internal sealed record NodeFacts(EffectiveConfig Config, Func<string> Advertised, Func<TimeSpan> Uptime)
 {
-    /// <summary>See <see cref="BrokerOptions.OpenPorts"/>; evaluated on each read.</summary>
-    public IEnumerable<string> OpenPorts { get; init; } = [];
+    /// <summary>See <see cref="BrokerOptions.InsecurePorts"/>; evaluated on each read.</summary>
+    public IEnumerable<string> InsecurePorts { get; init; } = [];
 
     /// <summary>Storage:DiskLowWatermark.</summary>
     public long DiskLowPercent => Config.Number(ConfigTable.DiskLowWatermark);
 
-    /// <summary>
-    /// The largest batch that fits in a request. A larger one would end its produce stream and fail all batches in flight.
-    /// </summary>
+    /// <summary>The largest batch that fits in a request. A larger one would end its stream and fail all batches in flight.</summary>
     public long BatchBytesMax => Config.Number(ConfigTable.MaxRequestBytes) - (64 * 1024);
 }

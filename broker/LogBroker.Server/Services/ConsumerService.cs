@@ -59,12 +59,12 @@ internal sealed class ConsumerService(IBroker broker, StreamLimits limits)
             return ErrorMap.Refuse<FetchOut>(context, error);
         }
 
-        using var ends = CancellationTokenSource.CreateLinkedTokenSource(context.CancellationToken, context.Stopping);
+        using var abort = CancellationTokenSource.CreateLinkedTokenSource(context.CancellationToken, context.Stopping);
         try
         {
             Throttle throttle = AuthorizedCall.Of(context).Throttle;
-            await throttle.WaitAsync(QuotaKeys.ConsumerByteRate, ends.Token);
-            var result = await broker.Fetch(CommandOf(request, throttle), ends.Token);
+            await throttle.WaitAsync(QuotaKeys.ConsumerByteRate, abort.Token);
+            var result = await broker.Fetch(CommandOf(request, throttle), abort.Token);
             if (!result.IsOk)
             {
                 return ErrorMap.Refuse<FetchOut>(context, result.Error);
@@ -80,12 +80,12 @@ internal sealed class ConsumerService(IBroker broker, StreamLimits limits)
         }
     }
 
-    private static FetchOut ResponseOf(FetchRequest request, FetchedSlices answer, GrpcAddresses addresses)
+    private static FetchOut ResponseOf(FetchRequest request, FetchedSlices fetched, GrpcAddresses addresses)
     {
         var response = new FetchOut { Addresses = addresses };
         for (int i = 0; i < request.Partitions.Count; i++)
         {
-            response.Add(new TopicPartition(request.Partitions[i].Topic, request.Partitions[i].Partition), answer.Items[i]);
+            response.Add(new TopicPartition(request.Partitions[i].Topic, request.Partitions[i].Partition), fetched.Items[i]);
         }
 
         return response;

@@ -31,19 +31,19 @@ internal sealed class GroupsService(IBroker broker, NodeFacts facts)
     private async Task<Wire.FindCoordinatorResponse> FindCoordinator(
         Wire.FindCoordinatorRequest request, ServerCallContext context)
     {
-        var place = GroupChecks.GroupId(request.Group) ?? await broker.Groups.FindCoordinator(request.Group, context.CancellationToken);
-        if (!place.IsOk)
+        var location = GroupChecks.GroupId(request.Group) ?? await broker.Groups.FindCoordinator(request.Group, context.CancellationToken);
+        if (!location.IsOk)
         {
-            return ErrorMap.Refuse<Wire.FindCoordinatorResponse>(context, place.Error);
+            return ErrorMap.Refuse<Wire.FindCoordinatorResponse>(context, location.Error);
         }
 
         return new Wire.FindCoordinatorResponse
         {
-            NodeId = place.Value.Node.Value,
+            NodeId = location.Value.Node.Value,
             GrpcAddress = context.Addresses.Of(
-                place.Value.Node, place.Value.Node == broker.NodeId ? facts.Advertised() : place.Value.Address),
-            Partition = place.Value.Partition,
-            LeaderEpoch = place.Value.LeaderEpoch.Value,
+                location.Value.Node, location.Value.Node == broker.NodeId ? facts.Advertised() : location.Value.Address),
+            Partition = location.Value.Partition,
+            LeaderEpoch = location.Value.LeaderEpoch.Value,
         };
     }
 
@@ -140,11 +140,11 @@ internal sealed class GroupsService(IBroker broker, NodeFacts facts)
         // Leaves out the group with the empty id too, which only Kafka's protocol can name.
         var groups = (await broker.Groups.List(context.CancellationToken))
             .Where(g => string.CompareOrdinal(g.Group, request.PageToken) > 0 && caller.SeesGroup(g.Group));
-        foreach (var some in groups.Select(GroupMessages.ToMessage).Chunk(DescribeConcurrency))
+        foreach (var chunk in groups.Select(GroupMessages.ToMessage).Chunk(DescribeConcurrency))
         {
             Result<DescribedGroup>[] described = !request.WithDescriptions ? []
-                : await Task.WhenAll(some.Select(g => broker.Groups.DescribeFor(caller, g.Group, context.CancellationToken).AsTask()));
-            for (int i = 0; i < some.Length; i++)
+                : await Task.WhenAll(chunk.Select(g => broker.Groups.DescribeFor(caller, g.Group, context.CancellationToken).AsTask()));
+            for (int i = 0; i < chunk.Length; i++)
             {
                 if (bytes >= PageBytes)
                 {
@@ -154,11 +154,11 @@ internal sealed class GroupsService(IBroker broker, NodeFacts facts)
 
                 if (request.WithDescriptions && described[i].IsOk)
                 {
-                    some[i].Description = GroupMessages.ToMessage(described[i].Value, broker.Topics);
-                    bytes += some[i].CalculateSize();
+                    chunk[i].Description = GroupMessages.ToMessage(described[i].Value, broker.Topics);
+                    bytes += chunk[i].CalculateSize();
                 }
 
-                response.Groups.Add(some[i]);
+                response.Groups.Add(chunk[i]);
             }
         }
 

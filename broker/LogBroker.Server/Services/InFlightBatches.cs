@@ -41,7 +41,7 @@ internal sealed class InFlightBatches(int batchesMax, long bytesMax)
             {
                 if (_count == 0 || (_count < batchesMax && _bytes + batch.Bytes <= bytesMax))
                 {
-                    return Keep(batch);
+                    return AddToSlot(batch);
                 }
 
                 changed = Changed();
@@ -85,7 +85,7 @@ internal sealed class InFlightBatches(int batchesMax, long bytesMax)
         }
     }
 
-    private int Keep(in InFlightBatch batch)
+    private int AddToSlot(in InFlightBatch batch)
     {
         _count++;
         _bytes += batch.Bytes;

@@ -20,7 +20,7 @@ internal sealed class JoinStream(
     private readonly Channel<bool> _pending = Signal();
     private readonly Channel<bool> _responded = Signal();
     private MemberMessage.Assigned? _assignment;
-    private int? _alive;
+    private int? _heartbeatEpoch;
     private BrokerError? _error;
     private bool _hasEnded;
 
@@ -30,12 +30,12 @@ internal sealed class JoinStream(
     /// <summary>Runs until the client or the coordinator ends it, or the node stops.</summary>
     public async Task RunAsync(Func<IMemberSink, IMembership> join)
     {
-        using var ends = CancellationTokenSource.CreateLinkedTokenSource(context.CancellationToken, stopping);
+        using var abort = CancellationTokenSource.CreateLinkedTokenSource(context.CancellationToken, stopping);
         var membership = join(this);
-        var reading = ReadAsync(membership, ends.Token);
+        var reading = ReadAsync(membership, abort.Token);
         try
         {
-            await WriteAsync(ends.Token);
+            await WriteAsync(abort.Token);
         }
         catch (OperationCanceledException) when (!context.CancellationToken.IsCancellationRequested)
         {
@@ -45,7 +45,7 @@ internal sealed class JoinStream(
         finally
         {
             membership.Close();
-            await ends.CancelAsync();
+            await abort.CancelAsync();
             await reading;
         }
     }
@@ -56,7 +56,7 @@ internal sealed class JoinStream(
         lock (_lock)
         {
             _assignment = assignment;
-            _alive = null; // the assignment supersedes it
+            _heartbeatEpoch = null; // the assignment supersedes it
         }
 
         _pending.Writer.TryWrite(true);
@@ -68,7 +68,7 @@ internal sealed class JoinStream(
     {
         lock (_lock)
         {
-            _alive = memberEpoch;
+            _heartbeatEpoch = memberEpoch;
         }
 
         _pending.Writer.TryWrite(true);
@@ -130,18 +130,18 @@ internal sealed class JoinStream(
     /// Writes the coordinator's messages until the token fires. A write in progress is completed, because cancelling it resets the stream,
     /// and a member whose stream is reset does not look for another coordinator.
     /// </summary>
-    private async Task WriteAsync(CancellationToken ends)
+    private async Task WriteAsync(CancellationToken abort)
     {
         while (true)
         {
-            await _pending.Reader.ReadAsync(ends);
+            await _pending.Reader.ReadAsync(abort);
             MemberMessage.Assigned? assignment;
-            int? alive;
+            int? heartbeatEpoch;
             bool hasEnded;
             lock (_lock)
             {
-                (assignment, alive, hasEnded) = (_assignment, _alive, _hasEnded);
-                (_assignment, _alive) = (null, null);
+                (assignment, heartbeatEpoch, hasEnded) = (_assignment, _heartbeatEpoch, _hasEnded);
+                (_assignment, _heartbeatEpoch) = (null, null);
             }
 
             if (assignment is not null)
@@ -149,7 +149,7 @@ internal sealed class JoinStream(
                 await responses.WriteAsync(GroupMessages.ToMessage(assignment with { Topics = Visible(assignment.Topics) }));
             }
 
-            if (alive is { } epoch)
+            if (heartbeatEpoch is { } epoch)
             {
                 var heartbeat = new Wire.JoinResponse { Heartbeat = new Wire.GroupHeartbeat { MemberEpoch = epoch } };
                 await responses.WriteAsync(heartbeat);

@@ -12,7 +12,7 @@ internal static class MoveMessages
     {
         Moves =
         {
-            plan.Moves.Where(move => caller.KnowsOf(move.Partition.Topic)).Select(move => new MovePlanInfo.Types.Move
+            plan.Moves.Where(move => caller.MayList(move.Partition.Topic)).Select(move => new MovePlanInfo.Types.Move
             {
                 Topic = move.Partition.Topic,
                 Partition = move.Partition.Partition,
@@ -50,7 +50,7 @@ internal static class MoveMessages
     };
 
     /// <summary>The requested target assignment of one partition.</summary>
-    public static WantedNodes ToWanted(ReassignRequest.Types.Wanted wanted) =>
+    public static WantedNodes ToTarget(ReassignRequest.Types.Wanted wanted) =>
         new(new TopicPartition(wanted.Topic, wanted.Partition), [.. wanted.NodeIds.Select(id => new NodeId(id))]);
 
     private static MovePlanInfo.Types.Load ToInfo(NodeLoad load) =>

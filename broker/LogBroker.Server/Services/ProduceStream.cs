@@ -23,26 +23,26 @@ internal sealed class ProduceStream : IProduceCallback, IDisposable
     private static readonly ProduceResponse Heartbeat = new() { Heartbeat = new Protocol.V1.Heartbeat() };
 
     private readonly IBroker _broker;
-    private readonly AuthorizedCall _pass;
+    private readonly AuthorizedCall _call;
     private readonly InFlightBatches _inFlight;
     private readonly ConcurrentQueue<QueuedResponse> _responses = new();
     private readonly AsyncSignal _queued = new();
     private readonly ITimer _heartbeats;
     private readonly Action<TimeSpan> _reportThrottle;
-    private volatile bool _isQuiet;
+    private volatile bool _isIdle;
     private volatile bool _isComplete;
 
     /// <summary>The reader's thread while it submits a batch to the broker; else 0.</summary>
     private volatile int _submittingThread;
 
-    public ProduceStream(IBroker broker, StreamLimits limits, AuthorizedCall pass)
+    public ProduceStream(IBroker broker, StreamLimits limits, AuthorizedCall call)
     {
         _broker = broker;
-        _pass = pass;
+        _call = call;
         _reportThrottle = ReportThrottle;
         _inFlight = new InFlightBatches(limits.BatchesInFlightMax, limits.BytesInFlightMax);
         _heartbeats = limits.Time.CreateTimer(
-            static state => ((ProduceStream)state!).Beat(), this, limits.HeartbeatInterval, limits.HeartbeatInterval);
+            static state => ((ProduceStream)state!).SendHeartbeatIfIdle(), this, limits.HeartbeatInterval, limits.HeartbeatInterval);
     }
 
     /// <summary>Queues a response that is not an ack.</summary>
@@ -55,8 +55,8 @@ internal sealed class ProduceStream : IProduceCallback, IDisposable
         int slot;
         try
         {
-            await _pass.Throttle.WaitAsync(QuotaKeys.ProducerByteRate, _reportThrottle, cancellationToken);
-            await _pass.Throttle.WaitAsync(QuotaKeys.RequestPercentage, _reportThrottle, cancellationToken);
+            await _call.Throttle.WaitAsync(QuotaKeys.ProducerByteRate, _reportThrottle, cancellationToken);
+            await _call.Throttle.WaitAsync(QuotaKeys.RequestPercentage, _reportThrottle, cancellationToken);
             slot = await _inFlight.AddAsync(new InFlightBatch(head.CorrelationId, message.Records.Length), cancellationToken);
         }
         catch (OperationCanceledException)
@@ -65,8 +65,8 @@ internal sealed class ProduceStream : IProduceCallback, IDisposable
             throw;
         }
 
-        _pass.Throttle.Charge(QuotaKeys.ProducerByteRate, message.Records.Length);
-        if ((_pass.Caller.CheckTopic(AccessOperation.Write, head.Topic) ?? Check(head)) is { } error)
+        _call.Throttle.Charge(QuotaKeys.ProducerByteRate, message.Records.Length);
+        if ((_call.Caller.CheckTopic(AccessOperation.Write, head.Topic) ?? Check(head)) is { } error)
         {
             message.Records.Return();
             Completed((ulong)slot, new ProduceOutcome { Error = error });
@@ -117,7 +117,7 @@ internal sealed class ProduceStream : IProduceCallback, IDisposable
                 continue;
             }
 
-            _isQuiet = false;
+            _isIdle = false;
             while (_responses.TryDequeue(out var response))
             {
                 (message.Ack, message.Other) = (response.Ack, response.Other);
@@ -146,7 +146,7 @@ internal sealed class ProduceStream : IProduceCallback, IDisposable
         _submittingThread = Environment.CurrentManagedThreadId;
         try
         {
-            using var timed = _pass.Throttle.TimeRequest();
+            using var timed = _call.Throttle.TimeRequest();
             return _broker.Produce(command, batch, this);
         }
         finally
@@ -176,14 +176,14 @@ internal sealed class ProduceStream : IProduceCallback, IDisposable
         }
     }
 
-    private void Beat()
+    private void SendHeartbeatIfIdle()
     {
-        if (_isQuiet)
+        if (_isIdle)
         {
             Send(Heartbeat);
         }
 
-        _isQuiet = true;
+        _isIdle = true;
     }
 
     private ProduceAckView AckOf(in InFlightBatch batch, in ProduceOutcome outcome)
@@ -195,7 +195,7 @@ internal sealed class ProduceStream : IProduceCallback, IDisposable
             {
                 NextLeaderNodeId = outcome.NextLeader.Value,
             }
-            : new ProduceAckView(batch.CorrelationId, _pass.Addresses.ToStatus(error), 0, 0, default, false, 0);
+            : new ProduceAckView(batch.CorrelationId, _call.Addresses.ToStatus(error), 0, 0, default, false, 0);
     }
 
     private static BrokerError? Check(in ProduceHead head)

@@ -15,9 +15,9 @@ internal static class ProduceWarmUp
     public static ReadOnlyMemory<byte> Run()
     {
         ProduceIn request = new ProduceInMarshaller().Deserialize(new ReadOnlySequence<byte>(Request()));
-        BrokerError? fault = BatchValidator.Check(request.Records.Span, new(BatchBytesMax, TimestampType.CreateTime, 0, 0), out _);
+        BrokerError? error = BatchValidator.Check(request.Records.Span, new(BatchBytesMax, TimestampType.CreateTime, 0, 0), out _);
         request.Records.Return();
-        BrokerError refusal = fault ?? new BrokerError(ErrorCode.NotLeader, "no leader")
+        BrokerError refusal = error ?? new BrokerError(ErrorCode.NotLeader, "no leader")
         {
             Metadata = new Dictionary<string, string> { ["topic"] = request.Head.Topic },
         };
@@ -32,7 +32,7 @@ internal static class ProduceWarmUp
         using var builder = new BatchBuilder(BatchBytesMax);
         builder.TryAppend(0, "key"u8, "value"u8);
         ReadOnlySpan<byte> batch = builder.Finish(new ProducerId(1), 0, 0).Span;
-        var head = new ProduceHead(1, "rehearsal", 0, Protocol.V1.RequiredAcks.Quorum, 1, 1);
+        var head = new ProduceHead(1, "jitwarmup", 0, Protocol.V1.RequiredAcks.Quorum, 1, 1);
         byte[] request = new byte[ProduceCodec.SizeOf(head, batch.Length)];
         ProduceCodec.WriteHead(head, batch.Length, request.AsSpan(..^batch.Length));
         batch.CopyTo(request.AsSpan(^batch.Length));

@@ -35,12 +35,12 @@ internal sealed class ReadStream(
             return;
         }
 
-        using var ends = CancellationTokenSource.CreateLinkedTokenSource(context.CancellationToken, context.Stopping);
+        using var abort = CancellationTokenSource.CreateLinkedTokenSource(context.CancellationToken, context.Stopping);
         while (_until is null || _next < _until.Value)
         {
             try
             {
-                if (await StepAsync(ends.Token) is not { } failed)
+                if (await StepAsync(abort.Token) is not { } failed)
                 {
                     continue;
                 }
@@ -107,12 +107,12 @@ internal sealed class ReadStream(
         }
 
         return request.AllowFollower && query.Value.Kind != LogQueryKind.Timestamp
-            ? await FindHere(query.Value)
+            ? await FindLocally(query.Value)
             : await broker.FindOffset(_partition, query.Value, context.CancellationToken);
     }
 
     /// <summary>Resolves a position from the local replica's own bounds; the replica may be a follower.</summary>
-    private async ValueTask<Result<FoundOffset>> FindHere(LogQuery query)
+    private async ValueTask<Result<FoundOffset>> FindLocally(LogQuery query)
     {
         bool isOffset = query.Kind == LogQueryKind.Offset;
         var result = await broker.Fetch(CommandAt(isOffset ? new Offset(query.Value) : Offset.Zero, waitMs: 0), context.CancellationToken);

@@ -9,7 +9,7 @@ using LogBroker.Storage;
 namespace LogBroker.Server;
 
 /// <summary>
-/// One Search call. A few lanes take its partitions from a queue, search one step of each, and put them back. A lane releases its slot
+/// One Search call. A few workers take its partitions from a queue, search one step of each, and requeue them. A worker releases its slot
 /// before it sends, so a client that does not read blocks no other search. Owned by its call.
 /// </summary>
 internal sealed class SearchStream : IDisposable
@@ -26,7 +26,7 @@ internal sealed class SearchStream : IDisposable
     private readonly RecordMatcher _matcher;
     private readonly IServerStreamWriter<SearchResponse> _responses;
     private readonly Throttle _throttle;
-    private readonly CancellationTokenSource _ends;
+    private readonly CancellationTokenSource _abort;
     private long _matchesLeft;
 
     private SearchStream(
@@ -45,7 +45,7 @@ internal sealed class SearchStream : IDisposable
         _matcher = matcher;
         _responses = responses;
         _throttle = AuthorizedCall.Of(context).Throttle;
-        _ends = CancellationTokenSource.CreateLinkedTokenSource(context.CancellationToken, context.Stopping);
+        _abort = CancellationTokenSource.CreateLinkedTokenSource(context.CancellationToken, context.Stopping);
         _matchesLeft = request.Limit == 0 ? long.MaxValue : request.Limit;
     }
 
@@ -68,8 +68,8 @@ internal sealed class SearchStream : IDisposable
         try
         {
             using var search = new SearchStream(broker, limiter, time, request, matcher.Value, responses, context);
-            int lanes = Math.Min(SearchLimiter.Concurrency, request.Partitions.Count);
-            await Task.WhenAll(Enumerable.Range(0, lanes).Select(_ => Task.Run(search.RunLaneAsync)));
+            int workers = Math.Min(SearchLimiter.Concurrency, request.Partitions.Count);
+            await Task.WhenAll(Enumerable.Range(0, workers).Select(_ => Task.Run(search.RunWorkerAsync)));
         }
         catch (OperationCanceledException) when (context.Stopping.IsCancellationRequested)
         {
@@ -83,7 +83,7 @@ internal sealed class SearchStream : IDisposable
 
     public void Dispose()
     {
-        _ends.Dispose();
+        _abort.Dispose();
         _sending.Dispose();
     }
 
@@ -105,20 +105,20 @@ internal sealed class SearchStream : IDisposable
         return error;
     }
 
-    private async Task RunLaneAsync()
+    private async Task RunWorkerAsync()
     {
         try
         {
             while (Volatile.Read(ref _matchesLeft) > 0 && _waiting.TryDequeue(out PartitionSearch? partition))
             {
-                using BatchFilter? filter = await StepAsync(partition, _ends.Token);
-                bool isOver = partition.IsOver;
-                if (isOver || !partition.Pending.Batches.IsEmpty || _time.GetElapsedTime(partition.SentAt) >= ProgressInterval)
+                using BatchFilter? filter = await StepAsync(partition, _abort.Token);
+                bool isFinished = partition.IsFinished;
+                if (isFinished || !partition.Pending.Batches.IsEmpty || _time.GetElapsedTime(partition.SentAt) >= ProgressInterval)
                 {
                     await SendAsync(partition);
                 }
 
-                if (!isOver)
+                if (!isFinished)
                 {
                     _waiting.Enqueue(partition);
                 }
@@ -129,7 +129,7 @@ internal sealed class SearchStream : IDisposable
         }
         catch
         {
-            await _ends.CancelAsync();
+            await _abort.CancelAsync();
             throw;
         }
     }
@@ -167,7 +167,7 @@ internal sealed class SearchStream : IDisposable
 
     private async Task SendAsync(PartitionSearch partition)
     {
-        await _sending.WaitAsync(_ends.Token);
+        await _sending.WaitAsync(_abort.Token);
         try
         {
             await _responses.WriteAsync(partition.TakePending());

@@ -38,9 +38,9 @@ internal sealed class ServiceTable(GrpcServices services, string service)
         where TResponse : class, new() =>
         services.Unary(New(MethodType.Unary, name, Codec<TRequest>(), responses), (request, context) =>
         {
-            AuthorizedCall pass = AuthorizedCall.Of(context);
-            using var timed = pass.Throttle.TimeRequest();
-            return pass.Check(request) is { } denied
+            AuthorizedCall call = AuthorizedCall.Of(context);
+            using var timed = call.Throttle.TimeRequest();
+            return call.Check(request) is { } denied
                 ? Task.FromResult(ErrorMap.Refuse<TResponse>(context, denied))
                 : handler(request, context);
         });
@@ -58,9 +58,9 @@ internal sealed class ServiceTable(GrpcServices services, string service)
         where TResponse : class =>
         services.ServerStreaming(New(MethodType.ServerStreaming, name, Codec<TRequest>(), responses), (request, stream, context) =>
         {
-            AuthorizedCall pass = AuthorizedCall.Of(context);
-            using var timed = pass.Throttle.TimeRequest();
-            return pass.Check(request) is { } denied ? throw ErrorMap.Exception(denied) : handler(request, stream, context);
+            AuthorizedCall call = AuthorizedCall.Of(context);
+            using var timed = call.Throttle.TimeRequest();
+            return call.Check(request) is { } denied ? throw ErrorMap.Exception(denied) : handler(request, stream, context);
         });
 
     /// <summary>A method of many requests and many responses.</summary>

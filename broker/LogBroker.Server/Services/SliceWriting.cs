@@ -8,25 +8,25 @@ namespace LogBroker.Server;
 
 /// <summary>
 /// Writes a slice into a response. A plaintext direct connection takes it without a copy. Otherwise it is copied once, in pieces of at
-/// most <see cref="PieceBytesMax"/>, so that little is buffered.
+/// most <see cref="ChunkBytesMax"/>, so that little is buffered.
 /// </summary>
 internal static class SliceWriting
 {
     /// <summary>Bytes per copy.</summary>
-    public const int PieceBytesMax = 64 * 1024;
+    public const int ChunkBytesMax = 64 * 1024;
 
     /// <summary>A smaller slice is copied, and goes out with its header in one system call.</summary>
-    private const int SentBytesMin = 16 * 1024;
+    private const int ZeroCopyBytesMin = 16 * 1024;
 
-    /// <summary>.NET can wait for a full socket only by sending to it, so this many bytes are copied and sent for that.</summary>
-    private const int WaitingBytes = 256;
+    /// <summary>.NET can wait for a socket to become writable only by sending, so this many bytes are copied and sent.</summary>
+    private const int SocketWaitBytes = 256;
 
     /// <summary>Writes all bytes of a slice without waiting.</summary>
     public static void Write(LogSlice slice, IBufferWriter<byte> output)
     {
         for (int at = 0; at < slice.Length;)
         {
-            at += WritePiece(slice, at, output);
+            at += WriteChunk(slice, at, output);
         }
     }
 
@@ -36,7 +36,7 @@ internal static class SliceWriting
     /// </summary>
     public static async ValueTask WriteAsync(LogSlice slice, PipeWriter output, CancellationToken cancellationToken)
     {
-        if (slice.Length >= SentBytesMin && output is ISocketOutput { PlainSocket: { } socket })
+        if (slice.Length >= ZeroCopyBytesMin && output is ISocketOutput { PlainSocket: { } socket })
         {
             await SendAsync(slice, socket, output, cancellationToken);
             return;
@@ -45,7 +45,7 @@ internal static class SliceWriting
         for (int at = 0; at < slice.Length;)
         {
             await FlushIfFullAsync(output, cancellationToken);
-            at += WritePiece(slice, at, output);
+            at += WriteChunk(slice, at, output);
         }
     }
 
@@ -54,7 +54,7 @@ internal static class SliceWriting
         output.UnflushedBytes >= GrpcServer.BufferedBytesMax ? FlushAsync(output, cancellationToken) : ValueTask.CompletedTask;
 
     /// <summary>Copies at most one piece of a slice from an offset. Returns the number of bytes.</summary>
-    public static int WritePiece(LogSlice slice, int at, IBufferWriter<byte> output, int bytesMax = PieceBytesMax)
+    public static int WriteChunk(LogSlice slice, int at, IBufferWriter<byte> output, int bytesMax = ChunkBytesMax)
     {
         int count = Math.Min(bytesMax, slice.Length - at);
         slice.CopyTo(at, output.GetSpan(count)[..count]);
@@ -71,8 +71,8 @@ internal static class SliceWriting
             at += sent;
             if (at < slice.Length)
             {
-                // A slice that sent nothing may be unable to, as on the portable disk.
-                at += WritePiece(slice, at, output, sent > 0 ? WaitingBytes : PieceBytesMax);
+                // If nothing was sent, zero-copy may be unsupported, as on the portable disk.
+                at += WriteChunk(slice, at, output, sent > 0 ? SocketWaitBytes : ChunkBytesMax);
             }
         }
     }

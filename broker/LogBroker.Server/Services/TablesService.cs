@@ -30,23 +30,23 @@ internal sealed class TablesService(IBroker broker)
     private async Task StreamGet(
         IAsyncStreamReader<TableGetRequest> requests, IServerStreamWriter<TableStreamGetResponse> responses, ServerCallContext context)
     {
-        AuthorizedCall pass = AuthorizedCall.Of(context);
+        AuthorizedCall call = AuthorizedCall.Of(context);
         var output = new BufferedResponses<TableStreamGetResponse>(responses, context);
         using var end = CancellationTokenSource.CreateLinkedTokenSource(context.CancellationToken, context.Stopping);
         while (await requests.MoveNext(end.Token))
         {
-            await pass.Throttle.WaitAsync(QuotaKeys.RequestPercentage, end.Token);
-            pass.RequireValid();
+            await call.Throttle.WaitAsync(QuotaKeys.RequestPercentage, end.Token);
+            call.RequireValid();
             ValueTask<Result<TableGetResponse>> finding;
-            using (pass.Throttle.TimeRequest())
+            using (call.Throttle.TimeRequest())
             {
-                finding = CallPermissions.Check(pass.Caller, requests.Current) is { } denied
+                finding = CallPermissions.Check(call.Caller, requests.Current) is { } denied
                     ? new(denied)
-                    : FindAsync(requests.Current, pass.Throttle, end.Token);
+                    : FindAsync(requests.Current, call.Throttle, end.Token);
             }
 
             Result<TableGetResponse> found = await finding;
-            await output.WriteAsync(found.IsOk ? new() { Found = found.Value } : new() { Error = pass.Addresses.ToStatus(found.Error) });
+            await output.WriteAsync(found.IsOk ? new() { Found = found.Value } : new() { Error = call.Addresses.ToStatus(found.Error) });
         }
     }
 
@@ -69,15 +69,15 @@ internal sealed class TablesService(IBroker broker)
             AllowsFollower = request.AllowFollower,
         };
         await throttle.WaitAsync(QuotaKeys.ConsumerByteRate, cancellation);
-        var answer = await broker.GetTable(query, cancellation);
-        if (!answer.IsOk)
+        var result = await broker.GetTable(query, cancellation);
+        if (!result.IsOk)
         {
-            return answer.Error;
+            return result.Error;
         }
 
-        var response = new TableGetResponse { Freshness = FreshnessOf(answer.Value.Freshness) };
+        var response = new TableGetResponse { Freshness = FreshnessOf(result.Value.Freshness) };
         response.Entries.Capacity = keys.Length;
-        foreach (var record in answer.Value.Entries)
+        foreach (var record in result.Value.Entries)
         {
             response.Entries.Add(EntryOf(record));
         }

@@ -19,7 +19,7 @@ internal static class SafeToStop
     private static IEnumerable<string> RisksOf(IBroker broker)
     {
         HashSet<int> running = [.. broker.Nodes.Select(node => node.Node.Value)];
-        foreach (TopicPlaces places in broker.Topics.Topics.Select(topic => broker.Locate(topic.Name)).OfType<TopicPlaces>())
+        foreach (TopicLocations places in broker.Topics.Topics.Select(topic => broker.Locate(topic.Name)).OfType<TopicLocations>())
         {
             foreach (var (index, place) in places.Partitions.Index())
             {

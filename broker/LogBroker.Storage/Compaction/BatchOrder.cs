@@ -13,19 +13,19 @@ internal sealed class BatchOrder(Segment segment)
 
     /// <summary>Validates the log entry at a position. Its header and checksum are already verified.</summary>
     /// <exception cref="LogDamageException">Its offset or epoch is out of sequence.</exception>
-    public void Take(RecordBatch item, long position)
+    public void Check(RecordBatch entry, long position)
     {
-        bool isRestated = position == 0 && segment.Base > Offset.Zero;
-        bool isRight = item.BaseOffset == _next && (item.IsEpochRow
-            ? isRestated || item.LeaderEpoch > _epoch
-            : !isRestated && item.LeaderEpoch == _epoch);
-        if (!isRight)
+        bool isRepeated = position == 0 && segment.Base > Offset.Zero;
+        bool isInOrder = entry.BaseOffset == _next && (entry.IsEpochRow
+            ? isRepeated || entry.LeaderEpoch > _epoch
+            : !isRepeated && entry.LeaderEpoch == _epoch);
+        if (!isInOrder)
         {
-            string reason = $"offset {item.BaseOffset} of epoch {item.LeaderEpoch} after offset {_next} of epoch {_epoch}";
+            string reason = $"offset {entry.BaseOffset} of epoch {entry.LeaderEpoch} after offset {_next} of epoch {_epoch}";
             throw new LogDamageException(new LogDamage(segment.Path, position, reason));
         }
 
-        _epoch = item.LeaderEpoch;
-        _next = item.NextOffset;
+        _epoch = entry.LeaderEpoch;
+        _next = entry.NextOffset;
     }
 }

@@ -16,7 +16,7 @@ public sealed class CleanerThrottle(TimeProvider time, long bytesPerSecond, Canc
     public bool IsStopped => stop.IsCancellationRequested;
 
     /// <summary>Waits until this many more bytes are within the rate.</summary>
-    public void Take(long bytes)
+    public void Throttle(long bytes)
     {
         if (bytesPerSecond == 0)
         {

@@ -12,7 +12,7 @@ internal sealed class CompactedPart
     private long _cleanedUpto;
     private long _tombstonesDroppedUpTo;
     private long _supersededUpto;
-    private long _tombstonesEndMs; // when the last tombstone of the compacted part may go; 0 when it has none
+    private long _tombstonesExpireMs; // when the last tombstone of the compacted part expires; 0 when it has none
 
     public CompactedPart(PublishedLog log)
     {
@@ -20,7 +20,7 @@ internal sealed class CompactedPart
         IStateStore state = log.Env.State;
         _tombstonesDroppedUpTo = RecoveryCheckpoint.LoadTombstonesDropped(state, log.Id).Value;
         _cleanedUpto = RecoveryCheckpoint.LoadCleanedUpto(state, log.Id).Value;
-        _tombstonesEndMs = RecoveryCheckpoint.LoadTombstonesEnd(state, log.Id) is { } known && known.CleanedUpto == CleanedUpto
+        _tombstonesExpireMs = RecoveryCheckpoint.LoadTombstonesEnd(state, log.Id) is { } known && known.CleanedUpto == CleanedUpto
             ? known.EndMs
             : CleanedUpto > Offset.Zero ? TombstonesEndUnknownMs : 0;
         _supersededUpto = Math.Max(_cleanedUpto, RecoveryCheckpoint.LoadSupersededUpto(state, log.Id).Value);
@@ -36,7 +36,7 @@ internal sealed class CompactedPart
     public Offset SupersededUpto => new(Volatile.Read(ref _supersededUpto));
 
     /// <summary>True when all tombstones of the compacted part have expired. One compaction removes them all.</summary>
-    public bool MayDropTombstones(long nowMs) => _tombstonesEndMs > 0 && nowMs >= _tombstonesEndMs;
+    public bool MayDropTombstones(long nowMs) => _tombstonesExpireMs > 0 && nowMs >= _tombstonesExpireMs;
 
     /// <summary>Records what a compaction removes. The batch must be synced before the new files replace the segments.</summary>
     public void OnRemoved(CompactionResult result, StateBatch batch)
@@ -55,12 +55,12 @@ internal sealed class CompactedPart
     }
 
     /// <summary>Records how far the log is compacted, when the files of a compaction are in place.</summary>
-    public void Extend(Offset cleanedUpto, long tombstonesEndMs, StateBatch batch)
+    public void Extend(Offset cleanedUpto, long tombstonesExpireMs, StateBatch batch)
     {
         Volatile.Write(ref _cleanedUpto, Math.Max(_cleanedUpto, cleanedUpto.Value));
-        _tombstonesEndMs = tombstonesEndMs;
+        _tombstonesExpireMs = tombstonesExpireMs;
         RecoveryCheckpoint.StoreCleanedUpto(batch, _log.Id, CleanedUpto);
-        RecoveryCheckpoint.StoreTombstonesEnd(batch, _log.Id, CleanedUpto, tombstonesEndMs);
+        RecoveryCheckpoint.StoreTombstonesEnd(batch, _log.Id, CleanedUpto, tombstonesExpireMs);
     }
 
     /// <summary>Shortens the compacted part after a truncation: later appends are not compacted.</summary>
@@ -77,7 +77,7 @@ internal sealed class CompactedPart
     public void Reset()
     {
         Volatile.Write(ref _cleanedUpto, 0);
-        _tombstonesEndMs = 0;
+        _tombstonesExpireMs = 0;
         Volatile.Write(ref _supersededUpto, 0);
     }
 }

@@ -8,7 +8,7 @@ namespace LogBroker.Storage;
 /// <param name="DirtyBytes">Bytes of segments that are eligible but not yet compacted.</param>
 /// <param name="OldestMs">Append time of the oldest dirty record, milliseconds since 1970-01-01; -1 without one.</param>
 /// <param name="IsDue">True when the topic's settings ask for a compaction now.</param>
-public readonly record struct LogDirt(long CleanBytes, long DirtyBytes, long OldestMs, bool IsDue)
+public readonly record struct DirtyStats(long CleanBytes, long DirtyBytes, long OldestMs, bool IsDue)
 {
     /// <summary>Part of the bytes that are dirty, from 0 to 1.</summary>
     public double Ratio => DirtyBytes == 0 ? 0 : (double)DirtyBytes / (CleanBytes + DirtyBytes);
@@ -50,7 +50,7 @@ public sealed class CompactionPlan
     /// <summary>Tombstones at and after it stay, however old they are.</summary>
     internal Offset TombstonesStayFrom { get; init; } = new(long.MaxValue);
 
-    /// <summary>When tombstones that are seen for the first time may go.</summary>
+    /// <summary>The expiry time for tombstones that are seen for the first time.</summary>
     internal long HorizonMs => Config.DeleteRetentionMs > long.MaxValue - NowMs ? long.MaxValue : NowMs + Config.DeleteRetentionMs;
 
     internal void Release()
@@ -78,7 +78,7 @@ public sealed class CompactionResult
     /// <summary>The log.</summary>
     public PartitionLog Log => Plan.Log;
 
-    /// <summary>Everything before it holds each key once.</summary>
+    /// <summary>Before this offset, each key occurs once.</summary>
     public Offset CleanedUpto { get; }
 
     /// <summary>Bytes read, of both passes.</summary>
@@ -104,8 +104,8 @@ public sealed class CompactionResult
     /// <summary>The offset after the last expired tombstone that was removed; 0 if there was none.</summary>
     public Offset TombstonesDroppedUpTo { get; init; } = Offset.Zero;
 
-    /// <summary>When the last remaining tombstone may go, in milliseconds since 1970-01-01; 0 without one.</summary>
-    public long TombstonesEndMs { get; init; }
+    /// <summary>When the last remaining tombstone expires, in milliseconds since 1970-01-01; 0 without one.</summary>
+    public long TombstonesExpireMs { get; init; }
 
     internal CompactionPlan Plan { get; }
 

@@ -27,9 +27,9 @@ public sealed class LogCleaner(LogEnvironment env, long mapBytes)
     private long _bytesRead;
 
     /// <summary>Lowers the calling thread's CPU and I/O priority. .NET thread priorities have no effect on Linux.</summary>
-    public static void LowerThisThread()
+    public static void LowerThreadPriority()
     {
-        if (HostSystem.CallsLinux)
+        if (HostSystem.UsesLinuxCalls)
         {
             _ = Posix.SetPriority(which: 0, who: 0, Niceness);
         }
@@ -43,17 +43,17 @@ public sealed class LogCleaner(LogEnvironment env, long mapBytes)
     /// Carries out a plan up to the temporary files, and releases its segments. Null when there is no result. Otherwise call
     /// <see cref="PartitionLog.FinishCompaction"/> next, on the log's thread.
     /// </summary>
-    public CompactionResult? Run(CompactionPlan plan, CleanerThrottle pace)
+    public CompactionResult? Run(CompactionPlan plan, CleanerThrottle throttle)
     {
         var replacements = new List<Replacement>();
         try
         {
-            if (pace.IsStopped)
+            if (throttle.IsStopped)
             {
                 return null;
             }
 
-            return Compact(plan, pace, replacements);
+            return Compact(plan, throttle, replacements);
         }
         catch (LogDamageException e)
         {
@@ -94,16 +94,16 @@ public sealed class LogCleaner(LogEnvironment env, long mapBytes)
             if (!log.IsClosed)
             {
                 log.Env.Disk.DeleteFile(replacement.Path);
-                replacement.New.Index.DropAside(log.Env.Disk);
+                replacement.New.Index.DeleteTemporary(log.Env.Disk);
             }
         }
     }
 
-    private CompactionResult? Compact(CompactionPlan plan, CleanerThrottle pace, List<Replacement> replacements)
+    private CompactionResult? Compact(CompactionPlan plan, CleanerThrottle throttle, List<Replacement> replacements)
     {
         _bytesRead = 0;
         _map = new KeyOffsets(Math.Min(mapBytes, MapBytesFor(plan)), _hash);
-        if (Read(plan, pace) is not { } end)
+        if (BuildOffsetMap(plan, throttle) is not { } end)
         {
             return null;
         }
@@ -118,7 +118,7 @@ public sealed class LogCleaner(LogEnvironment env, long mapBytes)
         {
             try
             {
-                using var rewrite = new SegmentRewrite(env.Disk, plan, group, filter, _rewriter, pace);
+                using var rewrite = new SegmentRewrite(env.Disk, plan, group, filter, _rewriter, throttle);
                 Replacement? replacement = rewrite.Run(out bool isComplete);
                 if (!isComplete)
                 {
@@ -151,7 +151,7 @@ public sealed class LogCleaner(LogEnvironment env, long mapBytes)
             RecordsBefore = recordsBefore,
             RecordsAfter = recordsAfter,
             TombstonesDroppedUpTo = filter.TombstonesDroppedUpTo,
-            TombstonesEndMs = filter.TombstonesEndMs,
+            TombstonesExpireMs = filter.TombstonesExpireMs,
             SupersededUpto = end,
         };
     }
@@ -162,7 +162,7 @@ public sealed class LogCleaner(LogEnvironment env, long mapBytes)
         + (16 * KeyOffsets.EntryBytes);
 
     /// <summary>Fills the map from the dirty part. Returns the offset after the last mapped record, or null if stopped.</summary>
-    private Offset? Read(CompactionPlan plan, CleanerThrottle pace)
+    private Offset? BuildOffsetMap(CompactionPlan plan, CleanerThrottle throttle)
     {
         foreach (Segment segment in plan.Segments)
         {
@@ -175,7 +175,7 @@ public sealed class LogCleaner(LogEnvironment env, long mapBytes)
             using var scanner = new BatchScanner(segment);
             while (scanner.NextPosition < segment.Bytes)
             {
-                if (pace.IsStopped || plan.Log.IsClosed)
+                if (throttle.IsStopped || plan.Log.IsClosed)
                 {
                     return null;
                 }
@@ -185,7 +185,7 @@ public sealed class LogCleaner(LogEnvironment env, long mapBytes)
                     throw new LogDamageException(new LogDamage(segment.Path, scanner.Position, scanner.Fault));
                 }
 
-                order.Take(scanner.Current, scanner.Position);
+                order.Check(scanner.Current, scanner.Position);
                 int bytes = (int)(scanner.NextPosition - scanner.Position);
                 _bytesRead += bytes;
                 if (MapKeys(scanner.CurrentMemory, plan.FirstDirty) is { } full)
@@ -193,7 +193,7 @@ public sealed class LogCleaner(LogEnvironment env, long mapBytes)
                     return full;
                 }
 
-                pace.Take(bytes); // waits only between batches, when no mapped bytes are in use
+                throttle.Throttle(bytes); // waits only between batches, when no mapped bytes are in use
             }
         }
 

@@ -10,17 +10,17 @@ namespace LogBroker.Storage;
 internal sealed class LogCompaction(
     PublishedLog log, SegmentRoller roller, LogFlush flush, LogCheckpoint checkpoint, CompactedPart compacted)
 {
-    private const long QuietMsMin = 10_000;
+    private const long IdleMsMin = 10_000;
 
-    /// <summary>A large log counts as quiet later, so that compacting whenever it pauses costs little: 10 GB after 17 minutes.</summary>
-    private const long QuietBytesPerMs = 10_000;
+    /// <summary>A larger log must be idle for longer, so that compacting at every pause stays cheap: 10 GB after 17 minutes.</summary>
+    private const long IdleBytesPerMs = 10_000;
 
     private int _compactions;
 
     /// <summary>How often segments were replaced. Any thread.</summary>
     public int Compactions => Volatile.Read(ref _compactions);
 
-    public LogDirt Measure(long nowMs)
+    public DirtyStats Measure(long nowMs)
     {
         log.RequireUsable();
         if (log.Damage is not null || !log.Config.IsCompacted || log.Map.Tail is null)
@@ -29,8 +29,8 @@ internal sealed class LogCompaction(
         }
 
         roller.RollIfDue(nowMs);
-        bool isQuiet = IsQuiet(nowMs);
-        if (isQuiet)
+        bool isIdle = IsIdle(nowMs);
+        if (isIdle)
         {
             _ = roller.TryRollIdle();
         }
@@ -52,11 +52,11 @@ internal sealed class LogCompaction(
         }
 
         bool isOld = oldestMs >= 0 && nowMs - oldestMs > log.Config.CompactionLagMsMax;
-        var dirt = new LogDirt(clean, dirty, oldestMs, false);
+        var stats = new DirtyStats(clean, dirty, oldestMs, false);
         bool isDue = dirty > 0
-            ? isQuiet || isOld || dirt.Ratio > log.Config.DirtyRatioMin
-            : isQuiet && clean > 0 && compacted.MayDropTombstones(nowMs);
-        return dirt with { IsDue = isDue };
+            ? isIdle || isOld || stats.Ratio > log.Config.DirtyRatioMin
+            : isIdle && clean > 0 && compacted.MayDropTombstones(nowMs);
+        return stats with { IsDue = isDue };
     }
 
     public CompactionPlan? Plan(PartitionLog owner, long nowMs, KeptBatches kept, Offset? tombstonesStayFrom)
@@ -93,7 +93,7 @@ internal sealed class LogCompaction(
     /// </summary>
     public bool Finish(CompactionResult result)
     {
-        if (log.IsOver || log.Damage is not null)
+        if (log.IsClosedOrFailed || log.Damage is not null)
         {
             LogCleaner.Discard(result.Log, result.Replacements);
             return false;
@@ -105,18 +105,18 @@ internal sealed class LogCompaction(
         Offset cleanedUpto = CleanedUptoWithout(unused, result.CleanedUpto);
         lock (log.FlushGate)
         {
-            log.GuardedByFatal("swap of compacted segments", () =>
+            log.RunOrExit("swap of compacted segments", () =>
             {
                 if (valid.Length > 0)
                 {
-                    ForgetOld(valid, result);
+                    CheckpointBeforeSwap(valid, result);
                     Swap(valid);
                     checkpoint.OnSegmentsChanged();
                     Volatile.Write(ref _compactions, _compactions + 1);
                 }
 
                 var batch = new StateBatch();
-                compacted.Extend(cleanedUpto, result.TombstonesEndMs, batch);
+                compacted.Extend(cleanedUpto, result.TombstonesExpireMs, batch);
                 checkpoint.AddSegments(batch, flush.LastMark);
                 log.Env.State.Write(batch, sync: false);
             });
@@ -169,7 +169,7 @@ internal sealed class LogCompaction(
     /// recovery takes the files as they are, old or new. It also stores which tombstones, and which older records, may be gone. Durable
     /// when it returns.
     /// </summary>
-    private void ForgetOld(Replacement[] replacements, CompactionResult result)
+    private void CheckpointBeforeSwap(Replacement[] replacements, CompactionResult result)
     {
         HashSet<Offset> old = [.. replacements.SelectMany(r => r.Old).Select(s => s.Base)];
         var batch = new StateBatch();
@@ -184,13 +184,13 @@ internal sealed class LogCompaction(
         {
             foreach (Segment old in replacement.Old)
             {
-                old.LoseName();
+                old.PrepareUnlink();
             }
 
             string path = replacement.Old[0].Path;
             log.Env.Space.RetryWhileFull(() => log.Env.Disk.Rename(replacement.Path, path));
-            replacement.New.File.TakeName(path);
-            replacement.New.Index.AdoptAside(log.Env.Disk);
+            replacement.New.File.OnRenamed(path);
+            replacement.New.Index.InstallTemporary(log.Env.Disk);
         }
 
         log.Env.Disk.SyncDirectory(log.Directory);
@@ -228,7 +228,7 @@ internal sealed class LogCompaction(
     /// True when nothing was appended for delete.retention.ms. Without this check, uncompacted tombstones would stay forever when the dirty
     /// ratio is too low or they are in the active segment.
     /// </summary>
-    private bool IsQuiet(long nowMs)
+    private bool IsIdle(long nowMs)
     {
         SegmentMap map = log.Map;
         long lastMs = -1;
@@ -237,7 +237,7 @@ internal sealed class LogCompaction(
             lastMs = map.Segments[i].LastAppendMs;
         }
 
-        long quietMs = Math.Max(QuietMsMin, Math.Max(log.Config.DeleteRetentionMs, map.Bytes / QuietBytesPerMs));
-        return lastMs >= 0 && nowMs - lastMs >= quietMs;
+        long idleMs = Math.Max(IdleMsMin, Math.Max(log.Config.DeleteRetentionMs, map.Bytes / IdleBytesPerMs));
+        return lastMs >= 0 && nowMs - lastMs >= idleMs;
     }
 }

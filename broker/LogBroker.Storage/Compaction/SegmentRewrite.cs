@@ -19,10 +19,10 @@ internal sealed class SegmentRewrite : IDisposable
     private readonly CompactionPlan _plan;
     private readonly CompactionFilter _filter;
     private readonly BatchRewriter _rewriter;
-    private readonly CleanerThrottle _pace;
+    private readonly CleanerThrottle _throttle;
     private readonly ImmutableArray<Segment> _group;
     private readonly SegmentFile _file;
-    private readonly byte[] _small = new byte[EmptyBatch.Bytes];
+    private readonly byte[] _emptyBatch = new byte[EmptyBatch.Bytes];
     private readonly byte[] _buffer;
     private int _buffered;
     private long _bytes;
@@ -31,7 +31,7 @@ internal sealed class SegmentRewrite : IDisposable
     private bool _hasChanged;
     private bool _isKept;
 
-    // The empty range that waits for its neighbours; none when both ends are equal.
+    // The pending empty range, which following empty batches may extend; none when both offsets are equal.
     private Epoch _emptyEpoch;
     private Offset _emptyFrom;
     private Offset _emptyNext;
@@ -42,14 +42,14 @@ internal sealed class SegmentRewrite : IDisposable
         ImmutableArray<Segment> group,
         CompactionFilter filter,
         BatchRewriter rewriter,
-        CleanerThrottle pace)
+        CleanerThrottle throttle)
     {
         _disk = disk;
         _plan = plan;
         _group = group;
         _filter = filter;
         _rewriter = rewriter;
-        _pace = pace;
+        _throttle = throttle;
         _next = group[0].Base;
         Path = SegmentName.PathOf(plan.Log.Directory, group[0].Base, SegmentName.Cleaned);
         disk.DeleteFile(Path);
@@ -91,14 +91,14 @@ internal sealed class SegmentRewrite : IDisposable
             return null;
         }
 
-        _pace.Take(_buffered);
+        _throttle.Throttle(_buffered);
         FlushBuffer();
         Segment.Recovered(_bytes, _next, endsWithRecord: true);
         Segment.SetFileBytes(_bytes);
         _file.Sync();
         Segment.FirstAppendMs = _group.Min(s => s.FirstAppendMs);
         Segment.LastAppendMs = _group.Max(s => s.LastAppendMs);
-        Segment.Index.SaveAside(_disk);
+        Segment.Index.SaveTemporary(_disk);
         Segment.MarkClosed();
         _isKept = true;
         return new Replacement(_group, Segment, Path);
@@ -123,7 +123,7 @@ internal sealed class SegmentRewrite : IDisposable
         using var scanner = new BatchScanner(segment);
         while (scanner.NextPosition < segment.Bytes)
         {
-            if (_pace.IsStopped || _plan.Log.IsClosed)
+            if (_throttle.IsStopped || _plan.Log.IsClosed)
             {
                 return false;
             }
@@ -133,17 +133,17 @@ internal sealed class SegmentRewrite : IDisposable
                 throw new LogDamageException(new LogDamage(segment.Path, scanner.Position, scanner.Fault));
             }
 
-            order.Take(scanner.Current, scanner.Position);
+            order.Check(scanner.Current, scanner.Position);
             int bytes = (int)(scanner.NextPosition - scanner.Position);
             BytesRead += bytes;
             long written = _bytes;
-            bool isRestated = scanner.Position == 0 && segment.Base > Offset.Zero;
-            if (!isRestated || isFirst)
+            bool isRepeated = scanner.Position == 0 && segment.Base > Offset.Zero;
+            if (!isRepeated || isFirst)
             {
-                Take(scanner.CurrentMemory);
+                RewriteEntry(scanner.CurrentMemory);
             }
 
-            _pace.Take(bytes + _bytes - written); // waits only between batches, when no mapped bytes are in use
+            _throttle.Throttle(bytes + _bytes - written); // waits only between batches, when no mapped bytes are in use
             if (_bytes + _buffered > BytesMax)
             {
                 return false;
@@ -153,7 +153,7 @@ internal sealed class SegmentRewrite : IDisposable
         return true;
     }
 
-    private void Take(ReadOnlyMemory<byte> bytes)
+    private void RewriteEntry(ReadOnlyMemory<byte> bytes)
     {
         var batch = new RecordBatch(bytes.Span);
         if (batch.IsEpochRow)
@@ -169,7 +169,7 @@ internal sealed class SegmentRewrite : IDisposable
         {
             bool isKept = _plan.Kept.Keeps(batch);
             _hasChanged |= !isKept && batch.ProducerId.IsSome;
-            Empty(batch, isKept);
+            AddEmptyBatch(batch, isKept);
             return;
         }
 
@@ -180,7 +180,7 @@ internal sealed class SegmentRewrite : IDisposable
         if (outcome == RewriteOutcome.Emptied)
         {
             _hasChanged = true;
-            Empty(batch, _plan.Kept.Keeps(batch));
+            AddEmptyBatch(batch, _plan.Kept.Keeps(batch));
             return;
         }
 
@@ -190,7 +190,7 @@ internal sealed class SegmentRewrite : IDisposable
     }
 
     /// <summary>Writes a batch without records: unchanged when it must be kept, else as a part of an empty range.</summary>
-    private void Empty(RecordBatch batch, bool isKept)
+    private void AddEmptyBatch(RecordBatch batch, bool isKept)
     {
         if (isKept)
         {
@@ -201,8 +201,8 @@ internal sealed class SegmentRewrite : IDisposable
                 return;
             }
 
-            EmptyBatch.WriteKept(_small, batch);
-            WriteBatch(_small);
+            EmptyBatch.WriteKept(_emptyBatch, batch);
+            WriteBatch(_emptyBatch);
             return;
         }
 
@@ -226,9 +226,9 @@ internal sealed class SegmentRewrite : IDisposable
     {
         if (_emptyNext > _emptyFrom)
         {
-            EmptyBatch.Write(_small, _emptyEpoch, _emptyFrom, _emptyNext);
+            EmptyBatch.Write(_emptyBatch, _emptyEpoch, _emptyFrom, _emptyNext);
             _emptyFrom = _emptyNext;
-            WriteBatch(_small);
+            WriteBatch(_emptyBatch);
         }
     }
 
@@ -271,7 +271,7 @@ internal sealed class SegmentRewrite : IDisposable
 
     private void WriteOut(ReadOnlySpan<byte> bytes)
     {
-        if (!_plan.Log.MayUseHeadroom && !_plan.Log.Env.Space.TryTake(bytes.Length))
+        if (!_plan.Log.MayUseHeadroom && !_plan.Log.Env.Space.TryReserve(bytes.Length))
         {
             throw new DiskFullException("compaction into", Path, errno: 0);
         }
@@ -290,7 +290,7 @@ internal sealed class SegmentRewrite : IDisposable
 /// <param name="tombstonesStayFrom">Tombstones from here on stay.</param>
 /// <param name="end">After the last record that the map knows.</param>
 /// <param name="nowMs">The broker's clock.</param>
-/// <param name="newHorizonMs">When tombstones that are seen for the first time may go.</param>
+/// <param name="newHorizonMs">The expiry time for tombstones that are seen for the first time.</param>
 internal sealed class CompactionFilter(KeyOffsets map, Offset tombstonesStayFrom, Offset end, long nowMs, long newHorizonMs) : IRecordFilter
 {
     /// <summary>Delay before an expired tombstone that is still needed is checked again.</summary>
@@ -299,8 +299,8 @@ internal sealed class CompactionFilter(KeyOffsets map, Offset tombstonesStayFrom
     /// <summary>After the last tombstone that expired; 0 without one.</summary>
     public Offset TombstonesDroppedUpTo { get; private set; } = Offset.Zero;
 
-    /// <summary>When the last tombstone that was kept may go; 0 without one.</summary>
-    public long TombstonesEndMs { get; private set; }
+    /// <summary>When the last tombstone that was kept expires; 0 without one.</summary>
+    public long TombstonesExpireMs { get; private set; }
 
     /// <summary>After the last record that the map knows.</summary>
     public Offset End => end;
@@ -324,7 +324,7 @@ internal sealed class CompactionFilter(KeyOffsets map, Offset tombstonesStayFrom
         bool isKept = !hasExpired && offset >= map.Find(key);
         if (isKept && isTombstone)
         {
-            TombstonesEndMs = Math.Max(TombstonesEndMs, Math.Max(BatchHorizonMs ?? newHorizonMs, nowMs + RecheckMs));
+            TombstonesExpireMs = Math.Max(TombstonesExpireMs, Math.Max(BatchHorizonMs ?? newHorizonMs, nowMs + RecheckMs));
         }
 
         return isKept;

@@ -8,7 +8,7 @@ public sealed partial class DataDirectory
     private const string RestoredName = "restored.signal";
 
     /// <summary>Creation time of the topics directory, or 0 if unknown. Only for comparison: a copy has a different one.</summary>
-    public long Birth => _disk.BirthOf(TopicsPath);
+    public long CreationTime => _disk.CreationTimeOf(TopicsPath);
 
     /// <summary>True when an operator has signalled that all nodes start from backups: see <see cref="RestoreDone"/>.</summary>
     public bool IsRestored => _disk.FileExists(Path + "/" + RestoredName);
@@ -28,13 +28,13 @@ public sealed partial class DataDirectory
     {
         Invariant.Require(!IsNew && !Meta.IsSingleNode);
         state.Write(new StateBatch().Delete(DirectoryIdKey), sync: true);
-        TakeNewDirectoryId();
+        AssignNewDirectoryId();
         var batch = new StateBatch();
         ForgetReplicaIdentities(state, batch);
         state.Write(batch.Put(DirectoryIdKey, Meta.DirectoryId.Value.ToByteArray(bigEndian: true)), sync: true);
     }
 
-    private void TakeNewDirectoryId() => ChangeMeta(meta => meta with { DirectoryId = new DirectoryId(_options.NewId()) });
+    private void AssignNewDirectoryId() => ChangeMeta(meta => meta with { DirectoryId = new DirectoryId(_options.NewId()) });
 
     /// <summary>Deletes the replicas' readmissions, which were valid only for the previous directory id.</summary>
     private static void ForgetReplicaIdentities(IStateStore state, StateBatch batch)

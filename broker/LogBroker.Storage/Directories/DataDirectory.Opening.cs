@@ -14,10 +14,10 @@ public sealed partial class DataDirectory
 
         if (meta is not null)
         {
-            bool wasClean = disk.FileExists(path + "/" + CleanName);
+            bool wasClean = disk.FileExists(path + "/" + CleanShutdownName);
             if (wasClean)
             {
-                disk.DeleteFile(path + "/" + CleanName);
+                disk.DeleteFile(path + "/" + CleanShutdownName);
                 disk.SyncDirectory(path);
             }
 
@@ -41,7 +41,7 @@ public sealed partial class DataDirectory
         meta = null;
         if (MetaFile.TryRead(disk, path) is not { } read)
         {
-            return disk.List(path).FirstOrDefault(e => !MayBeInNew(disk, path, e)) is { Name: { } foreign }
+            return disk.List(path).FirstOrDefault(e => !IsAllowedInNewDirectory(disk, path, e)) is { Name: { } foreign }
                 ? MetaFile.Refusal(
                     $"{path} has no {MetaFile.FileName} but holds {ShownValue.Of(foreign)}: not a data directory of LogBroker, or a "
                     + "damaged one; give an empty directory, such as a new one inside it")
@@ -60,9 +60,9 @@ public sealed partial class DataDirectory
                 $"{path}/{MetaFile.FileName}: the directory belongs to node {meta.NodeId}, this is node {options.NodeId}");
         }
 
-        if (RefusalOfVoters(path, meta, options) is { } otherVoters)
+        if (CheckMembership(path, meta, options) is { } membershipError)
         {
-            return otherVoters;
+            return membershipError;
         }
 
         return options.ClusterId is { } cluster && cluster != meta.ClusterId
@@ -71,7 +71,7 @@ public sealed partial class DataDirectory
     }
 
     /// <summary>True for leftovers of an interrupted first start, and for entries that the volume creates itself.</summary>
-    private static bool MayBeInNew(IDisk disk, string path, DiskEntry entry) =>
+    private static bool IsAllowedInNewDirectory(IDisk disk, string path, DiskEntry entry) =>
         entry.Name is LockName or StateName or MetaFile.FileName + SegmentName.Temporary
         || VolumeEntry.IsKnown(entry.Name)
         || (entry.Name == TopicsName && entry.IsDirectory && disk.List(path + "/" + TopicsName).All(e => VolumeEntry.IsKnown(e.Name)));
@@ -80,14 +80,14 @@ public sealed partial class DataDirectory
     /// A cluster member never starts standalone, and a standalone node can only become a cluster of one. The other nodes in a member's
     /// configuration do not matter: the metadata log defines the membership.
     /// </summary>
-    private static BrokerError? RefusalOfVoters(string path, MetaFile meta, DataDirectoryOptions options)
+    private static BrokerError? CheckMembership(string path, MetaFile meta, DataDirectoryOptions options)
     {
         string file = $"{path}/{MetaFile.FileName}";
         if (meta.IsSingleNode)
         {
             string wanted = options.Joins ? "join a cluster" : $"be started as one of the nodes {string.Join(", ", options.Voters)}";
             return options.IsStandalone || options.IsClusterOfOne ? null : MetaFile.Refusal(
-                $"{file}: the directory belongs to a node alone and cannot {wanted}; to grow a cluster from it, start with "
+                $"{file}: the directory belongs to a standalone node and cannot {wanted}; to grow a cluster from it, start with "
                 + $"--cluster {meta.NodeId}@HOST:PORT and add the others with 'logbroker cluster add-node'; to be a node of another "
                 + "cluster, give an empty data directory");
         }
@@ -102,7 +102,7 @@ public sealed partial class DataDirectory
         {
             [] => $"{file}: the directory belongs to a cluster to be formed or joined; start with --cluster or --join, as before",
             [var only] when only.Node == meta.NodeId =>
-                $"{file}: the directory belongs to a cluster that began with this node, and cannot be that of a node alone again; "
+                $"{file}: the directory belongs to a cluster that began with this node, and cannot be used standalone again; "
                 + $"start with --cluster {meta.NodeId}@HOST:PORT",
             _ => $"{file}: the directory belongs to a cluster that was formed of the nodes {nodes}; start with --cluster and its present "
                 + "nodes, or with --join and the address of one",

@@ -21,7 +21,7 @@ public sealed record DataDirectoryOptions(NodeId NodeId, ClusterId? ClusterId = 
     internal bool IsClusterOfOne => Voters.SequenceEqual([NodeId]) && !Joins;
 }
 
-/// <summary>What became of the state store since the last start.</summary>
+/// <summary>The condition of the state store at startup.</summary>
 public enum StateCondition
 {
     /// <summary>The directory is new.</summary>
@@ -55,8 +55,8 @@ public sealed record PartitionDirectory(string TopicDirectory, int Index, string
 ///   LOCK                     held while a process uses the directory
 ///   meta.json                <see cref="MetaFile"/>
 ///   nodes.json               the members of a cluster whose nodes change, as last known; written by the broker
-///   clean-shutdown           there after an orderly end, removed at start
-///   restored.signal          put there by an operator who restored the whole cluster, removed at start
+///   clean-shutdown           present after a clean shutdown, removed at start
+///   restored.signal          created by an operator who restored the whole cluster, removed at start
 ///   state/                   the state store
 ///   tables/                  materialized tables, created on first use; rebuilt from the logs if missing or damaged
 ///   topics/NAME~ID8/N/       partition N of a topic; NAME~ID8~deleted and N.K~deleted are being removed
@@ -72,7 +72,7 @@ public sealed record PartitionDirectory(string TopicDirectory, int Index, string
 public sealed partial class DataDirectory : IDisposable
 {
     private const string LockName = "LOCK";
-    private const string CleanName = "clean-shutdown";
+    private const string CleanShutdownName = "clean-shutdown";
     private const string StateName = "state";
     private const string TablesName = "tables";
     private const string TopicsName = "topics";
@@ -102,7 +102,7 @@ public sealed partial class DataDirectory : IDisposable
     /// <summary>The directory.</summary>
     public string Path { get; }
 
-    /// <summary>Its identity. A change shows once it is durable.</summary>
+    /// <summary>Its identity. A change is visible once it is durable.</summary>
     public MetaFile Meta => _meta;
 
     /// <summary>True until <see cref="Attach"/> has finished initializing a new directory.</summary>
@@ -185,7 +185,7 @@ public sealed partial class DataDirectory : IDisposable
     }
 
     /// <summary>Opens the RocksDB of materialized tables. A damaged one is replaced by an empty one: the logs have all data.</summary>
-    /// <exception cref="DiskException">The file system refused.</exception>
+    /// <exception cref="DiskException">A file operation failed.</exception>
     public ITableStore OpenTableStore()
     {
         string path = Path + "/" + TablesName;
@@ -212,7 +212,7 @@ public sealed partial class DataDirectory : IDisposable
         if (!isIntact && !IsNew && !Meta.IsSingleNode)
         {
             // R23: the votes are lost, so the directory needs a new id. The id changes first, so a crash in between is detected again.
-            TakeNewDirectoryId();
+            AssignNewDirectoryId();
             own = Meta.DirectoryId.Value.ToByteArray(bigEndian: true);
             ForgetReplicaIdentities(state, batch);
         }
@@ -244,7 +244,7 @@ public sealed partial class DataDirectory : IDisposable
             ChangeMeta(meta => meta);
         }
 
-        _topics.Tidy(WasCleanShutdown);
+        _topics.CleanUpAtStart(WasCleanShutdown);
         return isIntact ? StateCondition.Intact : StateCondition.Lost;
     }
 
@@ -256,13 +256,13 @@ public sealed partial class DataDirectory : IDisposable
     }
 
     /// <summary>Raises the format version to that of changed voters (R44).</summary>
-    /// <exception cref="DiskException">The file system refused; after a full disk it can be tried again.</exception>
+    /// <exception cref="DiskException">A file operation failed; after a full disk it can be tried again.</exception>
     public void RaiseFormat() => RaiseFormatTo(MetaFile.MembershipFormatVersion);
 
     /// <summary>
     /// Raises the format version, so that older programs refuse the directory. Durable when it returns; cheap once it is done.
     /// </summary>
-    /// <exception cref="DiskException">The file system refused; after a full disk it can be tried again.</exception>
+    /// <exception cref="DiskException">A file operation failed; after a full disk it can be tried again.</exception>
     public void RaiseFormatTo(int version)
     {
         if (Meta.FormatVersion >= version)
@@ -287,7 +287,7 @@ public sealed partial class DataDirectory : IDisposable
     public string PathOf(string topic, TopicId id, int partition) => _topics.PathOf(topic, id, partition);
 
     /// <summary>Creates the directory of a partition unless it is there; durable when it returns.</summary>
-    /// <exception cref="DiskException">The file system refused; a full disk leaves nothing that matters.</exception>
+    /// <exception cref="DiskException">A file operation failed; a full disk leaves nothing that matters.</exception>
     public string CreatePartition(string topic, TopicId id, int partition) => _topics.Create(topic, id, partition);
 
     /// <summary>
@@ -315,7 +315,7 @@ public sealed partial class DataDirectory : IDisposable
     }
 
     /// <summary>Deletes a closed partition's state and renames its directory so that it is never opened. Returns the new path.</summary>
-    public string SetAside(PartitionDirectory partition, PartitionId? id, IStateStore state, Epoch recovery)
+    public string MoveAside(PartitionDirectory partition, PartitionId? id, IStateStore state, Epoch recovery)
     {
         if (id is { } known)
         {
@@ -338,7 +338,7 @@ public sealed partial class DataDirectory : IDisposable
     /// <summary>Writes the clean-shutdown marker. Call last, before <see cref="Dispose"/>.</summary>
     public void MarkCleanShutdown()
     {
-        string path = Path + "/" + CleanName;
+        string path = Path + "/" + CleanShutdownName;
         _disk.DeleteFile(path);
         try
         {

@@ -111,7 +111,7 @@ public sealed record MetaFile(int FormatVersion, ClusterId ClusterId, NodeId Nod
             };
             if (!meta.HasChecksum && root.EnumerateObject().Select(p => p.Name).FirstOrDefault(n => !Fields.Contains(n)) is { } unknown)
             {
-                return Damaged(path, $"it has no field {ShownValue.Of(unknown)}");
+                return Damaged(path, $"unknown field {ShownValue.Of(unknown)}");
             }
 
             return !meta.HasChecksum || checksum.GetString() == meta.Checksum()

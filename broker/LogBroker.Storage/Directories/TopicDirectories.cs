@@ -5,7 +5,7 @@ using LogBroker.Protocol;
 namespace LogBroker.Storage;
 
 /// <summary>
-/// The directories of topics and partitions under <c>topics/</c>. One that is to go first gets a name that ends in <c>~deleted</c>, so a
+/// The directories of topics and partitions under <c>topics/</c>. Before one is deleted, it gets a name that ends in <c>~deleted</c>, so a
 /// crash leaves all of it or a leftover that the next start removes. Thread-safe for different partitions.
 /// </summary>
 internal sealed class TopicDirectories(IDisk disk, string root)
@@ -70,7 +70,7 @@ internal sealed class TopicDirectories(IDisk disk, string root)
         var found = new List<PartitionDirectory>();
         foreach (DiskEntry topic in disk.DirectoryExists(root) ? disk.List(root) : [])
         {
-            if (!IsOfTopic(topic))
+            if (!IsTopicDirectory(topic))
             {
                 continue;
             }
@@ -87,7 +87,7 @@ internal sealed class TopicDirectories(IDisk disk, string root)
     }
 
     /// <summary>At a start: finishes the removals that a crash interrupted, and syncs names that only the page cache may know.</summary>
-    public void Tidy(bool wasCleanShutdown)
+    public void CleanUpAtStart(bool wasCleanShutdown)
     {
         foreach (DiskEntry entry in disk.List(root))
         {
@@ -96,7 +96,7 @@ internal sealed class TopicDirectories(IDisk disk, string root)
             {
                 DirectoryTree.Delete(disk, path);
             }
-            else if (IsOfTopic(entry))
+            else if (IsTopicDirectory(entry))
             {
                 if (!wasCleanShutdown)
                 {
@@ -123,7 +123,7 @@ internal sealed class TopicDirectories(IDisk disk, string root)
     }
 
     /// <summary>True for <c>NAME~ID8</c>. Volumes and storage boxes put directories of their own beside them.</summary>
-    private static bool IsOfTopic(DiskEntry entry) =>
+    private static bool IsTopicDirectory(DiskEntry entry) =>
         entry.IsDirectory && entry.Name.Length > 9 && entry.Name[^9] == '~' && !entry.Name.AsSpan()[^8..].ContainsAnyExcept(IdDigits);
 
     private static bool IsDeleted(DiskEntry entry) => entry.IsDirectory && entry.Name.EndsWith(DeletedSuffix, StringComparison.Ordinal);

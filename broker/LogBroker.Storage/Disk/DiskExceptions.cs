@@ -10,7 +10,7 @@ public abstract class DiskException(string operation, string path, int errno, st
     /// <summary>The file or directory.</summary>
     public string Path { get; } = path;
 
-    /// <summary>The number that Linux has for it, or 0.</summary>
+    /// <summary>The Linux errno, or 0.</summary>
     public int Errno { get; } = errno;
 }
 

@@ -61,7 +61,7 @@ public sealed class DiskSpaceGuard
         _headroomBytes ?? Math.Min(Math.Max(totalBytes / 16, Math.Min(totalBytes / 4, 2L << 20)), 1L << 30);
 
     /// <summary>Reserves this many bytes. False when that would use the headroom.</summary>
-    public bool TryTake(long bytes)
+    public bool TryReserve(long bytes)
     {
         if (Interlocked.Add(ref _budgetBytes, -bytes) >= 0)
         {
@@ -70,10 +70,10 @@ public sealed class DiskSpaceGuard
 
         DiskSpace space = Space;
         long headroom = HeadroomBytes(space.TotalBytes);
-        long room = space.FreeBytes - headroom;
-        Volatile.Write(ref _neededBytes, room < bytes ? headroom + bytes : 0);
-        Interlocked.Exchange(ref _budgetBytes, Math.Max(0, (room - bytes) / 4));
-        return room >= bytes;
+        long available = space.FreeBytes - headroom;
+        Volatile.Write(ref _neededBytes, available < bytes ? headroom + bytes : 0);
+        Interlocked.Exchange(ref _budgetBytes, Math.Max(0, (available - bytes) / 4));
+        return available >= bytes;
     }
 
     /// <summary>Records that the file system refused a write.</summary>

@@ -19,10 +19,10 @@ public static class HostSystem
 
     /// <summary>True when system calls of Linux may be made.</summary>
     [SupportedOSPlatformGuard("linux")]
-    public static bool CallsLinux => OperatingSystem.IsLinux() && !_isPortable;
+    public static bool UsesLinuxCalls => OperatingSystem.IsLinux() && !_isPortable;
 
     /// <summary>The files of this machine.</summary>
-    public static IDisk Disk => CallsLinux ? new OsDisk() : new PortableDisk();
+    public static IDisk Disk => UsesLinuxCalls ? new OsDisk() : new PortableDisk();
 
     /// <summary>Overrides the environment's setting. Call before any file is opened.</summary>
     public static void Choose(bool isPortable) => _isPortable = isPortable;
@@ -30,7 +30,7 @@ public static class HostSystem
     /// <summary>Ends the process with as little clean-up as the system allows.</summary>
     public static void ExitNow(int code)
     {
-        if (CallsLinux)
+        if (UsesLinuxCalls)
         {
             Posix.ExitNow(code);
         }

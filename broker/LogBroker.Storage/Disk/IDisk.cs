@@ -64,7 +64,7 @@ public interface IDisk
     DiskSpace Space(string path);
 
     /// <summary>A directory's creation time, or 0 if unknown. Only for comparison: it never changes, and a copy has another.</summary>
-    long BirthOf(string path) => 0;
+    long CreationTimeOf(string path) => 0;
 
     /// <summary>Returns how many files of a directory may be mapped at a time (<see cref="IDiskFile.Map"/>).</summary>
     MappingLimit MappingLimitOf(string directory) => new(0, "mapped reads need Linux and Storage:Disk=auto");

@@ -20,7 +20,7 @@ internal sealed class OpenFiles(IDisk disk, IFatalFailure fatal, int filesMax)
 
     // Guarded by _gate. Clock eviction: a file that was used since the last pass is skipped once.
     private readonly List<SegmentFile> _open = [];
-    private int _hand;
+    private int _clockHand;
 
     public int Count
     {
@@ -37,7 +37,7 @@ internal sealed class OpenFiles(IDisk disk, IFatalFailure fatal, int filesMax)
     public SegmentFile Open(string path, DiskAccess access) => new(this, path, OpenNow(path, access));
 
     /// <summary>Opens a file that is not open yet.</summary>
-    /// <exception cref="DiskBusyException">The process may have no more, and none of these can be closed.</exception>
+    /// <exception cref="DiskBusyException">The descriptor limit is reached, and no segment file can be closed.</exception>
     internal IDiskFile OpenNow(string path, DiskAccess access)
     {
         while (Count >= filesMax && TryCloseOne())
@@ -51,14 +51,14 @@ internal sealed class OpenFiles(IDisk disk, IFatalFailure fatal, int filesMax)
         }
         catch (DiskBusyException) when (Count > 0)
         {
-            // Others have taken what was meant for these.
+            // Other parts of the process have used up the descriptors.
             _ = TryCloseOne();
             file = disk.Open(path, access);
         }
 
         if (file.TookLastDescriptors)
         {
-            GiveWay(file, isNew: access == DiskAccess.CreateNew);
+            FreeDescriptors(file, isNew: access == DiskAccess.CreateNew);
         }
 
         return file;
@@ -68,15 +68,15 @@ internal sealed class OpenFiles(IDisk disk, IFatalFailure fatal, int filesMax)
     /// Closes two files when a new one took a descriptor that is kept for .NET. If none can be closed, existing files are opened all the
     /// same, and new ones are refused.
     /// </summary>
-    private void GiveWay(IDiskFile file, bool isNew)
+    private void FreeDescriptors(IDiskFile file, bool isNew)
     {
-        bool hasGivenWay = TryCloseOne();
+        bool hasClosedOne = TryCloseOne();
         _ = TryCloseOne();
-        if (!hasGivenWay && isNew)
+        if (!hasClosedOne && isNew)
         {
             file.Dispose();
             disk.DeleteFile(file.Path);
-            string reason = HostSystem.CallsLinux ? OsDisk.Text(LinuxErrno.Emfile) : "too many open files";
+            string reason = HostSystem.UsesLinuxCalls ? OsDisk.Text(LinuxErrno.Emfile) : "too many open files";
             throw new DiskBusyException("open", file.Path, LinuxErrno.Emfile, reason);
         }
     }
@@ -110,18 +110,18 @@ internal sealed class OpenFiles(IDisk disk, IFatalFailure fatal, int filesMax)
     private bool TryCloseOne(bool evenUnsynced)
     {
         int skips = 0;
-        for (int looks = 2 * _open.Count; looks > 0 && skips < UnsyncedSkipsMax; looks--)
+        for (int probes = 2 * _open.Count; probes > 0 && skips < UnsyncedSkipsMax; probes--)
         {
-            _hand = _hand < _open.Count ? _hand : 0;
-            SegmentFile file = _open[_hand];
-            if (!file.TakeRecent() && TryClose(file, evenUnsynced))
+            _clockHand = _clockHand < _open.Count ? _clockHand : 0;
+            SegmentFile file = _open[_clockHand];
+            if (!file.TryClearUsed() && TryClose(file, evenUnsynced))
             {
                 RemoveSlot(file);
                 return true;
             }
 
             skips += !evenUnsynced && file.IsUnsynced ? 1 : 0;
-            _hand++;
+            _clockHand++;
         }
 
         return false;

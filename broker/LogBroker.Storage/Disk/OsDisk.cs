@@ -104,7 +104,7 @@ public sealed class OsDisk : IDisk
     }
 
     /// <inheritdoc/>
-    public long BirthOf(string path) =>
+    public long CreationTimeOf(string path) =>
         Posix.StatX(Posix.AtWorkingDirectory, path, 0, Posix.StatBirth, out Posix.FileStatus status) == 0
             && (status.Mask & Posix.StatBirth) != 0
             ? (status.BirthSeconds * 1_000_000_000) + status.BirthNanoseconds

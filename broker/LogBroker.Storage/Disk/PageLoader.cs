@@ -14,22 +14,22 @@ internal static unsafe class PageLoader
     private const int ThreadsCount = 2;
     private const int WaitingMax = 32;
 
-    private static readonly Lazy<BlockingCollection<Piece>> Waiting = new(Start);
+    private static readonly Lazy<BlockingCollection<PrefetchRange>> Waiting = new(Start);
 
     /// <summary>Queues a range, unless the backlog is already too long.</summary>
     public static void Load(int file, long at, long bytes)
     {
-        // Of its own, so that the file may be closed meanwhile.
-        int own = Posix.FControl(file, Posix.DuplicateClosedOnExec, 0);
-        if (own >= 0 && !Waiting.Value.TryAdd(new Piece(own, at, at + bytes)))
+        // Duplicates the descriptor, so that the caller may close the file meanwhile.
+        int duplicate = Posix.FControl(file, Posix.DuplicateClosedOnExec, 0);
+        if (duplicate >= 0 && !Waiting.Value.TryAdd(new PrefetchRange(duplicate, at, at + bytes)))
         {
-            _ = Posix.Close(own);
+            _ = Posix.Close(duplicate);
         }
     }
 
-    private static BlockingCollection<Piece> Start()
+    private static BlockingCollection<PrefetchRange> Start()
     {
-        var waiting = new BlockingCollection<Piece>(WaitingMax);
+        var waiting = new BlockingCollection<PrefetchRange>(WaitingMax);
         for (int i = 0; i < ThreadsCount; i++)
         {
             new Thread(() => Serve(waiting)) { IsBackground = true, Name = $"page-loader-{i + 1}" }.Start();
@@ -38,20 +38,20 @@ internal static unsafe class PageLoader
         return waiting;
     }
 
-    private static void Serve(BlockingCollection<Piece> waiting)
+    private static void Serve(BlockingCollection<PrefetchRange> waiting)
     {
-        using SafeHandle nowhere = File.OpenHandle("/dev/null", FileMode.Open, FileAccess.Write);
-        foreach (Piece piece in waiting.GetConsumingEnumerable())
+        using SafeHandle devNull = File.OpenHandle("/dev/null", FileMode.Open, FileAccess.Write);
+        foreach (PrefetchRange range in waiting.GetConsumingEnumerable())
         {
-            long at = piece.At;
-            while (at < piece.End && Posix.SendFile(nowhere, piece.File, &at, (nint)(piece.End - at)) > 0)
+            long at = range.At;
+            while (at < range.End && Posix.SendFile(devNull, range.File, &at, (nint)(range.End - at)) > 0)
             {
-                // It has moved the position. Where it fails, the reader will find out.
+                // sendfile advances the position. Errors are left for the reader to hit.
             }
 
-            _ = Posix.Close(piece.File);
+            _ = Posix.Close(range.File);
         }
     }
 
-    private readonly record struct Piece(int File, long At, long End);
+    private readonly record struct PrefetchRange(int File, long At, long End);
 }

@@ -20,7 +20,7 @@ internal sealed class SegmentFile : IDiskFile
 
     private volatile bool _wasUsed = true;
     private volatile bool _isUnsynced;
-    private bool _isKept; // guarded by _gate
+    private bool _isPinned; // guarded by _gate
 
     internal SegmentFile(OpenFiles files, string path, IDiskFile file)
     {
@@ -54,7 +54,7 @@ internal sealed class SegmentFile : IDiskFile
     /// <summary>True when something was written since the last sync.</summary>
     public bool IsUnsynced => _isUnsynced;
 
-    /// <summary>Its place in the list of <see cref="OpenFiles"/>, guarded by that one's lock.</summary>
+    /// <summary>Its index in the list of <see cref="OpenFiles"/>, guarded by that class's lock.</summary>
     internal int Slot { get; set; }
 
     public int Read(long at, Span<byte> destination)
@@ -179,7 +179,7 @@ internal sealed class SegmentFile : IDiskFile
     }
 
     /// <summary>Records the file's new name. Writer only, before the file is shared.</summary>
-    public void TakeName(string path) => Path = path;
+    public void OnRenamed(string path) => Path = path;
 
     /// <summary>Keeps the file open until <see cref="Dispose"/>, because it is about to be unlinked or replaced.</summary>
     /// <param name="isNeeded">True when it has readers, so that a closed file must be opened now.</param>
@@ -188,7 +188,7 @@ internal sealed class SegmentFile : IDiskFile
         bool isOpened = false;
         lock (_gate)
         {
-            if (isNeeded && !_isKept && _users == NotOpen)
+            if (isNeeded && !_isPinned && _users == NotOpen)
             {
                 try
                 {
@@ -202,7 +202,7 @@ internal sealed class SegmentFile : IDiskFile
                 }
             }
 
-            _isKept = true;
+            _isPinned = true;
         }
 
         if (isOpened)
@@ -218,7 +218,7 @@ internal sealed class SegmentFile : IDiskFile
         lock (_gate)
         {
             Invariant.Require(_users <= 0);
-            _isKept = true;
+            _isPinned = true;
             (open, _file) = (_file, null);
             Volatile.Write(ref _users, NotOpen);
         }
@@ -231,7 +231,7 @@ internal sealed class SegmentFile : IDiskFile
     }
 
     /// <summary>True when the file was used since the last call.</summary>
-    internal bool TakeRecent()
+    internal bool TryClearUsed()
     {
         bool wasUsed = _wasUsed;
         _wasUsed = false;
@@ -248,7 +248,7 @@ internal sealed class SegmentFile : IDiskFile
 
         try
         {
-            if (_isKept || (_isUnsynced && !evenUnsynced) || Interlocked.CompareExchange(ref _users, NotOpen, 0) != 0)
+            if (_isPinned || (_isUnsynced && !evenUnsynced) || Interlocked.CompareExchange(ref _users, NotOpen, 0) != 0)
             {
                 return false;
             }
@@ -314,7 +314,7 @@ internal sealed class SegmentFile : IDiskFile
                 return _file!;
             }
 
-            if (_isKept)
+            if (_isPinned)
             {
                 throw new DiskReadException("open", Path, 0, "the file was deleted or replaced, and is not open any more");
             }

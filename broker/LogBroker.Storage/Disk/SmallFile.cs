@@ -4,7 +4,7 @@ namespace LogBroker.Storage;
 public static class SmallFile
 {
     /// <summary>Replaces a file atomically through a temporary one. Durable when it returns.</summary>
-    /// <exception cref="DiskException">The file system refused.</exception>
+    /// <exception cref="DiskException">A file operation failed.</exception>
     public static void Replace(IDisk disk, string directory, string name, ReadOnlySpan<byte> content)
     {
         string path = directory + "/" + name;

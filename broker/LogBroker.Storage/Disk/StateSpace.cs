@@ -12,7 +12,7 @@ internal static class StateSpace
     private const long LogBytesMin = 1 << 20;
     private const long LogBytesMax = 64 << 20;
 
-    /// <summary>The logs may take this part of a disk: one in so many bytes.</summary>
+    /// <summary>The write-ahead logs may take the disk's size divided by this.</summary>
     private const int DiskPerLog = 32;
 
     /// <summary>Checks that there is enough space to open the store in a directory, and returns the size that its logs may have.</summary>

@@ -71,7 +71,7 @@ internal sealed class SyncedMark : IDisposable
     }
 
     /// <summary>Checks the MANIFEST against this file before the store is opened. Returns what is missing, or null.</summary>
-    public static string? FaultOfManifest(string directory, Content promised)
+    public static string? CheckManifest(string directory, Content expected)
     {
         IDisk disk = HostSystem.Disk;
         if (NumberOfManifest(disk, directory) is not { } number)
@@ -79,26 +79,26 @@ internal sealed class SyncedMark : IDisposable
             return $"{CurrentName} is missing or names no {ManifestPrefix}";
         }
 
-        if (number > promised.Manifest)
+        if (number > expected.Manifest)
         {
             return null; // a start that was killed before it could update this file
         }
 
         string path = PathOf(directory, number);
-        if (number < promised.Manifest || !disk.FileExists(path))
+        if (number < expected.Manifest || !disk.FileExists(path))
         {
-            return $"{CurrentName} names {ManifestPrefix}{number:D6} where {ManifestPrefix}{promised.Manifest:D6} is due";
+            return $"{CurrentName} names {ManifestPrefix}{number:D6}, expected {ManifestPrefix}{expected.Manifest:D6}";
         }
 
         using IDiskFile manifest = disk.Open(path, DiskAccess.ReadOnly);
-        if (manifest.Length < promised.ManifestBytes)
+        if (manifest.Length < expected.ManifestBytes)
         {
-            return $"{path} has {manifest.Length} bytes where {promised.ManifestBytes} were synced";
+            return $"{path} has {manifest.Length} bytes where {expected.ManifestBytes} were synced";
         }
 
-        return ChecksumOf(manifest, 0, promised.ManifestBytes, 0) == promised.ManifestCrc
+        return ChecksumOf(manifest, 0, expected.ManifestBytes, 0) == expected.ManifestCrc
             ? null
-            : $"the first {promised.ManifestBytes} bytes of {path} are not the ones that were synced";
+            : $"the first {expected.ManifestBytes} bytes of {path} are not the ones that were synced";
     }
 
     /// <summary>Starts the file for an open store that has a batch of this number; durable when it returns.</summary>
@@ -179,7 +179,7 @@ internal sealed class SyncedMark : IDisposable
         long length = _manifest.Length;
         if (length > next.ManifestBytes)
         {
-            _manifest.SyncData(); // RocksDB may not have come to that yet
+            _manifest.SyncData(); // RocksDB may not have synced it yet
             uint crc = ChecksumOf(_manifest, next.ManifestBytes, length, next.ManifestCrc);
             next = next with { ManifestBytes = length, ManifestCrc = crc };
         }

@@ -4,10 +4,10 @@ namespace LogBroker.Storage;
 
 /// <summary>The position up to which a group commit made one log durable. Void if the log was truncated meanwhile.</summary>
 /// <param name="Position">The appended position when the group commit began.</param>
-/// <param name="Cuts">The log's truncation count at that time.</param>
+/// <param name="Truncations">The log's truncation count at that time.</param>
 /// <param name="TailBase">Base of the segment that the position lies in.</param>
 /// <param name="TailBytes">The byte after it.</param>
-public readonly record struct FlushMark(LogPosition Position, int Cuts, Offset TailBase, long TailBytes);
+public readonly record struct FlushMark(LogPosition Position, int Truncations, Offset TailBase, long TailBytes);
 
 /// <summary>Called on the flush thread after a group commit. It must hand the mark to the log's owner and return.</summary>
 public interface IFlushListener

@@ -28,22 +28,22 @@ public sealed class FlushQueue : IWorker, IDisposable
     private readonly FsyncPool _pool;
 
     // Guarded by _gate.
-    private List<PartitionLog> _wanting = [];
+    private List<PartitionLog> _requested = [];
     private bool _stopping;
 
     // State of the current group commit.
-    private readonly List<PartitionLog> _turn = [];
+    private readonly List<PartitionLog> _group = [];
     private readonly Action<int> _syncOne;
     private FlushMark?[] _marks = [];
     private readonly StateBatch _checkpoints = new();
-    private List<PartitionLog> _serving = [];
+    private List<PartitionLog> _flushing = [];
     private long _checkpointSyncedAt;
     private volatile bool _failed;
-    private long _turns;
+    private long _flushes;
     private long _syncs;
 
     /// <summary>The number of group commits that synced something.</summary>
-    public long FlushCount => Volatile.Read(ref _turns);
+    public long FlushCount => Volatile.Read(ref _flushes);
 
     /// <inheritdoc/>
     public bool HasWork
@@ -52,7 +52,7 @@ public sealed class FlushQueue : IWorker, IDisposable
         {
             lock (_gate)
             {
-                return _wanting.Count + _serving.Count > 0;
+                return _requested.Count + _flushing.Count > 0;
             }
         }
     }
@@ -79,14 +79,14 @@ public sealed class FlushQueue : IWorker, IDisposable
     /// </summary>
     public void Request(PartitionLog log)
     {
-        if (!log.Flush.TryWant())
+        if (!log.Flush.TryRequest())
         {
             return;
         }
 
         lock (_gate)
         {
-            _wanting.Add(log);
+            _requested.Add(log);
         }
 
         if (_thread is not null)
@@ -105,10 +105,10 @@ public sealed class FlushQueue : IWorker, IDisposable
 
         lock (_gate)
         {
-            (_serving, _wanting) = (_wanting, _serving);
+            (_flushing, _requested) = (_requested, _flushing);
         }
 
-        if (_serving.Count == 0)
+        if (_flushing.Count == 0)
         {
             return 0;
         }
@@ -126,27 +126,27 @@ public sealed class FlushQueue : IWorker, IDisposable
         }
         finally
         {
-            _serving.Clear();
+            _flushing.Clear();
         }
 
-        Volatile.Write(ref _turns, _turns + 1);
-        _env.Metrics.FlushTurnSeconds.Record(_env.Time.GetElapsedTime(started).TotalSeconds);
+        Volatile.Write(ref _flushes, _flushes + 1);
+        _env.Metrics.GroupCommitSeconds.Record(_env.Time.GetElapsedTime(started).TotalSeconds);
         int served = 0;
-        for (int i = 0; i < _turn.Count; i++)
+        for (int i = 0; i < _group.Count; i++)
         {
             if (_marks[i] is { } mark)
             {
-                _turn[i].FlushListener?.Flushed(_turn[i], mark);
+                _group[i].FlushListener?.Flushed(_group[i], mark);
                 served++;
             }
             else
             {
-                Request(_turn[i]);
+                Request(_group[i]);
             }
         }
 
-        bool mustWait = served < _turn.Count && _thread is not null;
-        _turn.Clear();
+        bool mustWait = served < _group.Count && _thread is not null;
+        _group.Clear();
         if (mustWait)
         {
             _ = _pause.WaitOne(BusyPauseMs);
@@ -181,30 +181,30 @@ public sealed class FlushQueue : IWorker, IDisposable
     private void SyncAll()
     {
         bool rolled = false;
-        _turn.Clear();
+        _group.Clear();
         _checkpoints.Clear();
         try
         {
-            foreach (PartitionLog log in _serving)
+            foreach (PartitionLog log in _flushing)
             {
                 if (log.Flush.TryEnter())
                 {
-                    _turn.Add(log);
+                    _group.Add(log);
                 }
             }
 
-            if (_marks.Length < _turn.Count)
+            if (_marks.Length < _group.Count)
             {
-                _marks = new FlushMark?[_turn.Count * 2];
+                _marks = new FlushMark?[_group.Count * 2];
             }
 
-            _pool.Run(_turn.Count, _syncOne);
-            for (int i = 0; i < _turn.Count; i++)
+            _pool.Run(_group.Count, _syncOne);
+            for (int i = 0; i < _group.Count; i++)
             {
                 int before = _checkpoints.Count;
                 if (_marks[i] is { } mark)
                 {
-                    _turn[i].Checkpoint.Add(_checkpoints, mark);
+                    _group[i].Checkpoint.Add(_checkpoints, mark);
                 }
 
                 rolled |= _checkpoints.Count - before > 1;
@@ -214,7 +214,7 @@ public sealed class FlushQueue : IWorker, IDisposable
         }
         finally
         {
-            foreach (PartitionLog log in _turn)
+            foreach (PartitionLog log in _group)
             {
                 log.Flush.Exit();
             }
@@ -226,7 +226,7 @@ public sealed class FlushQueue : IWorker, IDisposable
     {
         try
         {
-            _marks[at] = _turn[at].Flush.SyncFiles();
+            _marks[at] = _group[at].Flush.SyncFiles();
             Interlocked.Increment(ref _syncs);
         }
         catch (DiskBusyException)

@@ -10,7 +10,7 @@ internal sealed class FsyncPool : IDisposable
 {
     private readonly Thread[] _threads;
     private readonly SemaphoreSlim _work = new(0);
-    private readonly CountdownEvent _atWork = new(1);
+    private readonly CountdownEvent _running = new(1);
     private Action<int> _job = _ => { };
     private int _count;
     private int _next;
@@ -43,14 +43,14 @@ internal sealed class FsyncPool : IDisposable
         _count = count;
         _next = 0;
         _failure = null;
-        _atWork.Reset(helpers + 1);
+        _running.Reset(helpers + 1);
         if (helpers > 0)
         {
             _work.Release(helpers);
         }
 
         Work();
-        _atWork.Wait();
+        _running.Wait();
         if (_failure is not null)
         {
             ExceptionDispatchInfo.Throw(_failure);
@@ -71,7 +71,7 @@ internal sealed class FsyncPool : IDisposable
         }
 
         _work.Dispose();
-        _atWork.Dispose();
+        _running.Dispose();
     }
 
     private void Serve()
@@ -104,7 +104,7 @@ internal sealed class FsyncPool : IDisposable
         }
         finally
         {
-            _atWork.Signal();
+            _running.Signal();
         }
     }
 }

@@ -13,7 +13,7 @@ namespace LogBroker.Storage;
 public readonly record struct AppendOutcome(int Count, Offset BaseOffset, BrokerError? Error);
 
 /// <summary>Appends to the end of a log, and refuses appends when the disk is full. Owner: the writer.</summary>
-internal sealed class LogAppender(PublishedLog log, LogEnd end, SegmentRoller roller, LogCheckpoint checkpoint, AppendTimes appendTimes)
+internal sealed class LogAppender(PublishedLog log, TailWriter end, SegmentRoller roller, LogCheckpoint checkpoint, AppendTimes appendTimes)
 {
     private bool _isRefusing;
 
@@ -53,17 +53,17 @@ internal sealed class LogAppender(PublishedLog log, LogEnd end, SegmentRoller ro
             return LogErrors.Quarantined(damage);
         }
 
-        var row = new EpochRow(epoch, log.Bounds.End) { Lists = lists };
-        Invariant.Require(!log.Epochs.LacksLists(row));
-        var bytes = new byte[row.Length];
-        row.WriteTo(bytes);
-        return AppendMarker(row, bytes);
+        var marker = new EpochRow(epoch, log.Bounds.End) { Lists = lists };
+        Invariant.Require(!log.Epochs.LacksVoters(marker));
+        var bytes = new byte[marker.Length];
+        marker.WriteTo(bytes);
+        return AppendMarker(marker, bytes);
     }
 
     /// <summary>Appends an epoch marker unchanged.</summary>
-    public BrokerError? AppendMarker(EpochRow row, ReadOnlySpan<byte> bytes)
+    public BrokerError? AppendMarker(EpochRow marker, ReadOnlySpan<byte> bytes)
     {
-        if (!end.TryClean())
+        if (!end.TryEraseLeftover())
         {
             return RefuseDiskFull();
         }
@@ -71,7 +71,7 @@ internal sealed class LogAppender(PublishedLog log, LogEnd end, SegmentRoller ro
         Segment tail;
         try
         {
-            if (row.Lists is not null)
+            if (marker.Lists is not null)
             {
                 log.RaiseFormat();
             }
@@ -89,9 +89,9 @@ internal sealed class LogAppender(PublishedLog log, LogEnd end, SegmentRoller ro
         }
 
         tail.EndsWithRecord = false;
-        tail.Appended(tail.Bytes + bytes.Length, row.Start);
-        log.Publish(log.Epochs.Add(row));
-        log.PublishAppended(tail, row.Start);
+        tail.Appended(tail.Bytes + bytes.Length, marker.Start);
+        log.Publish(log.Epochs.Add(marker));
+        log.PublishAppended(tail, marker.Start);
         return null;
     }
 
@@ -99,7 +99,7 @@ internal sealed class LogAppender(PublishedLog log, LogEnd end, SegmentRoller ro
     public AppendOutcome AppendStamped(ReadOnlySpan<Memory<byte>> batches, long totalBytes, long nowMs, long sinceMs, bool isBacklog)
     {
         Offset first = log.Bounds.End;
-        if ((!log.MayUseHeadroom && !log.Env.Space.TryTake(totalBytes)) || !end.TryClean())
+        if ((!log.MayUseHeadroom && !log.Env.Space.TryReserve(totalBytes)) || !end.TryEraseLeftover())
         {
             return new AppendOutcome(0, first, RefuseDiskFull());
         }

@@ -9,7 +9,7 @@ namespace LogBroker.Storage;
 internal sealed class LogCheckpoint(PublishedLog log, AppendTimes appendTimes)
 {
     private LogEpochs? _storedEpochs;
-    private LogPosition _storedMark = log.Bounds.Durable; // or lower: the highest that the checkpoint may name
+    private LogPosition _storedMark = log.Bounds.Durable; // an upper bound of the stored checkpoint
     private int _segmentsVersion = 1;
     private int _storedSegmentsVersion;
 
@@ -49,29 +49,29 @@ internal sealed class LogCheckpoint(PublishedLog log, AppendTimes appendTimes)
 
     /// <summary>Adds what is known of the segments.</summary>
     public void AddSegments(StateBatch batch, FlushMark mark) =>
-        RecoveryCheckpoint.StoreSegments(batch, log.Id, Facts(mark.TailBase));
+        RecoveryCheckpoint.StoreSegments(batch, log.Id, DescribeSegments(mark.TailBase));
 
     /// <summary>Adds a full checkpoint that omits some segments' lengths, so that recovery accepts their files as they are.</summary>
-    public void AddWithout(HashSet<Offset> forgotten, StateBatch batch, FlushMark mark)
+    public void AddWithout(HashSet<Offset> omitted, StateBatch batch, FlushMark mark)
     {
         AddMark(batch, mark);
         _storedEpochs = log.Epochs.TruncateTo(mark.Position); // an unreported flush may have stored more epoch markers
         StoredEpochs.Put(batch, log.Id, _storedEpochs);
-        RecoveryCheckpoint.StoreSegments(batch, log.Id, [.. Facts(mark.TailBase).Where(f => !forgotten.Contains(f.Base))]);
+        RecoveryCheckpoint.StoreSegments(batch, log.Id, [.. DescribeSegments(mark.TailBase).Where(f => !omitted.Contains(f.Base))]);
     }
 
     /// <summary>
     /// Durably stores a lower checkpoint, together with the batch, before a truncation; otherwise recovery would report it as damage. The
     /// stored checkpoint may be above the known durable position if the owner has not seen the latest flush yet.
     /// </summary>
-    public void Lower(StateBatch batch, LogPosition cut, LogEpochs epochs, Offset fileBase, long fileBytes)
+    public void Lower(StateBatch batch, LogPosition newEnd, LogEpochs epochs, Offset fileBase, long fileBytes)
     {
-        bool isAbove = cut < log.Bounds.Durable || cut < _storedMark;
+        bool isAbove = newEnd < log.Bounds.Durable || newEnd < _storedMark;
         if (isAbove)
         {
-            RecoveryCheckpoint.StoreMark(batch, log.Id, new RecoveryCheckpoint(cut, fileBase, fileBytes));
+            RecoveryCheckpoint.StoreMark(batch, log.Id, new RecoveryCheckpoint(newEnd, fileBase, fileBytes));
             StoredEpochs.Put(batch, log.Id, epochs);
-            RecoveryCheckpoint.StoreSegments(batch, log.Id, [.. Facts(fileBase).Where(f => f.Base < fileBase)]);
+            RecoveryCheckpoint.StoreSegments(batch, log.Id, [.. DescribeSegments(fileBase).Where(f => f.Base < fileBase)]);
         }
 
         if (batch.Count > 0)
@@ -81,7 +81,7 @@ internal sealed class LogCheckpoint(PublishedLog log, AppendTimes appendTimes)
 
         if (isAbove)
         {
-            _storedMark = cut;
+            _storedMark = newEnd;
             _storedEpochs = epochs;
             _segmentsVersion++;
         }
@@ -95,14 +95,14 @@ internal sealed class LogCheckpoint(PublishedLog log, AppendTimes appendTimes)
         _segmentsVersion++;
     }
 
-    private List<SegmentFacts> Facts(Offset lastBase)
+    private List<SegmentInfo> DescribeSegments(Offset lastBase)
     {
-        var facts = new List<SegmentFacts>();
+        var infos = new List<SegmentInfo>();
         foreach (Segment segment in log.Map.Segments)
         {
             if (segment.Base <= lastBase)
             {
-                facts.Add(new SegmentFacts(
+                infos.Add(new SegmentInfo(
                     segment.Base,
                     segment.Bytes,
                     segment.Index.MaxTimestampMs,
@@ -111,6 +111,6 @@ internal sealed class LogCheckpoint(PublishedLog log, AppendTimes appendTimes)
             }
         }
 
-        return facts;
+        return infos;
     }
 }

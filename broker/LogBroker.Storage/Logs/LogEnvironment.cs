@@ -9,7 +9,7 @@ public sealed class LogEnvironment
     /// <summary>The default limit on open segment files.</summary>
     public const int OpenFilesMaxDefault = 1024;
 
-    /// <summary>Puts the parts together.</summary>
+    /// <summary>Creates the environment.</summary>
     public LogEnvironment(
         IDisk disk,
         IStateStore state,
@@ -36,7 +36,7 @@ public sealed class LogEnvironment
     /// <summary>Log starts and checkpoints.</summary>
     public IStateStore State { get; }
 
-    /// <summary>Where failed writes and syncs go.</summary>
+    /// <summary>Handles failed writes and syncs.</summary>
     public IFatalFailure Fatal { get; }
 
     /// <summary>Decides whether there is enough disk space to append.</summary>

@@ -4,14 +4,14 @@ using LogBroker.Protocol;
 namespace LogBroker.Storage;
 
 /// <summary>
-/// An in-memory index of one log's epoch markers, built from the files. When earlier files are gone, it begins with the restated marker of
+/// An in-memory index of one log's epoch markers, built from the files. When earlier files are gone, it begins with the repeated marker of
 /// the first remaining file, whose start is later than the epoch's true start. Immutable, thread-safe.
 /// </summary>
 public sealed class LogEpochs
 {
     private readonly ImmutableArray<EpochRow> _markers;
 
-    private LogEpochs(ImmutableArray<EpochRow> rows) => _markers = rows;
+    private LogEpochs(ImmutableArray<EpochRow> markers) => _markers = markers;
 
     /// <summary>No markers: epoch 0 everywhere.</summary>
     public static LogEpochs None { get; } = new([]);
@@ -23,30 +23,30 @@ public sealed class LogEpochs
     public Epoch Last => _markers.IsEmpty ? Epoch.None : _markers[^1].Epoch;
 
     /// <summary>The voter sets of the last marker; null while the voters are still those of cluster bootstrap (R31).</summary>
-    public VoterLists? LastLists => _markers.IsEmpty ? null : _markers[^1].Lists;
+    public VoterLists? LastVoters => _markers.IsEmpty ? null : _markers[^1].Lists;
 
     /// <summary>Builds the index from markers in log order.</summary>
-    public static LogEpochs Of(IEnumerable<EpochRow> rows)
+    public static LogEpochs Of(IEnumerable<EpochRow> markers)
     {
         LogEpochs epochs = None;
-        foreach (EpochRow row in rows)
+        foreach (EpochRow marker in markers)
         {
-            epochs = epochs.Add(row);
+            epochs = epochs.Add(marker);
         }
 
         return epochs;
     }
 
     /// <summary>Returns a copy with one more marker. Once a marker has voter sets, all later ones must too (R31).</summary>
-    public LogEpochs Add(EpochRow row)
+    public LogEpochs Add(EpochRow marker)
     {
-        Invariant.Require(_markers.IsEmpty || (row.Epoch > _markers[^1].Epoch && row.Start >= _markers[^1].Start));
-        Invariant.Require(!LacksLists(row));
-        return new LogEpochs(_markers.Add(row.Lists == LastLists ? row with { Lists = LastLists } : row)); // equal lists are kept once
+        Invariant.Require(_markers.IsEmpty || (marker.Epoch > _markers[^1].Epoch && marker.Start >= _markers[^1].Start));
+        Invariant.Require(!LacksVoters(marker));
+        return new LogEpochs(_markers.Add(marker.Lists == LastVoters ? marker with { Lists = LastVoters } : marker)); // shares equal sets
     }
 
-    /// <summary>The restated marker for an offset that follows a record: that record's epoch and voter sets (R9, R31).</summary>
-    public EpochRow RestatedAt(Offset offset) => MarkerAt(offset - 1) with { Start = offset };
+    /// <summary>The repeated marker for an offset that follows a record: that record's epoch and voter sets (R9, R31).</summary>
+    public EpochRow RepeatedMarkerAt(Offset offset) => MarkerAt(offset - 1) with { Start = offset };
 
     /// <summary>Epoch of the record at an offset: that of the last marker that starts there or before.</summary>
     public Epoch At(Offset offset) => MarkerAt(offset).Epoch;
@@ -88,7 +88,7 @@ public sealed class LogEpochs
     public bool Has(Epoch epoch) => IndexOf(epoch) >= 0;
 
     /// <summary>True when a marker has no voter sets but the last one does, so it may not be appended (R31).</summary>
-    internal bool LacksLists(EpochRow next) => next.Lists is null && LastLists is not null;
+    internal bool LacksVoters(EpochRow next) => next.Lists is null && LastVoters is not null;
 
     /// <summary>
     /// The markers that remain after truncating at a position: drops higher epochs and later starts. Returns this instance when all remain,
@@ -105,9 +105,9 @@ public sealed class LogEpochs
         return kept == _markers.Length ? this : new LogEpochs(_markers[..kept]);
     }
 
-    /// <summary>Replaces earlier markers with the restated marker of the first remaining file.</summary>
-    internal LogEpochs StartingWith(EpochRow restated) =>
-        new([restated, .. _markers.Where(r => r.Epoch > restated.Epoch)]);
+    /// <summary>Replaces earlier markers with the repeated marker of the first remaining file.</summary>
+    internal LogEpochs StartingWith(EpochRow repeated) =>
+        new([repeated, .. _markers.Where(r => r.Epoch > repeated.Epoch)]);
 
     private EpochRow MarkerAt(Offset offset)
     {

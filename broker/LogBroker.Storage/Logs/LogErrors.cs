@@ -47,7 +47,7 @@ internal static class LogErrors
         new(ErrorCode.Busy, $"the process is at a limit of the system, nothing was written: {cause.Message}");
 }
 
-/// <summary>A place in a log that is corrupt or unreadable.</summary>
+/// <summary>A location in a log that is corrupt or unreadable.</summary>
 /// <param name="File">The segment or index file.</param>
 /// <param name="Position">The byte at which the bad entry begins.</param>
 /// <param name="Reason">What is wrong with it.</param>
@@ -56,14 +56,14 @@ public sealed record LogDamage(string File, long Position, string Reason)
     /// <summary>True when no damage is known: recovery ran out of disk space or file descriptors, and a retry may succeed.</summary>
     public bool IsTransient { get; init; }
 
-    /// <summary>True when nothing is damaged, but this log was abandoned: see <see cref="PartitionLog.GiveUp"/>.</summary>
-    public bool IsGivenUp { get; init; }
+    /// <summary>True when nothing is damaged, but this log was abandoned: see <see cref="PartitionLog.Abandon"/>.</summary>
+    public bool IsAbandoned { get; init; }
 
     /// <summary>
     /// True when nothing is damaged, but this log's newest entries were abandoned, starting with the high watermark that marks them
-    /// committed: see <see cref="PartitionLog.GiveUp"/>.
+    /// committed: see <see cref="PartitionLog.Abandon"/>.
     /// </summary>
-    public bool IsGivenUpInPart { get; init; }
+    public bool IsTailAbandoned { get; init; }
 
     /// <inheritdoc/>
     public override string ToString() => $"{File} at byte {Position}: {Reason}";

@@ -8,22 +8,22 @@ namespace LogBroker.Storage;
 /// </summary>
 internal sealed class LogFlush(PublishedLog log)
 {
-    private int _isWanted;
-    private int _cuts; // of the writer; read by the flush thread under the gate
+    private int _isRequested;
+    private int _truncations; // of the writer; read by the flush thread under the gate
 
     /// <summary>The durable position as known to the writer, with its file position.</summary>
     public FlushMark LastMark { get; private set; } =
         new(log.Bounds.Durable, 0, log.Bounds.TailBase, log.Bounds.TailBytes);
 
     /// <summary>True for the first request between two group commits.</summary>
-    public bool TryWant() => Interlocked.Exchange(ref _isWanted, 1) == 0;
+    public bool TryRequest() => Interlocked.Exchange(ref _isRequested, 1) == 0;
 
     /// <summary>Starts flushing this log. Truncation and closing wait until <see cref="Exit"/>. False when closed.</summary>
     public bool TryEnter()
     {
         log.FlushGate.Enter();
-        Volatile.Write(ref _isWanted, 0);
-        if (!log.IsOver)
+        Volatile.Write(ref _isRequested, 0);
+        if (!log.IsClosedOrFailed)
         {
             return true;
         }
@@ -39,16 +39,16 @@ internal sealed class LogFlush(PublishedLog log)
     {
         LogBounds bounds = log.Bounds;
         SegmentMap map = log.Map;
-        var mark = new FlushMark(bounds.Appended, _cuts, bounds.TailBase, bounds.TailBytes);
+        var mark = new FlushMark(bounds.Appended, _truncations, bounds.TailBase, bounds.TailBytes);
         bool namesUnsynced = false;
         foreach (Segment segment in map.Segments)
         {
-            namesUnsynced |= segment.TakeNameUnsynced();
+            namesUnsynced |= segment.TryClearNameUnsynced();
         }
 
         if (namesUnsynced)
         {
-            SyncNames(map);
+            SyncDirectoryEntries(map);
         }
 
         foreach (Segment segment in map.Segments)
@@ -66,7 +66,7 @@ internal sealed class LogFlush(PublishedLog log)
     /// <summary>Publishes the new durable position. Returns false and changes nothing if the log was truncated meanwhile.</summary>
     public bool Complete(FlushMark mark)
     {
-        if (mark.Cuts != _cuts)
+        if (mark.Truncations != _truncations)
         {
             return false;
         }
@@ -82,13 +82,13 @@ internal sealed class LogFlush(PublishedLog log)
     }
 
     /// <summary>Starts a truncation, which voids the marks of earlier flushes. Call under the flush gate.</summary>
-    public void BeginTruncation() => _cuts++;
+    public void BeginTruncation() => _truncations++;
 
     /// <summary>Sets the mark after a truncation, which does its own sync.</summary>
     public void MarkTruncated(LogPosition position, Offset tailBase, long tailBytes) =>
-        LastMark = new FlushMark(position, _cuts, tailBase, tailBytes);
+        LastMark = new FlushMark(position, _truncations, tailBase, tailBytes);
 
-    private void SyncNames(SegmentMap map)
+    private void SyncDirectoryEntries(SegmentMap map)
     {
         try
         {
@@ -109,7 +109,7 @@ internal sealed class LogFlush(PublishedLog log)
     private void SyncHeld(Segment segment)
     {
         bool isClosed = segment.IsClosed;
-        if (!segment.TakeDirty())
+        if (!segment.TryClearDirty())
         {
             return;
         }

@@ -31,8 +31,8 @@ internal sealed class LogIndexes(PublishedLog log)
             }
         }
 
-        IndexEntries entries = segment.Index.Replace(log.Env.Disk, rebuilt, save: !segment.IsRetired && segment.HasName);
-        if (segment.IsRetired && segment.HasName)
+        IndexEntries entries = segment.Index.Replace(log.Env.Disk, rebuilt, save: !segment.IsRetired && segment.IsLinked);
+        if (segment.IsRetired && segment.IsLinked)
         {
             segment.Index.DropFiles(log.Env.Disk);
         }

@@ -161,14 +161,14 @@ internal sealed class LogReader(PublishedLog log, LogIndexes indexes)
             return null;
         }
 
-        bool isLeased = false;
+        bool isFilled = false;
         try
         {
             var reader = new SegmentReader(indexes, segment);
-            isLeased = limit is { } end
+            isFilled = limit is { } end
                 ? reader.TryFill(slice, from.Offset, end, bytesMax)
                 : reader.TryFillEntries(slice, from, bytesMax);
-            return isLeased ? (Result<LogSlice>)(LogSlice)slice : LogSlice.Empty(from.Offset);
+            return isFilled ? (Result<LogSlice>)(LogSlice)slice : LogSlice.Empty(from.Offset);
         }
         catch (LogDamageException e)
         {
@@ -184,7 +184,7 @@ internal sealed class LogReader(PublishedLog log, LogIndexes indexes)
         }
         finally
         {
-            if (!isLeased)
+            if (!isFilled)
             {
                 slice.Abandon();
             }
@@ -197,7 +197,7 @@ internal sealed class LogReader(PublishedLog log, LogIndexes indexes)
     /// </summary>
     private Result<LogSlice>? QuarantineUnlessGone(Segment segment, Offset from, LogDamage damage)
     {
-        if (from < log.Bounds.LogStart || segment.IsRetired || !segment.HasName)
+        if (from < log.Bounds.LogStart || segment.IsRetired || !segment.IsLinked)
         {
             return null;
         }

@@ -5,7 +5,7 @@ namespace LogBroker.Storage;
 /// <summary>Advances the log start durably, then deletes the segments before it (R26). Owner: the writer.</summary>
 internal sealed class LogRetention(PublishedLog log, SegmentRoller roller, LogFlush flush, LogCheckpoint checkpoint)
 {
-    private EpochRow? _startToStoreAgain;
+    private EpochRow? _pendingStartBackup;
 
     public void Advance(Offset offset)
     {
@@ -17,9 +17,9 @@ internal sealed class LogRetention(PublishedLog log, SegmentRoller roller, LogFl
         }
 
         Invariant.RequireAtMost(offset, Offset.Min(bounds.HighWatermark, bounds.Flushed));
-        log.GuardedByFatal("advance of the log start", () =>
+        log.RunOrExit("advance of the log start", () =>
         {
-            EpochRow start = log.Epochs.RestatedAt(offset);
+            EpochRow start = log.Epochs.RepeatedMarkerAt(offset);
             var batch = new StateBatch();
             StoredLogStart.Put(batch, log.Id, start);
             if (flush.LastMark.TailBase != Offset.None)
@@ -28,7 +28,7 @@ internal sealed class LogRetention(PublishedLog log, SegmentRoller roller, LogFl
             }
 
             log.Env.State.Write(batch, sync: true);
-            StoreStartAgain(start);
+            BackUpLogStart(start);
             log.Publish(log.Bounds.With(start: start.Position));
         });
         _ = RemoveDeleted();
@@ -44,12 +44,12 @@ internal sealed class LogRetention(PublishedLog log, SegmentRoller roller, LogFl
         }
 
         int before = log.Map.Segments.Length;
-        log.GuardedByFatal("removal of deleted segments", () =>
+        log.RunOrExit("removal of deleted segments", () =>
         {
-            RemoveFront(start);
-            if (_startToStoreAgain is { } again && again.Position == log.Bounds.Start)
+            DeleteSegmentsBefore(start);
+            if (_pendingStartBackup is { } pending && pending.Position == log.Bounds.Start)
             {
-                StoreStartAgain(again);
+                BackUpLogStart(pending);
             }
         });
         return log.Map.Segments.Length < before;
@@ -93,9 +93,9 @@ internal sealed class LogRetention(PublishedLog log, SegmentRoller roller, LogFl
     }
 
     /// <summary>Writes a mid-segment log start to its backup file. Deferred on a full disk: the deletion may free space.</summary>
-    private void StoreStartAgain(EpochRow start)
+    private void BackUpLogStart(EpochRow start)
     {
-        _startToStoreAgain = null;
+        _pendingStartBackup = null;
         if (log.Map.Segments.Any(s => s.Base == start.Start))
         {
             return;
@@ -107,11 +107,11 @@ internal sealed class LogRetention(PublishedLog log, SegmentRoller roller, LogFl
         }
         catch (DiskException e) when (e is DiskFullException or DiskBusyException)
         {
-            _startToStoreAgain = start;
+            _pendingStartBackup = start;
         }
     }
 
-    private void RemoveFront(Offset start)
+    private void DeleteSegmentsBefore(Offset start)
     {
         SegmentMap old = log.Map;
         int drop = 0;
@@ -126,7 +126,7 @@ internal sealed class LogRetention(PublishedLog log, SegmentRoller roller, LogFl
         }
 
         Offset first = old.Segments[drop].Base;
-        log.Publish(log.Epochs.StartingWith(log.Epochs.RestatedAt(first)));
+        log.Publish(log.Epochs.StartingWith(log.Epochs.RepeatedMarkerAt(first)));
         log.Publish(old.From(drop));
         for (int i = 0; i < drop; i++)
         {

@@ -19,12 +19,12 @@ internal sealed class LogTruncator(
         lock (log.FlushGate)
         {
             LogBounds bounds = log.Bounds;
-            LogPosition cut;
+            LogPosition newEnd;
             Segment target;
             long position;
             try
             {
-                cut = FindNewEnd(epoch, offset, out target, out position);
+                newEnd = FindNewEnd(epoch, offset, out target, out position);
                 RequireIntact(target, position);
             }
             catch (LogDamageException e)
@@ -33,62 +33,62 @@ internal sealed class LogTruncator(
                 return false;
             }
 
-            if (cut.Offset < bounds.HighWatermark && log.Config.Durability == TopicDurability.Memory)
+            if (newEnd.Offset < bounds.HighWatermark && log.Config.Durability == TopicDurability.Memory)
             {
-                log.GiveUp(isWhole: true); // a compacted batch lies across what others lost
+                log.Abandon(isWhole: true); // a compacted batch spans the records that other replicas lost
                 return false;
             }
 
-            Invariant.RequireAtMost(bounds.HighWatermark, cut.Offset);
-            Invariant.Require(cut < bounds.Appended && cut >= bounds.Start);
+            Invariant.RequireAtMost(bounds.HighWatermark, newEnd.Offset);
+            Invariant.Require(newEnd < bounds.Appended && newEnd >= bounds.Start);
             flush.BeginTruncation();
-            log.GuardedByFatal("truncation", () =>
+            log.RunOrExit("truncation", () =>
             {
-                LogEpochs epochs = log.Epochs.TruncateTo(cut);
+                LogEpochs epochs = log.Epochs.TruncateTo(newEnd);
                 var batch = new StateBatch();
-                compacted.TruncateTo(cut.Offset, batch);
-                checkpoint.Lower(batch, cut, epochs, target.Base, position);
+                compacted.TruncateTo(newEnd.Offset, batch);
+                checkpoint.Lower(batch, newEnd, epochs, target.Base, position);
                 int kept = log.Map.Segments.IndexOf(target);
                 RemoveAfter(kept);
                 Segment shortened = TruncateFile(target, position);
                 log.Publish(epochs);
                 indexes.Cursors.Clear();
                 log.Publish(log.Map.Upto(kept).Add(shortened));
-                LogPosition durable = bounds.Durable < cut ? bounds.Durable : cut;
-                if (flush.LastMark.Position > cut)
+                LogPosition durable = bounds.Durable < newEnd ? bounds.Durable : newEnd;
+                if (flush.LastMark.Position > newEnd)
                 {
-                    flush.MarkTruncated(cut, shortened.Base, shortened.Bytes);
+                    flush.MarkTruncated(newEnd, shortened.Base, shortened.Bytes);
                 }
 
-                appendTimes.TruncateTo(cut.Offset);
-                log.Publish(log.Bounds.With(durable: durable, appended: cut, tailBase: shortened.Base, tailBytes: shortened.Bytes));
+                appendTimes.TruncateTo(newEnd.Offset);
+                log.Publish(log.Bounds.With(durable: durable, appended: newEnd, tailBase: shortened.Base, tailBytes: shortened.Bytes));
             });
             return true;
         }
     }
 
     /// <summary>
-    /// Empties the log and restarts it at a restated epoch marker. If the marker has voter sets, the new start is stored first, with a flag
+    /// Empties the log and restarts it at a repeated epoch marker. If the marker has voter sets, the new start is stored first, with a flag
     /// that voids the files. Otherwise a crash could leave an empty log at the old start with outdated voters, which could elect a second
     /// leader together with other replicas that missed the change.
     /// </summary>
-    public void Reset(EpochRow restated)
+    public void Reset(EpochRow repeated)
     {
         log.RequireUsable();
-        LogPosition start = restated.Position;
+        LogPosition start = repeated.Position;
         lock (log.FlushGate)
         {
             LogBounds bounds = log.Bounds;
             Invariant.Require(start > bounds.Appended && start.Offset >= bounds.HighWatermark);
             flush.BeginTruncation();
-            log.GuardedByFatal("reset", () =>
+            log.RunOrExit("reset", () =>
             {
                 var batch = new StateBatch();
                 RecoveryCheckpoint.Clear(batch, log.Id);
-                if (restated.Lists is not null)
+                if (repeated.Lists is not null)
                 {
                     log.Env.Space.RetryWhileFull(log.RaiseFormat);
-                    StoredLogStart.BeginReset(batch, log.Id, restated);
+                    StoredLogStart.BeginReset(batch, log.Id, repeated);
                 }
 
                 log.Env.State.Write(batch, sync: true);
@@ -107,10 +107,10 @@ internal sealed class LogTruncator(
 
                 log.Env.Disk.SyncDirectory(log.Directory);
                 batch.Clear();
-                StoredLogStart.Put(batch, log.Id, restated);
+                StoredLogStart.Put(batch, log.Id, repeated);
                 StoredLogStart.EndReset(batch, log.Id);
                 log.Env.State.Write(batch, sync: true);
-                log.Publish(LogEpochs.Of([restated]));
+                log.Publish(LogEpochs.Of([repeated]));
                 log.Publish(new LogBounds(start, start.Offset, start, start, Offset.None, 0));
                 flush.MarkTruncated(start, Offset.None, 0);
                 checkpoint.Reset(start);
@@ -124,11 +124,11 @@ internal sealed class LogTruncator(
     private LogPosition FindNewEnd(Epoch epoch, Offset offset, out Segment target, out long position)
     {
         Offset end = Offset.Min(offset, log.Bounds.End);
-        foreach (EpochRow row in log.Epochs.Markers)
+        foreach (EpochRow marker in log.Epochs.Markers)
         {
-            if (row.Epoch > epoch)
+            if (marker.Epoch > epoch)
             {
-                end = Offset.Min(end, row.Start);
+                end = Offset.Min(end, marker.Start);
                 break;
             }
         }
@@ -146,8 +146,8 @@ internal sealed class LogTruncator(
             while (position < target.Bytes)
             {
                 RecordBatch batch = reader.Header(ref window, position);
-                bool isRestated = position == 0 && target.Base > Offset.Zero;
-                if (!isRestated && (batch.IsEpochRow ? batch.LeaderEpoch > epoch : batch.NextOffset > end))
+                bool isRepeated = position == 0 && target.Base > Offset.Zero;
+                if (!isRepeated && (batch.IsEpochRow ? batch.LeaderEpoch > epoch : batch.NextOffset > end))
                 {
                     break;
                 }
@@ -189,8 +189,8 @@ internal sealed class LogTruncator(
     private Segment TruncateFile(Segment old, long position)
     {
         string path = old.Path;
-        bool mustHold = old.TryHold();
-        Invariant.Require(mustHold);
+        bool isHeld = old.TryHold();
+        Invariant.Require(isHeld);
         bool isFree = !old.Retire() && old.IsHeldOnce;
         SegmentFile file;
         if (isFree)
@@ -242,7 +242,7 @@ internal sealed class LogTruncator(
 
             file.Sync();
             log.Env.Disk.Rename(temporary, path);
-            file.TakeName(path);
+            file.OnRenamed(path);
         }
         catch (DiskFullException)
         {

@@ -23,7 +23,7 @@ public sealed class PartitionLog : IDisposable
     private readonly ReplicatedAppender _replicated;
     private readonly LogReader _reader;
     private readonly TimestampSearch _times;
-    private readonly LogTruncator _cutter;
+    private readonly LogTruncator _truncator;
     private readonly LogRetention _retention;
     private readonly CompactedPart _compacted;
     private readonly LogCompaction _compaction;
@@ -36,7 +36,7 @@ public sealed class PartitionLog : IDisposable
         Flush = new LogFlush(_log);
         Checkpoint = new LogCheckpoint(_log, _appendTimes);
 
-        var end = new LogEnd(_log);
+        var end = new TailWriter(_log);
         var roller = new SegmentRoller(_log, end, Flush, Checkpoint);
         _appender = new LogAppender(_log, end, roller, Checkpoint, _appendTimes);
         _replicated = new ReplicatedAppender(_log, _appender);
@@ -45,7 +45,7 @@ public sealed class PartitionLog : IDisposable
         _reader = new LogReader(_log, indexes);
         _times = new TimestampSearch(_log, indexes);
 
-        _cutter = new LogTruncator(_log, indexes, Flush, Checkpoint, _compacted, _appendTimes);
+        _truncator = new LogTruncator(_log, indexes, Flush, Checkpoint, _compacted, _appendTimes);
         _retention = new LogRetention(_log, roller, Flush, Checkpoint);
         _compaction = new LogCompaction(_log, roller, Flush, Checkpoint, _compacted);
     }
@@ -56,7 +56,7 @@ public sealed class PartitionLog : IDisposable
     /// <summary>Its directory.</summary>
     public string Directory => _log.Directory;
 
-    /// <summary>The ends as last published. Any thread.</summary>
+    /// <summary>The bounds as last published. Any thread.</summary>
     public LogBounds Bounds => _log.Bounds;
 
     /// <summary>The epoch markers as last published. Any thread.</summary>
@@ -136,10 +136,10 @@ public sealed class PartitionLog : IDisposable
     /// if it has no intact prefix or was abandoned.
     /// </summary>
     public static LogOpening OpenDamaged(
-        LogEnvironment env, PartitionId id, string directory, TopicConfig config, LogOpenOptions options, bool wasGivenUp = false)
+        LogEnvironment env, PartitionId id, string directory, TopicConfig config, LogOpenOptions options, bool wasAbandoned = false)
     {
         ForgetCheckpoint(env, id);
-        if (!wasGivenUp && Open(env, id, directory, config, options) is { Damage: null } opening)
+        if (!wasAbandoned && Open(env, id, directory, config, options) is { Damage: null } opening)
         {
             return opening;
         }
@@ -176,17 +176,17 @@ public sealed class PartitionLog : IDisposable
     /// <summary>
     /// Appends entries from the leader byte for byte: record batches and epoch markers in log order (R10). A batch must start at the log
     /// end and have the last marker's epoch. A marker must start at the log end and have a higher epoch, at most
-    /// <paramref name="epochMax"/>; a restated marker is skipped (R9 c). When the log ends inside an empty batch, the rest of that batch is
+    /// <paramref name="epochMax"/>; a repeated marker is skipped (R9 c). When the log ends inside an empty batch, the rest of that batch is
     /// appended (C3). Every CRC is checked. Not durable before the next flush.
     /// </summary>
-    /// <param name="items">Complete entries.</param>
+    /// <param name="entries">Complete entries.</param>
     /// <param name="epochMax">The stored epoch of the partition.</param>
     /// <param name="nowMs">The broker's clock, for age and retention.</param>
     /// <param name="sinceMs">When the leader's log appended the first of them; null if unknown.</param>
     /// <param name="committed">The leader's high watermark. Entries far below it are not kept in the page cache.</param>
     public ReplicationOutcome AppendReplicated(
-        Memory<byte> items, Epoch epochMax, long nowMs, long? sinceMs = null, Offset committed = default) =>
-        _replicated.Append(items, epochMax, nowMs, sinceMs, committed);
+        Memory<byte> entries, Epoch epochMax, long nowMs, long? sinceMs = null, Offset committed = default) =>
+        _replicated.Append(entries, epochMax, nowMs, sinceMs, committed);
 
     /// <summary>Advances the durable position to a flush mark. Owner only. False if the log was truncated meanwhile.</summary>
     public bool CompleteFlush(FlushMark mark) => Flush.Complete(mark);
@@ -241,7 +241,7 @@ public sealed class PartitionLog : IDisposable
 
     /// <summary>
     /// The first record below <paramref name="limit"/> and the high watermark with a timestamp of at least
-    /// <paramref name="timestampMs"/>; null when there is none. Null too of a closed log. Any thread.
+    /// <paramref name="timestampMs"/>; null when there is none. Also null for a closed log. Any thread.
     /// </summary>
     /// <returns>PartitionQuarantined when damage is met.</returns>
     public Result<TimestampHit?> FindTimestamp(long timestampMs, Offset limit) => _times.Find(timestampMs, limit);
@@ -264,19 +264,19 @@ public sealed class PartitionLog : IDisposable
     /// above d and no record at or after o. Waits for a running flush; durable when it returns.
     /// </summary>
     /// <returns>False when the part to keep is damaged or the log was abandoned: nothing was truncated, and it is unusable.</returns>
-    public bool Truncate(Epoch epoch, Offset offset) => _cutter.Truncate(epoch, offset);
+    public bool Truncate(Epoch epoch, Offset offset) => _truncator.Truncate(epoch, offset);
 
     /// <summary>Empties the log and begins it at a leader's log start (R26, <em>reset</em>). Durable when it returns.</summary>
     /// <param name="start">Where it begins.</param>
-    /// <param name="lists">Those of the epoch of <paramref name="start"/>, if it has any (R31).</param>
+    /// <param name="lists">The voter sets of the epoch of <paramref name="start"/>, if it has any (R31).</param>
     public void Reset(LogPosition start, VoterLists? lists = null) =>
-        _cutter.Reset(new EpochRow(start.Epoch, start.Offset) { Lists = lists });
+        _truncator.Reset(new EpochRow(start.Epoch, start.Offset) { Lists = lists });
 
     /// <summary>
     /// Abandons the log, because the other replicas lost part of it and continue without that part. It refuses reads and writes as if it
     /// were damaged. It is then reopened without its high watermark, or replaced by an empty one.
     /// </summary>
-    public void GiveUp(bool isWhole) => _log.GiveUp(isWhole);
+    public void Abandon(bool isWhole) => _log.Abandon(isWhole);
 
     /// <summary>
     /// Advances the log start (R26), at most to what is both committed and durable. The new start is durable before files are deleted, as
@@ -306,7 +306,7 @@ public sealed class PartitionLog : IDisposable
 
     /// <summary>Measures the bytes awaiting compaction. First rolls the active segment if it is too old or the log is idle.</summary>
     /// <param name="nowMs">The broker's clock.</param>
-    public LogDirt MeasureDirt(long nowMs) => _compaction.Measure(nowMs);
+    public DirtyStats MeasureDirty(long nowMs) => _compaction.Measure(nowMs);
 
     /// <summary>
     /// Plans a compaction of everything that may be compacted: closed segments that are committed, durable and older than
@@ -333,7 +333,7 @@ public sealed class PartitionLog : IDisposable
     /// <param name="syncState">False when the caller closes many logs and syncs the state store once after them.</param>
     public void Close(bool syncState = true)
     {
-        if (_log.IsOver)
+        if (_log.IsClosedOrFailed)
         {
             return;
         }
@@ -342,7 +342,7 @@ public sealed class PartitionLog : IDisposable
         {
             if (Damage is null)
             {
-                _log.GuardedByFatal("close", () => CloseInOrder(syncState));
+                _log.RunOrExit("close", () => CloseCleanly(syncState));
             }
         }
 
@@ -367,7 +367,7 @@ public sealed class PartitionLog : IDisposable
         }
     }
 
-    private void CloseInOrder(bool syncState)
+    private void CloseCleanly(bool syncState)
     {
         if (_log.Map.Tail is { IsClosed: false } tail)
         {

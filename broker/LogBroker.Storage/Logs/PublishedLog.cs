@@ -17,7 +17,7 @@ internal sealed class PublishedLog(LogEnvironment env, PartitionId id, string di
     private SegmentMap _map = recovered.Map;
     private LogDamage? _damage;
     private bool _isClosed;
-    private bool _isBroken;
+    private bool _hasFailed;
 
     public LogEnvironment Env { get; } = env;
 
@@ -45,7 +45,7 @@ internal sealed class PublishedLog(LogEnvironment env, PartitionId id, string di
     public bool IsClosed => Volatile.Read(ref _isClosed);
 
     /// <summary>True when the log was closed, or the process is to end after a failed write.</summary>
-    public bool IsOver => _isClosed || _isBroken;
+    public bool IsClosedOrFailed => _isClosed || _hasFailed;
 
     public int SegmentBytesLimit => SegmentBytesLimitOf(Config);
 
@@ -67,17 +67,17 @@ internal sealed class PublishedLog(LogEnvironment env, PartitionId id, string di
     public void RequireUsable()
     {
         Invariant.Require(!_isClosed);
-        Invariant.Require(!_isBroken);
+        Invariant.Require(!_hasFailed);
     }
 
     /// <summary>Runs disk changes whose failure ends the process. So does a full disk, unless the caller can retry later.</summary>
-    public void GuardedByFatal(string what, Action change, bool mayLackRoom = false)
+    public void RunOrExit(string what, Action change, bool mayLackSpace = false)
     {
         try
         {
             change();
         }
-        catch (DiskException e) when (e is not DiskReadException && !(mayLackRoom && e is DiskFullException))
+        catch (DiskException e) when (e is not DiskReadException && !(mayLackSpace && e is DiskFullException))
         {
             throw EndProcess(what, e);
         }
@@ -100,7 +100,7 @@ internal sealed class PublishedLog(LogEnvironment env, PartitionId id, string di
 
     public DiskException EndProcess(string what, DiskException cause)
     {
-        _isBroken = true;
+        _hasFailed = true;
         Env.Fatal.Fail($"{what} of partition {Id} failed", cause);
         return cause;
     }
@@ -117,13 +117,13 @@ internal sealed class PublishedLog(LogEnvironment env, PartitionId id, string di
         return LogErrors.Quarantined(_damage);
     }
 
-    /// <summary>As <see cref="PartitionLog.GiveUp"/>.</summary>
-    public void GiveUp(bool isWhole)
+    /// <summary>As <see cref="PartitionLog.Abandon"/>.</summary>
+    public void Abandon(bool isWhole)
     {
         var reason = new LogDamage(Directory, 0, "the other replicas lost what it holds")
         {
-            IsGivenUp = isWhole,
-            IsGivenUpInPart = !isWhole,
+            IsAbandoned = isWhole,
+            IsTailAbandoned = !isWhole,
         };
         _ = Interlocked.CompareExchange(ref _damage, reason, null);
     }
@@ -141,7 +141,7 @@ internal sealed class PublishedLog(LogEnvironment env, PartitionId id, string di
         Env.Metrics.SegmentsDeleted.Add(1);
     }
 
-    /// <summary>Reslices a segment whose files stay or are gone already. Its slices stay valid.</summary>
+    /// <summary>Releases a segment whose files stay or are gone already. Its slices stay valid.</summary>
     public void Release(Segment segment)
     {
         if (!segment.Retire())

@@ -14,7 +14,7 @@ internal sealed class ReplicatedAppender(PublishedLog log, LogAppender appender)
     /// <summary>The newest bytes of a partition that stay in the page cache while a replica catches up, for consumers.</summary>
     internal const long CachedBytes = 64 * 1024 * 1024;
 
-    public ReplicationOutcome Append(Memory<byte> items, Epoch epochMax, long nowMs, long? sinceMs, Offset committed)
+    public ReplicationOutcome Append(Memory<byte> entries, Epoch epochMax, long nowMs, long? sinceMs, Offset committed)
     {
         log.RequireUsable();
         if (log.Damage is { } damage)
@@ -25,9 +25,9 @@ internal sealed class ReplicatedAppender(PublishedLog log, LogAppender appender)
         var run = new List<Memory<byte>>();
         BrokerError? error = null;
         Offset next = log.Bounds.End;
-        while (!items.IsEmpty && error is null)
+        while (!entries.IsEmpty && error is null)
         {
-            BatchFault fault = RecordBatch.TryParse(items.Span, BatchScanner.BatchBytesMax, out RecordBatch batch);
+            BatchFault fault = RecordBatch.TryParse(entries.Span, BatchScanner.BatchBytesMax, out RecordBatch batch);
             if (fault == BatchFault.None)
             {
                 fault = batch.Check();
@@ -41,13 +41,13 @@ internal sealed class ReplicatedAppender(PublishedLog log, LogAppender appender)
             {
                 if (EmptyBatch.CanCutFront(batch, next))
                 {
-                    EmptyBatch.CutFront(items.Span[..batch.TotalBytes], next);
+                    EmptyBatch.CutFront(entries.Span[..batch.TotalBytes], next);
                 }
 
-                error = FaultOf(batch, next);
+                error = CheckOrder(batch, next);
                 if (error is null)
                 {
-                    run.Add(items[..batch.TotalBytes]);
+                    run.Add(entries[..batch.TotalBytes]);
                     next = batch.NextOffset;
                 }
             }
@@ -58,7 +58,7 @@ internal sealed class ReplicatedAppender(PublishedLog log, LogAppender appender)
 
             if (error is null)
             {
-                items = items[batch.TotalBytes..];
+                entries = entries[batch.TotalBytes..];
             }
         }
 
@@ -66,34 +66,34 @@ internal sealed class ReplicatedAppender(PublishedLog log, LogAppender appender)
         return new ReplicationOutcome(log.Bounds.Appended, error ?? last);
     }
 
-    private BrokerError? FaultOf(RecordBatch batch, Offset next)
+    private BrokerError? CheckOrder(RecordBatch batch, Offset next)
     {
         if (batch.BaseOffset != next)
         {
-            return Refused($"a batch at offset {batch.BaseOffset} where {next} is due");
+            return Refused($"batch base offset is {batch.BaseOffset}, expected {next}");
         }
 
         return batch.LeaderEpoch == log.Epochs.Last
             ? null
-            : Refused($"a batch of epoch {batch.LeaderEpoch} where {log.Epochs.Last} is due");
+            : Refused($"batch leader epoch is {batch.LeaderEpoch}, expected {log.Epochs.Last}");
     }
 
-    private BrokerError? AppendMarker(RecordBatch row, Epoch epochMax)
+    private BrokerError? AppendMarker(RecordBatch batch, Epoch epochMax)
     {
-        if (row.BaseOffset != log.Bounds.End)
+        if (batch.BaseOffset != log.Bounds.End)
         {
-            return Refused($"an epoch marker at offset {row.BaseOffset} where {log.Bounds.End} is due");
+            return Refused($"epoch marker offset is {batch.BaseOffset}, expected {log.Bounds.End}");
         }
 
-        if (row.LeaderEpoch < log.Epochs.Last || row.LeaderEpoch > epochMax)
+        if (batch.LeaderEpoch < log.Epochs.Last || batch.LeaderEpoch > epochMax)
         {
-            return Refused($"a marker of epoch {row.LeaderEpoch} after epoch {log.Epochs.Last}, at most {epochMax} is known");
+            return Refused($"a marker of epoch {batch.LeaderEpoch} after epoch {log.Epochs.Last}, at most {epochMax} is known");
         }
 
-        EpochRow taken = EpochRow.Of(row);
-        return log.Epochs.LacksLists(taken)
-            ? Refused($"a marker of epoch {row.LeaderEpoch} without voter sets after one with {log.Epochs.LastLists}")
-            : appender.AppendMarker(taken, row.Bytes);
+        EpochRow marker = EpochRow.Of(batch);
+        return log.Epochs.LacksVoters(marker)
+            ? Refused($"a marker of epoch {batch.LeaderEpoch} without voter sets after one with {log.Epochs.LastVoters}")
+            : appender.AppendMarker(marker, batch.Bytes);
     }
 
     private BrokerError? AppendRun(List<Memory<byte>> run, long nowMs, long sinceMs, Offset committed)

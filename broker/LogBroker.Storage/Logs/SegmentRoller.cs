@@ -3,7 +3,7 @@ using LogBroker.Protocol;
 namespace LogBroker.Storage;
 
 /// <summary>Closes a log's active segment and starts the next one. Owner: the writer.</summary>
-internal sealed class SegmentRoller(PublishedLog log, LogEnd end, LogFlush flush, LogCheckpoint checkpoint)
+internal sealed class SegmentRoller(PublishedLog log, TailWriter end, LogFlush flush, LogCheckpoint checkpoint)
 {
     /// <summary>Rolls the active segment. Allowed only after a record (R9 b).</summary>
     public Segment Roll()
@@ -12,25 +12,25 @@ internal sealed class SegmentRoller(PublishedLog log, LogEnd end, LogFlush flush
         Invariant.Require(full.EndsWithRecord);
         if (flush.LastMark.TailBase == Offset.None && log.Map.Segments.Length == 1)
         {
-            SyncFirstName();
+            SyncFirstSegmentName();
         }
 
-        Segment begun = Begin();
+        Segment created = Begin();
         if (!full.IsClosed)
         {
-            log.GuardedByFatal("closing of a segment", full.Close);
+            log.RunOrExit("closing of a segment", full.Close);
         }
 
         log.Env.Metrics.SegmentsRolled.Add(1);
-        return begun;
+        return created;
     }
 
-    /// <summary>Creates the file for the end of the log, with its restated epoch marker unless the base is 0.</summary>
+    /// <summary>Creates the file for the end of the log, with its repeated epoch marker unless the base is 0.</summary>
     public Segment Begin()
     {
         Offset baseOffset = log.Map.Tail is { } tail ? tail.Next : log.Bounds.End;
-        EpochRow[] rows = baseOffset > Offset.Zero ? [new(log.Epochs.Last, baseOffset) { Lists = log.Epochs.LastLists }] : [];
-        Segment segment = CreateSegment(SegmentName.PathOf(log.Directory, baseOffset, SegmentName.Log), baseOffset, rows);
+        EpochRow[] markers = baseOffset > Offset.Zero ? [new(log.Epochs.Last, baseOffset) { Lists = log.Epochs.LastVoters }] : [];
+        Segment segment = CreateSegment(SegmentName.PathOf(log.Directory, baseOffset, SegmentName.Log), baseOffset, markers);
         segment.MarkNameUnsynced();
         checkpoint.OnSegmentsChanged();
         log.Publish(log.Map.Add(segment));
@@ -44,7 +44,7 @@ internal sealed class SegmentRoller(PublishedLog log, LogEnd end, LogFlush flush
     public bool TryRollIdle()
     {
         Segment tail = log.Map.Tail!;
-        if (tail.IsClosed || tail.Next == tail.Base || !end.TryClean())
+        if (tail.IsClosed || tail.Next == tail.Base || !end.TryEraseLeftover())
         {
             return false;
         }
@@ -56,8 +56,8 @@ internal sealed class SegmentRoller(PublishedLog log, LogEnd end, LogFlush flush
                 return !log.Bounds.IsDirty && TryRollAfterMarkers(tail);
             }
 
-            Segment begun = Roll();
-            log.PublishAppended(begun, begun.Next);
+            Segment created = Roll();
+            log.PublishAppended(created, created.Next);
             return true;
         }
         catch (DiskException e) when (e is DiskFullException or DiskBusyException)
@@ -74,7 +74,7 @@ internal sealed class SegmentRoller(PublishedLog log, LogEnd end, LogFlush flush
         Segment tail = log.Map.Tail!;
         TopicConfig config = log.Config;
         bool isOld = tail.FirstAppendMs >= 0 && nowMs - tail.FirstAppendMs >= config.RollMsMax
-            && (tail.EndsWithRecord || config.IsCompacted); // syncs for nothing, where nothing comes of it
+            && (tail.EndsWithRecord || config.IsCompacted); // a roll after markers syncs, which pays off only for compaction
         if (isOld || (config.IsDeleted && tail.HasExpired(config.RetentionMs, nowMs)))
         {
             _ = TryRollIdle();
@@ -82,12 +82,12 @@ internal sealed class SegmentRoller(PublishedLog log, LogEnd end, LogFlush flush
     }
 
     /// <summary>
-    /// Rolls when epoch markers follow the last record, as after each restart. The markers move into the new segment, after its restated
+    /// Rolls when epoch markers follow the last record, as after each restart. The markers move into the new segment, after its repeated
     /// marker. No entry and no position changes.
     /// </summary>
     /// <remarks>
     /// A crash at any point is safe. The new file gets its name when it is complete and durable. From then on the bytes after the records
-    /// of the old one are no part of the log (R17), whatever a crash leaves of them.
+    /// of the old one are not part of the log (R17), whatever a crash leaves of them.
     /// </remarks>
     private bool TryRollAfterMarkers(Segment full)
     {
@@ -101,9 +101,9 @@ internal sealed class SegmentRoller(PublishedLog log, LogEnd end, LogFlush flush
             try
             {
                 Offset next = full.Next;
-                EpochRow[] rows = [.. log.Epochs.Markers.Where(r => r.Start == next)];
-                Segment begun = CreateWhole(next, [log.Epochs.RestatedAt(next), .. rows]);
-                log.GuardedByFatal("roll after epoch markers", () => MoveMarkers(full, full.Bytes - rows.Sum(r => r.Length), begun));
+                EpochRow[] markers = [.. log.Epochs.Markers.Where(r => r.Start == next)];
+                Segment created = CreateAtomically(next, [log.Epochs.RepeatedMarkerAt(next), .. markers]);
+                log.RunOrExit("roll after epoch markers", () => MoveMarkers(full, full.Bytes - markers.Sum(r => r.Length), created));
                 return true;
             }
             finally
@@ -117,7 +117,7 @@ internal sealed class SegmentRoller(PublishedLog log, LogEnd end, LogFlush flush
     /// Syncs the directory entry of a first segment that no flush has covered yet. Otherwise a power failure could keep only the second
     /// segment; recovery would take it for the log start, and the other replicas would adopt that (R26).
     /// </summary>
-    private void SyncFirstName()
+    private void SyncFirstSegmentName()
     {
         try
         {
@@ -125,18 +125,18 @@ internal sealed class SegmentRoller(PublishedLog log, LogEnd end, LogFlush flush
         }
         catch (DiskFailedException e)
         {
-            throw log.EndProcess("begin of a segment", e);
+            throw log.EndProcess("creation of a segment", e);
         }
     }
 
-    private void MoveMarkers(Segment full, long recordsEnd, Segment begun)
+    private void MoveMarkers(Segment full, long recordsEnd, Segment created)
     {
         full.EndAfterRecords(recordsEnd);
-        flush.BeginTruncation(); // a mark that its owner has not taken yet names the old end
+        flush.BeginTruncation(); // a pending flush mark still refers to the old end
         checkpoint.OnSegmentsChanged();
-        log.Publish(log.Map.Add(begun));
-        log.PublishAppended(begun, begun.Base);
-        flush.MarkTruncated(log.Bounds.Appended, begun.Base, begun.Bytes);
+        log.Publish(log.Map.Add(created));
+        log.PublishAppended(created, created.Base);
+        flush.MarkTruncated(log.Bounds.Appended, created.Base, created.Bytes);
         var batch = new StateBatch();
         checkpoint.Add(batch, flush.LastMark);
         log.Env.State.Write(batch, sync: false);
@@ -145,23 +145,23 @@ internal sealed class SegmentRoller(PublishedLog log, LogEnd end, LogFlush flush
     }
 
     /// <summary>Creates a segment with these markers. Its file gets its name only when it is complete and durable.</summary>
-    private Segment CreateWhole(Offset baseOffset, EpochRow[] rows)
+    private Segment CreateAtomically(Offset baseOffset, EpochRow[] markers)
     {
         string path = SegmentName.PathOf(log.Directory, baseOffset, SegmentName.Log);
         string temporary = path + SegmentName.Temporary;
-        Segment segment = CreateSegment(temporary, baseOffset, rows);
+        Segment segment = CreateSegment(temporary, baseOffset, markers);
         try
         {
             segment.File.Sync();
             log.Env.Disk.Rename(temporary, path);
-            segment.File.TakeName(path);
+            segment.File.OnRenamed(path);
             log.Env.Disk.SyncDirectory(log.Directory);
-            _ = segment.TakeDirty();
+            _ = segment.TryClearDirty();
             return segment;
         }
         catch (DiskException e) when (e is DiskFullException or DiskBusyException)
         {
-            log.GuardedByFatal("removal of a segment after the disk filled up", () =>
+            log.RunOrExit("removal of a segment after the disk filled up", () =>
             {
                 _ = segment.Retire();
                 log.Env.Disk.DeleteFile(temporary);
@@ -172,12 +172,12 @@ internal sealed class SegmentRoller(PublishedLog log, LogEnd end, LogFlush flush
         }
         catch (DiskFailedException e)
         {
-            throw log.EndProcess("begin of a segment", e);
+            throw log.EndProcess("creation of a segment", e);
         }
     }
 
     /// <summary>Creates a full-length segment file that begins with these markers. Leaves nothing if the disk is full.</summary>
-    private Segment CreateSegment(string path, Offset baseOffset, EpochRow[] rows)
+    private Segment CreateSegment(string path, Offset baseOffset, EpochRow[] markers)
     {
         SegmentFile? file = null;
         try
@@ -185,14 +185,14 @@ internal sealed class SegmentRoller(PublishedLog log, LogEnd end, LogFlush flush
             file = log.Env.Files.Open(path, DiskAccess.CreateNew);
             file.SetLength(log.SegmentBytesLimit);
             var segment = new Segment(log.Env, log.Directory, baseOffset, file, log.SegmentBytesLimit);
-            if (rows.Length > 0)
+            if (markers.Length > 0)
             {
-                var bytes = new byte[rows.Sum(r => r.Length)];
+                var bytes = new byte[markers.Sum(r => r.Length)];
                 int at = 0;
-                foreach (EpochRow row in rows)
+                foreach (EpochRow marker in markers)
                 {
-                    row.WriteTo(bytes.AsSpan(at));
-                    at += row.Length;
+                    marker.WriteTo(bytes.AsSpan(at));
+                    at += marker.Length;
                 }
 
                 file.Write(0, bytes);
@@ -206,7 +206,7 @@ internal sealed class SegmentRoller(PublishedLog log, LogEnd end, LogFlush flush
             if (file is not null)
             {
                 file.Dispose();
-                log.GuardedByFatal("removal of a segment after the disk filled up", () =>
+                log.RunOrExit("removal of a segment after the disk filled up", () =>
                 {
                     log.Env.Disk.DeleteFile(path);
                     log.Env.Disk.SyncDirectory(log.Directory);
@@ -217,7 +217,7 @@ internal sealed class SegmentRoller(PublishedLog log, LogEnd end, LogFlush flush
         }
         catch (DiskFailedException e)
         {
-            throw log.EndProcess("begin of a segment", e);
+            throw log.EndProcess("creation of a segment", e);
         }
     }
 }

@@ -12,21 +12,21 @@ namespace LogBroker.Storage;
 /// </summary>
 internal static class StoredEpochs
 {
-    private const byte WithoutLists = 1;
-    private const byte WithLists = 2;
-    private const byte ListsVersion = 1;
+    private const byte WithoutVoters = 1;
+    private const byte WithVoters = 2;
+    private const byte VotersVersion = 1;
     private const int MarkerBytes = 4 + 8;
 
     /// <summary>Loads the stored markers. Null if they or their voter sets are unreadable; recovery then reads the files.</summary>
     public static LogEpochs? Load(IStateStore state, PartitionId partition)
     {
         byte[]? value = state.Get(StateKey.Of(partition, StateKind.EpochRows));
-        if (value is not [WithoutLists or WithLists, ..] || (value.Length - 1) % MarkerBytes != 0)
+        if (value is not [WithoutVoters or WithVoters, ..] || (value.Length - 1) % MarkerBytes != 0)
         {
             return null;
         }
 
-        Dictionary<Epoch, VoterLists>? changes = value[0] == WithoutLists
+        Dictionary<Epoch, VoterLists>? changes = value[0] == WithoutVoters
             ? []
             : DecodeChanges(state.Get(StateKey.Of(partition, StateKind.VoterLists)));
         if (changes is null)
@@ -34,22 +34,22 @@ internal static class StoredEpochs
             return LogEpochs.None;
         }
 
-        var rows = new List<EpochRow>();
+        var markers = new List<EpochRow>();
         VoterLists? lists = null;
         for (int at = 1; at < value.Length; at += MarkerBytes)
         {
             var epoch = new Epoch(BinaryPrimitives.ReadInt32BigEndian(value.AsSpan(at)));
             lists = changes.GetValueOrDefault(epoch) ?? lists;
-            rows.Add(new EpochRow(epoch, new Offset(BinaryPrimitives.ReadInt64BigEndian(value.AsSpan(at + 4)))) { Lists = lists });
+            markers.Add(new EpochRow(epoch, new Offset(BinaryPrimitives.ReadInt64BigEndian(value.AsSpan(at + 4)))) { Lists = lists });
         }
 
-        return LogEpochs.Of(rows);
+        return LogEpochs.Of(markers);
     }
 
     public static void Put(StateBatch batch, PartitionId partition, LogEpochs epochs)
     {
         var value = new byte[1 + (epochs.Markers.Length * MarkerBytes)];
-        value[0] = epochs.LastLists is null ? WithoutLists : WithLists;
+        value[0] = epochs.LastVoters is null ? WithoutVoters : WithVoters;
         for (int i = 0; i < epochs.Markers.Length; i++)
         {
             Span<byte> at = value.AsSpan(1 + (i * MarkerBytes));
@@ -58,7 +58,7 @@ internal static class StoredEpochs
         }
 
         batch.Put(StateKey.Of(partition, StateKind.EpochRows), value);
-        if (epochs.LastLists is not null)
+        if (epochs.LastVoters is not null)
         {
             batch.Put(StateKey.Of(partition, StateKind.VoterLists), EncodeChanges(epochs));
         }
@@ -66,14 +66,14 @@ internal static class StoredEpochs
 
     private static byte[] EncodeChanges(LogEpochs epochs)
     {
-        List<byte> value = [ListsVersion];
+        List<byte> value = [VotersVersion];
         VoterLists? before = null;
-        foreach (EpochRow row in epochs.Markers)
+        foreach (EpochRow marker in epochs.Markers)
         {
-            if (row.Lists is { } lists && lists != before)
+            if (marker.Lists is { } lists && lists != before)
             {
                 var change = new byte[4 + lists.Length];
-                BinaryPrimitives.WriteInt32BigEndian(change, row.Epoch.Value);
+                BinaryPrimitives.WriteInt32BigEndian(change, marker.Epoch.Value);
                 lists.WriteTo(change.AsSpan(4));
                 value.AddRange(change);
                 before = lists;
@@ -85,7 +85,7 @@ internal static class StoredEpochs
 
     private static Dictionary<Epoch, VoterLists>? DecodeChanges(byte[]? value)
     {
-        if (value is not [ListsVersion, _, ..])
+        if (value is not [VotersVersion, _, ..])
         {
             return null;
         }

@@ -4,7 +4,7 @@ using LogBroker.Protocol;
 namespace LogBroker.Storage;
 
 /// <summary>
-/// The log start in the state store. It is stored as a restated epoch marker, so a log without files still has its epoch and voters (R31).
+/// The log start in the state store. It is stored as a repeated epoch marker, so a log without files still has its epoch and voters (R31).
 /// Numbers are big-endian.
 /// <code>
 ///   l  int32 epoch, int64 offset, then the <see cref="VoterLists"/> of that epoch if it has any

@@ -33,13 +33,13 @@ internal sealed class TimestampSearch(PublishedLog log, LogIndexes indexes)
     /// <summary>Implements <see cref="PartitionLog.FindLargestTimestamp"/>.</summary>
     public Result<TimestampHit?> FindLargest(Offset limit)
     {
-        long aboveAll = 0;
+        long upperBoundMs = 0;
         foreach (Segment segment in log.Map.Segments)
         {
-            aboveAll = Math.Max(aboveAll, segment.Index.MaxTimestampMs);
+            upperBoundMs = Math.Max(upperBoundMs, segment.Index.MaxTimestampMs);
         }
 
-        Result<TimestampHit?> found = Find(aboveAll, limit);
+        Result<TimestampHit?> found = Find(upperBoundMs, limit);
         if (!found.IsOk || found.Value is not null)
         {
             return found;
@@ -48,9 +48,9 @@ internal sealed class TimestampSearch(PublishedLog log, LogIndexes indexes)
         // The newest one was deleted, or is not committed yet. A binary search finds the largest of the others.
         found = Find(0, limit);
         Result<TimestampHit?> largest = found;
-        while (found.IsOk && largest.Value is { } hit && hit.TimestampMs + 1 < aboveAll)
+        while (found.IsOk && largest.Value is { } hit && hit.TimestampMs + 1 < upperBoundMs)
         {
-            long middle = hit.TimestampMs + ((aboveAll - hit.TimestampMs) / 2);
+            long middle = hit.TimestampMs + ((upperBoundMs - hit.TimestampMs) / 2);
             found = Find(middle, limit);
             if (found.IsOk && found.Value is not null)
             {
@@ -58,7 +58,7 @@ internal sealed class TimestampSearch(PublishedLog log, LogIndexes indexes)
             }
             else
             {
-                aboveAll = middle;
+                upperBoundMs = middle;
             }
         }
 
@@ -95,7 +95,7 @@ internal sealed class TimestampSearch(PublishedLog log, LogIndexes indexes)
                     return (Result<TimestampHit?>)(TimestampHit?)hit;
                 }
             }
-            catch (Exception e) when ((e is LogDamageException or DiskReadException) && (segment.IsRetired || !segment.HasName))
+            catch (Exception e) when ((e is LogDamageException or DiskReadException) && (segment.IsRetired || !segment.IsLinked))
             {
                 if (!IsDeleted(segment))
                 {
@@ -150,7 +150,7 @@ internal sealed class TimestampSearch(PublishedLog log, LogIndexes indexes)
                     }
 
                     if (batch.MaxTimestampMs >= timestampMs
-                        && FindInBatch(segment, position, window.Whole(position, totalBytes), timestampMs, start, limit) is { } hit)
+                        && FindInBatch(segment, position, window.ReadWhole(position, totalBytes), timestampMs, start, limit) is { } hit)
                     {
                         return hit;
                     }

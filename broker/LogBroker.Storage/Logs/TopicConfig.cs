@@ -13,7 +13,7 @@ public enum TopicDurability
     Memory = 1,
 }
 
-/// <summary>Whose clock a record's timestamp is.</summary>
+/// <summary>The source of a record's timestamp.</summary>
 public enum TopicTimestampType
 {
     /// <summary>The producer's.</summary>

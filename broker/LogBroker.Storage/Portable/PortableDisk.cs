@@ -12,7 +12,7 @@ public sealed class PortableDisk : IDisk
     private const FileShare Shared = FileShare.ReadWrite | FileShare.Delete;
 
     /// <summary>FILE_FLAG_BACKUP_SEMANTICS, with which Windows opens a directory.</summary>
-    private const FileOptions OfDirectory = (FileOptions)0x0200_0000;
+    private const FileOptions BackupSemantics = (FileOptions)0x0200_0000;
 
     private const UnixFileMode DirectoryMode =
         UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.UserExecute | UnixFileMode.GroupRead | UnixFileMode.GroupExecute;
@@ -36,10 +36,10 @@ public sealed class PortableDisk : IDisk
         Shared)));
 
     /// <inheritdoc/>
-    public bool FileExists(string path) => File.Exists(OfSystem(path));
+    public bool FileExists(string path) => File.Exists(SystemPath(path));
 
     /// <inheritdoc/>
-    public bool DirectoryExists(string path) => Directory.Exists(OfSystem(path));
+    public bool DirectoryExists(string path) => Directory.Exists(SystemPath(path));
 
     /// <inheritdoc/>
     public IReadOnlyList<DiskEntry> List(string directory)
@@ -48,13 +48,13 @@ public sealed class PortableDisk : IDisk
         {
             return
             [
-                .. new DirectoryInfo(OfSystem(directory)).EnumerateFileSystemInfos()
+                .. new DirectoryInfo(SystemPath(directory)).EnumerateFileSystemInfos()
                     .Where(entry => !WindowsNames.IsAside(entry.Name))
                     .Select(entry => new DiskEntry(entry.Name, entry is DirectoryInfo))
                     .OrderBy(entry => entry.Name, StringComparer.Ordinal),
             ];
         }
-        catch (Exception e) when (PortableErrors.IsOfDisk(e))
+        catch (Exception e) when (PortableErrors.IsDiskError(e))
         {
             throw PortableErrors.ReadFailure("readdir", directory, e);
         }
@@ -80,7 +80,7 @@ public sealed class PortableDisk : IDisk
     public void Rename(string from, string to)
     {
         Action<string, string> rename = _windows is null ? Move : _windows.Rename;
-        Change("rename", from, at => rename(at, OfSystem(to)));
+        Change("rename", from, at => rename(at, SystemPath(to)));
     }
 
     /// <inheritdoc/>
@@ -93,10 +93,10 @@ public sealed class PortableDisk : IDisk
 
         try
         {
-            using SafeFileHandle directory = File.OpenHandle(OfSystem(path), FileMode.Open, FileAccess.Write, Shared, OfDirectory);
+            using SafeFileHandle directory = File.OpenHandle(SystemPath(path), FileMode.Open, FileAccess.Write, Shared, BackupSemantics);
             PortableFile.Flush(directory);
         }
-        catch (Exception e) when (PortableErrors.IsOfDisk(e))
+        catch (Exception e) when (PortableErrors.IsDiskError(e))
         {
             // Other users' directories and network shares cannot be flushed. A failing disk is reported by the next file sync.
         }
@@ -108,7 +108,7 @@ public sealed class PortableDisk : IDisk
         string full = Path.GetFullPath(path);
         if (OperatingSystem.IsWindows() && full.StartsWith(@"\\", StringComparison.Ordinal))
         {
-            throw new DiskFailedException("statfs", path, 0, "the room of a network share is not known; use a directory on a local drive");
+            throw new DiskFailedException("statfs", path, 0, "the free space of a network share is unknown; use a local drive");
         }
 
         var drive = new DriveInfo(full);
@@ -116,9 +116,9 @@ public sealed class PortableDisk : IDisk
     }
 
     /// <inheritdoc/>
-    /// <remarks>On Linux .NET gives the time of the last change in its place.</remarks>
-    public long BirthOf(string path) => !OperatingSystem.IsLinux() && DirectoryExists(path)
-        ? (Directory.GetCreationTimeUtc(OfSystem(path)) - DateTime.UnixEpoch).Ticks * TimeSpan.NanosecondsPerTick
+    /// <remarks>On Linux, .NET returns the time of the last change instead.</remarks>
+    public long CreationTimeOf(string path) => !OperatingSystem.IsLinux() && DirectoryExists(path)
+        ? (Directory.GetCreationTimeUtc(SystemPath(path)) - DateTime.UnixEpoch).Ticks * TimeSpan.NanosecondsPerTick
         : 0;
 
     /// <inheritdoc/>
@@ -147,7 +147,7 @@ public sealed class PortableDisk : IDisk
         }
     });
 
-    /// <summary>One rename of the system.</summary>
+    /// <summary>A single OS rename.</summary>
     internal static void Move(string from, string to)
     {
         if (Directory.Exists(from))
@@ -160,7 +160,7 @@ public sealed class PortableDisk : IDisk
         }
     }
 
-    private static string OfSystem(string path) => OperatingSystem.IsWindows() ? WindowsNames.Literal(path) : path;
+    private static string SystemPath(string path) => OperatingSystem.IsWindows() ? WindowsNames.Literal(path) : path;
 
     private static void Change(string operation, string path, Action<string> change) => Change(operation, path, at =>
     {
@@ -172,9 +172,9 @@ public sealed class PortableDisk : IDisk
     {
         try
         {
-            return change(OfSystem(path));
+            return change(SystemPath(path));
         }
-        catch (Exception e) when (PortableErrors.IsOfDisk(e))
+        catch (Exception e) when (PortableErrors.IsDiskError(e))
         {
             throw PortableErrors.Failure(operation, path, e);
         }

@@ -7,7 +7,7 @@ internal static class PortableErrors
     private const int ErrnoMax = 4095;
 
     /// <summary>True for what .NET throws when the system refuses.</summary>
-    public static bool IsOfDisk(Exception e) => e is IOException or UnauthorizedAccessException;
+    public static bool IsDiskError(Exception e) => e is IOException or UnauthorizedAccessException;
 
     /// <summary>Maps a failed change to an exception.</summary>
     public static DiskException Failure(string operation, string path, Exception e) => ErrnoOf(e) switch
@@ -20,7 +20,7 @@ internal static class PortableErrors
 
     public static DiskReadException ReadFailure(string operation, string path, Exception e) => new(operation, path, ErrnoOf(e), e.Message);
 
-    /// <summary>The number that Linux has for a failure, or 0.</summary>
+    /// <summary>The Linux errno of a failure, or 0.</summary>
     public static int ErrnoOf(Exception e) => e switch
     {
         FileNotFoundException or DirectoryNotFoundException => LinuxErrno.Enoent,
@@ -31,7 +31,7 @@ internal static class PortableErrors
         _ => 0,
     };
 
-    /// <summary>The number that Linux has for an errno of this system.</summary>
+    /// <summary>Converts an errno of this system to the Linux one.</summary>
     public static int OfUnix(int errno) => OperatingSystem.IsLinux() ? errno : OfMacOS(errno);
 
     /// <summary>The numbers up to 34 are the same everywhere, except for EAGAIN.</summary>

@@ -30,7 +30,7 @@ internal sealed class PortableFile(string path, SafeFileHandle handle) : IDiskFi
             {
                 return RandomAccess.GetLength(handle);
             }
-            catch (Exception e) when (PortableErrors.IsOfDisk(e))
+            catch (Exception e) when (PortableErrors.IsDiskError(e))
             {
                 throw PortableErrors.ReadFailure("fstat", Path, e);
             }
@@ -70,7 +70,7 @@ internal sealed class PortableFile(string path, SafeFileHandle handle) : IDiskFi
         {
             RandomAccess.Write(handle, bytes, at);
         }
-        catch (Exception e) when (PortableErrors.IsOfDisk(e) || e is ArgumentOutOfRangeException)
+        catch (Exception e) when (PortableErrors.IsDiskError(e) || e is ArgumentOutOfRangeException)
         {
             throw PortableErrors.Failure("pwrite", Path, e);
         }
@@ -120,7 +120,7 @@ internal sealed class PortableFile(string path, SafeFileHandle handle) : IDiskFi
                 RandomAccess.SetLength(handle, length);
             }
         }
-        catch (Exception e) when (PortableErrors.IsOfDisk(e))
+        catch (Exception e) when (PortableErrors.IsDiskError(e))
         {
             throw PortableErrors.Failure("ftruncate", Path, e);
         }
@@ -136,7 +136,7 @@ internal sealed class PortableFile(string path, SafeFileHandle handle) : IDiskFi
         {
             Flush(handle);
         }
-        catch (Exception e) when (PortableErrors.IsOfDisk(e))
+        catch (Exception e) when (PortableErrors.IsDiskError(e))
         {
             throw new DiskFailedException("fsync", Path, PortableErrors.ErrnoOf(e), e.Message); // final, a full disk included
         }
@@ -177,7 +177,7 @@ internal sealed class PortableFile(string path, SafeFileHandle handle) : IDiskFi
 
             return done;
         }
-        catch (Exception e) when (PortableErrors.IsOfDisk(e))
+        catch (Exception e) when (PortableErrors.IsDiskError(e))
         {
             throw PortableErrors.ReadFailure("pread", Path, e);
         }

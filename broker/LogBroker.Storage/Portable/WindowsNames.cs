@@ -5,7 +5,7 @@ namespace LogBroker.Storage;
 /// its name after deletion; a directory with an open file cannot be renamed; and virus scanners and indexers hold files briefly. Throws
 /// .NET's exceptions. Thread-safe.
 /// </summary>
-/// <param name="move">One rename of the system, which replaces a file where it can.</param>
+/// <param name="move">A single OS rename, which replaces a file where it can.</param>
 internal sealed class WindowsNames(Action<string, string> move)
 {
     private const string ReplacedSuffix = ".replaced";
@@ -78,7 +78,7 @@ internal sealed class WindowsNames(Action<string, string> move)
     }
 
     private static bool IsHeld(Exception e) =>
-        PortableErrors.IsOfDisk(e) && PortableErrors.ErrnoOf(e) is LinuxErrno.Eacces or LinuxErrno.Eagain;
+        PortableErrors.IsDiskError(e) && PortableErrors.ErrnoOf(e) is LinuxErrno.Eacces or LinuxErrno.Eagain;
 
     private static void Retry(Action change)
     {
@@ -116,7 +116,7 @@ internal sealed class WindowsNames(Action<string, string> move)
         {
             Retry(() => move(from, to));
         }
-        catch (Exception e) when (PortableErrors.IsOfDisk(e))
+        catch (Exception e) when (PortableErrors.IsDiskError(e))
         {
             Retry(() => move(aside, to));
             throw;
@@ -143,7 +143,7 @@ internal sealed class WindowsNames(Action<string, string> move)
         }
         catch (Exception e) when (IsHeld(e) || PortableErrors.ErrnoOf(e) == LinuxErrno.Enotempty)
         {
-            // A deleted file that is still open keeps it, or a shell that stands in it.
+            // A deleted file that is still open keeps it, or a shell whose working directory it is.
         }
     }
 

@@ -23,7 +23,7 @@ public sealed record RecoveryReport
     public long RewrittenBytes { get; init; }
 
     /// <summary>Where the log was truncated and why, or null.</summary>
-    public LogDamage? Cut { get; init; }
+    public LogDamage? Truncation { get; init; }
 
     /// <summary>Files that keep truncated bytes. Valid batches followed the corrupt one, so it may not have been a torn tail.</summary>
     public IReadOnlyList<string> CutFiles { get; init; } = [];

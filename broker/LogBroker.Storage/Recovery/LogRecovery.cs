@@ -16,8 +16,8 @@ namespace LogBroker.Storage;
 internal sealed class LogRecovery
 {
     private readonly RecoveringLog _log;
-    private readonly SegmentTrust _trust;
-    private readonly TailTruncation _cut;
+    private readonly TrustedSegments _trusted;
+    private readonly TailTruncation _truncation;
     private readonly LogScan _scan;
     private readonly RecoveredTail _tail;
     private bool _stateWasLost;
@@ -25,9 +25,9 @@ internal sealed class LogRecovery
     public LogRecovery(LogEnvironment env, PartitionId id, string directory, TopicConfig config, LogOpenOptions options)
     {
         _log = new RecoveringLog(env, id, directory, config);
-        _trust = new SegmentTrust(_log);
-        _cut = new TailTruncation(_log);
-        _scan = new LogScan(_log, _cut, options);
+        _trusted = new TrustedSegments(_log);
+        _truncation = new TailTruncation(_log);
+        _scan = new LogScan(_log, _truncation, options);
         _tail = new RecoveredTail(_log);
     }
 
@@ -100,11 +100,11 @@ internal sealed class LogRecovery
         _log.End = _log.Start.Offset;
         RemoveBelowStart(bases);
         CheckPresence(bases);
-        int first = _trust.Take(bases);
-        _scan.From(bases, first);
+        int first = _trusted.Accept(bases);
+        _scan.ScanFrom(bases, first);
         RemoveAllIfBelowStart();
         _tail.Rewrite();
-        _tail.Open(_trust.HasTail);
+        _tail.Open(_trusted.HasTail);
         LowerCleanedUpto();
         RaiseSupersededUpto();
         return Assemble();
@@ -136,14 +136,14 @@ internal sealed class LogRecovery
     /// </summary>
     private EpochRow FindStart(EpochRow? stored, List<Offset> bases)
     {
-        EpochRow? again = LogStartFile.Load(_log.Env.Disk, _log.Directory);
+        EpochRow? backup = LogStartFile.Load(_log.Env.Disk, _log.Directory);
         if (stored is { } known)
         {
-            return again is { } later && later.Position > known.Position ? later : known;
+            return backup is { } later && later.Position > known.Position ? later : known;
         }
 
-        EpochRow start = again ?? default;
-        return bases.Count > 0 && bases[0] > start.Start ? _log.RestatedOf(bases[0]) : start;
+        EpochRow start = backup ?? default;
+        return bases.Count > 0 && bases[0] > start.Start ? _log.RepeatedMarkerOf(bases[0]) : start;
     }
 
     /// <summary>Raises the offset up to which older records may have been replaced. Without the state store it may be the end.</summary>
@@ -209,8 +209,8 @@ internal sealed class LogRecovery
     {
         ScannedBytes = _scan.ScannedBytes,
         RewrittenBytes = _tail.RewrittenBytes,
-        Cut = _cut.Fault,
-        CutFiles = _cut.Files,
+        Truncation = _truncation.Fault,
+        CutFiles = _truncation.Files,
         StateWasLost = _stateWasLost,
     };
 

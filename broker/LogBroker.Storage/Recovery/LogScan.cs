@@ -6,18 +6,18 @@ namespace LogBroker.Storage;
 /// Verifies every entry of the segments that recovery does not trust, and truncates the log at the first corrupt one above the checkpoint.
 /// Damage below the checkpoint throws, and nothing is changed.
 /// </summary>
-internal sealed class LogScan(RecoveringLog log, TailTruncation cut, LogOpenOptions options)
+internal sealed class LogScan(RecoveringLog log, TailTruncation truncation, LogOpenOptions options)
 {
     private const int ProgressBytes = 1024 * 1024;
 
     private int _firstScanned;
-    private long _toldBytes;
+    private long _reportedBytes;
 
     /// <summary>Bytes of log that were read and checked.</summary>
     public long ScannedBytes { get; private set; }
 
     /// <summary>Verifies all batches from a file on, and continuity across files. A failure above the checkpoint truncates.</summary>
-    public void From(List<Offset> bases, int first)
+    public void ScanFrom(List<Offset> bases, int first)
     {
         _firstScanned = first;
         for (int i = first; i < bases.Count; i++)
@@ -37,7 +37,7 @@ internal sealed class LogScan(RecoveringLog log, TailTruncation cut, LogOpenOpti
                     throw new LogDamageException(fault);
                 }
 
-                cut.At(segment, fault, bases.GetRange(i + 1, bases.Count - i - 1));
+                truncation.Truncate(segment, fault, bases.GetRange(i + 1, bases.Count - i - 1));
                 return;
             }
         }
@@ -48,7 +48,7 @@ internal sealed class LogScan(RecoveringLog log, TailTruncation cut, LogOpenOpti
     {
         if (segment.Base != log.End)
         {
-            return new LogDamage(segment.Path, 0, $"the segment begins at {segment.Base} where {log.End} is due");
+            return new LogDamage(segment.Path, 0, $"the segment begins at {segment.Base}, expected {log.End}");
         }
 
         using var scanner = new BatchScanner(segment.File, 0);
@@ -58,7 +58,7 @@ internal sealed class LogScan(RecoveringLog log, TailTruncation cut, LogOpenOpti
         while ((step = scanner.MoveNext()) == ScanStep.Batch)
         {
             RecordBatch batch = scanner.Current;
-            fault = TakeEntry(segment, batch, scanner.Position);
+            fault = AddEntry(segment, batch, scanner.Position);
             if (fault is not null)
             {
                 break;
@@ -85,22 +85,22 @@ internal sealed class LogScan(RecoveringLog log, TailTruncation cut, LogOpenOpti
         }
 
         bool hasMore = fault is not null || !segment.EndsWithRecord;
-        if (hasMore && at + 1 < bases.Count && log.End == bases[at + 1] && HasTakenOver(log.End, records.Epochs))
+        if (hasMore && at + 1 < bases.Count && log.End == bases[at + 1] && StartsWithMarker(log.End, records.Epochs))
         {
             EndAfterRecords(segment, records.End, records.Epochs);
             fault = null;
         }
 
-        TakeTimes(segment);
+        RestoreAppendTimes(segment);
         return fault is null ? null : new LogDamage(segment.Path, end, fault);
     }
 
     /// <summary>Reports the progress of the scan for each mebibyte; files count as equally long.</summary>
     private void ReportProgress(Segment segment, long position, int at, int count)
     {
-        if (ScannedBytes + position >= _toldBytes + ProgressBytes)
+        if (ScannedBytes + position >= _reportedBytes + ProgressBytes)
         {
-            _toldBytes = ScannedBytes + position;
+            _reportedBytes = ScannedBytes + position;
             log.Env.Scans.Report(log.Id, (at - _firstScanned + ((double)position / segment.FileBytes)) / (count - _firstScanned));
         }
     }
@@ -117,9 +117,9 @@ internal sealed class LogScan(RecoveringLog log, TailTruncation cut, LogOpenOpti
         segment.File.Sync();
     }
 
-    /// <summary>True for a file that begins with the expected restated marker. Such a file was complete before it was renamed.</summary>
-    private bool HasTakenOver(Offset baseOffset, LogEpochs before) =>
-        log.FindRestated(baseOffset) is { } row && row.Epoch == before.Last && row.Lists == before.LastLists;
+    /// <summary>True for a file that begins with the expected repeated marker. Such a file was complete before it was renamed.</summary>
+    private bool StartsWithMarker(Offset baseOffset, LogEpochs before) =>
+        log.FindRepeatedMarker(baseOffset) is { } marker && marker.Epoch == before.Last && marker.Lists == before.LastVoters;
 
     /// <summary>
     /// Removes files inside the range of the present one. Compaction merged them into it, and their removal was not durable. It does so
@@ -127,32 +127,32 @@ internal sealed class LogScan(RecoveringLog log, TailTruncation cut, LogOpenOpti
     /// </summary>
     private void RemoveMerged(List<Offset> bases, int at)
     {
-        int behind = bases.IndexOf(log.End);
-        if (behind <= at + 1)
+        int nextFile = bases.IndexOf(log.End);
+        if (nextFile <= at + 1)
         {
             return;
         }
 
-        for (int i = at + 1; i < behind; i++)
+        for (int i = at + 1; i < nextFile; i++)
         {
             log.DeleteFiles(bases[i]);
         }
 
         log.Env.Disk.SyncDirectory(log.Directory);
-        bases.RemoveRange(at + 1, behind - at - 1);
+        bases.RemoveRange(at + 1, nextFile - at - 1);
     }
 
     /// <summary>Adds a batch or epoch marker to the recovered log. Returns why it does not fit, or null.</summary>
-    private string? TakeEntry(Segment segment, RecordBatch batch, long position)
+    private string? AddEntry(Segment segment, RecordBatch batch, long position)
     {
         if (position == 0 && segment.Base > Offset.Zero)
         {
-            return TakeRestated(segment, batch);
+            return AddRepeatedMarker(segment, batch);
         }
 
         if (batch.BaseOffset != log.End)
         {
-            return $"base offset {batch.BaseOffset} where {log.End} is due";
+            return $"base offset is {batch.BaseOffset}, expected {log.End}";
         }
 
         if (batch.IsEpochRow)
@@ -167,19 +167,19 @@ internal sealed class LogScan(RecoveringLog log, TailTruncation cut, LogOpenOpti
                 return $"a marker of epoch {batch.LeaderEpoch}, above the stored epoch {max}";
             }
 
-            EpochRow row = EpochRow.Of(batch);
-            if (log.Epochs.LacksLists(row))
+            EpochRow marker = EpochRow.Of(batch);
+            if (log.Epochs.LacksVoters(marker))
             {
-                return $"an epoch marker without voter sets after one with {log.Epochs.LastLists}";
+                return $"an epoch marker without voter sets after one with {log.Epochs.LastVoters}";
             }
 
-            log.Epochs = log.Epochs.Add(row);
+            log.Epochs = log.Epochs.Add(marker);
             return null;
         }
 
         if (batch.LeaderEpoch != log.Epochs.Last)
         {
-            return $"leader epoch {batch.LeaderEpoch} where {log.Epochs.Last} is due";
+            return $"leader epoch is {batch.LeaderEpoch}, expected {log.Epochs.Last}";
         }
 
         segment.Index.Add(batch, position, log.Config.IndexIntervalBytes);
@@ -187,26 +187,26 @@ internal sealed class LogScan(RecoveringLog log, TailTruncation cut, LogOpenOpti
         return null;
     }
 
-    private string? TakeRestated(Segment segment, RecordBatch batch)
+    private string? AddRepeatedMarker(Segment segment, RecordBatch batch)
     {
         if (!batch.IsEpochRow || batch.BaseOffset != segment.Base)
         {
-            return "the segment does not begin with a restated epoch marker";
+            return "the segment does not begin with a repeated epoch marker";
         }
 
-        EpochRow row = EpochRow.Of(batch);
+        EpochRow marker = EpochRow.Of(batch);
         if (log.Epochs.Markers.IsEmpty)
         {
-            log.Epochs = log.Epochs.Add(row);
+            log.Epochs = log.Epochs.Add(marker);
             return null;
         }
 
-        if (row.Epoch != log.Epochs.Last)
+        if (marker.Epoch != log.Epochs.Last)
         {
-            return $"a restated marker of epoch {row.Epoch} after a record of epoch {log.Epochs.Last}";
+            return $"a repeated marker of epoch {marker.Epoch} after a record of epoch {log.Epochs.Last}";
         }
 
-        return row.Lists == log.Epochs.LastLists ? null : $"a restated marker with other voter sets than epoch {row.Epoch} has";
+        return marker.Lists == log.Epochs.LastVoters ? null : $"a repeated marker with other voter sets than epoch {marker.Epoch} has";
     }
 
     /// <summary>Checks what follows the entries of a file: nothing, or, in an earlier file, the beginning of the next one.</summary>
@@ -219,12 +219,12 @@ internal sealed class LogScan(RecoveringLog log, TailTruncation cut, LogOpenOpti
 
         if (segment.Bytes == 0 && segment.Base > Offset.Zero)
         {
-            return "the segment has no restated epoch marker";
+            return "the segment has no repeated epoch marker";
         }
 
-        if (nextBase is { } due && log.End != due)
+        if (nextBase is { } expected && log.End != expected)
         {
-            return $"the entries end at {log.End}, the next segment begins at {due}";
+            return $"the entries end at {log.End}, the next segment begins at {expected}";
         }
 
         bool mayHoldMore = nextBase is null || segment.Base == log.Checkpoint?.FileBase;
@@ -251,14 +251,14 @@ internal sealed class LogScan(RecoveringLog log, TailTruncation cut, LogOpenOpti
         log.Checkpoint is not null
         && (fileBase < log.Checkpoint.FileBase || (fileBase == log.Checkpoint.FileBase && position < log.Checkpoint.FileBytes));
 
-    private void TakeTimes(Segment segment)
+    private void RestoreAppendTimes(Segment segment)
     {
         if (segment.Next == segment.Base)
         {
             return;
         }
 
-        SegmentFacts? facts = log.Checkpoint?.FactsOf(segment.Base);
+        SegmentInfo? facts = log.Checkpoint?.InfoOf(segment.Base);
         segment.FirstAppendMs = facts is { FirstAppendMs: >= 0 } known ? known.FirstAppendMs : options.NowMs;
         bool isAllKnown = facts is { LastAppendMs: >= 0 } last && last.Bytes == segment.Bytes;
         segment.LastAppendMs = isAllKnown ? facts!.Value.LastAppendMs : options.NowMs;

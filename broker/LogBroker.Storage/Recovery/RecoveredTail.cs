@@ -53,9 +53,9 @@ internal sealed class RecoveredTail(RecoveringLog log)
     /// </summary>
     public void Open(bool wasTrusted)
     {
-        int room = PublishedLog.SegmentBytesLimitOf(log.Config);
+        int segmentBytes = PublishedLog.SegmentBytesLimitOf(log.Config);
         Segment? tail = log.Segments.Count > 0 ? log.Segments[^1] : null;
-        if (!wasTrusted && (tail is null || tail.IsClosed || tail.FileBytes < room))
+        if (!wasTrusted && (tail is null || tail.IsClosed || tail.FileBytes < segmentBytes))
         {
             tail?.File.Sync();
             log.Env.Disk.SyncDirectory(log.Directory);
@@ -66,7 +66,7 @@ internal sealed class RecoveredTail(RecoveringLog log)
             Segment segment = log.Segments[i];
             if (i == log.Segments.Count - 1 && !segment.IsClosed)
             {
-                segment.SetFileBytes(Math.Max(segment.Bytes, room));
+                segment.SetFileBytes(Math.Max(segment.Bytes, segmentBytes));
             }
             else if (!segment.IsClosed)
             {

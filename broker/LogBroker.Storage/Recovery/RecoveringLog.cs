@@ -13,10 +13,10 @@ internal sealed class RecoveringLog(LogEnvironment env, PartitionId id, string d
 
     public TopicConfig Config { get; } = config;
 
-    /// <summary>The last known flush; null when there is none, or none that counts.</summary>
+    /// <summary>The last known flush; null when there is no usable one.</summary>
     public RecoveryCheckpoint? Checkpoint { get; set; }
 
-    /// <summary>The log start, with the lists of its epoch.</summary>
+    /// <summary>The log start, with the voter sets of its epoch.</summary>
     public EpochRow StartMarker { get; set; }
 
     /// <summary>The log start.</summary>
@@ -31,17 +31,17 @@ internal sealed class RecoveringLog(LogEnvironment env, PartitionId id, string d
     /// <summary>The offset after their last record.</summary>
     public Offset End { get; set; }
 
-    /// <summary>The restated epoch marker of a file that must have one.</summary>
-    public EpochRow RestatedOf(Offset baseOffset) =>
-        FindRestated(baseOffset) ?? throw Damaged(PathOf(baseOffset), 0, "the first segment lacks a leading restated epoch marker");
+    /// <summary>The repeated epoch marker of a file that must have one.</summary>
+    public EpochRow RepeatedMarkerOf(Offset baseOffset) =>
+        FindRepeatedMarker(baseOffset) ?? throw Damaged(PathOf(baseOffset), 0, "the first segment lacks a leading repeated epoch marker");
 
-    /// <summary>The restated epoch marker of a file; null when it begins with something else.</summary>
-    public EpochRow? FindRestated(Offset baseOffset)
+    /// <summary>The repeated epoch marker of a file; null when it begins with something else.</summary>
+    public EpochRow? FindRepeatedMarker(Offset baseOffset)
     {
         using IDiskFile file = Env.Disk.Open(PathOf(baseOffset), DiskAccess.ReadOnly);
         var bytes = new byte[EpochRow.BytesMax];
         int count = file.Read(0, bytes);
-        return EpochRow.TryRead(bytes.AsSpan(0, count), out EpochRow row) == BatchFault.None && row.Start == baseOffset ? row : null;
+        return EpochRow.TryRead(bytes.AsSpan(0, count), out EpochRow first) == BatchFault.None && first.Start == baseOffset ? first : null;
     }
 
     public Segment OpenSegment(Offset baseOffset)

@@ -21,8 +21,8 @@ internal sealed record RecoveryCheckpoint(LogPosition Position, Offset FileBase,
     /// <summary>Epoch markers up to the position, or empty when the copy is missing.</summary>
     public LogEpochs Epochs { get; init; } = LogEpochs.None;
 
-    /// <summary>Known segments in order of base; the last may be the open one.</summary>
-    public IReadOnlyList<SegmentFacts> Segments { get; init; } = [];
+    /// <summary>Known segments in order of base; the last may be the active one.</summary>
+    public IReadOnlyList<SegmentInfo> Segments { get; init; } = [];
 
     /// <summary>The stored checkpoint, or null when there is none that can be read.</summary>
     public static RecoveryCheckpoint? Load(IStateStore state, PartitionId partition)
@@ -30,7 +30,7 @@ internal sealed record RecoveryCheckpoint(LogPosition Position, Offset FileBase,
         byte[]? mark = state.Get(StateKey.Of(partition, StateKind.Checkpoint));
         byte[]? segments = state.Get(StateKey.Of(partition, StateKind.Segments));
         if (mark is not { Length: MarkBytes } || mark[0] != Version || !IsList(segments, SegmentBytes)
-            || StoredEpochs.Load(state, partition) is not { } rows)
+            || StoredEpochs.Load(state, partition) is not { } markers)
         {
             return null;
         }
@@ -38,7 +38,7 @@ internal sealed record RecoveryCheckpoint(LogPosition Position, Offset FileBase,
         var position = new LogPosition(new Epoch(ReadInt32(mark, 1)), new Offset(ReadInt64(mark, 5)));
         return new RecoveryCheckpoint(position, new Offset(ReadInt64(mark, 13)), ReadInt64(mark, 21))
         {
-            Epochs = rows.TruncateTo(position),
+            Epochs = markers.TruncateTo(position),
             Segments = DecodeSegments(segments),
         };
     }
@@ -54,7 +54,7 @@ internal sealed record RecoveryCheckpoint(LogPosition Position, Offset FileBase,
         batch.Put(StateKey.Of(partition, StateKind.Checkpoint), value);
     }
 
-    public static void StoreSegments(StateBatch batch, PartitionId partition, IReadOnlyList<SegmentFacts> segments)
+    public static void StoreSegments(StateBatch batch, PartitionId partition, IReadOnlyList<SegmentInfo> segments)
     {
         var value = new byte[1 + (segments.Count * SegmentBytes)];
         value[0] = Version;
@@ -95,7 +95,7 @@ internal sealed record RecoveryCheckpoint(LogPosition Position, Offset FileBase,
         StoreOffset(batch, partition, StateKind.TombstonesDropped, offset);
 
     /// <summary>
-    /// When the last tombstone before an offset may go, in milliseconds since 1970-01-01, 0 without one; null when that is not known.
+    /// When the last tombstone before an offset expires, in milliseconds since 1970-01-01, 0 without one; null when that is not known.
     /// It holds only while the log is compacted up to that very offset.
     /// </summary>
     public static (Offset CleanedUpto, long EndMs)? LoadTombstonesEnd(IStateStore state, PartitionId partition) =>
@@ -120,13 +120,13 @@ internal sealed record RecoveryCheckpoint(LogPosition Position, Offset FileBase,
         StoreOffset(batch, partition, StateKind.SupersededUpto, offset);
 
     /// <summary>The stored metadata of a segment, or null.</summary>
-    public SegmentFacts? FactsOf(Offset baseOffset)
+    public SegmentInfo? InfoOf(Offset baseOffset)
     {
         int at = IndexOf(baseOffset);
         return at < 0 ? null : Segments[at];
     }
 
-    /// <summary>Where a segment is among those it knows; -1 for others.</summary>
+    /// <summary>The index of a segment in the checkpoint, or -1.</summary>
     public int IndexOf(Offset baseOffset)
     {
         for (int i = 0; i < Segments.Count; i++)
@@ -156,12 +156,12 @@ internal sealed record RecoveryCheckpoint(LogPosition Position, Offset FileBase,
     private static bool IsList([System.Diagnostics.CodeAnalysis.NotNullWhen(true)] byte[]? value, int entryBytes) =>
         value is { Length: >= 1 } && value[0] == Version && (value.Length - 1) % entryBytes == 0;
 
-    private static List<SegmentFacts> DecodeSegments(byte[] value)
+    private static List<SegmentInfo> DecodeSegments(byte[] value)
     {
-        var segments = new List<SegmentFacts>();
+        var segments = new List<SegmentInfo>();
         for (int at = 1; at < value.Length; at += SegmentBytes)
         {
-            segments.Add(new SegmentFacts(
+            segments.Add(new SegmentInfo(
                 new Offset(ReadInt64(value, at)),
                 ReadInt64(value, at + 8),
                 ReadInt64(value, at + 16),
@@ -178,4 +178,4 @@ internal sealed record RecoveryCheckpoint(LogPosition Position, Offset FileBase,
 }
 
 /// <summary>A segment's metadata in the state store.</summary>
-internal readonly record struct SegmentFacts(Offset Base, long Bytes, long MaxTimestampMs, long FirstAppendMs, long LastAppendMs);
+internal readonly record struct SegmentInfo(Offset Base, long Bytes, long MaxTimestampMs, long FirstAppendMs, long LastAppendMs);

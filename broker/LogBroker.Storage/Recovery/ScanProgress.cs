@@ -6,23 +6,23 @@ namespace LogBroker.Storage;
 /// <summary>The progress of running recovery scans. One large log may take longer than all others together. Thread-safe.</summary>
 public sealed class ScanProgress
 {
-    private readonly ConcurrentDictionary<PartitionId, double> _parts = [];
+    private readonly ConcurrentDictionary<PartitionId, double> _fractions = [];
 
     /// <summary>Progress callback, called every few MiB by the scanning threads; may be null.</summary>
-    public Action? Moved { get; set; }
+    public Action? OnProgress { get; set; }
 
-    /// <summary>The parts that were read of each log, added up: 1 for two logs of which half was read.</summary>
-    public double Parts => _parts.Values.Sum();
+    /// <summary>The sum of the scanned fractions of all logs: 1 for two half-scanned logs.</summary>
+    public double LogsScanned => _fractions.Values.Sum();
 
-    /// <summary>The log counts no more: it is open.</summary>
-    public void End(PartitionId id) => _parts.TryRemove(id, out _);
+    /// <summary>Stops tracking a log, because it is open.</summary>
+    public void End(PartitionId id) => _fractions.TryRemove(id, out _);
 
-    internal void Report(PartitionId id, double part)
+    internal void Report(PartitionId id, double fraction)
     {
-        if (Moved is { } moved)
+        if (OnProgress is { } onProgress)
         {
-            _parts[id] = part;
-            moved();
+            _fractions[id] = fraction;
+            onProgress();
         }
     }
 }

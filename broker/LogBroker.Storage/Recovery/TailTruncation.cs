@@ -20,19 +20,19 @@ internal sealed class TailTruncation(RecoveringLog log)
     public IReadOnlyList<string> Files => _files;
 
     /// <summary>Durably truncates a segment after its valid entries and removes later files, before any append (R17, R20 2).</summary>
-    public void At(Segment segment, LogDamage fault, List<Offset> laterBases)
+    public void Truncate(Segment segment, LogDamage fault, List<Offset> laterBases)
     {
         long position = segment.Bytes;
-        long dataEnd = SegmentTail.LastByteRange(segment.File, position, stopAtFirst: false);
+        long dataEnd = SegmentTail.FindDataEnd(segment.File, position, stopAtFirst: false);
         bool isDamage = laterBases.Count > 0 || SegmentTail.HasValidBatchAfter(segment.File, position, dataEnd);
         if (isDamage && dataEnd > position)
         {
-            KeepBytes(segment, position, dataEnd);
+            SaveCutFile(segment, position, dataEnd);
         }
 
         for (int i = laterBases.Count - 1; i >= 0; i--)
         {
-            TakeAway(laterBases[i]);
+            RemoveSegment(laterBases[i]);
         }
 
         if (laterBases.Count > 0)
@@ -41,7 +41,7 @@ internal sealed class TailTruncation(RecoveringLog log)
         }
 
         Fault = fault;
-        Announce(segment, fault, dataEnd - position, isDamage);
+        Report(segment, fault, dataEnd - position, isDamage);
         if (position == 0)
         {
             RemoveEmpty(segment);
@@ -53,7 +53,7 @@ internal sealed class TailTruncation(RecoveringLog log)
         segment.SetFileBytes(position);
     }
 
-    private void Announce(Segment segment, LogDamage fault, long bytes, bool isDamage)
+    private void Report(Segment segment, LogDamage fault, long bytes, bool isDamage)
     {
         if (isDamage)
         {
@@ -78,7 +78,7 @@ internal sealed class TailTruncation(RecoveringLog log)
     }
 
     /// <summary>Durably copies the bytes to be truncated into a separate file.</summary>
-    private void KeepBytes(Segment segment, long from, long to)
+    private void SaveCutFile(Segment segment, long from, long to)
     {
         string path = CutPath(segment.Base, from);
         string temporary = path + SegmentName.Temporary;
@@ -102,7 +102,7 @@ internal sealed class TailTruncation(RecoveringLog log)
     }
 
     /// <summary>Removes a whole later file from the log, and keeps its bytes if there are any.</summary>
-    private void TakeAway(Offset baseOffset)
+    private void RemoveSegment(Offset baseOffset)
     {
         string path = log.PathOf(baseOffset);
         bool hasBytes;

@@ -8,10 +8,10 @@ namespace LogBroker.Storage;
 /// </summary>
 internal sealed class RocksIterator(RocksDatabase.Reference database, Iterator iterator) : IDisposable
 {
-    /// <summary>Whether it stands on a key.</summary>
+    /// <summary>Whether it is positioned on a key.</summary>
     public bool Valid { get; private set; }
 
-    /// <summary>The key it stands on, until the next move.</summary>
+    /// <summary>The current key, until the next move.</summary>
     public ReadOnlySpan<byte> Key => iterator.GetKeySpan();
 
     /// <summary>The value of that key, until the next move.</summary>

@@ -10,10 +10,10 @@ public static class RocksLibrary
 
     /// <summary>The message for a native library that cannot be loaded.</summary>
     public static string Missing =>
-        OperatingSystem.IsWindows() ? Lacks("rocksdb.dll", "Windows on x64; on Arm, run the x64 version of .NET")
-        : OperatingSystem.IsMacOS() ? Lacks("librocksdb.dylib", "macOS on x64 or arm64")
-        : RocksImporter.LibraryName == "rocksdb" ? Lacks("librocksdb.so", "Linux with glibc 2.34 or newer")
-        : Lacks("librocksdb-musl.so", "Linux with musl on x64 or arm64");
+        OperatingSystem.IsWindows() ? MissingMessage("rocksdb.dll", "Windows on x64; on Arm, run the x64 version of .NET")
+        : OperatingSystem.IsMacOS() ? MissingMessage("librocksdb.dylib", "macOS on x64 or arm64")
+        : RocksImporter.LibraryName == "rocksdb" ? MissingMessage("librocksdb.so", "Linux with glibc 2.34 or newer")
+        : MissingMessage("librocksdb-musl.so", "Linux with musl on x64 or arm64");
 
     /// <summary>Starts loading on another thread. Opening a store waits for that thread, and reports its failure.</summary>
     public static void LoadInBackground() => new Thread(() => _ = LoadError.Value) { IsBackground = true, Name = "rocksdb-load" }.Start();
@@ -50,6 +50,6 @@ public static class RocksLibrary
         _ = RocksDatabase.NewOptions(walBytesMax: 0, Recovery.PointInTime);
     }
 
-    private static string Lacks(string file, string needs) =>
+    private static string MissingMessage(string file, string needs) =>
         $"{file}, which belongs beside logbrokerd, is missing or does not fit this system: it needs {needs}";
 }

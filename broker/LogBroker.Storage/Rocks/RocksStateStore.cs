@@ -21,7 +21,7 @@ public sealed class RocksStateStore : IStateStore
 
     private readonly string _directory;
 
-    /// <summary>Held by readers, and by the writer that puts another store in place.</summary>
+    /// <summary>Held by readers, and by the writer while it reopens the store.</summary>
     private readonly ReaderWriterLockSlim _inUse = new();
 
     /// <summary>Held by writers: nothing may be synced after a failed write.</summary>
@@ -39,9 +39,9 @@ public sealed class RocksStateStore : IStateStore
     }
 
     /// <summary>Opens or creates the store.</summary>
-    /// <exception cref="StateStoreDamagedException">It is there but does not hold together, or has lost what was synced.</exception>
+    /// <exception cref="StateStoreDamagedException">It exists but is corrupt, or has lost what was synced.</exception>
     /// <exception cref="DiskFullException">The disk is too full to open it; nothing was changed.</exception>
-    /// <exception cref="DiskFailedException">The file system refused.</exception>
+    /// <exception cref="DiskFailedException">A file operation failed.</exception>
     public static RocksStateStore Open(string directory) => new(directory, OpenState.In(directory));
 
     /// <inheritdoc/>
@@ -136,13 +136,13 @@ public sealed class RocksStateStore : IStateStore
             }
             catch (DiskFullException)
             {
-                OpenAgain(numbered is null ? _written : _written - 1);
+                Reopen(numbered is null ? _written : _written - 1);
             }
         }
     }
 
     /// <summary>Reopens immediately, before RocksDB tries to resume. The batch that hit the full disk is complete or absent.</summary>
-    private void OpenAgain(long written)
+    private void Reopen(long written)
     {
         _inUse.EnterWriteLock();
         try
@@ -187,21 +187,21 @@ public sealed class RocksStateStore : IStateStore
         public static OpenState In(string directory)
         {
             ulong logBytesMax = StateSpace.Require(directory);
-            SyncedMark.Content? promised = SyncedMark.Load(directory);
-            if (promised is { } files && SyncedMark.FaultOfManifest(directory, files) is { } fault)
+            SyncedMark.Content? expected = SyncedMark.Load(directory);
+            if (expected is { } files && SyncedMark.CheckManifest(directory, files) is { } fault)
             {
                 throw new StateStoreDamagedException(directory, fault);
             }
 
             RocksStore store = RocksStore.Open(
-                directory, logBytesMax, promised is null ? Recovery.TolerateCorruptedTailRecords : Recovery.PointInTime);
+                directory, logBytesMax, expected is null ? Recovery.TolerateCorruptedTailRecords : Recovery.PointInTime);
             try
             {
-                store.RequireWhole();
+                store.VerifyAllBlocks();
                 long batch = store.Get(BatchKey) is { Length: 8 } value ? BinaryPrimitives.ReadInt64BigEndian(value) : 0;
-                return promised is { } last && batch < last.Batch
+                return expected is { } last && batch < last.Batch
                     ? throw new StateStoreDamagedException(
-                        directory, $"its log is damaged: of what was synced it ends with batch {batch}, and {last.Batch} was the last")
+                        directory, $"its log is damaged: it ends with synced batch {batch}, expected {last.Batch}")
                     : new OpenState(store, SyncedMark.Begin(directory, batch), batch);
             }
             catch

@@ -23,14 +23,14 @@ internal sealed class RocksStore : IDisposable
     /// <param name="walBytesMax">Bytes of write-ahead logs before they are flushed; 0 leaves it to RocksDB.</param>
     /// <param name="walRecovery">What a damaged write-ahead log means.</param>
     /// <param name="servesLookups">See <see cref="RocksDatabase.Open"/>.</param>
-    /// <exception cref="StateStoreDamagedException">It is there but does not hold together.</exception>
-    /// <exception cref="DiskFailedException">The file system refused.</exception>
+    /// <exception cref="StateStoreDamagedException">It exists but is corrupt.</exception>
+    /// <exception cref="DiskFailedException">A file operation failed.</exception>
     public static RocksStore Open(
         string directory, ulong walBytesMax = 0, Recovery walRecovery = Recovery.TolerateCorruptedTailRecords, bool servesLookups = false)
     {
         if (File.Exists(Path.Combine(directory, DamagedName)))
         {
-            throw new StateStoreDamagedException(directory, "a block that was read did not have its checksum");
+            throw new StateStoreDamagedException(directory, "a block failed its checksum");
         }
 
         try
@@ -108,7 +108,7 @@ internal sealed class RocksStore : IDisposable
 
     /// <summary>Reads every block: RocksDB finds damage in a file only in blocks that it reads.</summary>
     /// <exception cref="StateStoreDamagedException">One is damaged.</exception>
-    public void RequireWhole()
+    public void VerifyAllBlocks()
     {
         try
         {

@@ -13,8 +13,8 @@ public sealed class RocksTableStore : ITableStore
     private RocksTableStore(RocksStore store) => _store = store;
 
     /// <summary>Opens or creates the store.</summary>
-    /// <exception cref="StateStoreDamagedException">It is there but does not hold together.</exception>
-    /// <exception cref="DiskFailedException">The file system refused.</exception>
+    /// <exception cref="StateStoreDamagedException">It exists but is corrupt.</exception>
+    /// <exception cref="DiskFailedException">A file operation failed.</exception>
     public static RocksTableStore Open(string directory) => new(RocksStore.Open(directory, servesLookups: true));
 
     /// <inheritdoc/>
@@ -61,9 +61,9 @@ public sealed class RocksTableStore : ITableStore
             var found = new List<KeyValuePair<byte[], byte[]>>();
             long bytes = 0;
             using RocksIterator at = _store.Database.NewIterator();
-            bool isBehind = after.SequenceCompareTo(prefix) >= 0;
-            at.Seek(isBehind ? after : prefix);
-            if (isBehind && at.Valid && at.Key.SequenceEqual(after))
+            bool resumes = after.SequenceCompareTo(prefix) >= 0;
+            at.Seek(resumes ? after : prefix);
+            if (resumes && at.Valid && at.Key.SequenceEqual(after))
             {
                 at.Next();
             }

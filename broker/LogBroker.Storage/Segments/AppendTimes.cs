@@ -39,7 +39,7 @@ internal sealed class AppendTimes
         bool isKnown = value is { Length: > HeadBytes } && value[0] == Version && (value.Length - HeadBytes) % MarkBytes == 0;
         if (isKnown)
         {
-            times.Take(value!);
+            times.Decode(value!);
         }
 
         foreach (Segment segment in map.Segments)
@@ -141,7 +141,7 @@ internal sealed class AppendTimes
         _storedMs = lastMs;
     }
 
-    private void Take(ReadOnlySpan<byte> value)
+    private void Decode(ReadOnlySpan<byte> value)
     {
         long upTo = BinaryPrimitives.ReadInt64BigEndian(value[1..]);
         _lastMs = BinaryPrimitives.ReadInt64BigEndian(value[9..]);

@@ -12,7 +12,7 @@ internal enum ScanStep
     /// <summary>Zeros where a header would be, or the end of the file.</summary>
     Blank,
 
-    /// <summary>Bytes that are no valid batch.</summary>
+    /// <summary>Bytes that are not a valid batch.</summary>
     Bad,
 }
 
@@ -52,10 +52,10 @@ internal sealed class BatchScanner(IDiskFile file, long from) : IDisposable
     /// <summary>The reason for <see cref="ScanStep.Bad"/>.</summary>
     public string Fault { get; private set; } = "";
 
-    /// <summary>The present batch, good until the next step.</summary>
+    /// <summary>The present batch, valid until the next step.</summary>
     public RecordBatch Current => new(CurrentMemory.Span);
 
-    /// <summary>The bytes of the present batch, good until the next step.</summary>
+    /// <summary>The bytes of the present batch, valid until the next step.</summary>
     public ReadOnlyMemory<byte> CurrentMemory => _current[.._batchBytes];
 
     /// <summary>Goes to the next batch.</summary>
@@ -110,7 +110,7 @@ internal sealed class BatchScanner(IDiskFile file, long from) : IDisposable
         return ScanStep.Batch;
     }
 
-    /// <summary>Words for a fault of a header.</summary>
+    /// <summary>Describes a batch fault.</summary>
     public static string Describe(BatchFault fault) => fault switch
     {
         BatchFault.BadMagic => "the format version is not 2",

@@ -30,9 +30,9 @@ public sealed class DeletedSegments(TimeProvider time)
     /// <summary>Revokes slices that are too old and drops unreferenced segments. Called periodically.</summary>
     public void Sweep() => Sweep(SliceAgeMsMax);
 
-    internal void Sweep(int leaseAgeMsMax)
+    internal void Sweep(int sliceAgeMsMax)
     {
-        long oldest = time.GetTimestamp() - (long)(time.TimestampFrequency * (leaseAgeMsMax / 1000.0));
+        long oldest = time.GetTimestamp() - (long)(time.TimestampFrequency * (sliceAgeMsMax / 1000.0));
         lock (_gate)
         {
             _held.RemoveAll(s => !s.RevokeSlices(oldest));

@@ -19,9 +19,9 @@ internal sealed class Segment
     private int _holders = 1;
     private bool _retired;
     private bool _isReserved;
-    private SegmentSlice? _leases;
+    private SegmentSlice? _slices;
 
-    // A hint of readers; races only cost a hint too many.
+    // Written by readers; a race only causes a redundant read-ahead.
     private long _readAheadEnd;
 
     // Written by the owner of the log, read by anyone.
@@ -29,12 +29,12 @@ internal sealed class Segment
     private long _next;
     private RecentAppends _recent;
 
-    // Set by the owner after a write, taken by the flush thread before its sync.
+    // Set by the owner after a write, cleared by the flush thread before its sync.
     private int _dirty;
     private int _nameUnsynced;
 
     // Set by the owner of the log.
-    private bool _hasLostName;
+    private bool _isUnlinked;
 
     public Segment(LogEnvironment env, string directory, Offset baseOffset, SegmentFile file, long fileBytes)
     {
@@ -57,7 +57,7 @@ internal sealed class Segment
     public string Path => SegmentName.PathOf(_directory, Base, SegmentName.Log);
 
     /// <summary>False when another segment has taken over the names of its files. Any thread.</summary>
-    public bool HasName => !Volatile.Read(ref _hasLostName);
+    public bool IsLinked => !Volatile.Read(ref _isUnlinked);
 
     public SegmentFile File => _file;
 
@@ -90,7 +90,7 @@ internal sealed class Segment
     /// <summary>True when nothing is appended any more.</summary>
     public bool IsClosed { get; private set; }
 
-    /// <summary>Written bytes or names wait for a sync.</summary>
+    /// <summary>True while written bytes or directory entries need a sync.</summary>
     public bool IsDirty => Volatile.Read(ref _dirty) != 0 || Volatile.Read(ref _nameUnsynced) != 0;
 
     /// <summary>Publishes that bytes were appended.</summary>
@@ -102,7 +102,7 @@ internal sealed class Segment
         Volatile.Write(ref _bytes, bytes);
     }
 
-    /// <summary>Takes over what recovery found.</summary>
+    /// <summary>Sets the state that recovery found.</summary>
     public void Recovered(long bytes, Offset next, bool endsWithRecord)
     {
         Volatile.Write(ref _next, next.Value);
@@ -114,9 +114,9 @@ internal sealed class Segment
 
     public void MarkDirty() => Volatile.Write(ref _dirty, 1);
 
-    public bool TakeNameUnsynced() => Interlocked.Exchange(ref _nameUnsynced, 0) != 0;
+    public bool TryClearNameUnsynced() => Interlocked.Exchange(ref _nameUnsynced, 0) != 0;
 
-    public bool TakeDirty() => Interlocked.Exchange(ref _dirty, 0) != 0;
+    public bool TryClearDirty() => Interlocked.Exchange(ref _dirty, 0) != 0;
 
     /// <summary>Lengthens or trims the file. Never below the appended bytes, so never under a slice.</summary>
     public void SetFileBytes(long bytes)
@@ -136,7 +136,7 @@ internal sealed class Segment
         }
     }
 
-    /// <summary>Lets the others in again.</summary>
+    /// <summary>Ends the reservation.</summary>
     public void EndReserve()
     {
         lock (_gate)
@@ -174,12 +174,12 @@ internal sealed class Segment
     /// Call before the files are unlinked or replaced. Current holders can continue to read; new holders are refused if a read would have
     /// to open the file.
     /// </summary>
-    public void LoseName()
+    public void PrepareUnlink()
     {
         Index.Detach();
         lock (_gate)
         {
-            Volatile.Write(ref _hasLostName, true);
+            Volatile.Write(ref _isUnlinked, true);
             _file.KeepOpen(isNeeded: _holders > 1);
         }
     }
@@ -192,7 +192,7 @@ internal sealed class Segment
     {
         lock (_gate)
         {
-            if (IsClosedToOthers)
+            if (RefusesHolders)
             {
                 return false;
             }
@@ -202,7 +202,7 @@ internal sealed class Segment
         }
     }
 
-    /// <summary>Gives back what <see cref="TryHold"/> took.</summary>
+    /// <summary>Releases a hold from <see cref="TryHold"/>.</summary>
     public void Release()
     {
         bool last;
@@ -222,19 +222,19 @@ internal sealed class Segment
     {
         lock (_gate)
         {
-            if (IsClosedToOthers)
+            if (RefusesHolders)
             {
                 return false;
             }
 
             _holders++;
-            slice.NextSlice = _leases;
-            if (_leases is not null)
+            slice.NextSlice = _slices;
+            if (_slices is not null)
             {
-                _leases.PreviousSlice = slice;
+                _slices.PreviousSlice = slice;
             }
 
-            _leases = slice;
+            _slices = slice;
             return true;
         }
     }
@@ -246,7 +246,7 @@ internal sealed class Segment
         {
             if (slice.PreviousSlice is null)
             {
-                _leases = slice.NextSlice;
+                _slices = slice.NextSlice;
             }
             else
             {
@@ -277,7 +277,7 @@ internal sealed class Segment
             _retired = true;
             if (--_holders > 0)
             {
-                _file.KeepOpen(isNeeded: true); // its name may go
+                _file.KeepOpen(isNeeded: true); // it may be unlinked
                 return false;
             }
         }
@@ -286,7 +286,7 @@ internal sealed class Segment
         return true;
     }
 
-    /// <summary>True when the log has let it go.</summary>
+    /// <summary>True when the log has released it.</summary>
     public bool IsRetired
     {
         get
@@ -318,7 +318,7 @@ internal sealed class Segment
         lock (_gate)
         {
             left = _holders > 0;
-            for (SegmentSlice? slice = _leases; slice is not null; slice = slice.NextSlice)
+            for (SegmentSlice? slice = _slices; slice is not null; slice = slice.NextSlice)
             {
                 if (slice.IssuedAt < issuedBefore)
                 {
@@ -407,5 +407,5 @@ internal sealed class Segment
     }
 
     /// <summary>Under _gate.</summary>
-    private bool IsClosedToOthers => _retired || _isReserved || (_hasLostName && !_file.IsOpen);
+    private bool RefusesHolders => _retired || _isReserved || (_isUnlinked && !_file.IsOpen);
 }

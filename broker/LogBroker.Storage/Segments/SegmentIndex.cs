@@ -47,7 +47,7 @@ internal sealed class SegmentIndex(string directory, Offset baseOffset)
     public void Add(RecordBatch batch, long position, int intervalBytes) =>
         Add((int)(batch.LastOffset - baseOffset), (int)position, batch.TotalBytes, batch.MaxTimestampMs, intervalBytes);
 
-    /// <summary>As the other, of a batch given by its fields.</summary>
+    /// <summary>Like the other overload, for a batch given by its fields.</summary>
     public void Add(int lastRelativeOffset, int position, int bytes, long maxTimestampMs, int intervalBytes)
     {
         IndexEntries open = _open!;
@@ -100,20 +100,21 @@ internal sealed class SegmentIndex(string directory, Offset baseOffset)
     }
 
     /// <summary>
-    /// Writes both files under temporary names and adds nothing any more. Next comes <see cref="AdoptAside"/> or <see cref="DropAside"/>.
+    /// Writes both files under temporary names and adds nothing any more. Next comes <see cref="InstallTemporary"/> or
+    /// <see cref="DeleteTemporary"/>.
     /// </summary>
-    public void SaveAside(IDisk disk)
+    public void SaveTemporary(IDisk disk)
     {
         IndexEntries open = _open!;
         AddTimeEntry(open);
-        DropAside(disk);
+        DeleteTemporary(disk);
         Save(disk, open, SegmentName.Cleaned);
         _closed = new WeakReference<IndexEntries>(open);
         Volatile.Write(ref _open, null);
     }
 
     /// <summary>Gives the temporary files their names. Without them the present files are removed, and rebuilt later.</summary>
-    public void AdoptAside(IDisk disk)
+    public void InstallTemporary(IDisk disk)
     {
         foreach (string path in (ReadOnlySpan<string>)[OffsetPath, TimePath])
         {
@@ -128,8 +129,8 @@ internal sealed class SegmentIndex(string directory, Offset baseOffset)
         }
     }
 
-    /// <summary>Removes files written aside.</summary>
-    public void DropAside(IDisk disk)
+    /// <summary>Deletes the temporary files.</summary>
+    public void DeleteTemporary(IDisk disk)
     {
         disk.DeleteFile(OffsetPath + SegmentName.Cleaned);
         disk.DeleteFile(TimePath + SegmentName.Cleaned);
@@ -213,7 +214,7 @@ internal sealed class SegmentIndex(string directory, Offset baseOffset)
         }
         catch (DiskException)
         {
-            // An index without a log is nothing, and goes with its directory.
+            // An index without a log is harmless, and is deleted with its directory.
         }
     }
 
@@ -289,7 +290,7 @@ internal sealed class SegmentIndex(string directory, Offset baseOffset)
             : TryDecode(offsetBytes, timeBytes, segmentBytes, MaxTimestampMs);
     }
 
-    /// <summary>The entries, or null when they cannot be of such a segment.</summary>
+    /// <summary>The entries, or null when they are invalid for such a segment.</summary>
     internal static IndexEntries? TryDecode(
         ReadOnlySpan<byte> offsetBytes, ReadOnlySpan<byte> timeBytes, long segmentBytes, long maxTimestampMs)
     {

@@ -63,7 +63,7 @@ internal sealed class SegmentMap(ImmutableArray<Segment> segments)
             && Segments.AsSpan(at, neighbours.Length).SequenceEqual(neighbours.AsSpan());
     }
 
-    /// <summary>With one segment in the place of neighbours.</summary>
+    /// <summary>Replaces adjacent segments with one.</summary>
     public SegmentMap Replace(ImmutableArray<Segment> neighbours, Segment segment)
     {
         Invariant.Require(Holds(neighbours) && segment.Base == neighbours[0].Base && segment.Next == neighbours[^1].Next);
@@ -71,7 +71,7 @@ internal sealed class SegmentMap(ImmutableArray<Segment> segments)
         return new SegmentMap(Segments.RemoveRange(at, neighbours.Length).Insert(at, segment));
     }
 
-    /// <summary>Without the first ones.</summary>
+    /// <summary>Drops the first segments.</summary>
     public SegmentMap From(int first) => new(Segments.RemoveRange(0, first));
 
     /// <summary>Keeps only the first segments.</summary>

@@ -45,15 +45,15 @@ internal readonly struct SegmentReader(LogIndexes indexes, Segment segment)
 
                 // The first one is checked before its end is compared with the limit: a damaged length would look like nothing to read.
                 CheckOrder(batch, position, next, epochs);
-                Offset behind = batch.NextOffset;
+                Offset batchEnd = batch.NextOffset;
                 bool isEmpty = batch.IsEmpty;
                 CheckBytes(ref window, batch.Crc, position, totalBytes);
-                if (behind > limit && !isEmpty)
+                if (batchEnd > limit && !isEmpty)
                 {
                     break;
                 }
 
-                next = behind;
+                next = batchEnd;
                 position += totalBytes;
                 hasRecords |= !isEmpty;
                 position = hasRecords ? SkipVerified(ref window, start, position, limit, bytesMax, ref next) : position;
@@ -64,7 +64,7 @@ internal readonly struct SegmentReader(LogIndexes indexes, Segment segment)
                 return false;
             }
 
-            slice.Fill(window.TakeRange(start, position), start, (int)(position - start), baseOffset, next, hasRecords);
+            slice.Fill(window.DetachRange(start, position), start, (int)(position - start), baseOffset, next, hasRecords);
             indexes.Cursors.Remember(segment, next, position);
             return true;
         }
@@ -96,27 +96,27 @@ internal readonly struct SegmentReader(LogIndexes indexes, Segment segment)
             long position = start;
             while (position < end)
             {
-                RecordBatch item = Header(ref window, position);
-                int totalBytes = item.TotalBytes;
+                RecordBatch batch = Header(ref window, position);
+                int totalBytes = batch.TotalBytes;
                 if (position > start && position + totalBytes - start > bytesMax)
                 {
                     break;
                 }
 
-                bool isRow = item.IsEpochRow;
-                if (!isRow)
+                bool isMarker = batch.IsEpochRow;
+                if (!isMarker)
                 {
-                    bool liesInEmpty = position == start && EmptyBatch.CanCutFront(item, next);
-                    CheckOrder(item, position, liesInEmpty ? item.BaseOffset : next, epochs);
+                    bool startsInEmpty = position == start && EmptyBatch.CanCutFront(batch, next);
+                    CheckOrder(batch, position, startsInEmpty ? batch.BaseOffset : next, epochs);
                 }
 
-                Offset behind = item.NextOffset;
-                CheckBytes(ref window, item.Crc, position, totalBytes);
-                next = isRow ? next : behind;
+                Offset batchEnd = batch.NextOffset;
+                CheckBytes(ref window, batch.Crc, position, totalBytes);
+                next = isMarker ? next : batchEnd;
                 position += totalBytes;
             }
 
-            slice.Fill(window.TakeRange(start, position), start, (int)(position - start), from.Offset, next, hasRecords: true);
+            slice.Fill(window.DetachRange(start, position), start, (int)(position - start), from.Offset, next, hasRecords: true);
             return true;
         }
         finally
@@ -129,16 +129,16 @@ internal readonly struct SegmentReader(LogIndexes indexes, Segment segment)
     private long SkipEntries(ref SegmentWindow window, LogPosition from, long end)
     {
         OffsetEntry? entry = indexes.EntriesOf(segment).FloorByOffset(from.Offset - segment.Base - 1);
-        long position = entry is { } floor && IsTrue(ref window, floor) ? floor.Position : 0;
+        long position = entry is { } floor && MatchesBatch(ref window, floor) ? floor.Position : 0;
         while (position < end)
         {
-            RecordBatch item = Header(ref window, position);
-            if (item.IsEpochRow ? item.LeaderEpoch > from.Epoch : item.NextOffset > from.Offset)
+            RecordBatch batch = Header(ref window, position);
+            if (batch.IsEpochRow ? batch.LeaderEpoch > from.Epoch : batch.NextOffset > from.Offset)
             {
                 break;
             }
 
-            position += item.TotalBytes;
+            position += batch.TotalBytes;
         }
 
         return position;
@@ -153,7 +153,7 @@ internal readonly struct SegmentReader(LogIndexes indexes, Segment segment)
         }
 
         OffsetEntry? entry = indexes.EntriesOf(segment).FloorByOffset(offset - segment.Base);
-        if (entry is { } floor && !IsTrue(ref window, floor))
+        if (entry is { } floor && !MatchesBatch(ref window, floor))
         {
             entry = segment.Index.IsOpen ? null : indexes.Rebuild(segment).FloorByOffset(offset - segment.Base);
         }
@@ -161,7 +161,7 @@ internal readonly struct SegmentReader(LogIndexes indexes, Segment segment)
         return SkipTo(ref window, entry?.Position ?? 0, offset);
     }
 
-    /// <summary>The header at a position, checked in itself.</summary>
+    /// <summary>Reads and validates the header at a position.</summary>
     public RecordBatch Header(ref SegmentWindow window, long position)
     {
         ReadOnlySpan<byte> bytes = window.At(position, BatchHeader.Bytes);
@@ -207,13 +207,13 @@ internal readonly struct SegmentReader(LogIndexes indexes, Segment segment)
     {
         if (batch.BaseOffset != expectedBase)
         {
-            throw Damaged(position, $"base offset {batch.BaseOffset} where {expectedBase} is due");
+            throw Damaged(position, $"base offset is {batch.BaseOffset}, expected {expectedBase}");
         }
 
-        Epoch due = epochs.At(batch.BaseOffset);
-        if (batch.LeaderEpoch != due)
+        Epoch expected = epochs.At(batch.BaseOffset);
+        if (batch.LeaderEpoch != expected)
         {
-            throw Damaged(position, $"leader epoch {batch.LeaderEpoch} where {due} is due");
+            throw Damaged(position, $"leader epoch is {batch.LeaderEpoch}, expected {expected}");
         }
     }
 
@@ -227,7 +227,7 @@ internal readonly struct SegmentReader(LogIndexes indexes, Segment segment)
             {
                 return batch.BaseOffset <= offset
                     ? position
-                    : throw Damaged(position, $"base offset {batch.BaseOffset} where offset {offset} is due");
+                    : throw Damaged(position, $"base offset {batch.BaseOffset} is after the requested offset {offset}");
             }
 
             position += batch.TotalBytes;
@@ -254,7 +254,7 @@ internal readonly struct SegmentReader(LogIndexes indexes, Segment segment)
         }
 
         OffsetEntry target = a.Position < b.Position ? a : b;
-        if (target.Position <= position || !IsTrue(ref window, target))
+        if (target.Position <= position || !MatchesBatch(ref window, target))
         {
             return position;
         }
@@ -264,7 +264,7 @@ internal readonly struct SegmentReader(LogIndexes indexes, Segment segment)
     }
 
     /// <summary>True when the index entry matches the batch that it points to.</summary>
-    private bool IsTrue(ref SegmentWindow window, OffsetEntry entry)
+    private bool MatchesBatch(ref SegmentWindow window, OffsetEntry entry)
     {
         ReadOnlySpan<byte> bytes = window.At(entry.Position, BatchHeader.Bytes);
         if (bytes.Length < BatchHeader.Bytes)

@@ -30,7 +30,7 @@ internal sealed class SegmentSlice(Segment segment, long issuedAt) : LogSlice
 
     public override Offset NextOffset => _next;
 
-    /// <summary>Timestamp of the issue, in ticks of the time provider.</summary>
+    /// <summary>Its creation time, in ticks of the time provider.</summary>
     public long IssuedAt { get; } = issuedAt;
 
     // Links of the segment's list, guarded by its lock.
@@ -152,7 +152,7 @@ internal sealed class SegmentSlice(Segment segment, long issuedAt) : LogSlice
         Invariant.Require(start >= 0 && start + (long)bytes <= _length);
         if (Interlocked.CompareExchange(ref _state, Copying, Idle) != Idle)
         {
-            throw new DiskReadException("lease", segment.Path, 0, "the lease was given back or is too old and its segment was deleted");
+            throw new DiskReadException("lease", segment.Path, 0, "the slice was disposed, or revoked after its segment was deleted");
         }
     }
 }

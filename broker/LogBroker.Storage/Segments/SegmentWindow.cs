@@ -9,7 +9,7 @@ namespace LogBroker.Storage;
 /// </summary>
 internal ref struct SegmentWindow(Segment segment)
 {
-    /// <summary>Largest range that can be shown.</summary>
+    /// <summary>The largest range that one call returns.</summary>
     public const int BytesMax = 64 * 1024;
 
     private const int BytesMin = 4 * 1024;
@@ -39,7 +39,7 @@ internal ref struct SegmentWindow(Segment segment)
     public uint Crc(long position, int bytes)
     {
         _checksummedEnd = position + bytes;
-        if (bytes > BytesMax && TryShowMapped(position, bytes, aheadBytes: BatchHeader.Bytes))
+        if (bytes > BytesMax && TryUseMapping(position, bytes, aheadBytes: BatchHeader.Bytes))
         {
             return Crc32C.Compute(_window[..bytes]);
         }
@@ -62,9 +62,9 @@ internal ref struct SegmentWindow(Segment segment)
     }
 
     /// <summary>Returns exactly these bytes, of any length. They are valid until the next call.</summary>
-    public ReadOnlyMemory<byte> Whole(long position, int bytes)
+    public ReadOnlyMemory<byte> ReadWhole(long position, int bytes)
     {
-        if (TryShowMapped(position, bytes, aheadBytes: 0))
+        if (TryUseMapping(position, bytes, aheadBytes: 0))
         {
             return _mapped.From(position)[..bytes];
         }
@@ -78,7 +78,7 @@ internal ref struct SegmentWindow(Segment segment)
     /// <summary>
     /// Populates the rest of a slice's range, so that it is this thread that waits for the disk, and passes the mapping on. Call it last.
     /// </summary>
-    public MappedRange TakeRange(long start, long end)
+    public MappedRange DetachRange(long start, long end)
     {
         if (_checksummedEnd < end)
         {
@@ -99,7 +99,7 @@ internal ref struct SegmentWindow(Segment segment)
         ReturnBuffer();
     }
 
-    private bool TryShowMapped(long position, int bytes, int aheadBytes)
+    private bool TryUseMapping(long position, int bytes, int aheadBytes)
     {
         bool isMapped = _mapped.TryPopulate(position, bytes, aheadBytes);
         _window = isMapped ? _mapped.From(position).Span : default;
@@ -118,10 +118,10 @@ internal ref struct SegmentWindow(Segment segment)
 
     private void Move(long position, int bytes)
     {
-        bool goesOn = position > _start && position <= _start + _window.Length;
-        int wanted = Math.Max(bytes, goesOn ? 2 * Math.Min(_window.Length, BytesMax / 2) : BytesMin);
+        bool isSequential = position > _start && position <= _start + _window.Length;
+        int wanted = Math.Max(bytes, isSequential ? 2 * Math.Min(_window.Length, BytesMax / 2) : BytesMin);
         int count = (int)Math.Clamp(segment.Bytes - position, 0, wanted);
-        if (TryShowMapped(position, count, aheadBytes: goesOn ? 3 * count : 0))
+        if (TryUseMapping(position, count, aheadBytes: isSequential ? 3 * count : 0))
         {
             return;
         }

@@ -42,15 +42,15 @@ internal sealed class VerifiedRanges
         lock (_gate)
         {
             int at = FirstEndingAtOrAfter(start);
-            int behind = at;
-            while (behind < _ranges.Count && _ranges[behind].Start <= end)
+            int after = at;
+            while (after < _ranges.Count && _ranges[after].Start <= end)
             {
-                start = Math.Min(start, _ranges[behind].Start);
-                end = Math.Max(end, _ranges[behind].End);
-                behind++;
+                start = Math.Min(start, _ranges[after].Start);
+                end = Math.Max(end, _ranges[after].End);
+                after++;
             }
 
-            _ranges.RemoveRange(at, behind - at);
+            _ranges.RemoveRange(at, after - at);
             _ranges.Insert(at, (start, end));
             if (_ranges.Count > RangesMax)
             {

@@ -1,7 +1,7 @@
 namespace LogBroker.Storage;
 
 /// <summary>
-/// Stores the views of tables: keys and values that can be rebuilt from the log at any time. Implementations: RocksDB
+/// Stores materialized tables: keys and values that can be rebuilt from the log at any time. Implementations: RocksDB
 /// (<see cref="RocksTableStore"/>) and memory (<see cref="MemoryTableStore"/>). One suite of tests holds both to this contract.
 /// Thread-safe.
 /// </summary>
@@ -20,11 +20,11 @@ public interface ITableStore : IDisposable
     bool Has(ReadOnlySpan<byte> key);
 
     /// <summary>Carries out a batch, whole or not at all.</summary>
-    /// <exception cref="DiskFailedException">The disk refused; the batch may be tried again.</exception>
+    /// <exception cref="DiskFailedException">The write failed; the batch may be tried again.</exception>
     void Write(StateBatch batch);
 
     /// <summary>Removes all keys that begin with <paramref name="prefix"/>, which is not empty.</summary>
-    /// <exception cref="DiskFailedException">The disk refused.</exception>
+    /// <exception cref="DiskFailedException">The write failed.</exception>
     void Clear(ReadOnlySpan<byte> prefix);
 
     /// <summary>

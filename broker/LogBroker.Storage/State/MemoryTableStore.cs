@@ -1,6 +1,6 @@
 namespace LogBroker.Storage;
 
-/// <summary>Views of tables in memory, gone with the process; for simulations and throw-away brokers. Thread-safe.</summary>
+/// <summary>Materialized tables in memory, gone with the process; for simulations and throw-away brokers. Thread-safe.</summary>
 public sealed class MemoryTableStore : ITableStore
 {
     private readonly Lock _gate = new();
@@ -56,11 +56,11 @@ public sealed class MemoryTableStore : ITableStore
         {
             var found = new List<KeyValuePair<byte[], byte[]>>();
             long bytes = 0;
-            bool isBehind = after.SequenceCompareTo(prefix) >= 0;
-            for (int at = FirstFrom(isBehind ? after : prefix); at < _values.Count && found.Count < entriesMax && bytes < bytesMax; at++)
+            bool resumes = after.SequenceCompareTo(prefix) >= 0;
+            for (int at = FirstFrom(resumes ? after : prefix); at < _values.Count && found.Count < entriesMax && bytes < bytesMax; at++)
             {
                 byte[] key = _values.GetKeyAtIndex(at);
-                if (isBehind && key.AsSpan().SequenceEqual(after))
+                if (resumes && key.AsSpan().SequenceEqual(after))
                 {
                     continue;
                 }

@@ -78,22 +78,22 @@ public enum StateKind : byte
     /// <summary>Up to where the log is compacted, a hint. Written by the log.</summary>
     CleanedUpto = (byte)'k',
 
-    /// <summary>After the last tombstone that compaction took out. Written by the log, synced before it goes; never cleared.</summary>
+    /// <summary>The offset after the last removed tombstone. Synced by the log before the removal; never cleared.</summary>
     TombstonesDropped = (byte)'t',
 
-    /// <summary>When the last tombstone of the compacted part may go, a hint. Written by the log, with where that part ends.</summary>
+    /// <summary>When the compacted part's last tombstone expires, a hint. Written by the log, with that part's end offset.</summary>
     TombstonesEnd = (byte)'x',
 
-    /// <summary>After the newest record for whose sake compaction took out others. Written by the log, synced before they go.</summary>
+    /// <summary>The offset after the newest record that superseded others. Written by the log, synced before they are removed.</summary>
     SupersededUpto = (byte)'u',
 
     /// <summary>When records were appended, a hint. Written by the log, at most once in ten seconds.</summary>
     AppendTimes = (byte)'a',
 
-    /// <summary>Log start. Written by the log, synced before files go.</summary>
+    /// <summary>Log start. Written by the log, synced before files are deleted.</summary>
     LogStart = (byte)'l',
 
-    /// <summary>There while a reset removes the files. Written by the log, synced with the new log start.</summary>
+    /// <summary>Present while a reset removes the files. Written by the log, synced with the new log start.</summary>
     ResetBegun = (byte)'r',
 
     /// <summary>Raft hard state. Written by the replica.</summary>
@@ -108,7 +108,7 @@ public enum StateKind : byte
     /// <summary>Producer states as of an offset. Written by the replica.</summary>
     ProducerSnapshot = (byte)'i',
 
-    /// <summary>Live records of consumer groups, by group and key. Written by the coordinator's view, in one batch with its mark.</summary>
+    /// <summary>Live records of consumer groups, by group and key. Written by the coordinator, in one batch with its offset.</summary>
     GroupRecord = (byte)'g',
 
     /// <summary>The offset that the live records of groups cover, and when that was written.</summary>

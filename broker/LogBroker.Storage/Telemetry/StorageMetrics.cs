@@ -17,7 +17,7 @@ public sealed class StorageMetrics : IDisposable
     public StorageMetrics()
     {
         FsyncSeconds = Seconds("logbroker_fsync_duration_seconds", "One fdatasync of a data file.", SecondsBuckets.Latency);
-        FlushTurnSeconds = Seconds("logbroker_flush_turn_duration_seconds", "One flush of all dirty files.", SecondsBuckets.Latency);
+        GroupCommitSeconds = Seconds("logbroker_flush_turn_duration_seconds", "One flush of all dirty files.", SecondsBuckets.Latency);
         AppendSeconds = Seconds("logbroker_append_duration_seconds", "One group written to the page cache.", SecondsBuckets.Latency);
         AppendedBytes = _meter.CreateCounter<long>("logbroker_append_bytes_total", "By", "Bytes appended to logs.");
         CorruptBatches = _meter.CreateCounter<long>("logbroker_corrupt_batches_total", null, "Damaged places found in logs.");
@@ -46,7 +46,7 @@ public sealed class StorageMetrics : IDisposable
     public Histogram<double> FsyncSeconds { get; }
 
     /// <summary>Duration of group commits.</summary>
-    public Histogram<double> FlushTurnSeconds { get; }
+    public Histogram<double> GroupCommitSeconds { get; }
 
     /// <summary>Duration of group writes.</summary>
     public Histogram<double> AppendSeconds { get; }

@@ -19,7 +19,7 @@ internal static class IndexCheck
 
     private static void CheckOffsets(IDisk disk, string path, Offset baseOffset, SegmentWalk walk)
     {
-        Dictionary<long, Offset> lastOffsets = walk.Places.ToDictionary(p => p.Position, p => p.LastOffset);
+        Dictionary<long, Offset> lastOffsets = walk.Locations.ToDictionary(p => p.Position, p => p.LastOffset);
         byte[] bytes = ReadWhole(disk, path, SegmentIndex.OffsetEntryBytes, walk);
         for (int at = 0; at < bytes.Length; at += SegmentIndex.OffsetEntryBytes)
         {
@@ -35,7 +35,7 @@ internal static class IndexCheck
 
     private static void CheckTimes(IDisk disk, string path, Offset baseOffset, SegmentWalk walk)
     {
-        Dictionary<Offset, long> timestamps = walk.Places.ToDictionary(p => p.LastOffset, p => p.MaxTimestampMs);
+        Dictionary<Offset, long> timestamps = walk.Locations.ToDictionary(p => p.LastOffset, p => p.MaxTimestampMs);
         byte[] bytes = ReadWhole(disk, path, SegmentIndex.TimeEntryBytes, walk);
         for (int at = 0; at < bytes.Length; at += SegmentIndex.TimeEntryBytes)
         {

@@ -19,8 +19,8 @@ public sealed record LogTail(LogPosition End, VoterLists? Lists, long LastTimest
             while (scanner.MoveNext() == ScanStep.Batch)
             {
                 RecordBatch batch = scanner.Current;
-                tail = batch.IsEpochRow && EpochRow.TryRead(batch.Bytes, out EpochRow row) == BatchFault.None
-                    ? tail with { End = row.Position, Lists = row.Lists }
+                tail = batch.IsEpochRow && EpochRow.TryRead(batch.Bytes, out EpochRow marker) == BatchFault.None
+                    ? tail with { End = marker.Position, Lists = marker.Lists }
                     : tail with { End = new LogPosition(batch.LeaderEpoch, batch.NextOffset), LastTimestampMs = batch.MaxTimestampMs };
             }
         }

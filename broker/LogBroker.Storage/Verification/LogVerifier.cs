@@ -4,7 +4,7 @@ namespace LogBroker.Storage;
 
 /// <summary>
 /// Verifies log files offline and read-only: header and checksum of every batch, dense offsets across files, epoch order, voter sets,
-/// restated epoch markers, stamps, and the entries of both indexes. Needs no state store.
+/// repeated epoch markers, stamps, and the entries of both indexes. Needs no state store.
 /// </summary>
 /// <remarks>
 /// Failure policy: a file that cannot be read is a finding like any other. Nothing is written. It may run beside a broker; a batch that is
@@ -43,18 +43,18 @@ public static class LogVerifier
             .Select(e => SegmentName.TryParse(e.Name, SegmentName.Log))
             .OfType<Offset>()
             .Order()];
-        EpochRow? reached = null; // what the next file must restate
+        EpochRow? previousEnd = null; // the marker that the next file must begin with
         for (int i = 0; i < bases.Count; i++)
         {
-            if (reached is { } inside && bases[i] < inside.Start && bases.Contains(inside.Start))
+            if (previousEnd is { } inside && bases[i] < inside.Start && bases.Contains(inside.Start))
             {
                 // What a crash in the middle of a compaction left of merged segments; the next start removes it.
                 yield return Merged(disk, partition, bases[i], inside.Position);
                 continue;
             }
 
-            SegmentReport report = VerifySegment(disk, partition, bases[i], reached, i + 1 < bases.Count ? bases[i + 1] : null);
-            reached = new EpochRow(report.LastEpoch, report.NextOffset) { Lists = report.LastLists };
+            SegmentReport report = VerifySegment(disk, partition, bases[i], previousEnd, i + 1 < bases.Count ? bases[i + 1] : null);
+            previousEnd = new EpochRow(report.LastEpoch, report.NextOffset) { Lists = report.LastVoters };
             yield return report;
         }
     }
@@ -70,20 +70,20 @@ public static class LogVerifier
         }
     }
 
-    private static SegmentReport Merged(IDisk disk, string partition, Offset baseOffset, LogPosition reached)
+    private static SegmentReport Merged(IDisk disk, string partition, Offset baseOffset, LogPosition previousEnd)
     {
         string path = SegmentName.PathOf(partition, baseOffset, SegmentName.Log);
         using IDiskFile file = disk.Open(path, DiskAccess.ReadOnly);
         var note = new VerifyFinding(
             VerifySeverity.Note, path, 0, "was merged into the previous segment by compaction; the broker removes it");
         return new SegmentReport(
-            partition, path, baseOffset, reached.Offset, 0, file.Length, 0, 0, 0, reached.Epoch, -1, [note]);
+            partition, path, baseOffset, previousEnd.Offset, 0, file.Length, 0, 0, 0, previousEnd.Epoch, -1, [note]);
     }
 
-    private static SegmentReport VerifySegment(IDisk disk, string partition, Offset baseOffset, EpochRow? reached, Offset? nextBase)
+    private static SegmentReport VerifySegment(IDisk disk, string partition, Offset baseOffset, EpochRow? previousEnd, Offset? nextBase)
     {
         string path = SegmentName.PathOf(partition, baseOffset, SegmentName.Log);
-        var walk = new SegmentWalk(path, baseOffset, reached);
+        var walk = new SegmentWalk(path, baseOffset, previousEnd);
         long fileBytes = 0;
         try
         {
@@ -106,12 +106,12 @@ public static class LogVerifier
             fileBytes,
             walk.Batches,
             walk.Records,
-            walk.EpochRows,
+            walk.EpochMarkers,
             walk.LastEpoch,
             walk.MaxTimestampMs,
             walk.Findings)
         {
-            LastLists = walk.LastLists,
+            LastVoters = walk.LastVoters,
         };
     }
 }

@@ -10,11 +10,11 @@ internal static class SegmentTail
 {
     private const int BufferBytes = 256 * 1024;
 
-    /// <summary>True when a byte other than zero stands at or after a position.</summary>
-    public static bool HasBytes(IDiskFile file, long from) => LastByteRange(file, from, stopAtFirst: true) > from;
+    /// <summary>True when there is a non-zero byte at or after a position.</summary>
+    public static bool HasBytes(IDiskFile file, long from) => FindDataEnd(file, from, stopAtFirst: true) > from;
 
     /// <summary>End of the data at or after a position, in steps of a buffer; the position itself when there is none.</summary>
-    public static long LastByteRange(IDiskFile file, long from, bool stopAtFirst)
+    public static long FindDataEnd(IDiskFile file, long from, bool stopAtFirst)
     {
         byte[]? buffer = null;
         long end = from;

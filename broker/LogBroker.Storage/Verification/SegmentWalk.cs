@@ -2,8 +2,8 @@ using LogBroker.Protocol;
 
 namespace LogBroker.Storage;
 
-/// <summary>Where a batch with records stands in a segment.</summary>
-internal readonly record struct BatchPlace(Offset LastOffset, long Position, long End, long MaxTimestampMs);
+/// <summary>The location of a batch with records in a segment.</summary>
+internal readonly record struct BatchLocation(Offset LastOffset, long Position, long End, long MaxTimestampMs);
 
 /// <summary>
 /// The verifier's walk over one segment file: what it holds, and the first thing that is wrong. Independent of recovery on purpose.
@@ -13,33 +13,33 @@ internal sealed class SegmentWalk
 {
     private readonly string _path;
     private readonly Offset _base;
-    private readonly EpochRow? _reached;
-    private readonly List<BatchPlace> _places = [];
+    private readonly EpochRow? _previousSegmentEnd;
+    private readonly List<BatchLocation> _locations = [];
     private EpochRow _lastMarker;
-    private EpochRow _recordsRow; // of the last record
+    private EpochRow _lastRecordMarker; // of the last record
 
     /// <param name="path">The segment file.</param>
     /// <param name="baseOffset">From its name.</param>
-    /// <param name="reached">Where the file before it ended; null for the first one.</param>
-    public SegmentWalk(string path, Offset baseOffset, EpochRow? reached)
+    /// <param name="previousEnd">Where the file before it ended; null for the first one.</param>
+    public SegmentWalk(string path, Offset baseOffset, EpochRow? previousEnd)
     {
         _path = path;
         _base = baseOffset;
-        _reached = reached;
+        _previousSegmentEnd = previousEnd;
         NextOffset = baseOffset;
-        _lastMarker = _recordsRow = reached ?? default;
+        _lastMarker = _lastRecordMarker = previousEnd ?? default;
     }
 
     public List<VerifyFinding> Findings { get; } = [];
 
     /// <summary>Every good batch with records, for the check of the indexes.</summary>
-    public IReadOnlyList<BatchPlace> Places => _places;
+    public IReadOnlyList<BatchLocation> Locations => _locations;
 
     public Offset NextOffset { get; private set; }
 
     public Epoch LastEpoch => _lastMarker.Epoch;
 
-    public VoterLists? LastLists => _lastMarker.Lists;
+    public VoterLists? LastVoters => _lastMarker.Lists;
 
     public long Bytes { get; private set; }
 
@@ -47,7 +47,7 @@ internal sealed class SegmentWalk
 
     public long Records { get; private set; }
 
-    public int EpochRows { get; private set; }
+    public int EpochMarkers { get; private set; }
 
     public long MaxTimestampMs { get; private set; } = -1;
 
@@ -55,9 +55,9 @@ internal sealed class SegmentWalk
     /// <param name="nextBase">Where the file after it begins; null for the last one.</param>
     public void Run(IDiskFile file, Offset? nextBase)
     {
-        if (_reached is { } before && before.Start != _base)
+        if (_previousSegmentEnd is { } before && before.Start != _base)
         {
-            Damage(0, $"the segment begins at {_base} where {before.Start} is due");
+            Damage(0, $"the segment begins at {_base}, expected {before.Start}");
         }
 
         using var scanner = new BatchScanner(file, 0);
@@ -65,7 +65,7 @@ internal sealed class SegmentWalk
         string? fault = null;
         while (fault is null && (step = scanner.MoveNext()) != ScanStep.Blank)
         {
-            fault = step == ScanStep.Bad ? scanner.Fault : Take(scanner.Current, scanner.Position);
+            fault = step == ScanStep.Bad ? scanner.Fault : CheckBatch(scanner.Current, scanner.Position);
             if (fault is null)
             {
                 Bytes = scanner.NextPosition;
@@ -77,10 +77,10 @@ internal sealed class SegmentWalk
             fault = "bytes after the last entry";
         }
 
-        long recordsEnd = _places.Count > 0 ? _places[^1].End : 0;
+        long recordsEnd = _locations.Count > 0 ? _locations[^1].End : 0;
         if (nextBase == NextOffset && (fault is not null || Bytes > recordsEnd))
         {
-            _lastMarker = _recordsRow;
+            _lastMarker = _lastRecordMarker;
             Findings.Add(new VerifyFinding(
                 VerifySeverity.Note,
                 _path,
@@ -96,7 +96,7 @@ internal sealed class SegmentWalk
     /// <summary>A bad end of the last segment without a good batch after it is a torn tail; everything else is damage.</summary>
     private void Report(IDiskFile file, string fault, bool isLast)
     {
-        long dataEnd = SegmentTail.LastByteRange(file, Bytes, stopAtFirst: false);
+        long dataEnd = SegmentTail.FindDataEnd(file, Bytes, stopAtFirst: false);
         if (isLast && !SegmentTail.HasValidBatchAfter(file, Bytes, dataEnd))
         {
             Findings.Add(new VerifyFinding(
@@ -108,31 +108,31 @@ internal sealed class SegmentWalk
         }
     }
 
-    private string? Take(RecordBatch batch, long position)
+    private string? CheckBatch(RecordBatch batch, long position)
     {
         if (batch.BaseOffset != NextOffset)
         {
-            return $"base offset {batch.BaseOffset} where {NextOffset} is due";
+            return $"base offset is {batch.BaseOffset}, expected {NextOffset}";
         }
 
-        bool isRestated = position == 0 && _base > Offset.Zero;
+        bool isRepeated = position == 0 && _base > Offset.Zero;
         if (batch.IsEpochRow)
         {
-            return TakeMarker(EpochRow.Of(batch), isRestated);
+            return CheckMarker(EpochRow.Of(batch), isRepeated);
         }
 
-        if (isRestated)
+        if (isRepeated)
         {
-            return "the segment does not begin with a restated epoch marker";
+            return "the segment does not begin with a repeated epoch marker";
         }
 
         if (batch.LeaderEpoch != LastEpoch)
         {
-            return $"leader epoch {batch.LeaderEpoch} where {LastEpoch} is due";
+            return $"leader epoch is {batch.LeaderEpoch}, expected {LastEpoch}";
         }
 
-        _places.Add(new BatchPlace(batch.LastOffset, position, position + batch.TotalBytes, batch.MaxTimestampMs));
-        _recordsRow = _lastMarker;
+        _locations.Add(new BatchLocation(batch.LastOffset, position, position + batch.TotalBytes, batch.MaxTimestampMs));
+        _lastRecordMarker = _lastMarker;
         Batches++;
         Records += batch.RecordsCount;
         MaxTimestampMs = Math.Max(MaxTimestampMs, batch.MaxTimestampMs);
@@ -140,30 +140,30 @@ internal sealed class SegmentWalk
         return null;
     }
 
-    private string? TakeMarker(EpochRow row, bool isRestated)
+    private string? CheckMarker(EpochRow marker, bool isRepeated)
     {
-        if (isRestated && _reached is not null && row.Epoch != LastEpoch)
+        if (isRepeated && _previousSegmentEnd is not null && marker.Epoch != LastEpoch)
         {
-            return $"a restated marker of epoch {row.Epoch} after a record of epoch {LastEpoch}";
+            return $"a repeated marker of epoch {marker.Epoch} after a record of epoch {LastEpoch}";
         }
 
-        if (isRestated && _reached is not null && row.Lists != LastLists)
+        if (isRepeated && _previousSegmentEnd is not null && marker.Lists != LastVoters)
         {
-            return $"a restated marker with other voter sets than epoch {row.Epoch} has";
+            return $"a repeated marker with other voter sets than epoch {marker.Epoch} has";
         }
 
-        if (!isRestated && row.Epoch <= LastEpoch)
+        if (!isRepeated && marker.Epoch <= LastEpoch)
         {
-            return $"a marker of epoch {row.Epoch} after one of epoch {LastEpoch}";
+            return $"a marker of epoch {marker.Epoch} after one of epoch {LastEpoch}";
         }
 
-        if (row.Lists is null && LastLists is not null)
+        if (marker.Lists is null && LastVoters is not null)
         {
-            return $"an epoch marker without voter sets after one with {LastLists}";
+            return $"an epoch marker without voter sets after one with {LastVoters}";
         }
 
-        _lastMarker = row;
-        EpochRows++;
+        _lastMarker = marker;
+        EpochMarkers++;
         return null;
     }
 

@@ -32,7 +32,7 @@ public sealed record VerifyFinding(VerifySeverity Severity, string File, long Po
 /// <param name="FileBytes">Length of the file; a segment that is written to is longer than its bytes, and sparse.</param>
 /// <param name="Batches">Batches with records.</param>
 /// <param name="Records">Records.</param>
-/// <param name="EpochRows">Epoch markers, a restated one included.</param>
+/// <param name="EpochMarkers">Epoch markers, a repeated one included.</param>
 /// <param name="LastEpoch">Epoch of the last marker.</param>
 /// <param name="MaxTimestampMs">Largest record timestamp, -1 without records.</param>
 /// <param name="Findings">What is wrong with it and its indexes.</param>
@@ -45,18 +45,18 @@ public sealed record SegmentReport(
     long FileBytes,
     int Batches,
     long Records,
-    int EpochRows,
+    int EpochMarkers,
     Epoch LastEpoch,
     long MaxTimestampMs,
     IReadOnlyList<VerifyFinding> Findings)
 {
     /// <summary>The voter sets of the last epoch marker, if it has any.</summary>
-    public VoterLists? LastLists { get; init; }
+    public VoterLists? LastVoters { get; init; }
 }
 
 /// <summary>One batch or epoch marker of a segment file, with memory of its own.</summary>
 /// <param name="Position">The byte it begins at.</param>
-/// <param name="Bytes">The whole batch, its checksum found right.</param>
+/// <param name="Bytes">The whole batch, with a verified checksum.</param>
 public sealed record DumpedBatch(long Position, byte[] Bytes)
 {
     /// <summary>The batch.</summary>

@@ -23,7 +23,7 @@ internal static class TableErrors
         partition,
         ErrorCode.NotATable,
         $"topic {ShownValue.Of(partition.Topic)} is not compacted, so it has no newest record of a key; "
-            + "cleanup.policy must have compact");
+            + "cleanup.policy must include compact");
 
     public static BrokerError NotOneKey(TopicPartition partition, int records) => Named(
         partition,
@@ -38,7 +38,7 @@ internal static class TableErrors
                 partition,
                 ErrorCode.Busy,
                 $"the table of partition {partition} is at offset {freshness.Applied} of {freshness.HighWatermark}"
-                    + (table.Fault is { } fault ? $": it cannot apply its log: {fault}" : " and is catching up")),
+                    + (table.LastError is { } error ? $": it cannot apply its log: {error}" : " and is catching up")),
             ("applied", freshness.Applied.ToString()),
             ("highWatermark", freshness.HighWatermark.ToString()));
     }

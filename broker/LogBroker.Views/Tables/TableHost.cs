@@ -76,7 +76,7 @@ internal sealed class TableHost(Func<ITableStore> open, IBrokerThreads threads, 
             }
 
             ITableStore store = open();
-            foreach ((byte[] key, _) in store.Scan(TableKeys.Marks, [], int.MaxValue, long.MaxValue))
+            foreach ((byte[] key, _) in store.Scan(TableKeys.Checkpoints, [], int.MaxValue, long.MaxValue))
             {
                 PartitionId partition = TableKeys.PartitionOf(key);
                 if (cluster.Hosted.Catalog.Find(partition.Topic) is null)
@@ -93,6 +93,6 @@ internal sealed class TableHost(Func<ITableStore> open, IBrokerThreads threads, 
     private static void Drop(ITableStore store, PartitionId partition)
     {
         store.Clear(TableKeys.Entry(partition, []));
-        store.Write(new StateBatch().Delete(TableKeys.Mark(partition)));
+        store.Write(new StateBatch().Delete(TableKeys.Checkpoint(partition)));
     }
 }

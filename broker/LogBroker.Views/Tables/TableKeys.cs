@@ -4,32 +4,31 @@ using LogBroker.Protocol;
 namespace LogBroker.Views;
 
 /// <summary>
-/// Keys and values of the table store. A mark (checkpoint) is <c>'m'</c>, topic id (16 bytes), partition (int32 big-endian); an entry is
-/// <c>'e'</c>,
-/// the same, and the key of the record, so that the entries of a partition lie in the order of their keys. Pure.
+/// Keys and values of the table store. A checkpoint's key is <c>'m'</c>, topic id (16 bytes), partition (int32 big-endian). An entry's key
+/// is <c>'e'</c>, the same two fields, and the record key, so a partition's entries are sorted by key. Pure.
 /// </summary>
 internal static class TableKeys
 {
     private const int PartitionBytes = 1 + 16 + 4;
     private const int EntryHeadBytes = 8 + 8;
-    private const int MarkBytes = 1 + 4 + 8 + 8 + 8 + 8;
-    private const int ReplicaBytes = 16; // after the mark, if it names a replica
-    private const byte MarkVersion = 2;
+    private const int CheckpointBytes = 1 + 4 + 8 + 8 + 8 + 8;
+    private const int ReplicaBytes = 16; // after the checkpoint, if it names a replica
+    private const byte CheckpointVersion = 2;
 
-    /// <summary>The prefix of all marks.</summary>
-    public static ReadOnlySpan<byte> Marks => "m"u8;
+    /// <summary>The prefix of all checkpoints.</summary>
+    public static ReadOnlySpan<byte> Checkpoints => "m"u8;
 
-    public static byte[] Mark(PartitionId partition) => Of((byte)'m', partition, []);
+    public static byte[] Checkpoint(PartitionId partition) => Of((byte)'m', partition, []);
 
     /// <summary>The prefix of all entries of a partition that begin with some bytes.</summary>
     public static byte[] Entry(PartitionId partition, ReadOnlySpan<byte> key) => Of((byte)'e', partition, key);
 
-    /// <summary>The key of the record out of the key of an entry.</summary>
+    /// <summary>Extracts the record key from an entry key.</summary>
     public static ReadOnlyMemory<byte> RecordKeyOf(byte[] entryKey) => entryKey.AsMemory(PartitionBytes);
 
-    /// <summary>The partition of a mark.</summary>
-    public static PartitionId PartitionOf(ReadOnlySpan<byte> markKey) => new(
-        new TopicId(new Guid(markKey.Slice(1, 16), bigEndian: true)), BinaryPrimitives.ReadInt32BigEndian(markKey[17..]));
+    /// <summary>The partition of a checkpoint key.</summary>
+    public static PartitionId PartitionOf(ReadOnlySpan<byte> checkpointKey) => new(
+        new TopicId(new Guid(checkpointKey.Slice(1, 16), bigEndian: true)), BinaryPrimitives.ReadInt32BigEndian(checkpointKey[17..]));
 
     public static byte[] EntryValue(long offset, long timestampMs, ReadOnlySpan<byte> value)
     {
@@ -47,23 +46,23 @@ internal static class TableKeys
         BinaryPrimitives.ReadInt64BigEndian(entryValue),
         BinaryPrimitives.ReadInt64BigEndian(entryValue.AsSpan(8)));
 
-    public static byte[] MarkValue(in TableMark mark)
+    public static byte[] CheckpointValue(in TableCheckpoint checkpoint)
     {
-        var bytes = new byte[MarkBytes + (mark.Replica == default ? 0 : ReplicaBytes)];
-        bytes[0] = MarkVersion;
-        BinaryPrimitives.WriteInt32BigEndian(bytes.AsSpan(1), mark.Applied.Epoch.Value);
-        BinaryPrimitives.WriteInt64BigEndian(bytes.AsSpan(5), mark.Applied.Offset.Value);
-        BinaryPrimitives.WriteInt64BigEndian(bytes.AsSpan(13), mark.Entries);
-        BinaryPrimitives.WriteInt64BigEndian(bytes.AsSpan(21), mark.WrittenAtMs);
-        BinaryPrimitives.WriteInt64BigEndian(bytes.AsSpan(29), mark.ClearedBelowMs);
-        _ = mark.Replica.Value.TryWriteBytes(bytes.AsSpan(MarkBytes), bigEndian: true, out _); // writes nothing if there is no replica id
+        var bytes = new byte[CheckpointBytes + (checkpoint.Replica == default ? 0 : ReplicaBytes)];
+        bytes[0] = CheckpointVersion;
+        BinaryPrimitives.WriteInt32BigEndian(bytes.AsSpan(1), checkpoint.Applied.Epoch.Value);
+        BinaryPrimitives.WriteInt64BigEndian(bytes.AsSpan(5), checkpoint.Applied.Offset.Value);
+        BinaryPrimitives.WriteInt64BigEndian(bytes.AsSpan(13), checkpoint.Entries);
+        BinaryPrimitives.WriteInt64BigEndian(bytes.AsSpan(21), checkpoint.WrittenAtMs);
+        BinaryPrimitives.WriteInt64BigEndian(bytes.AsSpan(29), checkpoint.ClearedBelowMs);
+        _ = checkpoint.Replica.Value.TryWriteBytes(bytes.AsSpan(CheckpointBytes), bigEndian: true, out _); // only with a replica id
         return bytes;
     }
 
-    /// <summary>The mark in a value; null for one of another version, whose view is rebuilt.</summary>
-    public static TableMark? MarkOf(byte[]? value)
+    /// <summary>Parses a checkpoint; null if it has another version, so that the view is rebuilt.</summary>
+    public static TableCheckpoint? CheckpointOf(byte[]? value)
     {
-        if (value is not { Length: MarkBytes or MarkBytes + ReplicaBytes } || value[0] != MarkVersion)
+        if (value is not { Length: CheckpointBytes or CheckpointBytes + ReplicaBytes } || value[0] != CheckpointVersion)
         {
             return null;
         }
@@ -71,12 +70,12 @@ internal static class TableKeys
         var applied = new LogPosition(
             new Epoch(BinaryPrimitives.ReadInt32BigEndian(value.AsSpan(1))),
             new Offset(BinaryPrimitives.ReadInt64BigEndian(value.AsSpan(5))));
-        return new TableMark(
+        return new TableCheckpoint(
             applied,
             BinaryPrimitives.ReadInt64BigEndian(value.AsSpan(13)),
             BinaryPrimitives.ReadInt64BigEndian(value.AsSpan(21)),
             BinaryPrimitives.ReadInt64BigEndian(value.AsSpan(29)),
-            value.Length == MarkBytes ? default : new DirectoryId(new Guid(value.AsSpan(MarkBytes), bigEndian: true)));
+            value.Length == CheckpointBytes ? default : new DirectoryId(new Guid(value.AsSpan(CheckpointBytes), bigEndian: true)));
     }
 
     private static byte[] Of(byte kind, PartitionId partition, ReadOnlySpan<byte> key)
@@ -97,5 +96,5 @@ internal static class TableKeys
 /// <param name="ClearedBelowMs">No record of this time or later was swept by TTL; long.MinValue if none was swept.</param>
 /// <param name="Replica">The directory id of a replica created by a reassignment, else none. The node may have hosted the partition before,
 /// and the copied log may lack tombstones that the old view never saw.</param>
-internal readonly record struct TableMark(
+internal readonly record struct TableCheckpoint(
     LogPosition Applied, long Entries, long WrittenAtMs, long ClearedBelowMs, DirectoryId Replica = default);

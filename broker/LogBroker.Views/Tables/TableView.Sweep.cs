@@ -5,13 +5,13 @@ namespace LogBroker.Views;
 
 /// <summary>
 /// Sweeps entries that readers no longer see out of the store. A pass starts when the log start has moved or a TTL is set, scans one page
-/// between log slices, and then pauses for twenty times its duration. A longer TTL revives records that are still in the log, so the mark
-/// stores the timestamp swept up to, and the view is rebuilt if the TTL reaches back before it.
+/// between log slices, and then pauses for twenty times its duration. A longer TTL revives records that are still in the log, so the
+/// checkpoint stores the timestamp swept up to, and the view is rebuilt if the TTL reaches back before it.
 /// </summary>
 internal sealed partial class TableView
 {
-    private const long SweepRestMsMin = 60_000;
-    private const long RestPerWork = 20;
+    private const long SweepPauseMsMin = 60_000;
+    private const long SweepPauseFactor = 20;
 
     /// <summary>No record of this time or later was swept by TTL.</summary>
     private long _clearedBelowMs = long.MinValue;
@@ -71,7 +71,7 @@ internal sealed partial class TableView
         if (changes.Count > 0)
         {
             long entries = _entries - changes.Count;
-            PutMark(changes, new LogPosition(_epoch, Applied), entries, clearedBelowMs);
+            PutCheckpoint(changes, new LogPosition(_epoch, Applied), entries, clearedBelowMs);
             store.Write(changes);
             _clearedBelowMs = clearedBelowMs;
             Volatile.Write(ref _entries, entries);
@@ -98,11 +98,11 @@ internal sealed partial class TableView
     {
         _sweepAfter = null;
         long tookMs = replica.Self.RunningMs - _sweepBeganMs;
-        Volatile.Write(ref _sweepDueMs, replica.Self.RunningMs + Math.Max(SweepRestMsMin, tookMs * RestPerWork));
+        Volatile.Write(ref _sweepDueMs, replica.Self.RunningMs + Math.Max(SweepPauseMsMin, tookMs * SweepPauseFactor));
     }
 
     /// <summary>True if this TTL makes swept records visible again, so that the view must be rebuilt from the log.</summary>
-    private bool HasClearedWhatIsShown(long ttlMs, long clearedBelowMs) =>
+    private bool RevivesSweptRecords(long ttlMs, long clearedBelowMs) =>
         clearedBelowMs > long.MinValue && (ttlMs < 0 || replica.Self.WallClockMs - ttlMs < clearedBelowMs);
 
     private static bool IsExpired(long timestampMs, long nowMs, long ttlMs) => ttlMs >= 0 && nowMs - timestampMs > ttlMs;

@@ -26,11 +26,11 @@ internal sealed partial class TableView(PartitionReplica replica, TableHost host
     private long _entries;
     private long _behindSinceMs;
     private Offset _tombstonesDropped = Offset.Zero; // no tombstone before this offset was missed
-    private int _wanted;
+    private int _updateRequests;
     private volatile bool _isReady;
     private volatile bool _mustRebuild;
     private volatile bool _isSuspended;
-    private volatile string? _fault;
+    private volatile string? _lastError;
 
     /// <summary>Everything before this offset is in the view; none until the view is loaded.</summary>
     public Offset Applied => new(Volatile.Read(ref _applied));
@@ -47,7 +47,7 @@ internal sealed partial class TableView(PartitionReplica replica, TableHost host
     private bool IsLogEmpty => replica.Log.Bounds is var bounds && bounds.End <= bounds.LogStart;
 
     /// <summary>Why the last update failed, or null.</summary>
-    public string? Fault => _fault;
+    public string? LastError => _lastError;
 
     public long Entries => Volatile.Read(ref _entries);
 
@@ -67,7 +67,7 @@ internal sealed partial class TableView(PartitionReplica replica, TableHost host
     public void Advance()
     {
         TrackLag();
-        if (Interlocked.Increment(ref _wanted) == 1)
+        if (Interlocked.Increment(ref _updateRequests) == 1)
         {
             host.Start(Run);
         }
@@ -89,7 +89,7 @@ internal sealed partial class TableView(PartitionReplica replica, TableHost host
         Advance();
     }
 
-    /// <summary>Completes when everything before the offset is in the view; false if an update failed (<see cref="Fault"/>).</summary>
+    /// <summary>Completes when everything before the offset is in the view; false if an update failed (<see cref="LastError"/>).</summary>
     public Task<bool> Reached(Offset at)
     {
         lock (_waiters)
@@ -165,9 +165,9 @@ internal sealed partial class TableView(PartitionReplica replica, TableHost host
     /// <summary>Runs one step, and reschedules itself if there is more work or another update was requested meanwhile.</summary>
     private void Run()
     {
-        int seen = Volatile.Read(ref _wanted);
+        int seen = Volatile.Read(ref _updateRequests);
         bool hasMore = Step();
-        if (hasMore || Interlocked.Add(ref _wanted, -seen) != 0)
+        if (hasMore || Interlocked.Add(ref _updateRequests, -seen) != 0)
         {
             host.Start(Run);
         }
@@ -184,8 +184,8 @@ internal sealed partial class TableView(PartitionReplica replica, TableHost host
             }
 
             Load(store);
-            bool hasMore = ApplySlice(store, out string? fault);
-            SetFault(fault);
+            bool hasMore = ApplySlice(store, out string? error);
+            SetError(error);
             return Sweep(store) || hasMore;
         }
         catch (ObjectDisposedException)
@@ -194,21 +194,21 @@ internal sealed partial class TableView(PartitionReplica replica, TableHost host
         }
         catch (IOException e)
         {
-            SetFault(e.Message);
+            SetError(e.Message);
             return false;
         }
     }
 
     /// <summary>Records a fault and fails all waiters, because the next retry may be far off. Later callers wait again.</summary>
-    private void SetFault(string? fault)
+    private void SetError(string? error)
     {
-        if (fault is not null && _fault is null)
+        if (error is not null && _lastError is null)
         {
-            TableLog.TableFailed(replica.Self.Log, replica.Name.ToString(), fault);
+            TableLog.TableFailed(replica.Self.Log, replica.Name.ToString(), error);
         }
 
-        _fault = fault;
-        if (fault is null)
+        _lastError = error;
+        if (error is null)
         {
             return;
         }
@@ -228,7 +228,7 @@ internal sealed partial class TableView(PartitionReplica replica, TableHost host
     private void Load(ITableStore store)
     {
         long ttlMs = replica.Topic.Config.TableTtlMs;
-        if (_isLoaded && _ttlMs != ttlMs && HasClearedWhatIsShown(ttlMs, _clearedBelowMs))
+        if (_isLoaded && _ttlMs != ttlMs && RevivesSweptRecords(ttlMs, _clearedBelowMs))
         {
             _mustRebuild = true;
         }
@@ -245,14 +245,15 @@ internal sealed partial class TableView(PartitionReplica replica, TableHost host
     {
         _tombstonesDropped = replica.Log.TombstonesDroppedUpTo;
         LogBounds bounds = replica.Log.Bounds;
-        TableMark? stored = _mustRebuild ? null : TableKeys.MarkOf(store.Get(TableKeys.Mark(replica.Id)));
-        if (stored is { } mark && mark.Replica == MarkedReplica && LogReplayer.CanResume(replica.Log, bounds, mark.Applied)
-            && HasMissedNoDeletion(mark, bounds) && !HasClearedWhatIsShown(ttlMs, mark.ClearedBelowMs))
+        TableCheckpoint? stored = _mustRebuild ? null : TableKeys.CheckpointOf(store.Get(TableKeys.Checkpoint(replica.Id)));
+        if (stored is { } checkpoint && checkpoint.Replica == CheckpointReplica
+            && LogReplayer.CanResume(replica.Log, bounds, checkpoint.Applied)
+            && HasMissedNoDeletion(checkpoint, bounds) && !RevivesSweptRecords(ttlMs, checkpoint.ClearedBelowMs))
         {
-            _epoch = mark.Applied.Epoch;
-            _clearedBelowMs = mark.ClearedBelowMs;
-            Volatile.Write(ref _entries, mark.Entries);
-            Volatile.Write(ref _applied, mark.Applied.Offset.Value);
+            _epoch = checkpoint.Applied.Epoch;
+            _clearedBelowMs = checkpoint.ClearedBelowMs;
+            Volatile.Write(ref _entries, checkpoint.Entries);
+            Volatile.Write(ref _applied, checkpoint.Applied.Offset.Value);
         }
         else
         {
@@ -261,8 +262,8 @@ internal sealed partial class TableView(PartitionReplica replica, TableHost host
             _sweepAfter = null;
             _clearedBelowMs = long.MinValue;
 
-            // Delete the mark first: a view without entries must not claim an applied offset.
-            store.Write(new StateBatch().Delete(TableKeys.Mark(replica.Id)));
+            // Delete the checkpoint first: a view without entries must not claim an applied offset.
+            store.Write(new StateBatch().Delete(TableKeys.Checkpoint(replica.Id)));
             store.Clear(TableKeys.Entry(replica.Id, []));
             _epoch = bounds.Start.Epoch;
             Volatile.Write(ref _entries, 0);
@@ -274,7 +275,7 @@ internal sealed partial class TableView(PartitionReplica replica, TableHost host
         _isLoaded = true;
     }
 
-    private DirectoryId MarkedReplica =>
+    private DirectoryId CheckpointReplica =>
         replica.Context.Identity is { MadeFor: not VoterLists.NoChange } made && made.Directory != replica.Self.Disk
             ? made.Directory : default;
 
@@ -282,8 +283,9 @@ internal sealed partial class TableView(PartitionReplica replica, TableHost host
     /// Compaction drops a tombstone <c>delete.retention.ms</c> after first seeing it, so a view that was offline longer would keep the key.
     /// The log tracks its own dropped tombstones; for those that other replicas dropped earlier, the view's age decides.
     /// </summary>
-    private bool HasMissedNoDeletion(in TableMark mark, LogBounds bounds) => mark.Applied.Offset >= _tombstonesDropped
-        && (mark.Applied.Offset >= bounds.End || replica.Self.WallClockMs - mark.WrittenAtMs < replica.Topic.Config.DeleteRetentionMs);
+    private bool HasMissedNoDeletion(in TableCheckpoint checkpoint, LogBounds bounds) => checkpoint.Applied.Offset >= _tombstonesDropped
+        && (checkpoint.Applied.Offset >= bounds.End
+            || replica.Self.WallClockMs - checkpoint.WrittenAtMs < replica.Topic.Config.DeleteRetentionMs);
 
     /// <summary>True if a compaction planned before this view existed removed a tombstone that the view has not applied.</summary>
     private bool HasJustMissedADeletion(Offset applied)
@@ -295,9 +297,9 @@ internal sealed partial class TableView(PartitionReplica replica, TableHost host
     }
 
     /// <summary>Applies one slice of the log; true when there is more.</summary>
-    private bool ApplySlice(ITableStore store, out string? fault)
+    private bool ApplySlice(ITableStore store, out string? error)
     {
-        fault = null;
+        error = null;
         LogBounds bounds = replica.Log.Bounds;
         Offset applied = Applied;
         if (applied < bounds.LogStart)
@@ -335,7 +337,7 @@ internal sealed partial class TableView(PartitionReplica replica, TableHost host
                 _fold.Clear();
             }
         });
-        fault = bytes.Error?.Message;
+        error = bytes.Error?.Message;
         return bytes.IsOk && (bytes.Value > 0 || replica.Log.Bounds.LogStart > applied);
     }
 
@@ -365,7 +367,7 @@ internal sealed partial class TableView(PartitionReplica replica, TableHost host
             }
         }
 
-        PutMark(changes, new LogPosition(_fold.LastEpoch, next), entries, _clearedBelowMs);
+        PutCheckpoint(changes, new LogPosition(_fold.LastEpoch, next), entries, _clearedBelowMs);
         store.Write(changes);
         _epoch = _fold.LastEpoch;
         Volatile.Write(ref _entries, entries);
@@ -376,10 +378,10 @@ internal sealed partial class TableView(PartitionReplica replica, TableHost host
         }
     }
 
-    private void PutMark(StateBatch changes, LogPosition applied, long entries, long clearedBelowMs) =>
+    private void PutCheckpoint(StateBatch changes, LogPosition applied, long entries, long clearedBelowMs) =>
         changes.Put(
-            TableKeys.Mark(replica.Id),
-            TableKeys.MarkValue(new TableMark(applied, entries, replica.Self.WallClockMs, clearedBelowMs, MarkedReplica)));
+            TableKeys.Checkpoint(replica.Id),
+            TableKeys.CheckpointValue(new TableCheckpoint(applied, entries, replica.Self.WallClockMs, clearedBelowMs, CheckpointReplica)));
 
     /// <summary>Completes the waiters whose offset the view has reached.</summary>
     private void CompleteWaiters()

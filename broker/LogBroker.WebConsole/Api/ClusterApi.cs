@@ -12,15 +12,15 @@ internal static class ClusterApi
     public static async Task<object> DescribeAsync(ApiCall call)
     {
         Task<object?> moving = MovesAsync(call);
-        ClusterView view = await ClusterSurvey.TakeAsync(call.Session.Quick, call.Client, topic: null, call.Over);
-        PartitionView[] own = [.. view.Partitions.Where(p => !p.IsInternal)];
+        ClusterView view = await ClusterSurvey.RunAsync(call.Session.FastClient, call.Client, topic: null, call.Cancellation);
+        PartitionView[] userPartitions = [.. view.Partitions.Where(p => !p.IsInternal)];
         return new
         {
             view.ClusterId,
             view.Nodes,
             ClusterHealth.Of(view).Findings,
-            Topics = own.DistinctBy(p => p.Topic).Count(),
-            Partitions = own.Length,
+            Topics = userPartitions.DistinctBy(p => p.Topic).Count(),
+            Partitions = userPartitions.Length,
             Troubled = view.Partitions.Where(p => p.State != PartitionState.Online || p.IsUnderReplicated)
                 .OrderBy(p => p.IsInternal).ThenBy(p => p.State == PartitionState.Online).Take(TroubledMax)
                 .Select(p => new { p.Topic, p.Partition, p.LeaderNodeId, p.ReplicaNodeIds, p.Progress, p.State, p.Detail }),
@@ -32,13 +32,13 @@ internal static class ClusterApi
     public static async Task<object> SettingsAsync(ApiCall call)
     {
         long id = call.Number("node") ?? throw new ArgumentException("the parameter node is missing");
-        IReadOnlyList<BrokerNode> nodes = (await call.Client.Cluster.GetMetadataAsync(cancellationToken: call.Over)).Nodes;
+        IReadOnlyList<BrokerNode> nodes = (await call.Client.Cluster.GetMetadataAsync(cancellationToken: call.Cancellation)).Nodes;
         BrokerNode node = nodes.FirstOrDefault(n => n.NodeId == id && n.Address.Length > 0)
             ?? throw new ArgumentException($"there is no node {id}; the nodes are {string.Join(", ", nodes.Select(n => n.NodeId))}");
 
         // A client with a single server cannot fail over to another node.
-        await using var client = new LogBrokerClient(call.Session.Quick.Options with { Servers = node.Address });
-        return new { Nodes = nodes.Select(n => n.NodeId), Settings = await client.Cluster.ListConfigAsync(call.Over) };
+        await using var client = new LogBrokerClient(call.Session.FastClient.Options with { Servers = node.Address });
+        return new { Nodes = nodes.Select(n => n.NodeId), Settings = await client.Cluster.ListConfigAsync(call.Cancellation) };
     }
 
     /// <summary>Returns the moves in progress, or null on failure, so that the rest of the page still shows.</summary>
@@ -46,9 +46,9 @@ internal static class ClusterApi
     {
         try
         {
-            MovesReport report = await call.Session.Quick.Cluster.ListMovesAsync(call.Over);
-            PartitionMove[] open = [.. report.Moves.Where(m => !m.HasEnded).OrderBy(m => m.State == MoveState.Waiting)];
-            return new { Count = open.Length, Moves = open.Take(MovesMax), report.ThrottleBytesPerSecond };
+            MovesReport report = await call.Session.FastClient.Cluster.ListMovesAsync(call.Cancellation);
+            PartitionMove[] active = [.. report.Moves.Where(m => !m.HasEnded).OrderBy(m => m.State == MoveState.Waiting)];
+            return new { Count = active.Length, Moves = active.Take(MovesMax), report.ThrottleBytesPerSecond };
         }
         catch (LogBrokerException)
         {

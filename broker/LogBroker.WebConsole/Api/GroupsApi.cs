@@ -15,14 +15,15 @@ internal static class GroupsApi
     {
         string filter = call.Text("filter") ?? "";
         GroupSummary[] all =
-            [.. (await call.Client.Groups.ListAsync(call.Over)).Where(g => g.Group.Contains(filter, StringComparison.OrdinalIgnoreCase))];
+            [.. (await call.Client.Groups.ListAsync(call.Cancellation))
+                .Where(g => g.Group.Contains(filter, StringComparison.OrdinalIgnoreCase))];
         var rows = new object[Math.Min(all.Length, ListedMax)];
-        var few = new ParallelOptions { MaxDegreeOfParallelism = LagConcurrency, CancellationToken = call.Over };
-        long begun = call.Time.GetTimestamp();
-        await Parallel.ForAsync(0, rows.Length, few, async (i, _) =>
+        var parallel = new ParallelOptions { MaxDegreeOfParallelism = LagConcurrency, CancellationToken = call.Cancellation };
+        long startedAt = call.Time.GetTimestamp();
+        await Parallel.ForAsync(0, rows.Length, parallel, async (i, _) =>
         {
             GroupSummary group = all[i];
-            bool hasTime = call.Time.GetElapsedTime(begun) < call.Client.Options.RequestTimeout;
+            bool hasTime = call.Time.GetElapsedTime(startedAt) < call.Client.Options.RequestTimeout;
             GroupLag? lag = hasTime ? await LagAsync(call, group.Group) : null;
             var topics = lag?.Partitions.Select(p => p.Topic).Distinct() ?? [];
             rows[i] = new { group.Group, group.State, group.Members, Topics = topics, lag?.Records, lag?.Time };
@@ -32,13 +33,13 @@ internal static class GroupsApi
 
     public static async Task<object> DescribeAsync(ApiCall call)
     {
-        GroupDescription group = await call.Client.Groups.DescribeAsync(call.Required("group"), call.Over);
+        GroupDescription group = await call.Client.Groups.DescribeAsync(call.Required("group"), call.Cancellation);
         return new { Group = group, Lag = await LagAsync(call, group.Group) };
     }
 
     public static async Task<object> DeleteAsync(ApiCall call)
     {
-        await call.Client.Groups.DeleteAsync(call.Required("group"), cancellationToken: call.Over);
+        await call.Client.Groups.DeleteAsync(call.Required("group"), cancellationToken: call.Cancellation);
         return new { };
     }
 
@@ -47,7 +48,7 @@ internal static class GroupsApi
     {
         Position to = Position.Parse(call.Required("to").Trim(), call.Time);
         string[]? topics = call.Text("topic") is { } topic ? [topic] : null;
-        return (await call.Client.Groups.PlanResetAsync(call.Required("group"), to, topics, call.Over)).Changes;
+        return (await call.Client.Groups.PlanResetAsync(call.Required("group"), to, topics, call.Cancellation)).Changes;
     }
 
     /// <summary>Sets the offsets that the user saw in the plan, instead of resolving the position again.</summary>
@@ -56,8 +57,8 @@ internal static class GroupsApi
         Target[] targets = await call.Exchange.ReadAsync<Target[]>(PlanBytesMax);
         var offsets = targets.Select(t => t ?? throw new ArgumentException("an entry of the plan is null"))
             .ToDictionary(t => new TopicPartition(t.Topic, t.Partition), t => t.After);
-        OffsetPlan plan = await call.Client.Groups.PlanResetAsync(call.Required("group"), offsets, call.Over);
-        return await plan.ApplyAsync(cancellationToken: call.Over);
+        OffsetPlan plan = await call.Client.Groups.PlanResetAsync(call.Required("group"), offsets, call.Cancellation);
+        return await plan.ApplyAsync(cancellationToken: call.Cancellation);
     }
 
     /// <summary>Returns null when the lag cannot be fetched in time.</summary>
@@ -65,7 +66,7 @@ internal static class GroupsApi
     {
         try
         {
-            return await call.Session.Quick.Groups.GetLagAsync(group, withTime: true, call.Over);
+            return await call.Session.FastClient.Groups.GetLagAsync(group, withTime: true, call.Cancellation);
         }
         catch (LogBrokerException)
         {

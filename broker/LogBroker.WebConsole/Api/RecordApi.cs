@@ -15,11 +15,11 @@ internal static class RecordApi
     {
         int[] partition = call.Partitions ?? throw new ArgumentException("the parameter partition is missing");
         long offset = call.Number("offset") ?? throw new ArgumentException("the parameter offset is missing");
-        long end = (await call.Client.ListOffsetsAsync(call.Topic, Position.End, partition, call.Over))[0].Offset;
+        long end = (await call.Client.ListOffsetsAsync(call.Topic, Position.End, partition, call.Cancellation))[0].Offset;
         if (offset < end)
         {
             await foreach (ConsumedRecord found in call.Client.ReadAsync(
-                call.Topic, Position.At(offset), Position.At(offset + 1), partition, PartitionLane.Reading, call.Over))
+                call.Topic, Position.At(offset), Position.At(offset + 1), partition, PartitionPager.Options, call.Cancellation))
             {
                 ConsumedRecord record = found.Copy();
                 return new { record.Partition, record.Offset, Time = record.TimestampMs, record.Key, record.Value, record.Headers };
@@ -39,8 +39,9 @@ internal static class RecordApi
             entry.Partition, entry.Offset, entry.Timestamp?.ToUnixTimeMilliseconds() ?? -1, Preview.Of(entry.Key), Preview.Of(entry.Value));
 
         List<RecordRow> rows = call.Text("exact") is not null && key.Length > 0
-            ? [.. (await table.GetManyAsync([key], cancellationToken: call.Over)).Where(entry => entry.HasValue).Select(RowOf)]
-            : await table.ScanAsync(key, cancellationToken: call.Over).Take(TableRowsMax + 1).Select(RowOf).ToListAsync(call.Over);
+            ? [.. (await table.GetManyAsync([key], cancellationToken: call.Cancellation)).Where(entry => entry.HasValue).Select(RowOf)]
+            : await table.ScanAsync(key, cancellationToken: call.Cancellation).Take(TableRowsMax + 1).Select(RowOf)
+                .ToListAsync(call.Cancellation);
         return new
         {
             Rows = rows.Take(TableRowsMax).OrderBy(row => row.Key!.Text, StringComparer.Ordinal),
@@ -50,11 +51,11 @@ internal static class RecordApi
 
     public static async Task<object> ProduceAsync(ApiCall call)
     {
-        NewRecord wanted = await call.Exchange.ReadAsync<NewRecord>(ProduceBytesMax);
-        var record = new ProducerRecord(wanted.Key, wanted.Value)
+        NewRecord input = await call.Exchange.ReadAsync<NewRecord>(ProduceBytesMax);
+        var record = new ProducerRecord(input.Key, input.Value)
         {
-            Partition = wanted.Partition,
-            Headers = [.. wanted.Headers.Select(h => new RecordHeader(h?.Key ?? throw new ArgumentException("a header is null"), h.Value))],
+            Partition = input.Partition,
+            Headers = [.. input.Headers.Select(h => new RecordHeader(h?.Key ?? throw new ArgumentException("a header is null"), h.Value))],
         };
         await using Producer producer = call.Client.CreateProducer(new() { DeliveryTimeout = call.Client.Options.RequestTimeout });
 

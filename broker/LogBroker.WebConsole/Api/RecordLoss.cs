@@ -7,8 +7,8 @@ namespace LogBroker.WebConsole;
 /// <summary>Estimates what a topic configuration change deletes. Upper bounds, because retention deletes whole segments.</summary>
 /// <param name="Records">The records that the topic has.</param>
 /// <param name="Expired">The records that were appended longer ago than <paramref name="RetentionMs"/>.</param>
-/// <param name="RetentionMs">The new limit of age, where it is tighter; else null.</param>
-/// <param name="ExcessBytes">The bytes by which partitions exceed a tighter limit of size.</param>
+/// <param name="RetentionMs">The new retention.ms if it is lower; else null.</param>
+/// <param name="ExcessBytes">The bytes by which partitions exceed a lower retention.bytes.</param>
 /// <param name="Compacts">True when compaction starts, or may remove records sooner.</param>
 /// <param name="Offline">The partitions that could not be counted.</param>
 internal sealed record RecordLoss(long Records, long Expired, long? RetentionMs, long ExcessBytes, bool Compacts, int Offline)

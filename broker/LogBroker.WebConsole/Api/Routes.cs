@@ -12,28 +12,28 @@ internal static class Routes
 {
     public static FrozenDictionary<string, Route> All { get; } = new Dictionary<string, Route>
     {
-        ["GET cluster"] = Once(ClusterApi.DescribeAsync),
-        ["GET settings"] = Once(ClusterApi.SettingsAsync),
-        ["GET topics"] = Once(TopicsApi.ListAsync),
-        ["GET topic"] = Once(TopicsApi.DescribeAsync),
-        ["GET partitions"] = Once(TopicsApi.PartitionsAsync),
-        ["POST topic"] = Once(TopicsApi.CreateAsync),
-        ["DELETE topic"] = Once(TopicsApi.DeleteAsync),
-        ["POST topic-setting"] = Once(TopicsApi.SetAsync),
-        ["POST page"] = Once(RecordPage.ReadAsync),
+        ["GET cluster"] = Unary(ClusterApi.DescribeAsync),
+        ["GET settings"] = Unary(ClusterApi.SettingsAsync),
+        ["GET topics"] = Unary(TopicsApi.ListAsync),
+        ["GET topic"] = Unary(TopicsApi.DescribeAsync),
+        ["GET partitions"] = Unary(TopicsApi.PartitionsAsync),
+        ["POST topic"] = Unary(TopicsApi.CreateAsync),
+        ["DELETE topic"] = Unary(TopicsApi.DeleteAsync),
+        ["POST topic-setting"] = Unary(TopicsApi.SetAsync),
+        ["POST page"] = Unary(RecordPage.ReadAsync),
         ["POST tail"] = new(LiveTail.FollowAsync, IsStream: true),
         ["POST search"] = new(RecordSearch.RunAsync, IsStream: true),
         ["GET export"] = new(RecordExport.WriteAsync, IsStream: true),
-        ["GET record"] = Once(RecordApi.ReadAsync),
-        ["POST record"] = Once(RecordApi.ProduceAsync),
-        ["GET table"] = Once(RecordApi.TableAsync),
-        ["GET groups"] = Once(GroupsApi.ListAsync),
-        ["GET group"] = Once(GroupsApi.DescribeAsync),
-        ["DELETE group"] = Once(GroupsApi.DeleteAsync),
-        ["GET reset"] = Once(GroupsApi.PlanAsync),
-        ["POST reset"] = Once(GroupsApi.ResetAsync),
+        ["GET record"] = Unary(RecordApi.ReadAsync),
+        ["POST record"] = Unary(RecordApi.ProduceAsync),
+        ["GET table"] = Unary(RecordApi.TableAsync),
+        ["GET groups"] = Unary(GroupsApi.ListAsync),
+        ["GET group"] = Unary(GroupsApi.DescribeAsync),
+        ["DELETE group"] = Unary(GroupsApi.DeleteAsync),
+        ["GET reset"] = Unary(GroupsApi.PlanAsync),
+        ["POST reset"] = Unary(GroupsApi.ResetAsync),
     }.ToFrozenDictionary();
 
-    private static Route Once(Func<ApiCall, Task<object>> response) =>
+    private static Route Unary(Func<ApiCall, Task<object>> response) =>
         new(async call => await call.Exchange.RespondAsync(await response(call)), IsStream: false);
 }

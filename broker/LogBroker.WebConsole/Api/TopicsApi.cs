@@ -6,25 +6,26 @@ namespace LogBroker.WebConsole;
 internal static class TopicsApi
 {
     public static async Task<object> ListAsync(ApiCall call) =>
-        await call.Session.Topics.ListAsync(call.Text("internal") is not null, call.Over).Select(Summary).ToListAsync(call.Over);
+        await call.Session.Topics.ListAsync(call.Text("internal") is not null, call.Cancellation).Select(Summary)
+            .ToListAsync(call.Cancellation);
 
     public static async Task<object> DescribeAsync(ApiCall call)
     {
-        TopicDescription topic = await call.Session.Topics.GetAsync(call.Topic, call.Over);
+        TopicDescription topic = await call.Session.Topics.GetAsync(call.Topic, call.Cancellation);
         return new { Summary = Summary(topic), topic.TopicId, topic.Config };
     }
 
     /// <summary>Lists a topic's partitions. Replica progress comes from the leaders, because only they know it.</summary>
     public static async Task<object> PartitionsAsync(ApiCall call)
     {
-        TopicDescription topic = await call.Session.Topics.GetAsync(call.Topic, call.Over);
-        ClusterMetadata cluster = await call.Client.Cluster.GetMetadataAsync(cancellationToken: call.Over);
+        TopicDescription topic = await call.Session.Topics.GetAsync(call.Topic, call.Cancellation);
+        ClusterMetadata cluster = await call.Client.Cluster.GetMetadataAsync(cancellationToken: call.Cancellation);
         var leaders = cluster.Nodes.Where(node => node.Address.Length > 0 && topic.Partitions.Any(p => p.LeaderNodeId == node.NodeId));
         var reported = await Task.WhenAll(leaders.Select(async node =>
         {
             try
             {
-                return await call.Session.Quick.Cluster.ListPartitionsAsync(topic.Name, node.Address, call.Over);
+                return await call.Session.FastClient.Cluster.ListPartitionsAsync(topic.Name, node.Address, call.Cancellation);
             }
             catch (LogBrokerException)
             {
@@ -49,22 +50,22 @@ internal static class TopicsApi
 
     public static async Task<object> CreateAsync(ApiCall call)
     {
-        NewTopic wanted = await call.Exchange.ReadAsync<NewTopic>();
+        NewTopic request = await call.Exchange.ReadAsync<NewTopic>();
         void Configure(TopicSpec spec)
         {
-            (spec.Partitions, spec.ReplicationFactor) = (wanted.Partitions, wanted.Replicas);
-            if (wanted.IsTable)
+            (spec.Partitions, spec.ReplicationFactor) = (request.Partitions, request.Replicas);
+            if (request.IsTable)
             {
                 spec.Config["cleanup.policy"] = "compact";
             }
         }
 
-        return Summary(await call.Client.Topics.CreateAsync(call.Topic, Configure, cancellationToken: call.Over));
+        return Summary(await call.Client.Topics.CreateAsync(call.Topic, Configure, cancellationToken: call.Cancellation));
     }
 
     /// <summary>Deletes the topic that the user has seen, not a later one of the same name.</summary>
     public static async Task<object> DeleteAsync(ApiCall call) =>
-        new { TopicId = await call.Client.Topics.DeleteAsync(call.Topic, call.Required("id"), cancellationToken: call.Over) };
+        new { TopicId = await call.Client.Topics.DeleteAsync(call.Topic, call.Required("id"), cancellationToken: call.Cancellation) };
 
     /// <summary>Sets one key, or resets it to its default. A change that deletes records requires confirmation.</summary>
     public static async Task<object> SetAsync(ApiCall call)
@@ -74,15 +75,15 @@ internal static class TopicsApi
         string[] unset = value is null ? [key] : [];
         if (!isConfirmed)
         {
-            TopicDescription current = await call.Session.Topics.GetAsync(call.Topic, call.Over);
-            TopicDescription planned = await call.Client.Topics.UpdateAsync(call.Topic, set, unset, validateOnly: true, call.Over);
-            if (await RecordLoss.EstimateAsync(call.Client, current, planned, call.Over) is { } loss)
+            TopicDescription current = await call.Session.Topics.GetAsync(call.Topic, call.Cancellation);
+            TopicDescription planned = await call.Client.Topics.UpdateAsync(call.Topic, set, unset, validateOnly: true, call.Cancellation);
+            if (await RecordLoss.EstimateAsync(call.Client, current, planned, call.Cancellation) is { } loss)
             {
                 return new { Loss = loss };
             }
         }
 
-        return Summary(await call.Client.Topics.UpdateAsync(call.Topic, set, unset, cancellationToken: call.Over));
+        return Summary(await call.Client.Topics.UpdateAsync(call.Topic, set, unset, cancellationToken: call.Cancellation));
     }
 
     private static object Summary(TopicDescription topic) => new

@@ -17,7 +17,7 @@ internal static class LiveTail
     private static readonly TimeSpan Period = TimeSpan.FromSeconds(1);
 
     /// <summary>A tail that omits offline partitions ends after this time, so that the next one includes those that are back.</summary>
-    private static readonly TimeSpan IncompleteTime = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan IncompleteTimeout = TimeSpan.FromSeconds(10);
 
     /// <summary>Streams from the cursor's offsets until the browser disconnects.</summary>
     public static async Task FollowAsync(ApiCall call)
@@ -25,16 +25,16 @@ internal static class LiveTail
         Dictionary<int, long> next = (await call.Exchange.ReadAsync<Continuation>(Continuation.BytesMax)).Cursor ?? [];
         var from = Position.BeforeEnd(Math.Clamp(RecordsPerPeriod / 2 / Math.Max(1, next.Count), 1, OverlapMax));
         (int[] online, PartitionDescription[] offline) = await RecordPage.PartitionsAsync(call);
-        await call.Exchange.SendAsync(new { Offline = offline.Select(p => new { p.Partition, p.State }) }, call.Over);
-        using var incomplete = new CancellationTokenSource(offline.Length > 0 ? IncompleteTime : Timeout.InfiniteTimeSpan, call.Time);
-        using var over = CancellationTokenSource.CreateLinkedTokenSource(call.Over, incomplete.Token);
+        await call.Exchange.SendAsync(new { Offline = offline.Select(p => new { p.Partition, p.State }) }, call.Cancellation);
+        using var incomplete = new CancellationTokenSource(offline.Length > 0 ? IncompleteTimeout : Timeout.InfiniteTimeSpan, call.Time);
+        using var abort = CancellationTokenSource.CreateLinkedTokenSource(call.Cancellation, incomplete.Token);
         try
         {
             while (online.Length > 0)
             {
-                var records = call.Client.ReadAsync(call.Topic, from, until: null, online, PartitionLane.Reading, over.Token);
+                var records = call.Client.ReadAsync(call.Topic, from, until: null, online, PartitionPager.Options, abort.Token);
                 await SendUntilBusyAsync(call, records, next);
-                await Task.Delay(Period, call.Time, over.Token);
+                await Task.Delay(Period, call.Time, abort.Token);
             }
         }
         catch (OperationCanceledException) when (incomplete.IsCancellationRequested)
@@ -45,7 +45,7 @@ internal static class LiveTail
 
     private static async Task SendUntilBusyAsync(ApiCall call, IAsyncEnumerable<ConsumedRecord> tail, Dictionary<int, long> next)
     {
-        (long begun, int records, long bytes) = (call.Time.GetTimestamp(), 0, 0);
+        (long startedAt, int records, long bytes) = (call.Time.GetTimestamp(), 0, 0);
         await foreach (ConsumedRecord record in tail)
         {
             long expected = next.GetValueOrDefault(record.Partition, record.Offset);
@@ -55,10 +55,10 @@ internal static class LiveTail
             }
 
             next[record.Partition] = record.Offset + 1;
-            await call.Exchange.SendAsync(new { Row = RecordRow.Of(record), Skipped = record.Offset - expected }, call.Over);
-            if (call.Time.GetElapsedTime(begun) > Period)
+            await call.Exchange.SendAsync(new { Row = RecordRow.Of(record), Skipped = record.Offset - expected }, call.Cancellation);
+            if (call.Time.GetElapsedTime(startedAt) > Period)
             {
-                (begun, records, bytes) = (call.Time.GetTimestamp(), 0, 0);
+                (startedAt, records, bytes) = (call.Time.GetTimestamp(), 0, 0);
             }
 
             bytes += record.Value?.Length ?? 0;

@@ -18,7 +18,7 @@ internal static class RecordExport
         PipeWriter output = response.BodyWriter;
         var lines = new ArrayBufferWriter<byte>(2 * FlushBytes);
         await using var json = new Utf8JsonWriter(lines, RecordJson.Options);
-        await foreach (ConsumedRecord record in call.Client.SearchAsync(call.Topic, RecordSearch.QueryOf(call), call.Over))
+        await foreach (ConsumedRecord record in call.Client.SearchAsync(call.Topic, RecordSearch.QueryOf(call), call.Cancellation))
         {
             RecordJson.Write(json, ShownRecord.Of(record));
             json.Flush();
@@ -26,11 +26,11 @@ internal static class RecordExport
             lines.Write("\n"u8);
             if (lines.WrittenCount >= FlushBytes)
             {
-                await output.WriteAsync(lines.WrittenMemory, call.Over);
+                await output.WriteAsync(lines.WrittenMemory, call.Cancellation);
                 lines.ResetWrittenCount();
             }
         }
 
-        await output.WriteAsync(lines.WrittenMemory, call.Over);
+        await output.WriteAsync(lines.WrittenMemory, call.Cancellation);
     }
 }

@@ -32,16 +32,16 @@ internal static class RecordPage
             { Kind: PositionKind.Offset, Value: var offset } => online.ToDictionary(p => p, _ => offset),
             { } position => await OffsetsAsync(call, position, online),
         };
-        PartitionLane[] lanes =
+        PartitionPager[] pagers =
         [
-            .. online.Where(cursor.ContainsKey).Select(p => new PartitionLane(
+            .. online.Where(cursor.ContainsKey).Select(p => new PartitionPager(
                 call, p, Math.Min(Math.Max(cursor[p], starts[p]), ends[p]), from is null ? starts[p] : ends[p], isBackward: from is null)),
         ];
-        List<RecordRow> rows = await MergeAsync(lanes, isBackward: from is null, call.Over);
+        List<RecordRow> rows = await MergeAsync(pagers, isBackward: from is null, call.Cancellation);
         return new
         {
             Rows = rows,
-            Cursor = lanes.Any(lane => lane.HasMore) ? lanes.ToDictionary(lane => lane.Partition, lane => lane.Cursor) : null,
+            Cursor = pagers.Any(pager => pager.HasMore) ? pagers.ToDictionary(pager => pager.Partition, pager => pager.Cursor) : null,
             Ends = ends,
             Offline = offline.Select(p => new { p.Partition, p.State }),
         };
@@ -50,7 +50,7 @@ internal static class RecordPage
     /// <summary>Splits the requested partitions into online and offline, so that an offline one does not hide the others.</summary>
     public static async Task<(int[] Online, PartitionDescription[] Offline)> PartitionsAsync(ApiCall call)
     {
-        TopicDescription topic = await call.Session.Topics.GetAsync(call.Topic, call.Over);
+        TopicDescription topic = await call.Session.Topics.GetAsync(call.Topic, call.Cancellation);
         int[]? requested = call.Partitions;
         PartitionDescription[] all = [.. topic.Partitions.Where(p => requested is null || requested.Contains(p.Partition))];
         return requested is [var one] && all.Length == 0
@@ -63,18 +63,19 @@ internal static class RecordPage
 
     private static async Task<Dictionary<int, long>> OffsetsAsync(ApiCall call, Position position, int[] partitions) =>
         partitions.Length == 0 ? []
-        : (await call.Client.ListOffsetsAsync(call.Topic, position, partitions, call.Over)).ToDictionary(o => o.Partition, o => o.Offset);
+        : (await call.Client.ListOffsetsAsync(call.Topic, position, partitions, call.Cancellation))
+            .ToDictionary(o => o.Partition, o => o.Offset);
 
-    private static async Task<List<RecordRow>> MergeAsync(PartitionLane[] lanes, bool isBackward, CancellationToken cancellation)
+    private static async Task<List<RecordRow>> MergeAsync(PartitionPager[] pagers, bool isBackward, CancellationToken cancellation)
     {
         // With many partitions, most contribute no row to the page, so read only enough of each to find that out.
-        int first = Math.Clamp(4 * Rows / Math.Max(1, lanes.Length), 1, Rows);
-        var few = new ParallelOptions { MaxDegreeOfParallelism = ReadConcurrency, CancellationToken = cancellation };
-        await Parallel.ForEachAsync(lanes, few, async (lane, _) => await lane.FillAsync(first));
+        int first = Math.Clamp(4 * Rows / Math.Max(1, pagers.Length), 1, Rows);
+        var parallel = new ParallelOptions { MaxDegreeOfParallelism = ReadConcurrency, CancellationToken = cancellation };
+        await Parallel.ForEachAsync(pagers, parallel, async (pager, _) => await pager.FillAsync(first));
         var rows = new List<RecordRow>(Rows);
-        while (rows.Count < Rows && lanes.Where(l => l.Head is not null).MinBy(l => isBackward ? -l.Head!.Time : l.Head!.Time) is { } next)
+        while (rows.Count < Rows && pagers.Where(l => l.Head is not null).MinBy(l => isBackward ? -l.Head!.Time : l.Head!.Time) is { } next)
         {
-            rows.Add(next.Take());
+            rows.Add(next.Dequeue());
             if (rows.Count < Rows)
             {
                 await next.FillAsync(Rows - rows.Count);

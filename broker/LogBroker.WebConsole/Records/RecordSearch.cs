@@ -25,11 +25,12 @@ internal static class RecordSearch
         SearchQuery query = QueryOf(call);
         (int[] online, PartitionDescription[] offline) = await RecordPage.PartitionsAsync(call);
         query = query with { Partitions = online, FromOffsets = cursor, Limit = MatchesPerPage };
-        IAsyncEnumerable<SearchEvent> events = call.Client.SearchEventsAsync(call.Topic, query, call.Over);
-        await call.Exchange.SendAsync(new { Offline = offline.Select(p => new { p.Partition, p.State }) }, call.Over);
+        IAsyncEnumerable<SearchEvent> events = call.Client.SearchEventsAsync(call.Topic, query, call.Cancellation);
+        await call.Exchange.SendAsync(new { Offline = offline.Select(p => new { p.Partition, p.State }) }, call.Cancellation);
         await foreach ((ConsumedRecord? match, SearchProgress progress) in events)
         {
-            await call.Exchange.SendAsync(new { Row = match is { } record ? RecordRow.Of(record) : null, Progress = progress }, call.Over);
+            await call.Exchange.SendAsync(
+                new { Row = match is { } record ? RecordRow.Of(record) : null, Progress = progress }, call.Cancellation);
         }
     }
 }

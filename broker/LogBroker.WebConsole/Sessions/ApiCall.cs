@@ -8,8 +8,8 @@ namespace LogBroker.WebConsole;
 /// <param name="Exchange">The request and response.</param>
 /// <param name="Session">The caller's session.</param>
 /// <param name="Time">The clock.</param>
-/// <param name="Over">Fires when the browser disconnects, the session ends or the call times out.</param>
-internal sealed record ApiCall(Exchange Exchange, Session Session, TimeProvider Time, CancellationToken Over)
+/// <param name="Cancellation">Fires when the browser disconnects, the session ends or the call times out.</param>
+internal sealed record ApiCall(Exchange Exchange, Session Session, TimeProvider Time, CancellationToken Cancellation)
 {
     public LogBrokerClient Client => Session.Client;
 

@@ -9,16 +9,16 @@ namespace LogBroker.WebConsole;
 /// <summary>One request and its JSON response: one object, or a stream with one object per line.</summary>
 internal sealed class Exchange(HttpContext context)
 {
-    private const string Lines = "application/x-ndjson";
-    private const int BodyBytesUsual = 64 * 1024;
+    private const string NdJson = "application/x-ndjson";
+    private const int BodyBytesDefault = 64 * 1024;
 
-    private static readonly JsonSerializerOptions Reading = new(JsonSerializerDefaults.Web)
+    private static readonly JsonSerializerOptions ReadOptions = new(JsonSerializerDefaults.Web)
     {
         RespectNullableAnnotations = true,
         RespectRequiredConstructorParameters = true,
     };
 
-    private static readonly JsonSerializerOptions Writing = new(JsonSerializerDefaults.Web)
+    private static readonly JsonSerializerOptions WriteOptions = new(JsonSerializerDefaults.Web)
     {
         Converters = { new JsonStringEnumConverter(JsonNamingPolicy.CamelCase), new Seconds() },
     };
@@ -26,7 +26,7 @@ internal sealed class Exchange(HttpContext context)
     public HttpContext Context => context;
 
     /// <summary>Reads the body. Requires the JSON content type, which a cross-site form cannot send.</summary>
-    public async Task<T> ReadAsync<T>(int bytesMax = BodyBytesUsual)
+    public async Task<T> ReadAsync<T>(int bytesMax = BodyBytesDefault)
     {
         if (!context.Request.HasJsonContentType())
         {
@@ -34,14 +34,14 @@ internal sealed class Exchange(HttpContext context)
         }
 
         context.Features.GetRequiredFeature<IHttpMaxRequestBodySizeFeature>().MaxRequestBodySize = bytesMax;
-        return await JsonSerializer.DeserializeAsync<T>(context.Request.Body, Reading, context.RequestAborted)
+        return await JsonSerializer.DeserializeAsync<T>(context.Request.Body, ReadOptions, context.RequestAborted)
             ?? throw new ArgumentException("the body of the request is null; it must be an object");
     }
 
     public Task RespondAsync(object response) => WriteAsync("application/json", response, context.RequestAborted);
 
     /// <summary>Sends one line of a stream immediately.</summary>
-    public Task SendAsync(object line, CancellationToken cancellation) => WriteAsync(Lines, line, cancellation);
+    public Task SendAsync(object line, CancellationToken cancellation) => WriteAsync(NdJson, line, cancellation);
 
     /// <summary>Reports an error, as the response or as the last line of a stream. A download is aborted instead.</summary>
     public Task FailAsync(BrokerError error)
@@ -55,7 +55,7 @@ internal sealed class Exchange(HttpContext context)
             return RespondAsync(body);
         }
 
-        if (context.Response.ContentType == Lines)
+        if (context.Response.ContentType == NdJson)
         {
             return SendAsync(body, context.RequestAborted);
         }
@@ -75,7 +75,7 @@ internal sealed class Exchange(HttpContext context)
 
     private async Task WriteAsync(string contentType, object value, CancellationToken cancellation)
     {
-        byte[] bytes = [.. JsonSerializer.SerializeToUtf8Bytes(value, Writing), (byte)'\n'];
+        byte[] bytes = [.. JsonSerializer.SerializeToUtf8Bytes(value, WriteOptions), (byte)'\n'];
         if (!context.Response.HasStarted)
         {
             context.Response.ContentType = contentType;

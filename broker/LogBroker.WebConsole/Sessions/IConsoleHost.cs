@@ -29,7 +29,7 @@ public interface IConsoleUser
     string Name { get; }
 
     /// <summary>Revalidates the user's credentials. Returns the reason to end the session, or null.</summary>
-    BrokerError? Review();
+    BrokerError? Revalidate();
 }
 
 /// <summary>How the console reaches its own node.</summary>

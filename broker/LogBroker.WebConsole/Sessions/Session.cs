@@ -22,7 +22,7 @@ internal sealed class Session : IAsyncDisposable
             RequestTimeout = TimeSpan.FromSeconds(15),
             MetadataMaxAge = TimeSpan.FromSeconds(5),
         });
-        Quick = new LogBrokerClient(
+        FastClient = new LogBrokerClient(
             Client.Options with { ConnectTimeout = TimeSpan.FromSeconds(2), RequestTimeout = TimeSpan.FromSeconds(3) });
     }
 
@@ -32,10 +32,10 @@ internal sealed class Session : IAsyncDisposable
     public LogBrokerClient Client { get; }
 
     /// <summary>A client with short timeouts, for requests to all nodes: an unreachable node must not hold up the page.</summary>
-    public LogBrokerClient Quick { get; }
+    public LogBrokerClient FastClient { get; }
 
     /// <summary>Describes topics with data from their leaders. Do not dispose of the survey.</summary>
-    public TopicSurvey Topics => new(Client, Quick);
+    public TopicSurvey Topics => new(Client, FastClient);
 
     public CancellationToken Ended => _ended.Token;
 
@@ -44,6 +44,6 @@ internal sealed class Session : IAsyncDisposable
     {
         await _ended.CancelAsync();
         await Client.DisposeAsync();
-        await Quick.DisposeAsync();
+        await FastClient.DisposeAsync();
     }
 }

@@ -10,9 +10,9 @@ internal sealed class SessionStore : IAsyncDisposable
 {
     private const int SessionsMax = 256;
     private const int SessionsOfUserMax = 16;
-    private const string Everybody = "";
+    private const string SharedSessionId = "";
 
-    private static readonly TimeSpan IdleTime = TimeSpan.FromHours(1);
+    private static readonly TimeSpan IdleTimeout = TimeSpan.FromHours(1);
     private static readonly TimeSpan LifeTime = TimeSpan.FromHours(12);
     private static readonly TimeSpan SweepPeriod = TimeSpan.FromSeconds(5);
 
@@ -25,7 +25,7 @@ internal sealed class SessionStore : IAsyncDisposable
     public SessionStore(IConsoleHost host, TimeProvider time)
     {
         (_host, _time) = (host, time);
-        _sweeper = time.CreateTimer(_ => EndAll(entry => WhyEnded(entry) is not null), null, SweepPeriod, SweepPeriod);
+        _sweeper = time.CreateTimer(_ => EndAll(entry => EndReason(entry) is not null), null, SweepPeriod, SweepPeriod);
     }
 
     /// <summary>The session of a request.</summary>
@@ -36,7 +36,7 @@ internal sealed class SessionStore : IAsyncDisposable
         {
             if (_host.Methods.Count == 0)
             {
-                return _entries.GetValueOrDefault(Everybody)?.Session ?? Add(Everybody, null, null);
+                return _entries.GetValueOrDefault(SharedSessionId)?.Session ?? Add(SharedSessionId, null, null);
             }
 
             string id = request.Request.Cookies[CookieOf(request)] ?? "";
@@ -45,7 +45,7 @@ internal sealed class SessionStore : IAsyncDisposable
                 throw new LogBrokerException(ErrorCode.Unauthenticated, "you are not signed in");
             }
 
-            if (WhyEnded(entry) is { } why)
+            if (EndReason(entry) is { } why)
             {
                 End(id);
                 throw new LogBrokerException(ErrorCode.Unauthenticated, why);
@@ -98,10 +98,10 @@ internal sealed class SessionStore : IAsyncDisposable
 
     private static CookieOptions CookieOptions() => new() { HttpOnly = true, Secure = true, SameSite = SameSiteMode.Strict, Path = "/" };
 
-    private string? WhyEnded(Entry entry) =>
+    private string? EndReason(Entry entry) =>
         entry.Session.User is not { } user ? null
-        : _time.GetElapsedTime(entry.UsedAt) > IdleTime || _time.GetElapsedTime(entry.BegunAt) > LifeTime ? "the session has expired"
-        : user.Review()?.Message;
+        : _time.GetElapsedTime(entry.UsedAt) > IdleTimeout || _time.GetElapsedTime(entry.BegunAt) > LifeTime ? "the session has expired"
+        : user.Revalidate()?.Message;
 
     private Session Add(string id, IConsoleUser? user, Credentials? credentials)
     {

@@ -39,8 +39,8 @@ internal sealed class SignInApi(IConsoleHost host, SessionStore sessions)
         }
 
         // Only users with access see the version.
-        bool isIn = user is not null || host.Methods.Count == 0;
-        return exchange.RespondAsync(new { user, host.Methods, host.NodeId, Version = isIn ? host.Version : null });
+        bool hasAccess = user is not null || host.Methods.Count == 0;
+        return exchange.RespondAsync(new { user, host.Methods, host.NodeId, Version = hasAccess ? host.Version : null });
     }
 
     private async Task SignInAsync(Exchange exchange)

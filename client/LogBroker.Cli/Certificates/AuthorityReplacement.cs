@@ -37,9 +37,9 @@ internal sealed class AuthorityReplacement(CertificateDirectory directory)
     {
         (X509Certificate2 next, _) = ReadState();
         CertificateHolder[] holders = Holders();
-        if (TrustFiles().FirstOrDefault(file => !PemFiles.ReadCertificates(file).Contains(next)) is { } lacking)
+        if (TrustFiles().FirstOrDefault(file => !PemFiles.ReadCertificates(file).Contains(next)) is { } outdated)
         {
-            throw TooEarly($"{lacking} does not have the new CA", "prepare");
+            throw TooEarly($"{outdated} does not have the new CA", "prepare");
         }
 
         Write(directory.AuthorityKeyFile, KeyOf(next), isSecret: true);
@@ -51,9 +51,9 @@ internal sealed class AuthorityReplacement(CertificateDirectory directory)
     public void Finish()
     {
         (X509Certificate2 next, X509Certificate2 old) = ReadState();
-        if (Array.Find(directory.Names(), name => directory.CertificateOf(name).Issuer != next.Subject) is { } left)
+        if (Array.Find(directory.Names(), name => directory.CertificateOf(name).Issuer != next.Subject) is { } outdated)
         {
-            throw TooEarly($"{directory.PathOf(left)} has no certificate of the new CA", "issue");
+            throw TooEarly($"{directory.PathOf(outdated)} has no certificate of the new CA", "issue");
         }
 
         Trust(PemFiles.ReadCertificates(directory.AuthorityFile).Except([old]));

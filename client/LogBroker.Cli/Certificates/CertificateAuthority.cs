@@ -6,11 +6,11 @@ using LogBroker.Protocol;
 namespace LogBroker.Cli;
 
 /// <summary>Issues certificates with ECDSA P-256 keys, and with the extensions that RFC 5280 and strict verifiers require.</summary>
-/// <param name="own">The CA's certificate, with its private key.</param>
-internal sealed class CertificateAuthority(X509Certificate2 own)
+/// <param name="ca">The CA's certificate, with its private key.</param>
+internal sealed class CertificateAuthority(X509Certificate2 ca)
 {
     /// <summary>Validity period of a new CA.</summary>
-    public const int LifeDays = 3650;
+    public const int ValidityDays = 3650;
 
     private const string ServerAuthentication = "1.3.6.1.5.5.7.3.1";
     private const string ClientAuthentication = "1.3.6.1.5.5.7.3.2";
@@ -25,7 +25,7 @@ internal sealed class CertificateAuthority(X509Certificate2 own)
         string name = "LogBroker authority " + RandomNumberGenerator.GetHexString(8, lowercase: true);
         CertificateRequest request = RequestOf(name, key, X509KeyUsageFlags.KeyCertSign | X509KeyUsageFlags.CrlSign);
         request.CertificateExtensions.Add(X509BasicConstraintsExtension.CreateForCertificateAuthority(pathLengthConstraint: 0));
-        return request.CreateSelfSigned(now - Backdating, now.AddDays(LifeDays));
+        return request.CreateSelfSigned(now - Backdating, now.AddDays(ValidityDays));
     }
 
     /// <summary>Issues a certificate with a new key. It expires no later than the CA.</summary>
@@ -40,16 +40,16 @@ internal sealed class CertificateAuthority(X509Certificate2 own)
             request.CertificateExtensions.Add(NamesOf(holder));
         }
 
-        bool hasKeyId = own.Extensions.OfType<X509SubjectKeyIdentifierExtension>().Any();
-        request.CertificateExtensions.Add(X509AuthorityKeyIdentifierExtension.CreateFromCertificate(own, hasKeyId, !hasKeyId));
+        bool hasKeyId = ca.Extensions.OfType<X509SubjectKeyIdentifierExtension>().Any();
+        request.CertificateExtensions.Add(X509AuthorityKeyIdentifierExtension.CreateFromCertificate(ca, hasKeyId, !hasKeyId));
         request.CertificateExtensions.Add(X509BasicConstraintsExtension.CreateForEndEntity(critical: true));
         request.CertificateExtensions.Add(new X509EnhancedKeyUsageExtension(usages, critical: false));
-        X509SignatureGenerator signer = own.GetRSAPrivateKey() is { } rsa
+        X509SignatureGenerator signer = ca.GetRSAPrivateKey() is { } rsa
             ? X509SignatureGenerator.CreateForRSA(rsa, RSASignaturePadding.Pkcs1)
-            : X509SignatureGenerator.CreateForECDsa(own.GetECDsaPrivateKey()!);
-        DateTimeOffset until = now.AddDays(days) < own.NotAfter ? now.AddDays(days) : own.NotAfter;
+            : X509SignatureGenerator.CreateForECDsa(ca.GetECDsaPrivateKey()!);
+        DateTimeOffset until = now.AddDays(days) < ca.NotAfter ? now.AddDays(days) : ca.NotAfter;
         using X509Certificate2 issued =
-            request.Create(own.SubjectName, signer, now - Backdating, until, RandomNumberGenerator.GetBytes(16));
+            request.Create(ca.SubjectName, signer, now - Backdating, until, RandomNumberGenerator.GetBytes(16));
         return issued.CopyWithPrivateKey(key);
     }
 

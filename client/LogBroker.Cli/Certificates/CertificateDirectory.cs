@@ -19,7 +19,7 @@ internal sealed class CertificateDirectory(string root)
 
     /// <summary>Lists the nodes and clients that have a certificate here.</summary>
     public string[] Names() => Directory.Exists(root)
-        ? [.. Directory.GetDirectories(root).Select(d => Path.GetFileName(d)).Where(Has).Order(StringComparer.Ordinal)]
+        ? [.. Directory.GetDirectories(root).Select(d => Path.GetFileName(d)).Where(HasCertificate).Order(StringComparer.Ordinal)]
         : [];
 
     public string PathOf(string name, string file = "") => Path.Combine(root, name, file);
@@ -41,7 +41,7 @@ internal sealed class CertificateDirectory(string root)
     /// <summary>Returns the subject to issue for, with its earlier hosts included; null if no file or host is missing.</summary>
     public CertificateHolder? MissingOf(CertificateHolder wanted)
     {
-        if (!Has(wanted.Name))
+        if (!HasCertificate(wanted.Name))
         {
             return wanted;
         }
@@ -57,16 +57,16 @@ internal sealed class CertificateDirectory(string root)
     {
         using var files = new FileReplacement();
         bool isNew = IsNew;
-        using X509Certificate2 own = isNew ? CertificateAuthority.CreateRoot(now) : ReadAuthority(now);
+        using X509Certificate2 ca = isNew ? CertificateAuthority.CreateRoot(now) : ReadAuthority(now);
         if (isNew)
         {
-            AddPair(files, own, AuthorityFile, AuthorityKeyFile);
+            AddPair(files, ca, AuthorityFile, AuthorityKeyFile);
         }
 
-        string trusted = (isNew ? own.ExportCertificatePem() : PemFiles.ReadCertificates(AuthorityFile).ExportCertificatePems()) + "\n";
+        string trusted = (isNew ? ca.ExportCertificatePem() : PemFiles.ReadCertificates(AuthorityFile).ExportCertificatePems()) + "\n";
         foreach (CertificateHolder holder in holders)
         {
-            using X509Certificate2 issued = new CertificateAuthority(own).Issue(holder, now, days);
+            using X509Certificate2 issued = new CertificateAuthority(ca).Issue(holder, now, days);
             files.Add(PathOf(holder.Name, PemFiles.AuthorityName), trusted, isSecret: false);
             AddPair(files, issued, PathOf(holder.Name, PemFiles.CertificateName), PathOf(holder.Name, PemFiles.KeyName));
         }
@@ -81,14 +81,14 @@ internal sealed class CertificateDirectory(string root)
         files.Add(certificateFile, certificate.ExportCertificatePem() + "\n", isSecret: false);
     }
 
-    private bool Has(string name) => File.Exists(PathOf(name, PemFiles.CertificateName));
+    private bool HasCertificate(string name) => File.Exists(PathOf(name, PemFiles.CertificateName));
 
     private X509Certificate2 ReadAuthority(DateTimeOffset now)
     {
-        X509Certificate2 own = PemFiles.ReadIdentity(AuthorityFile, AuthorityKeyFile).TargetCertificate;
-        string? problem = own.Extensions.OfType<X509BasicConstraintsExtension>().Any(e => e.CertificateAuthority)
-            ? CertificateChecks.TimeProblemOf(own, now)
+        X509Certificate2 ca = PemFiles.ReadIdentity(AuthorityFile, AuthorityKeyFile).TargetCertificate;
+        string? problem = ca.Extensions.OfType<X509BasicConstraintsExtension>().Any(e => e.CertificateAuthority)
+            ? CertificateChecks.TimeProblemOf(ca, now)
             : "is not a CA certificate";
-        return problem is null ? own : throw new InvalidDataException($"{AuthorityFile} {problem}");
+        return problem is null ? ca : throw new InvalidDataException($"{AuthorityFile} {problem}");
     }
 }

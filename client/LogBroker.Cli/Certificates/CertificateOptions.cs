@@ -11,7 +11,7 @@ internal sealed class CertificateOptions
     public Option<string?> Out { get; } = Options.Text("--out", "--dir", "DIR", "The directory of the certificates; default certs.");
 
     public Option<long?> Days { get; } =
-        Options.Number("--days", null, "N", $"Validity period in days; default {DaysDefault}.", 1, CertificateAuthority.LifeDays);
+        Options.Number("--days", null, "N", $"Validity period in days; default {DaysDefault}.", 1, CertificateAuthority.ValidityDays);
 
     /// <summary>The action of a command that works in the directory.</summary>
     public CommandAction InDirectory(Action<CommandContext, CertificateDirectory> work) => (context, _) =>

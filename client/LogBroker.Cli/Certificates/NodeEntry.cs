@@ -13,7 +13,7 @@ internal sealed partial record NodeEntry(int Id, string Host, int? Port)
     public static NodeEntry[] Parse(string list, string option, bool requiresIds) =>
     [
         .. list.Split(',', StringSplitOptions.TrimEntries)
-            .Select((text, place) => ParseOne(text, option, requiresIds || list.Contains('@') ? 0 : place + 1)),
+            .Select((text, index) => ParseOne(text, option, requiresIds || list.Contains('@') ? 0 : index + 1)),
     ];
 
     /// <inheritdoc/>

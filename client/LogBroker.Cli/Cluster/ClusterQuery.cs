@@ -9,12 +9,13 @@ internal static class ClusterQuery
     /// <param name="context">The command's context.</param>
     /// <param name="topic">The topic whose partitions are wanted; null for all.</param>
     /// <param name="ct">Cancels the query.</param>
-    /// <param name="before">The previous result of a polling command; its nodes may have replaced the bootstrap servers.</param>
+    /// <param name="previous">The previous result of a polling command; its nodes may have replaced the bootstrap servers.</param>
     /// <exception cref="LogBrokerException">No node responds, or a node rejects the request.</exception>
-    public static async Task<ClusterView> TakeAsync(CommandContext context, string? topic, CancellationToken ct, ClusterView? before = null)
+    public static async Task<ClusterView> RunAsync(
+        CommandContext context, string? topic, CancellationToken ct, ClusterView? previous = null)
     {
-        await using LogBrokerClient quick = context.CreateImpatientClient();
-        await using LogBrokerClient patient = context.CreateClient();
-        return await ClusterSurvey.TakeAsync(quick, patient, topic, ct, before);
+        await using LogBrokerClient quick = context.CreateQuickClient();
+        await using LogBrokerClient retrying = context.CreateClient();
+        return await ClusterSurvey.RunAsync(quick, retrying, topic, ct, previous);
     }
 }

@@ -8,19 +8,19 @@ internal static class ClusterRecords
     /// <summary>The output of <c>cluster status</c>.</summary>
     public static OutputRecord Status(ClusterView view, ClusterHealth health)
     {
-        PartitionView[] users = [.. view.Partitions.Where(p => !p.IsInternal)];
+        PartitionView[] userPartitions = [.. view.Partitions.Where(p => !p.IsInternal)];
         long logBytes = view.Nodes.Sum(n => n.Status?.LogBytes ?? 0);
         return new OutputRecord
         {
             { "summary", health.Summary },
             { "healthy", health.IsHealthy, health.IsHealthy ? "yes" : "NO" },
-            { "severity", Word(health.Worst) },
+            { "severity", SeverityName(health.Worst) },
             { "clusterId", view.ClusterId, view.IsFormed ? null : "(not formed)" },
             { "clusterFormed", view.IsFormed, view.IsFormed ? "yes" : "NO", false },
             { "controllerNodeId", view.ControllerNodeId, view.ControllerNodeId == 0 ? "none" : null },
-            { "nodesAnswering", view.NodesAnswering, $"{view.NodesAnswering} of {view.Nodes.Count}" },
-            { "topics", users.Select(p => p.Topic).Distinct().Count() },
-            { "partitions", users.Length },
+            { "nodesAnswering", view.NodesResponding, $"{view.NodesResponding} of {view.Nodes.Count}" },
+            { "topics", userPartitions.Select(p => p.Topic).Distinct().Count() },
+            { "partitions", userPartitions.Length },
             { "partitionsLeaderless", view.Partitions.Count(p => p.IsLeaderless) },
             { "partitionsUnderReplicated", view.Partitions.Count(p => p.IsUnderReplicated) },
             { "partitionsQuarantined", view.Partitions.Count(p => p.QuarantinedOn.Count > 0) },
@@ -35,7 +35,7 @@ internal static class ClusterRecords
     public static OutputRecord Health(ClusterView view, ClusterHealth health) => new()
     {
         { "healthy", health.IsHealthy, health.IsHealthy ? "yes" : "NO" },
-        { "severity", Word(health.Worst) },
+        { "severity", SeverityName(health.Worst) },
         { "summary", health.Summary },
         { "problems", health.Findings.Select(Finding).ToArray() },
         { "openPorts", OpenPortRecords(view) },
@@ -51,17 +51,17 @@ internal static class ClusterRecords
         { "nodeId", node.NodeId },
         { "state", StateOf(node) },
         { "role", node.IsController ? "controller" : "" },
-        { "draining", node.Described.IsDraining, node.Described.IsDraining ? "yes" : "" },
-        { "leads", node.Leads },
+        { "draining", node.Description.IsDraining, node.Description.IsDraining ? "yes" : "" },
+        { "leads", node.LeaderCount },
         { "replicas", node.Replicas },
-        { "grpcAddress", node.Described.Address },
-        { "peerAddress", node.Described.PeerAddress },
-        { "rack", node.Described.Rack },
-        { "version", node.Described.Version },
-        { "silentMs", SilentMs(node), Silence(node) },
-        { "beingRemoved", node.Described.IsBeingRemoved, null, false },
-        { "unheardByNodeIds", node.UnheardBy, null, false },
-        { "directoryId", node.Described.DirectoryId, null, false },
+        { "grpcAddress", node.Description.Address },
+        { "peerAddress", node.Description.PeerAddress },
+        { "rack", node.Description.Rack },
+        { "version", node.Description.Version },
+        { "silentMs", LastContactMs(node), LastContactText(node) },
+        { "beingRemoved", node.Description.IsBeingRemoved, null, false },
+        { "unheardByNodeIds", node.UnreachableFrom, null, false },
+        { "directoryId", node.Description.DirectoryId, null, false },
         { "uptimeMs", (long?)node.Status?.Uptime.TotalMilliseconds, null, false },
         { "diskFreeBytes", node.Status?.DiskFreeBytes, null, false },
         { "diskTotalBytes", node.Status?.DiskTotalBytes, null, false },
@@ -103,10 +103,10 @@ internal static class ClusterRecords
             { "nodeId", node.NodeId },
             { "state", StateOf(node) },
             { "role", node.IsController ? "controller" : "" },
-            { "draining", node.Described.IsDraining, node.Described.IsDraining ? "yes" : "" },
-            { "leads", node.Leads },
-            { "grpcAddress", node.Described.Address },
-            { "version", node.Described.Version },
+            { "draining", node.Description.IsDraining, node.Description.IsDraining ? "yes" : "" },
+            { "leads", node.LeaderCount },
+            { "grpcAddress", node.Description.Address },
+            { "version", node.Description.Version },
             { "uptimeMs", (long?)status?.Uptime.TotalMilliseconds, status is null ? "" : HumanSize.Duration(status.Uptime) },
             { "logBytes", status?.LogBytes, status is null ? "" : HumanSize.Bytes(status.LogBytes) },
             { "diskFreeBytes", status?.DiskFreeBytes, status is null ? "" : HumanSize.Bytes(status.DiskFreeBytes) },
@@ -125,12 +125,12 @@ internal static class ClusterRecords
 
     private static OutputRecord Finding(ClusterFinding finding) => new()
     {
-        { "severity", Word(finding.Severity) },
+        { "severity", SeverityName(finding.Severity) },
         { "sentence", finding.Sentence },
         { "command", finding.Command },
     };
 
-    private static string Word(Severity severity) => severity switch
+    private static string SeverityName(Severity severity) => severity switch
     {
         Severity.Critical => "critical",
         Severity.Warning => "warning",
@@ -140,10 +140,10 @@ internal static class ClusterRecords
     /// <summary>The state of a node in one word.</summary>
     public static string StateOf(NodeView node) => node.HasJoined ? node.Presence.ToString().ToLowerInvariant() : "joining";
 
-    private static long SilentMs(NodeView node) =>
-        node.Described.Silence is { } silence ? (long)silence.TotalMilliseconds : -1;
+    private static long LastContactMs(NodeView node) =>
+        node.Description.Silence is { } silence ? (long)silence.TotalMilliseconds : -1;
 
-    private static string Silence(NodeView node) => node.Described.Silence switch
+    private static string LastContactText(NodeView node) => node.Description.Silence switch
     {
         null => "never heard",
         { Ticks: 0 } => "",
@@ -153,8 +153,8 @@ internal static class ClusterRecords
     private static string LagText(TimeSpan lag) => lag == TimeSpan.Zero ? "0" : HumanSize.Duration(lag);
 
     private static string DetailOf(NodeView node) => node.Presence == NodePresence.Partial
-        ? $"unreachable from node {string.Join(" and ", node.UnheardBy)}"
-        : node.Failure ?? (node.Described.IsBeingRemoved ? "being removed" : "");
+        ? $"unreachable from node {string.Join(" and ", node.UnreachableFrom)}"
+        : node.Failure ?? (node.Description.IsBeingRemoved ? "being removed" : "");
 
     private static string DetailOf(PartitionView partition) => string.Join("; ", new[]
     {

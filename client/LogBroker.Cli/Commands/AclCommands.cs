@@ -27,7 +27,7 @@ internal static class AclCommands
     private static CliCommand Add(AccessPermission permission, string description, params (string, string)[] examples)
     {
         var options = new RuleOptions();
-        var command = new CliCommand(RuleOptions.Word(permission), description)
+        var command = new CliCommand(RuleOptions.NameOf(permission), description)
         {
             Examples = examples,
             Run = async (context, ct) =>
@@ -37,7 +37,7 @@ internal static class AclCommands
                 await using LogBrokerClient client = await UserCommands.ConnectAsync(context, ct);
                 await client.Access.CreateRulesAsync(rules, ct);
                 UserNames.WarnOf(context, rules[0].Principal[AccessRule.UserPrefix.Length..]);
-                Array.ForEach(rules, rule => TopicChange.DiffLine(context, '+', Sentence(rule)));
+                Array.ForEach(rules, rule => TopicChange.DiffLine(context, '+', Describe(rule)));
                 return Report(context, rules, $"added {HumanSize.Counted(rules.Length, "rule")}");
             },
         };
@@ -94,14 +94,14 @@ internal static class AclCommands
                     throw new CliException(ExitCode.NotFound, "no rule matches", "a prefix needs --prefix; see: logbroker acl list");
                 }
 
-                Array.ForEach(found, rule => TopicChange.DiffLine(context, '-', Sentence(rule)));
+                Array.ForEach(found, rule => TopicChange.DiffLine(context, '-', Describe(rule)));
                 if (context.Arguments.GetValue(dryRun))
                 {
                     return Report(context, found, "nothing was deleted (dry run)");
                 }
 
-                string request = $"delete {HumanSize.Counted(found.Length, "rule")}?";
-                await context.ConfirmAsync(context.Arguments.GetValue(change.Yes), request, ct);
+                string prompt = $"delete {HumanSize.Counted(found.Length, "rule")}?";
+                await context.ConfirmAsync(context.Arguments.GetValue(change.Yes), prompt, ct);
                 IReadOnlyList<AccessRule> deleted = await client.Access.DeleteRulesMatchingAnyAsync(filters, ct);
                 return Report(context, deleted, $"deleted {HumanSize.Counted(deleted.Count, "rule")}");
             },
@@ -115,7 +115,7 @@ internal static class AclCommands
         if (rule.Name.EndsWith('*') && (rule.Name != AccessRule.Any || rule.Pattern == AccessPattern.Prefixed))
         {
             throw CliException.Usage(
-                $"--{RuleOptions.Word(rule.Resource)} {ShownValue.Of(rule.Name)}: write '*' alone, or use --prefix and leave out the *");
+                $"--{RuleOptions.NameOf(rule.Resource)} {ShownValue.Of(rule.Name)}: write '*' alone, or use --prefix and leave out the *");
         }
     }
 
@@ -126,35 +126,35 @@ internal static class AclCommands
         return [.. rules.Where(rule => filters.Length == 1 || filters.Any(filter => filter.Matches(rule)))];
     }
 
-    private static ExitCode Report(CommandContext context, IEnumerable<AccessRule> rules, string words)
+    private static ExitCode Report(CommandContext context, IEnumerable<AccessRule> rules, string message)
     {
         if (context.HasOutputFormat)
         {
             context.Output.List("rules", rules.Select(RecordOf));
         }
 
-        context.Note(words);
+        context.Info(message);
         return ExitCode.Ok;
     }
 
-    private static string Sentence(AccessRule rule)
+    private static string Describe(AccessRule rule)
     {
         string what = rule.Resource == AccessResource.Cluster ? "the cluster"
-            : rule.Pattern == AccessPattern.Prefixed ? $"{RuleOptions.Word(rule.Resource)}s that begin with {rule.Name}"
-            : $"{RuleOptions.Word(rule.Resource)} {rule.Name}";
+            : rule.Pattern == AccessPattern.Prefixed ? $"{RuleOptions.NameOf(rule.Resource)}s that begin with {rule.Name}"
+            : $"{RuleOptions.NameOf(rule.Resource)} {rule.Name}";
         string from = rule.Host == AccessRule.Any ? "" : $" from {rule.Host}";
         return OutputText.Visible(
-            $"{RuleOptions.Word(rule.Permission)} {rule.Principal}{from}: {RuleOptions.Word(rule.Operation)} on {what}");
+            $"{RuleOptions.NameOf(rule.Permission)} {rule.Principal}{from}: {RuleOptions.NameOf(rule.Operation)} on {what}");
     }
 
     private static OutputRecord RecordOf(AccessRule rule) => new()
     {
         { "principal", rule.Principal },
-        { "permission", RuleOptions.Word(rule.Permission) },
-        { "operation", RuleOptions.Word(rule.Operation) },
-        { "resource", RuleOptions.Word(rule.Resource) },
+        { "permission", RuleOptions.NameOf(rule.Permission) },
+        { "operation", RuleOptions.NameOf(rule.Operation) },
+        { "resource", RuleOptions.NameOf(rule.Resource) },
         { "name", rule.Name },
-        { "pattern", RuleOptions.Word(rule.Pattern) },
+        { "pattern", RuleOptions.NameOf(rule.Pattern) },
         { "host", rule.Host },
     };
 }

@@ -57,8 +57,8 @@ internal static class CertsCommands
                 }
 
                 options.Issue(context, directory, [.. chosen.Select(directory.HolderOf)]);
-                context.Note($"renewed {string.Join(", ", chosen.Select(name => directory.PathOf(name)))}");
-                context.Note("Copy the files over the old ones. Nodes and clients reload them without a restart.");
+                context.Info($"renewed {string.Join(", ", chosen.Select(name => directory.PathOf(name)))}");
+                context.Info("Copy the files over the old ones. Nodes and clients reload them without a restart.");
                 if (context.HasOutputFormat)
                 {
                     Show(context, directory);

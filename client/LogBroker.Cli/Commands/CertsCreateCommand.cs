@@ -38,10 +38,10 @@ internal static class CertsCreateCommand
                 bool isNew = directory.IsNew;
                 options.Issue(context, directory, missing);
                 string verb = isNew ? "made" : "kept";
-                context.Note($"{verb} {directory.AuthorityKeyFile}: issues certificates; keep it safe, and never copy it to a node");
-                context.Note($"{verb} {directory.AuthorityFile}: not secret; for clients with a password or token");
-                Array.ForEach(wanted, holder => SayWhere(context, directory, holder, missing.Any(m => m.Name == holder.Name)));
-                SayHowToStart(context, directory, cluster);
+                context.Info($"{verb} {directory.AuthorityKeyFile}: issues certificates; keep it safe, and never copy it to a node");
+                context.Info($"{verb} {directory.AuthorityFile}: not secret; for clients with a password or token");
+                Array.ForEach(wanted, holder => PrintDestination(context, directory, holder, missing.Any(m => m.Name == holder.Name)));
+                PrintStartCommands(context, directory, cluster);
                 if (context.HasOutputFormat)
                 {
                     CertsCommands.Show(context, directory);
@@ -52,9 +52,9 @@ internal static class CertsCreateCommand
 
     private static CertificateHolder[] HoldersOf(NodeEntry[] cluster, NodeEntry[] aliases, string[] users)
     {
-        if (cluster.FirstOrDefault(n => cluster.Count(o => o.Id == n.Id || (o.Host, o.Port) == (n.Host, n.Port)) > 1) is { } twice)
+        if (cluster.FirstOrDefault(n => cluster.Count(o => o.Id == n.Id || (o.Host, o.Port) == (n.Host, n.Port)) > 1) is { } duplicate)
         {
-            throw CliException.Usage($"--nodes: another entry has the id or the address of {twice}; give each node its own");
+            throw CliException.Usage($"--nodes: another entry has the id or the address of {duplicate}; give each node its own");
         }
 
         if (aliases.FirstOrDefault(a => !cluster.Any(n => n.Id == a.Id)) is { } stray)
@@ -69,16 +69,16 @@ internal static class CertsCreateCommand
         ];
     }
 
-    private static void SayWhere(CommandContext context, CertificateDirectory directory, CertificateHolder holder, bool isMade)
+    private static void PrintDestination(CommandContext context, CertificateDirectory directory, CertificateHolder holder, bool isCreated)
     {
         string? problem = CertificateChecks.TimeProblemOf(directory.CertificateOf(holder.Name), context.Host.Time.GetUtcNow());
         string where = problem is not null ? $"it {problem}; run: logbroker certs renew {holder.Name}"
             : holder.Node is null ? $"authenticates its holder as the user {holder.Name}"
             : $"copy it to {holder.Hosts[0]}";
-        context.Note($"{(isMade ? "made" : "kept")} {directory.PathOf(holder.Name)}: {where}");
+        context.Info($"{(isCreated ? "made" : "kept")} {directory.PathOf(holder.Name)}: {where}");
     }
 
-    private static void SayHowToStart(CommandContext context, CertificateDirectory directory, NodeEntry[] cluster)
+    private static void PrintStartCommands(CommandContext context, CertificateDirectory directory, NodeEntry[] cluster)
     {
         // With only some nodes of a larger cluster, the full --cluster list is unknown.
         if (cluster.Length == 0 || directory.Names().Count(name => name.StartsWith("node-", StringComparison.Ordinal)) > cluster.Length)
@@ -86,23 +86,23 @@ internal static class CertsCreateCommand
             return;
         }
 
-        context.Note(cluster.Length == 1 ? "\nStart the node:" : "\nStart each node on its machine:");
-        string list = RepeatedCommand.Quoted(string.Join(',', cluster.AsEnumerable()));
+        context.Info(cluster.Length == 1 ? "\nStart the node:" : "\nStart each node on its machine:");
+        string list = ShellCommand.Quoted(string.Join(',', cluster.AsEnumerable()));
         foreach (NodeEntry node in cluster)
         {
-            string place = cluster.Length > 1 ? $" --node-id {node.Id} --cluster {list}" : node.Id != 1 ? $" --node-id {node.Id}" : "";
-            string files = RepeatedCommand.Quoted(directory.PathOf(CertificateHolder.OfNode(node.Id, []).Name));
-            context.Note($"  logbrokerd{place} --host {node.Host} --tls-dir {files} --super-user {CertificateHolder.Admin}");
+            string nodeFlags = cluster.Length > 1 ? $" --node-id {node.Id} --cluster {list}" : node.Id != 1 ? $" --node-id {node.Id}" : "";
+            string files = ShellCommand.Quoted(directory.PathOf(CertificateHolder.OfNode(node.Id, []).Name));
+            context.Info($"  logbrokerd{nodeFlags} --host {node.Host} --tls-dir {files} --super-user {CertificateHolder.Admin}");
         }
 
         string[] hosts = [.. cluster.Select(node => node.UriHost).Distinct()];
         if (hosts.Length < cluster.Length)
         {
-            context.Note("Nodes on one host also need client ports and data directories of their own.");
+            context.Info("Nodes on one host also need client ports and data directories of their own.");
         }
 
-        string admin = RepeatedCommand.Quoted(directory.PathOf(CertificateHolder.Admin));
-        context.Note("Then, as the administrator:");
-        context.Note($"  logbroker profile set admin -s {RepeatedCommand.Quoted(string.Join(',', hosts))} --tls-dir {admin}");
+        string admin = ShellCommand.Quoted(directory.PathOf(CertificateHolder.Admin));
+        context.Info("Then, as the administrator:");
+        context.Info($"  logbroker profile set admin -s {ShellCommand.Quoted(string.Join(',', hosts))} --tls-dir {admin}");
     }
 }

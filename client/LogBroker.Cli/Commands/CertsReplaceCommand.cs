@@ -24,22 +24,22 @@ internal static class CertsReplaceCommand
             Run = options.InDirectory((context, directory) =>
             {
                 var replacement = new AuthorityReplacement(directory);
-                string then = $"Then run: logbroker certs replace-ca --out {RepeatedCommand.Quoted(directory.Root)}";
+                string then = $"Then run: logbroker certs replace-ca --out {ShellCommand.Quoted(directory.Root)}";
                 switch (context.Arguments.GetRequiredValue(step))
                 {
                     case "prepare":
                         replacement.Prepare(context.Host.Time.GetUtcNow());
-                        context.Note("ca.crt has the old and the new CA. Copy it to all nodes and clients, also those with a password.");
-                        context.Note($"{then} issue");
+                        context.Info("ca.crt has the old and the new CA. Copy it to all nodes and clients, also those with a password.");
+                        context.Info($"{then} issue");
                         break;
                     case "issue":
                         options.Issue(context, directory, replacement.Activate());
-                        context.Note("All certificates are from the new CA. Copy each directory to its node or client.");
-                        context.Note($"{then} finish");
+                        context.Info("All certificates are from the new CA. Copy each directory to its node or client.");
+                        context.Info($"{then} finish");
                         break;
                     case "finish":
                         replacement.Finish();
-                        context.Note("ca.crt no longer has the old CA. Copy it to all nodes and clients.");
+                        context.Info("ca.crt no longer has the old CA. Copy it to all nodes and clients.");
                         break;
                     case var other:
                         throw CliException.Usage($"STEP: {ShownValue.Of(other)} is none of prepare, issue, finish");

@@ -32,7 +32,7 @@ internal static class ClusterLeaderCommands
                 await using LogBrokerClient client = context.CreateClient();
                 int leader = await client.Cluster.TransferLeaderAsync(
                     topic, number, (int)(context.Arguments.GetValue(to) ?? 0), ct);
-                context.Outcome(
+                context.ReportResult(
                     new OutputRecord { { "topic", topic }, { "partition", number }, { "leaderNodeId", leader } },
                     $"node {leader} leads {topic}/{number}");
                 return ExitCode.Ok;
@@ -61,19 +61,19 @@ internal static class ClusterLeaderCommands
                 await using LogBrokerClient client = context.CreateClient();
                 await client.Cluster.SetDrainingAsync(id, isDraining: true, ct);
                 int? leads = null;
-                string words = $"node {id} is draining; see: logbroker cluster nodes";
+                string message = $"node {id} is draining; see: logbroker cluster nodes";
                 if (context.Arguments.GetValue(wait))
                 {
                     (ClusterView drained, _) = await ClusterWatch.UntilAsync(
                         context, $"has leaders on node {id}",
-                        (view, _) => ToMove(view, id).Count == 0, (view, _) => LeadsStill(view, id), ct);
+                        (view, _) => MovableLeaders(view, id).Count == 0, (view, _) => DescribeRemaining(view, id), ct);
                     string[] stuck = [.. drained.Partitions.Where(p => p.LeaderNodeId == id).Select(p => p.Name)];
                     leads = stuck.Length;
-                    words = $"node {id} leads nothing"
+                    message = $"node {id} leads nothing"
                         + (stuck.Length == 0 ? "" : $" that another node could: it is the only replica of {ClusterHealth.Names(stuck)}");
                 }
 
-                context.Outcome(new OutputRecord { { "nodeId", id }, { "draining", true }, { "leads", leads } }, words);
+                context.ReportResult(new OutputRecord { { "nodeId", id }, { "draining", true }, { "leads", leads } }, message);
                 return ExitCode.Ok;
             },
         };
@@ -91,7 +91,7 @@ internal static class ClusterLeaderCommands
                 int id = NodeNumbers.Parse(context.Arguments.GetRequiredValue(node));
                 await using LogBrokerClient client = context.CreateClient();
                 await client.Cluster.SetDrainingAsync(id, isDraining: false, ct);
-                context.Outcome(new OutputRecord { { "nodeId", id }, { "draining", false } }, $"node {id} may lead again");
+                context.ReportResult(new OutputRecord { { "nodeId", id }, { "draining", false } }, $"node {id} may lead again");
                 return ExitCode.Ok;
             },
         };
@@ -108,12 +108,12 @@ internal static class ClusterLeaderCommands
     }
 
     /// <summary>Returns the partitions that a node leads and that have another replica to take over.</summary>
-    internal static IReadOnlyList<PartitionView> ToMove(ClusterView view, int node) =>
+    internal static IReadOnlyList<PartitionView> MovableLeaders(ClusterView view, int node) =>
         [.. view.Partitions.Where(p => p.LeaderNodeId == node && p.ReplicaNodeIds.Count > 1)];
 
-    private static string LeadsStill(ClusterView view, int node)
+    private static string DescribeRemaining(ClusterView view, int node)
     {
-        string[] led = [.. ToMove(view, node).Select(p => p.Name)];
+        string[] led = [.. MovableLeaders(view, node).Select(p => p.Name)];
         return $"node {node} still leads {HumanSize.Counted(led.Length, "partition")}: {ClusterHealth.Names(led)}";
     }
 }

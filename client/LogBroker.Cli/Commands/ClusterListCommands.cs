@@ -18,7 +18,7 @@ internal static class ClusterListCommands
             + "admitted (added, but never started).",
         Run = async (context, ct) =>
         {
-            ClusterView view = await ClusterQuery.TakeAsync(context, topic: null, ct);
+            ClusterView view = await ClusterQuery.RunAsync(context, topic: null, ct);
             context.Output.List("nodes", view.Nodes.Select(ClusterRecords.Node));
             return ExitCode.Ok;
         },
@@ -44,7 +44,7 @@ internal static class ClusterListCommands
             Run = async (context, ct) =>
             {
                 string? name = context.Arguments.GetValue(topic);
-                ClusterView view = await ClusterQuery.TakeAsync(context, name, ct);
+                ClusterView view = await ClusterQuery.RunAsync(context, name, ct);
                 if (view.ClusterId.Length == 0)
                 {
                     throw new Client.ServerUnreachableException("no node that responds has joined its cluster yet; try again");
@@ -65,13 +65,13 @@ internal static class ClusterListCommands
                 context.Output.List("partitions", shown.Select(ClusterRecords.Partition));
                 if (shown.Length == 0 && context.Format == OutputFormat.Table)
                 {
-                    context.Note("no such partitions");
+                    context.Info("no such partitions");
                 }
 
                 NodeView[] missing = [.. view.Nodes.Where(n => n.Status is null)];
                 if (missing.Length > 0)
                 {
-                    context.Note("no response from " + string.Join(", ", missing.Select(Missing)));
+                    context.Info("no response from " + string.Join(", ", missing.Select(Missing)));
                 }
 
                 return ExitCode.Ok;
@@ -80,5 +80,5 @@ internal static class ClusterListCommands
     }
 
     private static string Missing(NodeView node) =>
-        $"node {node.NodeId}" + (node.Failure is null ? "" : $" ({node.Described.Address}: {node.Failure})");
+        $"node {node.NodeId}" + (node.Failure is null ? "" : $" ({node.Description.Address}: {node.Failure})");
 }

@@ -82,7 +82,7 @@ internal static class ClusterMoveCommands
 
                 // The original nodes already have all the data.
                 plan = plan with { Moves = [.. plan.Moves.Select(move => move with { SizeBytes = 0 })] };
-                context.Outcome(
+                context.ReportResult(
                     MoveRecords.Plan(plan, isApplied: true, context.Format),
                     plan.Moves.Count == 0 ? "there is no move to cancel" : $"cancelled {HumanSize.Counted(plan.Moves.Count, "move")}");
                 return ExitCode.Ok;
@@ -105,9 +105,9 @@ internal static class ClusterMoveCommands
                 long bytes = ParseRate(context.Arguments.GetRequiredValue(rate));
                 await using LogBrokerClient client = context.CreateClient();
                 await client.Cluster.ThrottleMovesAsync(bytes, ct);
-                context.Outcome(
+                context.ReportResult(
                     new OutputRecord { { "bytesPerSecond", bytes } },
-                    bytes == 0 ? "moves are not throttled" : $"moves copy at most {MoveWords.Rate(bytes)} per node");
+                    bytes == 0 ? "moves are not throttled" : $"moves copy at most {MoveText.Rate(bytes)} per node");
                 return ExitCode.Ok;
             },
         };
@@ -135,26 +135,26 @@ internal static class ClusterMoveCommands
 
     private static async Task<ExitCode> WatchAsync(CommandContext context, LogBrokerClient client, CancellationToken ct)
     {
-        WatchLoop.RefuseDocument(context);
+        WatchLoop.RejectJsonFormat(context);
         MovesReport? last = null;
         try
         {
-            return await WatchLoop.RunAsync(context, LookAsync, ct);
+            return await WatchLoop.RunAsync(context, PollAsync, ct);
         }
         catch (OperationCanceledException) when (ct.IsCancellationRequested && last is { IsAtRest: false })
         {
-            context.Note("the moves continue");
+            context.Info("the moves continue");
             throw;
         }
 
-        async Task<(string Shape, Func<string, Task> Show)> LookAsync(CancellationToken cancellation)
+        async Task<(string Shape, Func<string, Task> Show)> PollAsync(CancellationToken cancellation)
         {
             MovesReport report = last = await client.Cluster.ListMovesAsync(cancellation);
-            string shape = string.Join(
+            string fingerprint = string.Join(
                 '\n',
                 report.Moves.Select(m => $"{m.Topic}/{m.Partition} {string.Join(',', m.ToNodeIds)} {m.State} {m.BytesLeft} {m.Reason}")
                     .Append($"{string.Join(',', report.RemovingNodeIds)} {report.ThrottleBytesPerSecond} {report.IsFromController}"));
-            return (shape, ShowAt);
+            return (fingerprint, ShowAt);
 
             Task ShowAt(string at)
             {
@@ -179,6 +179,6 @@ internal static class ClusterMoveCommands
 
         context.Output.List("moves", report.Moves.Select(move => MoveRecords.Move(move, context.Format)));
         context.Host.Stdout.Flush();
-        context.Note(MoveWords.Summary(report));
+        context.Info(MoveText.Summary(report));
     }
 }

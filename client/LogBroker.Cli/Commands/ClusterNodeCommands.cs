@@ -33,7 +33,7 @@ internal static class ClusterNodeCommands
                 await using LogBrokerClient client = context.CreateClient();
                 await client.Cluster.AddNodeAsync(id, peer, ct);
                 string start = await StartCommand.OfAsync(context, client, id, peer, ct);
-                context.Outcome(
+                context.ReportResult(
                     new OutputRecord { { "nodeId", id }, { "peerAddress", peer }, { "command", start } },
                     $"node {id} is admitted; start it with an empty --data-dir and its own addresses for clients:");
                 if (!context.HasOutputFormat)
@@ -49,11 +49,11 @@ internal static class ClusterNodeCommands
     public static CliCommand Replace()
     {
         Argument<string> old = NodeNumbers.Argument("OLD", "The node to remove; it may be down.", "old");
-        Argument<string> by = NodeNumbers.Argument("NEW", "The node that takes over its replicas; add it first.", "new");
+        Argument<string> replacement = NodeNumbers.Argument("NEW", "The node that takes over its replicas; add it first.", "new");
         var removal = new Removal();
         return new CliCommand("replace-node", "Move all replicas of a node to another node, then remove the old node.")
         {
-            Arguments = { old, by },
+            Arguments = { old, replacement },
             Options = { removal.Wait, removal.Change.Yes, removal.Change.DryRun },
             Examples =
             [
@@ -64,7 +64,7 @@ internal static class ClusterNodeCommands
             Run = (context, ct) =>
             {
                 int id = NodeNumbers.Parse(context.Arguments.GetRequiredValue(old));
-                int next = NodeNumbers.Parse(context.Arguments.GetRequiredValue(by));
+                int next = NodeNumbers.Parse(context.Arguments.GetRequiredValue(replacement));
                 return removal.RunAsync(
                     context,
                     id,
@@ -112,18 +112,18 @@ internal static class ClusterNodeCommands
         public TopicChange Change { get; } = new();
 
         public async Task<ExitCode> RunAsync(
-            CommandContext context, int node, string request, Func<ClusterAdmin, bool, Task<MovePlan>> change, CancellationToken ct)
+            CommandContext context, int node, string prompt, Func<ClusterAdmin, bool, Task<MovePlan>> change, CancellationToken ct)
         {
             await using LogBrokerClient client = context.CreateClient();
             MovePlan plan = await change(client.Cluster, true);
             ShowChange(context, node, plan);
             if (context.Arguments.GetValue(Change.DryRun))
             {
-                context.Outcome(Record(context, node, plan, isApplied: false, isRemoved: false), "nothing was changed (dry run)");
+                context.ReportResult(Record(context, node, plan, isApplied: false, isRemoved: false), "nothing was changed (dry run)");
                 return ExitCode.Ok;
             }
 
-            await context.ConfirmAsync(context.Arguments.GetValue(Change.Yes), request, ct);
+            await context.ConfirmAsync(context.Arguments.GetValue(Change.Yes), prompt, ct);
             plan = await change(client.Cluster, false);
             bool waits = context.Arguments.GetValue(Wait);
             if (waits)
@@ -133,9 +133,9 @@ internal static class ClusterNodeCommands
 
             bool isRemoved = waits
                 || (plan.Moves.Count == 0 && (await client.Cluster.ListNodesAsync(server: null, ct)).RemovedNodeIds.Contains(node));
-            context.Outcome(
+            context.ReportResult(
                 Record(context, node, plan, isApplied: true, isRemoved),
-                isRemoved ? $"node {node} is removed" : $"node {node} will be removed once it has no replicas; {MoveWords.WatchHint}");
+                isRemoved ? $"node {node} is removed" : $"node {node} will be removed once it has no replicas; {MoveText.WatchHint}");
             return ExitCode.Ok;
         }
 

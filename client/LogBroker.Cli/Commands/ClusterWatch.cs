@@ -7,11 +7,11 @@ namespace LogBroker.Cli;
 /// <summary>Prints the cluster's state and returns the exit code. The time is set only in watch mode.</summary>
 internal delegate ExitCode ShowCluster(ClusterView view, ClusterHealth health, string? at);
 
-/// <summary>Shows a cluster once, until it is healthy, or for ever: <c>--watch</c> and <c>--wait-healthy</c>.</summary>
+/// <summary>Shows a cluster once, until it is healthy, or continuously: <c>--watch</c> and <c>--wait-healthy</c>.</summary>
 internal sealed class ClusterWatch
 {
     /// <summary>The default of <c>--timeout</c> when waiting for a cluster.</summary>
-    public static readonly TimeSpan WaitDefault = TimeSpan.FromSeconds(60);
+    public static readonly TimeSpan DefaultTimeout = TimeSpan.FromSeconds(60);
 
     private static readonly TimeSpan WaitInterval = TimeSpan.FromMilliseconds(250);
 
@@ -31,13 +31,13 @@ internal sealed class ClusterWatch
                 throw CliException.Usage("--watch and --wait-healthy cannot be combined");
             }
 
-            WatchLoop.RefuseDocument(context);
+            WatchLoop.RejectJsonFormat(context);
             return await WatchAsync(context, show, ct);
         }
 
         if (!isWaiting)
         {
-            ClusterView view = await ClusterQuery.TakeAsync(context, topic: null, ct);
+            ClusterView view = await ClusterQuery.RunAsync(context, topic: null, ct);
             return show(view, ClusterHealth.Of(view), null);
         }
 
@@ -50,7 +50,7 @@ internal sealed class ClusterWatch
     /// <param name="context">The command's context.</param>
     /// <param name="what">Completes "the cluster still …" in the timeout message.</param>
     /// <param name="isDone">The condition.</param>
-    /// <param name="say">Returns the status to show while waiting.</param>
+    /// <param name="describe">Returns the status to show while waiting.</param>
     /// <param name="ct">Cancels the wait.</param>
     /// <param name="check">Called repeatedly; throws when waiting is pointless.</param>
     /// <exception cref="CliException">With <see cref="ExitCode.Timeout"/>: the condition did not hold in time.</exception>
@@ -58,12 +58,12 @@ internal sealed class ClusterWatch
         CommandContext context,
         string what,
         Func<ClusterView, ClusterHealth, bool> isDone,
-        Func<ClusterView, ClusterHealth, string> say,
+        Func<ClusterView, ClusterHealth, string> describe,
         CancellationToken ct,
         Action? check = null)
     {
         TimeProvider time = context.Host.Time;
-        TimeSpan limit = context.Timeout ?? WaitDefault;
+        TimeSpan limit = context.Timeout ?? DefaultTimeout;
         long begin = time.GetTimestamp();
         string last = "no node has responded yet";
         using ProgressLine? progress = ProgressLine.Start(context, () => (null, "waiting: " + last));
@@ -71,14 +71,14 @@ internal sealed class ClusterWatch
         {
             try
             {
-                ClusterView view = await LookAsync(context, check, ct);
+                ClusterView view = await QueryAsync(context, check, ct);
                 var health = ClusterHealth.Of(view);
                 if (isDone(view, health))
                 {
                     return (view, health);
                 }
 
-                last = say(view, health);
+                last = describe(view, health);
             }
             catch (LogBrokerException e) when (e is ServerUnreachableException || e.IsRetriable)
             {
@@ -95,23 +95,23 @@ internal sealed class ClusterWatch
     }
 
     /// <summary>Queries the cluster and keeps running the check meanwhile, because the query is slow if no node responds.</summary>
-    private static async Task<ClusterView> LookAsync(CommandContext context, Action? check, CancellationToken ct)
+    private static async Task<ClusterView> QueryAsync(CommandContext context, Action? check, CancellationToken ct)
     {
         check?.Invoke();
-        using var over = CancellationTokenSource.CreateLinkedTokenSource(ct);
-        Task<ClusterView> look = ClusterQuery.TakeAsync(context, topic: null, over.Token);
+        using var stop = CancellationTokenSource.CreateLinkedTokenSource(ct);
+        Task<ClusterView> query = ClusterQuery.RunAsync(context, topic: null, stop.Token);
         try
         {
-            while (check is not null && await Task.WhenAny(look, Task.Delay(WaitInterval, context.Host.Time)) != look)
+            while (check is not null && await Task.WhenAny(query, Task.Delay(WaitInterval, context.Host.Time)) != query)
             {
                 check();
             }
 
-            return await look;
+            return await query;
         }
         finally
         {
-            await over.CancelAsync();
+            await stop.CancelAsync();
         }
     }
 
@@ -122,16 +122,16 @@ internal sealed class ClusterWatch
 
         async Task<(string Shape, Func<string, Task> Show)> LookAgainAsync(CancellationToken cancellation)
         {
-            ClusterView view = last = await ClusterQuery.TakeAsync(context, topic: null, cancellation, last);
+            ClusterView view = last = await ClusterQuery.RunAsync(context, topic: null, cancellation, last);
             var health = ClusterHealth.Of(view);
-            return (Shape(view, health), at => Task.FromResult(show(view, health, at)));
+            return (Fingerprint(view, health), at => Task.FromResult(show(view, health, at)));
         }
     }
 
     /// <summary>The state whose changes trigger new output. It excludes how long a node has been down, and replica lag.</summary>
-    private static string Shape(ClusterView view, ClusterHealth health) => string.Join(
+    private static string Fingerprint(ClusterView view, ClusterHealth health) => string.Join(
         '\n',
-        view.Nodes.Select(n => $"{n.NodeId} {n.Presence} {n.Described.IsDraining} {n.Leads} {n.HasJoined}")
+        view.Nodes.Select(n => $"{n.NodeId} {n.Presence} {n.Description.IsDraining} {n.LeaderCount} {n.HasJoined}")
             .Concat(view.Partitions.Where(p => p.IsLeaderless || p.IsUnderReplicated || p.QuarantinedOn.Count > 0 || p.Claims.Count > 1)
                 .Select(p => $"{p.Name} {p.State}"))
             .Append($"{view.ControllerNodeId} {health.Worst} {health.Findings.Count}"));

@@ -44,7 +44,7 @@ internal static class CompletionCommand
     /// <param name="shell">The calling shell.</param>
     /// <param name="words">The line up to the cursor, and for bash the end of it that a candidate replaces.</param>
     /// <param name="ct">Cancels the request.</param>
-    public static async Task<ExitCode> AnswerAsync(CliHost host, string shell, string[] words, CancellationToken ct)
+    public static async Task<ExitCode> CompleteAsync(CliHost host, string shell, string[] words, CancellationToken ct)
     {
         string text = words.FirstOrDefault() ?? host.Environment("LOGBROKER_COMPLETE_LINE") ?? "";
         var line = TypedLine.Parse(text, shell == "powershell" ? '`' : '\\', host.Environment("HOME"));

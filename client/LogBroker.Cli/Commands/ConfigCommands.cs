@@ -77,16 +77,16 @@ internal static class ConfigCommands
 
     private static OutputRecord Find(string key, IReadOnlyList<NodeConfigEntry> ofNode, IReadOnlyList<TopicConfigEntry> ofTopic)
     {
-        NodeConfigEntry? node = ofNode.FirstOrDefault(e => Same(e.Key, key));
+        NodeConfigEntry? node = ofNode.FirstOrDefault(e => IsSameKey(e.Key, key));
         if (node is not null)
         {
-            return Explained(ToRecord(node));
+            return WithAllFields(ToRecord(node));
         }
 
-        TopicConfigEntry? topic = ofTopic.FirstOrDefault(e => Same(e.Key, key));
+        TopicConfigEntry? topic = ofTopic.FirstOrDefault(e => IsSameKey(e.Key, key));
         if (topic is not null)
         {
-            return Explained(TopicRecords.Config(topic));
+            return WithAllFields(TopicRecords.Config(topic));
         }
 
         string? near = Suggestions.Nearest(key, ofNode.Select(e => e.Key).Concat(ofTopic.Select(e => e.Key)));
@@ -96,7 +96,7 @@ internal static class ConfigCommands
             near is null ? "see: logbroker config list" : $"did you mean '{near}'?");
     }
 
-    private static bool Same(string a, string b) =>
+    private static bool IsSameKey(string a, string b) =>
         a.Equals(b, StringComparison.OrdinalIgnoreCase) || a.Replace(':', '.').Equals(b, StringComparison.OrdinalIgnoreCase);
 
     internal static OutputRecord ToRecord(NodeConfigEntry entry) => new()
@@ -109,7 +109,7 @@ internal static class ConfigCommands
     };
 
     /// <summary>The same record with everything in the table.</summary>
-    private static OutputRecord Explained(OutputRecord record)
+    private static OutputRecord WithAllFields(OutputRecord record)
     {
         var all = new OutputRecord();
         foreach (OutputField field in record)

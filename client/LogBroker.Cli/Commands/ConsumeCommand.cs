@@ -27,14 +27,14 @@ internal static class ConsumeCommand
 
     public static CliCommand Create()
     {
-        var words = new Words();
+        var args = new Words();
         var command = new CliCommand("consume", "Read records.")
         {
-            Arguments = { words.Topics },
+            Arguments = { args.Topics },
             Options =
             {
-                words.Range.From, words.Range.Until, words.Range.Partitions, words.Count, words.Follow, words.FromFollowers, words.Group,
-                words.SessionTimeout, words.Format, words.Delimiter, words.KeyDelimiter,
+                args.Range.From, args.Range.Until, args.Range.Partitions, args.Count, args.Follow, args.FromFollowers, args.Group,
+                args.SessionTimeout, args.Format, args.Delimiter, args.KeyDelimiter,
             },
             Examples =
             [
@@ -48,45 +48,45 @@ internal static class ConsumeCommand
                 ("consume orders -o csv --columns %k,customer.name,total", "the key and two fields of JSON values, below a header"),
             ],
             Details = Help,
-            Run = (context, ct) => RunAsync(context, words, ct),
+            Run = (context, ct) => RunAsync(context, args, ct),
         };
-        Array.ForEach(words.Csv.All, command.Options.Add);
+        Array.ForEach(args.Csv.All, command.Options.Add);
         return command;
     }
 
-    private static Task<ExitCode> RunAsync(CommandContext context, Words words, CancellationToken ct)
+    private static Task<ExitCode> RunAsync(CommandContext context, Words args, CancellationToken ct)
     {
-        string? group = context.Arguments.GetValue(words.Group);
-        string[] partitions = context.Arguments.GetRequiredValue(words.Range.Partitions);
-        if (group is not null && (context.Arguments.GetValue(words.Range.Until) is not null || partitions.Length > 0))
+        string? group = context.Arguments.GetValue(args.Group);
+        string[] partitions = context.Arguments.GetRequiredValue(args.Range.Partitions);
+        if (group is not null && (context.Arguments.GetValue(args.Range.Until) is not null || partitions.Length > 0))
         {
             throw CliException.Usage("with -g the group assigns partitions and reading never ends: leave out --until and --partition");
         }
 
-        string[] names = [.. context.Arguments.GetRequiredValue(words.Topics).Distinct()];
+        string[] names = [.. context.Arguments.GetRequiredValue(args.Topics).Distinct()];
         if (Array.Find(names, static n => TimeOnly.TryParse(n, CultureInfo.InvariantCulture, out _) && n.Contains(':')) is { } hour)
         {
             throw CliException.Usage($"'{hour}' is not a topic", $"quote a date with its time: --from '2026-02-14 {hour}'");
         }
 
-        string? from = context.Arguments.GetValue(words.Range.From);
-        var options = new ReadOptions { AllowFollowers = context.Arguments.GetValue(words.FromFollowers) };
-        string? session = context.Arguments.GetValue(words.SessionTimeout);
+        string? from = context.Arguments.GetValue(args.Range.From);
+        var options = new ReadOptions { AllowFollowers = context.Arguments.GetValue(args.FromFollowers) };
+        string? session = context.Arguments.GetValue(args.SessionTimeout);
         if (group is null && session is not null)
         {
             throw CliException.Usage("--session-timeout is for members of a group: add -g GROUP");
         }
 
         ConsumerOptions? member = group is null ? null : GroupOptions(group, names, from, session, options);
-        ConsumePlan plan = words.Range.Read(context, member is not null || context.Arguments.GetValue(words.Follow));
+        ConsumePlan plan = args.Range.Read(context, member is not null || context.Arguments.GetValue(args.Follow));
         RecordSink sink = Sink(
             context,
-            context.Arguments.GetValue(words.Format),
-            context.Arguments.GetValue(words.Delimiter),
-            context.Arguments.GetValue(words.KeyDelimiter),
+            context.Arguments.GetValue(args.Format),
+            context.Arguments.GetValue(args.Delimiter),
+            context.Arguments.GetValue(args.KeyDelimiter),
             names.Length > 1);
-        sink = words.Csv.Sink(context) ?? sink;
-        long? count = context.Arguments.GetValue(words.Count);
+        sink = args.Csv.Sink(context) ?? sink;
+        long? count = context.Arguments.GetValue(args.Count);
         return member is not null
             ? new GroupConsumeRun(context, member, sink, count).RunAsync(ct)
             : new ConsumeRun(context, names, plan, options, sink, count).RunAsync(ct);
@@ -97,8 +97,8 @@ internal static class ConsumeCommand
     {
         GroupId = GroupCommands.CheckedGroup(group),
         Topics = topics,
-        SessionTimeout = SessionTime(session),
-        UnreachableTimeout = SessionTime(session) > UnreachableMax ? SessionTime(session) : UnreachableMax,
+        SessionTimeout = SessionTimeoutOf(session),
+        UnreachableTimeout = SessionTimeoutOf(session) > UnreachableMax ? SessionTimeoutOf(session) : UnreachableMax,
         Read = read with { UnreachableTimeout = Timeout.InfiniteTimeSpan },
         AutoOffsetReset = from switch
         {
@@ -110,7 +110,7 @@ internal static class ConsumeCommand
         },
     };
 
-    private static TimeSpan SessionTime(string? text)
+    private static TimeSpan SessionTimeoutOf(string? text)
     {
         TimeSpan time = text is null ? TimeSpan.FromSeconds(45) : DurationText.Parse(text, "--session-timeout");
         return time > TimeSpan.Zero && time <= TimeSpan.FromMinutes(30)

@@ -17,11 +17,11 @@ internal static class DeadLetterCommands
 
     private static CliCommand List()
     {
-        var words = new SourceOptions();
+        var args = new SourceOptions();
         return new CliCommand("list", "Show a group's dead letters that are not replayed yet, and why they failed.")
         {
-            Arguments = { words.Topic },
-            Options = { words.Group, words.DeadLetterTopic },
+            Arguments = { args.Topic },
+            Options = { args.Group, args.DeadLetterTopic },
             Examples =
             [
                 ("dead-letter list orders -g billing", "the position of each original record, and the error"),
@@ -30,7 +30,7 @@ internal static class DeadLetterCommands
             Run = async (context, ct) =>
             {
                 await using LogBrokerClient client = context.CreateClient();
-                Source source = await words.ReadAsync(context, client, ct);
+                Source source = await args.ReadAsync(context, client, ct);
                 long count = 0;
                 context.Output.BeginList("deadLetters");
                 await foreach (ConsumedRecord record in client.ReadDeadLettersAsync(source.Topic, source.Group, source.DeadLetterTopic, ct))
@@ -41,7 +41,7 @@ internal static class DeadLetterCommands
 
                 context.Output.EndList();
                 context.Host.Stdout.Flush();
-                context.Note($"{source.Counted(count)} to replay");
+                context.Info($"{source.Counted(count)} to replay");
                 return ExitCode.Ok;
             },
         };
@@ -49,13 +49,13 @@ internal static class DeadLetterCommands
 
     private static CliCommand Replay()
     {
-        var words = new SourceOptions();
+        var args = new SourceOptions();
         var change = new TopicChange();
         Option<string?> format = Options.Text("--format", "-f", "FORMAT", "The output format of a record, as in consume.");
         return new CliCommand("replay", "Write a group's dead letters to stdout, and mark them as replayed.")
         {
-            Arguments = { words.Topic },
-            Options = { words.Group, words.DeadLetterTopic, format, change.Yes, change.DryRun },
+            Arguments = { args.Topic },
+            Options = { args.Group, args.DeadLetterTopic, format, change.Yes, change.DryRun },
             Examples =
             [
                 ("dead-letter replay orders -g billing --dry-run", "writes them, and marks nothing"),
@@ -67,8 +67,8 @@ internal static class DeadLetterCommands
             Run = async (context, ct) =>
             {
                 RecordSink sink = ConsumeCommand.Sink(context, context.Arguments.GetValue(format), null, null, showsTopic: false);
-                await using LogBrokerClient client = context.CreateLastingClient();
-                Source source = await words.ReadAsync(context, client, ct);
+                await using LogBrokerClient client = context.CreateRetryingClient();
+                Source source = await args.ReadAsync(context, client, ct);
                 bool isDry = context.Arguments.GetValue(change.DryRun);
                 if (isDry)
                 {
@@ -82,7 +82,7 @@ internal static class DeadLetterCommands
                 }
 
                 sink.Complete();
-                context.Note($"{(isDry ? "would replay" : "replayed")} {source.Counted(sink.Count)}");
+                context.Info($"{(isDry ? "would replay" : "replayed")} {source.Counted(sink.Count)}");
                 return ct.IsCancellationRequested ? ExitCode.Interrupted : ExitCode.Ok;
             },
         };

@@ -57,7 +57,7 @@ internal static class DevCommands
     {
         try
         {
-            return ClusterHealth.Of(await ClusterQuery.TakeAsync(context, topic: null, ct)).Summary;
+            return ClusterHealth.Of(await ClusterQuery.RunAsync(context, topic: null, ct)).Summary;
         }
         catch (Client.LogBrokerException e)
         {
@@ -85,8 +85,8 @@ internal static class DevCommands
                         ExitCode.Conflict, $"node {chosen.NodeId} is not running", $"start it with: logbroker dev restart {chosen.NodeId}");
                 }
 
-                string words = await act(context, cluster, chosen, ct);
-                context.Outcome(DevRecords.Node(cluster.Root, cluster.Node(chosen.NodeId)), words);
+                string message = await act(context, cluster, chosen, ct);
+                context.ReportResult(DevRecords.Node(cluster.Root, cluster.Node(chosen.NodeId)), message);
                 return ExitCode.Ok;
             },
         };
@@ -95,7 +95,7 @@ internal static class DevCommands
     private static async Task<string> KillAsync(CommandContext context, DevCluster cluster, DevNode node, CancellationToken ct)
     {
         await DevCluster.KillAsync(node, context.Host.Time, ct);
-        cluster.ForgetEnded();
+        cluster.ClearStopped();
         return $"killed node {node.NodeId}, process {node.Process!.ProcessId}; bring it back with: logbroker dev restart {node.NodeId}";
     }
 
@@ -134,16 +134,16 @@ internal static class DevCommands
                     ? [cluster.Node(ParseNode(text))]
                     : [.. cluster.State.Nodes.Where(n => n.Condition == ProcessCondition.Gone)];
                 DevNode[] running = [.. nodes.Where(n => n.Condition != ProcessCondition.Gone)];
-                await DevCluster.StopAsync(running, DevCluster.StopTimeMax, context.Host.Time, ct);
+                await DevCluster.StopAsync(running, DevCluster.StopTimeout, context.Host.Time, ct);
                 foreach (DevNode one in nodes)
                 {
                     cluster.Start(one);
                 }
 
-                string words = nodes.Count == 0 ? "all nodes are running"
+                string message = nodes.Count == 0 ? "all nodes are running"
                     : $"started node {string.Join(" and ", nodes.Select(n => n.NodeId))}";
                 OutputRecord[] started = [.. nodes.Select(n => DevRecords.Node(cluster.Root, cluster.Node(n.NodeId)))];
-                context.Outcome(new OutputRecord { { "nodes", started } }, words);
+                context.ReportResult(new OutputRecord { { "nodes", started } }, message);
                 return ExitCode.Ok;
             },
         };
@@ -162,18 +162,18 @@ internal static class DevCommands
                 using DevCluster cluster = DevCluster.Open(DirectoryOf(context, directory));
                 DevNode[] running = [.. cluster.State.Nodes.Where(n => n.Condition != ProcessCondition.Gone)];
                 IReadOnlyList<int> killed = await DevCluster.StopAsync(
-                    running, context.Timeout ?? DevCluster.StopTimeMax, context.Host.Time, ct);
-                cluster.ForgetEnded();
+                    running, context.Timeout ?? DevCluster.StopTimeout, context.Host.Time, ct);
+                cluster.ClearStopped();
                 bool isWiped = context.Arguments.GetValue(wipe);
                 if (isWiped)
                 {
                     cluster.Wipe();
                 }
 
-                string words = $"stopped {HumanSize.Counted(running.Length, "node")}"
+                string message = $"stopped {HumanSize.Counted(running.Length, "node")}"
                     + (killed.Count == 0 ? "" : $", node {string.Join(" and ", killed)} by force")
                     + (isWiped ? ", and removed its data" : $"; the data stays in {cluster.Root}");
-                context.Outcome(
+                context.ReportResult(
                     new OutputRecord
                     {
                         { "dir", cluster.Root },
@@ -181,7 +181,7 @@ internal static class DevCommands
                         { "killedNodeIds", killed },
                         { "wiped", isWiped },
                     },
-                    words);
+                    message);
                 return ExitCode.Ok;
             },
         };

@@ -135,14 +135,14 @@ internal static class DevUpCommand
             return;
         }
 
-        context.Note($"{summary}; started {HumanSize.Counted(started, "node")} of {state.ServerCommand[^1]}");
+        context.Info($"{summary}; started {HumanSize.Counted(started, "node")} of {state.ServerCommand[^1]}");
         foreach (DevNode node in state.Nodes)
         {
-            context.Note($"  node {node.NodeId}  gRPC {node.Address}  HTTP 127.0.0.1:{node.HttpPort}  process {node.Process?.ProcessId}");
+            context.Info($"  node {node.NodeId}  gRPC {node.Address}  HTTP 127.0.0.1:{node.HttpPort}  process {node.Process?.ProcessId}");
         }
 
-        context.Note($"Kafka clients: bootstrap.servers={state.KafkaServers}");
-        context.Note($"data and logs are in {root}; try: logbroker cluster status, logbroker dev kill 1, logbroker dev down");
+        context.Info($"Kafka clients: bootstrap.servers={state.KafkaServers}");
+        context.Info($"data and logs are in {root}; try: logbroker cluster status, logbroker dev kill 1, logbroker dev down");
         context.Host.Stdout.Write(Encoding.UTF8.GetBytes($"export LOGBROKER_SERVERS={state.Servers}\n"));
     }
 }

@@ -60,26 +60,26 @@ internal static class GroupChangeCommands
             int deleted = planned.Changes.Count(c => c.DeletedOffset is not null);
             if (deleted > 0)
             {
-                context.Note($"{HumanSize.Counted(deleted, "offset")} had fallen below the log start offset, which is used instead");
+                context.Info($"{HumanSize.Counted(deleted, "offset")} had fallen below the log start offset, which is used instead");
             }
 
             if (!applies)
             {
-                context.Note(described is { Members.Count: > 0 }
-                    ? $"nothing was changed; --apply would be refused: {Active(described)}"
+                context.Info(described is { Members.Count: > 0 }
+                    ? $"nothing was changed; --apply would be refused: {DescribeMembers(described)}"
                     : "nothing was changed; add --apply to do it");
                 return ExitCode.Ok;
             }
 
             if (described is { Members.Count: > 0 })
             {
-                throw Refused(described);
+                throw GroupNotEmpty(described);
             }
 
             ct.ThrowIfCancellationRequested();
             isSent = true;
             await planned.ApplyAsync(cancellationToken: ct);
-            context.Note($"set {HumanSize.Counted(planned.Changes.Count, "offset")} of group {group}");
+            context.Info($"set {HumanSize.Counted(planned.Changes.Count, "offset")} of group {group}");
             return ExitCode.Ok;
         }
         catch (LogBrokerException e) when (isSent && e.Reason == ErrorCode.Timeout)
@@ -91,7 +91,7 @@ internal static class GroupChangeCommands
         }
         catch (OperationCanceledException) when (ct.IsCancellationRequested)
         {
-            context.Note(isSent
+            context.Info(isSent
                 ? $"interrupted: the offsets of group {group} may or may not have been set; check with: logbroker group export {group}"
                 : "interrupted: nothing was changed");
             return ExitCode.Interrupted;
@@ -129,11 +129,11 @@ internal static class GroupChangeCommands
                         : await client.Groups.DescribeAsync(name, ct);
                     if (described is null)
                     {
-                        context.Note($"there is no group {name}");
+                        context.Info($"there is no group {name}");
                         continue;
                     }
 
-                    found.Add(described.Members.Count == 0 ? described : throw Refused(described));
+                    found.Add(described.Members.Count == 0 ? described : throw GroupNotEmpty(described));
                     TopicChange.DiffLine(
                         context, '-', $"group {name}: offsets of {HumanSize.Counted(described.Partitions.Count, "partition")}");
                 }
@@ -156,7 +156,7 @@ internal static class GroupChangeCommands
                 }
                 else if (found.Count > 0)
                 {
-                    context.Note(isDry ? "nothing was deleted (dry run)" : $"deleted {HumanSize.Counted(found.Count, "group")}");
+                    context.Info(isDry ? "nothing was deleted (dry run)" : $"deleted {HumanSize.Counted(found.Count, "group")}");
                 }
 
                 return ExitCode.Ok;
@@ -176,9 +176,10 @@ internal static class GroupChangeCommands
         }
     }
 
-    private static CliException Refused(GroupDescription group) => new(
-        ErrorCatalogue.Get(ErrorCode.GroupNotEmpty).Exit, $"refused, nothing was changed: {Active(group)}", "stop them, then try again");
+    private static CliException GroupNotEmpty(GroupDescription group) => new(
+        ErrorCatalogue.Get(ErrorCode.GroupNotEmpty).Exit, $"refused, nothing was changed: {DescribeMembers(group)}",
+        "stop them, then try again");
 
-    private static string Active(GroupDescription group) =>
+    private static string DescribeMembers(GroupDescription group) =>
         $"group {group.Group} has {HumanSize.Counted(group.Members.Count, "active member")}: {GroupRecords.Names(group)}";
 }

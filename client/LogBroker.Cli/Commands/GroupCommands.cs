@@ -34,7 +34,7 @@ internal static class GroupCommands
             context.Output.List("groups", groups.Select(GroupRecords.Summary));
             if (groups.Count == 0 && context.Format == OutputFormat.Table)
             {
-                context.Note("no groups yet; the first member creates one: logbroker consume TOPIC -g GROUP");
+                context.Info("no groups yet; the first member creates one: logbroker consume TOPIC -g GROUP");
             }
 
             return ExitCode.Ok;
@@ -65,7 +65,7 @@ internal static class GroupCommands
                     return ExitCode.Ok;
                 }
 
-                WatchLoop.RefuseDocument(context);
+                WatchLoop.RejectJsonFormat(context);
                 return await WatchAsync(context, client, name, ct);
             },
         };
@@ -118,7 +118,7 @@ internal static class GroupCommands
     {
         GroupDescription described = await client.Groups.DescribeAsync(group, ct);
         GroupLag lag = await client.Groups.GetLagAsync(group, withTime: true, ct);
-        return GroupRecords.Whole(described, lag, at: null);
+        return GroupRecords.Details(described, lag, at: null);
     }
 
     private static Task<ExitCode> WatchAsync(CommandContext context, LogBrokerClient client, string group, CancellationToken ct) =>
@@ -127,8 +127,8 @@ internal static class GroupCommands
             async cancellation =>
             {
                 GroupDescription described = await client.Groups.DescribeAsync(group, cancellation);
-                return (GroupRecords.Shape(described), async at => context.Output.Single(
-                    GroupRecords.Whole(described, await client.Groups.GetLagAsync(group, withTime: true, cancellation), at)));
+                return (GroupRecords.Fingerprint(described), async at => context.Output.Single(
+                    GroupRecords.Details(described, await client.Groups.GetLagAsync(group, withTime: true, cancellation), at)));
             },
             ct);
 }

@@ -15,11 +15,11 @@ internal sealed class GroupConsumeRun(
     /// <summary>Reads until the count is reached or the run is interrupted.</summary>
     public async Task<ExitCode> RunAsync(CancellationToken ct)
     {
-        await using LogBrokerClient client = context.CreateLastingClient();
+        await using LogBrokerClient client = context.CreateRetryingClient();
         await RequireBrokerAsync(client, ct);
         using var stop = CancellationTokenSource.CreateLinkedTokenSource(ct);
         await using var watch = new StdoutWatch(context.Host, stop);
-        await using (Consumer consumer = client.CreateConsumer(WithNotes()))
+        await using (Consumer consumer = client.CreateConsumer(WithRebalanceNotices()))
         {
             try
             {
@@ -35,7 +35,7 @@ internal sealed class GroupConsumeRun(
             }
         }
 
-        if (watch.ReaderHasGone)
+        if (watch.IsClosed)
         {
             throw new BrokenPipeException();
         }
@@ -46,9 +46,9 @@ internal sealed class GroupConsumeRun(
             return ExitCode.Ok;
         }
 
-        context.Note(
+        context.Info(
             $"stopped after {HumanSize.Counted(sink.Count, "record")}; resume with: "
-            + RepeatedCommand.Of(context, [.. options.Topics], new Dictionary<string, string?>()));
+            + ShellCommand.Of(context, [.. options.Topics], new Dictionary<string, string?>()));
         return ExitCode.Interrupted;
     }
 
@@ -108,18 +108,18 @@ internal sealed class GroupConsumeRun(
         }
     }
 
-    private ConsumerOptions WithNotes() => context.IsVerbose || context.Host.StderrIsTerminal
+    private ConsumerOptions WithRebalanceNotices() => context.IsVerbose || context.Host.StderrIsTerminal
         ? options with
         {
-            OnAssigned = (_, partitions, _) => Note("reading", partitions),
-            OnRevoking = (_, partitions, _) => Note("no longer reading", partitions),
-            OnLost = (_, partitions, _) => Note("lost", partitions),
+            OnAssigned = (_, partitions, _) => PrintPartitions("reading", partitions),
+            OnRevoking = (_, partitions, _) => PrintPartitions("no longer reading", partitions),
+            OnLost = (_, partitions, _) => PrintPartitions("lost", partitions),
         }
         : options;
 
-    private ValueTask Note(string what, IReadOnlyList<TopicPartition> partitions)
+    private ValueTask PrintPartitions(string what, IReadOnlyList<TopicPartition> partitions)
     {
-        context.Note($"{what} {string.Join(", ", partitions)}");
+        context.Info($"{what} {string.Join(", ", partitions)}");
         return ValueTask.CompletedTask;
     }
 }

@@ -213,13 +213,13 @@ internal sealed class ProduceCommand
         {
             if (context.Host.StdinIsTerminal)
             {
-                context.Note("type records, one per line; Ctrl-D ends");
+                context.Info("type records, one per line; Ctrl-D ends");
             }
 
             return new ProduceInput(context.Host.Stdin, null)
             {
-                IsTyped = context.Host.StdinIsTerminal,
-                Redirected = context.Host.StdinFile,
+                IsInteractive = context.Host.StdinIsTerminal,
+                RedirectedPath = context.Host.StdinFile,
             };
         }
 
@@ -261,13 +261,13 @@ internal sealed class ProduceCommand
         ParseResult arguments = context.Arguments;
         string form = arguments.GetValue(_input) ?? "lines";
         byte[] delimiter = Escapes.Delimiter(arguments.GetValue(_delimiter) ?? "\\n", "-D");
-        var text = new SavedInput(input, isJson: form == "jsonl", keepsReturns: delimiter.Contains((byte)'\r'));
+        var text = new TextFileInput(input, isJson: form == "jsonl", keepsCr: delimiter.Contains((byte)'\r'));
         if (form == "jsonl")
         {
             return new JsonlRecordSource(
                 new ChunkReader(text, delimiter, JsonlRecordSource.LineBytesMax), template, arguments.GetValue(_keepPartitions))
             {
-                Note = context.Note,
+                Note = context.Info,
             };
         }
 
@@ -279,6 +279,6 @@ internal sealed class ProduceCommand
             template,
             keyDelimiter is null ? null : Escapes.Delimiter(keyDelimiter, "-K"),
             keyRegex is null ? null : DelimitedRecordSource.CompileKeyRegex(keyRegex),
-            isBytes ? null : new InputNotes(context, text, delimiter) { WritesEmptyLines = arguments.GetValue(_keyField) is null });
+            isBytes ? null : new InputWarnings(context, text, delimiter) { WritesEmptyLines = arguments.GetValue(_keyField) is null });
     }
 }

@@ -37,7 +37,7 @@ internal static class ProfileCommands
                     throw CliException.Usage($"NAME: {ShownValue.Of(chosen)} is not one word of at most {NameCharsMax} characters");
                 }
 
-                ClientProfile profile = await DescribedAsync(context, password, ConnectionChoice.PathOf(context, token), ct);
+                ClientProfile profile = await DescribedAsync(context, password, ConnectionResolver.PathOf(context, token), ct);
                 ProfileFile file = Load(context);
                 file.Current = file.Profiles.Count == 0 ? chosen : file.Current;
                 file.Profiles[chosen] = profile;
@@ -45,7 +45,7 @@ internal static class ProfileCommands
                 string use = file.Current == chosen
                     ? "it is the current one"
                     : $"use it with --profile {chosen}, or from now on: logbroker profile use {chosen}";
-                context.Outcome(RecordOf(file, chosen), $"saved profile {chosen} in {file.Location}; {use}");
+                context.ReportResult(RecordOf(file, chosen), $"saved profile {chosen} in {file.Location}; {use}");
                 WarnOfOverrides(context);
                 return ExitCode.Ok;
             },
@@ -55,9 +55,9 @@ internal static class ProfileCommands
     private static async Task<ClientProfile> DescribedAsync(
         CommandContext context, PasswordSource password, string? tokenFile, CancellationToken ct)
     {
-        ClientProfile profile = ConnectionChoice.Given(context) with
+        ClientProfile profile = ConnectionResolver.FromOptions(context) with
         {
-            PasswordFile = ConnectionChoice.PathOf(context, password.File),
+            PasswordFile = ConnectionResolver.PathOf(context, password.File),
             TokenFile = tokenFile,
         };
         if (profile.Servers is null)
@@ -71,7 +71,7 @@ internal static class ProfileCommands
             profile = profile with { Password = await password.ReadAsync(context, user, isNew: false, ct) };
         }
 
-        return ConnectionChoice.Checked(() =>
+        return ConnectionResolver.OrUsageError(() =>
         {
             if ((profile.PasswordFile ?? profile.TokenFile) is { } kept)
             {
@@ -96,7 +96,7 @@ internal static class ProfileCommands
                 ProfileFile file = Load(context);
                 file.Current = Existing(file, context.Arguments.GetRequiredValue(name));
                 Save(file);
-                context.Outcome(RecordOf(file, file.Current), $"the current profile is {file.Current}");
+                context.ReportResult(RecordOf(file, file.Current), $"the current profile is {file.Current}");
                 WarnOfOverrides(context);
                 return Task.FromResult(ExitCode.Ok);
             },
@@ -132,13 +132,14 @@ internal static class ProfileCommands
                 file.Profiles.Remove(chosen);
                 file.Current = file.Current == chosen ? null : file.Current;
                 Save(file);
-                context.Outcome(record, $"deleted profile {chosen}" + (file.Current is null ? "; none is current" : ""));
+                context.ReportResult(record, $"deleted profile {chosen}" + (file.Current is null ? "; none is current" : ""));
                 return Task.FromResult(ExitCode.Ok);
             },
         };
     }
 
-    private static ProfileFile Load(CommandContext context) => ConnectionChoice.Checked(() => ProfileFile.Load(context.Host.Environment));
+    private static ProfileFile Load(CommandContext context) =>
+        ConnectionResolver.OrUsageError(() => ProfileFile.Load(context.Host.Environment));
 
     private static void Save(ProfileFile file)
     {
@@ -161,7 +162,7 @@ internal static class ProfileCommands
         string[] variables = ["LOGBROKER_SERVERS", "LOGBROKER_PROFILE"];
         foreach (string variable in variables.Where(v => !string.IsNullOrWhiteSpace(context.Host.Environment(v))))
         {
-            context.Note($"note: {variable} is set, and overrides the current profile; unset it");
+            context.Info($"note: {variable} is set, and overrides the current profile; unset it");
         }
     }
 

@@ -32,12 +32,12 @@ internal static class QuotaCommands
             ],
             Run = async (context, ct) =>
             {
-                var parsed = QuotaWords.Parse(context.Arguments.GetRequiredValue(words));
+                var parsed = QuotaArguments.Parse(context.Arguments.GetRequiredValue(words));
                 var quota = new QuotaDescription(parsed.Entity, parsed.Values());
                 await using LogBrokerClient client = context.CreateClient();
                 await client.Access.AlterQuotasAsync(quota.Entity, quota.Values, [], ct);
                 UserNames.WarnOf(context, quota.Entity.User);
-                context.Outcome(new OutputRecord { { "quotas", RecordsOf(quota) } }, "set " + Sentence(quota));
+                context.ReportResult(new OutputRecord { { "quotas", RecordsOf(quota) } }, "set " + Describe(quota));
                 return ExitCode.Ok;
             },
         };
@@ -63,7 +63,7 @@ internal static class QuotaCommands
             Examples = [("quota delete user=shop", "all of them"), ("quota delete user=shop producer_byte_rate", "one")],
             Run = async (context, ct) =>
             {
-                var parsed = QuotaWords.Parse(context.Arguments.GetRequiredValue(words));
+                var parsed = QuotaArguments.Parse(context.Arguments.GetRequiredValue(words));
                 await using LogBrokerClient client = context.CreateClient();
                 Dictionary<string, double> values = (await client.Access.ListQuotasAsync(ct))
                     .Where(q => q.Entity == parsed.Entity)
@@ -77,14 +77,14 @@ internal static class QuotaCommands
 
                 await client.Access.AlterQuotasAsync(parsed.Entity, [], values.Keys, ct);
                 var quota = new QuotaDescription(parsed.Entity, values);
-                context.Outcome(new OutputRecord { { "quotas", RecordsOf(quota) } }, "removed " + Sentence(quota));
+                context.ReportResult(new OutputRecord { { "quotas", RecordsOf(quota) } }, "removed " + Describe(quota));
                 return ExitCode.Ok;
             },
         };
     }
 
-    private static string Sentence(QuotaDescription quota) =>
-        $"{string.Join(", ", quota.Values.Select(v => $"{v.Key} {QuotaWords.Shown(v.Key, v.Value)}"))} for {quota.Entity}";
+    private static string Describe(QuotaDescription quota) =>
+        $"{string.Join(", ", quota.Values.Select(v => $"{v.Key} {QuotaArguments.Shown(v.Key, v.Value)}"))} for {quota.Entity}";
 
     private static OutputRecord[] RecordsOf(QuotaDescription quota) =>
     [
@@ -94,9 +94,9 @@ internal static class QuotaCommands
             { "clientId", Shown(quota.Entity.ClientId) },
             { "ip", Shown(quota.Entity.Ip) },
             { "key", limit.Key },
-            { "value", limit.Value, QuotaWords.Shown(limit.Key, limit.Value) },
+            { "value", limit.Value, QuotaArguments.Shown(limit.Key, limit.Value) },
         }),
     ];
 
-    private static string? Shown(string? name) => name == QuotaEntity.Default ? QuotaWords.Default : name;
+    private static string? Shown(string? name) => name == QuotaEntity.Default ? QuotaArguments.Default : name;
 }

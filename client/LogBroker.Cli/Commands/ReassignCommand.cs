@@ -43,9 +43,9 @@ internal sealed class ReassignCommand
         };
     }
 
-    /// <summary>Returns the target nodes of one partition: the list, rotated by <paramref name="turn"/>.</summary>
-    internal static int[] Rotated(int[] nodes, int turn, int replicas) =>
-        [.. Enumerable.Range(turn, replicas).Select(place => nodes[place % nodes.Length])];
+    /// <summary>Returns the target nodes of one partition: the list, rotated by <paramref name="shift"/>.</summary>
+    internal static int[] Rotated(int[] nodes, int shift, int replicas) =>
+        [.. Enumerable.Range(shift, replicas).Select(index => nodes[index % nodes.Length])];
 
     private async Task<ExitCode> RunAsync(CommandContext context, CancellationToken ct)
     {
@@ -55,21 +55,22 @@ internal sealed class ReassignCommand
         int[]? to = given.GetValue(_to) is { } list ? NodeNumbers.ParseList(list, "--to") : null;
         int replicas = (int)(given.GetValue(_replicas) ?? 0);
         bool isApplied = given.GetValue(_apply);
-        Check(topics, partitions, to, replicas, waitsInVain: given.GetValue(_wait) && !isApplied);
+        Check(topics, partitions, to, replicas, waitsWithoutApply: given.GetValue(_wait) && !isApplied);
 
         await using LogBrokerClient client = context.CreateClient();
-        MovePlan? even = to is null ? await client.Cluster.PlanMovesAsync(topics, replicas, ct) : null;
-        WantedNodes[] wanted = even is not null ? [.. even.Wanted] : await WantedAsync(client, topics, partitions, to!, replicas, ct);
-        MovePlan plan = even is not null && (!isApplied || wanted.Length == 0)
-            ? even
+        MovePlan? balanced = to is null ? await client.Cluster.PlanMovesAsync(topics, replicas, ct) : null;
+        WantedNodes[] wanted = balanced is not null
+            ? [.. balanced.Wanted] : await TargetsAsync(client, topics, partitions, to!, replicas, ct);
+        MovePlan plan = balanced is not null && (!isApplied || wanted.Length == 0)
+            ? balanced
             : await client.Cluster.ReassignAsync(wanted, validateOnly: !isApplied, ct);
         context.Output.Single(MoveRecords.Plan(plan, isApplied, context.Format));
         context.Host.Stdout.Flush();
         if (!given.GetValue(_wait))
         {
-            context.Note(plan.Moves.Count == 0 ? "there is nothing to move"
-                : isApplied ? $"moving {MoveWords.Size(plan)}; {MoveWords.WatchHint}"
-                : $"nothing was changed; --apply moves {MoveWords.Size(plan)}");
+            context.Info(plan.Moves.Count == 0 ? "there is nothing to move"
+                : isApplied ? $"moving {MoveText.Size(plan)}; {MoveText.WatchHint}"
+                : $"nothing was changed; --apply moves {MoveText.Size(plan)}");
             return ExitCode.Ok;
         }
 
@@ -79,15 +80,15 @@ internal sealed class ReassignCommand
             wanted,
             move => to is null ? topics.Length == 0 || topics.Contains(move.Topic) : named.Contains((move.Topic, move.Partition)),
             ct);
-        context.Note(plan.Moves.Count == 0 ? "there is nothing to move" : $"moved {HumanSize.Counted(plan.Moves.Count, "partition")}");
+        context.Info(plan.Moves.Count == 0 ? "there is nothing to move" : $"moved {HumanSize.Counted(plan.Moves.Count, "partition")}");
         return ExitCode.Ok;
     }
 
-    private static void Check(string[] topics, int[]? partitions, int[]? to, int replicas, bool waitsInVain)
+    private static void Check(string[] topics, int[]? partitions, int[]? to, int replicas, bool waitsWithoutApply)
     {
-        if (waitsInVain)
+        if (waitsWithoutApply)
         {
-            throw CliException.Usage("--wait: without --apply nothing moves", "add --apply, or " + MoveWords.WatchHint);
+            throw CliException.Usage("--wait: without --apply nothing moves", "add --apply, or " + MoveText.WatchHint);
         }
 
         if (partitions is not null && (to is null || topics.Length != 1))
@@ -106,7 +107,7 @@ internal sealed class ReassignCommand
         }
     }
 
-    private static async Task<WantedNodes[]> WantedAsync(
+    private static async Task<WantedNodes[]> TargetsAsync(
         LogBrokerClient client, string[] topics, int[]? partitions, int[] to, int replicas, CancellationToken ct)
     {
         var wanted = new List<WantedNodes>();

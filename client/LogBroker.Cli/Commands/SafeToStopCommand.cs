@@ -41,7 +41,7 @@ internal static class SafeToStopCommand
         Verdict verdict = await CheckAsync(context, node, ct);
         using (ProgressLine.Start(context, () => (null, $"waiting: {HumanSize.Counted(verdict.Risks.Length, "partition")} at risk")))
         {
-            while (waits && !verdict.IsSafe && time.GetElapsedTime(begin) < (context.Timeout ?? ClusterWatch.WaitDefault))
+            while (waits && !verdict.IsSafe && time.GetElapsedTime(begin) < (context.Timeout ?? ClusterWatch.DefaultTimeout))
             {
                 await Task.Delay(Interval, time, ct);
                 verdict = await CheckAsync(context, node, ct);
@@ -54,7 +54,7 @@ internal static class SafeToStopCommand
 
     private static async Task<Verdict> CheckAsync(CommandContext context, int node, CancellationToken ct)
     {
-        ClusterView view = await ClusterQuery.TakeAsync(context, topic: null, ct);
+        ClusterView view = await ClusterQuery.RunAsync(context, topic: null, ct);
         if (view.Nodes.All(known => known.NodeId != node))
         {
             throw new CliException(ExitCode.NotFound, $"there is no node {node}", "list the nodes with: logbroker cluster nodes");
@@ -72,7 +72,7 @@ internal static class SafeToStopCommand
 
         // A node that does not respond to this client counts as down as soon as one peer misses it: the others may notice later.
         HashSet<int> running = [.. view.Nodes
-            .Where(n => n.Status is not null || n is { Presence: NodePresence.Unreachable, UnheardBy.Count: 0 }).Select(n => n.NodeId)];
+            .Where(n => n.Status is not null || n is { Presence: NodePresence.Unreachable, UnreachableFrom.Count: 0 }).Select(n => n.NodeId)];
         var risks =
             from partition in view.Partitions
             let inSync = partition.Progress.Count == 0 ? null : partition.Progress.Where(p => p.IsInSync).Select(p => p.NodeId).ToArray()
@@ -102,7 +102,7 @@ internal static class SafeToStopCommand
     {
         if (verdict.Unprotected > 0)
         {
-            context.Note($"warning: {HumanSize.Counted(verdict.Unprotected, "partition")} with fewer than {StopRisk.ReplicasMin} replicas "
+            context.Info($"warning: {HumanSize.Counted(verdict.Unprotected, "partition")} with fewer than {StopRisk.ReplicasMin} replicas "
                 + $"will be unavailable while node {node} is down");
         }
 

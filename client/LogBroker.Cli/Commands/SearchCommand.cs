@@ -22,14 +22,14 @@ internal static class SearchCommand
     /// <summary>The command.</summary>
     public static CliCommand Create()
     {
-        var words = new Words();
+        var args = new Words();
         var command = new CliCommand("search", "Find records by text or by conditions; the search runs on the brokers.")
         {
-            Arguments = { words.Topic, words.Text },
+            Arguments = { args.Topic, args.Text },
             Options =
             {
-                words.Where, words.IgnoreCase, words.Range.From, words.Range.Until, words.Range.Partitions, words.Count, words.Format,
-                words.Delimiter, words.KeyDelimiter,
+                args.Where, args.IgnoreCase, args.Range.From, args.Range.Until, args.Range.Partitions, args.Count, args.Format,
+                args.Delimiter, args.KeyDelimiter,
             },
             Examples =
             [
@@ -40,39 +40,39 @@ internal static class SearchCommand
                 ("search orders -w 'value.error exists' -o jsonl", "with partition, offset, time and headers"),
             ],
             Details = Help + ConsumeCommand.Help,
-            Run = (context, ct) => RunAsync(context, words, ct),
+            Run = (context, ct) => RunAsync(context, args, ct),
         };
-        Array.ForEach(words.Csv.All, command.Options.Add);
+        Array.ForEach(args.Csv.All, command.Options.Add);
         return command;
     }
 
-    private static Task<ExitCode> RunAsync(CommandContext context, Words words, CancellationToken ct)
+    private static Task<ExitCode> RunAsync(CommandContext context, Words args, CancellationToken ct)
     {
         ParseResult arguments = context.Arguments;
-        string topic = arguments.GetRequiredValue(words.Topic);
-        string text = arguments.GetValue(words.Text) ?? "";
-        string[] where = arguments.GetRequiredValue(words.Where);
+        string topic = arguments.GetRequiredValue(args.Topic);
+        string text = arguments.GetValue(args.Text) ?? "";
+        string[] where = arguments.GetRequiredValue(args.Where);
         CheckQuery(topic, text, where);
 
-        ConsumePlan plan = words.Range.Read(context, follows: false);
+        ConsumePlan plan = args.Range.Read(context, follows: false);
         var query = new SearchQuery
         {
             Text = text,
             Where = where,
-            IgnoreCase = arguments.GetValue(words.IgnoreCase),
+            IgnoreCase = arguments.GetValue(args.IgnoreCase),
             From = plan.From,
             FromOffsets = plan.Offsets,
             Until = plan.Until ?? Position.End,
             Partitions = plan.ReadsOthers ? plan.Partitions : [.. plan.Offsets.Keys.Where(p => plan.Partitions?.Contains(p) ?? true)],
-            Limit = arguments.GetValue(words.Count),
+            Limit = arguments.GetValue(args.Count),
         };
         RecordSink sink = ConsumeCommand.Sink(
             context,
-            arguments.GetValue(words.Format),
-            arguments.GetValue(words.Delimiter),
-            arguments.GetValue(words.KeyDelimiter),
+            arguments.GetValue(args.Format),
+            arguments.GetValue(args.Delimiter),
+            arguments.GetValue(args.KeyDelimiter),
             showsTopic: false);
-        return new SearchRun(context, topic, query, words.Csv.Sink(context) ?? sink).RunAsync(ct);
+        return new SearchRun(context, topic, query, args.Csv.Sink(context) ?? sink).RunAsync(ct);
     }
 
     private static void CheckQuery(string topic, string text, string[] where)
@@ -82,7 +82,7 @@ internal static class SearchCommand
         {
             throw CliException.Usage(
                 "nothing to search for: give a text or --where",
-                $"all records are shown by: logbroker consume {RepeatedCommand.Quoted(topic)}");
+                $"all records are shown by: logbroker consume {ShellCommand.Quoted(topic)}");
         }
 
         if (text.Length > Limits.SearchTextCharsMax)

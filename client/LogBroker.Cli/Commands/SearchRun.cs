@@ -31,16 +31,16 @@ internal sealed class SearchRun(CommandContext context, string topic, SearchQuer
     /// <summary>Searches until the range ends, the count is reached or the run is interrupted.</summary>
     public async Task<ExitCode> RunAsync(CancellationToken ct)
     {
-        await using LogBrokerClient client = context.CreateLastingClient();
+        await using LogBrokerClient client = context.CreateRetryingClient();
         long begin = context.Host.Time.GetTimestamp();
-        using ProgressLine? line = ProgressLine.Start(context, () => (Progress.Fraction, SoFar(Progress)));
+        using ProgressLine? line = ProgressLine.Start(context, () => (Progress.Fraction, ProgressText(Progress)));
         using var stop = CancellationTokenSource.CreateLinkedTokenSource(ct);
         await using var watch = new StdoutWatch(context.Host, stop);
         try
         {
             await WriteMatchesAsync(client, context.Host.StdoutIsTerminal ? line : null, stop.Token);
         }
-        catch (OperationCanceledException) when (watch.ReaderHasGone)
+        catch (OperationCanceledException) when (watch.IsClosed)
         {
             throw new BrokenPipeException();
         }
@@ -48,14 +48,14 @@ internal sealed class SearchRun(CommandContext context, string topic, SearchQuer
         {
             line?.Dispose();
             sink.Complete();
-            context.Note("stopped: " + SoFar(Progress));
+            context.Info("stopped: " + ProgressText(Progress));
             return ExitCode.Interrupted;
         }
         catch (LogBrokerException) when (Progress.RecordsTotal > 0)
         {
             line?.Dispose();
             sink.Flush();
-            context.Note("not finished: " + SoFar(Progress));
+            context.Info("not finished: " + ProgressText(Progress));
             throw;
         }
 
@@ -67,7 +67,7 @@ internal sealed class SearchRun(CommandContext context, string topic, SearchQuer
 
     private static string Matches(long count) => $"{HumanSize.Count(count)} {(count == 1 ? "match" : "matches")}";
 
-    private static string SoFar(SearchProgress progress) =>
+    private static string ProgressText(SearchProgress progress) =>
         $"{Matches(progress.Matches)} in {HumanSize.Count(progress.RecordsSearched)} "
         + $"of {HumanSize.Counted(progress.RecordsTotal, "record")}";
 
@@ -92,15 +92,15 @@ internal sealed class SearchRun(CommandContext context, string topic, SearchQuer
         bool isPending = false;
         while (true)
         {
-            ValueTask<bool> moving = events.MoveNextAsync();
-            if (isPending && !moving.IsCompleted)
+            ValueTask<bool> next = events.MoveNextAsync();
+            if (isPending && !next.IsCompleted)
             {
                 shared?.Clear();
                 sink.Flush();
                 isPending = false;
             }
 
-            if (!await moving)
+            if (!await next)
             {
                 return;
             }
@@ -119,16 +119,16 @@ internal sealed class SearchRun(CommandContext context, string topic, SearchQuer
     {
         if (progress.RecordsDeleted > 0)
         {
-            context.Note($"warning: {HumanSize.Counted(progress.RecordsDeleted, "record")} had been deleted before they were searched");
+            context.Info($"warning: {HumanSize.Counted(progress.RecordsDeleted, "record")} had been deleted before they were searched");
         }
 
-        context.Note(
+        context.Info(
             $"{Matches(progress.Matches)} in {HumanSize.Counted(progress.RecordsSearched, "record")} "
             + $"({HumanSize.Bytes(progress.BytesSearched)}), {HumanSize.Duration(elapsed)}"
             + (progress.IsLimitReached ? "; --count is reached, and there may be more" : ""));
         if (progress.Matches == 0 && IsCondition(query.Text))
         {
-            context.Note($"hint: this was searched as plain text; for a condition use --where {RepeatedCommand.Quoted(query.Text)}");
+            context.Info($"hint: this was searched as plain text; for a condition use --where {ShellCommand.Quoted(query.Text)}");
         }
     }
 }

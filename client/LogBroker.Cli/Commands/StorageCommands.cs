@@ -18,7 +18,7 @@ internal static class StorageCommands
 
     private static CliCommand Segments()
     {
-        Argument<string> directory = StoragePlace.Argument("A data directory, or a topic's or partition's directory in it.");
+        Argument<string> directory = StoredPartition.Argument("A data directory, or a topic's or partition's directory in it.");
         StorageFilter filter = new();
         return new CliCommand("segments", "List the segments of partitions, with what they hold.")
         {
@@ -33,13 +33,13 @@ internal static class StorageCommands
             Details = "Every batch is read and checked, as in storage verify.",
             Run = (context, ct) =>
             {
-                StoragePlace[] places = filter.Find(context, context.Arguments.GetRequiredValue(directory));
+                StoredPartition[] partitions = filter.Find(context, context.Arguments.GetRequiredValue(directory));
                 OutputWriter output = context.Output;
                 output.BeginList("segments");
                 var walk = new StorageWalk(context);
-                foreach ((StoragePlace place, SegmentReport segment) in walk.Over(places, ct))
+                foreach ((StoredPartition partition, SegmentReport segment) in walk.Verify(partitions, ct))
                 {
-                    output.Item(ToRecord(place, segment));
+                    output.Item(ToRecord(partition, segment));
                 }
 
                 output.EndList();
@@ -50,7 +50,7 @@ internal static class StorageCommands
 
     private static CliCommand Verify()
     {
-        Argument<string> directory = StoragePlace.Argument("A data directory, or a topic's or partition's directory in it.");
+        Argument<string> directory = StoredPartition.Argument("A data directory, or a topic's or partition's directory in it.");
         StorageFilter filter = new() { DefaultsToInternal = true };
         return new CliCommand("verify", "Check every batch and index entry; exit code 9 if something is damaged.")
         {
@@ -71,7 +71,7 @@ internal static class StorageCommands
         };
     }
 
-    private static ExitCode RunVerify(CommandContext context, StoragePlace[] places, CancellationToken ct)
+    private static ExitCode RunVerify(CommandContext context, StoredPartition[] places, CancellationToken ct)
     {
         var walk = new StorageWalk(context);
         var findings = new List<OutputRecord>();
@@ -83,7 +83,7 @@ internal static class StorageCommands
             output.BeginList("findings");
         }
 
-        foreach ((StoragePlace _, SegmentReport segment) in walk.Over(places, ct))
+        foreach ((StoredPartition _, SegmentReport segment) in walk.Verify(places, ct))
         {
             foreach (VerifyFinding finding in segment.Findings)
             {
@@ -117,13 +117,13 @@ internal static class StorageCommands
         context.Host.Stdout.Flush();
         string verdict = isDamaged ? "DAMAGED" : findings.Count > 0 ? $"no damage, {HumanSize.Counted(findings.Count, "note")}"
             : "no damage";
-        context.Note(
+        context.Info(
             $"verified {HumanSize.Counted(places.Length, "partition")}, {HumanSize.Counted(walk.Segments, "segment")}, "
             + $"{HumanSize.Counted(walk.Records, "record")}, {HumanSize.Bytes(walk.Bytes)}: {verdict}");
         return isDamaged ? ExitCode.Corruption : ExitCode.Ok;
     }
 
-    private static OutputRecord ToRecord(StoragePlace place, SegmentReport segment) => new()
+    private static OutputRecord ToRecord(StoredPartition place, SegmentReport segment) => new()
     {
         { "topic", place.Topic },
         { "partition", place.Partition },
@@ -133,7 +133,7 @@ internal static class StorageCommands
         { "batches", segment.Batches, HumanSize.Count(segment.Batches) },
         { "bytes", segment.Bytes, HumanSize.Bytes(segment.Bytes) },
         { "fileBytes", segment.FileBytes, null, false },
-        { "epochRows", segment.EpochRows, null, false },
+        { "epochRows", segment.EpochMarkers, null, false },
         { "lastEpoch", segment.LastEpoch.Value },
         { "maxTimestampMs", segment.MaxTimestampMs, TimestampText.Of(segment.MaxTimestampMs) },
         { "findings", segment.Findings.Count, null, true, false },

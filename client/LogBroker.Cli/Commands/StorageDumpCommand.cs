@@ -10,7 +10,8 @@ internal static class StorageDumpCommand
     /// <summary>The command.</summary>
     public static CliCommand Create()
     {
-        Argument<string> directory = StoragePlace.Argument("A data directory, a topic's or partition's directory in it, or one .log file.");
+        Argument<string> directory = StoredPartition.Argument(
+            "A data directory, a topic's or partition's directory in it, or one .log file.");
         StorageFilter filter = new();
         Option<bool> records = Options.Switch("--records", "-r", "Dump records; without it, batches and epoch markers.");
         Option<long?> from = Options.Number("--from", null, "OFFSET", "Start at this offset.", 0);
@@ -34,7 +35,7 @@ internal static class StorageDumpCommand
                     context.Arguments.GetValue(from) ?? 0,
                     context.Arguments.GetValue(until) ?? long.MaxValue,
                     context.Arguments.GetValue(count) ?? long.MaxValue);
-                IEnumerable<(StoragePlace Place, string File)> files =
+                IEnumerable<(StoredPartition Place, string File)> files =
                     Files(context, filter, context.Arguments.GetRequiredValue(directory));
                 if (formatText is not null && context.HasOutputFormat)
                 {
@@ -52,33 +53,33 @@ internal static class StorageDumpCommand
         ? new FormattedRecordSink(context.Host.Stdout, RecordFormat.Parse(format))
         : RecordSink.For(context, showsTopic: true);
 
-    private static IEnumerable<(StoragePlace Place, string File)> Files(CommandContext context, StorageFilter filter, string path)
+    private static IEnumerable<(StoredPartition Place, string File)> Files(CommandContext context, StorageFilter filter, string path)
     {
         if (File.Exists(path))
         {
-            return [(filter.PlaceOfFile(context, path), path)];
+            return [(filter.PartitionOfFile(context, path), path)];
         }
 
         return filter.Find(context, path).SelectMany(
-            place => System.IO.Directory.EnumerateFiles(place.Directory, "*.log").Order(StringComparer.Ordinal),
-            (place, file) => (place, file));
+            partition => System.IO.Directory.EnumerateFiles(partition.Directory, "*.log").Order(StringComparer.Ordinal),
+            (partition, file) => (partition, file));
     }
 
     private static ExitCode DumpBatches(
-        CommandContext context, IEnumerable<(StoragePlace Place, string File)> files, DumpRange range, CancellationToken ct)
+        CommandContext context, IEnumerable<(StoredPartition Place, string File)> files, DumpRange range, CancellationToken ct)
     {
         OutputWriter output = context.Output;
         output.BeginList("batches");
         long count = 0;
-        foreach ((StoragePlace place, string file) in files)
+        foreach ((StoredPartition partition, string file) in files)
         {
             foreach (DumpedBatch dumped in LogVerifier.Dump(HostSystem.Disk, file))
             {
                 ct.ThrowIfCancellationRequested();
-                if (range.Holds(dumped.Batch) && count < range.CountMax)
+                if (range.Overlaps(dumped.Batch) && count < range.CountMax)
                 {
                     count++;
-                    output.Item(ToRecord(place, dumped));
+                    output.Item(ToRecord(partition, dumped));
                 }
             }
         }
@@ -88,23 +89,23 @@ internal static class StorageDumpCommand
     }
 
     private static ExitCode DumpRecords(
-        CommandContext context, IEnumerable<(StoragePlace Place, string File)> files, DumpRange range, RecordSink sink,
+        CommandContext context, IEnumerable<(StoredPartition Place, string File)> files, DumpRange range, RecordSink sink,
             CancellationToken ct)
     {
-        foreach ((StoragePlace place, string file) in files)
+        foreach ((StoredPartition partition, string file) in files)
         {
             foreach (DumpedBatch dumped in LogVerifier.Dump(HostSystem.Disk, file))
             {
                 ct.ThrowIfCancellationRequested();
-                if (!range.Holds(dumped.Batch) || dumped.Batch.IsControl || sink.Count >= range.CountMax)
+                if (!range.Overlaps(dumped.Batch) || dumped.Batch.IsControl || sink.Count >= range.CountMax)
                 {
                     continue;
                 }
 
-                if (WriteRecords(place, dumped, range, sink) is { } fault)
+                if (WriteRecords(partition, dumped, range, sink) is { } error)
                 {
                     sink.Complete();
-                    throw new CliException(ExitCode.Corruption, $"{file} at byte {dumped.Position}: {fault.Message}");
+                    throw new CliException(ExitCode.Corruption, $"{file} at byte {dumped.Position}: {error.Message}");
                 }
             }
         }
@@ -113,7 +114,7 @@ internal static class StorageDumpCommand
         return ExitCode.Ok;
     }
 
-    private static BrokerError? WriteRecords(StoragePlace place, DumpedBatch dumped, DumpRange range, RecordSink sink)
+    private static BrokerError? WriteRecords(StoredPartition partition, DumpedBatch dumped, DumpRange range, RecordSink sink)
     {
         if (RecordReader.TryOpen(dumped.Bytes, 8 * Limits.BatchBytesMax, out RecordReader reader) is { } unreadable)
         {
@@ -125,14 +126,14 @@ internal static class StorageDumpCommand
             LogRecord record = reader.Current;
             if (record.Offset.Value >= range.From && record.Offset.Value < range.Until)
             {
-                sink.Write(ShownRecord.Of(place.Topic, place.Partition, record));
+                sink.Write(ShownRecord.Of(partition.Topic, partition.Partition, record));
             }
         }
 
         return reader.Error;
     }
 
-    private static OutputRecord ToRecord(StoragePlace place, DumpedBatch dumped)
+    private static OutputRecord ToRecord(StoredPartition place, DumpedBatch dumped)
     {
         RecordBatch batch = dumped.Batch;
         VoterLists? lists = batch.IsEpochRow ? EpochRow.Of(batch).Lists : null;
@@ -165,7 +166,7 @@ internal static class StorageDumpCommand
     private sealed record DumpRange(long From, long Until, long CountMax)
     {
         /// <summary>Whether a batch has offsets in the range. An epoch marker counts as its base offset.</summary>
-        public bool Holds(RecordBatch batch) =>
+        public bool Overlaps(RecordBatch batch) =>
             batch.BaseOffset.Value < Until && Math.Max(batch.NextOffset.Value, batch.BaseOffset.Value + 1) > From;
     }
 }

@@ -8,7 +8,7 @@ namespace LogBroker.Cli;
 /// <summary><c>storage recover</c>: recovers partitions whose majority is permanently lost.</summary>
 internal sealed class StorageRecoverCommand
 {
-    private readonly Argument<string> _directory = StoragePlace.Argument("The data directory of a surviving node.");
+    private readonly Argument<string> _directory = StoredPartition.Argument("The data directory of a surviving node.");
     private readonly Option<string?> _lost = Options.Text("--lost", null, "NODES", "The permanently lost nodes, such as 2,3.");
     private readonly Option<string?> _survivors = Options.Text(
         "--survivors", null, "NODES", "All surviving nodes, if the directory's list of members is out of date.");
@@ -40,7 +40,7 @@ internal sealed class StorageRecoverCommand
     private static OutputRecord ToRecord(PartitionPreview partition, bool isOnlySurvivor)
     {
         string from = isOnlySurvivor ? $"from offset {partition.End?.Offset ?? Offset.Zero} on" : "that no survivor has";
-        (string outlook, string words) = partition.Outlook switch
+        (string outlook, string description) = partition.Outlook switch
         {
             RecoveryOutlook.Complete => ("complete", "keeps its majority; nothing is lost"),
             RecoveryOutlook.TailAtRisk => ("tail-at-risk", $"loses any records {from}"),
@@ -55,7 +55,7 @@ internal sealed class StorageRecoverCommand
             { "epoch", partition.End?.Epoch.Value, partition.End is null ? "-" : null },
             { "end", partition.End?.Offset.Value, partition.End is null ? "-" : null },
             { "lastTimestampMs", partition.LastTimestampMs, TimestampText.Of(partition.LastTimestampMs) },
-            { "outlook", outlook, words },
+            { "outlook", outlook, description },
         };
     }
 
@@ -64,12 +64,12 @@ internal sealed class StorageRecoverCommand
         context.Output.List("partitions", plan.Partitions.Select(partition => ToRecord(partition, plan.Survivors.Count == 1)));
         context.Host.Stdout.Flush();
         int Count(RecoveryOutlook outlook) => plan.Partitions.Count(partition => partition.Outlook == outlook);
-        context.Note(
+        context.Info(
             $"partitions that lose nothing: {Count(RecoveryOutlook.Complete)}; that may lose their newest records: "
             + $"{Count(RecoveryOutlook.TailAtRisk)}; that lose all: {Count(RecoveryOutlook.Empty)}");
         if (plan.Partitions[0].Outlook != RecoveryOutlook.Complete)
         {
-            context.Note(
+            context.Info(
                 "warning: the metadata may be older than it was. Deleted users, ACLs and topics may return, and so may old passwords and "
                 + "retention settings. Check them after the start");
         }
@@ -91,7 +91,7 @@ internal sealed class StorageRecoverCommand
         RecoveryPreview plan = preview.Value;
         Show(context, plan);
         string others = string.Join(',', plan.Survivors.Where(node => node != plan.Node));
-        context.Note(!applies ? "nothing was changed; add --apply to recover"
+        context.Info(!applies ? "nothing was changed; add --apply to recover"
             : $"node {plan.Node} recovers at its next start."
                 + (others.Length > 0 ? $" It waits for the other survivors ({others}): run the same command there." : "")
                 + $" Then start the lost nodes ({string.Join(',', lost)}) with EMPTY data directories, never with their old ones");

@@ -17,23 +17,23 @@ internal sealed class StorageWalk(CommandContext context)
     public long Bytes { get; private set; }
 
     /// <summary>Yields each segment after it has been checked.</summary>
-    public IEnumerable<(StoragePlace Place, SegmentReport Segment)> Over(StoragePlace[] places, CancellationToken ct)
+    public IEnumerable<(StoredPartition Place, SegmentReport Segment)> Verify(StoredPartition[] partitions, CancellationToken ct)
     {
         IDisk disk = HostSystem.Disk;
-        long bytesInAll = places.Sum(p => new DirectoryInfo(p.Directory).EnumerateFiles("*.log").Sum(f => f.Length));
+        long totalBytes = partitions.Sum(p => new DirectoryInfo(p.Directory).EnumerateFiles("*.log").Sum(f => f.Length));
         using ProgressLine? progress = ProgressLine.Start(
             context,
-            () => (bytesInAll == 0 ? null : (double)_bytesDone / bytesInAll, $"{HumanSize.Counted(Records, "record")} checked"));
-        foreach (StoragePlace place in places)
+            () => (totalBytes == 0 ? null : (double)_bytesDone / totalBytes, $"{HumanSize.Counted(Records, "record")} checked"));
+        foreach (StoredPartition partition in partitions)
         {
-            foreach (SegmentReport segment in LogVerifier.Verify(disk, place.Directory))
+            foreach (SegmentReport segment in LogVerifier.Verify(disk, partition.Directory))
             {
                 ct.ThrowIfCancellationRequested();
                 _bytesDone += segment.FileBytes;
                 Segments++;
                 Records += segment.Records;
                 Bytes += segment.Bytes;
-                yield return (place, segment);
+                yield return (partition, segment);
             }
         }
     }

@@ -75,7 +75,7 @@ internal static class TableCommands
                 string[] missing = [.. keyTexts.Zip(found).Where(p => !p.Second.HasValue).Select(p => p.First)];
                 foreach (string key in missing)
                 {
-                    context.Note($"there is no key {ShownValue.Of(key)}");
+                    context.Info($"there is no key {ShownValue.Of(key)}");
                 }
 
                 return missing.Length == 0 ? ExitCode.Ok : ExitCode.NotFound;
@@ -104,7 +104,7 @@ internal static class TableCommands
             Run = async (context, ct) =>
             {
                 TableReadOptions options = Read(context, linearizable, fromFollowers);
-                ReadOnlyMemory<byte> begins = Bytes(context.Arguments.GetValue(prefix) ?? "", context.Arguments.GetValue(hex));
+                ReadOnlyMemory<byte> prefixBytes = Bytes(context.Arguments.GetValue(prefix) ?? "", context.Arguments.GetValue(hex));
                 await using LogBrokerClient client = context.CreateClient();
                 await using Table<ReadOnlyMemory<byte>, byte[]?> table =
                     client.OpenTable(context.Arguments.GetRequiredValue(topic), Serde.Memory, Serde.Bytes, options);
@@ -112,7 +112,7 @@ internal static class TableCommands
                 output.BeginList("entries");
                 long left = context.Arguments.GetValue(count) ?? long.MaxValue;
                 await foreach (TableEntry<ReadOnlyMemory<byte>, byte[]?> entry in table.ScanAsync(
-                    begins, cancellationToken: ct))
+                    prefixBytes, cancellationToken: ct))
                 {
                     output.Item(Entry(entry));
                     if (--left == 0)

@@ -15,7 +15,7 @@ internal static class TopCommand
 
     private static readonly TimeSpan IntervalMin = TimeSpan.FromMilliseconds(100);
     private static readonly TimeSpan IntervalMax = TimeSpan.FromHours(1);
-    private static readonly TimeSpan KeysEvery = TimeSpan.FromMilliseconds(40);
+    private static readonly TimeSpan KeyPollInterval = TimeSpan.FromMilliseconds(40);
 
     /// <summary>The command.</summary>
     public static CliCommand Create()
@@ -86,8 +86,8 @@ internal static class TopCommand
         CommandContext context, TopSampler sampler, TopSample sample, TimeSpan interval, Func<IFullScreen> open, CancellationToken ct)
     {
         var screen = new TopScreen(context);
-        using var over = CancellationTokenSource.CreateLinkedTokenSource(ct);
-        Task<TopSample> next = NextAsync(context, sampler, interval, over.Token);
+        using var stop = CancellationTokenSource.CreateLinkedTokenSource(ct);
+        Task<TopSample> next = NextAsync(context, sampler, interval, stop.Token);
         try
         {
             using IFullScreen terminal = open();
@@ -107,7 +107,7 @@ internal static class TopCommand
                 if (next.IsCompleted)
                 {
                     (sample, shown) = (await next, null);
-                    next = NextAsync(context, sampler, interval, over.Token);
+                    next = NextAsync(context, sampler, interval, stop.Token);
                 }
 
                 if (terminal.Size is var size && size != shown)
@@ -116,12 +116,12 @@ internal static class TopCommand
                     shown = size;
                 }
 
-                await Task.Delay(KeysEvery, context.Host.Time, ct);
+                await Task.Delay(KeyPollInterval, context.Host.Time, ct);
             }
         }
         finally
         {
-            await over.CancelAsync();
+            await stop.CancelAsync();
             await ((Task)next).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
     }

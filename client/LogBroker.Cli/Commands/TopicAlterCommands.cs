@@ -38,16 +38,16 @@ internal static class TopicAlterCommands
                 TopicDescription before = await client.Topics.GetAsync(topic, ct);
                 TopicDescription planned = await client.Topics.UpdateAsync(topic, values, keys, validateOnly: true, ct);
                 bool differs = TopicChange.ConfigDiff(context, before, planned) || EnablesRecompression(context, before, planned);
-                await MessageSizeNote.WriteAsync(context, client, values, ct);
+                await MessageSizeWarning.WriteAsync(context, client, values, ct);
                 if (!differs || context.Arguments.GetValue(change.DryRun))
                 {
-                    context.Outcome(TopicRecords.Whole(planned), differs ? "nothing was changed (dry run)" : "nothing to change");
+                    context.ReportResult(TopicRecords.Details(planned), differs ? "nothing was changed (dry run)" : "nothing to change");
                     return ExitCode.Ok;
                 }
 
                 await context.ConfirmAsync(context.Arguments.GetValue(change.Yes), $"change topic {topic}?", ct);
                 TopicDescription after = await client.Topics.UpdateAsync(topic, values, keys, validateOnly: false, ct);
-                context.Outcome(TopicRecords.Whole(after), $"changed topic {topic}");
+                context.ReportResult(TopicRecords.Details(after), $"changed topic {topic}");
                 return ExitCode.Ok;
             },
         };
@@ -59,7 +59,7 @@ internal static class TopicAlterCommands
         bool enables = DescriptionIn(before) != DescriptionIn(planned);
         if (enables)
         {
-            context.Note("compression.type has had no effect so far; with this change new batches are recompressed");
+            context.Info("compression.type has had no effect so far; with this change new batches are recompressed");
         }
 
         return enables;
@@ -102,14 +102,15 @@ internal static class TopicAlterCommands
                 TopicChange.DiffLine(context, '+', $"partitions={partitions}");
                 if (context.Arguments.GetValue(change.DryRun))
                 {
-                    context.Outcome(TopicRecords.Whole(planned), "nothing was changed (dry run)");
+                    context.ReportResult(TopicRecords.Details(planned), "nothing was changed (dry run)");
                     return ExitCode.Ok;
                 }
 
                 await context.ConfirmAsync(
                     context.Arguments.GetValue(change.Yes), $"add partitions to {topic}? Keys may map to other partitions afterwards.", ct);
                 TopicDescription after = await client.Topics.AddPartitionsAsync(topic, partitions, validateOnly: false, ct);
-                context.Outcome(TopicRecords.Whole(after), $"topic {topic} has {HumanSize.Counted(after.Partitions.Count, "partition")}");
+                context.ReportResult(
+                    TopicRecords.Details(after), $"topic {topic} has {HumanSize.Counted(after.Partitions.Count, "partition")}");
                 return ExitCode.Ok;
             },
         };

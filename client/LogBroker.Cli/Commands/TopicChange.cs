@@ -16,9 +16,9 @@ internal sealed class TopicChange
     /// <summary>Writes a diff line: red for a removal, green for an addition.</summary>
     public static void DiffLine(CommandContext context, char sign, string text)
     {
-        bool hasColor = context.Host.StderrIsTerminal && CliHost.ColorIsWelcome(context.Host.Environment) && context.WantsColor;
+        bool hasColor = context.Host.StderrIsTerminal && CliHost.AllowsColor(context.Host.Environment) && context.WantsColor;
         string line = $"{sign} {text}";
-        context.Note(!hasColor ? line : sign == '-' ? $"\e[31m{line}\e[0m" : sign == '+' ? $"\e[32m{line}\e[0m" : line);
+        context.Info(!hasColor ? line : sign == '-' ? $"\e[31m{line}\e[0m" : sign == '+' ? $"\e[32m{line}\e[0m" : line);
     }
 
     /// <summary>Writes the configuration diff. Returns whether anything differs.</summary>

@@ -69,15 +69,16 @@ internal static class TopicCommands
                     e.Reason is ErrorCode.TopicAlreadyExists or ErrorCode.NotAuthorized && context.Arguments.GetValue(ifNotExists))
                 {
                     TopicDescription existing = await ExistingAsync(client, topic, e, ct);
-                    context.Outcome(TopicRecords.Whole(existing), $"topic {topic} exists, with {Shape(existing)}");
+                    context.ReportResult(TopicRecords.Details(existing), $"topic {topic} exists, with {DescribeLayout(existing)}");
                     return ExitCode.Ok;
                 }
 
-                context.Outcome(
-                    TopicRecords.Whole(created),
-                    isDry ? $"topic {topic} can be created; nothing changed (dry run)" : $"created topic {topic} with {Shape(created)}");
+                context.ReportResult(
+                    TopicRecords.Details(created),
+                    isDry ? $"topic {topic} can be created; nothing changed (dry run)"
+                        : $"created topic {topic} with {DescribeLayout(created)}");
                 ExplainReplicas(context, (int)(context.Arguments.GetValue(replicas) ?? 0), created.ReplicationFactor);
-                await MessageSizeNote.WriteAsync(context, client, pairs, ct);
+                await MessageSizeWarning.WriteAsync(context, client, pairs, ct);
                 return ExitCode.Ok;
             },
         };
@@ -88,11 +89,11 @@ internal static class TopicCommands
     {
         if (actual > 0 && actual % 2 == 0)
         {
-            context.Note($"warning: {ClusterHealth.Tolerance(actual)}; add a node, and raise the replicas to {actual + 1}");
+            context.Info($"warning: {ClusterHealth.Tolerance(actual)}; add a node, and raise the replicas to {actual + 1}");
         }
         else if (requested > 0 && requested < actual)
         {
-            context.Note($"the replication factor is raised from {requested} to {actual}: {ClusterHealth.Tolerance(requested)}");
+            context.Info($"the replication factor is raised from {requested} to {actual}: {ClusterHealth.Tolerance(requested)}");
         }
     }
 
@@ -127,7 +128,7 @@ internal static class TopicCommands
                 await using LogBrokerClient client = context.CreateClient();
                 OutputWriter output = context.Output;
                 long count = 0;
-                await using var survey = new TopicSurvey(client, context.CreateImpatientClient());
+                await using var survey = new TopicSurvey(client, context.CreateQuickClient());
                 await foreach (TopicDescription topic in survey.ListAsync(context.Arguments.GetValue(all), ct))
                 {
                     if (count++ == 0)
@@ -143,7 +144,7 @@ internal static class TopicCommands
                     output.BeginList("topics");
                     if (context.Format == OutputFormat.Table)
                     {
-                        context.Note("no topics yet; create one with: logbroker topic create NAME");
+                        context.Info("no topics yet; create one with: logbroker topic create NAME");
                     }
                 }
 
@@ -171,7 +172,7 @@ internal static class TopicCommands
                 await using LogBrokerClient client = context.CreateClient();
                 string[] topics = context.Arguments.GetRequiredValue(names);
                 var described = new List<TopicDescription>();
-                await using var survey = new TopicSurvey(client, context.CreateImpatientClient());
+                await using var survey = new TopicSurvey(client, context.CreateQuickClient());
                 foreach (string topic in topics)
                 {
                     described.Add(await survey.GetAsync(topic, ct));
@@ -179,13 +180,13 @@ internal static class TopicCommands
 
                 if (described.Count > 1 && context.Format is OutputFormat.Json or OutputFormat.Jsonl)
                 {
-                    context.Output.List("topics", described.Select(TopicRecords.Whole));
+                    context.Output.List("topics", described.Select(TopicRecords.Details));
                     return ExitCode.Ok;
                 }
 
                 foreach (TopicDescription topic in described)
                 {
-                    context.Output.Single(TopicRecords.Whole(topic));
+                    context.Output.Single(TopicRecords.Details(topic));
                 }
 
                 return ExitCode.Ok;
@@ -193,6 +194,6 @@ internal static class TopicCommands
         };
     }
 
-    private static string Shape(TopicDescription topic) =>
+    private static string DescribeLayout(TopicDescription topic) =>
         $"{HumanSize.Counted(topic.Partitions.Count, "partition")}, {HumanSize.Counted(topic.ReplicationFactor, "replica")} each";
 }

@@ -74,14 +74,14 @@ internal sealed class TopicCopyCommand
             CompressOversizedRecords = true,
             DeliveryTimeout = context.Timeout ?? TimeSpan.FromMinutes(2),
         };
-        CommandContext there = (given.GetValue(_toServers) ?? given.GetValue(_toProfile)) is null
+        CommandContext targetContext = (given.GetValue(_toServers) ?? given.GetValue(_toProfile)) is null
             ? context
-            : context.For(ConnectionChoice.OfOtherCluster(context, given.GetValue(_toServers), given.GetValue(_toProfile)));
+            : context.For(ConnectionResolver.OfOtherCluster(context, given.GetValue(_toServers), given.GetValue(_toProfile)));
 
-        await using LogBrokerClient client = context.CreateLastingClient();
-        await using LogBrokerClient targetClient = there.CreateLastingClient();
+        await using LogBrokerClient client = context.CreateRetryingClient();
+        await using LogBrokerClient targetClient = targetContext.CreateRetryingClient();
         TopicDescription source = await client.Topics.GetAsync(given.GetRequiredValue(_source), ct);
-        var target = new CopyTarget(there, targetClient, given.GetRequiredValue(_target))
+        var target = new CopyTarget(targetContext, targetClient, given.GetRequiredValue(_target))
         {
             KeepsPartitions = !given.GetValue(_repartition),
             MayAlter = given.GetValue(_alterTarget),

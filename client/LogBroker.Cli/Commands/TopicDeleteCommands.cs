@@ -30,10 +30,10 @@ internal static class TopicDeleteCommands
             {
                 string topic = context.Arguments.GetRequiredValue(name);
                 Position position = ConsumePlan.ParsePosition(context.Arguments.GetValue(before)!, "--before", context.Host.Time);
-                ZoneNote.Write(context, "--before", context.Arguments.GetValue(before));
+                TimeZoneNotice.Write(context, "--before", context.Arguments.GetValue(before));
                 int[]? chosen = ConsumePlan.ParsePartitions(context.Arguments.GetRequiredValue(partitions));
                 await using LogBrokerClient client = context.CreateClient();
-                await using var survey = new TopicSurvey(client, context.CreateImpatientClient());
+                await using var survey = new TopicSurvey(client, context.CreateQuickClient());
                 TopicDescription described = await survey.GetAsync(topic, ct);
                 IReadOnlyList<(int Partition, long Offset)> targets = await TargetsAsync(client, described, position, chosen, ct);
                 var plan = new Dictionary<int, long>();
@@ -94,7 +94,7 @@ internal static class TopicDeleteCommands
             {
                 await using LogBrokerClient client = context.CreateClient();
                 var found = new List<TopicDescription>();
-                await using var survey = new TopicSurvey(client, context.CreateImpatientClient());
+                await using var survey = new TopicSurvey(client, context.CreateQuickClient());
                 foreach (string topic in context.Arguments.GetRequiredValue(names).Distinct())
                 {
                     try
@@ -104,7 +104,7 @@ internal static class TopicDeleteCommands
                     catch (LogBrokerException e)
                         when (e.Reason == ErrorCode.UnknownTopicOrPartition && context.Arguments.GetValue(ifExists))
                     {
-                        context.Note($"there is no topic {topic}");
+                        context.Info($"there is no topic {topic}");
                     }
                 }
 
@@ -139,7 +139,7 @@ internal static class TopicDeleteCommands
                 }
                 else if (found.Count > 0)
                 {
-                    context.Note(isDry ? "nothing was deleted (dry run)" : $"deleted {HumanSize.Counted(found.Count, "topic")}");
+                    context.Info(isDry ? "nothing was deleted (dry run)" : $"deleted {HumanSize.Counted(found.Count, "topic")}");
                 }
 
                 return ExitCode.Ok;
@@ -170,12 +170,12 @@ internal static class TopicDeleteCommands
         return [.. (await client.ListOffsetsAsync(topic.Name, position, partitions, ct)).Select(o => (o.Partition, o.Offset))];
     }
 
-    private static void WriteTrimmed(CommandContext context, string topic, IReadOnlyDictionary<int, long> logStarts, string words)
+    private static void WriteTrimmed(CommandContext context, string topic, IReadOnlyDictionary<int, long> logStarts, string message)
     {
         OutputRecord[] partitions =
         [
             .. logStarts.OrderBy(p => p.Key).Select(p => new OutputRecord { { "partition", p.Key }, { "logStartOffset", p.Value } }),
         ];
-        context.Outcome(new OutputRecord { { "topic", topic }, { "partitions", partitions } }, words);
+        context.ReportResult(new OutputRecord { { "topic", topic }, { "partitions", partitions } }, message);
     }
 }

@@ -24,7 +24,7 @@ internal static class TopicRecords
     }
 
     /// <summary>A whole topic, as <c>topic describe</c> and every change to one show it.</summary>
-    public static OutputRecord Whole(TopicDescription topic) => new()
+    public static OutputRecord Details(TopicDescription topic) => new()
     {
         { "name", topic.Name },
         { "topicId", topic.TopicId },

@@ -50,7 +50,7 @@ internal static class UserCommands
         CallerDescription caller = await client.Access.WhoAmIAsync(ct);
         if (caller.Method == "none")
         {
-            context.Note("note: this broker has no authentication, so passwords and ACLs are stored but not enforced");
+            context.Info("note: this broker has no authentication, so passwords and ACLs are stored but not enforced");
         }
 
         return caller;
@@ -74,11 +74,11 @@ internal static class UserCommands
                 await using LogBrokerClient client = await ConnectAsync(context, ct);
                 if (client.Options.Tls is null)
                 {
-                    context.Note($"note: without TLS the password goes to {context.Servers} unencrypted");
+                    context.Info($"note: without TLS the password goes to {context.Servers} unencrypted");
                 }
 
                 await client.Access.SetUserAsync(user, await password.ReadAsync(context, user, isNew: true, ct), ct);
-                context.Outcome(new OutputRecord { { "name", user } }, $"set the password of user {user}");
+                context.ReportResult(new OutputRecord { { "name", user } }, $"set the password of user {user}");
                 return ExitCode.Ok;
             },
         };
@@ -114,9 +114,9 @@ internal static class UserCommands
                 await using LogBrokerClient client = await ConnectAsync(context, ct);
                 await context.ConfirmAsync(context.Arguments.GetValue(yes), $"delete user {user}?", ct);
                 await client.Access.DeleteUserAsync(user, ct);
-                context.Outcome(
+                context.ReportResult(
                     new OutputRecord { { "name", user } },
-                    $"deleted user {user}; remove the ACLs with: logbroker acl delete {RepeatedCommand.Quoted(user)}");
+                    $"deleted user {user}; remove the ACLs with: logbroker acl delete {ShellCommand.Quoted(user)}");
                 return ExitCode.Ok;
             },
         };

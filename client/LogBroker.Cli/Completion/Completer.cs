@@ -9,7 +9,7 @@ internal sealed class Completer(CommandTree tree, CliHost host)
     private readonly List<string> _connection = [];
     private readonly HashSet<Option> _given = [];
     private Command _command = tree.Root;
-    private Option? _waiting;
+    private Option? _pendingOption;
     private bool _hasOptionsEnded;
 
     /// <summary>Returns the candidates that start with the word at the cursor. Call once per instance.</summary>
@@ -17,17 +17,17 @@ internal sealed class Completer(CommandTree tree, CliHost host)
     {
         foreach (string word in line.Words)
         {
-            Pass(word);
+            ConsumeWord(word);
         }
 
         string current = line.Current;
         string head = "";
-        if (_waiting is null && IsOption(current) && current.Split('=', 2) is [var name, _])
+        if (_pendingOption is null && IsOption(current) && current.Split('=', 2) is [var name, _])
         {
-            (_waiting, head) = (Find(name), name + "=");
+            (_pendingOption, head) = (Find(name), name + "=");
         }
 
-        Offer offer = _waiting is { } option ? await Values().OfAsync(option, option.HelpName, ct)
+        Offer offer = _pendingOption is { } option ? await Values().OfAsync(option, option.HelpName, ct)
             : IsOption(current) ? OptionNames()
             : _command.Subcommands.Count > 0 ? CommandNames()
             : await ArgumentValuesAsync(current, ct);
@@ -41,12 +41,12 @@ internal sealed class Completer(CommandTree tree, CliHost host)
         };
     }
 
-    private void Pass(string word)
+    private void ConsumeWord(string word)
     {
-        if (_waiting is { } option)
+        if (_pendingOption is { } option)
         {
-            _waiting = null;
-            _connection.AddRange(IsAboutConnection(option) ? [option.Name, word] : []);
+            _pendingOption = null;
+            _connection.AddRange(IsConnectionOption(option) ? [option.Name, word] : []);
         }
         else if (word == "--" && !_hasOptionsEnded)
         {
@@ -54,11 +54,11 @@ internal sealed class Completer(CommandTree tree, CliHost host)
         }
         else if (IsOption(word) && word != "-")
         {
-            PassOption(word);
+            ConsumeOption(word);
         }
-        else if (_command.Subcommands.FirstOrDefault(c => c.Name == word) is { } below)
+        else if (_command.Subcommands.FirstOrDefault(c => c.Name == word) is { } subcommand)
         {
-            _command = below;
+            _command = subcommand;
         }
         else
         {
@@ -66,7 +66,7 @@ internal sealed class Completer(CommandTree tree, CliHost host)
         }
     }
 
-    private void PassOption(string word)
+    private void ConsumeOption(string word)
     {
         string[] parts = word.Split('=', 2);
         if (Find(parts[0]) is not { } option)
@@ -77,14 +77,14 @@ internal sealed class Completer(CommandTree tree, CliHost host)
         _given.Add(option);
         if (option.Arity.MinimumNumberOfValues == 0 && option.HelpName is null)
         {
-            _connection.AddRange(IsAboutConnection(option) ? [option.Name] : []);
+            _connection.AddRange(IsConnectionOption(option) ? [option.Name] : []);
             return;
         }
 
-        _waiting = option;
+        _pendingOption = option;
         if (parts is [_, var value])
         {
-            Pass(value);
+            ConsumeWord(value);
         }
     }
 
@@ -113,15 +113,15 @@ internal sealed class Completer(CommandTree tree, CliHost host)
     private Offer OptionNames() => new(
         "words",
         [
-            .. Known().Where(o => !o.Hidden && (!_given.Contains(o) || o.Arity.MaximumNumberOfValues > 1))
+            .. AvailableOptions().Where(o => !o.Hidden && (!_given.Contains(o) || o.Arity.MaximumNumberOfValues > 1))
                 .Select(o => new Candidate(o.Name, o.Description ?? "")),
         ]);
 
-    private IEnumerable<Option> Known() => _command.Options.Union(tree.Root.Options);
+    private IEnumerable<Option> AvailableOptions() => _command.Options.Union(tree.Root.Options);
 
-    private Option? Find(string name) => Known().FirstOrDefault(o => o.Name == name || o.Aliases.Contains(name));
+    private Option? Find(string name) => AvailableOptions().FirstOrDefault(o => o.Name == name || o.Aliases.Contains(name));
 
     private bool IsOption(string word) => !_hasOptionsEnded && word.StartsWith('-');
 
-    private bool IsAboutConnection(Option option) => tree.Globals.All.Contains(option) && option != tree.Globals.Output;
+    private bool IsConnectionOption(Option option) => tree.Globals.All.Contains(option) && option != tree.Globals.Output;
 }

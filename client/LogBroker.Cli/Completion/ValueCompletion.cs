@@ -68,15 +68,15 @@ internal sealed class ValueCompletion(CliHost host, CommandTree tree, Command co
         Func<LogBrokerClient, CancellationToken, Task<IEnumerable<string>>> fetch, CancellationToken ct)
     {
         // No terminal, so that there is no password prompt.
-        var silent = new CliHost { Stdout = Stream.Null, Stderr = TextWriter.Null, Stdin = Stream.Null, Environment = host.Environment };
+        var quietHost = new CliHost { Stdout = Stream.Null, Stderr = TextWriter.Null, Stdin = Stream.Null, Environment = host.Environment };
         try
         {
-            var context = new CommandContext(silent, tree.Root.Parse(connection, CliApp.Parsing), tree.Globals);
+            var context = new CommandContext(quietHost, tree.Root.Parse(connection, CliApp.Parsing), tree.Globals);
             TimeSpan timeout = context.Arguments.GetValue(tree.Globals.Timeout) is null ? FetchTimeout : context.Timeout!.Value;
             await using LogBrokerClient client = context.CreateClient(timeout);
-            using var late = CancellationTokenSource.CreateLinkedTokenSource(ct);
-            late.CancelAfter(timeout);
-            return (await fetch(client, late.Token)).Order(StringComparer.Ordinal);
+            using var deadline = CancellationTokenSource.CreateLinkedTokenSource(ct);
+            deadline.CancelAfter(timeout);
+            return (await fetch(client, deadline.Token)).Order(StringComparer.Ordinal);
         }
         catch (Exception e) when (e is LogBrokerException or CliException or OperationCanceledException or InvalidOperationException)
         {

@@ -4,8 +4,8 @@ using LogBroker.Client;
 namespace LogBroker.Cli;
 
 /// <summary>
-/// Where <c>consume</c> reads, from its options. <c>--from</c> is a position, a range <c>A:B</c>, or a list that a resume hint has
-/// printed: <c>0=120,1=98,start</c>, offsets by partition and, without a number, the position of all others.
+/// The range that <c>consume</c> reads. <c>--from</c> is a position, a range <c>A:B</c>, or a list from a resume hint, such as
+/// <c>0=120,1=98,start</c>: offsets by partition, and a position for all other partitions.
 /// </summary>
 internal sealed record ConsumePlan
 {

@@ -17,7 +17,7 @@ internal sealed class ConsumeRun(
     /// <summary>Reads until the end, the count, or the interruption.</summary>
     public async Task<ExitCode> RunAsync(CancellationToken ct)
     {
-        await using LogBrokerClient client = context.CreateLastingClient();
+        await using LogBrokerClient client = context.CreateRetryingClient();
         await CheckTopicsAsync(client, ct);
         bool bothOnTerminal = context.Host.StdoutIsTerminal;
         using ProgressLine? progress = bothOnTerminal || plan.Until is null
@@ -42,7 +42,7 @@ internal sealed class ConsumeRun(
         }
         catch (OperationCanceledException) when (stop.IsCancellationRequested)
         {
-            if (watch.ReaderHasGone)
+            if (watch.IsClosed)
             {
                 throw new BrokenPipeException();
             }
@@ -59,7 +59,7 @@ internal sealed class ConsumeRun(
 
         if (sink.Count == 0 && context.Host.StderrIsTerminal)
         {
-            context.Note("no records");
+            context.Info("no records");
         }
 
         return ExitCode.Ok;
@@ -83,8 +83,8 @@ internal sealed class ConsumeRun(
     }
 
     /// <summary>The warning for <see cref="ReadEventKind.Truncated"/>.</summary>
-    internal static string DeletedWarning(in ReadEvent happened) =>
-        DeletedWarning(happened.Topic, happened.Partition, happened.PreviousOffset, happened.Offset);
+    internal static string DeletedWarning(in ReadEvent readEvent) =>
+        DeletedWarning(readEvent.Topic, readEvent.Partition, readEvent.PreviousOffset, readEvent.Offset);
 
     /// <summary>The warning for records between a reader's next offset and the log start offset.</summary>
     internal static string DeletedWarning(string topic, int partition, long next, long start) =>
@@ -176,8 +176,8 @@ internal sealed class ConsumeRun(
         await using IAsyncEnumerator<ReadEvent> reader = events.GetAsyncEnumerator(stop.Token);
         while (true)
         {
-            ValueTask<bool> moving = reader.MoveNextAsync();
-            if (!moving.IsCompleted)
+            ValueTask<bool> moveNext = reader.MoveNextAsync();
+            if (!moveNext.IsCompleted)
             {
                 lock (_lock)
                 {
@@ -185,14 +185,14 @@ internal sealed class ConsumeRun(
                 }
             }
 
-            if (!await moving)
+            if (!await moveNext)
             {
                 return;
             }
 
             lock (_lock)
             {
-                if (stop.IsCancellationRequested || !Take(reader.Current, stop))
+                if (stop.IsCancellationRequested || !HandleEvent(reader.Current, stop))
                 {
                     return;
                 }
@@ -201,13 +201,13 @@ internal sealed class ConsumeRun(
     }
 
     /// <summary>Handles one event. Returns false once the record limit is reached.</summary>
-    private bool Take(in ReadEvent happened, CancellationTokenSource stop)
+    private bool HandleEvent(in ReadEvent readEvent, CancellationTokenSource stop)
     {
-        switch (happened.Kind)
+        switch (readEvent.Kind)
         {
             case ReadEventKind.Record:
-                _next[(happened.Topic, happened.Partition)] = happened.Offset + 1;
-                sink.Write(ShownRecord.Of(happened.Record));
+                _next[(readEvent.Topic, readEvent.Partition)] = readEvent.Offset + 1;
+                sink.Write(ShownRecord.Of(readEvent.Record));
                 if (sink.Count == countMax)
                 {
                     stop.Cancel();
@@ -216,11 +216,11 @@ internal sealed class ConsumeRun(
 
                 break;
             case ReadEventKind.Truncated:
-                context.Note(DeletedWarning(happened));
-                _next[(happened.Topic, happened.Partition)] = happened.Offset;
+                context.Info(DeletedWarning(readEvent));
+                _next[(readEvent.Topic, readEvent.Partition)] = readEvent.Offset;
                 break;
             default:
-                _next[(happened.Topic, happened.Partition)] = happened.Offset;
+                _next[(readEvent.Topic, readEvent.Partition)] = readEvent.Offset;
                 break;
         }
 
@@ -241,9 +241,9 @@ internal sealed class ConsumeRun(
                     ["--until"] = plan.GivenUntil?.ToString(),
                     ["--count"] = countMax is { } count ? OutputText.Plain(count - sink.Count) : null,
                 };
-                context.Note(
+                context.Info(
                     $"stopped after {HumanSize.Counted(sink.Count, "record")}; resume with: "
-                    + RepeatedCommand.Of(context, [topic], changes));
+                    + ShellCommand.Of(context, [topic], changes));
             }
         }
     }

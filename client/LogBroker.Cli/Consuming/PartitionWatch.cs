@@ -19,7 +19,7 @@ internal static class PartitionWatch
                 ClusterMetadata metadata = await client.Cluster.GetMetadataAsync([topic], ct);
                 if (metadata.Topics is [{ Partitions.Count: var count }] && count > known)
                 {
-                    context.Note($"topic {topic} has {count} partitions now; the new ones are read from their start");
+                    context.Info($"topic {topic} has {count} partitions now; the new ones are read from their start");
                     return [.. Enumerable.Range(known, count - known)];
                 }
             }

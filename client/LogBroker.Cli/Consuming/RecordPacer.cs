@@ -5,8 +5,8 @@ namespace LogBroker.Cli;
 /// </summary>
 internal sealed class RecordPacer(RecordRate rate, TimeProvider time)
 {
-    private static readonly TimeSpan Grain = TimeSpan.FromMilliseconds(10);
-    private static readonly TimeSpan LostMax = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan DelayMin = TimeSpan.FromMilliseconds(10);
+    private static readonly TimeSpan CatchUpMax = TimeSpan.FromSeconds(1);
 
     private long _startedAt = time.GetTimestamp();
     private long _records;
@@ -16,12 +16,12 @@ internal sealed class RecordPacer(RecordRate rate, TimeProvider time)
     {
         TimeSpan due = TimeSpan.FromSeconds(_records++ / rate.RecordsPerSecond);
         TimeSpan ahead = due - time.GetElapsedTime(_startedAt);
-        if (ahead < -LostMax)
+        if (ahead < -CatchUpMax)
         {
             _startedAt = time.GetTimestamp();
             _records = 1;
         }
 
-        return ahead > Grain ? new ValueTask(Task.Delay(ahead, time, ct)) : ValueTask.CompletedTask;
+        return ahead > DelayMin ? new ValueTask(Task.Delay(ahead, time, ct)) : ValueTask.CompletedTask;
     }
 }

@@ -18,7 +18,7 @@ internal sealed class CopyProgress
     public long Bytes { get; private set; }
 
     /// <summary>The offsets at which to resume, and whether no record after them can have been written.</summary>
-    public ((int Partition, long Offset)[] Offsets, bool IsExact) Resumption()
+    public ((int Partition, long Offset)[] Offsets, bool IsExact) ResumePoint()
     {
         lock (_lock)
         {
@@ -60,7 +60,7 @@ internal sealed class CopyProgress
     }
 
     /// <summary>The outcome of a record is known. The caller must not use a written one again.</summary>
-    public void End(PendingCopy record, bool isWritten)
+    public void Complete(PendingCopy record, bool isWritten)
     {
         lock (_lock)
         {

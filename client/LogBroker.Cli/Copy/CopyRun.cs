@@ -41,14 +41,14 @@ internal sealed class CopyRun(CommandContext context, LogBrokerClient client, To
     public async Task PlanAsync(CancellationToken ct)
     {
         int count = source.Partitions.Count;
-        if (plan.Offsets.Keys.Concat(plan.Partitions ?? []).DefaultIfEmpty().Max() is var beyond && beyond >= count)
+        if (plan.Offsets.Keys.Concat(plan.Partitions ?? []).DefaultIfEmpty().Max() is var highest && highest >= count)
         {
-            throw new CliException(ExitCode.NotFound, ErrorText.NoPartition(Topic, beyond, count));
+            throw new CliException(ExitCode.NotFound, ErrorText.NoPartition(Topic, highest, count));
         }
 
         if (plan.Partitions is null && !CopiesAll)
         {
-            context.Note($"warning: only {plan.Offsets.Count} of the {count} partitions are named and copied; add ',start' for the others");
+            context.Info($"warning: only {plan.Offsets.Count} of the {count} partitions are named and copied; add ',start' for the others");
         }
 
         int[] read = [.. (plan.Partitions ?? Enumerable.Range(0, count)).Where(p => plan.ReadsOthers || plan.Offsets.ContainsKey(p))];
@@ -62,7 +62,7 @@ internal sealed class CopyRun(CommandContext context, LogBrokerClient client, To
             (long first, long end) = (plan.Offsets.GetValueOrDefault(partition, firsts[partition]), ends[partition]);
             if (first < starts[partition])
             {
-                context.Note(ConsumeRun.DeletedWarning(Topic, partition, first, starts[partition]));
+                context.Info(ConsumeRun.DeletedWarning(Topic, partition, first, starts[partition]));
                 first = starts[partition];
             }
 
@@ -90,7 +90,7 @@ internal sealed class CopyRun(CommandContext context, LogBrokerClient client, To
             OnFailed = failure => Fail(failure, stop),
             SaveState = SaveState,
         };
-        Task saving = ObserveAsync(KeepStateAsync(ended.Token), stop);
+        Task saving = ObserveAsync(SaveStateLoopAsync(ended.Token), stop);
         using (target.Context.Progress = ProgressLine.Start(context, ProgressState))
         {
             List<Task> copying = [.. Readers(stop.Token).Select(reader => CopyAsync(reader, writer, stop.Token))];
@@ -117,7 +117,7 @@ internal sealed class CopyRun(CommandContext context, LogBrokerClient client, To
     private IEnumerable<IAsyncEnumerable<ReadEvent>> Readers(CancellationToken ct)
     {
         bool isShared = plan.From == Position.Start || plan.From.Kind == PositionKind.Timestamp;
-        ILookup<Position, int> partitions = _progress.Resumption().Offsets
+        ILookup<Position, int> partitions = _progress.ResumePoint().Offsets
             .ToLookup(p => isShared && !plan.Offsets.ContainsKey(p.Partition) ? plan.From : Position.At(p.Offset), p => p.Partition);
         var options = new ReadOptions { PrefetchBytes = Math.Max(64 * 1024, PrefetchBytes / Math.Max(1, partitions.Count)) };
         return partitions.Select(same => client.ReadEventsAsync([Topic], same.Key, plan.Until, [.. same], options, ct));
@@ -126,19 +126,19 @@ internal sealed class CopyRun(CommandContext context, LogBrokerClient client, To
     private async Task CopyAsync(IAsyncEnumerable<ReadEvent> events, CopyWriter writer, CancellationToken ct)
     {
         await Task.Yield();
-        await foreach (ReadEvent happened in events)
+        await foreach (ReadEvent readEvent in events)
         {
             ct.ThrowIfCancellationRequested();
-            if (happened.Kind == ReadEventKind.Record && !(IsBetweenTimes && happened.Record.TimestampMs < plan.From.Value))
+            if (readEvent.Kind == ReadEventKind.Record && !(IsBetweenTimes && readEvent.Record.TimestampMs < plan.From.Value))
             {
-                await writer.WriteAsync(happened.Record, ct);
+                await writer.WriteAsync(readEvent.Record, ct);
             }
-            else if (happened.Kind == ReadEventKind.Truncated)
+            else if (readEvent.Kind == ReadEventKind.Truncated)
             {
-                context.Note(ConsumeRun.DeletedWarning(happened));
+                context.Info(ConsumeRun.DeletedWarning(readEvent));
             }
 
-            _progress.Advance(happened.Partition, happened.Offset + (happened.Kind == ReadEventKind.Record ? 1 : 0));
+            _progress.Advance(readEvent.Partition, readEvent.Offset + (readEvent.Kind == ReadEventKind.Record ? 1 : 0));
         }
     }
 
@@ -184,7 +184,7 @@ internal sealed class CopyRun(CommandContext context, LogBrokerClient client, To
     }
 
     /// <summary>Saves the state in intervals, and once more when the run has ended.</summary>
-    private async Task KeepStateAsync(CancellationToken ended)
+    private async Task SaveStateLoopAsync(CancellationToken ended)
     {
         for (bool isLast = StatePath is null; !isLast;)
         {
@@ -198,7 +198,7 @@ internal sealed class CopyRun(CommandContext context, LogBrokerClient client, To
     {
         lock (_saving)
         {
-            string from = FromOf(_progress.Resumption().Offsets) + (CopiesAll ? ",start" : "");
+            string from = FromOf(_progress.ResumePoint().Offsets) + (CopiesAll ? ",start" : "");
             var state = new CopyState(source.TopicId, target.Id, from, target.MayAlter, target.Limits.Originals);
             if (StatePath is not null && state != _saved)
             {
@@ -214,7 +214,7 @@ internal sealed class CopyRun(CommandContext context, LogBrokerClient client, To
     private ExitCode Report(CliException[] failures, bool isInterrupted)
     {
         TimeSpan elapsed = context.Host.Time.GetElapsedTime(_startedAt);
-        ((int, long)[] offsets, bool isExact) = _progress.Resumption();
+        ((int, long)[] offsets, bool isExact) = _progress.ResumePoint();
         (string from, long copied) = (FromOf(offsets), _progress.Records);
         var outcome = new OutputRecord
         {
@@ -228,7 +228,7 @@ internal sealed class CopyRun(CommandContext context, LogBrokerClient client, To
             outcome.Add("nextFrom", from);
         }
 
-        context.Outcome(
+        context.ReportResult(
             outcome, $"copied {HumanSize.Counted(copied, "record")} ({HumanSize.Bytes(_progress.Bytes)}) in {HumanSize.Duration(elapsed)}");
         Array.ForEach(failures, failure => context.Error(failure.Message, failure.Hint));
         if (failures.Length > 0 || isInterrupted)
@@ -237,13 +237,13 @@ internal sealed class CopyRun(CommandContext context, LogBrokerClient client, To
             Dictionary<string, string?> changes = StatePath is not null
                 ? []
                 : new() { ["--from"] = from, ["--until"] = plan.GivenUntil?.ToString(), ["--alter-target"] = target.MayAlter ? "" : null };
-            context.Note(
+            context.Info(
                 (isExact ? "" : "some records may be copied twice when you ")
-                + $"resume with: {RepeatedCommand.Of(context, [Topic, target.Name], changes)}");
+                + $"resume with: {ShellCommand.Of(context, [Topic, target.Name], changes)}");
         }
         else if (EndsAtTime)
         {
-            context.Note($"the later records begin at --from {RepeatedCommand.Quoted($"{plan.Until}")}");
+            context.Info($"the later records begin at --from {ShellCommand.Quoted($"{plan.Until}")}");
         }
 
         return isInterrupted ? ExitCode.Interrupted : failures.Length == 0 ? ExitCode.Ok : copied > 0 ? ExitCode.Partial : failures[0].Exit;

@@ -46,12 +46,12 @@ internal sealed class CopyTarget(CommandContext context, LogBrokerClient client,
 
             TopicDescription target = found ?? await CreateAsync(source, isSameCluster, ct);
             MayAlter |= found is null;
-            Limits.Learn(target);
+            Limits.LoadConfig(target);
             Check(source, target, isSameCluster);
             long records = target.Partitions.Sum(p => p.HighWatermark - p.LogStartOffset);
             if (records > 0 && !mayHaveRecords)
             {
-                context.Note($"topic {name} has {HumanSize.Counted(records, "record")} already");
+                context.Info($"topic {name} has {HumanSize.Counted(records, "record")} already");
                 await context.ConfirmAsync(isYes: false, "append the copies after them?", ct);
             }
 
@@ -73,12 +73,12 @@ internal sealed class CopyTarget(CommandContext context, LogBrokerClient client,
     {
         try
         {
-            if (KeepsPartitions && (await client.Topics.GetAsync(name, ct)).Partitions.Count is var own && own < partitions)
+            if (KeepsPartitions && (await client.Topics.GetAsync(name, ct)).Partitions.Count is var actual && actual < partitions)
             {
                 _ = MayAlter
                     ? await client.Topics.AddPartitionsAsync(name, partitions, validateOnly: false, ct)
-                    : throw PartitionMismatch(source, partitions, own);
-                context.Note($"added {HumanSize.Counted(partitions - own, "partition")} to topic {name}");
+                    : throw PartitionMismatch(source, partitions, actual);
+                context.Info($"added {HumanSize.Counted(partitions - actual, "partition")} to topic {name}");
             }
         }
         catch (LogBrokerException e)
@@ -87,7 +87,7 @@ internal sealed class CopyTarget(CommandContext context, LogBrokerClient client,
         }
     }
 
-    /// <summary>Words a failure so that it cannot be mistaken for one of the source.</summary>
+    /// <summary>Prefixes a failure with the target's name, so that it is not mistaken for a failure of the source.</summary>
     public CliException Failure(LogBrokerException failure, string what) => new(
         ErrorText.ExitOf(failure),
         $"target {name}: {what}{ErrorText.Of(failure, context)}",
@@ -99,7 +99,7 @@ internal sealed class CopyTarget(CommandContext context, LogBrokerClient client,
     {
         try
         {
-            await using var survey = new TopicSurvey(client, context.CreateImpatientClient());
+            await using var survey = new TopicSurvey(client, context.CreateQuickClient());
             return await survey.GetAsync(name, ct);
         }
         catch (LogBrokerException e) when (e.Reason == ErrorCode.UnknownTopicOrPartition)
@@ -128,7 +128,7 @@ internal sealed class CopyTarget(CommandContext context, LogBrokerClient client,
             validateOnly: false,
             ct);
         string leftOut = string.Join(", ", isCopied[false].Select(c => $"{c.Key}={c.Value}"));
-        context.Note(
+        context.Info(
             $"created topic {name} with {HumanSize.Counted(created.Partitions.Count, "partition")} and the configuration of {source.Name}"
             + (leftOut.Length > 0 ? $", but without {leftOut}, so that records keep their times" : ""));
         return created;
@@ -150,12 +150,12 @@ internal sealed class CopyTarget(CommandContext context, LogBrokerClient client,
 
         if (Limits.UsesAppendTime)
         {
-            context.Note($"warning: topic {name} has {TargetLimits.TypeKey}=LogAppendTime, so the copies get the current time");
+            context.Info($"warning: topic {name} has {TargetLimits.TypeKey}=LogAppendTime, so the copies get the current time");
         }
     }
 
-    private CliException PartitionMismatch(string source, int partitions, int own) => new(
+    private CliException PartitionMismatch(string source, int partitions, int actual) => new(
         ExitCode.Conflict,
-        $"topic {source} has {HumanSize.Counted(partitions, "partition")}, the target {name} has {own}",
-        "--repartition chooses each record's partition by its key" + (own < partitions ? "; --alter-target adds partitions" : ""));
+        $"topic {source} has {HumanSize.Counted(partitions, "partition")}, the target {name} has {actual}",
+        "--repartition chooses each record's partition by its key" + (actual < partitions ? "; --alter-target adds partitions" : ""));
 }

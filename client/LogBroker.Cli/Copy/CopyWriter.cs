@@ -12,9 +12,9 @@ internal sealed class CopyWriter(string source, CopyTarget target, Producer prod
     /// <summary>The leader and the producer learn of a changed setting a moment after the controller.</summary>
     private const int AttemptsMax = 25;
 
-    private static readonly TimeSpan RetryAfter = TimeSpan.FromMilliseconds(200);
+    private static readonly TimeSpan RetryDelay = TimeSpan.FromMilliseconds(200);
 
-    private readonly SemaphoreSlim _turn = new(1);
+    private readonly SemaphoreSlim _writeLock = new(1);
     private DeliveryCallback? _onDelivered;
 
     /// <summary>Limits the rate; null for no limit.</summary>
@@ -36,7 +36,7 @@ internal sealed class CopyWriter(string source, CopyTarget target, Producer prod
             TimestampMs = record.TimestampMs,
             Headers = record.Headers,
         };
-        await _turn.WaitAsync(ct);
+        await _writeLock.WaitAsync(ct);
         PendingCopy pending = progress.Begin(record.Partition, record.Offset, (record.Key?.Length ?? 0) + (record.Value?.Length ?? 0));
         try
         {
@@ -55,7 +55,7 @@ internal sealed class CopyWriter(string source, CopyTarget target, Producer prod
         }
         finally
         {
-            _turn.Release();
+            _writeLock.Release();
         }
     }
 
@@ -81,7 +81,7 @@ internal sealed class CopyWriter(string source, CopyTarget target, Producer prod
         }
         catch (OperationCanceledException)
         {
-            progress.End(pending, isWritten: false);
+            progress.Complete(pending, isWritten: false);
             throw;
         }
     }
@@ -95,7 +95,7 @@ internal sealed class CopyWriter(string source, CopyTarget target, Producer prod
             try
             {
                 await producer.ProduceAsync(target.Name, copy, ct);
-                progress.End(pending, isWritten: true);
+                progress.Complete(pending, isWritten: true);
                 return;
             }
             catch (LogBrokerException e)
@@ -104,11 +104,11 @@ internal sealed class CopyWriter(string source, CopyTarget target, Producer prod
                 if (lifted.Add(e.Reason))
                 {
                     string shown = string.Join(", ", settings.Select(s => $"{s.Key}={s.Value}"));
-                    target.Context.Note($"topic {target.Name} refuses {NameOf(pending)}; setting {shown} until the copy ends");
+                    target.Context.Info($"topic {target.Name} refuses {NameOf(pending)}; setting {shown} until the copy ends");
                     await target.Limits.LiftAsync(settings, SaveState);
                 }
 
-                await Task.Delay(RetryAfter, target.Context.Host.Time, ct);
+                await Task.Delay(RetryDelay, target.Context.Host.Time, ct);
             }
         }
     }
@@ -117,7 +117,7 @@ internal sealed class CopyWriter(string source, CopyTarget target, Producer prod
     {
         if (error is null)
         {
-            progress.End((PendingCopy)state!, isWritten: true);
+            progress.Complete((PendingCopy)state!, isWritten: true);
         }
         else
         {
@@ -129,7 +129,7 @@ internal sealed class CopyWriter(string source, CopyTarget target, Producer prod
     {
         if (error is not OutcomeUnknownException)
         {
-            progress.End(pending, isWritten: false);
+            progress.Complete(pending, isWritten: false);
         }
 
         CliException failure = target.Failure(error, NameOf(pending) + ": ");

@@ -37,7 +37,7 @@ internal sealed class TargetLimits(CommandContext context, LogBrokerClient clien
     };
 
     /// <summary>Loads the target's configuration.</summary>
-    public void Learn(TopicDescription target)
+    public void LoadConfig(TopicDescription target)
     {
         _config = target.Config.ToDictionary(c => c.Key);
         _needsKeys = ValueOf(PolicyKey).Contains("compact", StringComparison.Ordinal);
@@ -63,8 +63,8 @@ internal sealed class TargetLimits(CommandContext context, LogBrokerClient clien
         Originals = originals;
         saveState();
 
-        // Not cancelled: it could overtake the request that restores the settings.
-        Learn(await client.Topics.UpdateAsync(topic, settings));
+        // Not cancellable: an abandoned request could arrive after the one that restores the settings.
+        LoadConfig(await client.Topics.UpdateAsync(topic, settings));
     }
 
     /// <summary>Restores the lifted settings. Returns the failure, or null.</summary>
@@ -81,14 +81,14 @@ internal sealed class TargetLimits(CommandContext context, LogBrokerClient clien
                 topic,
                 Originals.Where(o => o.Value is not null).ToDictionary(o => o.Key, o => o.Value!),
                 [.. Originals.Where(o => o.Value is null).Select(o => o.Key)]);
-            context.Note($"restored {string.Join(", ", Originals.Keys)} of topic {topic}");
+            context.Info($"restored {string.Join(", ", Originals.Keys)} of topic {topic}");
             Originals = new Dictionary<string, string?>();
             return null;
         }
         catch (LogBrokerException e)
         {
             IEnumerable<string> options =
-                Originals.Select(o => o.Value is null ? $"--unset {o.Key}" : "--set " + RepeatedCommand.Quoted($"{o.Key}={o.Value}"));
+                Originals.Select(o => o.Value is null ? $"--unset {o.Key}" : "--set " + ShellCommand.Quoted($"{o.Key}={o.Value}"));
             return new CliException(
                 ErrorText.ExitOf(e),
                 $"target {topic}: cannot restore its settings: {ErrorText.Of(e, context)}",

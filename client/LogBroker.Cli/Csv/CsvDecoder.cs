@@ -8,7 +8,7 @@ namespace LogBroker.Cli;
 /// <summary>
 /// Decodes CSV input piece by piece. A byte-order mark overrides the named encoding, and a final Ctrl-Z is dropped. Not thread-safe.
 /// </summary>
-internal sealed class CsvDecoder(Encoding named, Action<string> note)
+internal sealed class CsvDecoder(Encoding configured, Action<string> note)
 {
     /// <summary>Replaces bytes that are invalid in the encoding. It is a Unicode noncharacter, so no text contains it.</summary>
     public const char Undecodable = '\uffff';
@@ -17,7 +17,7 @@ internal sealed class CsvDecoder(Encoding named, Action<string> note)
     public const char CtrlZ = '\u001a';
 
     /// <summary>The mark of UTF-32 begins with that of UTF-16, so it is tried first.</summary>
-    private static readonly Encoding[] Marked = [Encoding.UTF8, Encoding.UTF32, Encoding.Unicode, Encoding.BigEndianUnicode];
+    private static readonly Encoding[] BomEncodings = [Encoding.UTF8, Encoding.UTF32, Encoding.Unicode, Encoding.BigEndianUnicode];
 
     private byte[] _start = [];
     private Decoder? _decoder;
@@ -57,12 +57,12 @@ internal sealed class CsvDecoder(Encoding named, Action<string> note)
         if (_decoder is null)
         {
             bytes = _start = [.. _start, .. bytes];
-            if (!isAtEnd && Array.Exists(Marked, e => e.Preamble.StartsWith(_start)))
+            if (!isAtEnd && Array.Exists(BomEncodings, e => e.Preamble.StartsWith(_start)))
             {
                 return 0;
             }
 
-            _decoder = Begin();
+            _decoder = CreateDecoder();
         }
 
         if (_checksForUtf8 && !Ascii.IsValid(bytes))
@@ -70,7 +70,8 @@ internal sealed class CsvDecoder(Encoding named, Action<string> note)
             _checksForUtf8 = false;
             if (Utf8.ToUtf16(bytes, chars, out int read, out int written, false, false) != OperationStatus.InvalidData && written < read)
             {
-                note($"warning: the input looks like UTF-8, but is read as {named.WebName}; if letters are garbled, leave out --encoding");
+                note($"warning: the input looks like UTF-8, but is read as {configured.WebName}; "
+                    + "if letters are garbled, leave out --encoding");
             }
         }
 
@@ -81,12 +82,12 @@ internal sealed class CsvDecoder(Encoding named, Action<string> note)
         return _holdsCtrlZ ? count - 1 : count;
     }
 
-    private Decoder Begin()
+    private Decoder CreateDecoder()
     {
-        Encoding used = Array.Find(Marked, e => _start.AsSpan().StartsWith(e.Preamble)) ?? named;
-        if (used.CodePage != named.CodePage)
+        Encoding used = Array.Find(BomEncodings, e => _start.AsSpan().StartsWith(e.Preamble)) ?? configured;
+        if (used.CodePage != configured.CodePage)
         {
-            note($"the input is read as {used.WebName}, as its byte-order mark says, and not as {named.WebName}");
+            note($"the input is read as {used.WebName}, as its byte-order mark says, and not as {configured.WebName}");
         }
 
         _checksForUtf8 = used.Preamble.IsEmpty;

@@ -7,7 +7,7 @@ namespace LogBroker.Cli;
 internal sealed record CsvHeader(string Row, char Separator, bool IsInherited)
 {
     /// <summary>True when a row has most of the names, in any order and with any usual separator: it is a header too.</summary>
-    public bool IsLike(string row)
+    public bool Resembles(string row)
     {
         HashSet<string> names = Words(Row);
         return 2 * Words(row).Count(names.Contains) > names.Count;

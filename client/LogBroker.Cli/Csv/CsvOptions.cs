@@ -31,11 +31,11 @@ internal sealed class CsvInputOptions
         Encoding? encoding = given.GetValue(_encoding) is { } name ? CsvDecoder.EncodingOf(name) : null;
         return input => new CsvRecordSource(
             new CsvText(
-                encoding is null ? new SavedInput(input, isJson: true, keepsReturns: true) : input,
-                new CsvDecoder(encoding ?? Encoding.UTF8, context.Note)),
+                encoding is null ? new TextFileInput(input, isJson: true, keepsCr: true) : input,
+                new CsvDecoder(encoding ?? Encoding.UTF8, context.Info)),
             template,
             dialect,
-            context.Note,
+            context.Info,
             input as FollowedFile);
     }
 }

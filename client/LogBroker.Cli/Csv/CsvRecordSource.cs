@@ -9,9 +9,8 @@ using LogBroker.Protocol;
 namespace LogBroker.Cli;
 
 /// <summary>
-/// One record per row of CSV: a JSON object with the names of the header. Every cell is a string, because 007 and 1.234 are not known to
-/// be numbers. Empty rows and repeated headers are skipped. A followed file without a header uses the header of
-/// the previous file.
+/// Turns each CSV row into a JSON object keyed by the header's names. Every cell is a string, because 007 and 1.234 may not be numbers.
+/// Skips empty rows and repeated headers. A followed file without a header uses the previous file's.
 /// </summary>
 internal sealed class CsvRecordSource(
     CsvText text, RecordTemplate template, CsvDialect dialect, Action<string> note, FollowedFile? followed = null) : IRecordSource
@@ -22,7 +21,7 @@ internal sealed class CsvRecordSource(
     private readonly ArrayBufferWriter<byte> _value = new();
     private readonly Utf8JsonWriter _json = new(Stream.Null, RecordJson.Options);
     private CsvParser? _parser;
-    private CsvHeader? _inUse;
+    private CsvHeader? _activeHeader;
     private string[] _header = [];
     private JsonEncodedText[] _names = [];
     private long _linesAbove;
@@ -50,7 +49,7 @@ internal sealed class CsvRecordSource(
             string message = $"the row in line {(_parser is null ? _linesAbove + 1 : _line)} {e.Message}";
             _linesAbove += _parser?.RawRow ?? 1;
             _parser = null; // it is in the middle of that row
-            throw Fault(message, "is a quote not closed?");
+            throw InputError(message, "is a quote not closed?");
         }
     }
 
@@ -58,7 +57,7 @@ internal sealed class CsvRecordSource(
     {
         while (await NextRowAsync(parser).ConfigureAwait(false) is { } cells)
         {
-            if (!Array.TrueForAll(cells, string.IsNullOrWhiteSpace) && cells is not [[CsvDecoder.CtrlZ]] && !IsHeaderAgain(cells))
+            if (!Array.TrueForAll(cells, string.IsNullOrWhiteSpace) && cells is not [[CsvDecoder.CtrlZ]] && !IsRepeatedHeader(cells))
             {
                 CheckWidth(cells, parser);
                 WarnOfReportRow(cells);
@@ -66,7 +65,7 @@ internal sealed class CsvRecordSource(
 
                 // A bare `null` would become an empty key or value.
                 ReadOnlyMemory<byte>? none = null;
-                return new ProducerRecord(template.Key is { } key ? key : none, template.IsTombstone ? none : Object(cells))
+                return new ProducerRecord(template.Key is { } key ? key : none, template.IsTombstone ? none : ToJsonObject(cells))
                 {
                     Partition = template.Partition,
                     Headers = template.Headers,
@@ -80,22 +79,22 @@ internal sealed class CsvRecordSource(
     /// <summary>Reads up to the header; null when there is none.</summary>
     private async ValueTask<CsvParser?> BeginAsync()
     {
-        if (_inUse is not null)
+        if (_activeHeader is not null)
         {
-            return await ParseBelowAsync(_inUse, null).ConfigureAwait(false);
+            return await StartParserAsync(_activeHeader, null).ConfigureAwait(false);
         }
 
         CsvHeader? inherited = followed?.Header;
         char? chosen = dialect.Separator;
         long headerLine = dialect.HeaderLine ?? 1;
         string? row;
-        for (; (row = await text.TakeRowAsync(dialect.HasQuotes).ConfigureAwait(false)) is not null; _linesAbove += LinesOf(row))
+        for (; (row = await text.ReadRowAsync(dialect.HasQuotes).ConfigureAwait(false)) is not null; _linesAbove += LinesOf(row))
         {
             if (row.StartsWith("sep=", StringComparison.OrdinalIgnoreCase) && row.Length == 5)
             {
                 chosen ??= row[4]; // Excel's convention
             }
-            else if ((_linesAbove + 1 >= headerLine || inherited?.Fits(row) == true) && !CsvTitle.IsEmptyOrRemark(row))
+            else if ((_linesAbove + 1 >= headerLine || inherited?.Fits(row) == true) && !CsvTitle.IsEmptyOrComment(row))
             {
                 break;
             }
@@ -119,33 +118,33 @@ internal sealed class CsvRecordSource(
         }
 
         (row, string[] below) = await SkipTitleAsync(row, new CsvTitle(dialect with { Separator = chosen })).ConfigureAwait(false);
-        if (inherited?.IsLike(row) == false)
+        if (inherited?.Resembles(row) == false)
         {
-            return await ParseBelowAsync(inherited, row).ConfigureAwait(false);
+            return await StartParserAsync(inherited, row).ConfigureAwait(false);
         }
 
         chosen ??= CsvSeparator.Of(row, below, dialect.HasQuotes);
         _isSeparatorUnknown = chosen is null;
         _linesAbove += LinesOf(row);
-        return await ParseBelowAsync(new CsvHeader(row, chosen ?? ',', IsInherited: false), null).ConfigureAwait(false);
+        return await StartParserAsync(new CsvHeader(row, chosen ?? ',', IsInherited: false), null).ConfigureAwait(false);
     }
 
-    /// <summary>Takes the rows up to the header when the first one is a title. Returns the header, and some rows below it.</summary>
+    /// <summary>Skips title rows above the header. Returns the header, and some rows below it.</summary>
     private async ValueTask<(string Header, string[] Below)> SkipTitleAsync(string first, CsvTitle title)
     {
         int? Find(List<string> next) =>
-            dialect.HeaderLine is null ? title.FindHeader([first, .. next]) : next.TrueForAll(CsvTitle.IsEmptyOrRemark) ? null : 0;
+            dialect.HeaderLine is null ? title.FindHeader([first, .. next]) : next.TrueForAll(CsvTitle.IsEmptyOrComment) ? null : 0;
 
         // In a rotated file the first row may be a record, which must not wait for the next.
         CsvHeader? inherited = followed?.Header;
         List<string> rows = await text.PeekRowsAsync(dialect.HasQuotes, next => inherited is not null || Find(next) is not null)
             .ConfigureAwait(false);
-        int skipped = Find(rows) is > 0 and int found && inherited?.IsLike(rows[found - 1]) != false ? found : 0;
+        int skipped = Find(rows) is > 0 and int found && inherited?.Resembles(rows[found - 1]) != false ? found : 0;
         string header = first;
         for (int i = 0; i < skipped; i++)
         {
             _linesAbove += LinesOf(header);
-            header = (await text.TakeRowAsync(dialect.HasQuotes).ConfigureAwait(false))!;
+            header = (await text.ReadRowAsync(dialect.HasQuotes).ConfigureAwait(false))!;
         }
 
         if (skipped > 0)
@@ -153,16 +152,16 @@ internal sealed class CsvRecordSource(
             note($"the header is in line {_linesAbove + 1}, below the title {ShownValue.Of(first)}; --header-line names another line");
         }
 
-        return (header, [.. rows.Skip(skipped).Where(row => !CsvTitle.IsEmptyOrRemark(row)).Take(CsvTitle.RowsMax)]);
+        return (header, [.. rows.Skip(skipped).Where(row => !CsvTitle.IsEmptyOrComment(row)).Take(CsvTitle.RowsMax)]);
     }
 
     private static int LinesOf(string row) => 1 + row.Count(c => c == '\n');
 
-    /// <summary>Begins a parser with a header, and with the row below it when that is taken already.</summary>
-    private async ValueTask<CsvParser> ParseBelowAsync(CsvHeader header, string? row)
+    /// <summary>Starts a parser with a header, and with the next row if that was already read.</summary>
+    private async ValueTask<CsvParser> StartParserAsync(CsvHeader header, string? row)
     {
         _linesAbove -= LinesOf(header.Row); // the parser counts these lines again
-        text.Return(row is null ? header.Row : $"{header.Row}\n{row}");
+        text.PushBack(row is null ? header.Row : $"{header.Row}\n{row}");
         _parser = new CsvParser(text, new CsvConfiguration(CultureInfo.InvariantCulture)
         {
             Delimiter = header.Separator.ToString(),
@@ -175,13 +174,13 @@ internal sealed class CsvRecordSource(
             // As in spreadsheets, a quote inside a cell that is not quoted is an ordinary character: 5" disk.
             BadDataFound = bad => _hasBadQuote |= bad.Field.StartsWith('"'),
         });
-        TakeHeader((await NextRowAsync(_parser).ConfigureAwait(false))!);
-        _inUse = header;
+        SetHeader((await NextRowAsync(_parser).ConfigureAwait(false))!);
+        _activeHeader = header;
         followed?.Header = header;
         return _parser;
     }
 
-    private void TakeHeader(string[] cells)
+    private void SetHeader(string[] cells)
     {
         _header = [.. cells.Select(c => c.Trim())];
         string[] names = [.. _header.Select((name, i) => name.Length > 0 ? name : $"column{i + 1}")];
@@ -190,10 +189,10 @@ internal sealed class CsvRecordSource(
             throw CliException.Usage($"line {_line} names only one of its {_header.Length} columns", TitleHint);
         }
 
-        if (names.CountBy(name => name).FirstOrDefault(n => n.Value > 1).Key is { } twice)
+        if (names.CountBy(name => name).FirstOrDefault(n => n.Value > 1).Key is { } duplicate)
         {
             throw CliException.Usage(
-                $"the header in line {_line} has the column {ShownValue.Of(twice)} twice", "the first row must name each column once");
+                $"the header in line {_line} has the column {ShownValue.Of(duplicate)} twice", "the first row must name each column once");
         }
 
         if (Array.Exists(names, name => name.Contains('\0')))
@@ -201,7 +200,7 @@ internal sealed class CsvRecordSource(
             throw CliException.Usage($"the header in line {_line} has zero bytes", "name its encoding, such as --encoding utf-32");
         }
 
-        if (dialect.HeaderLine is null && _inUse is null && Array.Find(names, CsvTitle.IsNumeric) is { } number)
+        if (dialect.HeaderLine is null && _activeHeader is null && Array.Find(names, CsvTitle.IsNumeric) is { } number)
         {
             note($"warning: line {_line} is the header, although it has {ShownValue.Of(number)}; --header-line {_line} confirms it");
         }
@@ -222,26 +221,26 @@ internal sealed class CsvRecordSource(
         string[] cells = parser.Record ?? [];
         if (Array.Exists(cells, static c => c.Contains(CsvDecoder.Undecodable)))
         {
-            throw Fault(
+            throw InputError(
                 $"line {_line} has bytes that are not valid in this encoding",
                 "Excel's plain CSV is not UTF-8: add --encoding windows-1252, or save it as CSV UTF-8");
         }
 
         if (_hasBadQuote)
         {
-            throw Fault(
+            throw InputError(
                 $"line {_line} has a cell whose quotes do not match", "a quote inside quotes is written twice: \"\"; " + QuotingHint);
         }
 
         long lastLine = _linesAbove + parser.RawRow;
         return lastLine > _line && dialect.Quoting is null && IsRowInEachLine(parser)
-            ? throw Fault(
+            ? throw InputError(
                 $"a quote in line {_line} makes one row of the lines up to {lastLine}, but each of them is a whole row by itself",
                 QuotingHint + "; if it is one row, add --quoting on")
             : cells;
     }
 
-    /// <summary>Databases write tabs and bars without quoting, so a quote at the beginning of a cell may be part of its text.</summary>
+    /// <summary>Databases export tab- and pipe-separated cells unquoted, so a cell's leading quote may be part of its text.</summary>
     private bool IsRowInEachLine(CsvParser parser) => parser.Delimiter is [not (',' or ';') and var separator] && _header.Length > 1
         && parser.RawRecord.Split(['\r', '\n'], StringSplitOptions.RemoveEmptyEntries) is [_, _, ..] lines
         && Array.TrueForAll(lines, line => line.AsSpan().Count(separator) == _header.Length - 1);
@@ -258,7 +257,7 @@ internal sealed class CsvRecordSource(
         }
     }
 
-    private bool IsHeaderAgain(string[] cells)
+    private bool IsRepeatedHeader(string[] cells)
     {
         bool isSame = cells.Length == _header.Length && cells.Length > 1;
         for (int i = 0; isSame && i < cells.Length; i++)
@@ -274,19 +273,19 @@ internal sealed class CsvRecordSource(
         if (_isSeparatorUnknown && !_hasRows && parser.RawRecord is [not '"', ..] row && row.AsSpan().IndexOfAny(";\t|") is >= 0 and var at)
         {
             string other = CsvSeparator.Shown(row[at]);
-            throw Fault($"the header has one column, but line {_line} has {other}", TitleHint + "; for one column add --separator ,");
+            throw InputError($"the header has one column, but line {_line} has {other}", TitleHint + "; for one column add --separator ,");
         }
 
-        // One column without a name is usual: the numbers of the rows.
+        // One unnamed column is common: it holds the row numbers.
         if (!_hasRows && cells.Zip(_header).Count(c => c.First.Length > 0 && c.Second.Length == 0) is > 1 and var unnamed)
         {
-            throw Fault($"line {_line} has values in {unnamed} columns that the header does not name", TitleHint);
+            throw InputError($"line {_line} has values in {unnamed} columns that the header does not name", TitleHint);
         }
 
         bool lacksCells = cells.Length < _header.Length && _header.AsSpan(cells.Length).ContainsAnyExcept("");
         if (lacksCells || (cells.Length > _header.Length && cells.AsSpan(_header.Length).ContainsAnyExcept("")))
         {
-            throw Fault(
+            throw InputError(
                 $"line {_line} has {HumanSize.Counted(cells.Length, "cell")}, the header has {_header.Length}",
                 cells is ["```"] ? "it is the code fence of Markdown: delete it"
                 : lacksCells && dialect.HasQuotes && parser.RawRecord.Contains('"') ? "is the row truncated? " + QuotingHint
@@ -295,12 +294,12 @@ internal sealed class CsvRecordSource(
     }
 
     /// <summary>Creates the error: for one record after the header, but for the whole file within the header.</summary>
-    private CliException Fault(string message, string hint) =>
-        _inUse is not null || (_parser is null && followed?.Header is not null)
+    private CliException InputError(string message, string hint) =>
+        _activeHeader is not null || (_parser is null && followed?.Header is not null)
             ? CliException.BadRecord(message, hint)
             : CliException.Usage(message, hint);
 
-    private ReadOnlyMemory<byte> Object(string[] cells)
+    private ReadOnlyMemory<byte> ToJsonObject(string[] cells)
     {
         _value.ResetWrittenCount();
         _json.Reset(_value);

@@ -14,12 +14,12 @@ internal sealed class CsvText(Stream input, CsvDecoder decoder, int rowCharsMax 
     private readonly byte[] _bytes = new byte[32 * 1024];
     private readonly char[] _chars = new char[(32 * 1024) + 8];
     private ReadOnlyMemory<char> _pending;
-    private ReadOnlyMemory<char> _returned;
+    private ReadOnlyMemory<char> _pushedBack;
     private long _rowBeganAt;
-    private long _passedOn;
+    private long _charsDelivered;
     private bool _isInLongRow;
     private bool _isAtEnd;
-    private bool _isAfterReturn;
+    private bool _isAfterCr;
 
     /// <summary>Bytes of input so far.</summary>
     public long BytesRead { get; private set; }
@@ -32,7 +32,7 @@ internal sealed class CsvText(Stream input, CsvDecoder decoder, int rowCharsMax 
 
     /// <summary>Returns the next raw row, without its line end; null at the end.</summary>
     /// <exception cref="InvalidDataException">It is too long. The next read begins in the next line.</exception>
-    public async ValueTask<string?> TakeRowAsync(bool hasQuotes)
+    public async ValueTask<string?> ReadRowAsync(bool hasQuotes)
     {
         var row = new StringBuilder();
         bool isQuoted = false;
@@ -41,7 +41,7 @@ internal sealed class CsvText(Stream input, CsvDecoder decoder, int rowCharsMax 
             CheckCapacity(rowCharsMax - row.Length);
             char c = _pending.Span[0];
             _pending = _pending[1..];
-            _isAfterReturn = c == '\r' && !isQuoted;
+            _isAfterCr = c == '\r' && !isQuoted;
             isQuoted ^= hasQuotes && CsvSeparator.TogglesQuote(c, row.Length == 0 ? ' ' : row[^1], isQuoted);
             if (!isQuoted && c is '\r' or '\n')
             {
@@ -60,30 +60,30 @@ internal sealed class CsvText(Stream input, CsvDecoder decoder, int rowCharsMax 
         while (true)
         {
             string text = _pending.ToString();
-            List<string> rows = RowsOf(_isAfterReturn && text.StartsWith('\n') ? text[1..] : text, hasQuotes);
+            List<string> rows = RowsOf(_isAfterCr && text.StartsWith('\n') ? text[1..] : text, hasQuotes);
             if (_isAtEnd || text.Length > PeekedCharsMax || areEnough(rows))
             {
                 return rows;
             }
 
-            _pending = (text + (await ReadPieceAsync().ConfigureAwait(false)).ToString()).AsMemory();
+            _pending = (text + (await ReadChunkAsync().ConfigureAwait(false)).ToString()).AsMemory();
         }
     }
 
-    /// <summary>Lets a new parser begin with these rows.</summary>
-    public void Return(string rows) => (_returned, _passedOn) = ((rows + "\n").AsMemory(), 0);
+    /// <summary>Pushes rows back, so that a new parser reads them first.</summary>
+    public void PushBack(string rows) => (_pushedBack, _charsDelivered) = ((rows + "\n").AsMemory(), 0);
 
     /// <inheritdoc/>
     /// <exception cref="InvalidDataException">The row is too long. The next read begins in the next line.</exception>
     public override async Task<int> ReadAsync(char[] buffer, int index, int count)
     {
         // The limit is exact to the character, so that a later run counts the same rows however the input arrives.
-        int capacity = (int)Math.Min(count, _rowBeganAt + rowCharsMax - _passedOn);
+        int capacity = (int)Math.Min(count, _rowBeganAt + rowCharsMax - _charsDelivered);
         CheckCapacity(capacity);
-        int moved = !_returned.IsEmpty ? Move(ref _returned, buffer.AsSpan(index, capacity))
+        int moved = !_pushedBack.IsEmpty ? Move(ref _pushedBack, buffer.AsSpan(index, capacity))
             : await FillAsync().ConfigureAwait(false) ? Move(ref _pending, buffer.AsSpan(index, capacity))
             : 0;
-        _passedOn += moved;
+        _charsDelivered += moved;
         return moved;
     }
 
@@ -130,13 +130,13 @@ internal sealed class CsvText(Stream input, CsvDecoder decoder, int rowCharsMax 
             if (_isInLongRow)
             {
                 int end = _pending.Span.IndexOfAny('\r', '\n');
-                (_isInLongRow, _isAfterReturn) = (end < 0, end >= 0 && _pending.Span[end] == '\r');
+                (_isInLongRow, _isAfterCr) = (end < 0, end >= 0 && _pending.Span[end] == '\r');
                 _pending = end < 0 ? default : _pending[(end + 1)..];
             }
 
-            if (_isAfterReturn && !_pending.IsEmpty)
+            if (_isAfterCr && !_pending.IsEmpty)
             {
-                _isAfterReturn = false;
+                _isAfterCr = false;
                 _pending = _pending.Span[0] == '\n' ? _pending[1..] : _pending;
             }
 
@@ -145,11 +145,11 @@ internal sealed class CsvText(Stream input, CsvDecoder decoder, int rowCharsMax 
                 return !_pending.IsEmpty;
             }
 
-            _pending = await ReadPieceAsync().ConfigureAwait(false);
+            _pending = await ReadChunkAsync().ConfigureAwait(false);
         }
     }
 
-    private async ValueTask<ReadOnlyMemory<char>> ReadPieceAsync()
+    private async ValueTask<ReadOnlyMemory<char>> ReadChunkAsync()
     {
         // A terminal or pipe cannot be interrupted while it is read: abandon the read instead.
         int read = await input.ReadAsync(_bytes, Cancellation).AsTask().WaitAsync(Cancellation).ConfigureAwait(false);

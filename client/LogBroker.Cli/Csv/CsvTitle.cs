@@ -9,8 +9,8 @@ internal sealed class CsvTitle(CsvDialect dialect)
     /// <summary>The rows that are examined to find the header and the separator.</summary>
     public const int RowsMax = 20;
 
-    /// <summary>True for a row without content, a remark, and the line that PowerShell's Export-Csv writes first.</summary>
-    public static bool IsEmptyOrRemark(string row) => !row.AsSpan().ContainsAnyExcept(CsvSeparator.Usual + " ")
+    /// <summary>True for a row without content, a comment, and the line that PowerShell's Export-Csv writes first.</summary>
+    public static bool IsEmptyOrComment(string row) => !row.AsSpan().ContainsAnyExcept(CsvSeparator.Usual + " ")
         || row.StartsWith("#TYPE ", StringComparison.Ordinal)
         || (row.StartsWith("# ", StringComparison.Ordinal) && !row.AsSpan().ContainsAny(CsvSeparator.Usual));
 
@@ -20,7 +20,7 @@ internal sealed class CsvTitle(CsvDialect dialect)
     /// <summary>The index of the header among the first rows; null when the row that decides has not arrived.</summary>
     public int? FindHeader(List<string> rows)
     {
-        int[] filled = [.. Enumerable.Range(0, rows.Count).Where(i => !IsEmptyOrRemark(rows[i])).Take(RowsMax)];
+        int[] filled = [.. Enumerable.Range(0, rows.Count).Where(i => !IsEmptyOrComment(rows[i])).Take(RowsMax)];
         for (int i = 1; i < filled.Length; i++)
         {
             bool isSetApart = filled[i] > filled[i - 1] + 1;
@@ -34,7 +34,7 @@ internal sealed class CsvTitle(CsvDialect dialect)
         return filled.Length < 2 ? null : 0;
     }
 
-    /// <summary>Without a row below it: whether it may still turn out to be the header.</summary>
+    /// <summary>Tests whether a row is the header. If <paramref name="below"/> is null, tests whether it still could be.</summary>
     private bool IsHeader(string[] above, string row, string? below, bool isSetApart)
     {
         char separator = dialect.Separator ?? CsvSeparator.Usual.MaxBy(c => Cells(row, c).Count);

@@ -11,9 +11,9 @@ namespace LogBroker.Cli;
 internal sealed class DevCluster : IDisposable
 {
     /// <summary>How long a node may take to exit after SIGTERM before it is killed.</summary>
-    public static readonly TimeSpan StopTimeMax = TimeSpan.FromSeconds(15);
+    public static readonly TimeSpan StopTimeout = TimeSpan.FromSeconds(15);
 
-    private static readonly TimeSpan KillTimeMax = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan KillTimeout = TimeSpan.FromSeconds(5);
 
     private readonly FileStream _lock;
 
@@ -102,7 +102,7 @@ internal sealed class DevCluster : IDisposable
     {
         string log = LogFile(Root, node.NodeId);
         var process = DevProcess.Start(log, Root, [.. State.ServerCommand, .. Flags(node)]);
-        Keep(node with { Process = process });
+        SaveNode(node with { Process = process });
     }
 
     /// <summary>Sets the server command for later starts.</summary>
@@ -115,7 +115,7 @@ internal sealed class DevCluster : IDisposable
     /// <summary>Sends SIGKILL and waits until the process is gone.</summary>
     public static async Task KillAsync(DevNode node, TimeProvider time, CancellationToken ct)
     {
-        if (node.Process!.Signal(DevProcess.Kill) && !await node.Process.WaitForEndAsync(KillTimeMax, time, ct))
+        if (node.Process!.Signal(DevProcess.Kill) && !await node.Process.WaitForExitAsync(KillTimeout, time, ct))
         {
             throw new CliException(ExitCode.Timeout, $"process {node.Process.ProcessId} of node {node.NodeId} did not exit");
         }
@@ -138,7 +138,7 @@ internal sealed class DevCluster : IDisposable
         foreach (DevNode node in nodes)
         {
             TimeSpan left = limit - time.GetElapsedTime(begin);
-            if (!await node.Process!.WaitForEndAsync(left, time, ct))
+            if (!await node.Process!.WaitForExitAsync(left, time, ct))
             {
                 await KillAsync(node, time, ct);
                 killed.Add(node.NodeId);
@@ -149,7 +149,7 @@ internal sealed class DevCluster : IDisposable
     }
 
     /// <summary>Clears the process entries of stopped nodes.</summary>
-    public void ForgetEnded()
+    public void ClearStopped()
     {
         State = State with { Nodes = [.. State.Nodes.Select(n => n.Condition == ProcessCondition.Gone ? n with { Process = null } : n)] };
         State.Save(Root);
@@ -261,7 +261,7 @@ internal sealed class DevCluster : IDisposable
         return flags;
     }
 
-    private void Keep(DevNode node)
+    private void SaveNode(DevNode node)
     {
         State = State.With(node);
         State.Save(Root);

@@ -28,11 +28,11 @@ internal static class DevPorts
                 : requested;
         }
 
-        int places = (Last - First) / Step;
-        int begin = (int)(HashOf(directory) % (uint)places);
-        for (int i = 0; i < places; i++)
+        int blocks = (Last - First) / Step;
+        int begin = (int)(HashOf(directory) % (uint)blocks);
+        for (int i = 0; i < blocks; i++)
         {
-            IReadOnlyList<DevNode> block = From(First + (Step * ((begin + i) % places)), nodes);
+            IReadOnlyList<DevNode> block = From(First + (Step * ((begin + i) % blocks)), nodes);
             if (block.SelectMany(Ports).All(IsFree))
             {
                 return block;

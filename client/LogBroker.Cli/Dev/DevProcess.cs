@@ -48,7 +48,7 @@ internal sealed partial record DevProcess(int ProcessId, long StartTicks, string
     /// <summary>Starts a program in its own session, so that it outlives this one and its terminal. Appends its output to a file.</summary>
     public static DevProcess Start(string logFile, string directory, IReadOnlyList<string> command)
     {
-        if (!HostSystem.CallsLinux)
+        if (!HostSystem.UsesLinuxCalls)
         {
             return PortableProcess.Start(logFile, directory, command);
         }
@@ -70,7 +70,7 @@ internal sealed partial record DevProcess(int ProcessId, long StartTicks, string
         Read(processId) is { } stat ? new DevProcess(processId, stat.StartTicks, CurrentBootId()) : null;
 
     /// <summary>The process's current state.</summary>
-    public ProcessCondition Condition => !IsOfLinux ? PortableProcess.ConditionOf(this)
+    public ProcessCondition Condition => !UsesProcFs ? PortableProcess.ConditionOf(this)
         : Read(ProcessId) is not { } stat || stat.StartTicks != StartTicks || BootId != CurrentBootId() ? ProcessCondition.Gone
         : stat.State switch
         {
@@ -80,7 +80,7 @@ internal sealed partial record DevProcess(int ProcessId, long StartTicks, string
         };
 
     [SupportedOSPlatformGuard("linux")]
-    private bool IsOfLinux => OperatingSystem.IsLinux() && BootId != PortableProcess.NoBootId;
+    private bool UsesProcFs => OperatingSystem.IsLinux() && BootId != PortableProcess.NoBootId;
 
     // A killed process shows as a zombie while one of its threads still waits for the disk, and it still holds its resources.
     private bool HasOtherThreads
@@ -101,7 +101,7 @@ internal sealed partial record DevProcess(int ProcessId, long StartTicks, string
     /// <summary>Sends a signal; false when the process is gone.</summary>
     public bool Signal(int signal)
     {
-        if (!IsOfLinux)
+        if (!UsesProcFs)
         {
             return PortableProcess.Signal(this, signal);
         }
@@ -127,7 +127,7 @@ internal sealed partial record DevProcess(int ProcessId, long StartTicks, string
     }
 
     /// <summary>Waits until the process exits; false on timeout.</summary>
-    public async Task<bool> WaitForEndAsync(TimeSpan limit, TimeProvider time, CancellationToken ct)
+    public async Task<bool> WaitForExitAsync(TimeSpan limit, TimeProvider time, CancellationToken ct)
     {
         long begin = time.GetTimestamp();
         while (Condition != ProcessCondition.Gone)

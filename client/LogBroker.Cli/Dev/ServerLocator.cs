@@ -3,9 +3,8 @@ using LogBroker.Protocol;
 namespace LogBroker.Cli;
 
 /// <summary>
-/// Finds logbrokerd: at the path that the user gives, beside this program or its command as a .NET tool, on the path, or in the build
-/// output of a
-/// checkout. The checkout is around this program, or around the working directory when this program is installed as a tool.
+/// Finds logbrokerd: at the given path, next to this program or its .NET tool shim, on the PATH, or in the build output of a checkout that
+/// contains this program or the working directory.
 /// </summary>
 internal static class ServerLocator
 {
@@ -22,18 +21,18 @@ internal static class ServerLocator
     {
         if (option is not null)
         {
-            return At(option) ?? throw CliException.Usage($"--server-path: {option} is neither {Name} nor a directory with it");
+            return FindAt(option) ?? throw CliException.Usage($"--server-path: {option} is neither {Name} nor a directory with it");
         }
 
         if (environment("LOGBROKERD") is { Length: > 0 } variable)
         {
-            return At(variable) ?? throw CliException.Usage($"LOGBROKERD: {variable} is neither {Name} nor a directory with it");
+            return FindAt(variable) ?? throw CliException.Usage($"LOGBROKERD: {variable} is neither {Name} nor a directory with it");
         }
 
         IEnumerable<string> path = (environment("PATH") ?? "").Split(Path.PathSeparator, StringSplitOptions.RemoveEmptyEntries);
         return ToolDirectories(ownDirectory).Prepend(ownDirectory).Concat(path)
             .Concat(BuildOutputs(ownDirectory)).Concat(BuildOutputs(workingDirectory))
-            .Select(In).OfType<IReadOnlyList<string>>().FirstOrDefault()
+            .Select(FindIn).OfType<IReadOnlyList<string>>().FirstOrDefault()
             ?? throw new CliException(
                 ExitCode.NotFound,
                 $"{Name} was not found: not beside this program ({ownDirectory}), not on the PATH, and in no "
@@ -42,10 +41,10 @@ internal static class ServerLocator
                     + "in a checkout: dotnet build broker/LogBroker.Server");
     }
 
-    private static IReadOnlyList<string>? At(string place) =>
-        Directory.Exists(place) ? In(place) : File.Exists(place) ? Command(Path.GetFullPath(place)) : null;
+    private static IReadOnlyList<string>? FindAt(string location) =>
+        Directory.Exists(location) ? FindIn(location) : File.Exists(location) ? Command(Path.GetFullPath(location)) : null;
 
-    private static IReadOnlyList<string>? In(string directory)
+    private static IReadOnlyList<string>? FindIn(string directory)
     {
         string[] names = [OperatingSystem.IsWindows() ? Name + ".exe" : Name, Name + ".dll"];
         return names.Select(name => Path.Combine(directory, name)).Where(File.Exists).Select(Command).FirstOrDefault();
@@ -60,14 +59,14 @@ internal static class ServerLocator
 
     /// <summary>.NET keeps the files of a tool below <c>.store</c>, and the commands of all tools beside that.</summary>
     private static IEnumerable<string> ToolDirectories(string ownDirectory) =>
-        Upwards(ownDirectory).Where(at => at.Name == ".store").Select(at => at.Parent!.FullName);
+        SelfAndAncestors(ownDirectory).Where(at => at.Name == ".store").Select(at => at.Parent!.FullName);
 
     private static IEnumerable<string> BuildOutputs(string directory) =>
-        from at in Upwards(directory)
+        from at in SelfAndAncestors(directory)
         from configuration in (string[])["Release", "Debug"]
         select Path.Combine(at.FullName, "broker", "LogBroker.Server", "bin", configuration, "net10.0");
 
-    private static IEnumerable<DirectoryInfo> Upwards(string directory)
+    private static IEnumerable<DirectoryInfo> SelfAndAncestors(string directory)
     {
         for (var at = new DirectoryInfo(directory); at is not null; at = at.Parent)
         {

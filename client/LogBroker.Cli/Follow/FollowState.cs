@@ -7,7 +7,7 @@ namespace LogBroker.Cli;
 /// <param name="Topic">Where the records went.</param>
 /// <param name="Mark">The file's fingerprint.</param>
 /// <param name="Records">The number of its records that are done.</param>
-internal sealed partial record FollowState(string Topic, FileMark Mark, long Records)
+internal sealed partial record FollowState(string Topic, FileFingerprint Mark, long Records)
 {
     /// <summary>With <c>--from end</c>: the records that end within this many bytes of the file are not sent.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]

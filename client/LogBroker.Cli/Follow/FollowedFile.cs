@@ -19,25 +19,25 @@ internal sealed class FollowedFile : InputStream
     private readonly string _path;
     private SafeFileHandle _file;
     private bool _isCopy;
-    private bool _isOver;
-    private bool _isInHole;
+    private bool _hasEnded;
+    private bool _isInLeadingZeros;
 
     /// <param name="context">Provides the clock and stderr.</param>
     /// <param name="path">The name that is followed.</param>
     /// <param name="file">The file to read; the stream closes it.</param>
     /// <param name="isText">True skips the leading zeros left by a writer that keeps its position in a truncated file.</param>
-    /// <param name="oldBytes">The bytes that predate the run, which are read separately: see <see cref="IsBeyondOld"/>.</param>
+    /// <param name="oldBytes">The bytes that predate the run, which are read separately: see <see cref="IsPastOldBytes"/>.</param>
     public FollowedFile(CommandContext context, string path, SafeFileHandle file, bool isText, long oldBytes)
     {
         _context = context;
         _path = path;
         _file = file;
-        _isInHole = isText;
+        _isInLeadingZeros = isText;
         OldBytes = oldBytes;
     }
 
     /// <summary>The fingerprint of what was read so far.</summary>
-    public FileMark Mark { get; private set; } = FileMark.Empty;
+    public FileFingerprint Mark { get; private set; } = FileFingerprint.Empty;
 
     /// <summary>The file's size when <c>--from end</c> began; otherwise 0.</summary>
     public long OldBytes { get; }
@@ -46,7 +46,7 @@ internal sealed class FollowedFile : InputStream
     public CsvHeader? Header { get; set; }
 
     /// <summary>True from the first read that asks for more than <see cref="OldBytes"/>.</summary>
-    public bool IsBeyondOld { get; private set; }
+    public bool IsPastOldBytes { get; private set; }
 
     /// <summary>Opens a file so that others may write, rename and delete it; null when it is not there.</summary>
     public static SafeFileHandle? Open(string path)
@@ -62,14 +62,14 @@ internal sealed class FollowedFile : InputStream
     }
 
     /// <summary>Opens the rotated version of a file: a sibling with a similar name that matches the mark.</summary>
-    public static (SafeFileHandle File, string Name)? OpenRotated(string path, FileMark mark)
+    public static (SafeFileHandle File, string Name)? OpenRotated(string path, FileFingerprint mark)
     {
-        foreach (FileInfo other in Beside(path).OrderByDescending(f => f.LastWriteTimeUtc))
+        foreach (FileInfo other in Siblings(path).OrderByDescending(f => f.LastWriteTimeUtc))
         {
             try
             {
                 SafeFileHandle? file = Open(other.FullName);
-                if (file is not null && mark.IsOf(file))
+                if (file is not null && mark.Matches(file))
                 {
                     return (file, other.Name);
                 }
@@ -86,16 +86,16 @@ internal sealed class FollowedFile : InputStream
     }
 
     /// <summary>At end of file: the rotated files written after this one, which means that rotation overtook reading.</summary>
-    public string[] Overtakers() => _isCopy || !Mark.IsOf(_file) ? [] :
+    public string[] MissedRotations() => _isCopy || !Mark.Matches(_file) ? [] :
     [
-        .. Beside(_path).Where(f => f.LastWriteTimeUtc > File.GetLastWriteTimeUtc(_file)).Select(f => f.Name)
+        .. Siblings(_path).Where(f => f.LastWriteTimeUtc > File.GetLastWriteTimeUtc(_file)).Select(f => f.Name)
             .Where(name => IsNumbered(name, _path)).Order(),
     ];
 
     /// <summary>Files with this name and a number or date, also compressed, that were written since a time. The oldest is first.</summary>
     public static List<FileInfo> RotatedSince(string path, DateTime time) =>
     [
-        .. Beside(path).Where(f => f.LastWriteTimeUtc >= time).OrderBy(f => f.LastWriteTimeUtc).Where(f =>
+        .. Siblings(path).Where(f => f.LastWriteTimeUtc >= time).OrderBy(f => f.LastWriteTimeUtc).Where(f =>
             IsNumbered(f.Extension is ".gz" or ".bz2" or ".xz" or ".zst" or ".zip" ? f.Name[..^f.Extension.Length] : f.Name, path)),
     ];
 
@@ -110,15 +110,15 @@ internal sealed class FollowedFile : InputStream
     /// <inheritdoc/>
     public override async ValueTask<int> ReadAsync(Memory<byte> buffer, CancellationToken cancellationToken = default)
     {
-        for (int polls = 0; !_isOver;)
+        for (int polls = 0; !_hasEnded;)
         {
             cancellationToken.ThrowIfCancellationRequested();
-            IsBeyondOld |= Mark.Bytes >= OldBytes;
-            int wanted = IsBeyondOld ? buffer.Length : (int)Math.Min(buffer.Length, OldBytes - Mark.Bytes);
+            IsPastOldBytes |= Mark.Bytes >= OldBytes;
+            int wanted = IsPastOldBytes ? buffer.Length : (int)Math.Min(buffer.Length, OldBytes - Mark.Bytes);
             int read = RandomAccess.Read(_file, buffer.Span[..wanted], Mark.Bytes);
 
             // Order matters: if the old mark still matches afterwards, the bytes and the new mark come from the same file.
-            if (FileMark.Of(_file, Mark.Bytes + read) is not { } next || !Mark.IsOf(_file))
+            if (FileFingerprint.Of(_file, Mark.Bytes + read) is not { } next || !Mark.Matches(_file))
             {
                 if (!await IsRewrittenAsync(cancellationToken).ConfigureAwait(false))
                 {
@@ -137,9 +137,9 @@ internal sealed class FollowedFile : InputStream
             }
             else
             {
-                IsBeyondOld = true;
+                IsPastOldBytes = true;
                 polls = HasSuccessor() ? polls + 1 : 0;
-                _isOver = _isCopy || (polls > QuietPolls && !TryContinueInReplacement());
+                _hasEnded = _isCopy || (polls > QuietPolls && !TryContinueInReplacement());
                 await PauseAsync(_context, cancellationToken).ConfigureAwait(false);
             }
         }
@@ -157,7 +157,7 @@ internal sealed class FollowedFile : InputStream
     private static bool IsNumbered(string name, string path) =>
         name.Where(char.IsLetter).SequenceEqual(Path.GetFileName(path).Where(char.IsLetter));
 
-    private static IEnumerable<FileInfo> Beside(string path)
+    private static IEnumerable<FileInfo> Siblings(string path)
     {
         var followed = new FileInfo(path);
         string stem = Path.GetFileNameWithoutExtension(path);
@@ -169,9 +169,9 @@ internal sealed class FollowedFile : InputStream
     /// <summary>Text may begin with one zero, in UTF-16, but not with four.</summary>
     private int LeadingZeros(ReadOnlySpan<byte> bytes)
     {
-        _isInHole &= Mark.Bytes > 0 || bytes is [0, 0, 0, 0, ..];
-        int zeros = !_isInHole ? 0 : bytes.IndexOfAnyExcept((byte)0) is >= 0 and var first ? first : bytes.Length;
-        _isInHole &= zeros == bytes.Length;
+        _isInLeadingZeros &= Mark.Bytes > 0 || bytes is [0, 0, 0, 0, ..];
+        int zeros = !_isInLeadingZeros ? 0 : bytes.IndexOfAnyExcept((byte)0) is >= 0 and var first ? first : bytes.Length;
+        _isInLeadingZeros &= zeros == bytes.Length;
         return zeros;
     }
 
@@ -182,7 +182,7 @@ internal sealed class FollowedFile : InputStream
     private bool TryContinueInReplacement()
     {
         SafeFileHandle? named = Open(_path);
-        if (named is null || Mark.Bytes == 0 || !Mark.IsOf(named) || WasRotated())
+        if (named is null || Mark.Bytes == 0 || !Mark.Matches(named) || WasRotated())
         {
             named?.Dispose();
             return false;
@@ -207,7 +207,7 @@ internal sealed class FollowedFile : InputStream
             await PauseAsync(_context, ct).ConfigureAwait(false);
         }
 
-        return Mark.IsOf(_file);
+        return Mark.Matches(_file);
     }
 
     /// <summary>True when a file with a number or date in its name has what was read. A backup such as app.log~ does not count.</summary>
@@ -223,14 +223,14 @@ internal sealed class FollowedFile : InputStream
     {
         if (!_isCopy && OpenRotated(_path, Mark) is var (copy, name))
         {
-            _context.Note($"{_path} was truncated; its rest is read from {name}");
+            _context.Info($"{_path} was truncated; its rest is read from {name}");
             _file.Dispose();
             (_file, _isCopy) = (copy, true);
         }
         else
         {
-            _context.Note($"{_path} was truncated");
-            _isOver = true;
+            _context.Info($"{_path} was truncated");
+            _hasEnded = true;
         }
     }
 
@@ -241,7 +241,7 @@ internal sealed class FollowedFile : InputStream
         {
             using SafeFileHandle? named = Open(_path);
             return named is not null && RandomAccess.GetLength(named) is > 0 and var length
-                && (length != Mark.Bytes || !Mark.IsOf(named) || File.GetLastWriteTimeUtc(named) != File.GetLastWriteTimeUtc(_file));
+                && (length != Mark.Bytes || !Mark.Matches(named) || File.GetLastWriteTimeUtc(named) != File.GetLastWriteTimeUtc(_file));
         }
         catch (UnauthorizedAccessException) when (new FileInfo(_path) is { Exists: true, Length: 0 })
         {

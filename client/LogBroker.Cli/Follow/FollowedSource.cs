@@ -16,7 +16,7 @@ internal sealed class FollowedSource(CommandContext context, FollowPlan plan, Fu
     private long _count;
     private long _skipped = plan.Skipped;
     private bool _hasGoodRecord;
-    private (FollowedFile? File, FileMark Mark, long Records, CsvHeader? Header) _taken;
+    private (FollowedFile? File, FileFingerprint Mark, long Records, CsvHeader? Header) _enqueued;
     private FollowState? _saved;
 
     /// <inheritdoc/>
@@ -26,37 +26,37 @@ internal sealed class FollowedSource(CommandContext context, FollowPlan plan, Fu
     public FollowPlan Plan => plan;
 
     /// <summary>The position after the last enqueued record; null before the first. Thread-safe.</summary>
-    public FollowState? Place
+    public FollowState? Checkpoint
     {
         get
         {
             lock (_lock)
             {
                 // A bare count, for --skip, cannot express where the old records end.
-                return _taken.File is { } file && (file.IsBeyondOld || plan.StatePath is not null)
-                    ? new FollowState(plan.Topic, _taken.Mark, _taken.Records) { OldBytes = file.OldBytes, Header = _taken.Header }
+                return _enqueued.File is { } file && (file.IsPastOldBytes || plan.StatePath is not null)
+                    ? new FollowState(plan.Topic, _enqueued.Mark, _enqueued.Records) { OldBytes = file.OldBytes, Header = _enqueued.Header }
                     : null;
             }
         }
     }
 
     /// <summary>Marks the last record read as enqueued.</summary>
-    public void Taken()
+    public void MarkEnqueued()
     {
         lock (_lock)
         {
-            _taken = (_file, _file!.Mark, _count, _file.Header);
+            _enqueued = (_file, _file!.Mark, _count, _file.Header);
         }
     }
 
     /// <summary>Saves a position before which every record has been acknowledged or rejected.</summary>
     /// <exception cref="CliException">It cannot be written.</exception>
-    public void Keep(FollowState? place)
+    public void SaveCheckpoint(FollowState? checkpoint)
     {
-        if (place is not null && plan.StatePath is { } path && place != _saved)
+        if (checkpoint is not null && plan.StatePath is { } path && checkpoint != _saved)
         {
-            place.Save(path);
-            _saved = place;
+            checkpoint.Save(path);
+            _saved = checkpoint;
         }
     }
 
@@ -95,26 +95,26 @@ internal sealed class FollowedSource(CommandContext context, FollowPlan plan, Fu
     private async ValueTask<ProducerRecord?> NextAsync(CancellationToken ct)
     {
         ProducerRecord? record = null;
-        CliException? fault = null;
+        CliException? error = null;
         try
         {
             record = await _records!.ReadAsync(ct).ConfigureAwait(false);
         }
-        catch (CliException e) when (e.IsOfOneRecord)
+        catch (CliException e) when (e.IsRecordError)
         {
-            fault = e;
+            error = e;
         }
 
-        if (record is null && fault is null)
+        if (record is null && error is null)
         {
-            if (_file!.Overtakers() is [_, ..] missed)
+            if (_file!.MissedRotations() is [_, ..] missed)
             {
-                context.Note($"warning: {plan.Path} may have been rotated more than once; not read: {string.Join(", ", missed)}");
+                context.Info($"warning: {plan.Path} may have been rotated more than once; not read: {string.Join(", ", missed)}");
             }
 
-            Use(await OpenAsync(ct).ConfigureAwait(false), 0, Inherited(_file.Header));
+            SwitchTo(await OpenAsync(ct).ConfigureAwait(false), 0, Inherited(_file.Header));
             _skipped = 0;
-            context.Note($"reading {plan.Path} from its start again");
+            context.Info($"reading {plan.Path} from its start again");
             return null;
         }
 
@@ -123,8 +123,8 @@ internal sealed class FollowedSource(CommandContext context, FollowPlan plan, Fu
             return null;
         }
 
-        bool isOld = !_file!.IsBeyondOld;
-        if (!isOld && fault is null)
+        bool isOld = !_file!.IsPastOldBytes;
+        if (!isOld && error is null)
         {
             _hasGoodRecord = true;
             return record;
@@ -132,13 +132,13 @@ internal sealed class FollowedSource(CommandContext context, FollowPlan plan, Fu
 
         if (!isOld)
         {
-            context.Error($"{plan.Path}: skipped: {fault!.Message}", _hasGoodRecord ? null : fault.Hint);
+            context.Error($"{plan.Path}: skipped: {error!.Message}", _hasGoodRecord ? null : error.Hint);
         }
 
         // Until one record is valid, an option may be wrong, so a corrected command must be able to read these records again.
         if (isOld || _hasGoodRecord)
         {
-            Taken();
+            MarkEnqueued();
         }
 
         return null;
@@ -152,21 +152,21 @@ internal sealed class FollowedSource(CommandContext context, FollowPlan plan, Fu
         SafeFileHandle? file = FollowedFile.Open(plan.Path);
         if (state is null)
         {
-            FileMark mark = (file is null ? null : FileMark.Of(file, RandomAccess.GetLength(file))) ?? FileMark.Empty;
+            FileFingerprint mark = (file is null ? null : FileFingerprint.Of(file, RandomAccess.GetLength(file))) ?? FileFingerprint.Empty;
             state = new FollowState(plan.Topic, mark, 0) { OldBytes = plan.BeginsAtEnd ? mark.Bytes : 0 };
-            Keep(state); // detects an unwritable state file before the first record
-            Use(file ?? await OpenAsync(ct).ConfigureAwait(false), state.OldBytes, null);
+            SaveCheckpoint(state); // detects an unwritable state file before the first record
+            SwitchTo(file ?? await OpenAsync(ct).ConfigureAwait(false), state.OldBytes, null);
             return;
         }
 
-        bool isSame = state.Mark.Bytes > 0 && file is not null && state.Mark.IsOf(file);
+        bool isSame = state.Mark.Bytes > 0 && file is not null && state.Mark.Matches(file);
 
         // With no records, the mark covers nothing or only a header, so it matches the next file too.
-        bool isUnsure = state.Records == 0 && (isSame || state.Mark.Bytes == 0);
-        if ((isUnsure ? OpenRotatedSince(state.Mark) : isSame ? null : FollowedFile.OpenRotated(plan.Path, state.Mark))
+        bool isAmbiguous = state.Records == 0 && (isSame || state.Mark.Bytes == 0);
+        if ((isAmbiguous ? OpenRotatedSince(state.Mark) : isSame ? null : FollowedFile.OpenRotated(plan.Path, state.Mark))
             is var (rotated, name))
         {
-            context.Note($"{plan.Path} was rotated meanwhile; its rest is read from {name} first");
+            context.Info($"{plan.Path} was rotated meanwhile; its rest is read from {name} first");
             file?.Dispose();
             (file, isSame) = (rotated, true);
         }
@@ -174,32 +174,32 @@ internal sealed class FollowedSource(CommandContext context, FollowPlan plan, Fu
         if (isSame)
         {
             _skipped = state.Records;
-            Use(file!, state.OldBytes, state.Header is { IsInherited: true } ? state.Header : null);
+            SwitchTo(file!, state.OldBytes, state.Header is { IsInherited: true } ? state.Header : null);
             return;
         }
 
         if (state.Mark.Bytes > 0)
         {
-            context.Note($"warning: the file that {plan.StatePath} tracks is gone; lines added to it since the last run are not sent");
+            context.Info($"warning: the file that {plan.StatePath} tracks is gone; lines added to it since the last run are not sent");
         }
 
-        Use(file ?? await OpenAsync(ct).ConfigureAwait(false), 0, Inherited(state.Header));
+        SwitchTo(file ?? await OpenAsync(ct).ConfigureAwait(false), 0, Inherited(state.Header));
     }
 
     /// <summary>Opens the first rotated file that was written since the state and fits the mark, and warns of the others.</summary>
-    private (SafeFileHandle File, string Name)? OpenRotatedSince(FileMark mark)
+    private (SafeFileHandle File, string Name)? OpenRotatedSince(FileFingerprint mark)
     {
         bool Fits(FileInfo other)
         {
             using SafeFileHandle? opened = FollowedFile.Open(other.FullName);
-            return opened is not null && mark.IsOf(opened);
+            return opened is not null && mark.Matches(opened);
         }
 
         List<FileInfo> since = FollowedFile.RotatedSince(plan.Path, File.GetLastWriteTimeUtc(plan.StatePath!));
         FileInfo? first = since.Find(f => FollowedFile.IsSurelyRotated(f.Name, plan.Path) && Fits(f));
         if (since.Where(f => f != first).Select(f => f.Name).ToArray() is [_, ..] missed)
         {
-            context.Note($"warning: {plan.Path} may have been rotated since the last run; not read: {string.Join(", ", missed)}");
+            context.Info($"warning: {plan.Path} may have been rotated since the last run; not read: {string.Join(", ", missed)}");
         }
 
         return first is not null && FollowedFile.Open(first.FullName) is { } file ? (file, first.Name) : null;
@@ -216,14 +216,14 @@ internal sealed class FollowedSource(CommandContext context, FollowPlan plan, Fu
 
             if (!isLogged)
             {
-                context.Note($"there is no file {plan.Path}; waiting for it");
+                context.Info($"there is no file {plan.Path}; waiting for it");
             }
 
             await FollowedFile.PauseAsync(context, ct).ConfigureAwait(false);
         }
     }
 
-    private void Use(SafeFileHandle file, long oldBytes, CsvHeader? header)
+    private void SwitchTo(SafeFileHandle file, long oldBytes, CsvHeader? header)
     {
         _file?.Dispose();
         _file = new FollowedFile(context, plan.Path, file, plan.IsText, oldBytes) { Header = header };

@@ -20,7 +20,7 @@ internal static partial class GroupRecords
     };
 
     /// <summary>A full group description. <paramref name="at"/> is the poll time under <c>--watch</c>.</summary>
-    public static OutputRecord Whole(GroupDescription group, GroupLag lag, string? at)
+    public static OutputRecord Details(GroupDescription group, GroupLag lag, string? at)
     {
         var record = new OutputRecord();
         if (at is not null)
@@ -82,7 +82,7 @@ internal static partial class GroupRecords
     };
 
     /// <summary>A fingerprint for <c>--watch</c>. It omits the time since a heartbeat and countdowns, which always change.</summary>
-    public static string Shape(GroupDescription group) => string.Join(
+    public static string Fingerprint(GroupDescription group) => string.Join(
         '\n',
         group.Members.Select(m => $"{m.MemberId} {m.Epoch} {m.State} {string.Join(' ', m.Held)} {string.Join(' ', m.Revoking)}")
             .Concat(group.Members.Select(m => m.WaitReason))

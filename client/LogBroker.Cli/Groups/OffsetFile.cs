@@ -43,7 +43,7 @@ internal static class OffsetFile
         if (IsDocument(text))
         {
             AddDocument(offsets, text);
-            return Some(offsets);
+            return RequireNonEmpty(offsets);
         }
 
         int number = 0;
@@ -72,10 +72,10 @@ internal static class OffsetFile
             Add(offsets, new TopicPartition(parts[0], partition), offset);
         }
 
-        return Some(offsets);
+        return RequireNonEmpty(offsets);
     }
 
-    private static Dictionary<TopicPartition, long> Some(Dictionary<TopicPartition, long> offsets) =>
+    private static Dictionary<TopicPartition, long> RequireNonEmpty(Dictionary<TopicPartition, long> offsets) =>
         offsets.Count > 0 ? offsets : throw Malformed("there are no offsets in it");
 
     private static bool IsDocument(string text)

@@ -54,7 +54,7 @@ internal sealed class ResetTarget
 
         if (to is not null)
         {
-            ZoneNote.Write(context, "--to", to);
+            TimeZoneNotice.Write(context, "--to", to);
             return await client.Groups.PlanResetAsync(group, ConsumePlan.ParsePosition(to, "--to", context.Host.Time), topics, ct);
         }
 

@@ -13,7 +13,7 @@ internal sealed class ChunkReader(Stream input, byte[] delimiter, int pieceBytes
     private int _searched;
     private int _end;
     private bool _isAtEnd;
-    private bool _isInLongPiece;
+    private bool _isSkippingOversized;
 
     /// <summary>Bytes of input consumed so far.</summary>
     public long BytesRead { get; private set; }
@@ -31,15 +31,15 @@ internal sealed class ChunkReader(Stream input, byte[] delimiter, int pieceBytes
         while (true)
         {
             int found = _buffer.AsSpan(_searched, _end - _searched).IndexOf(delimiter);
-            if (_isInLongPiece)
+            if (_isSkippingOversized)
             {
                 int next = found >= 0 ? _searched + found + delimiter.Length
                     : _isAtEnd ? _end
                     : Math.Max(_start, _end - delimiter.Length + 1);
                 BytesRead += next - _start;
                 _start = _searched = next;
-                _isInLongPiece = found < 0;
-                if (!_isInLongPiece)
+                _isSkippingOversized = found < 0;
+                if (!_isSkippingOversized)
                 {
                     continue;
                 }
@@ -47,13 +47,13 @@ internal sealed class ChunkReader(Stream input, byte[] delimiter, int pieceBytes
 
             if (found >= 0)
             {
-                return Take(_searched + found, delimiter.Length);
+                return NextChunk(_searched + found, delimiter.Length);
             }
 
             if (_isAtEnd)
             {
                 // A bare null would become an empty piece.
-                return _start == _end ? default(ReadOnlyMemory<byte>?) : Take(_end, 0);
+                return _start == _end ? default(ReadOnlyMemory<byte>?) : NextChunk(_end, 0);
             }
 
             _searched = Math.Max(_start, _end - delimiter.Length + 1);
@@ -61,7 +61,7 @@ internal sealed class ChunkReader(Stream input, byte[] delimiter, int pieceBytes
         }
     }
 
-    private ReadOnlyMemory<byte> Take(int end, int delimiterLength)
+    private ReadOnlyMemory<byte> NextChunk(int end, int delimiterLength)
     {
         ReadOnlyMemory<byte> piece = _buffer.AsMemory(_start, end - _start);
         BytesRead += piece.Length + delimiterLength;
@@ -77,7 +77,7 @@ internal sealed class ChunkReader(Stream input, byte[] delimiter, int pieceBytes
         int length = _end - _start;
         if (length > pieceBytesMax)
         {
-            _isInLongPiece = true;
+            _isSkippingOversized = true;
             throw CliException.BadRecord(
                 $"record {++Count}, at byte {BytesRead} of the input, is longer than {HumanSize.Bytes(pieceBytesMax)}",
                 "is -D the right delimiter?");

@@ -6,7 +6,7 @@ namespace LogBroker.Cli;
 
 /// <summary>One record per piece of the input between delimiters; the key comes from <c>-k</c>, <c>-K</c> or <c>--key-regex</c>.</summary>
 internal sealed class DelimitedRecordSource(
-    ChunkReader chunks, RecordTemplate template, byte[]? keyDelimiter, Regex? keyRegex, InputNotes? notes = null)
+    ChunkReader chunks, RecordTemplate template, byte[]? keyDelimiter, Regex? keyRegex, InputWarnings? notes = null)
     : IRecordSource
 {
     private static readonly TimeSpan MatchTimeout = TimeSpan.FromSeconds(1);
@@ -60,7 +60,7 @@ internal sealed class DelimitedRecordSource(
             if (at < 0)
             {
                 throw CliException.BadRecord(
-                    $"record {chunks.Count} has no key delimiter: {Start(piece.Span)}", "-K sets the delimiter between key and value");
+                    $"record {chunks.Count} has no key delimiter: {Preview(piece.Span)}", "-K sets the delimiter between key and value");
             }
 
             key = piece[..at];
@@ -85,7 +85,7 @@ internal sealed class DelimitedRecordSource(
             Match match = regex.Match(Encoding.UTF8.GetString(piece.Span));
             return match.Success
                 ? Encoding.UTF8.GetBytes(match.Groups[match.Groups.Count > 1 ? 1 : 0].Value)
-                : throw CliException.BadRecord($"record {chunks.Count} does not match --key-regex: {Start(piece.Span)}");
+                : throw CliException.BadRecord($"record {chunks.Count} does not match --key-regex: {Preview(piece.Span)}");
         }
         catch (RegexMatchTimeoutException)
         {
@@ -94,7 +94,7 @@ internal sealed class DelimitedRecordSource(
     }
 
     /// <summary>The beginning of a record, for a message.</summary>
-    public static string Start(ReadOnlySpan<byte> piece)
+    public static string Preview(ReadOnlySpan<byte> piece)
     {
         string text = OutputText.Visible(Encoding.UTF8.GetString(piece[..Math.Min(64, piece.Length)]));
         return $"'{text}{(piece.Length > 64 ? "…" : "")}'";

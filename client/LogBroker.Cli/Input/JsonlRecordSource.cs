@@ -5,7 +5,7 @@ using LogBroker.Protocol;
 namespace LogBroker.Cli;
 
 /// <summary>
-/// One record per line, in the form of <see cref="RecordJson"/>. Only <c>value</c> (or <c>valueBase64</c>) is usual to give; a value that
+/// One record per line, in the form of <see cref="RecordJson"/>. Every field is optional; a value that
 /// is a JSON object, array, number or boolean is taken as its text. <c>topic</c> and <c>offset</c> are ignored, <c>partition</c>
 /// too unless partitions are kept; <c>timestampMs</c> becomes the record's time. Unknown names are refused.
 /// The document of <c>consume -o json</c> has such a line for each record, and is read too.
@@ -87,8 +87,8 @@ internal sealed class JsonlRecordSource(ChunkReader chunks, RecordTemplate templ
             return "there is a \\r in it: lines end in \\n or \\r\\n, not in \\r alone";
         }
 
-        return e is JsonException { BytePositionInLine: { } at } && SavedText.Disguise(line, 0, at) is { } disguise
-            ? $"at byte {at + 1} there is {disguise}"
+        return e is JsonException { BytePositionInLine: { } at } && SavedText.Disguise(line, 0, at) is { } hidden
+            ? $"at byte {at + 1} there is {hidden}"
             : e.Message.Split(" LineNumber")[0].Split(" Change the reader")[0].Replace(" which is not supported in this mode", "");
     }
 

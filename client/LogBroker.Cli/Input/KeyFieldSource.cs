@@ -53,7 +53,7 @@ internal sealed class KeyFieldSource(IRecordSource source, string path, bool isT
             return _fields.KindOf(KeyField) switch
             {
                 JsonTokenType.None => throw CliException.BadRecord(
-                    $"record {_number} has no field {ShownValue.Of(path)}", Fields(JsonFields.NamesOf(value))),
+                    $"record {_number} has no field {ShownValue.Of(path)}", FieldsHint(JsonFields.NamesOf(value))),
                 JsonTokenType.Null or JsonTokenType.StartObject or JsonTokenType.StartArray => throw CliException.BadRecord(
                     $"record {_number}: the field {ShownValue.Of(path)} is not a string, number or boolean",
                     "a field inside another is named with a dot: customer.id"),
@@ -64,12 +64,12 @@ internal sealed class KeyFieldSource(IRecordSource source, string path, bool isT
         catch (JsonException)
         {
             throw CliException.BadRecord(
-                $"record {_number} is not one JSON object: {DelimitedRecordSource.Start(value)}",
+                $"record {_number} is not one JSON object: {DelimitedRecordSource.Preview(value)}",
                 "--key-field needs one whole object in each line (jq -c writes that), or -i csv");
         }
     }
 
-    private string Fields(List<string> names) => Suggestions.Nearest(path, names) is { } near
+    private string FieldsHint(List<string> names) => Suggestions.Nearest(path, names) is { } near
         ? $"did you mean {ShownValue.Of(near)}?"
         : "it has: " + OutputText.Visible(string.Join(", ", names.Take(NamesShownMax))) + (names.Count > NamesShownMax ? ", …" : "");
 }

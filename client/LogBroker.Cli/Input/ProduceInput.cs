@@ -9,11 +9,11 @@ internal sealed record ProduceInput(Stream? Stream, long? Length)
     public string? Path { get; init; }
 
     /// <summary>The file that the shell opened as stdin, or null.</summary>
-    public string? Redirected { get; init; }
+    public string? RedirectedPath { get; init; }
 
     /// <summary>True when the user types the records.</summary>
-    public bool IsTyped { get; init; }
+    public bool IsInteractive { get; init; }
 
     /// <summary>True when a later run can resume in this input.</summary>
-    public bool IsResumable => Stream is not null && !IsTyped;
+    public bool IsResumable => Stream is not null && !IsInteractive;
 }

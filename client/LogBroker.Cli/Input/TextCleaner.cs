@@ -6,40 +6,40 @@ namespace LogBroker.Cli;
 /// Removes what Windows adds to UTF-8 text: byte-order marks at line starts (several if files were concatenated), and
 /// the carriage return before each line end. Works piece by piece. Not thread-safe.
 /// </summary>
-internal sealed class TextCleaner(bool keepsReturns)
+internal sealed class TextCleaner(bool keepsCr)
 {
     private bool _isLineStart = true;
-    private int _markBytes;
-    private bool _hasReturn;
+    private int _bomBytes;
+    private bool _hasPendingCr;
 
     /// <summary>Returns the cleaned piece. A possible partial mark or line end is held back for the next piece.</summary>
     public byte[] Clean(ReadOnlySpan<byte> text, bool isAtEnd)
     {
-        ReadOnlySpan<byte> mark = SavedText.Utf8Mark;
-        byte[] clean = new byte[text.Length + mark.Length + 1];
+        ReadOnlySpan<byte> bom = SavedText.Utf8Mark;
+        byte[] clean = new byte[text.Length + bom.Length + 1];
         int count = 0;
         foreach (byte b in text)
         {
-            if (_hasReturn && b != '\n')
+            if (_hasPendingCr && b != '\n')
             {
                 clean[count++] = (byte)'\r';
             }
 
-            _hasReturn = false;
-            if (_markBytes > 0 || _isLineStart)
+            _hasPendingCr = false;
+            if (_bomBytes > 0 || _isLineStart)
             {
-                if (b == mark[_markBytes])
+                if (b == bom[_bomBytes])
                 {
-                    _markBytes = (_markBytes + 1) % mark.Length;
+                    _bomBytes = (_bomBytes + 1) % bom.Length;
                     continue;
                 }
 
-                count = PutMark(clean, count);
+                count = EmitHeldBytes(clean, count);
             }
 
             _isLineStart = b == '\n';
-            _hasReturn = b == '\r' && !keepsReturns;
-            if (!_hasReturn)
+            _hasPendingCr = b == '\r' && !keepsCr;
+            if (!_hasPendingCr)
             {
                 clean[count++] = b;
             }
@@ -47,11 +47,11 @@ internal sealed class TextCleaner(bool keepsReturns)
 
         if (isAtEnd)
         {
-            count = PutMark(clean, count);
-            if (_hasReturn)
+            count = EmitHeldBytes(clean, count);
+            if (_hasPendingCr)
             {
                 clean[count++] = (byte)'\r';
-                _hasReturn = false;
+                _hasPendingCr = false;
             }
         }
 
@@ -59,11 +59,11 @@ internal sealed class TextCleaner(bool keepsReturns)
     }
 
     /// <summary>Emits the held-back bytes that turned out not to be a byte-order mark.</summary>
-    private int PutMark(byte[] clean, int count)
+    private int EmitHeldBytes(byte[] clean, int count)
     {
-        SavedText.Utf8Mark[.._markBytes].CopyTo(clean.AsSpan(count));
-        count += _markBytes;
-        _markBytes = 0;
+        SavedText.Utf8Mark[.._bomBytes].CopyTo(clean.AsSpan(count));
+        count += _bomBytes;
+        _bomBytes = 0;
         return count;
     }
 }

@@ -24,7 +24,7 @@ internal sealed class CliHost
     public bool StdinIsTerminal { get; init; }
 
     /// <summary>Prompts and reads a reply without echo; returns null if the user cancels. Null without a terminal.</summary>
-    public Func<string, string?>? AskHidden { get; init; }
+    public Func<string, string?>? PromptHidden { get; init; }
 
     /// <summary>Switches to full-screen mode. Null unless the terminal supports key input and cursor movement.</summary>
     public Func<IFullScreen>? OpenScreen { get; init; }
@@ -39,10 +39,10 @@ internal sealed class CliHost
     public Func<string, string?> Environment { get; init; } = System.Environment.GetEnvironmentVariable;
 
     /// <summary>Returns true once the reader has closed stdout.</summary>
-    public Func<bool> StdoutReaderHasGone { get; init; } = () => false;
+    public Func<bool> IsStdoutClosed { get; init; } = () => false;
 
     /// <summary>Per-node connect and request timeout when all nodes are queried.</summary>
-    public TimeSpan NodePatience { get; init; } = TimeSpan.FromSeconds(2);
+    public TimeSpan NodeTimeout { get; init; } = TimeSpan.FromSeconds(2);
 
     /// <summary>The clock.</summary>
     public TimeProvider Time { get; init; } = TimeProvider.System;
@@ -61,19 +61,19 @@ internal sealed class CliHost
             OpenScreen = hasScreen ? () => new FullScreen(stdout) : null,
             Stderr = TextWriter.Synchronized(stderr),
             Stdin = Console.OpenStandardInput(),
-            StdoutReaderHasGone = StandardStream.OutputReaderHasGone,
+            IsStdoutClosed = StandardStream.IsOutputClosed,
             StdoutIsTerminal = stdoutIsTerminal,
             StderrIsTerminal = stderrIsTerminal,
             StdinIsTerminal = !Console.IsInputRedirected,
-            AskHidden = stderrIsTerminal && !Console.IsInputRedirected ? PasswordPrompt.FromTerminal : null,
+            PromptHidden = stderrIsTerminal && !Console.IsInputRedirected ? PasswordPrompt.FromTerminal : null,
             StdinFile = StandardStream.InputFile(),
             TerminalColumns = stdoutIsTerminal || stderrIsTerminal ? Columns() : 120,
-            UsesColor = stdoutIsTerminal && ColorIsWelcome(System.Environment.GetEnvironmentVariable),
+            UsesColor = stdoutIsTerminal && AllowsColor(System.Environment.GetEnvironmentVariable),
         };
     }
 
     /// <summary>Returns whether the environment variables allow colour.</summary>
-    internal static bool ColorIsWelcome(Func<string, string?> environment) =>
+    internal static bool AllowsColor(Func<string, string?> environment) =>
         string.IsNullOrEmpty(environment("NO_COLOR")) && environment("TERM") != "dumb";
 
     private static int Columns()

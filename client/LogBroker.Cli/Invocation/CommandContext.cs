@@ -32,7 +32,7 @@ internal sealed class CommandContext
             _ => host.StdoutIsTerminal ? OutputFormat.Table : OutputFormat.Tsv,
         };
         Timeout = arguments.GetValue(globals.Timeout) is { } text ? DurationText.Parse(text, "--timeout")
-            : FromEnvironment(globals.Timeout) is { } usual ? DurationText.Parse(usual, TimeoutVariable)
+            : FromEnvironment(globals.Timeout) is { } variable ? DurationText.Parse(variable, TimeoutVariable)
             : null;
         if (Format != OutputFormat.Csv)
         {
@@ -74,10 +74,10 @@ internal sealed class CommandContext
     public TimeSpan? Timeout { get; }
 
     /// <summary>True for the commands below <c>topic</c>.</summary>
-    public bool IsAboutTopics => Arguments.CommandResult.Parent is CommandResult { Command.Name: "topic" };
+    public bool IsTopicCommand => Arguments.CommandResult.Parent is CommandResult { Command.Name: "topic" };
 
     /// <summary>True for the commands below <c>cluster</c>.</summary>
-    public bool IsAboutCluster => Arguments.CommandResult.Parent is CommandResult { Command.Name: "cluster" };
+    public bool IsClusterCommand => Arguments.CommandResult.Parent is CommandResult { Command.Name: "cluster" };
 
     /// <summary>Writes data.</summary>
     public OutputWriter Output => _output ??= OutputWriter.Create(Format, Host, IsForSpreadsheet);
@@ -86,7 +86,7 @@ internal sealed class CommandContext
     public string Servers => Connection.Servers;
 
     /// <summary>Servers, TLS and credentials. Resolved on first use, so that commands without a broker read no profile.</summary>
-    public LogBrokerClientOptions Connection => _connection ??= ConnectionChoice.Make(this);
+    public LogBrokerClientOptions Connection => _connection ??= ConnectionResolver.Resolve(this);
 
     /// <summary>Returns the environment variable that supplies an option's default, or null.</summary>
     public string? FromEnvironment(Option option)
@@ -113,20 +113,20 @@ internal sealed class CommandContext
 
     /// <summary>Creates a client that outlasts outages and reports long ones; the caller disposes of it.</summary>
     /// <exception cref="CliException">The server list is invalid.</exception>
-    public LogBrokerClient CreateLastingClient() => CreateClient(Timeout ?? TimeSpan.FromSeconds(10), new OutageNotice(this));
+    public LogBrokerClient CreateRetryingClient() => CreateClient(Timeout ?? TimeSpan.FromSeconds(10), new OutageNotice(this));
 
     /// <summary>Creates a client with a short timeout, for querying each node once; the caller disposes of it.</summary>
     /// <exception cref="CliException">The server list is invalid.</exception>
-    public LogBrokerClient CreateImpatientClient() =>
-        CreateClient(Timeout is { } timeout && timeout < Host.NodePatience ? timeout : Host.NodePatience);
+    public LogBrokerClient CreateQuickClient() =>
+        CreateClient(Timeout is { } timeout && timeout < Host.NodeTimeout ? timeout : Host.NodeTimeout);
 
     private LogBrokerClient CreateClient(TimeSpan timeout, OutageNotice? notice) =>
-        ConnectionChoice.Checked(() => new LogBrokerClient(Connection with
+        ConnectionResolver.OrUsageError(() => new LogBrokerClient(Connection with
         {
             ClientId = "logbroker-cli",
             // Below the request timeout, so that an unreachable broker is reported as unreachable rather than slow.
             ConnectTimeout = Timeout is null ? TimeSpan.FromSeconds(2) : timeout * 0.8,
-            NodeConnectTimeout = Host.NodePatience,
+            NodeConnectTimeout = Host.NodeTimeout,
             RequestTimeout = timeout,
             LoggerFactory = StderrLogger.Factory(Host, IsVerbose, notice),
             TimeProvider = Host.Time,
@@ -136,7 +136,7 @@ internal sealed class CommandContext
     public ProgressLine? Progress { get; set; }
 
     /// <summary>Writes a message to stderr, unless quiet.</summary>
-    public void Note(string message)
+    public void Info(string message)
     {
         if (!IsQuiet)
         {
@@ -152,7 +152,7 @@ internal sealed class CommandContext
         Host.Stderr.WriteLine("logbroker: " + message);
         if (hint is not null)
         {
-            Note("hint: " + hint);
+            Info("hint: " + hint);
         }
     }
 
@@ -162,12 +162,12 @@ internal sealed class CommandContext
         Output.List(name, records);
         if (records.Length == 0 && Format == OutputFormat.Table)
         {
-            Note(whenEmpty);
+            Info(whenEmpty);
         }
     }
 
     /// <summary>Reports the result of a change: as a record if an output format was chosen, otherwise as a message on stderr.</summary>
-    public void Outcome(OutputRecord record, string words)
+    public void ReportResult(OutputRecord record, string message)
     {
         if (HasOutputFormat)
         {
@@ -175,13 +175,13 @@ internal sealed class CommandContext
         }
         else
         {
-            Note(words);
+            Info(message);
         }
     }
 
     /// <summary>Confirms a change: passes with <c>--yes</c>, prompts on a terminal, and otherwise refuses.</summary>
     /// <exception cref="CliException">The user declined, or there is no terminal.</exception>
-    public async Task ConfirmAsync(bool isYes, string request, CancellationToken ct)
+    public async Task ConfirmAsync(bool isYes, string prompt, CancellationToken ct)
     {
         if (isYes)
         {
@@ -196,7 +196,7 @@ internal sealed class CommandContext
                 hasDryRun ? "add --yes, or --dry-run to preview it" : "add --yes");
         }
 
-        await Host.Stderr.WriteAsync(request + " [y/N] ");
+        await Host.Stderr.WriteAsync(prompt + " [y/N] ");
         using var reader = new StreamReader(Host.Stdin, Encoding.UTF8, false, 64, leaveOpen: true);
         string response = (await Task.Run(reader.ReadLine, ct).WaitAsync(ct))?.Trim() ?? "";
         if (!response.Equals("y", StringComparison.OrdinalIgnoreCase) && !response.Equals("yes", StringComparison.OrdinalIgnoreCase))

@@ -65,17 +65,17 @@ internal static class ErrorText
 
     /// <summary>The exit code.</summary>
     public static ExitCode ExitOf(LogBrokerException failure) =>
-        failure.Reason == ErrorCode.None || IsOtherPort(failure) ? ExitCode.Unavailable : ErrorCatalogue.Get(failure.Reason).Exit;
+        failure.Reason == ErrorCode.None || IsWrongPort(failure) ? ExitCode.Unavailable : ErrorCatalogue.Get(failure.Reason).Exit;
 
     /// <summary>True when the server accepted the connection and then closed it without a response.</summary>
     public static bool WasClosedByServer(LogBrokerException failure) =>
-        failure.Reason is ErrorCode.None or ErrorCode.OutcomeUnknown && !IsOtherPort(failure) && IsOfStream(failure);
+        failure.Reason is ErrorCode.None or ErrorCode.OutcomeUnknown && !IsWrongPort(failure) && IsIoFailure(failure);
 
-    private static bool IsOfStream(Exception? failure) =>
-        failure is not null && (failure is IOException || IsOfStream(failure.InnerException));
+    private static bool IsIoFailure(Exception? failure) =>
+        failure is not null && (failure is IOException || IsIoFailure(failure.InnerException));
 
     /// <summary>Whether the port is one that gRPC clients cannot use.</summary>
-    private static bool IsOtherPort(LogBrokerException failure) => IsOtherProtocol(failure) || IsPeerPort(failure);
+    private static bool IsWrongPort(LogBrokerException failure) => IsOtherProtocol(failure) || IsPeerPort(failure);
 
     /// <summary>The peer port serves none of the client services, so it reports them as unknown.</summary>
     private static bool IsPeerPort(LogBrokerException failure) =>
@@ -102,11 +102,11 @@ internal static class ErrorText
         return false;
     }
 
-    private static bool IsOfHandshake(Exception? failure) =>
-        failure is not null && (failure is AuthenticationException || IsOfHandshake(failure.InnerException));
+    private static bool IsTlsFailure(Exception? failure) =>
+        failure is not null && (failure is AuthenticationException || IsTlsFailure(failure.InnerException));
 
     /// <summary>Returns the command that grants the missing permission, or null if the error does not name the permission.</summary>
-    private static string? AllowingCommand(IReadOnlyDictionary<string, string> details, CommandContext context)
+    private static string? GrantCommand(IReadOnlyDictionary<string, string> details, CommandContext context)
     {
         if (!details.TryGetValue("principal", out string? principal) || !details.TryGetValue("name", out string? name)
             || !Enum.TryParse(details.GetValueOrDefault("operation"), ignoreCase: true, out AccessOperation operation)
@@ -127,26 +127,26 @@ internal static class ErrorText
             (AccessOperation.Describe, "consume" or "search" or "get" or "scan") => AccessOperation.Read,
             _ => operation,
         };
-        string what = resource == AccessResource.Cluster ? "--cluster" : $"--{RuleOptions.Word(resource)} {RepeatedCommand.Quoted(name)}";
+        string what = resource == AccessResource.Cluster ? "--cluster" : $"--{RuleOptions.NameOf(resource)} {ShellCommand.Quoted(name)}";
         return operation == AccessOperation.IdempotentWrite
-            ? $"logbroker acl allow {RepeatedCommand.Quoted(principal)} --producer --topic TOPIC"
-            : $"logbroker acl allow {RepeatedCommand.Quoted(principal)} --operation {RuleOptions.Word(operation)} {what}";
+            ? $"logbroker acl allow {ShellCommand.Quoted(principal)} --producer --topic TOPIC"
+            : $"logbroker acl allow {ShellCommand.Quoted(principal)} --operation {RuleOptions.NameOf(operation)} {what}";
     }
 
     private static string? Hint(LogBrokerException failure, CommandContext context) => failure.Reason switch
     {
-        _ when IsOtherPort(failure) => GrpcPortHint,
-        ErrorCode.Unauthenticated when IsOfHandshake(failure) =>
+        _ when IsWrongPort(failure) => GrpcPortHint,
+        ErrorCode.Unauthenticated when IsTlsFailure(failure) =>
             "--tls-ca FILE sets the cluster's CA certificate; logbroker certs list shows hosts and expiry",
         ErrorCode.Unauthenticated when context.Connection is { Credentials: null, Tls: null or { CertificateFile: null } } =>
             "authenticate: --tls-dir DIR with a tls.crt, or --tls-ca FILE --user NAME; "
             + "a profile applies only to the servers that it lists",
-        ErrorCode.NotAuthorized when AllowingCommand(failure.Details, context) is { } command =>
+        ErrorCode.NotAuthorized when GrantCommand(failure.Details, context) is { } command =>
             "unless an ACL denies it, an administrator can allow it with: " + command,
         ErrorCode.NodeHasReplicas => "preview the moves with --move --dry-run",
-        ErrorCode.OutcomeUnknown when context.IsAboutCluster && failure.Topic is null => "the command is safe to repeat",
+        ErrorCode.OutcomeUnknown when context.IsClusterCommand && failure.Topic is null => "the command is safe to repeat",
         ErrorCode.UnknownUser => "see: logbroker user list",
-        ErrorCode.None when IsOfHandshake(failure) =>
+        ErrorCode.None when IsTlsFailure(failure) =>
             "for a broker without TLS leave out --tls, --tls-dir, --tls-ca and --user, also in the environment and the profile; "
                 + "for a SASL_PLAINTEXT listener keep --user, and set LOGBROKER_SASL_PLAINTEXT=true",
         ErrorCode.OutcomeUnknown when failure is { Topic: { } topic, Partition: null } =>
@@ -156,10 +156,10 @@ internal static class ErrorText
             "the connection was closed: the broker may have stopped, or this is its Kafka port; " + GrpcPortHint,
         ErrorCode.None => $"is the broker running? start one with logbrokerd, or set its address with -s HOST:PORT (now {context.Servers})",
         ErrorCode.UnknownTopicOrPartition when failure.Topic is { } topic && failure.Partition is null =>
-            context.IsAboutTopics ? "see: logbroker topic list" : $"create it with: logbroker topic create {topic}",
+            context.IsTopicCommand ? "see: logbroker topic list" : $"create it with: logbroker topic create {topic}",
         ErrorCode.UnknownTopicOrPartition or ErrorCode.OffsetOutOfRange when failure.Topic is { } topic =>
             $"see each partition's offset range with: logbroker topic describe {topic}",
-        ErrorCode.NotLeader when !context.IsAboutCluster => LeadersHint,
+        ErrorCode.NotLeader when !context.IsClusterCommand => LeadersHint,
         ErrorCode.NotLeader => "check the cluster with: logbroker cluster status",
         var reason => ErrorCatalogue.Get(reason).ClientAction,
     };

@@ -9,10 +9,10 @@ namespace LogBroker.Cli;
 internal sealed class OutageNotice(CommandContext context) : ILogger
 {
     /// <summary>A shorter interruption, such as a change of leader, is not reported.</summary>
-    internal static readonly TimeSpan SilentFor = TimeSpan.FromSeconds(5);
+    internal static readonly TimeSpan ReportDelay = TimeSpan.FromSeconds(5);
 
     /// <summary>An outage is over after this long without a retry.</summary>
-    internal static readonly TimeSpan OverAfter = TimeSpan.FromSeconds(10);
+    internal static readonly TimeSpan OutageEndDelay = TimeSpan.FromSeconds(10);
 
     private const int MemberWaitsEvent = 412;
 
@@ -35,13 +35,13 @@ internal sealed class OutageNotice(CommandContext context) : ILogger
     {
         if (eventId.Id == MemberWaitsEvent)
         {
-            context.Note(formatter(state, exception));
+            context.Info(formatter(state, exception));
             return;
         }
 
         if (eventId.Name == "ProducerThrottled" && !Interlocked.Exchange(ref _hasReportedQuota, true))
         {
-            context.Note($"{formatter(state, exception)}; see: logbroker quota list");
+            context.Info($"{formatter(state, exception)}; see: logbroker quota list");
         }
 
         if (state is not IReadOnlyList<KeyValuePair<string, object?>> values || !values.Any(static v => v.Key == "WaitMs")
@@ -54,14 +54,14 @@ internal sealed class OutageNotice(CommandContext context) : ILogger
         {
             TimeProvider time = context.Host.Time;
             long now = time.GetTimestamp();
-            if (_last is not { } last || time.GetElapsedTime(last, now) >= OverAfter)
+            if (_last is not { } last || time.GetElapsedTime(last, now) >= OutageEndDelay)
             {
                 _began = now;
                 _isReported = false;
             }
 
             _last = now;
-            if (_isReported || time.GetElapsedTime(_began, now) < SilentFor)
+            if (_isReported || time.GetElapsedTime(_began, now) < ReportDelay)
             {
                 return;
             }
@@ -69,6 +69,6 @@ internal sealed class OutageNotice(CommandContext context) : ILogger
             _isReported = true;
         }
 
-        context.Note($"still trying: {message}");
+        context.Info($"still trying: {message}");
     }
 }

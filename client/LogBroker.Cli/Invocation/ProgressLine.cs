@@ -6,21 +6,21 @@ namespace LogBroker.Cli;
 internal sealed class ProgressLine : IDisposable
 {
     private const int BarColumns = 24;
-    private static readonly TimeSpan FirstAfter = TimeSpan.FromSeconds(1);
-    private static readonly TimeSpan Every = TimeSpan.FromMilliseconds(200);
+    private static readonly TimeSpan InitialDelay = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan RedrawInterval = TimeSpan.FromMilliseconds(200);
 
     private readonly Lock _lock = new();
     private readonly CliHost _host;
     private readonly Func<(double? Share, string Text)> _state;
     private readonly ITimer _timer;
     private bool _isShown;
-    private bool _isOver;
+    private bool _isDisposed;
 
     private ProgressLine(CliHost host, Func<(double? Share, string Text)> state)
     {
         _host = host;
         _state = state;
-        _timer = host.Time.CreateTimer(_ => Draw(), null, FirstAfter, Every);
+        _timer = host.Time.CreateTimer(_ => Draw(), null, InitialDelay, RedrawInterval);
     }
 
     /// <summary>Starts the line. Returns null when quiet, or when stderr is not a capable terminal.</summary>
@@ -52,7 +52,7 @@ internal sealed class ProgressLine : IDisposable
         _timer.Dispose();
         lock (_lock)
         {
-            _isOver = true;
+            _isDisposed = true;
         }
 
         Clear();
@@ -76,7 +76,7 @@ internal sealed class ProgressLine : IDisposable
     {
         lock (_lock)
         {
-            if (!_isOver)
+            if (!_isDisposed)
             {
                 (double? share, string text) = _state();
                 _host.Stderr.Write("\r" + Render(share, text, _host.TerminalColumns) + "\e[K");

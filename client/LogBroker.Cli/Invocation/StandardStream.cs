@@ -47,7 +47,7 @@ internal sealed partial class StandardStream : Stream
     }
 
     /// <summary>True when stdout is a pipe whose read end is closed.</summary>
-    public static bool OutputReaderHasGone()
+    public static bool IsOutputClosed()
     {
         if (OperatingSystem.IsWindows())
         {

@@ -3,28 +3,28 @@ namespace LogBroker.Cli;
 /// <summary>Ends a run when stdout's reader exits, which a following run with nothing to write would not notice. Dispose to stop.</summary>
 internal sealed class StdoutWatch : IAsyncDisposable
 {
-    private static readonly TimeSpan CheckEvery = TimeSpan.FromMilliseconds(500);
+    private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(500);
 
     private readonly ITimer _timer;
-    private volatile bool _readerHasGone;
+    private volatile bool _isClosed;
 
     /// <param name="host">Provides stdout and the clock.</param>
     /// <param name="stop">Cancelled when the reader closes stdout.</param>
     public StdoutWatch(CliHost host, CancellationTokenSource stop) => _timer = host.Time.CreateTimer(
         _ =>
         {
-            if (host.StdoutReaderHasGone())
+            if (host.IsStdoutClosed())
             {
-                _readerHasGone = true;
+                _isClosed = true;
                 stop.Cancel();
             }
         },
         null,
-        CheckEvery,
-        CheckEvery);
+        PollInterval,
+        PollInterval);
 
     /// <summary>True when the run was ended because stdout was closed.</summary>
-    public bool ReaderHasGone => _readerHasGone;
+    public bool IsClosed => _isClosed;
 
     /// <inheritdoc/>
     public ValueTask DisposeAsync() => _timer.DisposeAsync();

@@ -11,7 +11,7 @@ internal static class WatchLoop
 
     /// <summary>Rejects <c>-o json</c>, the one format that cannot be written repeatedly.</summary>
     /// <exception cref="CliException">The format is JSON.</exception>
-    public static void RefuseDocument(CommandContext context)
+    public static void RejectJsonFormat(CommandContext context)
     {
         if (context.Format == OutputFormat.Json)
         {
@@ -32,24 +32,24 @@ internal static class WatchLoop
             string now = context.Host.Time.GetLocalNow().ToString("HH:mm:ss", CultureInfo.InvariantCulture);
             try
             {
-                (string shape, Func<string, Task> show) = await poll(ct);
-                if (shape != shown)
+                (string fingerprint, Func<string, Task> show) = await poll(ct);
+                if (fingerprint != shown)
                 {
                     await show(now);
                     context.Host.Stdout.Flush();
-                    shown = shape;
+                    shown = fingerprint;
                 }
             }
             catch (LogBrokerException e) when (e is ServerUnreachableException || e.IsRetriable)
             {
                 if (shown != e.Message)
                 {
-                    context.Note($"{now} {ErrorText.Of(e, context)}");
+                    context.Info($"{now} {ErrorText.Of(e, context)}");
                     shown = e.Message;
                 }
             }
 
-            if (context.Host.StdoutReaderHasGone())
+            if (context.Host.IsStdoutClosed())
             {
                 return ExitCode.Ok;
             }

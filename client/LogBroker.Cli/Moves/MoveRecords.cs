@@ -11,24 +11,25 @@ internal static class MoveRecords
         { "applied", isApplied, isApplied ? "yes" : "no" },
         { "partitions", plan.Moves.Count, HumanSize.Count(plan.Moves.Count) },
         { "bytesToCopy", plan.BytesToCopy, HumanSize.Bytes(plan.BytesToCopy) },
-        { "moves", plan.Moves.Select(move => format == OutputFormat.Table ? Shown(move) : Plain(move)).ToArray() },
-        { "nodes", plan.Nodes.Select(node => format == OutputFormat.Table ? Shown(node) : Plain(node)).ToArray() },
+        { "moves", plan.Moves.Select(move => format == OutputFormat.Table ? ForTable(move) : ForMachine(move)).ToArray() },
+        { "nodes", plan.Nodes.Select(node => format == OutputFormat.Table ? ForTable(node) : ForMachine(node)).ToArray() },
     };
 
     /// <summary>The whole <c>cluster moves</c> report as one document.</summary>
     public static OutputRecord Report(MovesReport report) => new()
     {
-        { "summary", MoveWords.Summary(report) },
+        { "summary", MoveText.Summary(report) },
         { "atRest", report.IsAtRest },
         { "throttleBytesPerSecond", report.ThrottleBytesPerSecond },
         { "removingNodeIds", report.RemovingNodeIds },
-        { "moves", report.Moves.Select(Plain).ToArray() },
+        { "moves", report.Moves.Select(ForMachine).ToArray() },
     };
 
     /// <summary>A line of <c>cluster moves</c>.</summary>
-    public static OutputRecord Move(PartitionMove move, OutputFormat format) => format == OutputFormat.Table ? Shown(move) : Plain(move);
+    public static OutputRecord Move(PartitionMove move, OutputFormat format) =>
+        format == OutputFormat.Table ? ForTable(move) : ForMachine(move);
 
-    private static OutputRecord Plain(PartitionMove move) => new()
+    private static OutputRecord ForMachine(PartitionMove move) => new()
     {
         { "topic", move.Topic },
         { "partition", move.Partition },
@@ -43,7 +44,7 @@ internal static class MoveRecords
         { "reason", move.Reason },
     };
 
-    private static OutputRecord Shown(PartitionMove move)
+    private static OutputRecord ForTable(PartitionMove move)
     {
         bool isCopying = move.State == MoveState.Copying;
         return new OutputRecord
@@ -54,13 +55,13 @@ internal static class MoveRecords
             { "state", Word(move.State) },
             { "since", HumanSize.Duration(move.TimeInState) },
             { "left", move.BytesLeft, isCopying || move.BytesLeft > 0 ? HumanSize.Bytes(move.BytesLeft) : "" },
-            { "rate", move.BytesPerSecond, isCopying ? MoveWords.Rate(move.BytesPerSecond) : "" },
+            { "rate", move.BytesPerSecond, isCopying ? MoveText.Rate(move.BytesPerSecond) : "" },
             { "timeLeft", !isCopying ? "" : move.TimeLeft is { } left ? HumanSize.Duration(left) : "?" },
             { "reason", move.Reason },
         };
     }
 
-    private static OutputRecord Plain(PlannedMove move) => new()
+    private static OutputRecord ForMachine(PlannedMove move) => new()
     {
         { "topic", move.Topic },
         { "partition", move.Partition },
@@ -70,7 +71,7 @@ internal static class MoveRecords
         { "bytesToCopy", move.BytesToCopy },
     };
 
-    private static OutputRecord Shown(PlannedMove move) => new()
+    private static OutputRecord ForTable(PlannedMove move) => new()
     {
         { "partition", $"{move.Topic}/{move.Partition}" },
         { "from", move.FromNodeIds },
@@ -78,7 +79,7 @@ internal static class MoveRecords
         { "toCopy", move.BytesToCopy, HumanSize.Bytes(move.BytesToCopy) },
     };
 
-    private static OutputRecord Plain(NodeShare node) => new()
+    private static OutputRecord ForMachine(NodeShare node) => new()
     {
         { "nodeId", node.NodeId },
         { "rack", node.Rack },
@@ -90,7 +91,7 @@ internal static class MoveRecords
         { "sizeBytesAfter", node.After.SizeBytes },
     };
 
-    private static OutputRecord Shown(NodeShare node) => new()
+    private static OutputRecord ForTable(NodeShare node) => new()
     {
         { "node", node.NodeId },
         { "rack", node.Rack },

@@ -14,10 +14,10 @@ internal sealed class MoveWait(CommandContext context, LogBrokerClient client)
     private static readonly TimeSpan IntervalMax = TimeSpan.FromSeconds(1);
 
     /// <summary>Interval of progress messages when there is no progress line, such as in a log.</summary>
-    private static readonly TimeSpan NoteInterval = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan ReportInterval = TimeSpan.FromSeconds(10);
 
     /// <summary>How long a wrong result must persist before it is reported, because a node may briefly lag the controller.</summary>
-    private static readonly TimeSpan DoubtTime = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan MismatchGrace = TimeSpan.FromSeconds(2);
 
     private volatile string _state = "no response yet";
 
@@ -41,43 +41,43 @@ internal sealed class MoveWait(CommandContext context, LogBrokerClient client)
         ct);
 
     /// <param name="scope">The moves whose progress is shown.</param>
-    /// <param name="isOver">True when a report of the controller leaves nothing to wait for.</param>
-    /// <param name="fault">Then describes how the result differs from the request, or returns null.</param>
+    /// <param name="isDone">True when a report of the controller leaves nothing to wait for.</param>
+    /// <param name="findMismatch">Then describes how the result differs from the request, or returns null.</param>
     /// <param name="ct">Cancels the wait.</param>
     private async Task RunAsync(
-        Func<PartitionMove, bool> scope, Func<MovesReport, bool> isOver, Func<Task<string?>> fault, CancellationToken ct)
+        Func<PartitionMove, bool> scope, Func<MovesReport, bool> isDone, Func<Task<string?>> findMismatch, CancellationToken ct)
     {
         TimeProvider time = context.Host.Time;
         long begin = time.GetTimestamp();
-        long noted = begin;
-        long? wrongSince = null;
+        long reportedAt = begin;
+        long? mismatchSince = null;
         using ProgressLine? progress = ProgressLine.Start(context, () => (null, _state));
         try
         {
             for (TimeSpan interval = IntervalFirst; ; interval = interval * 1.25 < IntervalMax ? interval * 1.25 : IntervalMax)
             {
-                (bool hasEnded, string? wrong) = await PollAsync(scope, isOver, fault, ct);
-                if (hasEnded && wrong is null)
+                (bool hasEnded, string? mismatch) = await PollAsync(scope, isDone, findMismatch, ct);
+                if (hasEnded && mismatch is null)
                 {
                     return;
                 }
 
-                wrongSince = hasEnded ? wrongSince ?? time.GetTimestamp() : null;
-                if (wrongSince is { } since && time.GetElapsedTime(since) >= DoubtTime)
+                mismatchSince = hasEnded ? mismatchSince ?? time.GetTimestamp() : null;
+                if (mismatchSince is { } since && time.GetElapsedTime(since) >= MismatchGrace)
                 {
-                    throw new CliException(ExitCode.Conflict, wrong!, "see: logbroker cluster moves");
+                    throw new CliException(ExitCode.Conflict, mismatch!, "see: logbroker cluster moves");
                 }
 
                 if (time.GetElapsedTime(begin) + interval >= context.Timeout)
                 {
                     string after = $"not done after {HumanSize.Duration(context.Timeout.Value)}: {_state}";
-                    throw new CliException(ExitCode.Timeout, after, "the moves continue; " + MoveWords.WatchHint);
+                    throw new CliException(ExitCode.Timeout, after, "the moves continue; " + MoveText.WatchHint);
                 }
 
-                if (progress is null && time.GetElapsedTime(noted) >= NoteInterval)
+                if (progress is null && time.GetElapsedTime(reportedAt) >= ReportInterval)
                 {
-                    noted = time.GetTimestamp();
-                    context.Note(_state);
+                    reportedAt = time.GetTimestamp();
+                    context.Info(_state);
                 }
 
                 await Task.Delay(interval, time, ct);
@@ -85,19 +85,19 @@ internal sealed class MoveWait(CommandContext context, LogBrokerClient client)
         }
         catch (OperationCanceledException) when (ct.IsCancellationRequested)
         {
-            context.Note("the moves continue; " + MoveWords.WatchHint);
+            context.Info("the moves continue; " + MoveText.WatchHint);
             throw;
         }
     }
 
     private async Task<(bool HasEnded, string? Wrong)> PollAsync(
-        Func<PartitionMove, bool> scope, Func<MovesReport, bool> isOver, Func<Task<string?>> fault, CancellationToken ct)
+        Func<PartitionMove, bool> scope, Func<MovesReport, bool> isDone, Func<Task<string?>> findMismatch, CancellationToken ct)
     {
         try
         {
             MovesReport report = await client.Cluster.ListMovesAsync(ct);
-            _state = MoveWords.Summary(report with { Moves = [.. report.Moves.Where(scope)] });
-            return report.IsFromController && isOver(report) ? (true, await fault()) : (false, null);
+            _state = MoveText.Summary(report with { Moves = [.. report.Moves.Where(scope)] });
+            return report.IsFromController && isDone(report) ? (true, await findMismatch()) : (false, null);
         }
         catch (LogBrokerException e) when (e is ServerUnreachableException || e.IsRetriable)
         {
@@ -112,26 +112,26 @@ internal sealed class MoveWait(CommandContext context, LogBrokerClient client)
         // Listing all topics at once needs a permission on all of them, which a user who names only a few may lack.
         const int SinglyMax = 20;
         string?[] topics = [.. wanted.Select(w => w.Topic).Distinct()];
-        var places = new Dictionary<(string, int), IReadOnlyList<int>>();
+        var replicas = new Dictionary<(string, int), IReadOnlyList<int>>();
         foreach (string? topic in topics.Length <= SinglyMax ? topics : [null])
         {
             try
             {
                 foreach (ClusterPartition partition in await client.Cluster.ListPartitionsAsync(topic, server: null, ct))
                 {
-                    places[(partition.Topic, partition.Partition)] = partition.ReplicaNodeIds;
+                    replicas[(partition.Topic, partition.Partition)] = partition.ReplicaNodeIds;
                 }
             }
             catch (LogBrokerException e) when (e.Reason == ErrorCode.NotAuthorized)
             {
-                context.Note($"the moves have ended, but their result cannot be checked: {e.Message}");
+                context.Info($"the moves have ended, but their result cannot be checked: {e.Message}");
             }
         }
 
         string[] misplaced =
         [
             .. wanted
-                .Where(w => places.TryGetValue((w.Topic, w.Partition), out var nodes) && !nodes.Order().SequenceEqual(w.NodeIds.Order()))
+                .Where(w => replicas.TryGetValue((w.Topic, w.Partition), out var nodes) && !nodes.Order().SequenceEqual(w.NodeIds.Order()))
                 .Select(w => $"{w.Topic}/{w.Partition}"),
         ];
         return misplaced.Length == 0 ? null : $"another request cancelled or changed the move of {ClusterHealth.Names(misplaced)}";

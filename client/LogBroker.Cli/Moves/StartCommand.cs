@@ -33,15 +33,15 @@ internal static class StartCommand
         IReadOnlyList<NodeConfigEntry> config = await ConfigAsync(client, ct);
         if (config.Count == 0)
         {
-            context.Note("warning: you may not read the configuration; add the Tls and Auth settings of the other nodes to the command");
+            context.Info("warning: you may not read the configuration; add the Tls and Auth settings of the other nodes to the command");
         }
 
         if (config.Any(entry => entry is { Key: "Listeners:Grpc" or "Listeners:Kafka", Value.Length: > 0 }))
         {
-            context.Note("warning: the listeners are those of a member; check their addresses, and add the advertised ones");
+            context.Info("warning: the listeners are those of a member; check their addresses, and add the advertised ones");
         }
 
-        return string.Join(' ', words.Concat(FlagsOf(config, node, peer)).Select(RepeatedCommand.Quoted));
+        return string.Join(' ', words.Concat(FlagsOf(config, node, peer)).Select(ShellCommand.Quoted));
     }
 
     /// <summary>The security settings of a member, with the new node's id in paths, and its host if the member names one.</summary>

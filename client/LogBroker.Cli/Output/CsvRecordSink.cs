@@ -25,7 +25,7 @@ internal sealed partial class CsvRecordSink : RecordSink
     private readonly CommandContext _context;
     private readonly CsvRows _rows;
     private readonly string[] _requested;
-    private readonly HashSet<string> _notes = [];
+    private readonly HashSet<string> _warned = [];
     private readonly HashSet<string> _unseen;
     private readonly JsonFields _fields = new();
     private readonly Dictionary<string, int> _paths;
@@ -63,7 +63,7 @@ internal sealed partial class CsvRecordSink : RecordSink
         }
         else if (_firstFields is { } known && FieldsOf(shown).Find(name => !known.Contains(name)) is { } other)
         {
-            NoteOnce("other", shown, $"has the field {ShownValue.Of(other)}, which the first record lacks; --columns '*,NAME' adds one");
+            WarnOnce("other", shown, $"has the field {ShownValue.Of(other)}, which the first record lacks; --columns '*,NAME' adds one");
         }
 
         ReadFields(shown);
@@ -79,7 +79,7 @@ internal sealed partial class CsvRecordSink : RecordSink
         }
         else if (_unseen.Count > 0)
         {
-            _context.Note($"warning: no record has the field {string.Join(" or ", _unseen.Select(name => ShownValue.Of(name)))}");
+            _context.Info($"warning: no record has the field {string.Join(" or ", _unseen.Select(name => ShownValue.Of(name)))}");
         }
     }
 
@@ -114,7 +114,7 @@ internal sealed partial class CsvRecordSink : RecordSink
         }
         catch (JsonException)
         {
-            NoteNoObject(record);
+            WarnNotJsonObject(record);
         }
 
         _unseen.RemoveWhere(path => _fields.KindOf(_paths[path]) != JsonTokenType.None);
@@ -128,19 +128,19 @@ internal sealed partial class CsvRecordSink : RecordSink
         }
         catch (JsonException)
         {
-            NoteNoObject(record);
+            WarnNotJsonObject(record);
             return [];
         }
     }
 
-    private void NoteNoObject(ShownRecord record) =>
-        NoteOnce("json", record, "is not a JSON object, so its fields are empty; %v is the value");
+    private void WarnNotJsonObject(ShownRecord record) =>
+        WarnOnce("json", record, "is not a JSON object, so its fields are empty; %v is the value");
 
-    private void NoteOnce(string kind, ShownRecord record, string what)
+    private void WarnOnce(string kind, ShownRecord record, string what)
     {
-        if (_notes.Add(kind))
+        if (_warned.Add(kind))
         {
-            _context.Note($"warning: the value at {record.Topic}/{record.Partition}, offset {record.Offset}, {what}");
+            _context.Info($"warning: the value at {record.Topic}/{record.Partition}, offset {record.Offset}, {what}");
         }
     }
 }

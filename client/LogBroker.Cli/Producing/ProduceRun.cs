@@ -23,15 +23,15 @@ internal sealed class ProduceRun(
         _acks = options.Acks;
         using var stop = CancellationTokenSource.CreateLinkedTokenSource(ct);
         _tally.StopRequested = stop;
-        await using LogBrokerClient client = context.CreateLastingClient();
-        if (input.IsTyped || _followed is not null)
+        await using LogBrokerClient client = context.CreateRetryingClient();
+        if (input.IsInteractive || _followed is not null)
         {
             _ = await client.Topics.GetAsync(topic, ct); // fail before the user types or waits
         }
 
         Producer producer = client.CreateProducer(options);
         CliException? badInput = null;
-        using (ProgressLine? progress = input.IsTyped ? null : ProgressLine.Start(context, ProgressState))
+        using (ProgressLine? progress = input.IsInteractive ? null : ProgressLine.Start(context, ProgressState))
         {
             Task checkpoints = CheckpointAsync(producer, stop);
             try
@@ -48,7 +48,7 @@ internal sealed class ProduceRun(
             {
                 await stop.CancelAsync();
                 await checkpoints;
-                SavePosition(isFlushed ? _followed.Place : null);
+                SavePosition(isFlushed ? _followed.Checkpoint : null);
             }
         }
 
@@ -70,7 +70,7 @@ internal sealed class ProduceRun(
     public static async Task<bool> FlushAsync(Producer producer, CancellationToken interrupted)
     {
         using var grace = new CancellationTokenSource();
-        await using CancellationTokenRegistration hurry = interrupted.Register(() => grace.CancelAfter(InterruptGrace));
+        await using CancellationTokenRegistration registration = interrupted.Register(() => grace.CancelAfter(InterruptGrace));
         try
         {
             await producer.FlushAsync(grace.Token);
@@ -90,15 +90,15 @@ internal sealed class ProduceRun(
             return Task.CompletedTask;
         }
 
-        _tally.Refused = error => context.Error($"{input.Path}: skipped: {error.Message}", null);
-        return Checkpoints.KeepAsync(producer, () => _followed.Place, SavePosition, context.Host.Time, stop);
+        _tally.OnRecordRejected = error => context.Error($"{input.Path}: skipped: {error.Message}", null);
+        return Checkpoints.RunAsync(producer, () => _followed.Checkpoint, SavePosition, context.Host.Time, stop);
     }
 
-    private void SavePosition(FollowState? place)
+    private void SavePosition(FollowState? position)
     {
         // If the broker rejected every record, the command is probably wrong. Keep the position so that a corrected run resends them.
         bool areAllRefused = _tally.Summary() is { Acknowledged: 0, Failed: > 0 };
-        _followed!.Keep(_tally.HasStopped || areAllRefused ? null : place);
+        _followed!.SaveCheckpoint(_tally.HasStopped || areAllRefused ? null : position);
         _tally.FlushReceipts();
     }
 
@@ -129,7 +129,7 @@ internal sealed class ProduceRun(
             }
             catch (LogBrokerException e)
             {
-                _tally.Failed(number, e);
+                _tally.OnFailed(number, e);
             }
             catch (CliException e)
             {
@@ -140,7 +140,7 @@ internal sealed class ProduceRun(
                 return new CliException(ExitCode.Unexpected, "cannot read the input: " + e.Message);
             }
 
-            _followed?.Taken();
+            _followed?.MarkEnqueued();
             ct.ThrowIfCancellationRequested();
         }
     }
@@ -173,7 +173,7 @@ internal sealed class ProduceRun(
             ? $", {HumanSize.Count((long)(sum.Acknowledged / elapsed.TotalSeconds))} records/s" : "";
         if (sum.Acknowledged > 0 || sum.Failure is null)
         {
-            context.Note(
+            context.Info(
                 $"{(_acks == Acks.None ? "sent" : "acknowledged")} {HumanSize.Counted(sum.Acknowledged, "record")} "
                 + $"({HumanSize.Bytes(sum.Bytes)}) in {HumanSize.Duration(elapsed)}{rate}");
         }
@@ -192,7 +192,7 @@ internal sealed class ProduceRun(
             context.Error(badInput.Message, badInput.Hint);
             if (!isInterrupted && sum is { Failure: null, InFlight: 0, Acknowledged: > 0 })
             {
-                context.Note("the records before it were written; fix the input, then " + ResumeHint(sum));
+                context.Info("the records before it were written; fix the input, then " + ResumeHint(sum));
             }
         }
 
@@ -212,28 +212,28 @@ internal sealed class ProduceRun(
     {
         if (sum.InFlight > 0)
         {
-            context.Note($"interrupted: {HumanSize.Counted(sum.InFlight, "record")} not acknowledged and possibly written");
+            context.Info($"interrupted: {HumanSize.Counted(sum.InFlight, "record")} not acknowledged and possibly written");
         }
         else if (_followed is not null ? !_tally.HasStopped : sum.Failed == 0 && input.IsResumable)
         {
-            context.Note("interrupted; " + ResumeHint(sum));
+            context.Info("interrupted; " + ResumeHint(sum));
         }
     }
 
     private string ResumeHint(ProduceSummary sum)
     {
         var changes = new Dictionary<string, string?> { ["--skip"] = OutputText.Plain(skipped + sum.Acknowledged) };
-        if (_followed is { Plan.StatePath: null, Place: { } place })
+        if (_followed is { Plan.StatePath: null, Checkpoint: { } position })
         {
-            changes = new() { ["--skip"] = OutputText.Plain(place.Records), ["--from"] = null };
+            changes = new() { ["--skip"] = OutputText.Plain(position.Records), ["--from"] = null };
         }
         else if (_followed is not null)
         {
             changes = [];
         }
 
-        string command = RepeatedCommand.Of(context, input.Path is { } path ? [topic, path] : [topic], changes);
-        return input.Redirected is { } file ? $"resume with: {command} < {RepeatedCommand.Quoted(file)}"
+        string command = ShellCommand.Of(context, input.Path is { } path ? [topic, path] : [topic], changes);
+        return input.RedirectedPath is { } file ? $"resume with: {command} < {ShellCommand.Quoted(file)}"
             : (input.Path is null ? "pass the same input again and resume with: " : "resume with: ") + command;
     }
 

@@ -79,7 +79,7 @@ internal sealed class ProduceTally(CommandContext context)
     public bool HasStopped { get; private set; }
 
     /// <summary>Called for each record that is rejected because the record itself is invalid.</summary>
-    public Action<LogBrokerException>? Refused { get; set; }
+    public Action<LogBrokerException>? OnRecordRejected { get; set; }
 
     /// <summary>Counts a record that is about to be enqueued.</summary>
     public void OnEnqueued() => Interlocked.Increment(ref _enqueued);
@@ -93,7 +93,7 @@ internal sealed class ProduceTally(CommandContext context)
         var record = (ProducedRecord)state!;
         if (error is not null)
         {
-            Failed(record.Number, error);
+            OnFailed(record.Number, error);
             return;
         }
 
@@ -101,8 +101,8 @@ internal sealed class ProduceTally(CommandContext context)
         {
             _acknowledged++;
             _bytes += record.Bytes;
-            _partitions[receipt.Partition] = _partitions.TryGetValue(receipt.Partition, out (long Records, long First, long Last) so)
-                ? (so.Records + 1, so.First, receipt.Offset)
+            _partitions[receipt.Partition] = _partitions.TryGetValue(receipt.Partition, out (long Records, long First, long Last) seen)
+                ? (seen.Records + 1, seen.First, receipt.Offset)
                 : (1, receipt.Offset, receipt.Offset);
             if (_writesReceipts)
             {
@@ -112,7 +112,7 @@ internal sealed class ProduceTally(CommandContext context)
     }
 
     /// <summary>Counts a failed record, and stops the run unless the error concerns only that record.</summary>
-    public void Failed(long number, LogBrokerException error)
+    public void OnFailed(long number, LogBrokerException error)
     {
         lock (_lock)
         {
@@ -124,9 +124,9 @@ internal sealed class ProduceTally(CommandContext context)
             }
         }
 
-        if (ConcernsOnlyItself(error))
+        if (IsRecordError(error))
         {
-            Refused?.Invoke(error);
+            OnRecordRejected?.Invoke(error);
         }
         else
         {
@@ -162,7 +162,7 @@ internal sealed class ProduceTally(CommandContext context)
         }
     }
 
-    private static bool ConcernsOnlyItself(LogBrokerException error) =>
+    private static bool IsRecordError(LogBrokerException error) =>
         error.Reason is ErrorCode.RecordTooLarge or ErrorCode.InvalidTimestamp or ErrorCode.RecordWithoutKey or ErrorCode.InvalidArgument;
 
     private void Write(in ProduceReceipt receipt)

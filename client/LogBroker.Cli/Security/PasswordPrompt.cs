@@ -7,18 +7,18 @@ namespace LogBroker.Cli;
 internal static class PasswordPrompt
 {
     /// <exception cref="CliException">There is no terminal, or the user cancelled.</exception>
-    public static string Ask(CliHost host, string request, string otherWays) => host.AskHidden is { } ask
-        ? ask(request + ": ") ?? throw new CliException(ExitCode.Interrupted, "no password was given")
-        : throw CliException.Usage($"the {request} is needed, and there is no terminal for a prompt", otherWays);
+    public static string Read(CliHost host, string prompt, string hint) => host.PromptHidden is { } read
+        ? read(prompt + ": ") ?? throw new CliException(ExitCode.Interrupted, "no password was given")
+        : throw CliException.Usage($"the {prompt} is needed, and there is no terminal for a prompt", hint);
 
     /// <summary>Reads a line from the terminal of the process; null after Ctrl-C or Ctrl-D.</summary>
-    public static string? FromTerminal(string request)
+    public static string? FromTerminal(string prompt)
     {
         var typed = new StringBuilder();
         Console.TreatControlCAsInput = true;
         try
         {
-            Console.Error.Write(request);
+            Console.Error.Write(prompt);
             while (true)
             {
                 switch (Console.ReadKey(intercept: true).KeyChar)

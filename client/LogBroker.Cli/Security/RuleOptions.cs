@@ -20,10 +20,10 @@ internal sealed class RuleOptions
     private readonly Option<string?> _permission =
         Options.Choice("--permission", null, "WHICH", "Only ACLs that allow, or only those that deny.", "allow", "deny");
 
-    private static string OperationNames => string.Join(", ", Enum.GetValues<AccessOperation>().Select(Word));
+    private static string OperationNames => string.Join(", ", Enum.GetValues<AccessOperation>().Select(NameOf));
 
     /// <summary>A value as it is typed and shown: <c>describe-configs</c>.</summary>
-    public static string Word<T>(T value)
+    public static string NameOf<T>(T value)
         where T : struct, Enum => JsonNamingPolicy.KebabCaseLower.ConvertName(value.ToString());
 
     /// <summary>Gives a command the options of <see cref="Rules"/> or of <see cref="Filters"/>.</summary>
@@ -102,10 +102,10 @@ internal sealed class RuleOptions
             AccessOperation[] possible = OperationsOn(one.Resource);
             AccessOperation[] chosen = [.. named.Intersect(possible), .. OfRoles(one.Resource, isProducer, isConsumer)];
             parts.AddRange(chosen.Length > 0 ? chosen.Select(operation => one with { Operation = operation }) : throw CliException.Usage(
-                $"--{Word(one.Resource!.Value)} has none of these operations; it has {string.Join(", ", possible.Select(Word))}"));
+                $"--{NameOf(one.Resource!.Value)} has none of these operations; it has {string.Join(", ", possible.Select(NameOf))}"));
         }
 
-        string unused = string.Join(", ", named.Where(o => !parts.Exists(p => p.Operation == o)).Select(Word));
+        string unused = string.Join(", ", named.Where(o => !parts.Exists(p => p.Operation == o)).Select(NameOf));
         return unused.Length == 0 ? parts : throw CliException.Usage($"--operation: none of these resources has {unused}; leave it out");
     }
 

@@ -15,7 +15,7 @@ internal static class UserNames
     {
         if (user is not null && PrincipalNames.WarningOf(user) is { } warning)
         {
-            context.Note("warning: " + warning);
+            context.Info("warning: " + warning);
         }
     }
 

@@ -12,11 +12,11 @@ internal sealed class CliException(ExitCode exit, string message, string? hint =
     public string? Hint { get; } = hint;
 
     /// <summary>True if a single input record is malformed and the records after it can still be read.</summary>
-    public bool IsOfOneRecord { get; private init; }
+    public bool IsRecordError { get; private init; }
 
     /// <summary>One record of the input is malformed.</summary>
     public static CliException BadRecord(string message, string? hint = null) =>
-        new(ExitCode.Usage, message, hint) { IsOfOneRecord = true };
+        new(ExitCode.Usage, message, hint) { IsRecordError = true };
 
     /// <summary>The command or an input is invalid.</summary>
     public static CliException Usage(string message, string? hint = null) => new(ExitCode.Usage, message, hint);

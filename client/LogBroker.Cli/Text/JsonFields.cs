@@ -57,7 +57,7 @@ internal sealed class JsonFields
 
         if (steps.Contains(default))
         {
-            // Forms have names such as tags[].
+            // HTML form fields have names such as tags[].
             return !path.Contains("[*]", StringComparison.Ordinal) ? field : throw CliException.Usage(
                 $"{option}: {ShownValue.Of(path)} names every element of an array", "name one, such as [0]");
         }
@@ -178,12 +178,12 @@ internal sealed class JsonFields
             json.Skip();
             if (child is { Fields.Count: > 0 })
             {
-                Keep(ref json, kind, document[start..(int)json.BytesConsumed], child.Fields);
+                StoreValue(ref json, kind, document[start..(int)json.BytesConsumed], child.Fields);
             }
         }
     }
 
-    private void Keep(ref Utf8JsonReader json, JsonTokenType kind, ReadOnlySpan<byte> raw, List<int> fields)
+    private void StoreValue(ref Utf8JsonReader json, JsonTokenType kind, ReadOnlySpan<byte> raw, List<int> fields)
     {
         int start = _text.WrittenCount;
         try

@@ -19,18 +19,18 @@ internal sealed class TopSampler : IAsyncDisposable
     private readonly CommandContext _context;
     private readonly LogBrokerClient _client;
     private readonly TopicSurvey _survey;
-    private readonly Growth _records;
-    private readonly Growth _bytes;
-    private readonly Growth _commits;
+    private readonly RateTracker _records;
+    private readonly RateTracker _bytes;
+    private readonly RateTracker _commits;
 
     public TopSampler(CommandContext context)
     {
         _context = context;
-        _client = context.CreateImpatientClient();
-        _survey = new TopicSurvey(_client, context.CreateImpatientClient());
-        _records = new Growth(context.Host.Time, mayShrink: false);
-        _bytes = new Growth(context.Host.Time, mayShrink: true);
-        _commits = new Growth(context.Host.Time, mayShrink: true);
+        _client = context.CreateQuickClient();
+        _survey = new TopicSurvey(_client, context.CreateQuickClient());
+        _records = new RateTracker(context.Host.Time, mayShrink: false);
+        _bytes = new RateTracker(context.Host.Time, mayShrink: true);
+        _commits = new RateTracker(context.Host.Time, mayShrink: true);
     }
 
     /// <summary>Takes a sample. Rates are measured since the previous sample, and are unknown in the first.</summary>
@@ -43,7 +43,7 @@ internal sealed class TopSampler : IAsyncDisposable
             ListAsync(() => GroupsAsync(ct)),
             ListAsync(async () =>
             {
-                ClusterView view = await ClusterSurvey.TakeAsync(_client, _client, topic: null, ct);
+                ClusterView view = await ClusterSurvey.RunAsync(_client, _client, topic: null, ct);
                 health = ClusterHealth.Of(view);
                 return [.. view.Nodes.Select(Node)];
             }));
@@ -72,12 +72,12 @@ internal sealed class TopSampler : IAsyncDisposable
     private static OutputRecord Node(NodeView node) => new()
     {
         { "nodeId", node.NodeId },
-        { "state", ClusterRecords.StateOf(node) + (node.Described.IsDraining ? ", draining" : "") },
-        { "leads", node.Leads },
+        { "state", ClusterRecords.StateOf(node) + (node.Description.IsDraining ? ", draining" : "") },
+        { "leads", node.LeaderCount },
         { "logBytes", node.Status?.LogBytes, Size(node.Status?.LogBytes) },
         { "diskFreeBytes", node.Status?.DiskFreeBytes, Size(node.Status?.DiskFreeBytes) },
         { "uptimeMs", (long?)node.Status?.Uptime.TotalMilliseconds, Time(node.Status?.Uptime) },
-        { "grpcAddress", node.Described.Address },
+        { "grpcAddress", node.Description.Address },
     };
 
     private static string Size(long? bytes) => bytes is { } some ? HumanSize.Bytes(some) : "?";

@@ -20,7 +20,7 @@ internal sealed class TopScreen(CommandContext context)
         new("nodes", ["NODE", "STATE", "LEADS", "LOGS", "DISK FREE", "UPTIME", "ADDRESS"], sortedBy: 0),
     ];
 
-    private int _chosen;
+    private int _focused;
 
     /// <summary>Truncates text to a number of columns.</summary>
     public static string Truncate(string text, int columns) => text.Length <= columns ? text : text[..Math.Max(0, columns - 1)] + "…";
@@ -40,11 +40,11 @@ internal sealed class TopScreen(CommandContext context)
     {
         if (key.Key == ConsoleKey.Tab)
         {
-            _chosen = (_chosen + (key.Modifiers.HasFlag(ConsoleModifiers.Shift) ? _panes.Length - 1 : 1)) % _panes.Length;
+            _focused = (_focused + (key.Modifiers.HasFlag(ConsoleModifiers.Shift) ? _panes.Length - 1 : 1)) % _panes.Length;
         }
         else
         {
-            _panes[_chosen].Press(key);
+            _panes[_focused].Press(key);
         }
     }
 
@@ -52,8 +52,9 @@ internal sealed class TopScreen(CommandContext context)
     public List<string> Lines(TopSample sample, int width, int height)
     {
         TopList[] lists = [sample.Topics, sample.Groups, sample.Nodes];
-        int[] shown = height >= FrameLines + (_panes.Length * (PaneLines + 2)) ? [0, 1, 2] : [_chosen];
-        int[] heights = Share(height - FrameLines - (shown.Length * PaneLines), [.. shown.Select(i => Math.Max(1, lists[i].Rows.Length))]);
+        int[] shown = height >= FrameLines + (_panes.Length * (PaneLines + 2)) ? [0, 1, 2] : [_focused];
+        int[] heights = DivideLines(
+            height - FrameLines - (shown.Length * PaneLines), [.. shown.Select(i => Math.Max(1, lists[i].Rows.Length))]);
         string top = Truncate(
             $"{sample.Time.ToString("HH:mm:ss", CultureInfo.InvariantCulture)}  {OutputText.Visible(Summary(sample))}", width);
         List<string> lines = [Styled(top, sample.Health?.Worst switch { Severity.Note => "32", Severity.Warning => "33", _ => "31" })];
@@ -63,14 +64,14 @@ internal sealed class TopScreen(CommandContext context)
             string[] pane = [.. _panes[i].Lines(lists[i].Rows, failure, width, rows).Select(line => Truncate(line, width))];
 
             // Reverse video is not a colour, so it is always used: it shows which list has the focus.
-            lines.AddRange(["", i == _chosen ? $"\e[7m{pane[0].PadRight(width)}\e[0m" : Styled(pane[0], "1"), .. pane[1..]]);
+            lines.AddRange(["", i == _focused ? $"\e[7m{pane[0].PadRight(width)}\e[0m" : Styled(pane[0], "1"), .. pane[1..]]);
         }
 
         return [.. lines.Concat(Enumerable.Repeat("", height)).Take(height - 1), Styled(Truncate(Keys, width), "2")];
     }
 
     /// <summary>Each list gets an equal part of the lines; what a short one does not need goes to the others.</summary>
-    private static int[] Share(int lines, int[] wanted)
+    private static int[] DivideLines(int lines, int[] wanted)
     {
         int[] given = new int[wanted.Length];
         int waiting = wanted.Length;

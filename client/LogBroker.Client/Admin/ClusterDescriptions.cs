@@ -34,7 +34,7 @@ public sealed record TopicMetadata(string Name, string TopicId, IReadOnlyList<Pa
 public sealed record PartitionMetadata(int Partition, int LeaderNodeId, int LeaderEpoch, IReadOnlyList<int> ReplicaNodeIds)
 {
     /// <summary>The error that a node reports for a replica that needs an operator's repair; or null.</summary>
-    internal Google.Rpc.Status? Refusal { get; init; }
+    internal Google.Rpc.Status? ReplicaError { get; init; }
 }
 
 /// <summary>The health of a cluster, as the responding node sees it.</summary>

@@ -8,7 +8,7 @@ namespace LogBroker.Client;
 internal sealed class BrokerCalls : IDisposable
 {
     /// <summary>The maximum number of redirects to the controller in one round.</summary>
-    private const int HopsMax = 4;
+    private const int RedirectsMax = 4;
 
     private readonly LogBrokerClientOptions _options;
     private readonly RetryPolicy _retry;
@@ -46,12 +46,12 @@ internal sealed class BrokerCalls : IDisposable
     {
         long begin = _options.TimeProvider.GetTimestamp();
         LogBrokerException? lastError = null;
-        bool mayBeDone = false;
+        bool mayBeApplied = false;
         for (int attempt = 1; ; attempt++)
         {
             long roundBegin = _options.TimeProvider.GetTimestamp();
             string? first = rules.NeedsController && _controller is { } known && !Servers.IsInBackoff(known) ? known : null;
-            var round = new Round(Servers.InOrder(rules.IsElsewhere || attempt > 1), first);
+            var round = new Round(Servers.InOrder(rules.UseOtherServer || attempt > 1), first);
             while (round.TryNext(Servers, out string? server))
             {
                 var callInfo = new CallInfo(server, rules.Topic, null, attempt, _options.TimeProvider.GetElapsedTime(begin));
@@ -68,16 +68,16 @@ internal sealed class BrokerCalls : IDisposable
                     cancellation.ThrowIfCancellationRequested();
                     callInfo = callInfo with { Elapsed = _options.TimeProvider.GetElapsedTime(begin) };
                     LogBrokerException failure = CallErrors.ToException(e, callInfo);
-                    mayBeDone |= OnFailure(e, failure, rules);
+                    mayBeApplied |= OnFailure(e, failure, rules);
                     round.Add(failure, rules.NeedsController ? AddressOfController(failure) : null);
                 }
             }
 
             // If the last round timed out only because little time was left, report the more informative earlier error instead: a server's
             // response, or that no server was reachable.
-            bool isRest = _options.TimeProvider.GetElapsedTime(roundBegin) < _options.NodeConnectTimeout;
+            bool wasRoundShort = _options.TimeProvider.GetElapsedTime(roundBegin) < _options.NodeConnectTimeout;
             LogBrokerException why = round.Failure!;
-            if (why.Reason == ErrorCode.Timeout && lastError is not null && (lastError is not ServerUnreachableException || isRest))
+            if (why.Reason == ErrorCode.Timeout && lastError is not null && (lastError is not ServerUnreachableException || wasRoundShort))
             {
                 why = lastError;
             }
@@ -86,12 +86,12 @@ internal sealed class BrokerCalls : IDisposable
             rules.OnRetry?.Invoke(lastError);
             try
             {
-                await WaitOrThrow(why, begin, attempt, round.Asked, cancellation).ConfigureAwait(false);
+                await WaitOrThrow(why, begin, attempt, round.Tried, cancellation).ConfigureAwait(false);
             }
             catch (LogBrokerException e) when (
-                mayBeDone && rules.IsChange && (e is ServerUnreachableException || e.Reason == ErrorCode.Timeout))
+                mayBeApplied && rules.IsChange && (e is ServerUnreachableException || e.Reason == ErrorCode.Timeout))
             {
-                throw Unknown(e);
+                throw UnknownOutcome(e);
             }
         }
     }
@@ -111,14 +111,14 @@ internal sealed class BrokerCalls : IDisposable
     {
         TimeSpan left = _options.RequestTimeout - elapsed;
         return rules is { IsRepeatable: true, AttemptTimeout: { } first } && Servers.HasSeveral
-            ? Min(left, CallRules.Growing(first, attempt))
+            ? Min(left, CallRules.TimeoutOfAttempt(first, attempt))
             : left;
     }
 
     /// <summary>Records a server's failure; throws if a retry is not allowed. True if the server may have applied the request.</summary>
     private bool OnFailure(RpcException e, LogBrokerException failure, CallRules rules)
     {
-        if (CallErrors.IsTlsRefusal(e))
+        if (CallErrors.IsTlsFailure(e))
         {
             // A TLS failure concerns one node: the others are still tried once.
             Servers.Failed(failure.Endpoint!);
@@ -139,15 +139,15 @@ internal sealed class BrokerCalls : IDisposable
         bool isLost = isUnreachable ? !CallErrors.WasNeverSent(e) : failure.Reason == ErrorCode.Timeout && e.RpcStatus is null;
         if (isLost && !rules.IsRepeatable)
         {
-            throw Unknown(failure);
+            throw UnknownOutcome(failure);
         }
 
-        bool mayGoOn = isUnreachable
+        bool mayRetry = isUnreachable
             || (failure.Reason is ErrorCode.Timeout or ErrorCode.OutcomeUnknown ? rules.IsRepeatable : failure.IsRetriable);
-        return mayGoOn ? isLost : throw failure;
+        return mayRetry ? isLost : throw failure;
     }
 
-    private static OutcomeUnknownException Unknown(LogBrokerException failure) =>
+    private static OutcomeUnknownException UnknownOutcome(LogBrokerException failure) =>
         new($"the request may or may not have been applied: {failure.Message}", failure)
         {
             Topic = failure.Topic,
@@ -204,30 +204,30 @@ internal sealed class BrokerCalls : IDisposable
     /// <summary>One call's pass over the servers. Each is tried at most once; those in backoff only if no other has responded.</summary>
     private sealed class Round(List<string> servers, string? first)
     {
-        private readonly HashSet<string> _asked = new(StringComparer.OrdinalIgnoreCase);
+        private readonly HashSet<string> _tried = new(StringComparer.OrdinalIgnoreCase);
         private string? _next = first;
-        private int _place;
-        private int _hops;
-        private bool _isAnswered;
+        private int _index;
+        private int _redirects;
+        private bool _hasResponse;
 
         /// <summary>The most useful failure: a server's error response takes precedence over an unreachable server.</summary>
         public LogBrokerException? Failure { get; private set; }
 
-        public IReadOnlyCollection<string> Asked => _asked;
+        public IReadOnlyCollection<string> Tried => _tried;
 
-        public bool TryNext(KnownServers book, [System.Diagnostics.CodeAnalysis.NotNullWhen(true)] out string? server)
+        public bool TryNext(KnownServers knownServers, [System.Diagnostics.CodeAnalysis.NotNullWhen(true)] out string? server)
         {
             server = _next;
             _next = null;
-            if (server is not null && _asked.Add(server))
+            if (server is not null && _tried.Add(server))
             {
                 return true;
             }
 
-            while (_place < servers.Count)
+            while (_index < servers.Count)
             {
-                server = servers[_place++];
-                if (!(_isAnswered && book.IsInBackoff(server)) && _asked.Add(server))
+                server = servers[_index++];
+                if (!(_hasResponse && knownServers.IsInBackoff(server)) && _tried.Add(server))
                 {
                     return true;
                 }
@@ -238,11 +238,11 @@ internal sealed class BrokerCalls : IDisposable
 
         public void Add(LogBrokerException failure, string? hint)
         {
-            _isAnswered |= failure is not ServerUnreachableException;
+            _hasResponse |= failure is not ServerUnreachableException;
             Failure = Failure is null or ServerUnreachableException ? failure : Failure;
-            if (hint is not null && _hops < HopsMax && !_asked.Contains(hint))
+            if (hint is not null && _redirects < RedirectsMax && !_tried.Contains(hint))
             {
-                _hops++;
+                _redirects++;
                 _next = hint;
             }
         }

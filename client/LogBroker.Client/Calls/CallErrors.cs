@@ -65,13 +65,13 @@ internal static class CallErrors
     public static LogBrokerException ToException(RpcException e, CallInfo callInfo) => ToException(StatusOf(e), callInfo, e);
 
     /// <summary>The status of a failed call, with the details if there are any.</summary>
-    public static Google.Rpc.Status StatusOf(RpcException e) => IsTlsRefusal(e)
+    public static Google.Rpc.Status StatusOf(RpcException e) => IsTlsFailure(e)
         ? new Google.Rpc.Status { Code = (int)StatusCode.Unauthenticated, Message = Lowered(e.Status.Detail) }
         : e.RpcStatus ?? new Google.Rpc.Status { Code = (int)e.StatusCode, Message = e.Status.Detail };
 
     /// <summary>True when the server's certificate is not trusted, or the server requires TLS and the client has none.</summary>
-    public static bool IsTlsRefusal(Exception? e) =>
-        e is not null && (e is UntrustedServerException or TlsRequiredException || IsTlsRefusal(e.InnerException));
+    public static bool IsTlsFailure(Exception? e) =>
+        e is not null && (e is UntrustedServerException or TlsRequiredException || IsTlsFailure(e.InnerException));
 
     /// <summary>True when the broker is too old for a method, or a proxy does not let that method through.</summary>
     public static bool IsMethodUnavailable(RpcException e) =>

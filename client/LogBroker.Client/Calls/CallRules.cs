@@ -4,14 +4,14 @@ namespace LogBroker.Client;
 /// <param name="Topic">The topic, for the exception; or null.</param>
 /// <param name="IsRepeatable">True when repeating a request whose response was lost is harmless.</param>
 /// <param name="NeedsController">True when only the controller can handle it; other nodes redirect the call.</param>
-/// <param name="IsElsewhere">True to start with a different server than last time.</param>
+/// <param name="UseOtherServer">True to start with a different server than last time.</param>
 /// <param name="AttemptTimeout">
 /// For repeatable calls with several servers: the timeout per server in the first round, which grows with each round. Null gives each
 /// attempt all the remaining time.
 /// </param>
 /// <param name="IsChange">True for a write: a timeout after a lost response is then reported as an unknown outcome.</param>
 internal readonly record struct CallRules(
-    string? Topic, bool IsRepeatable, bool NeedsController = false, bool IsElsewhere = false, TimeSpan? AttemptTimeout = null,
+    string? Topic, bool IsRepeatable, bool NeedsController = false, bool UseOtherServer = false, TimeSpan? AttemptTimeout = null,
     bool IsChange = false)
 {
     /// <summary>Called with the reason of each retry, for callers whose own deadline may expire first; or null.</summary>
@@ -24,5 +24,5 @@ internal readonly record struct CallRules(
     public static readonly TimeSpan WorkTimeout = TimeSpan.FromSeconds(5);
 
     /// <summary>The timeout of an attempt (from 1). It doubles, so that a slow server eventually gets enough time.</summary>
-    public static TimeSpan Growing(TimeSpan first, int attempt) => first * (1 << Math.Min(attempt - 1, 10));
+    public static TimeSpan TimeoutOfAttempt(TimeSpan first, int attempt) => first * (1 << Math.Min(attempt - 1, 10));
 }

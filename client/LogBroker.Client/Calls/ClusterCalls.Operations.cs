@@ -12,13 +12,14 @@ internal sealed partial class ClusterCalls
     public IReadOnlyList<string> Servers => calls.Servers.Bootstrap;
 
     public async Task<ClusterStatus> GetStatusAsync(string server, CancellationToken cancellation) =>
-        Describe(await _leaders.OneAsync(server, ServerMethods.GetStatus, new GetStatusRequest(), cancellation).ConfigureAwait(false));
+        Describe(await _leaders.CallServerAsync(server, ServerMethods.GetStatus, new GetStatusRequest(), cancellation)
+            .ConfigureAwait(false));
 
     public async Task<ClusterNodes> ListNodesAsync(string? server, CancellationToken cancellation)
     {
         ListNodesResponse nodes = server is null
             ? (await LearnNodesAsync(cancellation).ConfigureAwait(false)).Nodes
-            : await _leaders.OneAsync(server, ServerMethods.ListNodes, new ListNodesRequest(), cancellation).ConfigureAwait(false);
+            : await _leaders.CallServerAsync(server, ServerMethods.ListNodes, new ListNodesRequest(), cancellation).ConfigureAwait(false);
         return new ClusterNodes(nodes.ClusterId, nodes.NodeId, nodes.ControllerNodeId, [.. nodes.Nodes.Select(Describe)])
         {
             RemovedNodeIds = [.. nodes.RemovedNodeIds],
@@ -43,7 +44,7 @@ internal sealed partial class ClusterCalls
     public async Task<int> TransferLeaderAsync(string topic, int partition, int toNodeId, CancellationToken cancellation)
     {
         var request = new TransferLeaderRequest { Topic = topic, Partition = partition, ToNodeId = toNodeId };
-        TransferLeaderResponse response = await _leaders.AtLeaderAsync(
+        TransferLeaderResponse response = await _leaders.CallLeaderAsync(
             ServerMethods.TransferLeader,
             request,
             ct => LeaderAsync(topic, partition, ct),
@@ -87,7 +88,7 @@ internal sealed partial class ClusterCalls
     private async Task<TResponse> CallAsync<TRequest, TResponse>(
         string? server, Method<TRequest, TResponse> method, TRequest request, CancellationToken cancellation) =>
         server is not null
-            ? await _leaders.OneAsync(server, method, request, cancellation).ConfigureAwait(false)
+            ? await _leaders.CallServerAsync(server, method, request, cancellation).ConfigureAwait(false)
             : (await calls.CallAsync(method, request, Query(null), cancellation).ConfigureAwait(false)).Response;
 
     /// <summary>The address of a partition's leader according to any server; null if that server knows none.</summary>

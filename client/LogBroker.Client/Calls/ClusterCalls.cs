@@ -19,11 +19,11 @@ internal sealed partial class ClusterCalls(BrokerCalls calls)
 
     /// <summary>Returns the metadata and the responding server, and updates the known servers.</summary>
     public async Task<(ClusterMetadata Metadata, string Server)> LoadMetadataAsync(
-        IReadOnlyCollection<string> topics, CancellationToken cancellation, bool isElsewhere = false)
+        IReadOnlyCollection<string> topics, CancellationToken cancellation, bool useOtherServer = false)
     {
         var request = new GetMetadataRequest();
         request.Topics.Add(topics);
-        CallRules rules = Query(topics.Count == 1 ? topics.First() : null) with { IsElsewhere = isElsewhere };
+        CallRules rules = Query(topics.Count == 1 ? topics.First() : null) with { UseOtherServer = useOtherServer };
         (GetMetadataResponse m, string server) = await calls.CallAsync(
             ServerMethods.GetMetadata, request, rules, cancellation).ConfigureAwait(false);
         var metadata = new ClusterMetadata(
@@ -83,6 +83,7 @@ internal sealed partial class ClusterCalls(BrokerCalls calls)
         topic.Name,
         topic.TopicId,
         [.. topic.Partitions.OrderBy(p => p.Partition)
-            .Select(p => new PartitionMetadata(p.Partition, p.LeaderNodeId, p.LeaderEpoch, [.. p.ReplicaNodeIds]) { Refusal = p.Error })],
+            .Select(p => new PartitionMetadata(
+                p.Partition, p.LeaderNodeId, p.LeaderEpoch, [.. p.ReplicaNodeIds]) { ReplicaError = p.Error })],
         topic.MessageBytesMax);
 }

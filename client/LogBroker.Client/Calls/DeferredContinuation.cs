@@ -16,14 +16,14 @@ internal sealed class DeferredContinuation
     [ThreadStatic]
     private static DeferredContinuation? _collecting;
 
-    private IThreadPoolWorkItem? _kept;
+    private IThreadPoolWorkItem? _deferred;
 
     /// <summary>Runs a continuation later on this thread if a receive loop collects here, and else on the thread pool.</summary>
     public static void Schedule(IThreadPoolWorkItem continuation)
     {
-        if (_collecting is { _kept: null } loop)
+        if (_collecting is { _deferred: null } loop)
         {
-            loop._kept = continuation;
+            loop._deferred = continuation;
         }
         else
         {
@@ -35,9 +35,9 @@ internal sealed class DeferredContinuation
     public static YieldAwaiter Yield() => default;
 
     /// <summary>Stops collecting on this thread, because a user callback follows and may block.</summary>
-    public static void Release()
+    public static void StopCollecting()
     {
-        _collecting?.QueueKept();
+        _collecting?.QueueDeferred();
         _collecting = null;
     }
 
@@ -53,26 +53,26 @@ internal sealed class DeferredContinuation
     {
         if (next.IsCompleted)
         {
-            QueueKept();
+            QueueDeferred();
         }
 
         return new ResponseAwaiter(this, next.ConfigureAwait(false).GetAwaiter());
     }
 
-    /// <summary>Leaves what was collected to the thread pool. For a loop that ends, or waits for something else.</summary>
-    public void QueueKept()
+    /// <summary>Queues the deferred continuation on the thread pool, when the loop ends or waits for something else.</summary>
+    public void QueueDeferred()
     {
-        if (TakeKept() is { } kept)
+        if (TakeDeferred() is { } deferred)
         {
-            ThreadPool.UnsafeQueueUserWorkItem(kept, preferLocal: false);
+            ThreadPool.UnsafeQueueUserWorkItem(deferred, preferLocal: false);
         }
     }
 
-    private IThreadPoolWorkItem? TakeKept()
+    private IThreadPoolWorkItem? TakeDeferred()
     {
-        IThreadPoolWorkItem? kept = _kept;
-        _kept = null;
-        return kept;
+        IThreadPoolWorkItem? deferred = _deferred;
+        _deferred = null;
+        return deferred;
     }
 
     public readonly ref struct Scope
@@ -83,7 +83,7 @@ internal sealed class DeferredContinuation
     public readonly struct ResponseAwaiter(DeferredContinuation loop, ConfiguredValueTaskAwaitable<bool>.ConfiguredValueTaskAwaiter next)
         : ICriticalNotifyCompletion
     {
-        public bool IsCompleted => loop._kept is null && next.IsCompleted;
+        public bool IsCompleted => loop._deferred is null && next.IsCompleted;
 
         public ResponseAwaiter GetAwaiter() => this;
 
@@ -94,9 +94,9 @@ internal sealed class DeferredContinuation
         public void UnsafeOnCompleted(Action continuation)
         {
             // Take it first: from the next line on, the loop may run on another thread.
-            IThreadPoolWorkItem? kept = loop.TakeKept();
+            IThreadPoolWorkItem? deferred = loop.TakeDeferred();
             next.UnsafeOnCompleted(continuation);
-            kept?.Execute();
+            deferred?.Execute();
         }
     }
 

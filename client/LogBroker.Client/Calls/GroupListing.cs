@@ -8,14 +8,15 @@ internal sealed record ListedGroup(GroupSummary Summary, DescribeGroupResponse? 
 /// <summary>Collects the groups of all nodes. Thread-safe.</summary>
 internal sealed class GroupListing(BrokerCalls calls, ClusterCalls cluster)
 {
-    private readonly LeaderCalls _one = new(calls);
+    private readonly LeaderCalls _serverCalls = new(calls);
 
     /// <summary>The groups of the nodes that respond, by id.</summary>
     public async Task<ListedGroup[]> ListAsync(bool withDescriptions, CancellationToken cancellation)
     {
         for (int attempt = 0; ; attempt++)
         {
-            (ClusterMetadata known, _) = await cluster.LoadMetadataAsync([], cancellation, isElsewhere: attempt > 0).ConfigureAwait(false);
+            (ClusterMetadata known, _) = await cluster.LoadMetadataAsync([], cancellation, useOtherServer: attempt > 0)
+                .ConfigureAwait(false);
             (List<ListedGroup> Groups, LogBrokerException? Failure)[] responses =
                 await Task.WhenAll(known.Nodes.Select(n => ListAsync(n, withDescriptions, cancellation))).ConfigureAwait(false);
             if (responses.Length == 0 || responses.Any(static r => r.Failure is null))
@@ -48,7 +49,8 @@ internal sealed class GroupListing(BrokerCalls calls, ClusterCalls cluster)
         {
             do
             {
-                ListGroupsResponse page = await _one.OneAsync(server, GroupMethods.ListGroups, request, cancellation).ConfigureAwait(false);
+                ListGroupsResponse page = await _serverCalls.CallServerAsync(server, GroupMethods.ListGroups, request, cancellation)
+                    .ConfigureAwait(false);
                 groups.AddRange(page.Groups.Select(g => new ListedGroup(
                     new GroupSummary(g.Group, (GroupState)g.State, g.Members, g.GroupEpoch, node.NodeId)
                     {

@@ -17,11 +17,12 @@ internal sealed partial class GroupsCalls
     {
         ListedGroup[] groups = await _listing.ListAsync(withDescriptions: true, cancellation).ConfigureAwait(false);
         var partitions = new GroupPartition[]?[groups.Length];
-        var few = new ParallelOptions { MaxDegreeOfParallelism = ReadsAtATimeMax, CancellationToken = cancellation };
+        var parallelism = new ParallelOptions { MaxDegreeOfParallelism = ReadsAtATimeMax, CancellationToken = cancellation };
         await Parallel.ForAsync(
-            0, groups.Length, few, async (i, ct) => partitions[i] = await PartitionsOfAsync(groups[i], ct).ConfigureAwait(false))
+            0, groups.Length, parallelism, async (i, ct) => partitions[i] = await PartitionsOfAsync(groups[i], ct).ConfigureAwait(false))
             .ConfigureAwait(false);
-        GroupPartition[] measured = await MeasureAsync([.. partitions.SelectMany(static p => p ?? [])], cancellation).ConfigureAwait(false);
+        GroupPartition[] measured = await AddBoundsAsync([.. partitions.SelectMany(static p => p ?? [])], cancellation)
+            .ConfigureAwait(false);
         PartitionLag[] lags = await LagsOfAsync(measured, withTime, cancellation).ConfigureAwait(false);
         var listed = new GroupWithLag[groups.Length];
         for (int i = 0, from = 0; i < groups.Length; i++)

@@ -17,7 +17,7 @@ internal sealed partial class GroupsCalls(BrokerCalls calls, MetadataCache metad
     public async Task<GroupDescription> DescribeAsync(string group, CancellationToken cancellation)
     {
         DescribeGroupResponse reply = await GetDescriptionAsync(group, cancellation).ConfigureAwait(false);
-        GroupPartition[] partitions = await MeasureAsync(PartitionsOf(reply), cancellation).ConfigureAwait(false);
+        GroupPartition[] partitions = await AddBoundsAsync(PartitionsOf(reply), cancellation).ConfigureAwait(false);
         var reasons = new WaitReasons(reply);
         return new GroupDescription
         {
@@ -113,18 +113,18 @@ internal sealed partial class GroupsCalls(BrokerCalls calls, MetadataCache metad
 
     private static GroupPartition[] PartitionsOf(DescribeGroupResponse reply) =>
     [
-        .. reply.Partitions.Select(Describe).Concat(Waiting(reply))
+        .. reply.Partitions.Select(Describe).Concat(UnownedPartitions(reply))
             .OrderBy(static p => p.Topic, StringComparer.Ordinal).ThenBy(static p => p.Partition),
     ];
 
     /// <summary>Assigned partitions that have no owner yet and no committed offset. The coordinator does not list them.</summary>
-    private static IEnumerable<GroupPartition> Waiting(DescribeGroupResponse reply) => reply.Members
-        .SelectMany(static m => Flat(m.Target))
+    private static IEnumerable<GroupPartition> UnownedPartitions(DescribeGroupResponse reply) => reply.Members
+        .SelectMany(static m => Flatten(m.Target))
         .Except(reply.Partitions.Select(static p => new TopicPartition(p.Topic, p.Partition)))
         .Select(static p => new GroupPartition(p.Topic, p.Partition, string.Empty, -1, -1, null, string.Empty));
 
     /// <summary>Adds the log start and the end of each partition, if its leader is available.</summary>
-    private async Task<GroupPartition[]> MeasureAsync(GroupPartition[] partitions, CancellationToken cancellation)
+    private async Task<GroupPartition[]> AddBoundsAsync(GroupPartition[] partitions, CancellationToken cancellation)
     {
         Dictionary<TopicPartition, long>[] bounds = await Task.WhenAll(
             BoundsAsync(partitions, Position.Start, cancellation),
@@ -158,7 +158,7 @@ internal sealed partial class GroupsCalls(BrokerCalls calls, MetadataCache metad
             TopicMetadata known = await metadata.GetAsync(topic, cancellation).ConfigureAwait(false);
             if (partitions.Max(static p => p.Partition) >= known.Partitions.Count)
             {
-                known = await metadata.RefreshAsync(topic, cancellation, isElsewhere: true).ConfigureAwait(false);
+                known = await metadata.RefreshAsync(topic, cancellation, useOtherServer: true).ConfigureAwait(false);
             }
 
             return [.. partitions.Where(p => p.Partition < known.Partitions.Count)];
@@ -193,16 +193,16 @@ internal sealed partial class GroupsCalls(BrokerCalls calls, MetadataCache metad
         State = (GroupMemberState)m.State,
         Topics = [.. m.Topics],
         TopicRegex = m.TopicRegex,
-        Held = Flat(m.Held),
-        Target = Flat(m.Target),
-        Revoking = Flat(m.Revoking),
+        Held = Flatten(m.Held),
+        Target = Flatten(m.Target),
+        Revoking = Flatten(m.Revoking),
         Silence = TimeSpan.FromMilliseconds(m.SilentMs),
         SessionTimeout = TimeSpan.FromMilliseconds(m.SessionTimeoutMs),
         Protocol = (GroupMemberProtocol)m.Protocol,
         WaitReason = reasons.Of(m),
     };
 
-    private static TopicPartition[] Flat(IEnumerable<AssignedPartitions> partitions) =>
+    private static TopicPartition[] Flatten(IEnumerable<AssignedPartitions> partitions) =>
     [
         .. partitions.SelectMany(static t => t.Partitions.Select(p => new TopicPartition(t.Topic, p)))
             .OrderBy(static p => p.Topic, StringComparer.Ordinal).ThenBy(static p => p.Partition),

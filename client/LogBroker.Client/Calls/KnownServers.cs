@@ -12,17 +12,17 @@ internal sealed class KnownServers
 {
     private const int NodesMax = 1_024;
 
-    private static readonly TimeSpan CoolDownFirst = TimeSpan.FromMilliseconds(250);
-    private static readonly TimeSpan CoolDownMax = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan BackoffMin = TimeSpan.FromMilliseconds(250);
+    private static readonly TimeSpan BackoffMax = TimeSpan.FromSeconds(10);
     private static readonly TimeSpan SuspectTime = TimeSpan.FromSeconds(1);
 
     private readonly TimeProvider _clock;
     private readonly string[] _bootstrap;
     private readonly Lock _lock = new();
     private readonly ConcurrentDictionary<int, NodeAddress> _nodes = new();
-    private readonly Dictionary<string, Trouble> _backoffs = new(StringComparer.OrdinalIgnoreCase);
+    private readonly Dictionary<string, BackoffState> _backoffs = new(StringComparer.OrdinalIgnoreCase);
     private string? _lastResponder;
-    private int _turn;
+    private int _rotation;
 
     public KnownServers(IReadOnlyList<string> bootstrap, TimeProvider clock)
     {
@@ -39,16 +39,16 @@ internal sealed class KnownServers
     public bool HasResponded { get; private set; }
 
     /// <summary>The address at which a node last responded, or else the one it advertises; null if unknown.</summary>
-    public string? AddressOf(int nodeId) => _nodes.TryGetValue(nodeId, out NodeAddress? place) ? place.Address : null;
+    public string? AddressOf(int nodeId) => _nodes.TryGetValue(nodeId, out NodeAddress? entry) ? entry.Address : null;
 
     /// <summary>The rack of a node, or empty.</summary>
-    public string RackOf(int nodeId) => _nodes.TryGetValue(nodeId, out NodeAddress? place) ? place.Rack : string.Empty;
+    public string RackOf(int nodeId) => _nodes.TryGetValue(nodeId, out NodeAddress? entry) ? entry.Rack : string.Empty;
 
     /// <summary>
     /// Updates the nodes from a metadata response. An advertised address may be unreachable from here, so the responding node keeps the
     /// address that worked until it advertises a different one.
     /// </summary>
-    public void Learn(int answeringNode, string answeredAt, IReadOnlyList<BrokerNode> nodes)
+    public void Learn(int responderId, string responderAddress, IReadOnlyList<BrokerNode> nodes)
     {
         lock (_lock)
         {
@@ -56,10 +56,10 @@ internal sealed class KnownServers
             {
                 _nodes.TryGetValue(node.NodeId, out NodeAddress? known);
                 string? advertised = ServerList.TryParseOne(node.Address) ?? known?.Advertised;
-                string? proven = node.NodeId == answeringNode ? answeredAt
-                    : known is not null && known.Advertised == advertised ? known.Proven
+                string? verified = node.NodeId == responderId ? responderAddress
+                    : known is not null && known.Advertised == advertised ? known.Verified
                     : null;
-                Put(node.NodeId, new NodeAddress(advertised, proven, node.Rack));
+                Put(node.NodeId, new NodeAddress(advertised, verified, node.Rack));
             }
         }
     }
@@ -89,7 +89,7 @@ internal sealed class KnownServers
         {
             foreach (int nodeId in nodeIds)
             {
-                if (_nodes.TryRemove(nodeId, out NodeAddress? place) && place.Address is { } server)
+                if (_nodes.TryRemove(nodeId, out NodeAddress? entry) && entry.Address is { } server)
                 {
                     _backoffs.Remove(server);
                     _lastResponder = string.Equals(_lastResponder, server, StringComparison.OrdinalIgnoreCase) ? null : _lastResponder;
@@ -99,16 +99,16 @@ internal sealed class KnownServers
     }
 
     /// <summary>All servers in the order to try them, with those in backoff last.</summary>
-    /// <param name="isElsewhere">True to start with a different server, because the last one's response did not help.</param>
-    public List<string> InOrder(bool isElsewhere = false)
+    /// <param name="useOtherServer">True to start with a different server, because the last one's response did not help.</param>
+    public List<string> InOrder(bool useOtherServer = false)
     {
         lock (_lock)
         {
             var nodes = _nodes.OrderBy(static n => n.Key).Select(static n => n.Value.Address).OfType<string>().ToList();
-            if (isElsewhere && HasSeveral)
+            if (useOtherServer && HasSeveral)
             {
                 nodes = nodes.Count > 1 ? nodes : [.. nodes.Union(_bootstrap, StringComparer.OrdinalIgnoreCase)];
-                int first = (int)((uint)++_turn % (uint)nodes.Count);
+                int first = (int)((uint)++_rotation % (uint)nodes.Count);
                 nodes = [.. nodes[first..], .. nodes[..first]];
             }
             else if (_lastResponder is not null)
@@ -145,9 +145,9 @@ internal sealed class KnownServers
     {
         lock (_lock)
         {
-            int failures = _backoffs.TryGetValue(server, out Trouble trouble) ? trouble.Failures + 1 : 1;
-            double seconds = CoolDownFirst.TotalSeconds * (1 << Math.Min(failures - 1, 10));
-            SetBackoff(server, failures, TimeSpan.FromSeconds(Math.Min(seconds, CoolDownMax.TotalSeconds)));
+            int failures = _backoffs.TryGetValue(server, out BackoffState backoff) ? backoff.Failures + 1 : 1;
+            double seconds = BackoffMin.TotalSeconds * (1 << Math.Min(failures - 1, 10));
+            SetBackoff(server, failures, TimeSpan.FromSeconds(Math.Min(seconds, BackoffMax.TotalSeconds)));
         }
     }
 
@@ -156,16 +156,16 @@ internal sealed class KnownServers
     {
         lock (_lock)
         {
-            int failures = _backoffs.TryGetValue(server, out Trouble trouble) ? trouble.Failures : 0;
+            int failures = _backoffs.TryGetValue(server, out BackoffState backoff) ? backoff.Failures : 0;
             SetBackoff(server, failures, SuspectTime);
         }
     }
 
-    private void Put(int nodeId, NodeAddress place)
+    private void Put(int nodeId, NodeAddress entry)
     {
         if (nodeId > 0 && (_nodes.ContainsKey(nodeId) || _nodes.Count < NodesMax))
         {
-            _nodes[nodeId] = place;
+            _nodes[nodeId] = entry;
         }
     }
 
@@ -173,17 +173,17 @@ internal sealed class KnownServers
     {
         if (_backoffs.ContainsKey(server) || _backoffs.Count < 2 * NodesMax)
         {
-            _backoffs[server] = new Trouble(failures, _clock.GetTimestamp() + (long)(time.TotalSeconds * _clock.TimestampFrequency));
+            _backoffs[server] = new BackoffState(failures, _clock.GetTimestamp() + (long)(time.TotalSeconds * _clock.TimestampFrequency));
         }
     }
 
     private long BackoffUntil(string server, long now) =>
-        _backoffs.TryGetValue(server, out Trouble trouble) && trouble.Until > now ? trouble.Until : 0;
+        _backoffs.TryGetValue(server, out BackoffState backoff) && backoff.Until > now ? backoff.Until : 0;
 
-    private sealed record NodeAddress(string? Advertised, string? Proven, string Rack)
+    private sealed record NodeAddress(string? Advertised, string? Verified, string Rack)
     {
-        public string? Address => Proven ?? Advertised;
+        public string? Address => Verified ?? Advertised;
     }
 
-    private readonly record struct Trouble(int Failures, long Until);
+    private readonly record struct BackoffState(int Failures, long Until);
 }

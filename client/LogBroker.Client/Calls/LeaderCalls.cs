@@ -7,13 +7,13 @@ namespace LogBroker.Client;
 internal sealed class LeaderCalls(BrokerCalls calls)
 {
     /// <summary>The number of consecutive redirects before a call backs off, because two nodes may redirect to each other.</summary>
-    private const int HopsMax = 3;
+    private const int RedirectsMax = 3;
 
     /// <summary>Sends one request to one server, within <see cref="LogBrokerClientOptions.RequestTimeout"/>.</summary>
     /// <exception cref="LogBrokerException">The server rejects it or is unreachable.</exception>
-    public Task<TResponse> OneAsync<TRequest, TResponse>(
+    public Task<TResponse> CallServerAsync<TRequest, TResponse>(
         string server, Method<TRequest, TResponse> method, TRequest request, CancellationToken cancellation) =>
-        OneAsync(server, method, request, new CallInfo(server), calls.Options.RequestTimeout, cancellation);
+        CallServerAsync(server, method, request, new CallInfo(server), calls.Options.RequestTimeout, cancellation);
 
     /// <summary>Calls a leader, following leader changes, until <see cref="LogBrokerClientOptions.RequestTimeout"/> expires.</summary>
     /// <param name="method">The method; repeating it must be harmless.</param>
@@ -23,7 +23,7 @@ internal sealed class LeaderCalls(BrokerCalls calls)
     /// <param name="what">The name of the partition, for the error when it has no leader.</param>
     /// <param name="cancellation">Cancels the call.</param>
     /// <exception cref="LogBrokerException">The leader rejects the request, or none was found in time.</exception>
-    public async Task<TResponse> AtLeaderAsync<TRequest, TResponse>(
+    public async Task<TResponse> CallLeaderAsync<TRequest, TResponse>(
         Method<TRequest, TResponse> method,
         TRequest request,
         Func<CancellationToken, Task<string?>> find,
@@ -34,7 +34,7 @@ internal sealed class LeaderCalls(BrokerCalls calls)
         TimeProvider time = calls.Options.TimeProvider;
         long begin = time.GetTimestamp();
         string? server = null;
-        for (int attempt = 1, hops = 0; ; attempt++)
+        for (int attempt = 1, redirects = 0; ; attempt++)
         {
             LogBrokerException failure;
             try
@@ -42,7 +42,7 @@ internal sealed class LeaderCalls(BrokerCalls calls)
                 server ??= await find(cancellation).ConfigureAwait(false)
                     ?? throw new LogBrokerException(ErrorCode.NotLeader, $"no leader of {what} is known");
                 TimeSpan elapsed = time.GetElapsedTime(begin);
-                return await OneAsync(
+                return await CallServerAsync(
                     server,
                     method,
                     request,
@@ -56,12 +56,12 @@ internal sealed class LeaderCalls(BrokerCalls calls)
                 server = e.Reason == ErrorCode.NotLeader ? await NamedLeaderAsync(e, addressOf, cancellation).ConfigureAwait(false) : null;
             }
 
-            if (server is not null && hops++ < HopsMax)
+            if (server is not null && redirects++ < RedirectsMax)
             {
                 continue;
             }
 
-            hops = 0;
+            redirects = 0;
             TimeSpan wait = calls.Retry.Wait(attempt, failure.RetryAfter);
             if (time.GetElapsedTime(begin) + wait >= calls.Options.RequestTimeout)
             {
@@ -97,7 +97,7 @@ internal sealed class LeaderCalls(BrokerCalls calls)
         }
     }
 
-    private async Task<TResponse> OneAsync<TRequest, TResponse>(
+    private async Task<TResponse> CallServerAsync<TRequest, TResponse>(
         string server,
         Method<TRequest, TResponse> method,
         TRequest request,

@@ -24,20 +24,22 @@ internal sealed class MetadataCache(BrokerCalls calls, ClusterCalls cluster)
     /// <summary>Returns the cached topic, or refreshes it if it has expired.</summary>
     /// <exception cref="LogBrokerException">It does not exist, or no broker is reachable.</exception>
     public ValueTask<TopicMetadata> GetAsync(string topic, CancellationToken cancellation) =>
-        _topics.TryGetValue(topic, out Entry? known) && !IsOld(known)
+        _topics.TryGetValue(topic, out Entry? known) && !IsExpired(known)
             ? new(known.Topic)
             : new(RefreshAsync(topic, cancellation));
 
-    /// <summary>Fetches the metadata. <paramref name="isElsewhere"/> picks another node because the last response did not help.</summary>
+    /// <summary>
+    /// Fetches the metadata. <paramref name="useOtherServer"/> picks another node because the last response did not help.
+    /// </summary>
     /// <exception cref="LogBrokerException">The topic does not exist, or no broker is reachable.</exception>
-    public async Task<TopicMetadata> RefreshAsync(string topic, CancellationToken cancellation, bool isElsewhere = false)
+    public async Task<TopicMetadata> RefreshAsync(string topic, CancellationToken cancellation, bool useOtherServer = false)
     {
         Task<Entry>? fetch;
         lock (_lock)
         {
             if (!_inFlight.TryGetValue(topic, out fetch))
             {
-                fetch = Task.Run(() => FetchAsync(topic, isElsewhere), CancellationToken.None);
+                fetch = Task.Run(() => FetchAsync(topic, useOtherServer), CancellationToken.None);
                 _inFlight.Add(topic, fetch);
             }
         }
@@ -59,17 +61,17 @@ internal sealed class MetadataCache(BrokerCalls calls, ClusterCalls cluster)
     public LogBrokerException NoLeader(TopicPartition partition)
     {
         PartitionMetadata? known = Find(partition.Topic, partition.Partition);
-        LogBrokerException? refusal = known?.Refusal is { Code: not 0 } status
+        LogBrokerException? error = known?.ReplicaError is { Code: not 0 } status
             ? CallErrors.ToException(status, new CallInfo(null, partition.Topic, partition.Partition))
             : null;
-        return refusal is not null && !calls.Servers.HasSeveral
-            ? refusal
+        return error is not null && !calls.Servers.HasSeveral
+            ? error
             : new LogBrokerException(
-                ErrorCode.NotLeader, $"{partition} has no known leader" + (refusal is null ? "" : ", and " + refusal.Message))
+                ErrorCode.NotLeader, $"{partition} has no known leader" + (error is null ? "" : ", and " + error.Message))
             {
                 Topic = partition.Topic,
                 Partition = partition.Partition,
-                Details = refusal?.Details ?? new Dictionary<string, string>(),
+                Details = error?.Details ?? new Dictionary<string, string>(),
             };
     }
 
@@ -96,7 +98,7 @@ internal sealed class MetadataCache(BrokerCalls calls, ClusterCalls cluster)
 
     /// <summary>Applies the leader hint of an error. Ignores a hint without an epoch or older than the cached leader.</summary>
     /// <returns>True if the leader or its epoch changed.</returns>
-    public bool TakeHint(string topic, int partition, LogBrokerException refusal)
+    public bool ApplyLeaderHint(string topic, int partition, LogBrokerException error)
     {
         PartitionMetadata? known = Find(topic, partition);
         if (known is null)
@@ -106,7 +108,7 @@ internal sealed class MetadataCache(BrokerCalls calls, ClusterCalls cluster)
 
         int node = known.LeaderNodeId;
         int epoch = 0;
-        if (LeaderHint.TryRead(refusal, out LeaderHint hint))
+        if (LeaderHint.TryRead(error, out LeaderHint hint))
         {
             (node, epoch) = (hint.NodeId, hint.Epoch);
             if (hint.Address is not null && epoch > 0 && (known.LeaderNodeId == 0 || epoch >= known.LeaderEpoch))
@@ -114,10 +116,10 @@ internal sealed class MetadataCache(BrokerCalls calls, ClusterCalls cluster)
                 calls.Servers.Learn(node, hint.Address);
             }
         }
-        else if (refusal.Reason == ErrorCode.FencedEpoch && node != 0 && calls.Servers.AddressOf(node) == refusal.Endpoint)
+        else if (error.Reason == ErrorCode.FencedEpoch && node != 0 && calls.Servers.AddressOf(node) == error.Endpoint)
         {
             // The error comes from the cached leader itself, which is in a later epoch.
-            epoch = LeaderHint.NumberOf(refusal, "leaderEpoch");
+            epoch = LeaderHint.NumberOf(error, "leaderEpoch");
         }
 
         if (epoch <= 0 || !TryReplace(topic, partition, node, epoch))
@@ -152,9 +154,9 @@ internal sealed class MetadataCache(BrokerCalls calls, ClusterCalls cluster)
     private static bool IsLater(int node, int epoch, PartitionMetadata known) =>
         node != 0 && (known.LeaderNodeId == 0 || epoch > known.LeaderEpoch);
 
-    private bool IsOld(Entry entry) => calls.Options.TimeProvider.GetElapsedTime(entry.AskedAt) > calls.Options.MetadataMaxAge;
+    private bool IsExpired(Entry entry) => calls.Options.TimeProvider.GetElapsedTime(entry.FetchedAt) > calls.Options.MetadataMaxAge;
 
-    private async Task<Entry> FetchAsync(string topic, bool isElsewhere)
+    private async Task<Entry> FetchAsync(string topic, bool useOtherServer)
     {
         try
         {
@@ -165,7 +167,7 @@ internal sealed class MetadataCache(BrokerCalls calls, ClusterCalls cluster)
             {
                 // A node that has just started or is isolated may not know the topic or the other nodes yet.
                 (ClusterMetadata metadata, server) = await cluster.LoadMetadataAsync(
-                    [topic], CancellationToken.None, isElsewhere || requested > 0).ConfigureAwait(false);
+                    [topic], CancellationToken.None, useOtherServer || requested > 0).ConfigureAwait(false);
                 found = metadata.Topics.FirstOrDefault(t => t.Name == topic);
                 nodes = Math.Min(Math.Max(metadata.Nodes.Count, calls.Servers.Bootstrap.Count), 5);
             }
@@ -173,7 +175,7 @@ internal sealed class MetadataCache(BrokerCalls calls, ClusterCalls cluster)
             if (found is null)
             {
                 _topics.TryRemove(topic, out _);
-                throw Unknown(topic, server);
+                throw UnknownTopic(topic, server);
             }
 
             LogEvents.MetadataRefreshed(calls.Log, topic, server, found.Partitions.Count);
@@ -210,7 +212,7 @@ internal sealed class MetadataCache(BrokerCalls calls, ClusterCalls cluster)
                 {
                     partitions[p] = fresh is null
                         ? old!
-                        : old! with { ReplicaNodeIds = fresh.ReplicaNodeIds, Refusal = fresh.Refusal ?? old.Refusal };
+                        : old! with { ReplicaNodeIds = fresh.ReplicaNodeIds, ReplicaError = fresh.ReplicaError ?? old.ReplicaError };
                 }
             }
 
@@ -222,7 +224,7 @@ internal sealed class MetadataCache(BrokerCalls calls, ClusterCalls cluster)
         return entry;
     }
 
-    private static LogBrokerException Unknown(string topic, string server) => new(
+    private static LogBrokerException UnknownTopic(string topic, string server) => new(
         ErrorCode.UnknownTopicOrPartition,
         $"topic {ShownValue.Of(topic)} does not exist; create it with: logbroker topic create {topic}")
     {
@@ -231,5 +233,5 @@ internal sealed class MetadataCache(BrokerCalls calls, ClusterCalls cluster)
     };
 
     /// <summary><c>Partitions</c> is the array inside <c>Topic</c>; its elements are replaced in place on leader changes.</summary>
-    private sealed record Entry(TopicMetadata Topic, PartitionMetadata[] Partitions, long AskedAt);
+    private sealed record Entry(TopicMetadata Topic, PartitionMetadata[] Partitions, long FetchedAt);
 }

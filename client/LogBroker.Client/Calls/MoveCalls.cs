@@ -7,7 +7,7 @@ namespace LogBroker.Client;
 /// <summary>The calls that change the nodes of a cluster and move replicas, in the client's own types. Thread-safe.</summary>
 internal sealed class MoveCalls(BrokerCalls calls)
 {
-    /// <summary>A move that gains a few bytes a second may need longer than a <see cref="TimeSpan"/> can hold.</summary>
+    /// <summary>Caps the estimate, because a very slow move can overflow a <see cref="TimeSpan"/>.</summary>
     private const long TimeLeftMsMax = long.MaxValue / TimeSpan.TicksPerMillisecond;
 
     private static readonly Method<AddNodeRequest, AddNodeResponse> AddNode =
@@ -83,12 +83,12 @@ internal sealed class MoveCalls(BrokerCalls calls)
         }
         else if (response.ControllerNodeId != response.NodeId)
         {
-            response = await OfControllerAsync(response, cancellation).ConfigureAwait(false) ?? response;
+            response = await ListAtControllerAsync(response, cancellation).ConfigureAwait(false) ?? response;
         }
 
         if (response.RemovingNodeIds.Count > 0)
         {
-            await NodeRefresh.LearnAsync(calls, cancellation).ConfigureAwait(false);
+            await NodeRefresh.RefreshNodesAsync(calls, cancellation).ConfigureAwait(false);
         }
 
         return new MovesReport(
@@ -99,7 +99,7 @@ internal sealed class MoveCalls(BrokerCalls calls)
     }
 
     /// <summary>Queries the controller that another node named, once; null if it does not respond.</summary>
-    private async Task<ListMovesResponse?> OfControllerAsync(ListMovesResponse other, CancellationToken cancellation)
+    private async Task<ListMovesResponse?> ListAtControllerAsync(ListMovesResponse other, CancellationToken cancellation)
     {
         calls.Servers.Learn(other.ControllerNodeId, other.ControllerAddress);
         if (calls.Servers.AddressOf(other.ControllerNodeId) is not { } controller || calls.Servers.IsInBackoff(controller))

@@ -18,11 +18,11 @@ internal sealed class NodeRefresh : IDisposable
 
         // The timer must keep neither the creator's trace context nor the client alive.
         using AsyncFlowControl detached = ExecutionContext.SuppressFlow();
-        _timer = calls.Options.TimeProvider.CreateTimer(OnTime, new WeakReference<NodeRefresh>(this), Period, Period);
+        _timer = calls.Options.TimeProvider.CreateTimer(OnTimer, new WeakReference<NodeRefresh>(this), Period, Period);
     }
 
     /// <summary>Refreshes the known servers now. A failure is only logged; the next call that needs a server reports it.</summary>
-    public static async Task LearnAsync(BrokerCalls calls, CancellationToken cancellation)
+    public static async Task RefreshNodesAsync(BrokerCalls calls, CancellationToken cancellation)
     {
         try
         {
@@ -36,7 +36,7 @@ internal sealed class NodeRefresh : IDisposable
 
     public void Dispose() => _timer.Dispose();
 
-    private static void OnTime(object? state)
+    private static void OnTimer(object? state)
     {
         if (((WeakReference<NodeRefresh>)state!).TryGetTarget(out NodeRefresh? refresh) && refresh._calls.Servers.HasResponded)
         {
@@ -48,7 +48,7 @@ internal sealed class NodeRefresh : IDisposable
     {
         if (Interlocked.Exchange(ref _isRefreshing, 1) == 0)
         {
-            await LearnAsync(_calls, CancellationToken.None).ConfigureAwait(false);
+            await RefreshNodesAsync(_calls, CancellationToken.None).ConfigureAwait(false);
             Volatile.Write(ref _isRefreshing, 0);
         }
     }

@@ -33,7 +33,7 @@ internal sealed class RecordsDeletion(
             }
 
             await OffsetLookup.WaitOrThrowAsync(calls, failure, begin, attempt, cancellation).ConfigureAwait(false);
-            await metadata.RefreshAsync(topic, cancellation, isElsewhere: true).ConfigureAwait(false);
+            await metadata.RefreshAsync(topic, cancellation, useOtherServer: true).ConfigureAwait(false);
         }
     }
 
@@ -91,7 +91,7 @@ internal sealed class RecordsDeletion(
 
             foreach (int partition in some)
             {
-                metadata.TakeHint(topic, partition, failure);
+                metadata.ApplyLeaderHint(topic, partition, failure);
             }
 
             return mayRepeat ? failure : throw failure;

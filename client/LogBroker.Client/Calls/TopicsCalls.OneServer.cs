@@ -9,7 +9,8 @@ internal sealed partial class TopicsCalls
     private readonly LeaderCalls _servers = new(calls);
 
     public async Task<TopicDescription> GetAsync(string name, string server, CancellationToken cancellation) => Describe(
-        await _servers.OneAsync(server, ServerMethods.GetTopic, new GetTopicRequest { Name = name }, cancellation).ConfigureAwait(false));
+        await _servers.CallServerAsync(server, ServerMethods.GetTopic, new GetTopicRequest { Name = name }, cancellation)
+            .ConfigureAwait(false));
 
     public async IAsyncEnumerable<TopicDescription> ListAsync(
         string server, bool includeInternal, [EnumeratorCancellation] CancellationToken cancellation)
@@ -18,7 +19,7 @@ internal sealed partial class TopicsCalls
         do
         {
             ListTopicsResponse page =
-                await _servers.OneAsync(server, ServerMethods.ListTopics, request, cancellation).ConfigureAwait(false);
+                await _servers.CallServerAsync(server, ServerMethods.ListTopics, request, cancellation).ConfigureAwait(false);
             foreach (Topic topic in page.Topics)
             {
                 yield return Describe(topic);

@@ -2,7 +2,7 @@ using Microsoft.Extensions.Logging;
 
 namespace LogBroker.Client;
 
-/// <summary>Swallows exceptions of the application's logger, because the work that logs must finish. As thread-safe as it is.</summary>
+/// <summary>Wraps the application's logger and swallows its exceptions. Thread-safe if that logger is.</summary>
 internal sealed class GuardedLog(ILogger log) : ILogger
 {
     public IDisposable? BeginScope<TState>(TState state)

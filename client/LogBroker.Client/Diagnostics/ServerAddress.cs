@@ -15,18 +15,18 @@ internal sealed record ServerAddress(string Address, object? Port)
     /// <summary>Splits <c>host:port</c>; text that cannot be split becomes the address.</summary>
     public static ServerAddress Of(string server)
     {
-        if (Known.TryGetValue(server, out ServerAddress? place))
+        if (Known.TryGetValue(server, out ServerAddress? address))
         {
-            return place;
+            return address;
         }
 
-        place = Parse(server);
+        address = Parse(server);
         if (Known.Count < KnownMax)
         {
-            Known.TryAdd(server, place);
+            Known.TryAdd(server, address);
         }
 
-        return place;
+        return address;
     }
 
     private static ServerAddress Parse(string server)

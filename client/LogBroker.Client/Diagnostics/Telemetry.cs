@@ -75,11 +75,11 @@ internal static class Telemetry
         };
         if (server is not null)
         {
-            ServerAddress place = ServerAddress.Of(server);
-            tags.Add("server.address", place.Address);
-            if (place.Port is not null)
+            ServerAddress address = ServerAddress.Of(server);
+            tags.Add("server.address", address.Address);
+            if (address.Port is not null)
             {
-                tags.Add("server.port", place.Port);
+                tags.Add("server.port", address.Port);
             }
         }
 

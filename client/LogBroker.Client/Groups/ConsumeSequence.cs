@@ -5,7 +5,7 @@ internal sealed class ConsumeSequence(ConsumerCore core, CancellationToken cance
 {
     public IAsyncEnumerator<ConsumedRecord> GetAsyncEnumerator(CancellationToken cancellationToken = default)
     {
-        core.Enter();
+        core.BeginEnumeration();
         return new Enumerator(core, cancellation, cancellationToken);
     }
 
@@ -20,7 +20,7 @@ internal sealed class ConsumeSequence(ConsumerCore core, CancellationToken cance
         public ValueTask<bool> MoveNextAsync()
         {
             if (_hasBegun && !_cancellation.IsCancellationRequested && !core.Stopping.IsCancellationRequested
-                && core.Pump.TryNext(gathers: false))
+                && core.Pump.TryNext(forBatch: false))
             {
                 core.OnPollEnded();
                 return new ValueTask<bool>(true);
@@ -34,7 +34,7 @@ internal sealed class ConsumeSequence(ConsumerCore core, CancellationToken cance
             if (!_isOver)
             {
                 _isOver = true;
-                core.Exit();
+                core.EndEnumeration();
                 _cancellation.Dispose();
             }
 
@@ -47,7 +47,7 @@ internal sealed class ConsumeSequence(ConsumerCore core, CancellationToken cance
             try
             {
                 _cancellation.Token.ThrowIfCancellationRequested();
-                while (!core.Pump.TryNext(gathers: false))
+                while (!core.Pump.TryNext(forBatch: false))
                 {
                     await core.Pump.WaitAsync(_cancellation.Token).ConfigureAwait(false);
                 }
@@ -71,7 +71,7 @@ internal sealed class BatchSequence<T>(
 {
     public IAsyncEnumerator<IReadOnlyList<T>> GetAsyncEnumerator(CancellationToken cancellationToken = default)
     {
-        core.Enter();
+        core.BeginEnumeration();
         return new Enumerator(
             core, convert, countMax, wait, CancellationTokenSource.CreateLinkedTokenSource(cancellation, cancellationToken));
     }
@@ -91,7 +91,7 @@ internal sealed class BatchSequence<T>(
             {
                 cancellation.Token.ThrowIfCancellationRequested();
                 var batch = new List<T>();
-                while (!core.Pump.TryNext(gathers: true))
+                while (!core.Pump.TryNext(forBatch: true))
                 {
                     await core.Pump.WaitAsync(cancellation.Token).ConfigureAwait(false);
                 }
@@ -104,7 +104,7 @@ internal sealed class BatchSequence<T>(
             }
             catch
             {
-                core.Pump.Ungather();
+                core.Pump.DiscardCollected();
                 throw;
             }
             finally
@@ -118,7 +118,7 @@ internal sealed class BatchSequence<T>(
             if (!_isOver)
             {
                 _isOver = true;
-                core.Exit();
+                core.EndEnumeration();
                 cancellation.Dispose();
             }
 
@@ -148,7 +148,7 @@ internal sealed class BatchSequence<T>(
             {
                 while (batch.Count < countMax)
                 {
-                    if (core.Pump.TryNext(gathers: true))
+                    if (core.Pump.TryNext(forBatch: true))
                     {
                         if (!TryAdd(batch))
                         {
@@ -158,7 +158,7 @@ internal sealed class BatchSequence<T>(
                         continue;
                     }
 
-                    if (wait <= TimeSpan.Zero || core.Pump.EndsBatch || core.Partitions.Current.GathersRevoked)
+                    if (wait <= TimeSpan.Zero || core.Pump.EndsBatch || core.Partitions.Current.HasCollectedRevoked)
                     {
                         return;
                     }

@@ -76,8 +76,8 @@ public sealed class Consumer : IAsyncDisposable
     /// <exception cref="LogBrokerException">Nothing was stored.</exception>
     public async Task CommitAsync(CancellationToken cancellationToken = default)
     {
-        bool provesHand = Options.CommitMode == CommitMode.Manual && !_core.Callbacks.IsInside;
-        List<PendingCommit> inHand = provesHand ? _core.Partitions.Current.ProveCurrent() : [];
+        bool includesCurrent = Options.CommitMode == CommitMode.Manual && !_core.Callbacks.IsInside;
+        List<PendingCommit> current = includesCurrent ? _core.Partitions.Current.MarkForCommit() : [];
         var failures = new Dictionary<TopicPartition, LogBrokerException>();
         try
         {
@@ -89,9 +89,9 @@ public sealed class Consumer : IAsyncDisposable
         }
 
         // A partition that was lost while the caller processed its record cannot be committed. Report that as a failure.
-        foreach (PendingCommit gone in _core.Partitions.Gone(inHand))
+        foreach (PendingCommit gone in _core.Partitions.ReleasedUncommitted(current))
         {
-            failures.TryAdd(gone.Held.Id, NotHeld(gone.Held.Id));
+            failures.TryAdd(gone.Held.Id, NotAssignedError(gone.Held.Id));
         }
 
         if (failures.Count > 0)
@@ -142,7 +142,7 @@ public sealed class Consumer : IAsyncDisposable
     /// <exception cref="LogBrokerException">With <see cref="ErrorCode.NotAssigned"/> if the partition is not assigned.</exception>
     public async Task SeekAsync(TopicPartition partition, Position position, CancellationToken cancellationToken = default)
     {
-        HeldPartition held = _core.Partitions.Find(partition) ?? throw NotHeld(partition);
+        HeldPartition held = _core.Partitions.Find(partition) ?? throw NotAssignedError(partition);
         long offset = position.Value;
         if (position.Kind != PositionKind.Offset)
         {
@@ -172,7 +172,7 @@ public sealed class Consumer : IAsyncDisposable
         return new BatchSequence<T>(_core, convert, countMax, wait, cancellation);
     }
 
-    private LogBrokerException NotHeld(TopicPartition partition) => new(
+    private LogBrokerException NotAssignedError(TopicPartition partition) => new(
         ErrorCode.NotAssigned, $"{partition} is not assigned to this member of group {ShownValue.Of(Options.GroupId)}")
     {
         Topic = partition.Topic,

@@ -13,11 +13,11 @@ internal sealed class ConsumerCore
     private static readonly TimeSpan LeaveTimeout = TimeSpan.FromSeconds(5);
 
     /// <summary>How long a callback may take during disposal before it is cancelled.</summary>
-    private static readonly TimeSpan LastCallbackMax = TimeSpan.FromSeconds(4);
+    private static readonly TimeSpan CloseCallbackTimeout = TimeSpan.FromSeconds(4);
 
-    private static readonly TimeSpan LastCommitMax = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan CloseCommitTimeout = TimeSpan.FromSeconds(5);
 
-    private static readonly TimeSpan StallTime = TimeSpan.FromMilliseconds(500);
+    private static readonly TimeSpan RestartDelay = TimeSpan.FromMilliseconds(500);
 
     private readonly CancellationTokenSource _stop = new();
     private readonly RecordPump _pump;
@@ -78,7 +78,7 @@ internal sealed class ConsumerCore
     public CallbackFlow Callbacks { get; } = new();
 
     /// <summary>True once the group has sent it an assignment, as long as no newer member has taken its instance id.</summary>
-    public bool HadPlace { get; set; }
+    public bool WasMember { get; set; }
 
     /// <summary>Null until the first request for records.</summary>
     public Membership? Membership => Volatile.Read(ref _membership);
@@ -89,7 +89,7 @@ internal sealed class ConsumerCore
     /// <summary>Begins an enumeration.</summary>
     /// <exception cref="InvalidOperationException">Another one is not finished.</exception>
     /// <exception cref="ObjectDisposedException">The consumer was disposed of.</exception>
-    public void Enter()
+    public void BeginEnumeration()
     {
         ObjectDisposedException.ThrowIf(_stop.IsCancellationRequested, typeof(Consumer));
         if (Interlocked.Exchange(ref _enumerating, 1) == 1)
@@ -98,8 +98,8 @@ internal sealed class ConsumerCore
         }
     }
 
-    /// <summary>Ends the enumeration. Its unproven records are redelivered.</summary>
-    public void Exit()
+    /// <summary>Ends the enumeration. Its unprocessed records are redelivered.</summary>
+    public void EndEnumeration()
     {
         if (!_stop.IsCancellationRequested)
         {
@@ -114,13 +114,13 @@ internal sealed class ConsumerCore
     }
 
     /// <summary>
-    /// Called when the caller requests a record: proves the current one and starts a membership if needed. It waits only for the previous
-    /// membership to leave.
+    /// Called on each poll: marks the current record as processed and joins the group if needed. It waits only for the previous membership
+    /// to leave.
     /// </summary>
     public ValueTask OnPollAsync(CancellationToken cancellation)
     {
         ObjectDisposedException.ThrowIf(_stop.IsCancellationRequested, typeof(Consumer));
-        Partitions.Current.Prove();
+        Partitions.Current.MarkProcessed();
         OnPollEnded(); // a request that throws also resets the poll timer
         ThrowIfFaulted();
         Task leaving = Volatile.Read(ref _leaving);
@@ -147,8 +147,8 @@ internal sealed class ConsumerCore
 
     private void Resume()
     {
-        Partitions.Restart();
-        StartPositions.BeginAgain();
+        Partitions.RestartStalled();
+        StartPositions.RetryFailed();
         lock (_lock)
         {
             // A request that is about to throw because the membership ended must not start a new one.
@@ -168,7 +168,7 @@ internal sealed class ConsumerCore
     public void Fail(Exception why)
     {
         Interlocked.CompareExchange(ref _fault, why, null);
-        Fetcher.Nudge();
+        Fetcher.WakeReader();
     }
 
     /// <summary>Like <see cref="Fail(Exception)"/>, and ends the membership. Does nothing if that membership has already ended.</summary>
@@ -178,12 +178,12 @@ internal sealed class ConsumerCore
         {
             if (_membershipStop is not null && _membership == ended)
             {
-                if (HadPlace && why is LogBrokerException { Reason: ErrorCode.UnreleasedInstanceId })
+                if (WasMember && why is LogBrokerException { Reason: ErrorCode.UnreleasedInstanceId })
                 {
                     Volatile.Write(ref _replaced, why);
                 }
 
-                HadPlace = false; // the group may still list this consumer's own old membership
+                WasMember = false; // the group may still list this consumer's own old membership
 
                 EndMembership();
                 Fail(why);
@@ -217,8 +217,8 @@ internal sealed class ConsumerCore
         {
             try
             {
-                await Task.Delay(StallTime, Calls.Options.TimeProvider, _stop.Token).ConfigureAwait(false);
-                Partitions.Restart();
+                await Task.Delay(RestartDelay, Calls.Options.TimeProvider, _stop.Token).ConfigureAwait(false);
+                Partitions.RestartStalled();
             }
             catch (OperationCanceledException)
             {
@@ -227,7 +227,7 @@ internal sealed class ConsumerCore
         }
     }
 
-    /// <summary>Commits the proven offsets and leaves the group; further calls wait for the first.</summary>
+    /// <summary>Commits the processed offsets and leaves the group; further calls wait for the first.</summary>
     public Task CloseAsync()
     {
         lock (_lock)
@@ -254,15 +254,15 @@ internal sealed class ConsumerCore
 
     private void EndMembership()
     {
-        if (TakeMembership() is { } stop)
+        if (DetachMembership() is { } stop)
         {
             _ = Task.WhenAll(stop.CancelAsync(), _running, _committing).ContinueWith(
                 static (_, s) => ((CancellationTokenSource)s!).Dispose(), stop, TaskScheduler.Default);
         }
     }
 
-    /// <summary>Ends the membership for the caller. Cancelling the returned source stops it; null when it is over already.</summary>
-    private CancellationTokenSource? TakeMembership()
+    /// <summary>Detaches the membership and returns the source that stops it; null if it has already ended.</summary>
+    private CancellationTokenSource? DetachMembership()
     {
         CancellationTokenSource? stop = _membershipStop;
         _membershipStop = null;
@@ -281,7 +281,7 @@ internal sealed class ConsumerCore
             }
 
             // Fail the caller first. Otherwise a request during the leave would start a new membership, which would get this error.
-            CancellationTokenSource stop = TakeMembership()!;
+            CancellationTokenSource stop = DetachMembership()!;
             var ended = Task.WhenAll(_running, _committing);
             Volatile.Write(ref _leaving, Task.Run(() => LeaveIdleAsync(membership, stop, ended)));
             Fail(new PollIntervalExceededException(Options.GroupId, Options.MaxPollInterval));
@@ -292,8 +292,8 @@ internal sealed class ConsumerCore
     {
         LogEvents.PollIntervalExceeded(Calls.Log, Options.GroupId, Options.MaxPollInterval);
 
-        // Commit the proven records. The caller's current record is redelivered to the partition's next owner.
-        TimeSpan callbackMax = Options.RebalanceTimeout * Rebalancer.ShareOfHandling;
+        // Commit the processed records. The caller's current record is redelivered to the partition's next owner.
+        TimeSpan callbackMax = Options.RebalanceTimeout * Rebalancer.CallbackTimeoutShare;
         TimeSpan commitMax = Options.RebalanceTimeout - callbackMax;
         try
         {
@@ -314,7 +314,8 @@ internal sealed class ConsumerCore
         Membership? membership = _membership;
         if (membership is not null)
         {
-            await membership.Rebalancer.RevokeAllAsync(LastCallbackMax, LastCommitMax, CancellationToken.None).ConfigureAwait(false);
+            await membership.Rebalancer.RevokeAllAsync(CloseCallbackTimeout, CloseCommitTimeout, CancellationToken.None)
+                .ConfigureAwait(false);
         }
 
         lock (_lock)

@@ -9,7 +9,7 @@ namespace LogBroker.Client;
 internal sealed class CoordinatorCalls(BrokerCalls calls, string group)
 {
     /// <summary>The number of consecutive redirects before a call backs off, because two nodes may redirect to each other.</summary>
-    private const int HopsMax = 3;
+    private const int RedirectsMax = 3;
 
     /// <summary>The maximum number of offsets to commit or fetch in one request; more are split over several.</summary>
     public const int OffsetsPerRequestMax = 10_000;
@@ -43,7 +43,7 @@ internal sealed class CoordinatorCalls(BrokerCalls calls, string group)
     }
 
     /// <summary>Updates or clears the cached coordinator after a failure. True if the failure named a different one.</summary>
-    public bool TakeHint(LogBrokerException failure)
+    public bool ApplyCoordinatorHint(LogBrokerException failure)
     {
         string? failed = failure.Endpoint;
         if (failure is ServerUnreachableException && failed is not null)
@@ -60,7 +60,7 @@ internal sealed class CoordinatorCalls(BrokerCalls calls, string group)
             return false;
         }
 
-        string? named = failure.Reason == ErrorCode.NotCoordinator ? NamedIn(failure) : null;
+        string? named = failure.Reason == ErrorCode.NotCoordinator ? HintedCoordinator(failure) : null;
         bool isOther = named is not null && !string.Equals(named, failed, StringComparison.OrdinalIgnoreCase);
         if (isOther)
         {
@@ -86,7 +86,7 @@ internal sealed class CoordinatorCalls(BrokerCalls calls, string group)
         TimeProvider time = calls.Options.TimeProvider;
         limit = limit < calls.Options.RequestTimeout ? limit : calls.Options.RequestTimeout;
         long begin = time.GetTimestamp();
-        for (int attempt = 1, hops = 0; ; attempt++)
+        for (int attempt = 1, redirects = 0; ; attempt++)
         {
             LogBrokerException failure;
             try
@@ -95,22 +95,22 @@ internal sealed class CoordinatorCalls(BrokerCalls calls, string group)
                 TimeSpan left = limit - time.GetElapsedTime(begin);
                 return await OnceAsync(server, method, request(), attempt, begin, left, cancellation).ConfigureAwait(false);
             }
-            catch (LogBrokerException e) when (MayRepeat(e))
+            catch (LogBrokerException e) when (MayRetry(e))
             {
                 failure = e;
             }
 
-            if (TakeHint(failure) && hops++ < HopsMax)
+            if (ApplyCoordinatorHint(failure) && redirects++ < RedirectsMax)
             {
                 continue;
             }
 
-            hops = 0;
+            redirects = 0;
             TimeSpan wait = calls.Retry.Wait(attempt, failure.RetryAfter);
-            TimeSpan most = failure is ServerUnreachableException && calls.Options.ConnectTimeout < limit
+            TimeSpan timeLimit = failure is ServerUnreachableException && calls.Options.ConnectTimeout < limit
                 ? calls.Options.ConnectTimeout
                 : limit;
-            if (time.GetElapsedTime(begin) + wait >= most)
+            if (time.GetElapsedTime(begin) + wait >= timeLimit)
             {
                 throw failure;
             }
@@ -121,7 +121,7 @@ internal sealed class CoordinatorCalls(BrokerCalls calls, string group)
     }
 
     /// <summary>True when the same request may succeed shortly, without an operator's intervention.</summary>
-    public static bool MayRepeat(LogBrokerException failure) =>
+    public static bool MayRetry(LogBrokerException failure) =>
         failure.Reason is ErrorCode.NotCoordinator or ErrorCode.CoordinatorLoading or ErrorCode.OutcomeUnknown
         || (failure.IsRetriable && failure.Reason is not (
             ErrorCode.UnknownMember or ErrorCode.FencedMemberEpoch or ErrorCode.GroupNotEmpty or ErrorCode.GroupFull));
@@ -135,7 +135,7 @@ internal sealed class CoordinatorCalls(BrokerCalls calls, string group)
         TimeSpan left,
         CancellationToken cancellation)
     {
-        TimeSpan timeout = CallRules.Growing(CallRules.WorkTimeout, attempt);
+        TimeSpan timeout = CallRules.TimeoutOfAttempt(CallRules.WorkTimeout, attempt);
         timeout = timeout < left && calls.Servers.HasSeveral ? timeout : left;
         try
         {
@@ -149,7 +149,7 @@ internal sealed class CoordinatorCalls(BrokerCalls calls, string group)
         }
     }
 
-    private string? NamedIn(LogBrokerException failure)
+    private string? HintedCoordinator(LogBrokerException failure)
     {
         IReadOnlyDictionary<string, string> details = failure.Details;
         string? text = details.GetValueOrDefault("coordinatorNodeId");

@@ -3,10 +3,10 @@ using System.Runtime.InteropServices;
 namespace LogBroker.Client;
 
 /// <summary>
-/// The record or batch that the caller is processing. It becomes proven (processed) when the caller requests more. Shares the lock of
+/// The record or batch that the caller is processing. It counts as processed when the caller requests more. Shares the lock of
 /// <see cref="OwnedPartitions"/>; methods take it themselves unless documented otherwise.
 /// </summary>
-internal sealed class CurrentRecords(Lock gate, HeldReading reading)
+internal sealed class CurrentRecords(Lock gate, OwnedCursors reading)
 {
     /// <summary>The partition of the current record, when records are returned one by one.</summary>
     private HeldPartition? _record;
@@ -16,20 +16,20 @@ internal sealed class CurrentRecords(Lock gate, HeldReading reading)
     /// <summary>The end of the current batch in each partition.</summary>
     private readonly Dictionary<HeldPartition, (long Next, int LeaderEpoch)> _batch = [];
 
-    /// <summary>The batch that is being collected. The caller has not seen it, so nothing that the caller does proves it.</summary>
-    private readonly Dictionary<HeldPartition, (long Next, int LeaderEpoch)> _gathering = [];
+    /// <summary>The batch that is being collected. The caller has not seen it, so it is never marked as processed.</summary>
+    private readonly Dictionary<HeldPartition, (long Next, int LeaderEpoch)> _collecting = [];
 
     /// <summary>The collected batch's end in the last record's partition before that record was added; null if it had none.</summary>
-    private (long Next, int LeaderEpoch)? _gatheredBefore;
+    private (long Next, int LeaderEpoch)? _previousEnd;
     private TaskCompletionSource? _freed;
 
     /// <summary>True if the caller has, or is about to get, a record of this partition. Called under the lock.</summary>
-    public bool Has(HeldPartition held) => _record == held || _batch.ContainsKey(held) || _gathering.ContainsKey(held);
+    public bool Has(HeldPartition held) => _record == held || _batch.ContainsKey(held) || _collecting.ContainsKey(held);
 
     /// <summary>True if the batch that is being collected has a record of this partition. Called under the lock.</summary>
-    public bool Gathers(HeldPartition held) => _gathering.ContainsKey(held);
+    public bool IsCollecting(HeldPartition held) => _collecting.ContainsKey(held);
 
-    /// <summary>Makes a record the current one, which proves the previous one. False if its cursor was stopped or replaced.</summary>
+    /// <summary>Makes a record current and marks the previous one as processed. False if its cursor was stopped or replaced.</summary>
     public bool TryDeliver(PartitionCursor cursor, long next, int leaderEpoch)
     {
         lock (gate)
@@ -42,7 +42,7 @@ internal sealed class CurrentRecords(Lock gate, HeldReading reading)
 
             if (_record is not null || _batch.Count > 0)
             {
-                ProveAndClear();
+                MarkProcessedAndClear();
             }
 
             _record = held;
@@ -55,7 +55,7 @@ internal sealed class CurrentRecords(Lock gate, HeldReading reading)
     }
 
     /// <summary>Adds a record to the batch that is being collected. False if its cursor was stopped or replaced.</summary>
-    public bool TryGather(PartitionCursor cursor, long next, int leaderEpoch)
+    public bool TryCollect(PartitionCursor cursor, long next, int leaderEpoch)
     {
         lock (gate)
         {
@@ -65,8 +65,8 @@ internal sealed class CurrentRecords(Lock gate, HeldReading reading)
                 return false;
             }
 
-            ref (long, int) end = ref CollectionsMarshal.GetValueRefOrAddDefault(_gathering, held, out bool isKnown);
-            _gatheredBefore = isKnown ? end : null;
+            ref (long, int) end = ref CollectionsMarshal.GetValueRefOrAddDefault(_collecting, held, out bool isKnown);
+            _previousEnd = isKnown ? end : null;
             end = (next, leaderEpoch);
             held.Position = next;
             cursor.Next = next;
@@ -74,13 +74,13 @@ internal sealed class CurrentRecords(Lock gate, HeldReading reading)
         }
     }
 
-    public bool HasGathered
+    public bool HasCollected
     {
         get
         {
             lock (gate)
             {
-                return _gathering.Count > 0;
+                return _collecting.Count > 0;
             }
         }
     }
@@ -91,15 +91,15 @@ internal sealed class CurrentRecords(Lock gate, HeldReading reading)
         lock (gate)
         {
             HeldPartition held = cursor.Held!;
-            if (!_gathering.Remove(held))
+            if (!_collecting.Remove(held))
             {
                 // A seek has moved the partition since.
                 return;
             }
 
-            if (_gatheredBefore is { } end)
+            if (_previousEnd is { } end)
             {
-                _gathering[held] = end;
+                _collecting[held] = end;
             }
 
             held.Position = offset;
@@ -114,13 +114,13 @@ internal sealed class CurrentRecords(Lock gate, HeldReading reading)
     }
 
     /// <summary>True when the collected batch should be returned now, because one of its partitions is being revoked.</summary>
-    public bool GathersRevoked
+    public bool HasCollectedRevoked
     {
         get
         {
             lock (gate)
             {
-                return _gathering.Keys.Any(static h => h.IsRevoked);
+                return _collecting.Keys.Any(static h => h.IsRevoked);
             }
         }
     }
@@ -130,42 +130,42 @@ internal sealed class CurrentRecords(Lock gate, HeldReading reading)
     {
         lock (gate)
         {
-            foreach ((HeldPartition held, (long Next, int LeaderEpoch) end) in _gathering)
+            foreach ((HeldPartition held, (long Next, int LeaderEpoch) end) in _collecting)
             {
                 _batch[held] = end;
             }
 
-            _gathering.Clear();
+            _collecting.Clear();
         }
     }
 
     /// <summary>Drops the collected batch, so that its records are redelivered. True when it had any.</summary>
-    public bool Ungather()
+    public bool DiscardCollected()
     {
         lock (gate)
         {
-            List<HeldPartition> rewound = [.. _gathering.Keys];
-            _gathering.Clear();
+            List<HeldPartition> rewound = [.. _collecting.Keys];
+            _collecting.Clear();
             Rewind(rewound);
             return rewound.Count > 0;
         }
     }
 
-    /// <summary>Proves the current record or batch, because the caller requests more.</summary>
-    public void Prove()
+    /// <summary>Marks the current record or batch as processed, because the caller requests more.</summary>
+    public void MarkProcessed()
     {
         lock (gate)
         {
-            ProveAndClear();
+            MarkProcessedAndClear();
         }
     }
 
-    /// <summary>Rewinds the unproven records for redelivery, because the enumeration stopped. True if there were any.</summary>
+    /// <summary>Rewinds the unprocessed records for redelivery, because the enumeration stopped. True if there were any.</summary>
     public bool Abandon()
     {
         lock (gate)
         {
-            List<HeldPartition> rewound = [.. _batch.Keys.Union(_gathering.Keys)];
+            List<HeldPartition> rewound = [.. _batch.Keys.Union(_collecting.Keys)];
             if (_record is not null)
             {
                 rewound.Add(_record);
@@ -173,30 +173,30 @@ internal sealed class CurrentRecords(Lock gate, HeldReading reading)
 
             _record = null;
             _batch.Clear();
-            _gathering.Clear();
+            _collecting.Clear();
             Rewind(rewound);
             return rewound.Count > 0;
         }
     }
 
-    /// <summary>Proves the current record or batch for a manual commit. Returns its end offsets, including lost partitions.</summary>
-    public List<PendingCommit> ProveCurrent()
+    /// <summary>Marks the current records as processed for a manual commit. Returns their end offsets, even of lost partitions.</summary>
+    public List<PendingCommit> MarkForCommit()
     {
         lock (gate)
         {
-            List<PendingCommit> inHand = [.. _batch.Select(static b => new PendingCommit(b.Key, b.Value.Next, b.Value.LeaderEpoch))];
+            List<PendingCommit> current = [.. _batch.Select(static b => new PendingCommit(b.Key, b.Value.Next, b.Value.LeaderEpoch))];
             if (_record is not null)
             {
-                inHand.Add(new PendingCommit(_record, _recordNext, _recordEpoch));
+                current.Add(new PendingCommit(_record, _recordNext, _recordEpoch));
             }
 
-            inHand.ForEach(static p => Prove(p.Held, p.Offset, p.LeaderEpoch));
-            return inHand;
+            current.ForEach(static p => MarkProcessed(p.Held, p.Offset, p.LeaderEpoch));
+            return current;
         }
     }
 
     /// <summary>Completes when the caller no longer has a record of these partitions.</summary>
-    public async Task FreedAsync(IReadOnlyCollection<HeldPartition> partitions, CancellationToken cancellation)
+    public async Task WaitUntilFreeAsync(IReadOnlyCollection<HeldPartition> partitions, CancellationToken cancellation)
     {
         while (true)
         {
@@ -216,7 +216,7 @@ internal sealed class CurrentRecords(Lock gate, HeldReading reading)
         }
     }
 
-    /// <summary>Forgets a partition, so that the next request proves none of its records. Called under the lock.</summary>
+    /// <summary>Forgets a partition, so that the next request marks none of its records as processed. Called under the lock.</summary>
     public void Drop(HeldPartition held)
     {
         if (_record == held)
@@ -225,11 +225,13 @@ internal sealed class CurrentRecords(Lock gate, HeldReading reading)
         }
 
         _batch.Remove(held);
-        _gathering.Remove(held);
+        _collecting.Remove(held);
         WakeWaiters();
     }
 
-    /// <summary>Wakes the callers of <see cref="FreedAsync"/> after the current record has changed. Called under the lock.</summary>
+    /// <summary>
+    /// Wakes the callers of <see cref="WaitUntilFreeAsync"/> after the current record has changed. Called under the lock.
+    /// </summary>
     public void WakeWaiters()
     {
         if (_freed is { } freed)
@@ -239,11 +241,11 @@ internal sealed class CurrentRecords(Lock gate, HeldReading reading)
         }
     }
 
-    private void ProveAndClear()
+    private void MarkProcessedAndClear()
     {
         if (_record is not null)
         {
-            Prove(_record, _recordNext, _recordEpoch);
+            MarkProcessed(_record, _recordNext, _recordEpoch);
             _record = null;
         }
 
@@ -251,7 +253,7 @@ internal sealed class CurrentRecords(Lock gate, HeldReading reading)
         {
             foreach ((HeldPartition held, (long next, int epoch)) in _batch)
             {
-                Prove(held, next, epoch);
+                MarkProcessed(held, next, epoch);
             }
 
             _batch.Clear();
@@ -260,23 +262,23 @@ internal sealed class CurrentRecords(Lock gate, HeldReading reading)
         WakeWaiters();
     }
 
-    private static void Prove(HeldPartition held, long next, int leaderEpoch)
+    private static void MarkProcessed(HeldPartition held, long next, int leaderEpoch)
     {
         if (!held.IsLost)
         {
-            held.Proven = next;
-            held.ProvenEpoch = leaderEpoch;
+            held.Processed = next;
+            held.ProcessedEpoch = leaderEpoch;
         }
     }
 
-    /// <summary>Resumes reading after the last proven record. Records that a manual commit has proven are not redelivered.</summary>
+    /// <summary>Resumes reading after the last processed record. Records that a manual commit has marked are not redelivered.</summary>
     private void Rewind(List<HeldPartition> partitions)
     {
         foreach (HeldPartition held in partitions)
         {
-            if (held.Position != held.Proven)
+            if (held.Position != held.Processed)
             {
-                held.Position = held.Proven;
+                held.Position = held.Processed;
                 reading.Restart(held);
             }
         }

@@ -15,10 +15,10 @@ internal sealed class GroupStream : IAsyncDisposable
     private readonly AsyncDuplexStreamingCall<JoinRequest, JoinResponse> _call;
     private readonly Func<int, JoinHeartbeat> _heartbeat;
     private readonly CancellationTokenSource _stop;
-    private readonly SemaphoreSlim _due = new(0, 1);
+    private readonly SemaphoreSlim _heartbeatDue = new(0, 1);
     private int _intervalMs = IntervalMsDefault;
     private Task _writing = Task.CompletedTask;
-    private int _seen;
+    private int _appliedAssignment;
 
     private GroupStream(
         BrokerCalls calls,
@@ -66,14 +66,14 @@ internal sealed class GroupStream : IAsyncDisposable
     }
 
     /// <summary>The next message of the server; null when it ended the stream.</summary>
-    /// <param name="silence">The read timeout.</param>
+    /// <param name="timeout">The read timeout.</param>
     /// <exception cref="LogBrokerException">The stream broke, was rejected, or timed out.</exception>
-    public async Task<JoinResponse?> ReadAsync(TimeSpan silence)
+    public async Task<JoinResponse?> ReadAsync(TimeSpan timeout)
     {
         Task<bool> moving = _call.ResponseStream.MoveNext(_stop.Token).AsTask();
         try
         {
-            return await moving.WaitAsync(silence, _calls.Options.TimeProvider, _stop.Token).ConfigureAwait(false)
+            return await moving.WaitAsync(timeout, _calls.Options.TimeProvider, _stop.Token).ConfigureAwait(false)
                 ? _call.ResponseStream.Current
                 : null;
         }
@@ -85,27 +85,27 @@ internal sealed class GroupStream : IAsyncDisposable
         catch (TimeoutException e)
         {
             _ = moving.ContinueWith(static late => _ = late.Exception, TaskScheduler.Default);
-            throw new ServerUnreachableException($"{Server} has sent nothing for {silence.TotalSeconds:0.#} s", e) { Endpoint = Server };
+            throw new ServerUnreachableException($"{Server} has sent nothing for {timeout.TotalSeconds:0.#} s", e) { Endpoint = Server };
         }
     }
 
     /// <summary>Starts the heartbeats after the server's first response, or changes their interval.</summary>
-    public void BeatEvery(TimeSpan interval)
+    public void SetHeartbeatInterval(TimeSpan interval)
     {
         Volatile.Write(ref _intervalMs, interval > TimeSpan.Zero ? (int)interval.TotalMilliseconds : IntervalMsDefault);
         if (_writing.IsCompleted)
         {
-            _writing = BeatAsync();
+            _writing = SendHeartbeatsAsync();
         }
     }
 
     /// <summary>Sends a heartbeat now to acknowledge that an assignment of this stream was applied.</summary>
-    public void Acted(int number)
+    public void AckAssignment(int number)
     {
-        Volatile.Write(ref _seen, number);
+        Volatile.Write(ref _appliedAssignment, number);
         try
         {
-            _due.Release();
+            _heartbeatDue.Release();
         }
         catch (SemaphoreFullException)
         {
@@ -120,14 +120,14 @@ internal sealed class GroupStream : IAsyncDisposable
         await _writing.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
     }
 
-    private async Task BeatAsync()
+    private async Task SendHeartbeatsAsync()
     {
         try
         {
             while (true)
             {
-                await _due.WaitAsync(Volatile.Read(ref _intervalMs), _stop.Token).ConfigureAwait(false);
-                var beat = new JoinRequest { Heartbeat = _heartbeat(Volatile.Read(ref _seen)) };
+                await _heartbeatDue.WaitAsync(Volatile.Read(ref _intervalMs), _stop.Token).ConfigureAwait(false);
+                var beat = new JoinRequest { Heartbeat = _heartbeat(Volatile.Read(ref _appliedAssignment)) };
                 await _call.RequestStream.WriteAsync(beat, WriteHint.Flush, _stop.Token).ConfigureAwait(false);
             }
         }

@@ -18,26 +18,26 @@ internal sealed class HeldPartition(PartitionKey key)
     public PartitionCursor? Cursor { get; set; }
 
     /// <summary>True once the committed offset and the start position are known.</summary>
-    public bool IsPrepared { get; set; }
+    public bool IsResolved { get; set; }
 
-    /// <summary>True once it may be read: it was prepared, or a seek set the position.</summary>
-    public bool IsBegun { get; set; }
+    /// <summary>True once it may be read: its start position was resolved, or set by a seek.</summary>
+    public bool IsStarted { get; set; }
 
     /// <summary>The next offset to return; -1 until it is known.</summary>
     public long Position { get; set; } = -1;
 
-    /// <summary>Everything before this offset was handled; -1 until it is known.</summary>
-    public long Proven { get; set; } = -1;
+    /// <summary>Everything before this offset was processed; -1 until it is known.</summary>
+    public long Processed { get; set; } = -1;
 
     /// <summary>The leader epoch of the record before it; -1 when it is not known.</summary>
-    public int ProvenEpoch { get; set; } = -1;
+    public int ProcessedEpoch { get; set; } = -1;
 
     /// <summary>The records that a handler is still processing after later ones were requested; null without a handler.</summary>
     public PartitionWork? Work { get; set; }
 
-    /// <summary>The offset that may be committed: the proven one, but not past a record that a handler has not finished.</summary>
+    /// <summary>The offset that may be committed: the processed one, but not past a record that a handler has not finished.</summary>
     public PendingCommit Committable =>
-        Work?.FirstPending is { } pending && pending < Proven ? new(this, pending, -1) : new(this, Proven, ProvenEpoch);
+        Work?.FirstPending is { } pending && pending < Processed ? new(this, pending, -1) : new(this, Processed, ProcessedEpoch);
 
     /// <summary>The group's committed offset; -1 for none.</summary>
     public long Committed { get; set; } = -1;

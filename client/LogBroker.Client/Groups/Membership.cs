@@ -10,7 +10,7 @@ namespace LogBroker.Client;
 /// </summary>
 internal sealed class Membership
 {
-    private const int HopsMax = 3;
+    private const int RedirectsMax = 3;
 
     private readonly ConsumerCore _core;
     private readonly Rebalancer _rebalancer;
@@ -19,7 +19,7 @@ internal sealed class Membership
     private readonly Lock _lock = new();
 
     /// <summary>Ends the stream that is open; null while there is none.</summary>
-    private CancellationTokenSource? _open;
+    private CancellationTokenSource? _streamStop;
     private int _epoch;
     private int _streams;
     private long _respondedAt;
@@ -69,7 +69,7 @@ internal sealed class Membership
             return;
         }
 
-        using var late = new CancellationTokenSource(limit, Clock);
+        using var timeout = new CancellationTokenSource(limit, Clock);
         try
         {
             var request = new LeaveGroupRequest
@@ -79,7 +79,7 @@ internal sealed class Membership
                 MemberEpoch = Epoch,
                 Temporarily = !string.IsNullOrEmpty(_core.Options.GroupInstanceId),
             };
-            await _core.Coordinator.CallAsync(GroupMethods.LeaveGroup, () => request, limit, late.Token).ConfigureAwait(false);
+            await _core.Coordinator.CallAsync(GroupMethods.LeaveGroup, () => request, limit, timeout.Token).ConfigureAwait(false);
         }
         catch (LogBrokerException e) when (e.Reason is ErrorCode.UnknownMember or ErrorCode.FencedMemberEpoch)
         {
@@ -87,8 +87,8 @@ internal sealed class Membership
         }
         catch (Exception e) when (e is LogBrokerException or ObjectDisposedException or OperationCanceledException)
         {
-            _core.HadPlace = false; // the group may still list this consumer's own old membership
-            string why = late.IsCancellationRequested ? $"no broker responded within {limit.TotalSeconds:0.#} s" : e.Message;
+            _core.WasMember = false; // the group may still list this consumer's own old membership
+            string why = timeout.IsCancellationRequested ? $"no broker responded within {limit.TotalSeconds:0.#} s" : e.Message;
             LogEvents.GroupNotLeft(_core.Calls.Log, _core.Options.GroupId, why);
         }
 
@@ -98,13 +98,13 @@ internal sealed class Membership
     private async Task RunUntilStoppedAsync(CancellationToken stop)
     {
         Volatile.Write(ref _respondedAt, Clock.GetTimestamp());
-        TimeSpan look = _core.Options.SessionTimeout / 20;
-        await using ITimer watch = Clock.CreateTimer(static self => ((Membership)self!).CheckSession(), this, look, look);
+        TimeSpan checkInterval = _core.Options.SessionTimeout / 20;
+        await using ITimer watch = Clock.CreateTimer(static self => ((Membership)self!).CheckSession(), this, checkInterval, checkInterval);
         int attempt = 0;
-        int hops = 0;
+        int redirects = 0;
         while (!stop.IsCancellationRequested)
         {
-            (LogBrokerException? why, bool wasReachable) = await ServeOnceAsync(stop).ConfigureAwait(false);
+            (LogBrokerException? why, bool wasReachable) = await RunStreamAsync(stop).ConfigureAwait(false);
             if (stop.IsCancellationRequested)
             {
                 return;
@@ -117,9 +117,9 @@ internal sealed class Membership
             }
 
             attempt = wasReachable ? 1 : attempt + 1;
-            hops = wasReachable ? 0 : hops;
+            redirects = wasReachable ? 0 : redirects;
             bool isFenced = why.Reason is ErrorCode.FencedMemberEpoch or ErrorCode.UnknownMember;
-            if (IsOutTooLong(why) || (!isFenced && !CoordinatorCalls.MayRepeat(why) && why.Reason != ErrorCode.ShuttingDown))
+            if (IsUnreachableTooLong(why) || (!isFenced && !CoordinatorCalls.MayRetry(why) && why.Reason != ErrorCode.ShuttingDown))
             {
                 await _rebalancer.LoseAllAsync().ConfigureAwait(false);
                 _core.Fail(why, this);
@@ -133,23 +133,23 @@ internal sealed class Membership
                 await _rebalancer.LoseAllAsync().ConfigureAwait(false);
             }
 
-            bool isKnown = isFenced ? attempt == 1 : _core.Coordinator.TakeHint(why) && hops++ < HopsMax;
-            if (!isKnown)
+            bool skipsBackoff = isFenced ? attempt == 1 : _core.Coordinator.ApplyCoordinatorHint(why) && redirects++ < RedirectsMax;
+            if (!skipsBackoff)
             {
-                hops = 0;
+                redirects = 0;
                 TimeSpan wait = _core.Calls.Retry.Wait(attempt, why.RetryAfter);
-                _outage.OnRetry(Silence, wait, why);
+                _outage.OnRetry(SinceLastResponse, wait, why);
                 await WaitAsync(wait, stop).ConfigureAwait(false);
             }
         }
     }
 
-    private TimeSpan Silence => Clock.GetElapsedTime(Volatile.Read(ref _respondedAt));
+    private TimeSpan SinceLastResponse => Clock.GetElapsedTime(Volatile.Read(ref _respondedAt));
 
     /// <summary>True when no broker has responded within the unreachable timeout.</summary>
-    private bool IsOutTooLong(LogBrokerException why) => Outage.Is(why)
+    private bool IsUnreachableTooLong(LogBrokerException why) => Outage.IsOutage(why)
         && _core.Options.UnreachableTimeout != Timeout.InfiniteTimeSpan
-        && Silence >= _core.Options.UnreachableTimeout;
+        && SinceLastResponse >= _core.Options.UnreachableTimeout;
 
     private async Task WaitAsync(TimeSpan wait, CancellationToken stop)
     {
@@ -164,21 +164,21 @@ internal sealed class Membership
     }
 
     /// <summary>Runs one stream. Returns why it ended (null if it was stopped) and whether the coordinator sent anything.</summary>
-    private async Task<(LogBrokerException? Why, bool WasHeard)> ServeOnceAsync(CancellationToken stop)
+    private async Task<(LogBrokerException? Why, bool WasReachable)> RunStreamAsync(CancellationToken stop)
     {
         bool wasReachable = false;
         string? server = null;
         using var open = CancellationTokenSource.CreateLinkedTokenSource(stop);
-        SetOpen(open);
+        SetStreamStop(open);
         try
         {
             server = await _core.Coordinator.FindAsync(open.Token).ConfigureAwait(false);
             await using GroupStream stream = await GroupStream.OpenAsync(_core.Calls, server, Open(), Heartbeat, open.Token)
                 .ConfigureAwait(false);
-            while (await stream.ReadAsync(SilenceMax()).ConfigureAwait(false) is { } message)
+            while (await stream.ReadAsync(ReadTimeout()).ConfigureAwait(false) is { } message)
             {
                 wasReachable = true;
-                _outage.OnResponse(server, Silence);
+                _outage.OnResponse(server, SinceLastResponse);
                 Volatile.Write(ref _respondedAt, Clock.GetTimestamp());
                 if (message.GoAway is not null)
                 {
@@ -188,7 +188,7 @@ internal sealed class Membership
                         wasReachable);
                 }
 
-                Take(stream, message);
+                HandleMessage(stream, message);
             }
 
             return (new ServerUnreachableException($"{server} ended the stream of the group") { Endpoint = server }, wasReachable);
@@ -212,32 +212,32 @@ internal sealed class Membership
         }
         finally
         {
-            SetOpen(null);
+            SetStreamStop(null);
         }
     }
 
-    private void SetOpen(CancellationTokenSource? open)
+    private void SetStreamStop(CancellationTokenSource? open)
     {
         lock (_lock)
         {
-            _open = open;
+            _streamStop = open;
         }
     }
 
-    private void Take(GroupStream stream, JoinResponse message)
+    private void HandleMessage(GroupStream stream, JoinResponse message)
     {
         if (message.Assignment is { } assignment)
         {
             Volatile.Write(ref _epoch, assignment.MemberEpoch);
-            _core.HadPlace = true;
+            _core.WasMember = true;
             _interval = TimeSpan.FromMilliseconds(assignment.HeartbeatIntervalMs > 0 ? assignment.HeartbeatIntervalMs : 3_000);
-            stream.BeatEvery(_interval);
+            stream.SetHeartbeatInterval(_interval);
             HashSet<PartitionKey> target =
             [
                 .. assignment.Partitions.SelectMany(static t => t.Partitions.Select(
                     p => new PartitionKey(new TopicPartition(t.Topic, p), t.TopicId))),
             ];
-            _rebalancer.Assign(target, () => stream.Acted(assignment.Number));
+            _rebalancer.Assign(target, () => stream.AckAssignment(assignment.Number));
         }
         else if (message.Heartbeat is { } heartbeat)
         {
@@ -247,12 +247,12 @@ internal sealed class Membership
                 Volatile.Write(ref _epoch, heartbeat.MemberEpoch);
             }
 
-            stream.BeatEvery(_interval);
+            stream.SetHeartbeatInterval(_interval);
         }
     }
 
     /// <summary>The read timeout: two thirds of the session timeout, and at most three heartbeats if the server responds to them.</summary>
-    private TimeSpan SilenceMax()
+    private TimeSpan ReadTimeout()
     {
         TimeSpan session = _core.Options.SessionTimeout * (2.0 / 3);
         TimeSpan beats = _interval * 3;
@@ -269,7 +269,7 @@ internal sealed class Membership
             MemberId = _memberId,
             MemberEpoch = Epoch,
             Attempt = ++_streams,
-            HadPlace = _core.HadPlace,
+            HadPlace = _core.WasMember,
             InstanceId = options.GroupInstanceId ?? string.Empty,
             Rack = _core.Calls.Options.Rack,
             ClientId = _core.Calls.Options.ClientId,
@@ -281,7 +281,7 @@ internal sealed class Membership
         };
         if (open.MemberEpoch > 0)
         {
-            open.Held.Add(Wire(held));
+            open.Held.Add(ToWire(held));
         }
 
         return open;
@@ -289,7 +289,7 @@ internal sealed class Membership
 
     /// <summary>Builds a heartbeat. The owned partitions are read after the assignment number, so they are at least as recent.</summary>
     private JoinHeartbeat Heartbeat(int seen) =>
-        new() { MemberEpoch = Epoch, HasHeld = true, Seen = seen, Held = { Wire(_core.Partitions.All) } };
+        new() { MemberEpoch = Epoch, HasHeld = true, Seen = seen, Held = { ToWire(_core.Partitions.All) } };
 
     /// <summary>
     /// Drops all partitions and ends the stream if the coordinator sent nothing for a whole session, because other members may own them by
@@ -302,12 +302,12 @@ internal sealed class Membership
             _ = _rebalancer.LoseAllAsync();
             lock (_lock)
             {
-                _ = _open?.CancelAsync();
+                _ = _streamStop?.CancelAsync();
             }
         }
     }
 
-    private static IEnumerable<AssignedPartitions> Wire(List<HeldPartition> held) => held
+    private static IEnumerable<AssignedPartitions> ToWire(List<HeldPartition> held) => held
         .GroupBy(static h => (h.Id.Topic, h.Key.TopicId))
         .Select(static t => new AssignedPartitions
         {

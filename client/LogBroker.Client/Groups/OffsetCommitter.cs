@@ -9,9 +9,9 @@ internal sealed class OffsetCommitter(ConsumerCore core)
     /// <summary>The minimum timeout, for a commit whose deadline passed before it started.</summary>
     private static readonly TimeSpan LimitMin = TimeSpan.FromMilliseconds(1);
 
-    private readonly SemaphoreSlim _turn = new(1, 1);
+    private readonly SemaphoreSlim _commitLock = new(1, 1);
 
-    /// <summary>Commits the proven offsets every interval until it is stopped. Failures are logged and retried on the next tick.</summary>
+    /// <summary>Commits the processed offsets periodically until it is stopped. Failures are logged and retried on the next tick.</summary>
     public async Task RunAsync(CancellationToken stop)
     {
         using var timer = new PeriodicTimer(core.Options.CommitInterval, core.Calls.Options.TimeProvider);
@@ -19,7 +19,7 @@ internal sealed class OffsetCommitter(ConsumerCore core)
         {
             while (await timer.WaitForNextTickAsync(stop).ConfigureAwait(false))
             {
-                await CommitProvenAsync(null, core.Calls.Options.RequestTimeout, stop).ConfigureAwait(false);
+                await AutoCommitAsync(null, core.Calls.Options.RequestTimeout, stop).ConfigureAwait(false);
             }
         }
         catch (OperationCanceledException)
@@ -28,8 +28,8 @@ internal sealed class OffsetCommitter(ConsumerCore core)
         }
     }
 
-    /// <summary>In auto mode, commits the proven offsets of the given partitions (null for all). Failures are logged.</summary>
-    public async Task CommitProvenAsync(IReadOnlyCollection<HeldPartition>? some, TimeSpan limit, CancellationToken cancellation)
+    /// <summary>In auto mode, commits the processed offsets of the given partitions (null for all). Failures are logged.</summary>
+    public async Task AutoCommitAsync(IReadOnlyCollection<HeldPartition>? some, TimeSpan limit, CancellationToken cancellation)
     {
         if (core.Options.CommitMode != CommitMode.Auto)
         {
@@ -53,14 +53,14 @@ internal sealed class OffsetCommitter(ConsumerCore core)
     /// <summary>Commits offsets. They are read only after earlier commits have finished, and that wait counts against the limit.</summary>
     /// <exception cref="CommitFailedException">Some were not stored.</exception>
     /// <exception cref="LogBrokerException">None was stored.</exception>
-    public async Task CommitAsync(Func<List<PendingCommit>> what, TimeSpan limit, CancellationToken cancellation)
+    public async Task CommitAsync(Func<List<PendingCommit>> getOffsets, TimeSpan limit, CancellationToken cancellation)
     {
         long begin = core.Calls.Options.TimeProvider.GetTimestamp();
         limit = limit > LimitMin ? limit : LimitMin;
-        await TakeTurnAsync(limit, cancellation).ConfigureAwait(false);
+        await AcquireLockAsync(limit, cancellation).ConfigureAwait(false);
         try
         {
-            List<PendingCommit> pending = what();
+            List<PendingCommit> pending = getOffsets();
             if (pending.Count == 0)
             {
                 return;
@@ -70,7 +70,7 @@ internal sealed class OffsetCommitter(ConsumerCore core)
             try
             {
                 TimeSpan left = limit - core.Calls.Options.TimeProvider.GetElapsedTime(begin);
-                await CommitInTurnAsync(pending, left > LimitMin ? left : LimitMin, cancellation).ConfigureAwait(false);
+                await CommitLockedAsync(pending, left > LimitMin ? left : LimitMin, cancellation).ConfigureAwait(false);
             }
             catch (LogBrokerException e)
             {
@@ -80,22 +80,22 @@ internal sealed class OffsetCommitter(ConsumerCore core)
         }
         finally
         {
-            _turn.Release();
+            _commitLock.Release();
         }
     }
 
-    private async Task TakeTurnAsync(TimeSpan limit, CancellationToken cancellation)
+    private async Task AcquireLockAsync(TimeSpan limit, CancellationToken cancellation)
     {
-        if (_turn.Wait(0, cancellation))
+        if (_commitLock.Wait(0, cancellation))
         {
             return;
         }
 
-        using var late = new CancellationTokenSource(limit, core.Calls.Options.TimeProvider);
-        using var either = CancellationTokenSource.CreateLinkedTokenSource(late.Token, cancellation);
+        using var timeout = new CancellationTokenSource(limit, core.Calls.Options.TimeProvider);
+        using var either = CancellationTokenSource.CreateLinkedTokenSource(timeout.Token, cancellation);
         try
         {
-            await _turn.WaitAsync(either.Token).ConfigureAwait(false);
+            await _commitLock.WaitAsync(either.Token).ConfigureAwait(false);
         }
         catch (OperationCanceledException e) when (!cancellation.IsCancellationRequested)
         {
@@ -106,7 +106,7 @@ internal sealed class OffsetCommitter(ConsumerCore core)
         }
     }
 
-    private async Task CommitInTurnAsync(List<PendingCommit> pending, TimeSpan limit, CancellationToken cancellation)
+    private async Task CommitLockedAsync(List<PendingCommit> pending, TimeSpan limit, CancellationToken cancellation)
     {
         TimeProvider time = core.Calls.Options.TimeProvider;
         long begin = time.GetTimestamp();
@@ -114,7 +114,7 @@ internal sealed class OffsetCommitter(ConsumerCore core)
         List<PendingCommit> open = pending;
         for (int attempt = 1; open.Count > 0; attempt++)
         {
-            outcome.Again.Clear();
+            outcome.ToRetry.Clear();
             PendingCommit[][] requests = [.. open.Chunk(CoordinatorCalls.OffsetsPerRequestMax)];
             for (int i = 0; i < requests.Length; i++)
             {
@@ -130,13 +130,13 @@ internal sealed class OffsetCommitter(ConsumerCore core)
             }
 
             TimeSpan wait = core.Calls.Retry.Wait(attempt);
-            if (outcome.Again.Count == 0 || time.GetElapsedTime(begin) + wait >= limit)
+            if (outcome.ToRetry.Count == 0 || time.GetElapsedTime(begin) + wait >= limit)
             {
                 break;
             }
 
-            outcome.Again.ForEach(p => outcome.Failures.Remove(p.Held.Id));
-            open = [.. outcome.Again];
+            outcome.ToRetry.ForEach(p => outcome.Failures.Remove(p.Held.Id));
+            open = [.. outcome.ToRetry];
             await Task.Delay(wait, time, cancellation).ConfigureAwait(false);
         }
 
@@ -163,11 +163,11 @@ internal sealed class OffsetCommitter(ConsumerCore core)
                     Membership? membership = core.Membership;
                     int epoch = membership?.Epoch ?? 0;
                     sent = core.Partitions.StillHeld(commits);
-                    return sent.Length > 0 ? Request(membership, epoch, sent) : throw Gone(commits[0].Held.Id);
+                    return sent.Length > 0 ? Request(membership, epoch, sent) : throw RevokedError(commits[0].Held.Id);
                 },
                 limit,
                 cancellation).ConfigureAwait(false);
-            Take(sent, response, outcome);
+            ApplyResponse(sent, response, outcome);
         }
         catch (LogBrokerException e) when (sent.Length == 0 && e.Reason == ErrorCode.NotAssigned)
         {
@@ -176,12 +176,12 @@ internal sealed class OffsetCommitter(ConsumerCore core)
 
         if (sent.Length < commits.Length)
         {
-            commits.Except(sent).ToList().ForEach(p => outcome.Failures[p.Held.Id] = Gone(p.Held.Id));
+            commits.Except(sent).ToList().ForEach(p => outcome.Failures[p.Held.Id] = RevokedError(p.Held.Id));
         }
     }
 
     /// <summary>Records which offsets were stored, which failed, and which can be retried.</summary>
-    private void Take(PendingCommit[] commits, CommitOffsetsResponse response, Outcome outcome)
+    private void ApplyResponse(PendingCommit[] commits, CommitOffsetsResponse response, Outcome outcome)
     {
         for (int i = 0; i < commits.Length; i++)
         {
@@ -196,9 +196,9 @@ internal sealed class OffsetCommitter(ConsumerCore core)
                 LogBrokerException failure = CallErrors.ToException(
                     status, new CallInfo(Topic: commit.Held.Id.Topic, Partition: commit.Held.Id.Partition));
                 outcome.Failures[commit.Held.Id] = failure;
-                if (CoordinatorCalls.MayRepeat(failure))
+                if (CoordinatorCalls.MayRetry(failure))
                 {
-                    outcome.Again.Add(commit);
+                    outcome.ToRetry.Add(commit);
                 }
             }
             else
@@ -227,7 +227,7 @@ internal sealed class OffsetCommitter(ConsumerCore core)
         return request;
     }
 
-    private LogBrokerException Gone(TopicPartition id) => new(
+    private LogBrokerException RevokedError(TopicPartition id) => new(
         ErrorCode.NotAssigned, $"{id} was revoked from this member of group {ShownValue.Of(core.Options.GroupId)} during the commit")
     {
         Topic = id.Topic,
@@ -240,7 +240,7 @@ internal sealed class OffsetCommitter(ConsumerCore core)
         public Dictionary<TopicPartition, LogBrokerException> Failures { get; } = [];
 
         /// <summary>The failures that are retriable.</summary>
-        public List<PendingCommit> Again { get; } = [];
+        public List<PendingCommit> ToRetry { get; } = [];
 
         public int Stored { get; set; }
     }

@@ -14,28 +14,28 @@ internal sealed class Outage(BrokerCalls calls, string group)
     private bool _isLogged;
 
     /// <summary>True for a failure that means no broker responds.</summary>
-    public static bool Is(LogBrokerException why) => why is ServerUnreachableException || why.Reason == ErrorCode.Timeout;
+    public static bool IsOutage(LogBrokerException why) => why is ServerUnreachableException || why.Reason == ErrorCode.Timeout;
 
     /// <summary>Called when an attempt has failed and will be retried.</summary>
-    public void OnRetry(TimeSpan silence, TimeSpan wait, LogBrokerException why)
+    public void OnRetry(TimeSpan duration, TimeSpan wait, LogBrokerException why)
     {
-        if (!Is(why) || silence < _logAt)
+        if (!IsOutage(why) || duration < _logAt)
         {
             return;
         }
 
         _isLogged = true;
-        _logAt = silence + (silence < LogIntervalMax ? silence : LogIntervalMax);
-        LogEvents.GroupOut(calls.Log, group, silence.TotalSeconds, wait.TotalMilliseconds, why.Message);
+        _logAt = duration + (duration < LogIntervalMax ? duration : LogIntervalMax);
+        LogEvents.GroupOut(calls.Log, group, duration.TotalSeconds, wait.TotalMilliseconds, why.Message);
     }
 
     /// <summary>Called when a message arrives from the coordinator.</summary>
-    public void OnResponse(string server, TimeSpan silence)
+    public void OnResponse(string server, TimeSpan duration)
     {
         if (_isLogged)
         {
             (_isLogged, _logAt) = (false, TimeSpan.Zero);
-            LogEvents.GroupBack(calls.Log, group, server, silence.TotalSeconds);
+            LogEvents.GroupBack(calls.Log, group, server, duration.TotalSeconds);
         }
     }
 }

@@ -10,7 +10,7 @@ namespace LogBroker.Client;
 internal sealed class OwnedPartitions
 {
     private readonly Fetcher _fetcher;
-    private readonly HeldReading _reading;
+    private readonly OwnedCursors _reading;
     private readonly Lock _lock = new();
     private readonly Dictionary<PartitionKey, HeldPartition> _held = [];
 
@@ -23,7 +23,7 @@ internal sealed class OwnedPartitions
     public OwnedPartitions(Fetcher fetcher)
     {
         _fetcher = fetcher;
-        _reading = new HeldReading(fetcher);
+        _reading = new OwnedCursors(fetcher);
         Current = new CurrentRecords(_lock, _reading);
     }
 
@@ -49,7 +49,7 @@ internal sealed class OwnedPartitions
         }
     }
 
-    /// <summary>The number of the current stream, for <see cref="Take"/>.</summary>
+    /// <summary>The number of the current stream, for <see cref="AddAssigned"/>.</summary>
     public int Stream
     {
         get
@@ -90,7 +90,7 @@ internal sealed class OwnedPartitions
     /// Adds the new partitions of an assignment. Returns null and changes nothing if it came from an earlier stream: the member has since
     /// reported fewer partitions to the coordinator, or other members may own them.
     /// </summary>
-    public List<HeldPartition>? Take(IReadOnlyCollection<PartitionKey> target, int stream)
+    public List<HeldPartition>? AddAssigned(IReadOnlyCollection<PartitionKey> target, int stream)
     {
         var added = new List<HeldPartition>();
         lock (_lock)
@@ -120,7 +120,7 @@ internal sealed class OwnedPartitions
     {
         HashSet<TopicPartition>? names = null;
         bool endsBatch = false;
-        List<HeldPartition> givenUp;
+        List<HeldPartition> revoked;
         lock (_lock)
         {
             foreach (HeldPartition held in _held.Values)
@@ -133,20 +133,20 @@ internal sealed class OwnedPartitions
                     // Its topic was re-created: an offset of the old one must not be committed for the new one.
                     names ??= [.. target.Select(static k => k.Id)];
                     held.IsLost |= names.Contains(held.Id);
-                    endsBatch |= Current.Gathers(held);
+                    endsBatch |= Current.IsCollecting(held);
                 }
             }
 
-            givenUp = [.. _held.Values.Where(static h => h.IsRevoked)];
+            revoked = [.. _held.Values.Where(static h => h.IsRevoked)];
         }
 
         if (endsBatch)
         {
             // The caller is waiting to fill a batch, and other members are waiting for the caller.
-            _fetcher.Nudge();
+            _fetcher.WakeReader();
         }
 
-        return givenUp;
+        return revoked;
     }
 
     public void Release(IEnumerable<HeldPartition> partitions)
@@ -196,29 +196,29 @@ internal sealed class OwnedPartitions
     {
         lock (_lock)
         {
-            held.IsPrepared = true;
-            held.IsBegun = true;
+            held.IsResolved = true;
+            held.IsStarted = true;
             held.Committed = held.Committed < 0 ? committed : held.Committed;
             if (held.Position < 0)
             {
                 held.Position = position;
-                held.Proven = position;
+                held.Processed = position;
             }
 
             _reading.Start(held);
         }
     }
 
-    /// <summary>Moves the position. If the current record belongs to this partition, the next request does not prove it.</summary>
+    /// <summary>Moves the position. If the current record belongs to this partition, it is not marked as processed.</summary>
     public void Seek(HeldPartition held, long position)
     {
         lock (_lock)
         {
             Current.Drop(held);
-            held.IsBegun = true;
+            held.IsStarted = true;
             held.Position = position;
-            held.Proven = position;
-            held.ProvenEpoch = -1;
+            held.Processed = position;
+            held.ProcessedEpoch = -1;
             _reading.Stop(held);
             held.LastFetchedEpoch = 0;
             _reading.Restart(held);
@@ -253,12 +253,12 @@ internal sealed class OwnedPartitions
             {
                 cursor.Next = offset;
                 held.Position = offset;
-                held.Proven = Current.Has(held) ? held.Proven : offset;
+                held.Processed = Current.Has(held) ? held.Processed : offset;
             }
         }
     }
 
-    /// <summary>Stops reading a partition after a failure. <see cref="Restart"/> resumes at the same position.</summary>
+    /// <summary>Stops reading a partition after a failure. <see cref="RestartStalled"/> resumes at the same position.</summary>
     public void Stall(HeldPartition held)
     {
         lock (_lock)
@@ -269,7 +269,7 @@ internal sealed class OwnedPartitions
     }
 
     /// <summary>Resumes the stalled partitions.</summary>
-    public void Restart()
+    public void RestartStalled()
     {
         lock (_lock)
         {
@@ -284,7 +284,7 @@ internal sealed class OwnedPartitions
         }
     }
 
-    /// <summary>The proven offsets that are not committed yet, of the given partitions or, if null, of all.</summary>
+    /// <summary>The processed offsets that are not committed yet, of the given partitions or, if null, of all.</summary>
     public List<PendingCommit> Uncommitted(IReadOnlyCollection<HeldPartition>? some = null)
     {
         lock (_lock)
@@ -307,11 +307,11 @@ internal sealed class OwnedPartitions
     }
 
     /// <summary>The offsets of partitions that were released before their offsets were stored.</summary>
-    public List<PendingCommit> Gone(List<PendingCommit> inHand)
+    public List<PendingCommit> ReleasedUncommitted(List<PendingCommit> commits)
     {
         lock (_lock)
         {
-            return [.. inHand.Where(p => _held.GetValueOrDefault(p.Held.Key) != p.Held && p.Held.Committed != p.Offset)];
+            return [.. commits.Where(p => _held.GetValueOrDefault(p.Held.Key) != p.Held && p.Held.Committed != p.Offset)];
         }
     }
 

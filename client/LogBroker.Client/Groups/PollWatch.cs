@@ -34,8 +34,8 @@ internal sealed class PollWatch : IDisposable
 
     private void CheckInterval()
     {
-        TimeSpan silent = _isPolling ? TimeSpan.Zero : _clock.GetElapsedTime(Volatile.Read(ref _pollEndedAt));
-        if (silent >= _interval)
+        TimeSpan idle = _isPolling ? TimeSpan.Zero : _clock.GetElapsedTime(Volatile.Read(ref _pollEndedAt));
+        if (idle >= _interval)
         {
             _exceeded();
             return;
@@ -43,7 +43,7 @@ internal sealed class PollWatch : IDisposable
 
         try
         {
-            _timer.Change(_interval - silent, Timeout.InfiniteTimeSpan);
+            _timer.Change(_interval - idle, Timeout.InfiniteTimeSpan);
         }
         catch (ObjectDisposedException)
         {

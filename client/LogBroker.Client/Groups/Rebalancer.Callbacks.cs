@@ -6,7 +6,7 @@ namespace LogBroker.Client;
 internal sealed partial class Rebalancer
 {
     /// <summary>How long to wait for a cancelled callback during shutdown.</summary>
-    private static readonly TimeSpan EndingMax = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan CancelGracePeriod = TimeSpan.FromSeconds(2);
 
     /// <summary>
     /// Revokes all partitions in order (callback, commit, release) without waiting for the caller's current record, and accepts no more
@@ -25,14 +25,15 @@ internal sealed partial class Rebalancer
         BeginStream();
         TimeProvider clock = _core.Calls.Options.TimeProvider;
         await _shutdown.CancelAsync().ConfigureAwait(false);
-        bool isTurn = await TryTurnAsync().ConfigureAwait(false);
+        bool hasLock = await TryAcquireLockAsync().ConfigureAwait(false);
         try
         {
             List<HeldPartition> all = _core.Partitions.RevokeAllBut(new HashSet<PartitionKey>());
-            using (var slow = new CancellationTokenSource(callbackMax, clock))
-            using (var told = CancellationTokenSource.CreateLinkedTokenSource(slow.Token, cancellation))
+            using (var deadline = new CancellationTokenSource(callbackMax, clock))
+            using (var callbackStop = CancellationTokenSource.CreateLinkedTokenSource(deadline.Token, cancellation))
             {
-                await CallAsync(_core.Options.OnRevoking, MarkNotified(all), told.Token, impatience: told.Token).ConfigureAwait(false);
+                await CallAsync(_core.Options.OnRevoking, MarkNotified(all), callbackStop.Token, abandon: callbackStop.Token)
+                    .ConfigureAwait(false);
             }
 
             await CommitAsync(all, commitMax, cancellation).ConfigureAwait(false);
@@ -40,7 +41,7 @@ internal sealed partial class Rebalancer
         }
         finally
         {
-            EndTurn(isTurn);
+            ReleaseLock(hasLock);
         }
     }
 
@@ -51,7 +52,7 @@ internal sealed partial class Rebalancer
         using var either = CancellationTokenSource.CreateLinkedTokenSource(late.Token, cancellation);
         try
         {
-            await _core.Committer.CommitProvenAsync(all, limit, either.Token).ConfigureAwait(false);
+            await _core.Committer.AutoCommitAsync(all, limit, either.Token).ConfigureAwait(false);
         }
         catch (OperationCanceledException)
         {
@@ -73,11 +74,11 @@ internal sealed partial class Rebalancer
     }
 
     /// <summary>Takes the rebalance lock. In a shutdown it waits only briefly for cancelled callbacks, then returns false.</summary>
-    private async Task<bool> TryTurnAsync()
+    private async Task<bool> TryAcquireLockAsync()
     {
         try
         {
-            await _turn.WaitAsync(_shutdown.Token).ConfigureAwait(false);
+            await _rebalanceLock.WaitAsync(_shutdown.Token).ConfigureAwait(false);
             return true;
         }
         catch (OperationCanceledException)
@@ -85,10 +86,10 @@ internal sealed partial class Rebalancer
             // A shutdown has begun, but the lock may still become free.
         }
 
-        using var late = new CancellationTokenSource(EndingMax * 2, _core.Calls.Options.TimeProvider);
+        using var late = new CancellationTokenSource(CancelGracePeriod * 2, _core.Calls.Options.TimeProvider);
         try
         {
-            await _turn.WaitAsync(late.Token).ConfigureAwait(false);
+            await _rebalanceLock.WaitAsync(late.Token).ConfigureAwait(false);
             return true;
         }
         catch (OperationCanceledException)
@@ -97,29 +98,29 @@ internal sealed partial class Rebalancer
         }
     }
 
-    private void EndTurn(bool isTurn)
+    private void ReleaseLock(bool hasLock)
     {
-        if (isTurn)
+        if (hasLock)
         {
-            _turn.Release();
+            _rebalanceLock.Release();
         }
     }
 
     /// <summary>Marks and returns the partitions that have not been passed to the revocation callback yet.</summary>
     private static List<HeldPartition> MarkNotified(List<HeldPartition> partitions)
     {
-        List<HeldPartition> untold = partitions.FindAll(static h => !h.IsNotified);
-        untold.ForEach(static h => h.IsNotified = true);
-        return untold;
+        List<HeldPartition> unnotified = partitions.FindAll(static h => !h.IsNotified);
+        unnotified.ForEach(static h => h.IsNotified = true);
+        return unnotified;
     }
 
     /// <summary>Runs a callback. An exception from it fails the next request for records.</summary>
     /// <param name="callback">The callback, or null.</param>
     /// <param name="partitions">Its partitions; if there are none, it is not called.</param>
     /// <param name="cancellation">Cancels the callback.</param>
-    /// <param name="impatience">After this fires, the callback gets only a short grace period.</param>
+    /// <param name="abandon">After this fires, the callback gets only a short grace period.</param>
     private async Task CallAsync(
-        RebalanceCallback? callback, List<HeldPartition> partitions, CancellationToken cancellation, CancellationToken impatience)
+        RebalanceCallback? callback, List<HeldPartition> partitions, CancellationToken cancellation, CancellationToken abandon)
     {
         if (callback is null || partitions.Count == 0)
         {
@@ -137,7 +138,7 @@ internal sealed partial class Rebalancer
             // Run it on its own task, so that a callback that blocks its thread can still be abandoned.
             var running = Task.Run(
                 () => _core.Callbacks.RunAsync(() => callback(_core.Owner, ids, cancellation)), CancellationToken.None);
-            await EndedAsync(running, impatience).ConfigureAwait(false);
+            await AwaitCallbackAsync(running, abandon).ConfigureAwait(false);
         }
         catch (OperationCanceledException) when (cancellation.IsCancellationRequested)
         {
@@ -149,25 +150,25 @@ internal sealed partial class Rebalancer
         }
     }
 
-    private async Task EndedAsync(Task running, CancellationToken impatience)
+    private async Task AwaitCallbackAsync(Task running, CancellationToken abandon)
     {
         try
         {
-            await running.WaitAsync(impatience).ConfigureAwait(false);
+            await running.WaitAsync(abandon).ConfigureAwait(false);
             return;
         }
-        catch (OperationCanceledException) when (impatience.IsCancellationRequested)
+        catch (OperationCanceledException) when (abandon.IsCancellationRequested)
         {
             // Its result is observed below.
         }
 
         try
         {
-            await running.WaitAsync(EndingMax, _core.Calls.Options.TimeProvider).ConfigureAwait(false);
+            await running.WaitAsync(CancelGracePeriod, _core.Calls.Options.TimeProvider).ConfigureAwait(false);
         }
         catch (TimeoutException) when (!running.IsCompleted)
         {
-            LogEvents.CallbackLeftBehind(_core.Calls.Log, _core.Options.GroupId, EndingMax.TotalSeconds);
+            LogEvents.CallbackLeftBehind(_core.Calls.Log, _core.Options.GroupId, CancelGracePeriod.TotalSeconds);
             _ = running.ContinueWith(static late => _ = late.Exception, TaskScheduler.Default);
         }
     }

@@ -2,19 +2,19 @@ namespace LogBroker.Client;
 
 /// <summary>
 /// Reconciles the owned partitions with the assignment, one change at a time. A revoked partition stops returning records immediately; then
-/// its current record is finished, its offset is committed, and it is released. A new partition is announced and then read. The others are
+/// its current record is finished, its offset is committed, and it is released. A new partition is read after its callback. The others are
 /// not affected. One per membership.
 /// </summary>
 internal sealed partial class Rebalancer
 {
     /// <summary>The part of the rebalance timeout that finishing records and callbacks may take; the rest is for the commit.</summary>
-    public const double ShareOfHandling = 0.75;
+    public const double CallbackTimeoutShare = 0.75;
 
     private readonly ConsumerCore _core;
-    private readonly SemaphoreSlim _turn = new(1, 1);
+    private readonly SemaphoreSlim _rebalanceLock = new(1, 1);
     private readonly Lock _lock = new();
     private (HashSet<PartitionKey> Partitions, Action Acted, int Stream)? _target;
-    private Era _era;
+    private Generation _generation;
 
     /// <summary>Cancelled at shutdown. From then on it waits neither for the caller nor for callbacks.</summary>
     private readonly CancellationTokenSource _shutdown = new();
@@ -23,13 +23,15 @@ internal sealed partial class Rebalancer
     public Rebalancer(ConsumerCore core)
     {
         _core = core;
-        _era = new Era(_shutdown.Token);
+        _generation = new Generation(_shutdown.Token);
     }
 
-    /// <summary>Applies a full assignment. Calls <paramref name="acted"/> once it is in effect, unless a later one supersedes it.</summary>
-    public void Assign(HashSet<PartitionKey> target, Action acted)
+    /// <summary>
+    /// Applies a full assignment. Calls <paramref name="onApplied"/> once it is in effect, unless a later one supersedes it.
+    /// </summary>
+    public void Assign(HashSet<PartitionKey> target, Action onApplied)
     {
-        Era era;
+        Generation generation;
         lock (_lock)
         {
             if (_isClosed)
@@ -37,13 +39,13 @@ internal sealed partial class Rebalancer
                 return;
             }
 
-            _target = (target, acted, _core.Partitions.Stream);
-            era = _era;
+            _target = (target, onApplied, _core.Partitions.Stream);
+            generation = _generation;
         }
 
         // Stop the revoked partitions now. The rest may wait for the caller and for callbacks, and must not block the stream.
         _core.Partitions.RevokeAllBut(target);
-        _ = Task.Run(() => ApplyAsync(era), CancellationToken.None);
+        _ = Task.Run(() => ApplyAsync(generation), CancellationToken.None);
     }
 
     /// <summary>Drops unapplied assignments of earlier streams, and returns the owned partitions for the new stream to report.</summary>
@@ -63,38 +65,38 @@ internal sealed partial class Rebalancer
     /// </summary>
     public async Task LoseAllAsync()
     {
-        Era old;
+        Generation old;
         lock (_lock)
         {
-            old = _era;
-            _era = new Era(_shutdown.Token);
+            old = _generation;
+            _generation = new Generation(_shutdown.Token);
             _target = null;
         }
 
         List<HeldPartition> lost = _core.Partitions.LoseAll();
         await old.EndAsync().ConfigureAwait(false);
-        bool isTurn = await TryTurnAsync().ConfigureAwait(false);
+        bool hasLock = await TryAcquireLockAsync().ConfigureAwait(false);
         try
         {
             if (lost.Count > 0)
             {
-                Count();
+                CountRebalance();
                 LogEvents.PartitionsLost(_core.Calls.Log, _core.Options.GroupId, Names(lost));
                 using var stop = CancellationTokenSource.CreateLinkedTokenSource(_core.Stopping, _shutdown.Token);
-                await CallAsync(_core.Options.OnLost, lost, stop.Token, impatience: stop.Token).ConfigureAwait(false);
+                await CallAsync(_core.Options.OnLost, lost, stop.Token, abandon: stop.Token).ConfigureAwait(false);
             }
         }
         finally
         {
-            EndTurn(isTurn);
+            ReleaseLock(hasLock);
         }
     }
 
-    private async Task ApplyAsync(Era era)
+    private async Task ApplyAsync(Generation generation)
     {
         try
         {
-            await _turn.WaitAsync(era.Lost).ConfigureAwait(false);
+            await _rebalanceLock.WaitAsync(generation.Lost).ConfigureAwait(false);
         }
         catch (OperationCanceledException)
         {
@@ -103,7 +105,7 @@ internal sealed partial class Rebalancer
 
         try
         {
-            await ApplyInTurnAsync(era).ConfigureAwait(false);
+            await ApplyLockedAsync(generation).ConfigureAwait(false);
         }
         catch (OperationCanceledException)
         {
@@ -115,11 +117,11 @@ internal sealed partial class Rebalancer
         }
         finally
         {
-            _turn.Release();
+            _rebalanceLock.Release();
         }
     }
 
-    private async Task ApplyInTurnAsync(Era era)
+    private async Task ApplyLockedAsync(Generation generation)
     {
         (HashSet<PartitionKey> Partitions, Action Acted, int Stream)? newest;
         lock (_lock)
@@ -129,7 +131,7 @@ internal sealed partial class Rebalancer
             _target = null;
         }
 
-        if (newest is not { Partitions: var target } || era.Told.IsCancellationRequested)
+        if (newest is not { Partitions: var target } || generation.LostOrStopped.IsCancellationRequested)
         {
             return;
         }
@@ -137,11 +139,11 @@ internal sealed partial class Rebalancer
         List<HeldPartition> revoked = _core.Partitions.RevokeAllBut(target);
         if (revoked.Count > 0)
         {
-            await RevokeAsync(revoked, era).ConfigureAwait(false);
+            await RevokeAsync(revoked, generation).ConfigureAwait(false);
             _core.Partitions.Release(revoked);
         }
 
-        if (_core.Partitions.Take(target, newest.Value.Stream) is not { } added)
+        if (_core.Partitions.AddAssigned(target, newest.Value.Stream) is not { } added)
         {
             // A new stream has started, and it will send a new assignment.
             return;
@@ -150,42 +152,42 @@ internal sealed partial class Rebalancer
         newest.Value.Acted();
         if (revoked.Count + added.Count > 0)
         {
-            Count();
+            CountRebalance();
             LogEvents.PartitionsAssigned(_core.Calls.Log, _core.Options.GroupId, Names(added), Names(revoked));
         }
 
         if (added.Count > 0)
         {
-            await CallAsync(_core.Options.OnAssigned, added, era.Told, impatience: _shutdown.Token).ConfigureAwait(false);
-            _core.StartPositions.Begin(added, era.Lost);
+            await CallAsync(_core.Options.OnAssigned, added, generation.LostOrStopped, abandon: _shutdown.Token).ConfigureAwait(false);
+            _core.StartPositions.Begin(added, generation.Lost);
         }
     }
 
-    private async Task RevokeAsync(List<HeldPartition> revoked, Era era)
+    private async Task RevokeAsync(List<HeldPartition> revoked, Generation generation)
     {
-        TimeSpan limit = _core.Options.RebalanceTimeout * ShareOfHandling;
+        TimeSpan limit = _core.Options.RebalanceTimeout * CallbackTimeoutShare;
         long begin = _core.Calls.Options.TimeProvider.GetTimestamp();
-        using var slow = new CancellationTokenSource(limit, _core.Calls.Options.TimeProvider);
-        using var either = CancellationTokenSource.CreateLinkedTokenSource(era.Told, slow.Token);
+        using var deadline = new CancellationTokenSource(limit, _core.Calls.Options.TimeProvider);
+        using var either = CancellationTokenSource.CreateLinkedTokenSource(generation.LostOrStopped, deadline.Token);
         try
         {
-            await _core.Partitions.Current.FreedAsync(revoked, either.Token).ConfigureAwait(false);
+            await _core.Partitions.Current.WaitUntilFreeAsync(revoked, either.Token).ConfigureAwait(false);
         }
-        catch (OperationCanceledException) when (!era.Lost.IsCancellationRequested)
+        catch (OperationCanceledException) when (!generation.Lost.IsCancellationRequested)
         {
             // The caller is still processing a record, which will be redelivered to the next owner.
         }
 
-        List<HeldPartition> untold = MarkNotified(revoked);
-        await CallAsync(_core.Options.OnRevoking, untold, either.Token, impatience: _shutdown.Token).ConfigureAwait(false);
+        List<HeldPartition> unnotified = MarkNotified(revoked);
+        await CallAsync(_core.Options.OnRevoking, unnotified, either.Token, abandon: _shutdown.Token).ConfigureAwait(false);
 
         // During a shutdown, the final commit covers these partitions too.
-        era.Told.ThrowIfCancellationRequested();
+        generation.LostOrStopped.ThrowIfCancellationRequested();
         TimeSpan left = _core.Options.RebalanceTimeout - _core.Calls.Options.TimeProvider.GetElapsedTime(begin);
-        await _core.Committer.CommitProvenAsync(revoked, left, era.Told).ConfigureAwait(false);
+        await _core.Committer.AutoCommitAsync(revoked, left, generation.LostOrStopped).ConfigureAwait(false);
     }
 
-    private void Count()
+    private void CountRebalance()
     {
         if (Telemetry.Rebalances.Enabled)
         {
@@ -198,23 +200,23 @@ internal sealed partial class Rebalancer
         partitions.Count == 0 ? "none" : string.Join(", ", partitions.Select(static h => h.Id.ToString()).Order(StringComparer.Ordinal));
 
     /// <summary>The period between two losses of the membership.</summary>
-    private sealed class Era
+    private sealed class Generation
     {
         private readonly CancellationTokenSource _lost = new();
 
         /// <summary>Not disposed of, because a callback may have kept its token.</summary>
-        private readonly CancellationTokenSource _told;
+        private readonly CancellationTokenSource _lostOrStopped;
 
-        public Era(CancellationToken hurry)
+        public Generation(CancellationToken shutdown)
         {
-            _told = CancellationTokenSource.CreateLinkedTokenSource(_lost.Token, hurry);
+            _lostOrStopped = CancellationTokenSource.CreateLinkedTokenSource(_lost.Token, shutdown);
         }
 
         /// <summary>Fires when the owned partitions are lost.</summary>
         public CancellationToken Lost => _lost.Token;
 
         /// <summary>Fires when the partitions are lost, and at shutdown.</summary>
-        public CancellationToken Told => _told.Token;
+        public CancellationToken LostOrStopped => _lostOrStopped.Token;
 
         public Task EndAsync() => _lost.CancelAsync();
     }

@@ -9,36 +9,36 @@ namespace LogBroker.Client;
 /// </summary>
 internal sealed class RecordPump(ConsumerCore core)
 {
-    private readonly PartIterator _walk = new(core.Options.Read.InflatedBytesMax);
-    private long _handedOver;
+    private readonly PartIterator _iterator = new(core.Options.Read.InflatedBytesMax);
+    private long _delivered;
 
     /// <summary>True when the current record was put back and is returned next.</summary>
     private bool _isPutBack;
 
     /// <summary>A failure that was taken from the queue and waits for the next request.</summary>
-    private FetchedItem? _kept;
+    private FetchedItem? _deferredFailure;
 
-    public ConsumedRecord Current => _walk.Current;
+    public ConsumedRecord Current => _iterator.Current;
 
     /// <summary>The partition of <see cref="Current"/>.</summary>
-    public HeldPartition CurrentPartition => _walk.Cursor.Held!;
+    public HeldPartition CurrentPartition => _iterator.Cursor.Held!;
 
     /// <summary>True while it iterates over fetched bytes.</summary>
-    public bool HasPart => _walk.Part is not null;
+    public bool HasPart => _iterator.Part is not null;
 
     /// <summary>True when the last attempt hit a failure that ends the collected batch. The next request throws it.</summary>
     public bool EndsBatch { get; private set; }
 
     /// <summary>The next record, without waiting; false when there is none now. It is valid until the next call.</summary>
-    /// <param name="gathers">True adds it to the collected batch; false returns it to the caller and proves the previous one.</param>
+    /// <param name="forBatch">True adds it to the collected batch; false delivers it and marks the previous one as processed.</param>
     /// <exception cref="LogBrokerException">Reading, or the membership, failed, and there is no batch to return first.</exception>
-    public bool TryNext(bool gathers)
+    public bool TryNext(bool forBatch)
     {
         EndsBatch = false;
-        ThrowFault(gathers);
-        while (!EndsBatch && (HasPart || TryTakePart(gathers)))
+        ThrowFault(forBatch);
+        while (!EndsBatch && (HasPart || TryTakePart(forBatch)))
         {
-            if (TryNextInPart(gathers))
+            if (TryNextInPart(forBatch))
             {
                 return true;
             }
@@ -55,7 +55,7 @@ internal sealed class RecordPump(ConsumerCore core)
         ObjectDisposedException.ThrowIf(!isOpen, typeof(Consumer));
     }
 
-    /// <summary>Rewinds the unproven records for redelivery, because the enumeration has stopped.</summary>
+    /// <summary>Rewinds the unprocessed records for redelivery, because the enumeration has stopped.</summary>
     public void Abandon()
     {
         if (core.Partitions.Current.Abandon())
@@ -67,16 +67,16 @@ internal sealed class RecordPump(ConsumerCore core)
     /// <summary>Removes the current record from the collected batch, so that the next request returns it first.</summary>
     public void PutBack()
     {
-        _handedOver--;
+        _delivered--;
         _isPutBack = true;
-        core.Partitions.Current.PutBack(_walk.Cursor, _walk.Offset);
+        core.Partitions.Current.PutBack(_iterator.Cursor, _iterator.Offset);
         FinishReplacedPart();
     }
 
     /// <summary>Rewinds the collected records for redelivery, because their batch failed before it was complete.</summary>
-    public void Ungather()
+    public void DiscardCollected()
     {
-        if (!core.Stopping.IsCancellationRequested && core.Partitions.Current.Ungather())
+        if (!core.Stopping.IsCancellationRequested && core.Partitions.Current.DiscardCollected())
         {
             FinishReplacedPart();
         }
@@ -94,42 +94,42 @@ internal sealed class RecordPump(ConsumerCore core)
     /// <summary>Ends a part of a cursor that was just replaced; its remaining records are fetched again.</summary>
     private void FinishReplacedPart()
     {
-        if (HasPart && _walk.Cursor.Held!.Cursor != _walk.Cursor)
+        if (HasPart && _iterator.Cursor.Held!.Cursor != _iterator.Cursor)
         {
             FinishPart();
         }
     }
 
-    private bool TryNextInPart(bool gathers)
+    private bool TryNextInPart(bool forBatch)
     {
         try
         {
-            if (_isPutBack || _walk.MoveNext())
+            if (_isPutBack || _iterator.MoveNext())
             {
                 _isPutBack = false;
-                bool isHanded = gathers
-                    ? core.Partitions.Current.TryGather(_walk.Cursor, _walk.Offset + 1, _walk.LeaderEpoch)
-                    : core.Partitions.Current.TryDeliver(_walk.Cursor, _walk.Offset + 1, _walk.LeaderEpoch);
-                if (isHanded)
+                bool isDelivered = forBatch
+                    ? core.Partitions.Current.TryCollect(_iterator.Cursor, _iterator.Offset + 1, _iterator.LeaderEpoch)
+                    : core.Partitions.Current.TryDeliver(_iterator.Cursor, _iterator.Offset + 1, _iterator.LeaderEpoch);
+                if (isDelivered)
                 {
-                    _handedOver++;
+                    _delivered++;
                     return true;
                 }
             }
         }
-        catch (LogBrokerException) when (_walk.Cursor.Held!.Cursor != _walk.Cursor)
+        catch (LogBrokerException) when (_iterator.Cursor.Held!.Cursor != _iterator.Cursor)
         {
             // The cursor was stopped or replaced, so its error is irrelevant.
         }
-        catch (LogBrokerException) when (IsForNextPoll(gathers))
+        catch (LogBrokerException) when (IsForNextPoll(forBatch))
         {
             // The iterator stays before the unreadable data.
             return false;
         }
         catch (LogBrokerException)
         {
-            CountAsPoll(gathers);
-            core.Partitions.Stall(_walk.Cursor.Held!);
+            CountAsPoll(forBatch);
+            core.Partitions.Stall(_iterator.Cursor.Held!);
             FinishPart();
             throw;
         }
@@ -139,37 +139,37 @@ internal sealed class RecordPump(ConsumerCore core)
     }
 
     /// <summary>True when a failure has to wait, because the collected batch has records, which are returned first.</summary>
-    private bool IsForNextPoll(bool gathers) => EndsBatch = gathers && core.Partitions.Current.HasGathered;
+    private bool IsForNextPoll(bool forBatch) => EndsBatch = forBatch && core.Partitions.Current.HasCollected;
 
-    private void ThrowFault(bool gathers)
+    private void ThrowFault(bool forBatch)
     {
-        if (core.IsFaulted && !IsForNextPoll(gathers))
+        if (core.IsFaulted && !IsForNextPoll(forBatch))
         {
-            CountAsPoll(gathers);
+            CountAsPoll(forBatch);
             core.ThrowIfFaulted();
         }
     }
 
     /// <summary>
-    /// Treats a failed request like any other: it proves the previous record and restarts the poll interval. A batch request already did
+    /// Treats a failed poll like any other: marks the previous record as processed and restarts the poll interval. A batch poll already did
     /// that when it began.
     /// </summary>
-    private void CountAsPoll(bool gathers)
+    private void CountAsPoll(bool forBatch)
     {
-        if (!gathers)
+        if (!forBatch)
         {
-            core.Partitions.Current.Prove();
+            core.Partitions.Current.MarkProcessed();
             core.OnPollEnded();
         }
     }
 
-    private bool TryTakePart(bool gathers)
+    private bool TryTakePart(bool forBatch)
     {
         while (!EndsBatch && TryTakeItem(out FetchedItem item))
         {
             if (item.Cursor is null)
             {
-                ThrowFault(gathers);
+                ThrowFault(forBatch);
                 continue;
             }
 
@@ -181,17 +181,17 @@ internal sealed class RecordPump(ConsumerCore core)
             else if (item.Failure is not null)
             {
                 bool isFatal = item.Failure.Reason != ErrorCode.UnknownTopicOrPartition;
-                if (isFatal && IsForNextPoll(gathers))
+                if (isFatal && IsForNextPoll(forBatch))
                 {
-                    _kept = item;
+                    _deferredFailure = item;
                     return false;
                 }
 
                 core.Partitions.Stall(held);
                 if (isFatal)
                 {
-                    CountAsPoll(gathers);
-                    if (FetchedPartHandler.ContinuationOf(item.Failure) is { } firstNew)
+                    CountAsPoll(forBatch);
+                    if (FetchedPartHandler.ResumeOffsetOf(item.Failure) is { } firstNew)
                     {
                         core.Partitions.Seek(held, firstNew);
                     }
@@ -205,7 +205,7 @@ internal sealed class RecordPump(ConsumerCore core)
             else if (item.Part is not null)
             {
                 core.Partitions.SetHighWatermark(held, item.Part.HighWatermark);
-                _walk.Begin(item.Cursor, item.Part);
+                _iterator.Begin(item.Cursor, item.Part);
                 return true;
             }
             else if (item.Kind == ReadEventKind.CaughtUp)
@@ -223,9 +223,9 @@ internal sealed class RecordPump(ConsumerCore core)
 
     private bool TryTakeItem(out FetchedItem item)
     {
-        if (_kept is { } kept)
+        if (_deferredFailure is { } kept)
         {
-            _kept = null;
+            _deferredFailure = null;
             item = kept;
             return true;
         }
@@ -235,20 +235,20 @@ internal sealed class RecordPump(ConsumerCore core)
 
     private void FinishPart()
     {
-        PartitionCursor cursor = _walk.Cursor;
+        PartitionCursor cursor = _iterator.Cursor;
         _isPutBack = false;
-        FetchedPart part = _walk.End();
-        if (_handedOver > 0)
+        FetchedPart part = _iterator.End();
+        if (_delivered > 0)
         {
             if (Telemetry.ConsumedMessages.Enabled)
             {
                 TagList tags = Telemetry.GroupTags(
                     "receive", "receive", core.Options.GroupId, cursor.Topic, cursor.Partition, part.Server);
                 Telemetry.Report(
-                    core.Calls.Log, (Count: _handedOver, Tags: tags), static s => Telemetry.ConsumedMessages.Add(s.Count, s.Tags));
+                    core.Calls.Log, (Count: _delivered, Tags: tags), static s => Telemetry.ConsumedMessages.Add(s.Count, s.Tags));
             }
 
-            _handedOver = 0;
+            _delivered = 0;
         }
 
         Discard(part);
@@ -258,7 +258,7 @@ internal sealed class RecordPump(ConsumerCore core)
     {
         if (part is not null)
         {
-            core.Fetcher.Finish(part);
+            core.Fetcher.Release(part);
         }
     }
 }

@@ -15,11 +15,11 @@ internal sealed class StartPositionResolver(ConsumerCore core)
     private volatile bool _hasFailed;
 
     /// <summary>Resolves the positions and starts reading, in the background.</summary>
-    public void Begin(IReadOnlyList<HeldPartition> partitions, CancellationToken era) =>
-        _ = Task.Run(() => RunAsync(partitions, era), CancellationToken.None);
+    public void Begin(IReadOnlyList<HeldPartition> partitions, CancellationToken generation) =>
+        _ = Task.Run(() => RunAsync(partitions, generation), CancellationToken.None);
 
     /// <summary>Retries non-retriable failures, because the caller has seen the error and still requests records.</summary>
-    public void BeginAgain()
+    public void RetryFailed()
     {
         if (!_hasFailed)
         {
@@ -34,18 +34,18 @@ internal sealed class StartPositionResolver(ConsumerCore core)
             _hasFailed = false;
         }
 
-        foreach ((IReadOnlyList<HeldPartition> partitions, CancellationToken era) in failed)
+        foreach ((IReadOnlyList<HeldPartition> partitions, CancellationToken generation) in failed)
         {
-            if (partitions.Any(IsWanted))
+            if (partitions.Any(NeedsPosition))
             {
-                Begin([.. partitions.Where(IsWanted)], era);
+                Begin([.. partitions.Where(NeedsPosition)], generation);
             }
         }
     }
 
-    private async Task RunAsync(IReadOnlyList<HeldPartition> partitions, CancellationToken era)
+    private async Task RunAsync(IReadOnlyList<HeldPartition> partitions, CancellationToken generation)
     {
-        using var either = CancellationTokenSource.CreateLinkedTokenSource(era, core.Stopping);
+        using var either = CancellationTokenSource.CreateLinkedTokenSource(generation, core.Stopping);
         CancellationToken stop = either.Token;
         try
         {
@@ -54,13 +54,13 @@ internal sealed class StartPositionResolver(ConsumerCore core)
             foreach (List<HeldPartition> topic in topics)
             {
                 // Fetch the leaders while the coordinator looks up the offsets.
-                _ = WarmAsync(topic[0].Id.Topic, stop);
+                _ = PrefetchMetadataAsync(topic[0].Id.Topic, stop);
             }
 
             var committed = new Dictionary<TopicPartition, long>();
-            await AgainAsync(partitions, async () => committed = await FetchCommittedAsync(partitions, stop).ConfigureAwait(false), stop)
+            await RetryAsync(partitions, async () => committed = await FetchCommittedAsync(partitions, stop).ConfigureAwait(false), stop)
                 .ConfigureAwait(false);
-            await Task.WhenAll(topics.Select(t => AgainAsync(t, () => BeginTopicAsync(t, committed, stop), stop))).ConfigureAwait(false);
+            await Task.WhenAll(topics.Select(t => RetryAsync(t, () => BeginTopicAsync(t, committed, stop), stop))).ConfigureAwait(false);
         }
         catch (Exception e) when (e is OperationCanceledException or ObjectDisposedException)
         {
@@ -70,7 +70,7 @@ internal sealed class StartPositionResolver(ConsumerCore core)
         {
             lock (_lock)
             {
-                _failed.Add(([.. partitions.Where(IsWanted)], era));
+                _failed.Add(([.. partitions.Where(NeedsPosition)], generation));
                 _hasFailed = true;
             }
 
@@ -79,7 +79,7 @@ internal sealed class StartPositionResolver(ConsumerCore core)
     }
 
     /// <summary>Runs an attempt, and retries retriable errors with backoff while any partition still needs a position.</summary>
-    private async Task AgainAsync(IReadOnlyList<HeldPartition> partitions, Func<Task> attempt, CancellationToken stop)
+    private async Task RetryAsync(IReadOnlyList<HeldPartition> partitions, Func<Task> attempt, CancellationToken stop)
     {
         for (int failed = 1; ; failed++)
         {
@@ -88,21 +88,21 @@ internal sealed class StartPositionResolver(ConsumerCore core)
                 await attempt().ConfigureAwait(false);
                 return;
             }
-            catch (LogBrokerException e) when (CoordinatorCalls.MayRepeat(e) || e.Reason == ErrorCode.UnknownTopicOrPartition)
+            catch (LogBrokerException e) when (CoordinatorCalls.MayRetry(e) || e.Reason == ErrorCode.UnknownTopicOrPartition)
             {
                 TimeSpan wait = core.Calls.Retry.Wait(failed, e.RetryAfter);
                 LogEvents.PreparationRepeated(core.Calls.Log, core.Options.GroupId, wait.TotalMilliseconds, e.Message);
                 await Task.Delay(wait, core.Calls.Options.TimeProvider, stop).ConfigureAwait(false);
             }
 
-            if (!partitions.Any(IsWanted))
+            if (!partitions.Any(NeedsPosition))
             {
                 return;
             }
         }
     }
 
-    private async Task WarmAsync(string topic, CancellationToken stop)
+    private async Task PrefetchMetadataAsync(string topic, CancellationToken stop)
     {
         try
         {
@@ -116,7 +116,7 @@ internal sealed class StartPositionResolver(ConsumerCore core)
 
     private async Task BeginTopicAsync(List<HeldPartition> topic, Dictionary<TopicPartition, long> committed, CancellationToken stop)
     {
-        List<HeldPartition> open = topic.FindAll(IsWanted);
+        List<HeldPartition> open = topic.FindAll(NeedsPosition);
         if (open.Count == 0)
         {
             return;
@@ -127,7 +127,7 @@ internal sealed class StartPositionResolver(ConsumerCore core)
         int last = open.Max(static h => h.Id.Partition);
         if (last >= known.Partitions.Count)
         {
-            known = await core.Metadata.RefreshAsync(known.Name, stop, isElsewhere: true).ConfigureAwait(false);
+            known = await core.Metadata.RefreshAsync(known.Name, stop, useOtherServer: true).ConfigureAwait(false);
             OffsetLookup.CheckPartition(known, last);
         }
 
@@ -142,7 +142,7 @@ internal sealed class StartPositionResolver(ConsumerCore core)
         await BeginFreshAsync(open.FindAll(h => committed.GetValueOrDefault(h.Id, -1) < 0), committed, stop).ConfigureAwait(false);
     }
 
-    private static bool IsWanted(HeldPartition held) => held is { IsPrepared: false, IsRevoked: false, IsLost: false };
+    private static bool NeedsPosition(HeldPartition held) => held is { IsResolved: false, IsRevoked: false, IsLost: false };
 
     private async Task<Dictionary<TopicPartition, long>> FetchCommittedAsync(
         IReadOnlyList<HeldPartition> open, CancellationToken cancellation)
@@ -176,8 +176,8 @@ internal sealed class StartPositionResolver(ConsumerCore core)
         List<HeldPartition> fresh, Dictionary<TopicPartition, long> committed, CancellationToken cancellation)
     {
         // A seek also sets the start position.
-        fresh.FindAll(static h => h.IsBegun).ForEach(h => core.Partitions.Begin(h, h.Position, -1));
-        fresh.RemoveAll(static h => h.IsPrepared);
+        fresh.FindAll(static h => h.IsStarted).ForEach(h => core.Partitions.Begin(h, h.Position, -1));
+        fresh.RemoveAll(static h => h.IsResolved);
         if (fresh.Count == 0)
         {
             return;
@@ -185,7 +185,7 @@ internal sealed class StartPositionResolver(ConsumerCore core)
 
         if (core.Options.AutoOffsetReset == AutoOffsetReset.None && fresh.Find(h => !committed.ContainsKey(h.Id)) is { } without)
         {
-            throw Nothing(without.Id);
+            throw NoCommittedOffset(without.Id);
         }
 
         Position reset = core.Options.AutoOffsetReset == AutoOffsetReset.Latest ? Position.End : Position.Start;
@@ -198,7 +198,7 @@ internal sealed class StartPositionResolver(ConsumerCore core)
         }
     }
 
-    private LogBrokerException Nothing(TopicPartition id) => new(
+    private LogBrokerException NoCommittedOffset(TopicPartition id) => new(
         ErrorCode.OffsetOutOfRange,
         $"group {ShownValue.Of(core.Options.GroupId)} has committed nothing for {id}, and {nameof(ConsumerOptions.AutoOffsetReset)} is "
         + $"{nameof(AutoOffsetReset.None)}: seek, or set an offset with: logbroker group reset {core.Options.GroupId} --to start")

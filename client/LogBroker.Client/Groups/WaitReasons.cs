@@ -13,7 +13,7 @@ internal sealed class WaitReasons
     private const int NamesMax = 5;
 
     /// <summary>Three times the longest default heartbeat interval of the supported clients.</summary>
-    private const int SilentMsMax = 15_000;
+    private const int UnreachableAfterMs = 15_000;
 
     private readonly bool _isStable;
 
@@ -67,7 +67,7 @@ internal sealed class WaitReasons
         topics.Concat(member.Target.Select(static t => t.Topic)).Append(member.TopicRegex).Where(static key => key.Length > 0);
 
     private static bool IsUnreachable(WireMember member) =>
-        member.Disconnected || member.SilentMs > Math.Min(SilentMsMax, member.SessionTimeoutMs * 2L / 3);
+        member.Disconnected || member.SilentMs > Math.Min(UnreachableAfterMs, member.SessionTimeoutMs * 2L / 3);
 
     private static string Names(IReadOnlyList<string> topics) =>
         string.Join(", ", topics.Take(NamesMax).Select(static topic => ShownValue.Of(topic)))

@@ -34,12 +34,12 @@ public sealed record DeadLetter(
     public static DeadLetter? From(IReadOnlyList<RecordHeader> headers)
     {
         ArgumentNullException.ThrowIfNull(headers);
-        CultureInfo plain = CultureInfo.InvariantCulture;
+        CultureInfo invariant = CultureInfo.InvariantCulture;
         return Text("topic") is { Length: > 0 } topic
-            && int.TryParse(Text("partition"), plain, out int partition)
-            && long.TryParse(Text("offset"), plain, out long offset)
-            && DateTimeOffset.TryParse(Text("timestamp"), plain, out DateTimeOffset time)
-            && int.TryParse(Text("attempts"), plain, out int attempts)
+            && int.TryParse(Text("partition"), invariant, out int partition)
+            && long.TryParse(Text("offset"), invariant, out long offset)
+            && DateTimeOffset.TryParse(Text("timestamp"), invariant, out DateTimeOffset time)
+            && int.TryParse(Text("attempts"), invariant, out int attempts)
                 ? new(topic, partition, offset, time, Text("group"), attempts, Text("error-type"), Text("reason"), Text("details"))
                 : null;
 
@@ -55,8 +55,8 @@ public sealed record DeadLetter(
         group,
         attempts,
         error.GetType().ToString(),
-        Cut(error.Message, 1_000),
-        Cut(error.ToString(), 8_000));
+        Truncate(error.Message, 1_000),
+        Truncate(error.ToString(), 8_000));
 
     /// <summary>This failure, with the position and the group of an earlier dead letter of the same record.</summary>
     internal DeadLetter WithOriginOf(DeadLetter earlier) =>
@@ -65,15 +65,15 @@ public sealed record DeadLetter(
     /// <summary>Adds the dead-letter headers, replacing those of an earlier failure so that they do not pile up.</summary>
     internal RecordHeader[] AddTo(IReadOnlyList<RecordHeader> original)
     {
-        CultureInfo plain = CultureInfo.InvariantCulture;
+        CultureInfo invariant = CultureInfo.InvariantCulture;
         RecordHeader[] own =
         [
             Header("topic", Topic),
-            Header("partition", Partition.ToString(plain)),
-            Header("offset", Offset.ToString(plain)),
-            Header("timestamp", Timestamp.ToString("O", plain)),
+            Header("partition", Partition.ToString(invariant)),
+            Header("offset", Offset.ToString(invariant)),
+            Header("timestamp", Timestamp.ToString("O", invariant)),
             Header("group", Group),
-            Header("attempts", Attempts.ToString(plain)),
+            Header("attempts", Attempts.ToString(invariant)),
             Header("error-type", ErrorType),
             Header("reason", Reason),
             Header("details", Details),
@@ -84,5 +84,5 @@ public sealed record DeadLetter(
 
     private static RecordHeader Header(string name, string text) => new(Prefix + name, Encoding.UTF8.GetBytes(text));
 
-    private static string Cut(string text, int charsMax) => text.Length > charsMax ? text[..charsMax] : text;
+    private static string Truncate(string text, int charsMax) => text.Length > charsMax ? text[..charsMax] : text;
 }

@@ -43,7 +43,7 @@ internal sealed class DeadLetterWriter(LogBrokerClient client) : IAsyncDisposabl
         {
             try
             {
-                await client.Topics.EnsureAsync(topic, spec => Describe(spec, bytesMax)).ConfigureAwait(false);
+                await client.Topics.EnsureAsync(topic, spec => Configure(spec, bytesMax)).ConfigureAwait(false);
                 return;
             }
             catch (LogBrokerException e) when (e.Reason == ErrorCode.InvalidConfig && bytesMax > Limits.SegmentBytesMin / 2)
@@ -58,7 +58,7 @@ internal sealed class DeadLetterWriter(LogBrokerClient client) : IAsyncDisposabl
         }
     }
 
-    private static void Describe(TopicSpec spec, int bytesMax)
+    private static void Configure(TopicSpec spec, int bytesMax)
     {
         spec.Partitions = 1;
         spec.Config["cleanup.policy"] = "delete";

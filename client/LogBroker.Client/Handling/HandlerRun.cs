@@ -4,8 +4,8 @@ using System.Runtime.ExceptionServices;
 namespace LogBroker.Client;
 
 /// <summary>
-/// A member of a group that hands its records to a handler. One loop reads and sorts them into lanes; each lane is a task that handles its
-/// records in order. The consumer commits as always, but never past <see cref="PartitionWork.FirstPending"/>.
+/// A group member that passes its records to a handler. One loop reads them and chains them by ordering key; one task per chain handles its
+/// records in order. The consumer commits as usual, but never past <see cref="PartitionWork.FirstPending"/>.
 /// </summary>
 internal sealed class HandlerRun
 {
@@ -17,7 +17,7 @@ internal sealed class HandlerRun
     private readonly Lock _lock = new();
     private readonly HashSet<PartitionWork> _partitions = [];
 
-    /// <summary>Fires when a lane has failed. Not disposed of, because a lane may outlive the run.</summary>
+    /// <summary>Fires when a chain's task has failed. Not disposed of, because such a task may outlive the run.</summary>
     private readonly CancellationTokenSource _failed = new();
     private Exception? _fault;
 
@@ -95,14 +95,14 @@ internal sealed class HandlerRun
 
     private async ValueTask WaitForSpaceAsync(CancellationToken stop)
     {
-        ValueTask room = _budget.WaitAsync(stop);
-        if (!room.IsCompletedSuccessfully)
+        ValueTask space = _budget.WaitAsync(stop);
+        if (!space.IsCompletedSuccessfully)
         {
             // The wait counts as a request: it neither uses up the poll interval nor holds up a rebalance.
             await Core.OnPollAsync(stop).ConfigureAwait(false);
         }
 
-        await room.ConfigureAwait(false);
+        await space.ConfigureAwait(false);
     }
 
     /// <summary>Makes a record pending. That must happen before the next request, which would let its offset be committed.</summary>
@@ -133,64 +133,65 @@ internal sealed class HandlerRun
         if (work.Add(pending))
         {
             ThreadPool.QueueUserWorkItem(
-                static s => _ = s.Run.RunLaneAsync(s.Work, s.First), (Run: this, Work: work, First: pending), preferLocal: false);
+                static s => _ = s.Run.RunChainAsync(s.Work, s.First), (Run: this, Work: work, First: pending), preferLocal: false);
         }
     }
 
-    private async Task RunLaneAsync(PartitionWork work, PendingRecord pending)
+    private async Task RunChainAsync(PartitionWork work, PendingRecord pending)
     {
         try
         {
             while (await _attempts.FinishAsync(work, pending).ConfigureAwait(false) && pending.Next is { } next)
             {
-                // A reference to the first record of a busy lane must not keep all later ones alive.
+                // A reference to the first record of a long chain must not keep all later ones alive.
                 pending.Next = null;
                 pending = next;
             }
         }
         catch (Exception) when (work.Closing.IsCancellationRequested)
         {
-            work.CutBefore(pending);
+            work.SetCutoffBefore(pending);
         }
         catch (Exception e)
         {
-            work.CutBefore(pending);
+            work.SetCutoffBefore(pending);
             Interlocked.CompareExchange(ref _fault, e, null);
             await _failed.CancelAsync().ConfigureAwait(false);
         }
     }
 
-    private RebalanceCallback CloseBefore(RebalanceCallback? callback, TimeSpan patience) => async (consumer, partitions, hurry) =>
+    private RebalanceCallback CloseBefore(RebalanceCallback? callback, TimeSpan drainTimeout) =>
+        async (consumer, partitions, cancelDrain) =>
     {
-        await CloseAsync(static w => w.Held.IsRevoked || w.Held.IsLost, patience, hurry).ConfigureAwait(false);
+        await CloseAsync(static w => w.Held.IsRevoked || w.Held.IsLost, drainTimeout, cancelDrain).ConfigureAwait(false);
         if (callback is not null)
         {
-            await callback(consumer, partitions, hurry).ConfigureAwait(false);
+            await callback(consumer, partitions, cancelDrain).ConfigureAwait(false);
         }
     };
 
     private Task CloseAllAsync() => CloseAsync(static _ => true, _options.DrainTimeout, CancellationToken.None);
 
-    private async Task CloseAsync(Func<PartitionWork, bool> goes, TimeSpan patience, CancellationToken hurry)
+    private async Task CloseAsync(Func<PartitionWork, bool> shouldClose, TimeSpan drainTimeout, CancellationToken cancelDrain)
     {
-        PartitionWork[] going;
+        PartitionWork[] toClose;
         lock (_lock)
         {
-            going = [.. _partitions.Where(goes)];
+            toClose = [.. _partitions.Where(shouldClose)];
         }
 
         TimeProvider clock = Core.Calls.Options.TimeProvider;
-        int[] running = await Task.WhenAll(going.Select(w => w.CloseAsync(patience, clock, hurry))).ConfigureAwait(false);
+        int[] running = await Task.WhenAll(toClose.Select(w => w.CloseAsync(drainTimeout, clock, cancelDrain))).ConfigureAwait(false);
         int calls;
         lock (_lock)
         {
             // If two callers close a partition, only the first reports it.
-            calls = running.Where((_, i) => _partitions.Remove(going[i])).Sum();
+            calls = running.Where((_, i) => _partitions.Remove(toClose[i])).Sum();
         }
 
         if (calls > 0)
         {
-            LogEvents.HandlersLeftBehind(Core.Calls.Log, Core.Options.GroupId, calls, PartitionWork.EndingMax.TotalSeconds);
+            LogEvents.HandlersLeftBehind(Core.Calls.Log, Core.Options.GroupId, calls, PartitionWork.CancelGracePeriod.TotalSeconds);
         }
     }
 }

@@ -7,14 +7,14 @@ namespace LogBroker.Client;
 /// none. A record that fails meanwhile moves the cutoff before itself.
 /// </para>
 /// </summary>
-internal sealed class PartitionWork(HeldPartition held, PendingBudget room)
+internal sealed class PartitionWork(HeldPartition held, PendingBudget budget)
 {
     /// <summary>How long cancelled handlers are waited for.</summary>
-    public static readonly TimeSpan EndingMax = TimeSpan.FromSeconds(2);
+    public static readonly TimeSpan CancelGracePeriod = TimeSpan.FromSeconds(2);
 
     private readonly Lock _lock = new();
     private readonly LinkedList<PendingRecord> _pending = [];
-    private readonly Dictionary<LaneKey, PendingRecord> _lastOfLane = [];
+    private readonly Dictionary<OrderingKey, PendingRecord> _lastByKey = [];
 
     // Neither is disposed of, because a handler may outlive the partition.
     private readonly CancellationTokenSource _closing = new();
@@ -27,7 +27,7 @@ internal sealed class PartitionWork(HeldPartition held, PendingBudget room)
     private long _lastBegun = -1;
 
     /// <summary>The cutoff: the last offset that may still be started; null until the partition closes.</summary>
-    private long? _cut;
+    private long? _cutoff;
     private int _running;
 
     public HeldPartition Held => held;
@@ -41,27 +41,27 @@ internal sealed class PartitionWork(HeldPartition held, PendingBudget room)
     /// <summary>Fires when running attempts are aborted; their results no longer count.</summary>
     public CancellationToken Aborted => _abort.Token;
 
-    /// <summary>Takes the next record. True when it waits for no other, so that the caller must start its lane.</summary>
+    /// <summary>Adds the next record. True if it waits for no other record, so the caller must start a task for its chain.</summary>
     public bool Add(PendingRecord record)
     {
         lock (_lock)
         {
-            if (_cut is not null || held.IsRevoked || held.IsLost)
+            if (_cutoff is not null || held.IsRevoked || held.IsLost)
             {
                 Drop(record.Offset);
                 return false;
             }
 
-            room.Take(record.Bytes);
+            budget.Reserve(record.Bytes);
             _pending.AddLast(record.Node);
-            Changed();
-            if (record.Lane is not { } lane)
+            UpdateProgress();
+            if (record.OrderingKey is not { } key)
             {
                 return true;
             }
 
-            _lastOfLane.TryGetValue(lane, out PendingRecord? before);
-            _lastOfLane[lane] = record;
+            _lastByKey.TryGetValue(key, out PendingRecord? before);
+            _lastByKey[key] = record;
             before?.Next = record;
             return before is null;
         }
@@ -73,16 +73,16 @@ internal sealed class PartitionWork(HeldPartition held, PendingBudget room)
         lock (_lock)
         {
             _firstDropped = Math.Min(_firstDropped, offset);
-            Changed();
+            UpdateProgress();
         }
     }
 
-    /// <summary>Begins an attempt, which <see cref="End"/> must follow. False when the record is left to the next owner.</summary>
-    public bool TryBegin(PendingRecord record)
+    /// <summary>Begins an attempt, which <see cref="EndAttempt"/> must follow. False when the record is left to the next owner.</summary>
+    public bool TryBeginAttempt(PendingRecord record)
     {
         lock (_lock)
         {
-            if (record.Offset > _cut)
+            if (record.Offset > _cutoff)
             {
                 return false;
             }
@@ -93,8 +93,8 @@ internal sealed class PartitionWork(HeldPartition held, PendingBudget room)
         }
     }
 
-    /// <summary>Ends an attempt. A record that is done leaves; its <see cref="PendingRecord.Next"/> changes no more after that.</summary>
-    public void End(PendingRecord record, bool isDone)
+    /// <summary>Ends an attempt. A finished record is removed, and its <see cref="PendingRecord.Next"/> no longer changes.</summary>
+    public void EndAttempt(PendingRecord record, bool isDone)
     {
         lock (_lock)
         {
@@ -104,46 +104,47 @@ internal sealed class PartitionWork(HeldPartition held, PendingBudget room)
             if (isDone && record.Node.List is not null)
             {
                 _pending.Remove(record.Node);
-                room.Free(record.Bytes);
-                if (record is { Next: null, Lane: { } lane })
+                budget.Release(record.Bytes);
+                if (record is { Next: null, OrderingKey: { } key })
                 {
-                    _lastOfLane.Remove(lane);
+                    _lastByKey.Remove(key);
                 }
             }
 
-            Changed();
+            UpdateProgress();
         }
     }
 
     /// <summary>Leaves a record, and all after it, to the next owner.</summary>
-    public void CutBefore(PendingRecord record)
+    public void SetCutoffBefore(PendingRecord record)
     {
         lock (_lock)
         {
-            _cut = Math.Min(_cut ?? _lastBegun, record.Offset - 1);
-            Changed();
+            _cutoff = Math.Min(_cutoff ?? _lastBegun, record.Offset - 1);
+            UpdateProgress();
         }
     }
 
     /// <summary>Finishes the records before the cutoff, and drops the others. Returns how many attempts it has left running.</summary>
-    /// <param name="patience">How long that may take before running attempts are cancelled.</param>
+    /// <param name="drainTimeout">How long that may take before running attempts are cancelled.</param>
     /// <param name="clock">Measures it.</param>
-    /// <param name="hurry">Ends that wait early.</param>
-    public async Task<int> CloseAsync(TimeSpan patience, TimeProvider clock, CancellationToken hurry)
+    /// <param name="cancelDrain">Ends that wait early.</param>
+    public async Task<int> CloseAsync(TimeSpan drainTimeout, TimeProvider clock, CancellationToken cancelDrain)
     {
         lock (_lock)
         {
-            _cut ??= _lastBegun;
-            Changed();
+            _cutoff ??= _lastBegun;
+            UpdateProgress();
         }
 
         _ = _closing.CancelAsync();
-        await _drained.Task.WaitAsync(patience, clock, hurry).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await _drained.Task.WaitAsync(drainTimeout, clock, cancelDrain).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         DropAll();
 
         // Not awaited: the token's callbacks are application code.
         _ = _abort.CancelAsync();
-        await _drained.Task.WaitAsync(EndingMax, clock, CancellationToken.None).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await _drained.Task.WaitAsync(CancelGracePeriod, clock, CancellationToken.None)
+            .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         return Volatile.Read(ref _running);
     }
 
@@ -151,25 +152,25 @@ internal sealed class PartitionWork(HeldPartition held, PendingBudget room)
     {
         lock (_lock)
         {
-            _cut = -1;
+            _cutoff = -1;
             _firstDropped = _firstPending;
             foreach (PendingRecord record in _pending)
             {
-                room.Free(record.Bytes);
+                budget.Release(record.Bytes);
             }
 
             _pending.Clear();
-            _lastOfLane.Clear();
-            Changed();
+            _lastByKey.Clear();
+            UpdateProgress();
         }
     }
 
     /// <summary>Called under the lock.</summary>
-    private void Changed()
+    private void UpdateProgress()
     {
         long first = _pending.First?.Value.Offset ?? long.MaxValue;
         Volatile.Write(ref _firstPending, Math.Min(first, _firstDropped));
-        if (_running == 0 && first > _cut)
+        if (_running == 0 && first > _cutoff)
         {
             _drained.TrySetResult();
         }

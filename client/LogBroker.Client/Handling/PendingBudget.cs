@@ -7,7 +7,7 @@ internal sealed class PendingBudget(HandlerOptions options)
     private readonly PrefetchBudget _bytes = new(options.PendingBytesMax);
 
     /// <summary>
-    /// Waits until there is capacity for one more record of any size. Only the single caller of <see cref="Take"/> may wait.
+    /// Waits until there is capacity for one more record of any size. Only the single caller of <see cref="Reserve"/> may wait.
     /// </summary>
     public async ValueTask WaitAsync(CancellationToken cancellation)
     {
@@ -15,13 +15,13 @@ internal sealed class PendingBudget(HandlerOptions options)
         await _bytes.WaitAsync(cancellation).ConfigureAwait(false);
     }
 
-    public void Take(long bytes)
+    public void Reserve(long bytes)
     {
         _records.Add(1);
         _bytes.Add(bytes);
     }
 
-    public void Free(long bytes)
+    public void Release(long bytes)
     {
         _bytes.Remove(bytes);
         _records.Remove(1);

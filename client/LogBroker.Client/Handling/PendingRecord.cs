@@ -7,7 +7,8 @@ internal sealed class PendingRecord
     {
         Record = record.Copy();
         Node = new LinkedListNode<PendingRecord>(this);
-        Lane = order == HandlingOrder.None ? null : new LaneKey(order == HandlingOrder.Key ? Record.Key.GetValueOrDefault() : default);
+        OrderingKey = order == HandlingOrder.None
+            ? null : new OrderingKey(order == HandlingOrder.Key ? Record.Key.GetValueOrDefault() : default);
         Bytes = (Record.Key?.Length ?? 0) + (Record.Value?.Length ?? 0)
             + Record.Headers.Sum(static h => h.Key.Length + (h.Value?.Length ?? 0));
     }
@@ -22,7 +23,7 @@ internal sealed class PendingRecord
     public long Bytes { get; }
 
     /// <summary>The ordering key that it shares with the records it must follow; null if it is unordered.</summary>
-    public LaneKey? Lane { get; }
+    public OrderingKey? OrderingKey { get; }
 
     /// <summary>Its node in the list of the pending records of its partition.</summary>
     public LinkedListNode<PendingRecord> Node { get; }
@@ -31,10 +32,10 @@ internal sealed class PendingRecord
     public PendingRecord? Next { get; set; }
 }
 
-/// <summary>Names the records of a partition that are handled one after the other. Equal when the bytes are.</summary>
-internal readonly record struct LaneKey(ReadOnlyMemory<byte> Bytes)
+/// <summary>Records of a partition with equal ordering keys are handled sequentially. Compared by content.</summary>
+internal readonly record struct OrderingKey(ReadOnlyMemory<byte> Bytes)
 {
-    public bool Equals(LaneKey other) => Bytes.Span.SequenceEqual(other.Bytes.Span);
+    public bool Equals(OrderingKey other) => Bytes.Span.SequenceEqual(other.Bytes.Span);
 
     public override int GetHashCode()
     {

@@ -30,14 +30,14 @@ internal sealed class RecordAttempts(
             await _slots.WaitAsync(work.Aborted).ConfigureAwait(false);
             try
             {
-                if (!work.TryBegin(pending))
+                if (!work.TryBeginAttempt(pending))
                 {
                     return false;
                 }
 
                 failure = await call.TryAsync(pending, attempt, work.Aborted).ConfigureAwait(false);
                 Interlocked.Add(ref _handled, failure is null ? 1 : 0);
-                work.End(pending, isDone: failure is null);
+                work.EndAttempt(pending, isDone: failure is null);
             }
             finally
             {
@@ -70,7 +70,7 @@ internal sealed class RecordAttempts(
     private async Task<bool> WriteDeadLetterAsync(PartitionWork work, PendingRecord pending, DeadLetter letter, Exception error)
     {
         string topic = options.DeadLetterTopicOf(letter.Topic);
-        for (int attempt = 1; work.TryBegin(pending); attempt++)
+        for (int attempt = 1; work.TryBeginAttempt(pending); attempt++)
         {
             bool isWritten = false;
             TimeSpan wait = _retry.Wait(attempt);
@@ -88,7 +88,7 @@ internal sealed class RecordAttempts(
             }
             finally
             {
-                work.End(pending, isWritten);
+                work.EndAttempt(pending, isWritten);
             }
 
             await Task.Delay(wait, calls.Options.TimeProvider, work.Closing).ConfigureAwait(false);

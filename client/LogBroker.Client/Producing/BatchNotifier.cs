@@ -4,12 +4,12 @@ namespace LogBroker.Client;
 
 /// <summary>
 /// The ordered batches of a partition whose listeners have not been notified yet. Guarded by the lock of <see cref="PartitionQueue"/>,
-/// which <see cref="Announce"/> takes itself.
+/// which <see cref="NotifyCompleted"/> takes itself.
 /// </summary>
 internal sealed class BatchNotifier(ProducerCore core, Lock gate)
 {
     private readonly Queue<ProducerBatch> _order = new();
-    private bool _isAnnouncing;
+    private bool _isNotifying;
 
     public bool IsEmpty => _order.Count == 0;
 
@@ -21,7 +21,7 @@ internal sealed class BatchNotifier(ProducerCore core, Lock gate)
     public void Add(ProducerBatch batch) => _order.Enqueue(batch);
 
     /// <summary>Removes the newest batch. This is rare, and then the queue is short or the record large, so copying is fine.</summary>
-    public void TakeBack(ProducerBatch newest)
+    public void RemoveNewest(ProducerBatch newest)
     {
         Invariant.Require(_order.Count > 0 && _order.Last() == newest);
         for (int i = _order.Count - 1; i > 0; i--)
@@ -33,12 +33,12 @@ internal sealed class BatchNotifier(ProducerCore core, Lock gate)
     }
 
     /// <summary>Replaces each split batch with its parts.</summary>
-    public void Replace(Dictionary<ProducerBatch, BatchSplit> divisions)
+    public void Replace(Dictionary<ProducerBatch, BatchSplit> splits)
     {
         for (int i = _order.Count; i > 0; i--)
         {
             ProducerBatch batch = _order.Dequeue();
-            foreach (ProducerBatch part in divisions.TryGetValue(batch, out BatchSplit? division) ? division.Parts : [batch])
+            foreach (ProducerBatch part in splits.TryGetValue(batch, out BatchSplit? split) ? split.Parts : [batch])
             {
                 _order.Enqueue(part);
             }
@@ -49,16 +49,16 @@ internal sealed class BatchNotifier(ProducerCore core, Lock gate)
     /// Notifies the listeners of completed batches, in order and once per batch. Only one thread does this at a time, because a listener
     /// may produce more records and re-enter. Called without the lock.
     /// </summary>
-    public void Announce()
+    public void NotifyCompleted()
     {
         lock (gate)
         {
-            if (_isAnnouncing)
+            if (_isNotifying)
             {
                 return;
             }
 
-            _isAnnouncing = true;
+            _isNotifying = true;
         }
 
         while (true)
@@ -66,23 +66,23 @@ internal sealed class BatchNotifier(ProducerCore core, Lock gate)
             ProducerBatch? batch;
             lock (gate)
             {
-                if (!_order.TryPeek(out batch) || !batch.IsEnded)
+                if (!_order.TryPeek(out batch) || !batch.IsCompleted)
                 {
-                    _isAnnouncing = false;
+                    _isNotifying = false;
                     return;
                 }
             }
 
-            core.Reports.OnEnded(batch);
-            batch.Announce(core);
+            core.Reports.OnCompleted(batch);
+            batch.NotifyListeners(core);
             lock (gate)
             {
                 _order.Dequeue();
             }
 
-            core.Memory.Give(batch.HeldBytes);
-            batch.AnnounceEnd();
-            core.Batches.Drop(batch);
+            core.Memory.Release(batch.HeldBytes);
+            batch.NotifyFlushWaiters();
+            core.Batches.Release(batch);
         }
     }
 }

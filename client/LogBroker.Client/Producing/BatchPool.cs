@@ -41,7 +41,7 @@ internal sealed class BatchPool(ProducerOptions options) : IDisposable
     }
 
     /// <summary>Drops one reference to a batch; the last one returns it to the pool.</summary>
-    public void Drop(ProducerBatch batch)
+    public void Release(ProducerBatch batch)
     {
         if (batch.DropReference())
         {

@@ -15,7 +15,7 @@ internal sealed class BatchReports(ProducerCore core)
     public void OnFirstSent() => Interlocked.Increment(ref _inFlight);
 
     /// <summary>Called when a batch completes, before its listeners are notified.</summary>
-    public void OnEnded(ProducerBatch batch)
+    public void OnCompleted(ProducerBatch batch)
     {
         if (batch.Attempts > 0)
         {
@@ -25,7 +25,7 @@ internal sealed class BatchReports(ProducerCore core)
         if (batch.Failure is { } failure)
         {
             LogEvents.BatchFailed(core.Log, batch.Owner.Topic, batch.Owner.Partition, batch.Records, failure.Message);
-            KeepForFlush(failure, batch.SilentRecords);
+            KeepForFlush(failure, batch.UnobservedRecords);
         }
 
         if (batch.Records > 0)
@@ -35,10 +35,10 @@ internal sealed class BatchReports(ProducerCore core)
     }
 
     /// <summary>Called when some records of a batch were rejected and the others continue without them.</summary>
-    public void OnRecordsRefused(ProducerBatch batch, int records, int silentRecords, LogBrokerException failure)
+    public void OnRecordsRejected(ProducerBatch batch, int records, int unobserved, LogBrokerException failure)
     {
         LogEvents.BatchFailed(core.Log, batch.Owner.Topic, batch.Owner.Partition, records, failure.Message);
-        KeepForFlush(failure, silentRecords);
+        KeepForFlush(failure, unobserved);
         Telemetry.Report(core.Log, (Batch: batch, Records: records, failure.Reason), static s => Telemetry.SentMessages.Add(
             s.Records, Telemetry.Tags("send", "send", s.Batch.Owner.Topic, s.Batch.Owner.Partition, s.Batch.Server, s.Reason.ToString())));
     }
@@ -87,14 +87,14 @@ internal sealed class BatchReports(ProducerCore core)
         };
     }
 
-    private void KeepForFlush(LogBrokerException failure, int silentRecords)
+    private void KeepForFlush(LogBrokerException failure, int unobserved)
     {
-        if (silentRecords > 0)
+        if (unobserved > 0)
         {
             lock (_lock)
             {
                 _firstFailure ??= failure;
-                _failedRecords += silentRecords;
+                _failedRecords += unobserved;
             }
         }
     }

@@ -17,29 +17,29 @@ internal sealed class BatchSequence
 {
     private int _next;
     private SequenceRepair _repair;
-    private int _holeSequence;
-    private long _holePlace;
+    private int _gapSequence;
+    private long _gapSendOrder;
 
     /// <summary>The producer id and epoch of the next batch.</summary>
     public ProducerIdentity Identity { get; private set; } = ProducerIdentity.None;
 
     /// <summary>True while it waits for an identity; nothing may be sent then.</summary>
-    public bool IsAdopting { get; private set; }
+    public bool IsAwaitingIdentity { get; private set; }
 
     /// <summary>Assigns the next sequence numbers to a batch.</summary>
-    public void Number(ProducerBatch batch)
+    public void AssignSequence(ProducerBatch batch)
     {
         batch.Stamp(Identity, _next);
         _next = ProducerIdentity.NextSequence(_next, batch.Records);
     }
 
     /// <summary>Records that a batch leaves a gap.</summary>
-    public void Repair(SequenceRepair repair, ProducerBatch hole)
+    public void Repair(SequenceRepair repair, ProducerBatch gap)
     {
-        if (_repair == SequenceRepair.None || hole.Place < _holePlace)
+        if (_repair == SequenceRepair.None || gap.SendOrder < _gapSendOrder)
         {
-            _holeSequence = hole.Sequence;
-            _holePlace = hole.Place;
+            _gapSequence = gap.Sequence;
+            _gapSendOrder = gap.SendOrder;
         }
 
         // A later gap needs no more repair than the first one, but a gap with an unknown outcome needs a new epoch.
@@ -56,15 +56,15 @@ internal sealed class BatchSequence
         TakeOutcome outcome = !Identity.Id.IsSome ? TakeOutcome.NeedsIdentity
             : _repair == SequenceRepair.NextEpoch || !TryRenumber(resend) ? TakeOutcome.NeedsNextEpoch
             : TakeOutcome.Batch;
-        IsAdopting = outcome != TakeOutcome.Batch;
+        IsAwaitingIdentity = outcome != TakeOutcome.Batch;
         return outcome;
     }
 
     /// <summary>Restarts the sequence at 0 with another producer id or epoch. True when that repairs a gap.</summary>
-    public bool Adopt(ProducerIdentity identity)
+    public bool SetProducerIdentity(ProducerIdentity identity)
     {
         bool isRepair = _repair == SequenceRepair.NextEpoch;
-        IsAdopting = false;
+        IsAwaitingIdentity = false;
         Identity = identity;
         _next = 0;
         _repair = SequenceRepair.None;
@@ -72,7 +72,7 @@ internal sealed class BatchSequence
     }
 
     /// <summary>Called when no identity could be obtained.</summary>
-    public void FailToAdopt() => IsAdopting = false;
+    public void OnIdentityFailed() => IsAwaitingIdentity = false;
 
     /// <summary>Closes the gap, if there is one. False when only a new epoch can.</summary>
     private bool TryRenumber(List<ProducerBatch> resend)
@@ -82,15 +82,15 @@ internal sealed class BatchSequence
             return true;
         }
 
-        List<ProducerBatch> later = resend.FindAll(b => b.Place >= _holePlace);
+        List<ProducerBatch> later = resend.FindAll(b => b.SendOrder >= _gapSendOrder);
         if (later.Exists(static b => b.MayBeWritten))
         {
             _repair = SequenceRepair.NextEpoch;
             return false;
         }
 
-        _next = _holeSequence;
-        later.ForEach(Number);
+        _next = _gapSequence;
+        later.ForEach(AssignSequence);
         _repair = SequenceRepair.None;
         return true;
     }

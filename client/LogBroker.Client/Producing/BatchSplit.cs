@@ -12,122 +12,123 @@ internal sealed class BatchSplit
     private static readonly string[] DetailsOfTheBatch = [RefusedRecords.MetadataKey, "record", "field", "timestampMs"];
 
     private readonly ProducerCore _core;
-    private readonly ProducerBatch _refused;
-    private readonly RecordRejection _refusal;
+    private readonly ProducerBatch _rejected;
+    private readonly RecordRejection _rejection;
     private readonly Dictionary<string, string> _details;
     private readonly int _bytesMax;
     private int _listener;
 
-    public BatchSplit(ProducerCore core, ProducerBatch refused)
+    public BatchSplit(ProducerCore core, ProducerBatch rejected)
     {
         _core = core;
-        _refused = refused;
-        _refusal = refused.Refusal!;
-        _details = _refusal.Error.Details.Where(d => !DetailsOfTheBatch.Contains(d.Key)).ToDictionary();
-        _bytesMax = Math.Min(refused.BytesMax, _refusal.BytesMax);
-        Begin(_bytesMax);
-        Divide();
-        Settle();
+        _rejected = rejected;
+        _rejection = rejected.Rejection!;
+        _details = _rejection.Error.Details.Where(d => !DetailsOfTheBatch.Contains(d.Key)).ToDictionary();
+        _bytesMax = Math.Min(rejected.BytesMax, _rejection.BytesMax);
+        AddPart(_bytesMax);
+        SplitRecords();
+        TransferState();
     }
 
     /// <summary>The new batches, in order: at least one, which is already completed if no record is left.</summary>
     public List<ProducerBatch> Parts { get; } = [];
 
-    private void Divide()
+    private void SplitRecords()
     {
         int failed = 0;
-        int silent = 0;
+        int unobserved = 0;
         LogBrokerException? firstFailure = null;
-        BuiltRecordCursor record = _refused.Builder.Records();
+        BuiltRecordCursor record = _rejected.Builder.Records();
         for (int i = 0; record.MoveNext(); i++)
         {
-            PassOnFailed();
-            bool hasListener = _listener < _refused.Deliveries.Length && _refused.Deliveries[_listener].Index == i;
-            if (!_refusal.Refuses(i, record))
+            CarryOverFailures();
+            bool hasListener = _listener < _rejected.Deliveries.Length && _rejected.Deliveries[_listener].Index == i;
+            if (!_rejection.Rejects(i, record))
             {
                 Append(record);
                 if (hasListener)
                 {
-                    Parts[^1].TakeDelivery(_refused.Deliveries[_listener++]);
+                    Parts[^1].AddMovedDelivery(_rejected.Deliveries[_listener++]);
                 }
 
                 continue;
             }
 
             failed++;
-            silent += hasListener ? 0 : 1;
+            unobserved += hasListener ? 0 : 1;
             LogBrokerException? failure = hasListener || firstFailure is null ? FailureOf(record.TimestampMs) : null;
             firstFailure ??= failure;
             if (hasListener)
             {
-                Parts[^1].TakeFailed(_refused.Deliveries[_listener++], failure!);
+                Parts[^1].AddFailedDelivery(_rejected.Deliveries[_listener++], failure!);
             }
         }
 
-        PassOnFailed();
+        CarryOverFailures();
         if (firstFailure is not null)
         {
-            _core.Reports.OnRecordsRefused(_refused, failed, silent, firstFailure);
+            _core.Reports.OnRecordsRejected(_rejected, failed, unobserved, firstFailure);
         }
     }
 
     /// <summary>Moves memory, counts and waiting callers to the new batches.</summary>
-    private void Settle()
+    private void TransferState()
     {
-        Parts[0].HeldBytes = _refused.HeldBytes;
+        Parts[0].HeldBytes = _rejected.HeldBytes;
         foreach (ProducerBatch part in Parts.Skip(1))
         {
             part.HeldBytes = part.Builder.Bytes;
-            _core.Memory.Take(part.HeldBytes);
+            _core.Memory.ForceReserve(part.HeldBytes);
             _core.Reports.OnFirstSent();
         }
 
         foreach (ProducerBatch empty in Parts.Where(static p => p.Records == 0))
         {
-            empty.End(default(ProduceAckView)); // it only has failures to report
+            empty.Complete(default(ProduceAckView)); // it only has failures to report
         }
 
-        Parts[^1].TakeWaiters(_refused);
-        _refused.ForgetDeliveries();
+        Parts[^1].MoveWaitersFrom(_rejected);
+        _rejected.ClearDeliveries();
     }
 
     /// <summary>Carries over the failures of records that were removed earlier, keeping their notification order.</summary>
-    private void PassOnFailed()
+    private void CarryOverFailures()
     {
-        while (_listener < _refused.Deliveries.Length && _refused.FailureOf(_refused.Deliveries[_listener]) is { } failure)
+        while (_listener < _rejected.Deliveries.Length && _rejected.FailureOf(_rejected.Deliveries[_listener]) is { } failure)
         {
-            Parts[^1].TakeFailed(_refused.Deliveries[_listener++], failure);
+            Parts[^1].AddFailedDelivery(_rejected.Deliveries[_listener++], failure);
         }
     }
 
     private void Append(in BuiltRecordCursor record)
     {
         ProducerBatch part = Parts[^1];
-        if (part.Records < _refusal.RecordsMax && part.Builder.Bytes <= _bytesMax && part.Builder.TryAppend(record))
+        if (part.Records < _rejection.RecordsMax && part.Builder.Bytes <= _bytesMax && part.Builder.TryAppend(record))
         {
             return;
         }
 
         // A record that is too large on its own may still fit when compressed: the broker decides.
-        Begin(Math.Max(_bytesMax, record.BytesAlone));
+        AddPart(Math.Max(_bytesMax, record.BytesAlone));
         bool isAppended = Parts[^1].Builder.TryAppend(record);
         Invariant.Require(isAppended);
     }
 
-    private void Begin(int bytesMax)
+    private void AddPart(int bytesMax)
     {
         ProducerBatch part = _core.Batches.Rent(bytesMax);
-        part.Continue(_refused);
+        part.InheritFrom(_rejected);
         Parts.Add(part);
     }
 
-    private LogBrokerException FailureOf(long timestampMs) => new(_refusal.Error.Reason, _refusal.Describe(timestampMs), _refusal.Error)
+    private LogBrokerException FailureOf(long timestampMs) =>
+        new(_rejection.Error.Reason, _rejection.Describe(timestampMs), _rejection.Error)
     {
-        Topic = _refused.Owner.Topic,
-        Partition = _refused.Owner.Partition,
-        Endpoint = _refusal.Error.Endpoint,
-        Attempts = _refused.Attempts,
-        Elapsed = _core.Elapsed(_refused.HandedAt),
+        Topic = _rejected.Owner.Topic,
+        Partition = _rejected.Owner.Partition,
+        Endpoint = _rejection.Error.Endpoint,
+        Attempts = _rejected.Attempts,
+        Elapsed = _core.Elapsed(_rejected.SubmittedAt),
         Details = _details,
     };
 }

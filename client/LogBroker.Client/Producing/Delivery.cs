@@ -7,4 +7,4 @@ internal readonly record struct Delivery(object? Target, object? State);
 /// <param name="Delivery">The listener.</param>
 /// <param name="Index">The record's index in the batch; for a removed record, the bitwise complement of its failure's index.</param>
 /// <param name="TimestampMs">The record's time.</param>
-internal readonly record struct PlacedDelivery(Delivery Delivery, int Index, long TimestampMs);
+internal readonly record struct IndexedDelivery(Delivery Delivery, int Index, long TimestampMs);

@@ -40,7 +40,7 @@ internal sealed class LeaderRoutes
     {
         if (topic.MayRefreshLeaders(_core.Now()))
         {
-            _ = RefreshAsync(topic.Name, isElsewhere: true);
+            _ = RefreshAsync(topic.Name, useOtherServer: true);
         }
     }
 
@@ -66,12 +66,12 @@ internal sealed class LeaderRoutes
     }
 
     /// <summary>Refreshes the metadata of a topic. Never fails.</summary>
-    public async Task RefreshAsync(string topic, bool isElsewhere)
+    public async Task RefreshAsync(string topic, bool useOtherServer)
     {
         try
         {
-            TopicMetadata metadata = await _core.Metadata.RefreshAsync(topic, CancellationToken.None, isElsewhere).ConfigureAwait(false);
-            _core.FindTopic(topic)?.Learn(metadata);
+            TopicMetadata metadata = await _core.Metadata.RefreshAsync(topic, CancellationToken.None, useOtherServer).ConfigureAwait(false);
+            _core.FindTopic(topic)?.ApplyMetadata(metadata);
         }
         catch (Exception e) when (e is LogBrokerException or ObjectDisposedException)
         {
@@ -84,14 +84,14 @@ internal sealed class LeaderRoutes
     {
         if (_core.Calls.Servers.AddressOf(nodeId) is null)
         {
-            await RefreshAsync(topic, isElsewhere: false).ConfigureAwait(false);
+            await RefreshAsync(topic, useOtherServer: false).ConfigureAwait(false);
         }
 
         lock (_lock)
         {
             if (!_closing.IsCancellationRequested && _core.Calls.Servers.AddressOf(nodeId) is { } server)
             {
-                SenderOf(server).OpenAhead();
+                SenderOf(server).Preconnect();
             }
         }
     }

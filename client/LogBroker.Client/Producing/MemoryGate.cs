@@ -25,8 +25,8 @@ internal sealed class MemoryGate(long bytesMax)
     /// <summary>True while a caller waits. Open batches should then be sent without waiting for more records.</summary>
     public bool HasWaiters => _hasWaiters;
 
-    /// <summary>Takes memory if there is some and no caller waits.</summary>
-    public bool TryTake(long bytes)
+    /// <summary>Reserves memory if enough is free and no caller waits.</summary>
+    public bool TryReserve(long bytes)
     {
         lock (_lock)
         {
@@ -41,7 +41,7 @@ internal sealed class MemoryGate(long bytesMax)
     }
 
     /// <summary>Counts memory by which a batch has grown already. It may exceed the bound.</summary>
-    public void Take(long bytes)
+    public void ForceReserve(long bytes)
     {
         lock (_lock)
         {
@@ -50,7 +50,7 @@ internal sealed class MemoryGate(long bytesMax)
     }
 
     /// <summary>Waits for memory.</summary>
-    public Task TakeAsync(long bytes, CancellationToken cancellation)
+    public Task ReserveAsync(long bytes, CancellationToken cancellation)
     {
         LinkedListNode<Waiter> node;
         lock (_lock)
@@ -68,7 +68,7 @@ internal sealed class MemoryGate(long bytesMax)
         return cancellation.CanBeCanceled ? WaitAsync(node, cancellation) : node.Value.Granted.Task;
     }
 
-    public void Give(long bytes)
+    public void Release(long bytes)
     {
         List<Waiter>? granted;
         lock (_lock)

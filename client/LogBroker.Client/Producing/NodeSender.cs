@@ -18,7 +18,7 @@ internal sealed class NodeSender
     private static readonly TimeSpan CloseTimeout = TimeSpan.FromSeconds(2);
 
     private readonly ProducerCore _core;
-    /// <summary>Partitions with something to send; null only checks the stream.</summary>
+    /// <summary>Partitions with something to send; a null entry only makes the loop check its stream.</summary>
     private readonly Channel<PartitionQueue?> _ready = Channel.CreateUnbounded<PartitionQueue?>(
         new UnboundedChannelOptions { SingleReader = true, AllowSynchronousContinuations = false });
 
@@ -30,7 +30,7 @@ internal sealed class NodeSender
     /// <summary>True while the loop runs inline, inside a call of the user.</summary>
     [ThreadStatic]
     private static bool _isCallersThread;
-    private bool _isWantedAhead;
+    private bool _shouldPreconnect;
     private LogBrokerException? _openFailure;
     private int _openFailures;
     private long _openNotBefore;
@@ -60,28 +60,28 @@ internal sealed class NodeSender
     }
 
     /// <summary>Makes the loop try once to open a stream before there is a batch for it.</summary>
-    public void OpenAhead()
+    public void Preconnect()
     {
-        Volatile.Write(ref _isWantedAhead, true);
+        Volatile.Write(ref _shouldPreconnect, true);
         TryPost(null);
     }
 
     /// <summary>Wakes the loop when the server ends the stream: without a new batch it would not notice.</summary>
-    private void OnLeaving() => TryPost(null);
+    private void OnGoAway() => TryPost(null);
 
     /// <summary>Aborts the stream. Its batches are resent over a new one.</summary>
-    public void Break(LogBrokerException why) => _stream?.Abort(why);
+    public void AbortStream(LogBrokerException why) => _stream?.Abort(why);
 
     /// <summary>Ends the loop and closes the stream. Unacknowledged batches are lost.</summary>
     public async Task CloseAsync()
     {
         _ready.Writer.TryComplete();
         _posted.Set();
-        await EndsInTimeAsync(_loop).ConfigureAwait(false);
+        await WaitOrAbortAsync(_loop).ConfigureAwait(false);
         if (_stream is { } stream)
         {
             await stream.CompleteAsync().ConfigureAwait(false);
-            await EndsInTimeAsync(stream.Ended).ConfigureAwait(false);
+            await WaitOrAbortAsync(stream.Ended).ConfigureAwait(false);
         }
     }
 
@@ -96,7 +96,7 @@ internal sealed class NodeSender
     }
 
     /// <summary>Waits briefly for the stream to end, then aborts it.</summary>
-    private async Task EndsInTimeAsync(Task end)
+    private async Task WaitOrAbortAsync(Task end)
     {
         try
         {
@@ -104,7 +104,7 @@ internal sealed class NodeSender
         }
         catch (TimeoutException)
         {
-            Break(new LogBrokerException(ErrorCode.ShuttingDown, $"{Server} did not end the stream in time") { Endpoint = Server });
+            AbortStream(new LogBrokerException(ErrorCode.ShuttingDown, $"{Server} did not end the stream in time") { Endpoint = Server });
             await end.ConfigureAwait(false);
         }
     }
@@ -138,7 +138,7 @@ internal sealed class NodeSender
                     {
                         await ServeAsync(partition).ConfigureAwait(false);
                     }
-                    else if (Interlocked.Exchange(ref _isWantedAhead, false) && _stream is not { IsUsable: true })
+                    else if (Interlocked.Exchange(ref _shouldPreconnect, false) && _stream is not { IsUsable: true })
                     {
                         await OpenAsync().ConfigureAwait(false);
                     }
@@ -196,7 +196,7 @@ internal sealed class NodeSender
             }
             finally
             {
-                _core.Batches.Drop(batch!);
+                _core.Batches.Release(batch!);
             }
 
             if (hasMore)
@@ -207,7 +207,7 @@ internal sealed class NodeSender
         else if (outcome != TakeOutcome.Nothing)
         {
             // Not awaited: it may need a controller election, and the other partitions can keep sending.
-            _ = _core.Identities.AdoptAsync(partition, outcome);
+            _ = _core.Identities.AcquireAsync(partition, outcome);
         }
     }
 
@@ -215,7 +215,7 @@ internal sealed class NodeSender
     {
         LeaderLocation? leader = _core.Metadata.LeaderOf(partition.Topic, partition.Partition);
         leaderEpoch = leader?.Epoch ?? 0;
-        return leader is { } place && string.Equals(place.Server, Server, StringComparison.OrdinalIgnoreCase);
+        return leader is { } location && string.Equals(location.Server, Server, StringComparison.OrdinalIgnoreCase);
     }
 
     private async ValueTask<ProduceStream?> OpenAsync()
@@ -224,10 +224,10 @@ internal sealed class NodeSender
         {
             // Its batches must be back in their partitions before anything is sent over another stream.
             await old.CompleteAsync().ConfigureAwait(false);
-            await EndsInTimeAsync(old.Ended).ConfigureAwait(false);
-            if (old.ReturnAfter > TimeSpan.Zero)
+            await WaitOrAbortAsync(old.Ended).ConfigureAwait(false);
+            if (old.ReconnectDelay > TimeSpan.Zero)
             {
-                _openNotBefore = _core.Now() + _core.Ticks(old.ReturnAfter);
+                _openNotBefore = _core.Now() + _core.Ticks(old.ReconnectDelay);
                 _openFailure = new LogBrokerException(ErrorCode.ShuttingDown, $"{Server} is stopping") { Endpoint = Server };
             }
 
@@ -241,7 +241,7 @@ internal sealed class NodeSender
 
         try
         {
-            _stream = await ProduceStream.OpenAsync(_core, Server, OnLeaving, _closing).ConfigureAwait(false);
+            _stream = await ProduceStream.OpenAsync(_core, Server, OnGoAway, _closing).ConfigureAwait(false);
             _openFailures = 0;
             _openNotBefore = 0;
             return _stream;

@@ -2,7 +2,7 @@ namespace LogBroker.Client;
 
 /// <summary>The result of a sweep of one partition.</summary>
 /// <param name="HasWork">True while anything is unfinished.</param>
-/// <param name="DoubtsLeader">True when metadata should be refreshed.</param>
-/// <param name="Silent">The sender whose server has not responded for a while, or null.</param>
+/// <param name="LeaderMayBeStale">True when metadata should be refreshed.</param>
+/// <param name="Unresponsive">The sender whose server has not responded for a while, or null.</param>
 /// <param name="Stuck">The sender whose stream must be aborted, or null.</param>
-internal readonly record struct PartitionHealth(bool HasWork, bool DoubtsLeader, NodeSender? Silent, NodeSender? Stuck);
+internal readonly record struct PartitionHealth(bool HasWork, bool LeaderMayBeStale, NodeSender? Unresponsive, NodeSender? Stuck);

@@ -14,11 +14,11 @@ namespace LogBroker.Client;
 /// <item>A permanent failure leaves a gap in the sequence. If the batch was certainly not written, the later ones are renumbered. If it may
 /// have been written, they get a new producer epoch, and those that may have been written themselves fail as unknown.</item>
 /// <item>A batch that is rejected because of some of its records is rebuilt without them, and the sequence continues from there.</item>
-/// <item>Only the sender of its leader owns the partition. After a leader change, batches that the old leader does not acknowledge are
-/// resent to the new one, and late responses are ignored. Any copies that the old leader still writes have either the same sequence
-/// numbers, which the broker deduplicates, or an expired epoch.</item>
+/// <item>Only the NodeSender for the partition's leader may send its batches. After a leader change, batches that the old leader does not
+/// acknowledge are resent to the new one, and late responses are ignored. Any copies that the old leader still writes have either the same
+/// sequence numbers, which the broker deduplicates, or an expired epoch.</item>
 /// </list>
-/// One lock guards the state, that of the parts included. Listeners are called outside it, by one thread at a time, in order.
+/// One lock guards this queue and its helper objects. Listeners are called outside it, by one thread at a time, in order.
 /// </remarks>
 internal sealed class PartitionQueue
 {
@@ -28,7 +28,7 @@ internal sealed class PartitionQueue
     private readonly ProducerCore _core;
     private readonly TopicQueue _topic;
     private readonly Lock _gate = new();
-    private readonly BatchNotifier _order;
+    private readonly BatchNotifier _notifier;
     private readonly BatchSequence _sequence = new();
     private readonly SendBackoff _backoff;
     private readonly UnsentBatches _unsent;
@@ -47,10 +47,10 @@ internal sealed class PartitionQueue
         _core = core;
         _topic = topic;
         Partition = partition;
-        _order = new BatchNotifier(core, _gate);
+        _notifier = new BatchNotifier(core, _gate);
         _backoff = new SendBackoff(core);
-        _unsent = new UnsentBatches(core, topic, this, _order);
-        _sent = new SentBatches(core, topic, partition, _order, _sequence, _backoff);
+        _unsent = new UnsentBatches(core, topic, this, _notifier);
+        _sent = new SentBatches(core, topic, partition, _notifier, _sequence, _backoff);
     }
 
     public string Topic => _topic.Name;
@@ -64,7 +64,7 @@ internal sealed class PartitionQueue
         {
             lock (_gate)
             {
-                return !_order.IsEmpty;
+                return !_notifier.IsEmpty;
             }
         }
     }
@@ -88,11 +88,11 @@ internal sealed class PartitionQueue
     /// <param name="record">The record.</param>
     /// <param name="timestampMs">Its time.</param>
     /// <param name="delivery">Its listener.</param>
-    /// <param name="handedAt">The monotonic time at which it was submitted; <see cref="long.MaxValue"/> for just now.</param>
+    /// <param name="submittedAt">The monotonic time at which it was submitted; <see cref="long.MaxValue"/> for just now.</param>
     /// <param name="grantedBytes">Memory that the caller has already reserved for it; the unused part is released.</param>
     /// <param name="neededBytes">The bytes to reserve if there was no memory, or the size of a record that is too large.</param>
     public AppendOutcome Append(
-        in ProducerRecord record, long timestampMs, in Delivery delivery, long handedAt, long grantedBytes, out long neededBytes)
+        in ProducerRecord record, long timestampMs, in Delivery delivery, long submittedAt, long grantedBytes, out long neededBytes)
     {
         bool mustSchedule;
         AppendOutcome outcome;
@@ -103,7 +103,7 @@ internal sealed class PartitionQueue
                 neededBytes = 0;
                 outcome = _isClosed
                     ? AppendOutcome.Closed
-                    : _unsent.Append(record, timestampMs, delivery, handedAt, ref grantedBytes, out neededBytes);
+                    : _unsent.Append(record, timestampMs, delivery, submittedAt, ref grantedBytes, out neededBytes);
                 mustSchedule = outcome == AppendOutcome.Done && MarkScheduled(TimeNotRead);
             }
         }
@@ -111,7 +111,7 @@ internal sealed class PartitionQueue
         {
             if (grantedBytes > 0)
             {
-                _core.Memory.Give(grantedBytes);
+                _core.Memory.Release(grantedBytes);
             }
         }
 
@@ -130,12 +130,12 @@ internal sealed class PartitionQueue
         Task? ended;
         lock (_gate)
         {
-            if (_order.Last is not { } last)
+            if (_notifier.Last is not { } last)
             {
                 return null;
             }
 
-            ended = last.EndedAsync();
+            ended = last.CompletedAsync();
             _unsent.SealOpen();
             mustSchedule = MarkScheduled(_core.Now());
         }
@@ -149,7 +149,7 @@ internal sealed class PartitionQueue
     }
 
     /// <summary>Sends an open batch as soon as possible, because memory is short.</summary>
-    public void Hurry()
+    public void SealAndSchedule()
     {
         bool mustSchedule;
         lock (_gate)
@@ -158,7 +158,7 @@ internal sealed class PartitionQueue
             mustSchedule = MarkScheduled(_core.Now());
         }
 
-        Finish(mustSchedule);
+        NotifyAndSchedule(mustSchedule);
     }
 
     /// <summary>Fails all batches and accepts no more, because the producer or the partition is gone.</summary>
@@ -171,7 +171,7 @@ internal sealed class PartitionQueue
             _unsent.Clear();
         }
 
-        _order.Announce();
+        _notifier.NotifyCompleted();
     }
 
     /// <summary>Sets the owner, before the scheduled partition is posted to that sender.</summary>
@@ -212,7 +212,7 @@ internal sealed class PartitionQueue
 
             long now = _core.Now();
             _scheduledSince = 0;
-            _sent.KeepOrder(sender);
+            _sent.DrainIfSenderChanged(sender);
             if (!CanSend(now))
             {
                 _isScheduled = false;
@@ -225,7 +225,7 @@ internal sealed class PartitionQueue
                 return preparation;
             }
 
-            batch = _sent.HasToResend ? _sent.TakeToResend() : _unsent.Take();
+            batch = _sent.HasToResend ? _sent.DequeueResend() : _unsent.Take();
             _sent.Add(batch, sender, leaderEpoch, now);
             attempt = batch.Attempts;
             hasMore = CanSend(now);
@@ -248,39 +248,39 @@ internal sealed class PartitionQueue
 
             _isScheduled = false;
             _backoff.LastError = why;
-            _backoff.DoubtsLeader = true;
+            _backoff.LeaderMayBeStale = true;
             _backoff.Delay(why.RetryAfter);
-            EndIfForbidden(why);
+            FailIfUnauthorized(why);
         }
 
-        _order.Announce();
+        _notifier.NotifyCompleted();
     }
 
     /// <summary>Uses this producer id and epoch from now on, because <see cref="TryTake"/> requested one.</summary>
-    public void Adopt(ProducerIdentity identity)
+    public void SetProducerIdentity(ProducerIdentity identity)
     {
         bool mustSchedule;
         lock (_gate)
         {
-            _sent.Adopt(identity);
+            _sent.SetProducerIdentity(identity);
             mustSchedule = MarkScheduled(_core.Now());
         }
 
-        Finish(mustSchedule);
+        NotifyAndSchedule(mustSchedule);
     }
 
     /// <summary>Backs off, because no identity could be obtained.</summary>
-    public void FailToAdopt(LogBrokerException why)
+    public void OnIdentityFailed(LogBrokerException why)
     {
         lock (_gate)
         {
-            _sequence.FailToAdopt();
+            _sequence.OnIdentityFailed();
             _backoff.LastError = why;
             _backoff.Delay(why.RetryAfter);
-            EndIfForbidden(why);
+            FailIfUnauthorized(why);
         }
 
-        _order.Announce();
+        _notifier.NotifyCompleted();
     }
 
     /// <summary>Called when the broker has acknowledged a batch.</summary>
@@ -289,41 +289,41 @@ internal sealed class PartitionQueue
         bool mustSchedule;
         lock (_gate)
         {
-            if (!_sent.TakeInFlight(batch, attempt))
+            if (!_sent.TryRemoveInFlight(batch, attempt))
             {
                 return;
             }
 
-            batch.End(ack);
+            batch.Complete(ack);
             _backoff.LastError = null;
             _backoff.Reset();
             mustSchedule = AfterResponse();
         }
 
-        Finish(mustSchedule);
+        NotifyAndSchedule(mustSchedule);
     }
 
     /// <summary>Called when the broker has rejected a batch.</summary>
     public void OnRejected(ProducerBatch batch, int attempt, LogBrokerException error)
     {
         // Apply the leader hint first, so that the batch needs no backoff if the error names the leader.
-        _core.Metadata.TakeHint(Topic, Partition, error);
+        _core.Metadata.ApplyLeaderHint(Topic, Partition, error);
         bool mustSchedule;
-        bool mustAsk;
+        bool mustRefresh;
         lock (_gate)
         {
-            if (!_sent.TakeInFlight(batch, attempt))
+            if (!_sent.TryRemoveInFlight(batch, attempt))
             {
                 return;
             }
 
             _sent.OnError(batch, error);
             mustSchedule = AfterResponse();
-            mustAsk = _backoff.DoubtsLeader;
+            mustRefresh = _backoff.LeaderMayBeStale;
         }
 
-        Finish(mustSchedule);
-        if (mustAsk)
+        NotifyAndSchedule(mustSchedule);
+        if (mustRefresh)
         {
             _core.Routes.RefreshLeaders(_topic);
         }
@@ -335,16 +335,16 @@ internal sealed class PartitionQueue
         bool mustSchedule;
         lock (_gate)
         {
-            if (!_sent.TakeInFlight(batch, attempt))
+            if (!_sent.TryRemoveInFlight(batch, attempt))
             {
                 return;
             }
 
-            _sent.TakeBack(batch, error);
+            _sent.RequeueUnknown(batch, error);
             mustSchedule = AfterResponse();
         }
 
-        Finish(mustSchedule);
+        NotifyAndSchedule(mustSchedule);
     }
 
     /// <summary>Called when a batch could not be written to the stream.</summary>
@@ -353,16 +353,16 @@ internal sealed class PartitionQueue
         bool mustSchedule;
         lock (_gate)
         {
-            if (!_sent.TakeInFlight(batch, attempt))
+            if (!_sent.TryRemoveInFlight(batch, attempt))
             {
                 return;
             }
 
-            _sent.TakeBackUnsent(batch, error);
+            _sent.RequeueUnsent(batch, error);
             mustSchedule = AfterResponse();
         }
 
-        Finish(mustSchedule);
+        NotifyAndSchedule(mustSchedule);
     }
 
     /// <summary>Sends the waiting batches to the new leader: another node, or the same in a later epoch.</summary>
@@ -373,7 +373,7 @@ internal sealed class PartitionQueue
         {
             long now = _core.Now();
             _backoff.Reset();
-            _sent.LeaveSilentLeader(now);
+            _sent.RequeueIfLeaderMoved(now);
 
             // The previous sender will find that it no longer owns the partition.
             _isScheduled = false;
@@ -381,10 +381,10 @@ internal sealed class PartitionQueue
             mustSchedule = MarkScheduled(now);
         }
 
-        Finish(mustSchedule);
+        NotifyAndSchedule(mustSchedule);
     }
 
-    /// <summary>Expires batches, takes back those that an old leader has not acknowledged, and schedules those that are due.</summary>
+    /// <summary>Expires batches, requeues those that an old leader has not acknowledged, and schedules those that are due.</summary>
     public PartitionHealth Sweep()
     {
         bool mustSchedule;
@@ -392,37 +392,37 @@ internal sealed class PartitionQueue
         lock (_gate)
         {
             long now = _core.Now();
-            _backoff.ObserveThrottle(_sent.IsAnyInFlight ? _sent.Via : _isScheduled ? _owner : null);
+            _backoff.ObserveThrottle(_sent.IsAnyInFlight ? _sent.InFlightSender : _isScheduled ? _owner : null);
             ExpireBatches(now);
-            long silentTicks = _sent.SilentTicks(now);
-            NodeSender? stuck = silentTicks > _core.SilenceTicks ? _sent.Via : null;
-            NodeSender? silent = silentTicks > _core.PatienceTicks ? _sent.Via : SilentOwner(now);
-            _sent.LeaveSilentLeader(now);
+            long waitedTicks = _sent.TicksWithoutResponse(now);
+            NodeSender? stuck = waitedTicks > _core.StreamTimeoutTicks ? _sent.InFlightSender : null;
+            NodeSender? unresponsive = waitedTicks > _core.LeaderCheckTicks ? _sent.InFlightSender : UnresponsiveOwner(now);
+            _sent.RequeueIfLeaderMoved(now);
             mustSchedule = AfterResponse();
-            bool hasWork = !_order.IsEmpty;
-            health = new PartitionHealth(hasWork, hasWork && (_backoff.DoubtsLeader || silent is not null), silent, stuck);
+            bool hasWork = !_notifier.IsEmpty;
+            health = new PartitionHealth(hasWork, hasWork && (_backoff.LeaderMayBeStale || unresponsive is not null), unresponsive, stuck);
         }
 
-        Finish(mustSchedule);
+        NotifyAndSchedule(mustSchedule);
         return health;
     }
 
     /// <summary>Fails the expired batches, or all of them if an error is given or the partition is quarantined and has no leader.</summary>
-    private void ExpireBatches(long now, LogBrokerException? refusal = null)
+    private void ExpireBatches(long now, LogBrokerException? error = null)
     {
-        bool isHopeless = !_sent.IsAnyInFlight
+        bool isUnavailable = !_sent.IsAnyInFlight
             && _backoff.LastError is { Reason: ErrorCode.PartitionQuarantined }
             && _core.Metadata.LeaderOf(Topic, Partition) is null;
-        foreach (ProducerBatch batch in _order)
+        foreach (ProducerBatch batch in _notifier)
         {
-            if (!isHopeless && refusal is null && now - TimeoutStart(batch) < _core.DeliveryTicks)
+            if (!isUnavailable && error is null && now - TimeoutStart(batch) < _core.DeliveryTicks)
             {
                 break;
             }
 
-            if (!batch.IsEnded)
+            if (!batch.IsCompleted)
             {
-                batch.LastError = refusal ?? batch.LastError;
+                batch.LastError = error ?? batch.LastError;
                 _unsent.Remove(batch);
                 _sent.Expire(batch, _owner);
             }
@@ -430,7 +430,7 @@ internal sealed class PartitionQueue
     }
 
     /// <summary>Fails the waiting batches on an authentication or authorization error. Later ones try again.</summary>
-    private void EndIfForbidden(LogBrokerException why)
+    private void FailIfUnauthorized(LogBrokerException why)
     {
         if (why.Reason is ErrorCode.Unauthenticated or ErrorCode.NotAuthorized && !_sent.IsAnyInFlight)
         {
@@ -439,7 +439,7 @@ internal sealed class PartitionQueue
     }
 
     /// <summary>The owner, if it has not taken a batch for a long time, because its server hangs.</summary>
-    private NodeSender? SilentOwner(long now)
+    private NodeSender? UnresponsiveOwner(long now)
     {
         if (!_isScheduled)
         {
@@ -448,7 +448,7 @@ internal sealed class PartitionQueue
         }
 
         _scheduledSince = _scheduledSince == 0 ? now : _scheduledSince;
-        return now - Math.Max(_scheduledSince, _owner?.ThrottledUntil ?? 0) > _core.PatienceTicks ? _owner : null;
+        return now - Math.Max(_scheduledSince, _owner?.ThrottledUntil ?? 0) > _core.LeaderCheckTicks ? _owner : null;
     }
 
     private bool AfterResponse()
@@ -457,9 +457,9 @@ internal sealed class PartitionQueue
         return MarkScheduled(_core.Now());
     }
 
-    private void Finish(bool mustSchedule)
+    private void NotifyAndSchedule(bool mustSchedule)
     {
-        _order.Announce();
+        _notifier.NotifyCompleted();
         if (mustSchedule)
         {
             _core.Routes.Schedule(this);
@@ -480,7 +480,7 @@ internal sealed class PartitionQueue
 
     private bool CanSend(long now)
     {
-        if (_sequence.IsAdopting || !_sent.CanSend || _backoff.IsWaiting(now))
+        if (_sequence.IsAwaitingIdentity || !_sent.CanSend || _backoff.IsWaiting(now))
         {
             return false;
         }

@@ -12,7 +12,7 @@ internal sealed class ProduceStream
 {
     private readonly ProducerCore _core;
     private readonly string _server;
-    private readonly Action _onLeaving;
+    private readonly Action _onGoAway;
     private readonly AsyncDuplexStreamingCall<ProduceOut, ProduceIn> _call;
     private readonly Lock _lock = new();
     /// <summary>The batches in flight. Holds a reference to each, so that none is reused while its response may still arrive.</summary>
@@ -25,14 +25,14 @@ internal sealed class ProduceStream
     private long _throttledUntil;
     private int _batchesMax = 1;
     private long _bytesMax = 1;
-    private TaskCompletionSource? _room;
+    private TaskCompletionSource? _windowSpace;
     private LogBrokerException? _whyEnded;
     private bool _isDead;
-    private volatile bool _isLeaving;
+    private volatile bool _isClosing;
 
-    private ProduceStream(ProducerCore core, string server, AsyncDuplexStreamingCall<ProduceOut, ProduceIn> call, Action onLeaving)
+    private ProduceStream(ProducerCore core, string server, AsyncDuplexStreamingCall<ProduceOut, ProduceIn> call, Action onGoAway)
     {
-        _onLeaving = onLeaving;
+        _onGoAway = onGoAway;
         _core = core;
         _server = server;
         _call = call;
@@ -42,7 +42,7 @@ internal sealed class ProduceStream
     public Task Ended => _ended.Task;
 
     /// <summary>False when nothing more may be sent: it has ended, or the server has announced that it will.</summary>
-    public bool IsUsable => !_isLeaving && !Volatile.Read(ref _isDead);
+    public bool IsUsable => !_isClosing && !Volatile.Read(ref _isDead);
 
     /// <summary>True when no batch waits for its acknowledgement, as of a moment ago.</summary>
     public bool IsIdle => Volatile.Read(ref _outstandingBytes) == 0;
@@ -51,25 +51,25 @@ internal sealed class ProduceStream
     public long ThrottledUntil => Volatile.Read(ref _throttledUntil);
 
     /// <summary>The reconnect delay that the server requested when it ended the stream.</summary>
-    public TimeSpan ReturnAfter { get; private set; }
+    public TimeSpan ReconnectDelay { get; private set; }
 
     /// <summary>Opens a stream and waits for the server to confirm it.</summary>
     /// <param name="core">The producer.</param>
     /// <param name="server">HOST:PORT.</param>
-    /// <param name="onLeaving">Called when the server announces that it will end the stream: nothing more may be sent.</param>
+    /// <param name="onGoAway">Called when the server announces that it will end the stream: nothing more may be sent.</param>
     /// <param name="closing">Ends the wait, as its timeout does.</param>
     /// <exception cref="LogBrokerException">The stream was rejected, or the server cannot be reached.</exception>
-    public static async Task<ProduceStream> OpenAsync(ProducerCore core, string server, Action onLeaving, CancellationToken closing)
+    public static async Task<ProduceStream> OpenAsync(ProducerCore core, string server, Action onGoAway, CancellationToken closing)
     {
         var call = core.Channels.For(server, ChannelUse.Produce).Duplex(ProduceStreamMethod.Produce, core.Channels.StreamOptions());
-        var stream = new ProduceStream(core, server, call, onLeaving);
+        var stream = new ProduceStream(core, server, call, onGoAway);
         using var timeout = new CancellationTokenSource(core.OpenTimeout, core.Clock);
         using CancellationTokenRegistration early = closing.UnsafeRegister(static t => ((CancellationTokenSource)t!).Cancel(), timeout);
         try
         {
             await stream.SendOpenAsync(timeout.Token).ConfigureAwait(false);
-            bool isAnswered = await call.ResponseStream.MoveNext(timeout.Token).ConfigureAwait(false);
-            if (!isAnswered || call.ResponseStream.Current.Control is not { Opened: { } opened })
+            bool hasResponse = await call.ResponseStream.MoveNext(timeout.Token).ConfigureAwait(false);
+            if (!hasResponse || call.ResponseStream.Current.Control is not { Opened: { } opened })
             {
                 throw new LogBrokerException(ErrorCode.Internal, $"{server} did not open the produce stream") { Endpoint = server };
             }
@@ -93,7 +93,7 @@ internal sealed class ProduceStream
     {
         while (true)
         {
-            Task room;
+            Task space;
             lock (_lock)
             {
                 if (_isDead || (_outstanding.Count < _batchesMax && (_outstandingBytes < _bytesMax || _outstanding.Count == 0)))
@@ -101,13 +101,13 @@ internal sealed class ProduceStream
                     return;
                 }
 
-                _room ??= new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
-                room = _room.Task;
+                _windowSpace ??= new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+                space = _windowSpace.Task;
             }
 
             // Buffered batches must be sent and acknowledged to free the window.
             await FlushAsync().ConfigureAwait(false);
-            await room.ConfigureAwait(false);
+            await space.ConfigureAwait(false);
         }
     }
 
@@ -167,7 +167,7 @@ internal sealed class ProduceStream
     /// <summary>Half-closes the stream. The server responds to the batches it has and ends the stream.</summary>
     public async ValueTask CompleteAsync()
     {
-        _isLeaving = true;
+        _isClosing = true;
         try
         {
             await _call.RequestStream.CompleteAsync().ConfigureAwait(false);
@@ -225,10 +225,10 @@ internal sealed class ProduceStream
             while (await caller.RunDuring(_call.ResponseStream.MoveNext()))
             {
                 using DeferredContinuation.Scope collecting = caller.Collect();
-                Take(_call.ResponseStream.Current);
+                HandleMessage(_call.ResponseStream.Current);
                 while (_call.ResponseStream.TryRead(out ProduceIn more))
                 {
-                    Take(more);
+                    HandleMessage(more);
                 }
             }
 
@@ -239,20 +239,20 @@ internal sealed class ProduceStream
             why = Translate(e);
         }
 
-        caller.QueueKept();
+        caller.QueueDeferred();
         End(why);
     }
 
-    private void Take(in ProduceIn message)
+    private void HandleMessage(in ProduceIn message)
     {
         if (message.Control is { } control)
         {
             if (control.GoAway is { } goAway)
             {
-                ReturnAfter = TimeSpan.FromMilliseconds(Math.Clamp(goAway.RetryAfterMs, 0, 60_000));
-                _isLeaving = true;
+                ReconnectDelay = TimeSpan.FromMilliseconds(Math.Clamp(goAway.RetryAfterMs, 0, 60_000));
+                _isClosing = true;
                 _core.Routes.SuspectLeaders(_server, isUnreachable: false);
-                _onLeaving();
+                _onGoAway();
             }
             else if (control.Heartbeat is { ThrottleMs: > 0 and var throttleMs })
             {
@@ -269,7 +269,7 @@ internal sealed class ProduceStream
 
         ProduceAckView ack = message.Ack;
         (ProducerBatch Batch, int Attempt, int Bytes) completed;
-        TaskCompletionSource? room;
+        TaskCompletionSource? space;
         lock (_lock)
         {
             if (!_outstanding.Remove(ack.CorrelationId, out completed))
@@ -278,11 +278,11 @@ internal sealed class ProduceStream
             }
 
             _outstandingBytes -= completed.Bytes;
-            room = _room;
-            _room = null;
+            space = _windowSpace;
+            _windowSpace = null;
         }
 
-        room?.TrySetResult();
+        space?.TrySetResult();
         ProducerBatch batch = completed.Batch;
         if (ack.Error is null)
         {
@@ -298,13 +298,13 @@ internal sealed class ProduceStream
             batch.Owner.OnRejected(batch, completed.Attempt, CallErrors.ToException(ack.Error, new CallInfo(_server)));
         }
 
-        _core.Batches.Drop(batch);
+        _core.Batches.Release(batch);
     }
 
     private void End(LogBrokerException why)
     {
         List<(ProducerBatch Batch, int Attempt)> lost;
-        TaskCompletionSource? room;
+        TaskCompletionSource? space;
         lock (_lock)
         {
             _whyEnded ??= why;
@@ -312,8 +312,8 @@ internal sealed class ProduceStream
             _isDead = true;
             lost = [.. _outstanding.OrderBy(o => o.Key).Select(o => (o.Value.Batch, o.Value.Attempt))];
             _outstanding.Clear();
-            room = _room;
-            _room = null;
+            space = _windowSpace;
+            _windowSpace = null;
         }
 
         _call.Dispose();
@@ -325,15 +325,15 @@ internal sealed class ProduceStream
         foreach ((ProducerBatch batch, int attempt) in lost)
         {
             batch.Owner.OnLost(batch, attempt, why);
-            _core.Batches.Drop(batch);
+            _core.Batches.Release(batch);
         }
 
-        if (!_isLeaving)
+        if (!_isClosing)
         {
             _core.Routes.SuspectLeaders(_server, isUnreachable: false);
         }
 
-        room?.TrySetResult();
+        space?.TrySetResult();
         _ended.TrySetResult();
     }
 

@@ -2,8 +2,7 @@ namespace LogBroker.Client;
 
 /// <summary>
 /// Writes records to any number of topics; created by <see cref="LogBrokerClient.CreateProducer(ProducerOptions?)"/>. Thread-safe: share
-/// it.
-/// With <see cref="ProducerOptions.EnableIdempotence"/>, the default, the records of a partition are written exactly once and in the order
+/// it. With <see cref="ProducerOptions.EnableIdempotence"/>, the default, a partition's records are written exactly once and in the order
 /// of the calls, despite lost responses, errors and restarts. Batches are retried until <see cref="ProducerOptions.DeliveryTimeout"/>.
 /// </summary>
 /// <remarks>

@@ -12,9 +12,9 @@ internal sealed partial class ProducerBatch
 {
     private const int LinksMax = 128;
 
-    private readonly List<PlacedDelivery> _deliveries = [];
+    private readonly List<IndexedDelivery> _deliveries = [];
     private readonly Lock _finishing = new();
-    private TaskCompletionSource? _ended;
+    private TaskCompletionSource? _completed;
     private int _references = 1;
 
     public ProducerBatch(int bytesMax, ProducerOptions options)
@@ -29,14 +29,14 @@ internal sealed partial class ProducerBatch
 
     public PartitionQueue Owner { get; private set; } = null!;
 
-    /// <summary>Memory taken for it from the gate.</summary>
+    /// <summary>The bytes reserved for it in the <see cref="MemoryGate"/>.</summary>
     public long HeldBytes { get; set; }
 
     /// <summary>The monotonic time at which its first record was appended.</summary>
     public long OpenedAt { get; private set; }
 
     /// <summary>The monotonic time at which its oldest record was submitted, which is earlier if that record had to wait.</summary>
-    public long HandedAt { get; private set; }
+    public long SubmittedAt { get; private set; }
 
     /// <summary>The monotonic time at which it was last sent.</summary>
     public long SentAt { get; set; }
@@ -53,7 +53,7 @@ internal sealed partial class ProducerBatch
     public ReadOnlyMemory<byte> Bytes { get; private set; }
 
     /// <summary>Its send order within its partition, from 1; 0 until it is first sent.</summary>
-    public long Place { get; set; }
+    public long SendOrder { get; set; }
 
     /// <summary>The offset that its only record must get, or null.</summary>
     public long? ExpectedOffset { get; private set; }
@@ -71,7 +71,7 @@ internal sealed partial class ProducerBatch
     public LogBrokerException? LastError { get; set; }
 
     /// <summary>True once it was acknowledged or has failed.</summary>
-    public bool IsEnded { get; private set; }
+    public bool IsCompleted { get; private set; }
 
     public ProduceAckView Ack { get; private set; }
 
@@ -83,48 +83,48 @@ internal sealed partial class ProducerBatch
     public int Records => Builder.RecordsCount;
 
     /// <summary>The number of records without a listener. Only the next flush reports their failure.</summary>
-    public int SilentRecords => Builder.RecordsCount - (_deliveries.Count - _failures.Count);
+    public int UnobservedRecords => Builder.RecordsCount - (_deliveries.Count - _failures.Count);
 
     /// <summary>Initializes a new or pooled batch for a partition.</summary>
     public void Open(PartitionQueue owner, long now)
     {
         Owner = owner;
         OpenedAt = now;
-        HandedAt = now;
+        SubmittedAt = now;
         SentAt = 0;
         Server = null;
         Identity = ProducerIdentity.None;
         Sequence = -1;
         Bytes = default;
-        Place = 0;
+        SendOrder = 0;
         ExpectedOffset = null;
         ExpectedKeyVersion = null;
         Attempts = 0;
         MayBeWritten = false;
         LastError = null;
-        IsEnded = false;
+        IsCompleted = false;
         Ack = default;
         Failure = null;
         HeldBytes = 0;
         Links = null;
-        Refusal = null;
+        Rejection = null;
         _failures.Clear();
-        _ended = null;
+        _completed = null;
         _references = 1;
     }
 
     /// <summary>Starts the batch's delivery timeout at its oldest record.</summary>
-    public void CountFrom(long handedAt) => HandedAt = Math.Min(HandedAt, handedAt);
+    public void UpdateSubmittedAt(long submittedAt) => SubmittedAt = Math.Min(SubmittedAt, submittedAt);
 
     /// <summary>Copies the conditions of its only record.</summary>
-    public void Expect(in ProducerRecord record)
+    public void SetConditions(in ProducerRecord record)
     {
         ExpectedOffset = record.ExpectedOffset;
         ExpectedKeyVersion = record.ExpectedKeyVersion;
     }
 
     public void AddDelivery(in Delivery delivery, long timestampMs) =>
-        _deliveries.Add(new PlacedDelivery(delivery, Builder.RecordsCount - 1, timestampMs));
+        _deliveries.Add(new IndexedDelivery(delivery, Builder.RecordsCount - 1, timestampMs));
 
     /// <summary>Remembers the caller's span.</summary>
     public void AddLink(Activity caller)
@@ -164,27 +164,27 @@ internal sealed partial class ProducerBatch
         }
     }
 
-    public void End(in ProduceAckView ack)
+    public void Complete(in ProduceAckView ack)
     {
-        IsEnded = true;
+        IsCompleted = true;
         Ack = ack;
     }
 
-    public void End(LogBrokerException failure)
+    public void Complete(LogBrokerException failure)
     {
-        IsEnded = true;
+        IsCompleted = true;
         Failure = failure;
     }
 
     /// <summary>A task that completes after all listeners of the batch were notified. Called under the partition's lock.</summary>
-    public Task EndedAsync() => (_ended ??= new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously)).Task;
+    public Task CompletedAsync() => (_completed ??= new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously)).Task;
 
     /// <summary>Notifies all listeners. Called once, by the thread that takes the completed batch from the queue.</summary>
-    public void Announce(ProducerCore core)
+    public void NotifyListeners(ProducerCore core)
     {
-        foreach (ref readonly PlacedDelivery placed in CollectionsMarshal.AsSpan(_deliveries))
+        foreach (ref readonly IndexedDelivery indexed in CollectionsMarshal.AsSpan(_deliveries))
         {
-            Announce(core, placed);
+            NotifyListeners(core, indexed);
         }
 
         _deliveries.Clear();
@@ -192,18 +192,18 @@ internal sealed partial class ProducerBatch
     }
 
     /// <summary>Completes the flushes that wait for it.</summary>
-    public void AnnounceEnd() => _ended?.TrySetResult();
+    public void NotifyFlushWaiters() => _completed?.TrySetResult();
 
     public void AddReference() => Interlocked.Increment(ref _references);
 
     /// <summary>Returns true for the last reference, after which the bytes are unused.</summary>
     public bool DropReference() => Interlocked.Decrement(ref _references) == 0;
 
-    private void Announce(ProducerCore core, in PlacedDelivery placed)
+    private void NotifyListeners(ProducerCore core, in IndexedDelivery indexed)
     {
-        LogBrokerException? failure = placed.Index < 0 ? _failures[~placed.Index] : Failure;
-        ProduceReceipt receipt = failure is null ? ReceiptOf(placed) : default;
-        switch (placed.Delivery.Target)
+        LogBrokerException? failure = indexed.Index < 0 ? _failures[~indexed.Index] : Failure;
+        ProduceReceipt receipt = failure is null ? ReceiptOf(indexed) : default;
+        switch (indexed.Delivery.Target)
         {
             case ReceiptSource source when failure is null:
                 source.Succeed(receipt);
@@ -212,10 +212,10 @@ internal sealed partial class ProducerBatch
                 source.Fail(failure);
                 break;
             case DeliveryCallback callback:
-                DeferredContinuation.Release();
+                DeferredContinuation.StopCollecting();
                 try
                 {
-                    callback(placed.Delivery.State, receipt, failure);
+                    callback(indexed.Delivery.State, receipt, failure);
                 }
                 catch (Exception e)
                 {
@@ -226,13 +226,13 @@ internal sealed partial class ProducerBatch
         }
     }
 
-    private ProduceReceipt ReceiptOf(in PlacedDelivery placed)
+    private ProduceReceipt ReceiptOf(in IndexedDelivery indexed)
     {
-        long timestampMs = Ack.AppendTimeMs >= 0 ? Ack.AppendTimeMs : placed.TimestampMs;
+        long timestampMs = Ack.AppendTimeMs >= 0 ? Ack.AppendTimeMs : indexed.TimestampMs;
         return new ProduceReceipt(
             Owner.Topic,
             Owner.Partition,
-            Ack.BaseOffset >= 0 ? Ack.BaseOffset + placed.Index : -1,
+            Ack.BaseOffset >= 0 ? Ack.BaseOffset + indexed.Index : -1,
             RecordTime.Of(timestampMs),
             Ack.LeaderEpoch,
             (Durability)Ack.Durability,

@@ -13,10 +13,10 @@ internal sealed class ProducerCore : IAsyncDisposable
     /// <summary>
     /// Added to the ack timeout before an unresponsive stream is aborted, because the server responds at its own timeout.
     /// </summary>
-    private static readonly TimeSpan SilenceGrace = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan StreamTimeoutGrace = TimeSpan.FromSeconds(10);
 
     /// <summary>After this time without a response, the producer checks with other nodes whether the leader has changed.</summary>
-    private static readonly TimeSpan LeaderPatience = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan LeaderCheckTimeout = TimeSpan.FromSeconds(1);
 
     private readonly ConcurrentDictionary<string, TopicQueue> _topics = new(StringComparer.Ordinal);
     private readonly WaitingAppends _waiting;
@@ -34,8 +34,8 @@ internal sealed class ProducerCore : IAsyncDisposable
         Memory = new MemoryGate(options.BufferBytes);
         LingerTicks = Ticks(options.Linger);
         DeliveryTicks = Ticks(options.DeliveryTimeout);
-        SilenceTicks = Ticks(options.AckTimeout + SilenceGrace);
-        PatienceTicks = Ticks(LeaderPatience);
+        StreamTimeoutTicks = Ticks(options.AckTimeout + StreamTimeoutGrace);
+        LeaderCheckTicks = Ticks(LeaderCheckTimeout);
         OpenTimeout = client.Options.RequestTimeout < TimeSpan.FromSeconds(10) ? client.Options.RequestTimeout : TimeSpan.FromSeconds(10);
         _waiting = new WaitingAppends(this);
         Batches = new BatchPool(options);
@@ -61,9 +61,9 @@ internal sealed class ProducerCore : IAsyncDisposable
 
     public long DeliveryTicks { get; }
 
-    public long SilenceTicks { get; }
+    public long StreamTimeoutTicks { get; }
 
-    public long PatienceTicks { get; }
+    public long LeaderCheckTicks { get; }
 
     public TimeSpan OpenTimeout { get; }
 
@@ -126,7 +126,7 @@ internal sealed class ProducerCore : IAsyncDisposable
         RecordChecks.Check(record);
         ReceiptSource source = ReceiptSource.Rent();
         var delivery = new Delivery(source, null);
-        if (TryAppendAtOnce(topic, record, delivery, out LogBrokerException? failure))
+        if (TryAppendNow(topic, record, delivery, out LogBrokerException? failure))
         {
             if (failure is not null)
             {
@@ -152,7 +152,7 @@ internal sealed class ProducerCore : IAsyncDisposable
 
         RecordChecks.Check(record);
         var delivery = new Delivery(onDelivered, state);
-        if (TryAppendAtOnce(topic, record, delivery, out LogBrokerException? failure))
+        if (TryAppendNow(topic, record, delivery, out LogBrokerException? failure))
         {
             return failure is null ? ValueTask.CompletedTask : ValueTask.FromException(failure);
         }
@@ -164,7 +164,7 @@ internal sealed class ProducerCore : IAsyncDisposable
     {
         foreach (TopicQueue topic in Topics)
         {
-            await WaitingAppends.PassAsync(topic, cancellation).ConfigureAwait(false);
+            await WaitingAppends.DrainAsync(topic, cancellation).ConfigureAwait(false);
         }
 
         var ends = new List<Task>();
@@ -226,12 +226,12 @@ internal sealed class ProducerCore : IAsyncDisposable
         }
     }
 
-    /// <summary>True when the record was accepted or rejected immediately; false when it must go through the lane.</summary>
-    private bool TryAppendAtOnce(string name, in ProducerRecord record, in Delivery delivery, out LogBrokerException? failure)
+    /// <summary>True when the record was accepted or rejected immediately; false when it must wait in the append queue.</summary>
+    private bool TryAppendNow(string name, in ProducerRecord record, in Delivery delivery, out LogBrokerException? failure)
     {
         failure = null;
         TopicQueue topic = GetTopic(name);
-        if (topic.Lane.IsBusy || topic.Choose(record) is not { } partition)
+        if (topic.AppendQueue.IsBusy || topic.Choose(record) is not { } partition)
         {
             return false;
         }

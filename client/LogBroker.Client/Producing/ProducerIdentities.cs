@@ -8,27 +8,27 @@ internal sealed class ProducerIdentities(ProducerCore core)
 {
     private readonly SemaphoreSlim _lock = new(1);
     private ProducerIdentity _identity = ProducerIdentity.None;
-    private volatile LogBrokerException? _trouble;
+    private volatile LogBrokerException? _controllerError;
 
     /// <summary>The controller's error for InitProducer, such as a full disk; null after success or without a controller.</summary>
-    public LogBrokerException? Trouble => _trouble;
+    public LogBrokerException? ControllerError => _controllerError;
 
     /// <summary>Obtains the identity that a partition needs and reschedules the partition. Never fails.</summary>
-    public async Task AdoptAsync(PartitionQueue partition, TakeOutcome need)
+    public async Task AcquireAsync(PartitionQueue partition, TakeOutcome need)
     {
         try
         {
-            partition.Adopt(need == TakeOutcome.NeedsIdentity
+            partition.SetProducerIdentity(need == TakeOutcome.NeedsIdentity
                 ? await GetAsync().ConfigureAwait(false)
                 : await NextEpochAsync(partition).ConfigureAwait(false));
         }
         catch (LogBrokerException e)
         {
-            partition.FailToAdopt(e);
+            partition.OnIdentityFailed(e);
         }
         catch (ObjectDisposedException e)
         {
-            partition.FailToAdopt(new LogBrokerException(ErrorCode.ShuttingDown, "the client is disposed of", e));
+            partition.OnIdentityFailed(new LogBrokerException(ErrorCode.ShuttingDown, "the client is disposed of", e));
         }
     }
 
@@ -92,11 +92,11 @@ internal sealed class ProducerIdentities(ProducerCore core)
         var rules = new CallRules(null, IsRepeatable: true, NeedsController: true, AttemptTimeout: CallRules.QueryTimeout)
         {
             // A missing or unreachable controller is not recorded as an error, because the call is waiting for one anyway.
-            OnRetry = why => _trouble = why.Reason is ErrorCode.None or ErrorCode.NotLeader or ErrorCode.Timeout ? null : why,
+            OnRetry = why => _controllerError = why.Reason is ErrorCode.None or ErrorCode.NotLeader or ErrorCode.Timeout ? null : why,
         };
         (InitProducerResponse response, _) = await core.Calls.CallAsync(
             ServerMethods.InitProducer, request, rules, CancellationToken.None).ConfigureAwait(false);
-        _trouble = null;
+        _controllerError = null;
         return new ProducerIdentity(new ProducerId(response.ProducerId), (short)response.ProducerEpoch);
     }
 }

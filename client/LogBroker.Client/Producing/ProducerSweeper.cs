@@ -49,7 +49,7 @@ internal sealed class ProducerSweeper : IAsyncDisposable
 
         if (!hasWork)
         {
-            Rest();
+            Disarm();
         }
 
         Volatile.Write(ref _isSweeping, 0);
@@ -58,33 +58,33 @@ internal sealed class ProducerSweeper : IAsyncDisposable
     private bool Sweep(TopicQueue topic)
     {
         bool hasWork = false;
-        bool doubtsLeader = false;
+        bool leaderMayBeStale = false;
         foreach (PartitionQueue partition in topic.Partitions)
         {
             PartitionHealth health = partition.Sweep();
             hasWork |= health.HasWork;
-            doubtsLeader |= health.DoubtsLeader;
-            if (health.Silent is { } silent)
+            leaderMayBeStale |= health.LeaderMayBeStale;
+            if (health.Unresponsive is { } unresponsive)
             {
-                _core.Calls.Servers.Suspect(silent.Server);
+                _core.Calls.Servers.Suspect(unresponsive.Server);
             }
 
             if (health.Stuck is { } stuck)
             {
-                stuck.Break(new ServerUnreachableException($"{stuck.Server} does not respond") { Endpoint = stuck.Server });
+                stuck.AbortStream(new ServerUnreachableException($"{stuck.Server} does not respond") { Endpoint = stuck.Server });
             }
         }
 
-        if (doubtsLeader)
+        if (leaderMayBeStale)
         {
             _core.Routes.RefreshLeaders(topic);
         }
         else
         {
             topic.ResetRefreshBackoff();
-            if (hasWork && _core.Elapsed(topic.SeenAt) > _core.Calls.Options.MetadataMaxAge)
+            if (hasWork && _core.Elapsed(topic.MetadataAt) > _core.Calls.Options.MetadataMaxAge)
             {
-                _ = _core.Routes.RefreshAsync(topic.Name, isElsewhere: false);
+                _ = _core.Routes.RefreshAsync(topic.Name, useOtherServer: false);
             }
         }
 
@@ -92,7 +92,7 @@ internal sealed class ProducerSweeper : IAsyncDisposable
     }
 
     /// <summary>Stops the timer; a batch that was opened at the same moment starts it again.</summary>
-    private void Rest()
+    private void Disarm()
     {
         _timer.Change(Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
         Volatile.Write(ref _isArmed, 0);

@@ -4,9 +4,8 @@ using System.Threading.Tasks.Sources;
 namespace LogBroker.Client;
 
 /// <summary>
-/// The result of an awaited record. Instances are pooled, so waiting allocates nothing in steady state. It completes once, by the batch or
-/// by
-/// the caller's cancellation. A cancelled one is left to the garbage collector, because its batch still refers to it.
+/// The result of an awaited record. Instances are pooled, so waiting allocates nothing in steady state. The batch or the caller's
+/// cancellation completes it, once. A cancelled one is left to the garbage collector, because its batch still refers to it.
 /// </summary>
 internal sealed class ReceiptSource : IValueTaskSource<ProduceReceipt>, IThreadPoolWorkItem
 {

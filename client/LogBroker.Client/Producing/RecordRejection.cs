@@ -12,14 +12,14 @@ internal sealed class RecordRejection
     /// <summary>No topic has a lower limit, so a smaller value in an error is ignored.</summary>
     private const int BatchBytesMin = 256;
 
-    private readonly IReadOnlyList<(int First, int Last)>? _named;
+    private readonly IReadOnlyList<(int First, int Last)>? _rejectedRanges;
     private readonly bool _isForMissingKeys;
     private int _range;
 
     private RecordRejection(LogBrokerException error, IReadOnlyList<(int First, int Last)>? named, bool isForMissingKeys)
     {
         Error = error;
-        _named = named;
+        _rejectedRanges = named;
         _isForMissingKeys = isForMissingKeys;
     }
 
@@ -70,24 +70,24 @@ internal sealed class RecordRejection
             : null;
 
     /// <summary>Whether a record cannot be written. Called for all records of the batch, in order.</summary>
-    public bool Refuses(int index, in BuiltRecordCursor record)
+    public bool Rejects(int index, in BuiltRecordCursor record)
     {
         if (_isForMissingKeys)
         {
             return !record.HasKey;
         }
 
-        if (_named is null)
+        if (_rejectedRanges is null)
         {
             return false;
         }
 
-        while (_range < _named.Count && _named[_range].Last < index)
+        while (_range < _rejectedRanges.Count && _rejectedRanges[_range].Last < index)
         {
             _range++;
         }
 
-        return _range < _named.Count && _named[_range].First <= index;
+        return _range < _rejectedRanges.Count && _rejectedRanges[_range].First <= index;
     }
 
     /// <summary>The error message for one of the rejected records.</summary>

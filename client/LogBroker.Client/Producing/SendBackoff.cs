@@ -11,7 +11,7 @@ internal sealed class SendBackoff(ProducerCore core)
     public LogBrokerException? LastError { get; set; }
 
     /// <summary>True when the cached leader may be stale.</summary>
-    public bool DoubtsLeader { get; set; }
+    public bool LeaderMayBeStale { get; set; }
 
     /// <summary>The remaining backoff.</summary>
     public double WaitMs => core.Milliseconds(_notBefore - core.Now());
@@ -36,11 +36,11 @@ internal sealed class SendBackoff(ProducerCore core)
     {
         _failures = 0;
         _notBefore = 0;
-        DoubtsLeader = false;
+        LeaderMayBeStale = false;
     }
 
     /// <summary>When the delivery timeout of a batch starts: at its oldest record, or after the last quota throttle.</summary>
-    public long TimeoutStart(ProducerBatch batch) => Math.Max(batch.HandedAt, Volatile.Read(ref _throttledUntil));
+    public long TimeoutStart(ProducerBatch batch) => Math.Max(batch.SubmittedAt, Volatile.Read(ref _throttledUntil));
 
     /// <summary>
     /// Restarts the delivery timeout while a quota throttles the sender that the partition waits for. A server that rejects the

@@ -7,7 +7,7 @@ namespace LogBroker.Client;
 /// Guarded by the lock of <see cref="PartitionQueue"/>.
 /// </summary>
 internal sealed class SentBatches(
-    ProducerCore core, TopicQueue topic, int partition, BatchNotifier order, BatchSequence sequence, SendBackoff trouble)
+    ProducerCore core, TopicQueue topic, int partition, BatchNotifier notifier, BatchSequence sequence, SendBackoff backoff)
 {
     private readonly BatchFailures _failures = new(core, topic.Name, partition);
 
@@ -17,21 +17,21 @@ internal sealed class SentBatches(
     /// <summary>Waiting to be resent, in order.</summary>
     private readonly List<ProducerBatch> _resend = [];
 
-    /// <summary>The epoch of the leader that <see cref="Via"/> sent to.</summary>
-    private int _viaEpoch;
+    /// <summary>The epoch of the leader that <see cref="InFlightSender"/> sent to.</summary>
+    private int _inFlightEpoch;
 
     /// <summary>The previous send time of the batch that was taken last; 0 for never.</summary>
-    private long _takenSentAt;
-    private long _places;
+    private long _previousSentAt;
+    private long _lastSendOrder;
 
     /// <summary>True when nothing more is sent until all in flight have ended.</summary>
     private bool _isDraining;
 
     /// <summary>True while a rejected batch waits in <see cref="_resend"/> for those in flight to end.</summary>
-    private bool _hasRefusal;
+    private bool _hasRejection;
 
     /// <summary>The sender of the batches in flight.</summary>
-    public NodeSender? Via { get; private set; }
+    public NodeSender? InFlightSender { get; private set; }
 
     public bool IsAnyInFlight => _inFlight.Count > 0;
 
@@ -45,19 +45,20 @@ internal sealed class SentBatches(
     /// True if a batch may be sent for the first time. The broker remembers five batches for deduplication, and no batch may be sent that
     /// would push an unacknowledged one out of that window.
     /// </summary>
-    public bool CanSendNew => _inFlight.Count == 0 || _places + 1 - _inFlight[0].Place < core.BatchesInFlightMax;
+    public bool CanSendNew => _inFlight.Count == 0 || _lastSendOrder + 1 - _inFlight[0].SendOrder < core.BatchesInFlightMax;
 
-    /// <summary>For how long the oldest batch in flight has had no response and no quota to wait for, in ticks; 0 for none.</summary>
-    public long SilentTicks(long now) => _inFlight.Count > 0 ? now - Math.Max(_inFlight[0].SentAt, Via!.ThrottledUntil) : 0;
+    /// <summary>The ticks that the oldest batch in flight has waited since its send or the last throttle; 0 if none is in flight.</summary>
+    public long TicksWithoutResponse(long now) =>
+        _inFlight.Count > 0 ? now - Math.Max(_inFlight[0].SentAt, InFlightSender!.ThrottledUntil) : 0;
 
     /// <summary>Drains the batches in flight on another stream, because the next batch could overtake them.</summary>
-    public void KeepOrder(NodeSender sender) => _isDraining |= _inFlight.Count > 0 && Via != sender;
+    public void DrainIfSenderChanged(NodeSender sender) => _isDraining |= _inFlight.Count > 0 && InFlightSender != sender;
 
     /// <summary>Prepares the sequence for the next batch, or returns the identity that it needs first.</summary>
     public TakeOutcome PrepareSequence() => sequence.Prepare(_resend);
 
     /// <summary>Takes out the first batch to be sent again; there must be one.</summary>
-    public ProducerBatch TakeToResend()
+    public ProducerBatch DequeueResend()
     {
         ProducerBatch batch = _resend[0];
         _resend.RemoveAt(0);
@@ -69,138 +70,137 @@ internal sealed class SentBatches(
     {
         if (batch.Attempts == 0)
         {
-            batch.Place = ++_places;
+            batch.SendOrder = ++_lastSendOrder;
             core.Reports.OnFirstSent();
         }
 
         if (batch.Sequence < 0 && core.IsIdempotent)
         {
-            sequence.Number(batch);
+            sequence.AssignSequence(batch);
         }
 
         batch.Attempts++;
-        _takenSentAt = batch.SentAt;
+        _previousSentAt = batch.SentAt;
         batch.SentAt = now;
         batch.Server = sender.Server;
         batch.AddReference();
         _inFlight.Add(batch);
-        Via = sender;
-        _viaEpoch = leaderEpoch;
+        InFlightSender = sender;
+        _inFlightEpoch = leaderEpoch;
     }
 
-    /// <summary>Marks an attempt as responded to. False if it is stale: the batch was taken back, resent or completed.</summary>
-    public bool TakeInFlight(ProducerBatch batch, int attempt) => batch.Attempts == attempt && _inFlight.Remove(batch);
+    /// <summary>Removes a batch from those in flight. False if the attempt is stale: the batch was requeued, resent or completed.</summary>
+    public bool TryRemoveInFlight(ProducerBatch batch, int attempt) => batch.Attempts == attempt && _inFlight.Remove(batch);
 
     /// <summary>Completes, retries, splits or fails a batch that the broker rejected.</summary>
     public void OnError(ProducerBatch batch, LogBrokerException error)
     {
         batch.LastError = error;
-        if (RecordRejection.Of(batch, error) is { } refusal)
+        if (RecordRejection.Of(batch, error) is { } rejection)
         {
-            Regroup(batch, refusal);
+            MarkForSplit(batch, rejection);
             return;
         }
 
         switch (error.Reason)
         {
             case ErrorCode.DuplicateSequence:
-                batch.End(new ProduceAckView(0, null, -1, 0, Protocol.V1.Durability.Unspecified, true, -1));
+                batch.Complete(new ProduceAckView(0, null, -1, 0, Protocol.V1.Durability.Unspecified, true, -1));
                 break;
             case ErrorCode.UnknownProducer or ErrorCode.OutOfOrderSequence when core.IsIdempotent && !batch.MayBeWritten:
                 Repair(SequenceRepair.NextEpoch, batch);
-                Requeue(batch, error, isCause: true);
+                Requeue(batch, error, startsBackoff: true);
                 break;
             case ErrorCode.UnknownProducer or ErrorCode.Internal:
                 Fail(batch, _failures.Unknown(batch, error), SequenceRepair.NextEpoch);
                 break;
             case ErrorCode.OutOfOrderSequence or ErrorCode.SequenceReuse:
-                Fail(batch, _failures.AboutOrUnknown(batch, error), SequenceRepair.NextEpoch);
+                Fail(batch, _failures.RejectedOrUnknown(batch, error), SequenceRepair.NextEpoch);
                 break;
             case ErrorCode.ProducerFenced:
-                Fail(batch, _failures.AboutOrUnknown(batch, error), SequenceRepair.NextEpoch);
+                Fail(batch, _failures.RejectedOrUnknown(batch, error), SequenceRepair.NextEpoch);
                 core.Fence(error);
                 break;
             case ErrorCode.OffsetMismatch or ErrorCode.KeyVersionMismatch when core.IsIdempotent:
                 // The broker checks for duplicates before it checks conditions, so an earlier attempt was not written either.
-                Fail(batch, _failures.About(batch, error), SequenceRepair.Renumber);
+                Fail(batch, _failures.Rejected(batch, error), SequenceRepair.Renumber);
                 break;
             case ErrorCode.OutcomeUnknown:
                 // Typically sent by a leader that steps down.
-                TakeBack(batch, error);
+                RequeueUnknown(batch, error);
                 break;
             case ErrorCode.EarlierBatchFailed:
                 // If no earlier batch is waiting to be resent, this one has to start the backoff.
-                Requeue(batch, error, isCause: _resend.Count == 0);
+                Requeue(batch, error, startsBackoff: _resend.Count == 0);
                 break;
             default:
                 if (error.IsRetriable)
                 {
                     // A leader starts a new epoch when it changes the voter set. Once that epoch is known, no backoff is needed.
-                    bool isOutdated = IsAboutLeader(error.Reason) && core.Metadata.LeaderOf(topic.Name, partition)?.Epoch > _viaEpoch;
-                    trouble.DoubtsLeader |= IsAboutLeader(error.Reason) && !isOutdated && !IsLedElsewhere(batch.Server);
-                    Requeue(batch, error, isCause: !isOutdated);
+                    bool isOutdated = IsAboutLeader(error.Reason) && core.Metadata.LeaderOf(topic.Name, partition)?.Epoch > _inFlightEpoch;
+                    backoff.LeaderMayBeStale |= IsAboutLeader(error.Reason) && !isOutdated && !IsLedElsewhere(batch.Server);
+                    Requeue(batch, error, startsBackoff: !isOutdated);
                 }
                 else
                 {
                     SequenceRepair repair = batch.MayBeWritten ? SequenceRepair.NextEpoch : SequenceRepair.Renumber;
-                    Fail(batch, _failures.AboutOrUnknown(batch, error), repair);
+                    Fail(batch, _failures.RejectedOrUnknown(batch, error), repair);
                 }
 
                 break;
         }
     }
 
-    /// <summary>Takes back a batch with an unknown outcome. It is resent only if the producer is idempotent.</summary>
-    public void TakeBack(ProducerBatch batch, LogBrokerException error)
+    /// <summary>Requeues a batch with an unknown outcome, or fails it if the producer is not idempotent.</summary>
+    public void RequeueUnknown(ProducerBatch batch, LogBrokerException error)
     {
         batch.LastError = error;
         batch.MayBeWritten = true;
-        trouble.DoubtsLeader |= !IsLedElsewhere(batch.Server);
+        backoff.LeaderMayBeStale |= !IsLedElsewhere(batch.Server);
         if (core.IsIdempotent)
         {
-            Requeue(batch, error, isCause: error.Reason == ErrorCode.OutcomeUnknown || _resend.Count == 0);
+            Requeue(batch, error, startsBackoff: error.Reason == ErrorCode.OutcomeUnknown || _resend.Count == 0);
         }
         else
         {
-            batch.End(_failures.Unknown(batch, error));
+            batch.Complete(_failures.Unknown(batch, error));
         }
     }
 
     /// <summary>
-    /// Takes back a batch that could not be sent. It is always the one that was taken last: its sender takes no other in between, and no
+    /// Requeues a batch that could not be sent. It is always the one that was taken last: its sender takes no other in between, and no
     /// other sender does while it is in flight.
     /// </summary>
-    public void TakeBackUnsent(ProducerBatch batch, LogBrokerException error)
+    public void RequeueUnsent(ProducerBatch batch, LogBrokerException error)
     {
-        batch.SentAt = _takenSentAt;
+        batch.SentAt = _previousSentAt;
         batch.LastError = error;
-        Requeue(batch, error, isCause: _resend.Count == 0);
+        Requeue(batch, error, startsBackoff: _resend.Count == 0);
     }
 
-    /// <summary>
-    /// Takes back the batches in flight if they have had no response for a while and another node leads in a later epoch.
-    /// </summary>
-    public void LeaveSilentLeader(long now)
+    /// <summary>Requeues the batches in flight if they have had no response for a while and another node leads in a later epoch.</summary>
+    public void RequeueIfLeaderMoved(long now)
     {
         if (_inFlight.Count == 0
-            || now - _inFlight[0].SentAt <= core.PatienceTicks
+            || now - _inFlight[0].SentAt <= core.LeaderCheckTicks
             || core.Metadata.LeaderOf(topic.Name, partition) is not { } leader
-            || leader.Epoch <= _viaEpoch
-            || !IsLedElsewhere(Via!.Server))
+            || leader.Epoch <= _inFlightEpoch
+            || !IsLedElsewhere(InFlightSender!.Server))
         {
             return;
         }
 
-        var why = new ServerUnreachableException($"{Via.Server} does not respond and {leader.Server} leads now") { Endpoint = Via.Server };
-        ProducerBatch[] unanswered = [.. _inFlight];
+        var why = new ServerUnreachableException(
+            $"{InFlightSender.Server} does not respond and {leader.Server} leads now") { Endpoint = InFlightSender.Server };
+        ProducerBatch[] unacknowledged = [.. _inFlight];
         _inFlight.Clear();
-        LogEvents.LeaderLeft(core.Log, topic.Name, partition, Via.Server, leader.Server, unanswered.Length);
-        foreach (ProducerBatch batch in unanswered)
+        LogEvents.LeaderLeft(core.Log, topic.Name, partition, InFlightSender.Server, leader.Server, unacknowledged.Length);
+        foreach (ProducerBatch batch in unacknowledged)
         {
-            TakeBack(batch, why);
+            RequeueUnknown(batch, why);
         }
 
-        trouble.DoubtsLeader = false;
+        backoff.LeaderMayBeStale = false;
         EndDraining();
     }
 
@@ -210,7 +210,7 @@ internal sealed class SentBatches(
         if (_inFlight.Count == 0)
         {
             _isDraining = false;
-            ReplaceRefused();
+            SplitRejected();
         }
     }
 
@@ -218,10 +218,10 @@ internal sealed class SentBatches(
     /// Renumbers the batches to resend for a new producer id or epoch. Batches that may have been written fail, because the broker could no
     /// longer deduplicate them.
     /// </summary>
-    public void Adopt(ProducerIdentity identity)
+    public void SetProducerIdentity(ProducerIdentity identity)
     {
-        Invariant.Require(sequence.IsAdopting && _inFlight.Count == 0);
-        if (!sequence.Adopt(identity))
+        Invariant.Require(sequence.IsAwaitingIdentity && _inFlight.Count == 0);
+        if (!sequence.SetProducerIdentity(identity))
         {
             return;
         }
@@ -230,12 +230,12 @@ internal sealed class SentBatches(
         {
             if (batch.MayBeWritten)
             {
-                batch.End(_failures.Unknown(batch, batch.LastError));
+                batch.Complete(_failures.Unknown(batch, batch.LastError));
             }
         }
 
-        _resend.RemoveAll(static b => b.IsEnded);
-        _resend.ForEach(sequence.Number);
+        _resend.RemoveAll(static b => b.IsCompleted);
+        _resend.ForEach(sequence.AssignSequence);
     }
 
     /// <summary>Fails a batch, sent or not, whose delivery timeout has expired.</summary>
@@ -243,36 +243,36 @@ internal sealed class SentBatches(
     {
         bool wasInFlight = _inFlight.Remove(batch);
         _resend.Remove(batch);
-        if (sequence.IsAdopting)
+        if (sequence.IsAwaitingIdentity)
         {
-            trouble.LastError = core.Identities.Trouble ?? trouble.LastError;
+            backoff.LastError = core.Identities.ControllerError ?? backoff.LastError;
         }
 
         if (batch.Attempts == 0)
         {
-            batch.End(NotWrittenInTime(batch, trouble.LastError, owner));
+            batch.Complete(NotWrittenInTime(batch, backoff.LastError, owner));
         }
         else if (wasInFlight || batch.MayBeWritten)
         {
             // Record the cause now, because later batches that expire next will find nothing in flight.
-            trouble.LastError ??= Silence(batch.Server!);
+            backoff.LastError ??= NoAckError(batch.Server!);
             Fail(batch, _failures.Unknown(batch, batch.LastError), SequenceRepair.NextEpoch);
         }
         else
         {
-            LogBrokerException? met = batch.SentAt == 0 ? trouble.LastError : batch.LastError;
-            Fail(batch, NotWrittenInTime(batch, met, owner), SequenceRepair.Renumber);
+            LogBrokerException? lastError = batch.SentAt == 0 ? backoff.LastError : batch.LastError;
+            Fail(batch, NotWrittenInTime(batch, lastError, owner), SequenceRepair.Renumber);
         }
     }
 
     /// <summary>Fails all batches of the partition, including those that were never sent.</summary>
     public void Close(LogBrokerException error)
     {
-        foreach (ProducerBatch batch in order)
+        foreach (ProducerBatch batch in notifier)
         {
-            if (!batch.IsEnded)
+            if (!batch.IsCompleted)
             {
-                batch.End(_inFlight.Contains(batch) ? _failures.Unknown(batch, error) : _failures.AboutOrUnknown(batch, error));
+                batch.Complete(_inFlight.Contains(batch) ? _failures.Unknown(batch, error) : _failures.RejectedOrUnknown(batch, error));
             }
         }
 
@@ -290,35 +290,35 @@ internal sealed class SentBatches(
 
     private void Fail(ProducerBatch batch, LogBrokerException failure, SequenceRepair repair)
     {
-        batch.End(failure);
+        batch.Complete(failure);
         if (core.IsIdempotent)
         {
             Repair(repair, batch);
         }
     }
 
-    private void Repair(SequenceRepair repair, ProducerBatch hole)
+    private void Repair(SequenceRepair repair, ProducerBatch gap)
     {
-        sequence.Repair(repair, hole);
+        sequence.Repair(repair, gap);
         _isDraining = true;
     }
 
     /// <summary>Queues a batch for resending, in order. Of several rejected batches only the first starts a backoff.</summary>
-    private void Requeue(ProducerBatch batch, LogBrokerException error, bool isCause)
+    private void Requeue(ProducerBatch batch, LogBrokerException error, bool startsBackoff)
     {
-        int place = _resend.Count;
-        while (place > 0 && batch.Place < _resend[place - 1].Place)
+        int position = _resend.Count;
+        while (position > 0 && batch.SendOrder < _resend[position - 1].SendOrder)
         {
-            place--;
+            position--;
         }
 
-        _resend.Insert(place, batch);
+        _resend.Insert(position, batch);
         _isDraining = true;
-        trouble.LastError = error;
-        if (isCause && !IsLedElsewhere(batch.Server))
+        backoff.LastError = error;
+        if (startsBackoff && !IsLedElsewhere(batch.Server))
         {
-            trouble.Delay(error.RetryAfter);
-            LogEvents.BatchRefused(core.Log, topic.Name, partition, batch.Records, trouble.WaitMs, error.Message);
+            backoff.Delay(error.RetryAfter);
+            LogEvents.BatchRefused(core.Log, topic.Name, partition, batch.Records, backoff.WaitMs, error.Message);
         }
 
         if (Telemetry.BatchesResent.Enabled)
@@ -328,51 +328,51 @@ internal sealed class SentBatches(
         }
     }
 
-    private LogBrokerException NotWrittenInTime(ProducerBatch batch, LogBrokerException? met, NodeSender? owner) =>
-        _failures.NotWrittenInTime(batch, met, met?.Message ?? Obstacle(owner));
+    private LogBrokerException NotWrittenInTime(ProducerBatch batch, LogBrokerException? lastError, NodeSender? owner) =>
+        _failures.NotWrittenInTime(batch, lastError, lastError?.Message ?? DescribeBlocker(owner));
 
     /// <summary>Describes what blocks the partition when there was no error.</summary>
-    private string Obstacle(NodeSender? owner) =>
-        sequence.IsAdopting ? "no controller has given the producer an id"
-        : _inFlight.Count > 0 ? Silence(Via!.Server).Message
+    private string DescribeBlocker(NodeSender? owner) =>
+        sequence.IsAwaitingIdentity ? "no controller has given the producer an id"
+        : _inFlight.Count > 0 ? NoAckError(InFlightSender!.Server).Message
         : owner is not null ? $"{owner.Server} accepts no batches"
         : "its leader is not known";
 
-    private static ServerUnreachableException Silence(string server) =>
+    private static ServerUnreachableException NoAckError(string server) =>
         new($"{server} has not acknowledged an earlier batch") { Endpoint = server };
 
     /// <summary>
     /// Marks a batch to be rebuilt without its rejected records, so that only they fail. The others keep their order, and they and all
     /// later records get new sequence numbers.
     /// </summary>
-    private void Regroup(ProducerBatch batch, RecordRejection refusal)
+    private void MarkForSplit(ProducerBatch batch, RecordRejection rejection)
     {
-        batch.Refusal = refusal;
-        _hasRefusal = true;
-        if (RecordRejection.BatchBytesMaxOf(refusal.Error) is { } bytesMax)
+        batch.Rejection = rejection;
+        _hasRejection = true;
+        if (RecordRejection.BatchBytesMaxOf(rejection.Error) is { } bytesMax)
         {
             topic.LowerMessageBytesMax(bytesMax);
         }
 
-        Requeue(batch, refusal.Error, isCause: false);
+        Requeue(batch, rejection.Error, startsBackoff: false);
     }
 
     /// <summary>Replaces the rejected batches. Nothing is in flight, so every sent, incomplete batch is waiting to be resent.</summary>
-    private void ReplaceRefused()
+    private void SplitRejected()
     {
-        if (!_hasRefusal)
+        if (!_hasRejection)
         {
             return;
         }
 
-        _hasRefusal = false;
-        int first = _resend.FindIndex(static b => b.Refusal is not null);
+        _hasRejection = false;
+        int first = _resend.FindIndex(static b => b.Rejection is not null);
         if (first < 0)
         {
             return;
         }
 
-        // The sequences of the first one were never written, so neither was anything after it.
+        // The first rejected batch's sequence numbers were never written, so no later batch was written either.
         List<ProducerBatch> later = _resend[first..];
         bool hadCopies = later.Exists(static b => b.MayBeWritten);
         later.ForEach(static b => b.MayBeWritten = false);
@@ -382,24 +382,24 @@ internal sealed class SentBatches(
             Repair(hadCopies ? SequenceRepair.NextEpoch : SequenceRepair.Renumber, later[0]);
         }
 
-        Dictionary<ProducerBatch, BatchSplit> divisions = later
-            .Where(static b => b.Refusal is not null)
+        Dictionary<ProducerBatch, BatchSplit> splits = later
+            .Where(static b => b.Rejection is not null)
             .ToDictionary(static b => b, b => new BatchSplit(core, b));
         _resend.RemoveRange(first, later.Count);
         _resend.AddRange(later
-            .SelectMany(b => divisions.TryGetValue(b, out BatchSplit? d) ? d.Parts : [b])
-            .Where(static b => !b.IsEnded));
-        long place = 0;
+            .SelectMany(b => splits.TryGetValue(b, out BatchSplit? d) ? d.Parts : [b])
+            .Where(static b => !b.IsCompleted));
+        long position = 0;
         foreach (ProducerBatch batch in _resend)
         {
-            batch.Place = place = Math.Max(batch.Place, place + 1);
+            batch.SendOrder = position = Math.Max(batch.SendOrder, position + 1);
         }
 
-        _places = Math.Max(_places, place);
-        order.Replace(divisions);
-        foreach (ProducerBatch refused in divisions.Keys)
+        _lastSendOrder = Math.Max(_lastSendOrder, position);
+        notifier.Replace(splits);
+        foreach (ProducerBatch rejected in splits.Keys)
         {
-            core.Batches.Drop(refused);
+            core.Batches.Release(rejected);
         }
     }
 }

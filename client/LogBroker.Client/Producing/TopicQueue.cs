@@ -11,14 +11,14 @@ internal sealed class TopicQueue(ProducerCore core, string name)
     private volatile int _sticky = -1;
     private string _topicId = "";
     private int _stickyBytes;
-    private long _seenAt;
+    private long _metadataAt;
     private long _refreshNotBefore;
     private int _refreshes;
 
     public string Name => name;
 
     /// <summary>The queue of records that cannot be appended immediately.</summary>
-    public Lane Lane { get; } = new();
+    public AppendQueue AppendQueue { get; } = new();
 
     /// <summary>Empty until the topic's metadata is known.</summary>
     public PartitionQueue[] Partitions => _partitions;
@@ -27,10 +27,10 @@ internal sealed class TopicQueue(ProducerCore core, string name)
     public int MessageBytesMax => _messageBytesMax;
 
     /// <summary>The monotonic time of the last metadata update.</summary>
-    public long SeenAt => Volatile.Read(ref _seenAt);
+    public long MetadataAt => Volatile.Read(ref _metadataAt);
 
     /// <summary>Applies the topic's metadata.</summary>
-    public void Learn(TopicMetadata metadata)
+    public void ApplyMetadata(TopicMetadata metadata)
     {
         if (metadata.Partitions is [{ ReplicaNodeIds.Count: > 1 }, ..])
         {
@@ -43,17 +43,17 @@ internal sealed class TopicQueue(ProducerCore core, string name)
             _messageBytesMax = metadata.MessageBytesMax > 0
                 ? Math.Min(metadata.MessageBytesMax, Limits.BatchBytesMax)
                 : Limits.BatchBytesDefault;
-            Volatile.Write(ref _seenAt, core.Now());
+            Volatile.Write(ref _metadataAt, core.Now());
             PartitionQueue[] known = _partitions;
             int count = metadata.Partitions.Count;
-            bool isOther = _topicId.Length > 0 && metadata.TopicId != _topicId;
+            bool isRecreated = _topicId.Length > 0 && metadata.TopicId != _topicId;
             _topicId = metadata.TopicId;
             if (count > known.Length)
             {
                 _partitions = [.. known, .. Enumerable.Range(known.Length, count - known.Length)
                     .Select(p => new PartitionQueue(core, this, p))];
             }
-            else if (isOther && count > 0 && count < known.Length)
+            else if (isRecreated && count > 0 && count < known.Length)
             {
                 _partitions = known[..count];
                 gone = known[count..];
@@ -148,7 +148,7 @@ internal sealed class TopicQueue(ProducerCore core, string name)
     }
 
     /// <summary>Called when a batch closes. After a batch's worth of bytes, keyless records move to another partition.</summary>
-    public void LeaveSticky(int partition, int bytes)
+    public void AdvanceSticky(int partition, int bytes)
     {
         if (partition != _sticky)
         {

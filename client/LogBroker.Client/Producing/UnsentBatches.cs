@@ -19,7 +19,7 @@ internal enum AppendOutcome
 /// The batches of a partition that were never sent: the open one, which takes records, and the sealed ones before it. Guarded by the lock
 /// of <see cref="PartitionQueue"/>.
 /// </summary>
-internal sealed class UnsentBatches(ProducerCore core, TopicQueue topic, PartitionQueue owner, BatchNotifier order)
+internal sealed class UnsentBatches(ProducerCore core, TopicQueue topic, PartitionQueue owner, BatchNotifier notifier)
 {
     /// <summary>Memory that a batch takes when it is opened; it takes more as it grows.</summary>
     private const int FirstBytes = 16 * 1024;
@@ -42,7 +42,7 @@ internal sealed class UnsentBatches(ProducerCore core, TopicQueue topic, Partiti
         in ProducerRecord record,
         long timestampMs,
         in Delivery delivery,
-        long handedAt,
+        long submittedAt,
         ref long grantedBytes,
         out long neededBytes)
     {
@@ -72,7 +72,7 @@ internal sealed class UnsentBatches(ProducerCore core, TopicQueue topic, Partiti
             }
         }
 
-        _open!.CountFrom(handedAt);
+        _open!.UpdateSubmittedAt(submittedAt);
         if (delivery.Target is not null)
         {
             _open!.AddDelivery(delivery, timestampMs);
@@ -85,7 +85,7 @@ internal sealed class UnsentBatches(ProducerCore core, TopicQueue topic, Partiti
 
         if (isAlone)
         {
-            _open!.Expect(record);
+            _open!.SetConditions(record);
         }
 
         Grow(_open!);
@@ -112,7 +112,7 @@ internal sealed class UnsentBatches(ProducerCore core, TopicQueue topic, Partiti
         if (!_sealed.TryDequeue(out ProducerBatch? batch))
         {
             batch = _open!;
-            topic.LeaveSticky(owner.Partition, core.Reports.IsAnythingInFlight ? batch.Builder.Bytes : int.MaxValue);
+            topic.AdvanceSticky(owner.Partition, core.Reports.IsAnythingInFlight ? batch.Builder.Bytes : int.MaxValue);
             _open = null;
         }
 
@@ -148,7 +148,7 @@ internal sealed class UnsentBatches(ProducerCore core, TopicQueue topic, Partiti
         }
         catch
         {
-            TakeBackOpened(ref grantedBytes);
+            DiscardOpened(ref grantedBytes);
             throw;
         }
     }
@@ -161,7 +161,7 @@ internal sealed class UnsentBatches(ProducerCore core, TopicQueue topic, Partiti
             neededBytes = grantedBytes;
             grantedBytes = 0;
         }
-        else if (!core.Memory.TryTake(neededBytes))
+        else if (!core.Memory.TryReserve(neededBytes))
         {
             return AppendOutcome.NoMemory;
         }
@@ -175,7 +175,7 @@ internal sealed class UnsentBatches(ProducerCore core, TopicQueue topic, Partiti
     private AppendOutcome OpenForLarge(
         in ProducerRecord record, ReadOnlySpan<RecordHeader> headers, ref long grantedBytes, out long neededBytes)
     {
-        TakeBackOpened(ref grantedBytes);
+        DiscardOpened(ref grantedBytes);
         neededBytes = BatchBuilder.BytesOfSingle(record.Key, record.Value, headers);
         int limit = topic.MessageBytesMax;
         if ((neededBytes <= limit ? core.Options : OversizedRecords.Fit(core.Options, record, headers, limit)) is not { } options)
@@ -186,7 +186,7 @@ internal sealed class UnsentBatches(ProducerCore core, TopicQueue topic, Partiti
         int bytesMax = (int)neededBytes;
         if (grantedBytes < neededBytes)
         {
-            if (!core.Memory.TryTake(neededBytes))
+            if (!core.Memory.TryReserve(neededBytes))
             {
                 return AppendOutcome.NoMemory;
             }
@@ -204,31 +204,31 @@ internal sealed class UnsentBatches(ProducerCore core, TopicQueue topic, Partiti
         _open = batch;
         batch.Open(owner, core.Now());
         batch.HeldBytes = heldBytes;
-        order.Add(batch);
+        notifier.Add(batch);
     }
 
-    private void TakeBackOpened(ref long grantedBytes)
+    private void DiscardOpened(ref long grantedBytes)
     {
         ProducerBatch opened = _open!;
         Invariant.Require(opened.Records == 0);
-        order.TakeBack(opened);
+        notifier.RemoveNewest(opened);
         _open = null;
         grantedBytes += opened.HeldBytes;
         core.Batches.Return(opened);
     }
 
-    /// <summary>Takes the memory by which a batch has grown. When there is none left, the batch is sent as it is.</summary>
+    /// <summary>Reserves the memory by which a batch has grown. When there is none left, the batch is sent as it is.</summary>
     private void Grow(ProducerBatch batch)
     {
         int bytes = batch.Builder.Bytes;
         if (bytes > batch.HeldBytes)
         {
             long more = Math.Max(bytes, Math.Min(4 * batch.HeldBytes, batch.BytesMax)) - batch.HeldBytes;
-            bool isTaken = core.Memory.TryTake(more);
+            bool isTaken = core.Memory.TryReserve(more);
             if (!isTaken)
             {
                 more = bytes - batch.HeldBytes;
-                core.Memory.Take(more);
+                core.Memory.ForceReserve(more);
             }
 
             batch.HeldBytes += more;
@@ -248,7 +248,7 @@ internal sealed class UnsentBatches(ProducerCore core, TopicQueue topic, Partiti
     private void Seal()
     {
         _sealed.Enqueue(_open!);
-        topic.LeaveSticky(owner.Partition, _open!.Builder.Bytes);
+        topic.AdvanceSticky(owner.Partition, _open!.Builder.Bytes);
         _open = null;
     }
 

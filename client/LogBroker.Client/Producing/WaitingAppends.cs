@@ -24,13 +24,13 @@ internal sealed class WaitingAppends(ProducerCore core)
     }
 
     /// <summary>True when the topic's size limit was fetched recently.</summary>
-    public bool IsLimitFresh(TopicQueue topic) => core.Elapsed(topic.SeenAt) <= LimitAgeMax;
+    public bool IsLimitFresh(TopicQueue topic) => core.Elapsed(topic.MetadataAt) <= LimitAgeMax;
 
-    /// <summary>Takes a place in the lane before the first wait, so that records keep the order of the calls.</summary>
+    /// <summary>Joins the topic's append queue before the first wait, so that records keep the order of the calls.</summary>
     public async Task AppendAsync(TopicQueue topic, ProducerRecord record, Delivery delivery, CancellationToken cancellation)
     {
-        long handedAt = core.Now();
-        await EnterAsync(topic.Lane, cancellation).ConfigureAwait(false);
+        long submittedAt = core.Now();
+        await EnterAsync(topic.AppendQueue, cancellation).ConfigureAwait(false);
         try
         {
             long grantedBytes = 0;
@@ -39,16 +39,16 @@ internal sealed class WaitingAppends(ProducerCore core)
                 PartitionQueue partition;
                 try
                 {
-                    partition = await ChooseAsync(topic, record, handedAt, cancellation).ConfigureAwait(false);
+                    partition = await ChooseAsync(topic, record, submittedAt, cancellation).ConfigureAwait(false);
                 }
                 catch when (grantedBytes > 0)
                 {
-                    core.Memory.Give(grantedBytes);
+                    core.Memory.Release(grantedBytes);
                     throw;
                 }
 
                 AppendOutcome outcome = partition.Append(
-                    record, core.TimestampMs(record), delivery, TimeoutStart(handedAt), grantedBytes, out long bytes);
+                    record, core.TimestampMs(record), delivery, TimeoutStart(submittedAt), grantedBytes, out long bytes);
                 grantedBytes = 0;
                 switch (outcome)
                 {
@@ -59,7 +59,7 @@ internal sealed class WaitingAppends(ProducerCore core)
                     case AppendOutcome.TooLarge:
                         throw RecordChecks.TooLarge(partition, bytes, topic.MessageBytesMax);
                     case AppendOutcome.NoMemory:
-                        await TakeMemoryAsync(topic, bytes, handedAt, cancellation).ConfigureAwait(false);
+                        await ReserveMemoryAsync(topic, bytes, submittedAt, cancellation).ConfigureAwait(false);
                         grantedBytes = bytes;
                         break;
                     case AppendOutcome.Closed:
@@ -72,44 +72,44 @@ internal sealed class WaitingAppends(ProducerCore core)
         }
         finally
         {
-            topic.Lane.Leave();
+            topic.AppendQueue.Leave();
         }
     }
 
     /// <summary>Completes when all records that wait now have been appended or rejected.</summary>
-    public static async ValueTask PassAsync(TopicQueue topic, CancellationToken cancellation)
+    public static async ValueTask DrainAsync(TopicQueue topic, CancellationToken cancellation)
     {
-        if (topic.Lane.IsBusy)
+        if (topic.AppendQueue.IsBusy)
         {
-            await EnterAsync(topic.Lane, cancellation).ConfigureAwait(false);
-            topic.Lane.Leave();
+            await EnterAsync(topic.AppendQueue, cancellation).ConfigureAwait(false);
+            topic.AppendQueue.Leave();
         }
     }
 
-    private static async Task EnterAsync(Lane lane, CancellationToken cancellation)
+    private static async Task EnterAsync(AppendQueue queue, CancellationToken cancellation)
     {
-        Task turn = lane.EnterAsync();
+        Task entered = queue.EnterAsync();
         try
         {
-            await turn.WaitAsync(cancellation).ConfigureAwait(false);
+            await entered.WaitAsync(cancellation).ConfigureAwait(false);
         }
         catch (OperationCanceledException)
         {
-            _ = turn.ContinueWith(static (_, l) => ((Lane)l!).Leave(), lane, TaskScheduler.Default);
+            _ = entered.ContinueWith(static (_, l) => ((AppendQueue)l!).Leave(), queue, TaskScheduler.Default);
             throw;
         }
     }
 
     /// <summary>Chooses a record's partition, fetching metadata if needed within the record's delivery timeout.</summary>
     private async ValueTask<PartitionQueue> ChooseAsync(
-        TopicQueue topic, ProducerRecord record, long handedAt, CancellationToken cancellation)
+        TopicQueue topic, ProducerRecord record, long submittedAt, CancellationToken cancellation)
     {
         if (topic.Choose(record) is { } known)
         {
             return known;
         }
 
-        using var timeout = new CancellationTokenSource(TimeLeft(handedAt), core.Clock);
+        using var timeout = new CancellationTokenSource(TimeLeft(submittedAt), core.Clock);
         using var either = CancellationTokenSource.CreateLinkedTokenSource(timeout.Token, cancellation);
         try
         {
@@ -123,7 +123,7 @@ internal sealed class WaitingAppends(ProducerCore core)
             {
                 Topic = topic.Name,
                 Partition = record.Partition,
-                Elapsed = core.Elapsed(handedAt),
+                Elapsed = core.Elapsed(submittedAt),
             };
         }
     }
@@ -132,7 +132,7 @@ internal sealed class WaitingAppends(ProducerCore core)
     {
         if (topic.Partitions.Length == 0)
         {
-            topic.Learn(await core.Metadata.GetAsync(topic.Name, cancellation).ConfigureAwait(false));
+            topic.ApplyMetadata(await core.Metadata.GetAsync(topic.Name, cancellation).ConfigureAwait(false));
         }
 
         while (true)
@@ -143,7 +143,7 @@ internal sealed class WaitingAppends(ProducerCore core)
             }
 
             TopicMetadata fresh = await core.Metadata.RefreshAsync(topic.Name, cancellation).ConfigureAwait(false);
-            topic.Learn(fresh);
+            topic.ApplyMetadata(fresh);
             OffsetLookup.CheckPartition(fresh, record.Partition ?? 0);
         }
     }
@@ -159,7 +159,7 @@ internal sealed class WaitingAppends(ProducerCore core)
         int known = topic.MessageBytesMax;
         try
         {
-            topic.Learn(await core.Metadata.RefreshAsync(topic.Name, cancellation).ConfigureAwait(false));
+            topic.ApplyMetadata(await core.Metadata.RefreshAsync(topic.Name, cancellation).ConfigureAwait(false));
         }
         catch (LogBrokerException e)
         {
@@ -169,17 +169,17 @@ internal sealed class WaitingAppends(ProducerCore core)
         return topic.MessageBytesMax > known;
     }
 
-    private async Task TakeMemoryAsync(TopicQueue topic, long bytes, long handedAt, CancellationToken cancellation)
+    private async Task ReserveMemoryAsync(TopicQueue topic, long bytes, long submittedAt, CancellationToken cancellation)
     {
         // Send the buffered batches now to free memory.
         foreach (PartitionQueue partition in topic.Partitions)
         {
-            partition.Hurry();
+            partition.SealAndSchedule();
         }
 
         using var giveUp = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
-        Task taken = core.Memory.TakeAsync(bytes, giveUp.Token);
-        while (!taken.IsCompleted && TimeLeft(handedAt) is { TotalMilliseconds: >= 1 } left)
+        Task taken = core.Memory.ReserveAsync(bytes, giveUp.Token);
+        while (!taken.IsCompleted && TimeLeft(submittedAt) is { TotalMilliseconds: >= 1 } left)
         {
             await taken.WaitAsync(left, core.Clock, CancellationToken.None).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
@@ -197,17 +197,17 @@ internal sealed class WaitingAppends(ProducerCore core)
                     + $"{core.Memory.Held} of {core.Options.BufferBytes} bytes wait for acks")
             {
                 Topic = topic.Name,
-                Elapsed = core.Elapsed(handedAt),
+                Elapsed = core.Elapsed(submittedAt),
             };
         }
     }
 
-    private long TimeoutStart(long handedAt) => Math.Max(handedAt, Volatile.Read(ref _throttledUntil));
+    private long TimeoutStart(long submittedAt) => Math.Max(submittedAt, Volatile.Read(ref _throttledUntil));
 
     /// <summary>The remaining delivery timeout of a record that is not in a batch yet.</summary>
-    private TimeSpan TimeLeft(long handedAt)
+    private TimeSpan TimeLeft(long submittedAt)
     {
-        TimeSpan left = core.Options.DeliveryTimeout - core.Elapsed(TimeoutStart(handedAt));
+        TimeSpan left = core.Options.DeliveryTimeout - core.Elapsed(TimeoutStart(submittedAt));
         return left > TimeSpan.Zero ? left : TimeSpan.Zero;
     }
 }

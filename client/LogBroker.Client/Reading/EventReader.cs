@@ -16,12 +16,12 @@ internal sealed class EventReader : IAsyncDisposable
     private readonly CancellationTokenSource _cancellation;
     private readonly CancellationToken _token;
     private readonly Fetcher _fetcher;
-    private int _open = -1;
+    private int _openPartitions = -1;
     private PartitionCursor? _cursor;
-    private readonly PartIterator _walk;
+    private readonly PartIterator _iterator;
     private readonly TimeWindow _window;
     private bool _isRecordPending;
-    private long _handedOver;
+    private long _delivered;
     private ReadEventKind _kind;
     private long _offset;
     private long _previousOffset;
@@ -35,23 +35,23 @@ internal sealed class EventReader : IAsyncDisposable
         _recordsOnly = recordsOnly;
         _cancellation = CancellationTokenSource.CreateLinkedTokenSource(first, second);
         _token = _cancellation.Token;
-        _walk = new PartIterator(plan.Options.InflatedBytesMax);
+        _iterator = new PartIterator(plan.Options.InflatedBytesMax);
         _window = TimeWindow.Of(plan.From, plan.Until);
         _fetcher = new Fetcher(calls, metadata, plan.Options);
     }
 
-    public ConsumedRecord CurrentRecord => _walk.Current;
+    public ConsumedRecord CurrentRecord => _iterator.Current;
 
     public ReadEvent CurrentEvent => _kind == ReadEventKind.Record
         ? ReadEvent.OfRecord(CurrentRecord)
         : ReadEvent.OfControl(_kind, _cursor!.Topic, _cursor.Partition, _offset, _previousOffset);
 
     /// <summary>The next event, or record; false when every partition has been read to its end.</summary>
-    public ValueTask<bool> MoveNextAsync() => _walk.Part is not null && MoveInPart() ? new ValueTask<bool>(true) : MoveOnAsync();
+    public ValueTask<bool> MoveNextAsync() => _iterator.Part is not null && MoveInPart() ? new ValueTask<bool>(true) : MoveNextSlowAsync();
 
     public async ValueTask DisposeAsync()
     {
-        if (_walk.Part is not null)
+        if (_iterator.Part is not null)
         {
             FinishPart();
         }
@@ -61,10 +61,10 @@ internal sealed class EventReader : IAsyncDisposable
     }
 
     [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
-    private async ValueTask<bool> MoveOnAsync()
+    private async ValueTask<bool> MoveNextSlowAsync()
     {
         _token.ThrowIfCancellationRequested();
-        if (_open < 0)
+        if (_openPartitions < 0)
         {
             await BeginAsync().ConfigureAwait(false);
         }
@@ -74,7 +74,7 @@ internal sealed class EventReader : IAsyncDisposable
             FetchedItem item;
             while (!_fetcher.Items.TryRead(out item))
             {
-                if (_open == 0)
+                if (_openPartitions == 0)
                 {
                     return false;
                 }
@@ -118,7 +118,7 @@ internal sealed class EventReader : IAsyncDisposable
         var cursors = partitions
             .Select((p, i) => new PartitionCursor(p, from[i].Offset, UntilOf(i, until)) { LastFetchedEpoch = from[i].LeaderEpoch })
             .ToList();
-        _open = cursors.Count;
+        _openPartitions = cursors.Count;
         _fetcher.Begin(cursors);
     }
 
@@ -146,7 +146,7 @@ internal sealed class EventReader : IAsyncDisposable
                 _cursor.Next = item.Offset;
                 break;
             case ReadEventKind.End:
-                _open--;
+                _openPartitions--;
                 break;
         }
 
@@ -155,7 +155,7 @@ internal sealed class EventReader : IAsyncDisposable
 
     private bool MoveToPart(FetchedPart part)
     {
-        _walk.Begin(_cursor!, part);
+        _iterator.Begin(_cursor!, part);
         return MoveInPart();
     }
 
@@ -165,38 +165,38 @@ internal sealed class EventReader : IAsyncDisposable
         if (_isRecordPending)
         {
             _isRecordPending = false;
-            return HandOver();
+            return EmitRecord();
         }
 
         PartitionCursor cursor = _cursor!;
         do
         {
-            if (!_walk.MoveNext() || _walk.Offset >= cursor.Until)
+            if (!_iterator.MoveNext() || _iterator.Offset >= cursor.Until)
             {
                 FinishPart();
                 return false;
             }
         }
-        while (!_window.Has(_walk.TimestampMs) && Skip(cursor));
+        while (!_window.Has(_iterator.TimestampMs) && Skip(cursor));
 
-        return _walk.Offset > cursor.Next && !_recordsOnly ? AnnounceGap(_walk.Offset) : HandOver();
+        return _iterator.Offset > cursor.Next && !_recordsOnly ? EmitGap(_iterator.Offset) : EmitRecord();
     }
 
     private bool Skip(PartitionCursor cursor)
     {
-        cursor.Next = _walk.Offset + 1;
+        cursor.Next = _iterator.Offset + 1;
         return true;
     }
 
-    private bool HandOver()
+    private bool EmitRecord()
     {
         _kind = ReadEventKind.Record;
-        _cursor!.Next = _walk.Offset + 1;
-        _handedOver++;
+        _cursor!.Next = _iterator.Offset + 1;
+        _delivered++;
         return true;
     }
 
-    private bool AnnounceGap(long offset)
+    private bool EmitGap(long offset)
     {
         _kind = ReadEventKind.Gap;
         _previousOffset = _cursor!.Next;
@@ -207,20 +207,21 @@ internal sealed class EventReader : IAsyncDisposable
 
     private void FinishPart()
     {
-        if (_handedOver > 0)
+        if (_delivered > 0)
         {
             if (Telemetry.ConsumedMessages.Enabled)
             {
                 Telemetry.Report(
                     _calls.Log,
-                    (Count: _handedOver, Tags: Telemetry.Tags("fetch", "receive", _cursor!.Topic, _cursor.Partition, _walk.Part!.Server)),
+                    (Count: _delivered,
+                        Tags: Telemetry.Tags("fetch", "receive", _cursor!.Topic, _cursor.Partition, _iterator.Part!.Server)),
                     static s => Telemetry.ConsumedMessages.Add(s.Count, s.Tags));
             }
 
-            _handedOver = 0;
+            _delivered = 0;
         }
 
-        _fetcher.Finish(_walk.End());
+        _fetcher.Release(_iterator.End());
         _isRecordPending = false;
     }
 }

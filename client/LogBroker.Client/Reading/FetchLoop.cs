@@ -3,18 +3,18 @@ using LogBroker.Protocol;
 namespace LogBroker.Client;
 
 /// <summary>Fetches from one server until it has no partitions left: over a stream, or with long polls if it has no streams.</summary>
-internal sealed class FetchLoop(Fetcher fetcher, FetchedPartHandler taker, string server, FetchLane mine)
+internal sealed class FetchLoop(Fetcher fetcher, FetchedPartHandler handler, string server, ServerCursors assigned)
 {
     /// <summary>Completes when the server has no partitions any more, or the reader was disposed of. Never fails.</summary>
     public async Task RunAsync()
     {
         LongPoll? polls = null;
-        int turn = 0;
+        int rotation = 0;
         try
         {
-            while (fetcher.Snapshot(server, mine, turn++) is { } cursors)
+            while (fetcher.Snapshot(server, assigned, rotation++) is { } cursors)
             {
-                if (fetcher.MoveOn(server, mine))
+                if (fetcher.RerouteMoved(server, assigned))
                 {
                     continue;
                 }
@@ -24,9 +24,9 @@ internal sealed class FetchLoop(Fetcher fetcher, FetchedPartHandler taker, strin
                 {
                     await polls.FetchOnceAsync(cursors).ConfigureAwait(false);
                 }
-                else if (!await new FetchStream(fetcher, taker, server, mine).TryRunAsync().ConfigureAwait(false))
+                else if (!await new FetchStream(fetcher, handler, server, assigned).TryRunAsync().ConfigureAwait(false))
                 {
-                    polls = new LongPoll(fetcher, taker, server, mine);
+                    polls = new LongPoll(fetcher, handler, server, assigned);
                 }
             }
         }
@@ -36,7 +36,7 @@ internal sealed class FetchLoop(Fetcher fetcher, FetchedPartHandler taker, strin
         }
         catch (Exception e)
         {
-            fetcher.Close(server, mine, e as LogBrokerException ?? new LogBrokerException(ErrorCode.Internal, e.Message, e));
+            fetcher.Close(server, assigned, e as LogBrokerException ?? new LogBrokerException(ErrorCode.Internal, e.Message, e));
         }
     }
 }

@@ -5,27 +5,27 @@ using LogBroker.Rpc;
 namespace LogBroker.Client;
 
 /// <summary>
-/// One <c>StreamFetch</c> call for the partitions of one server. The receive loop hands over responses, and never waits for the reader.
-/// The send loop keeps the server's partitions equal to the lane's, and returns credit while the prefetch buffer has free space. The
-/// credit is <see cref="ReadOptions.FetchMaxBytes"/>, so no more than that arrives beyond the buffer's size.
+/// One <c>StreamFetch</c> call for the partitions of one server. The receive loop queues responses and never waits for the reader. The send
+/// loop keeps the stream's partitions in sync with those routed to this server, and returns flow-control credit while the prefetch buffer
+/// has space. The credit is <see cref="ReadOptions.FetchMaxBytes"/>, so no more than that arrives beyond the buffer's size.
 /// </summary>
 /// <remarks>Only the receive loop changes a cursor in the stream. To move one elsewhere, the send loop ends the stream.</remarks>
-internal sealed class FetchStream(Fetcher fetcher, FetchedPartHandler taker, string server, FetchLane lane)
+internal sealed class FetchStream(Fetcher fetcher, FetchedPartHandler handler, string server, ServerCursors assigned)
 {
     /// <summary>The credit lasts for this many responses, so that the server need not wait for its return.</summary>
     private const int ResponsesInFlight = 4;
 
     private readonly BrokerCalls _calls = fetcher.Calls;
     private readonly ReadOptions _options = fetcher.Options;
-    private readonly StreamedCursors _cursors = new(fetcher, lane);
-    private readonly HangDetector _silence = new(fetcher, server);
+    private readonly StreamedCursors _cursors = new(fetcher, assigned);
+    private readonly HangDetector _hangDetector = new(fetcher, server);
     private readonly AsyncSignal _wake = new();
     private int _creditToReturn = fetcher.Options.FetchMaxBytes;
     private bool _isUpdateDue = true;
     private volatile bool _isHanging;
 
     /// <summary>
-    /// Runs until the lane is empty, a partition belongs elsewhere, or the server fails, which moves all partitions away. Returns false
+    /// Runs until no partition is left, one belongs elsewhere, or the server fails, which moves all partitions away. Returns false
     /// when the server has no fetch streams.
     /// </summary>
     public async Task<bool> TryRunAsync()
@@ -37,12 +37,12 @@ internal sealed class FetchStream(Fetcher fetcher, FetchedPartHandler taker, str
             return false;
         }
 
-        if ((failure is not null || _isHanging) && fetcher.CursorsOf(lane) is [var first, ..] cursors)
+        if ((failure is not null || _isHanging) && fetcher.CursorsOf(assigned) is [var first, ..] cursors)
         {
             LogBrokerException why = failure is null
                 ? new ServerUnreachableException($"{server} does not respond") { Endpoint = server }
                 : CallErrors.ToException(failure, new CallInfo(server, first.Topic));
-            fetcher.MoveAway(lane, cursors, why);
+            fetcher.RerouteAfterError(assigned, cursors, why);
         }
 
         return true;
@@ -56,8 +56,8 @@ internal sealed class FetchStream(Fetcher fetcher, FetchedPartHandler taker, str
             _calls.Channels.For(server, ChannelUse.Fetch).Duplex(FetchMethod.StreamFetch, _calls.Channels.StreamOptions(end.Token));
         using ITimer checks = _calls.Options.TimeProvider.CreateTimer(
             static stream => ((FetchStream)stream!).RequestUpdate(), this, HangDetector.CheckInterval, HangDetector.CheckInterval);
-        _silence.OnRefreshed = RequestUpdate;
-        fetcher.Listen(lane, RequestUpdate);
+        _hangDetector.OnRefreshed = RequestUpdate;
+        fetcher.SetOnAdded(assigned, RequestUpdate);
         Task sending = SendAsync(call.RequestStream, end);
         try
         {
@@ -70,7 +70,7 @@ internal sealed class FetchStream(Fetcher fetcher, FetchedPartHandler taker, str
         }
         finally
         {
-            fetcher.Listen(lane, null);
+            fetcher.SetOnAdded(assigned, null);
             await end.CancelAsync().ConfigureAwait(false);
             _wake.Set();
             await sending.ConfigureAwait(false);
@@ -92,8 +92,8 @@ internal sealed class FetchStream(Fetcher fetcher, FetchedPartHandler taker, str
                 await fetcher.Items.WaitForSpaceAsync(end.Token).ConfigureAwait(false);
                 if (Volatile.Read(ref _creditToReturn) >= _options.FetchMaxBytes)
                 {
-                    // A server without credit owes no heartbeats.
-                    _silence.Reset();
+                    // The server need not send heartbeats while it has no credit.
+                    _hangDetector.Reset();
                 }
 
                 if (Interlocked.Exchange(ref _isUpdateDue, false) && !TryUpdate(request))
@@ -131,7 +131,7 @@ internal sealed class FetchStream(Fetcher fetcher, FetchedPartHandler taker, str
         },
     };
 
-    /// <summary>Puts the changes of the lane into a request. Returns false when the stream must end instead.</summary>
+    /// <summary>Puts the added and removed partitions into a request. Returns false when the stream must end instead.</summary>
     private bool TryUpdate(StreamFetchRequest request)
     {
         PartitionCursor[] cursors = _cursors.Update(request);
@@ -145,7 +145,7 @@ internal sealed class FetchStream(Fetcher fetcher, FetchedPartHandler taker, str
 
     private bool MayContinue(PartitionCursor[] cursors)
     {
-        _isHanging = cursors.Length > 0 && _silence.IsHanging(cursors);
+        _isHanging = cursors.Length > 0 && _hangDetector.IsHanging(cursors);
         return cursors.Length > 0 && !_isHanging && !cursors.Any(cursor => fetcher.BelongsElsewhere(cursor, server));
     }
 
@@ -157,7 +157,7 @@ internal sealed class FetchStream(Fetcher fetcher, FetchedPartHandler taker, str
         {
             await written.WaitAsync(HangDetector.CheckInterval, _calls.Options.TimeProvider)
                 .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-            if (!written.IsCompleted && !MayContinue(fetcher.CursorsOf(lane)))
+            if (!written.IsCompleted && !MayContinue(fetcher.CursorsOf(assigned)))
             {
                 return false;
             }
@@ -178,29 +178,29 @@ internal sealed class FetchStream(Fetcher fetcher, FetchedPartHandler taker, str
         {
             while (await reader.RunDuring(responses.MoveNext()))
             {
-                ReceiveSpan.Report(_calls, server, responses.Current, _silence.Since);
-                _silence.Reset();
-                Task taking;
+                ReceiveSpan.Report(_calls, server, responses.Current, _hangDetector.Since);
+                _hangDetector.Reset();
+                Task handling;
                 using (reader.Collect())
                 {
-                    taking = TakeAsync(responses.Current);
+                    handling = HandlePartsAsync(responses.Current);
                 }
 
-                if (!taking.IsCompleted)
+                if (!handling.IsCompleted)
                 {
-                    reader.QueueKept();
+                    reader.QueueDeferred();
                 }
 
-                await taking.ConfigureAwait(false);
+                await handling.ConfigureAwait(false);
             }
         }
         finally
         {
-            reader.QueueKept();
+            reader.QueueDeferred();
         }
     }
 
-    private async Task TakeAsync(List<FetchedPart> parts)
+    private async Task HandlePartsAsync(List<FetchedPart> parts)
     {
         int bytes = 0;
         foreach (FetchedPart part in parts)
@@ -218,9 +218,9 @@ internal sealed class FetchStream(Fetcher fetcher, FetchedPartHandler taker, str
             }
 
             part.Server = server;
-            if (await taker.TakeAsync(server, cursor, part).ConfigureAwait(false) is { } why)
+            if (await handler.HandleAsync(server, cursor, part).ConfigureAwait(false) is { } why)
             {
-                fetcher.MoveAway(lane, [cursor], why);
+                fetcher.RerouteAfterError(assigned, [cursor], why);
             }
 
             if (part.Error is { Code: not 0 })

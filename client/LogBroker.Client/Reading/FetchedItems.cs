@@ -65,10 +65,10 @@ internal sealed class FetchedItems(long prefetchBytes)
     }
 
     /// <summary>Wakes the waiting reader with an empty item.</summary>
-    public void Nudge() => _items.Writer.TryWrite(default);
+    public void WakeReader() => _items.Writer.TryWrite(default);
 
     /// <summary>Releases a part after the reader has returned all its records.</summary>
-    public void Finish(FetchedPart part)
+    public void Release(FetchedPart part)
     {
         _budget.Remove(part.Length);
         part.Dispose();

@@ -7,7 +7,7 @@ internal sealed class FetchedPartHandler(
     BrokerCalls calls, MetadataCache metadata, ReadOptions options, FetchedItems items, CancellationToken stop)
 {
     /// <summary>Handles a server's response. Returns the error if the partition must be retried elsewhere, or else null.</summary>
-    public async ValueTask<LogBrokerException?> TakeAsync(string server, PartitionCursor cursor, FetchedPart part)
+    public async ValueTask<LogBrokerException?> HandleAsync(string server, PartitionCursor cursor, FetchedPart part)
     {
         if (cursor.IsRemoved)
         {
@@ -18,7 +18,7 @@ internal sealed class FetchedPartHandler(
         if (part.Error is { Code: not 0 } status)
         {
             part.Dispose();
-            return await TakeErrorAsync(
+            return await HandleErrorAsync(
                 cursor, CallErrors.ToException(status, new CallInfo(server, cursor.Topic, cursor.Partition))).ConfigureAwait(false);
         }
 
@@ -51,22 +51,22 @@ internal sealed class FetchedPartHandler(
     }
 
     /// <summary>Where to continue if an error says that records were lost after they were read; else null.</summary>
-    public static long? ContinuationOf(LogBrokerException error) =>
+    public static long? ResumeOffsetOf(LogBrokerException error) =>
         error.Reason == ErrorCode.OffsetOutOfRange && long.TryParse(error.Details.GetValueOrDefault("nextOffset"), out long offset)
             ? offset
             : null;
 
-    private async ValueTask<LogBrokerException?> TakeErrorAsync(PartitionCursor cursor, LogBrokerException error)
+    private async ValueTask<LogBrokerException?> HandleErrorAsync(PartitionCursor cursor, LogBrokerException error)
     {
-        if (error.Reason == ErrorCode.OffsetOutOfRange && cursor.IsRangeDoubted)
+        if (error.Reason == ErrorCode.OffsetOutOfRange && cursor.HadOutOfRangeError)
         {
-            return await SkipAsync(cursor, error).ConfigureAwait(false);
+            return await HandleOutOfRangeAsync(cursor, error).ConfigureAwait(false);
         }
 
         if (error.Reason == ErrorCode.OffsetOutOfRange)
         {
             // A new leader or a lagging replica may be behind the server that this cursor last fetched from.
-            cursor.IsRangeDoubted = true;
+            cursor.HadOutOfRangeError = true;
             return new LogBrokerException(ErrorCode.OffsetNotAvailable, error.Message, error)
             {
                 Topic = error.Topic,
@@ -78,7 +78,7 @@ internal sealed class FetchedPartHandler(
 
         if (error.IsRetriable || error.Reason == ErrorCode.OutcomeUnknown)
         {
-            metadata.TakeHint(cursor.Topic, cursor.Partition, error);
+            metadata.ApplyLeaderHint(cursor.Topic, cursor.Partition, error);
             return error;
         }
 
@@ -109,7 +109,7 @@ internal sealed class FetchedPartHandler(
     }
 
     /// <summary>Handles an offset that does not exist: before the log start it was deleted; after the end something is wrong.</summary>
-    private async Task<LogBrokerException?> SkipAsync(PartitionCursor cursor, LogBrokerException error)
+    private async Task<LogBrokerException?> HandleOutOfRangeAsync(PartitionCursor cursor, LogBrokerException error)
     {
         IReadOnlyList<ListedOffset> start;
         try
@@ -127,7 +127,7 @@ internal sealed class FetchedPartHandler(
             return null;
         }
 
-        if (start[0].Offset <= cursor.FetchOffset || options.FailOnTruncation || ContinuationOf(error) is not null)
+        if (start[0].Offset <= cursor.FetchOffset || options.FailOnTruncation || ResumeOffsetOf(error) is not null)
         {
             items.Fail(cursor, error);
             return null;
@@ -137,7 +137,7 @@ internal sealed class FetchedPartHandler(
         cursor.FetchOffset = start[0].Offset;
         cursor.LastFetchedEpoch = 0;
         cursor.IsCaughtUp = false;
-        cursor.IsRangeDoubted = false;
+        cursor.HadOutOfRangeError = false;
         items.AddTruncated(cursor);
         items.AddEndEvents(cursor, long.MaxValue);
         return null;

@@ -10,16 +10,16 @@ namespace LogBroker.Client;
 internal sealed class Fetcher : IAsyncDisposable
 {
     /// <summary>The number of consecutive leader redirects before a partition backs off.</summary>
-    private const int HopsMax = 4;
+    private const int RedirectsMax = 4;
 
     /// <summary>How long a partition stays with its leader after another replica failed it.</summary>
     private static readonly TimeSpan LeaderOnlyTime = TimeSpan.FromSeconds(5);
 
     private readonly FetchedItems _items;
-    private readonly FetchedPartHandler _taker;
+    private readonly FetchedPartHandler _handler;
     private readonly CancellationTokenSource _stop = new();
     private readonly Lock _lock = new();
-    private readonly Dictionary<string, FetchLane> _byServer = new(StringComparer.OrdinalIgnoreCase);
+    private readonly Dictionary<string, ServerCursors> _byServer = new(StringComparer.OrdinalIgnoreCase);
     private readonly List<Task> _loops = [];
 
     public Fetcher(BrokerCalls calls, MetadataCache metadata, ReadOptions options)
@@ -28,7 +28,7 @@ internal sealed class Fetcher : IAsyncDisposable
         Metadata = metadata;
         Options = options;
         _items = new FetchedItems(options.PrefetchBytes);
-        _taker = new FetchedPartHandler(calls, metadata, options, _items, _stop.Token);
+        _handler = new FetchedPartHandler(calls, metadata, options, _items, _stop.Token);
     }
 
     public BrokerCalls Calls { get; }
@@ -59,17 +59,17 @@ internal sealed class Fetcher : IAsyncDisposable
             }
         }
 
-        Place(open, null);
+        Route(open, null);
     }
 
     /// <summary>Stops fetching a partition. Items that were already fetched may still arrive with this cursor.</summary>
     public void Remove(PartitionCursor cursor) => cursor.IsRemoved = true;
 
     /// <summary>Wakes the waiting reader with an empty item.</summary>
-    public void Nudge() => _items.Nudge();
+    public void WakeReader() => _items.WakeReader();
 
     /// <summary>Releases a part after the caller has returned all its records.</summary>
-    public void Finish(FetchedPart part) => _items.Finish(part);
+    public void Release(FetchedPart part) => _items.Release(part);
 
     public async ValueTask DisposeAsync()
     {
@@ -85,23 +85,23 @@ internal sealed class Fetcher : IAsyncDisposable
     }
 
     /// <summary>The partitions to fetch, rotated on each call so that none starves; null when none is left.</summary>
-    public PartitionCursor[]? Snapshot(string server, FetchLane mine, int turn)
+    public PartitionCursor[]? Snapshot(string server, ServerCursors assigned, int rotation)
     {
         lock (_lock)
         {
-            mine.RemoveAll(static c => c.IsDone || c.IsRemoved);
-            mine.IsWoken = false;
-            if (mine.Count == 0)
+            assigned.RemoveAll(static c => c.IsDone || c.IsRemoved);
+            assigned.HasAdded = false;
+            if (assigned.Count == 0)
             {
                 _byServer.Remove(server);
                 return null;
             }
 
-            int count = Math.Min(mine.Count, Limits.PartitionsPerFetchMax);
+            int count = Math.Min(assigned.Count, Limits.PartitionsPerFetchMax);
             var cursors = new PartitionCursor[count];
             for (int i = 0; i < count; i++)
             {
-                cursors[i] = mine[(int)(((uint)turn + (uint)i) % (uint)mine.Count)];
+                cursors[i] = assigned[(int)(((uint)rotation + (uint)i) % (uint)assigned.Count)];
             }
 
             return cursors;
@@ -122,22 +122,22 @@ internal sealed class Fetcher : IAsyncDisposable
     };
 
     /// <summary>All partitions of a server that are still wanted.</summary>
-    public PartitionCursor[] CursorsOf(FetchLane mine)
+    public PartitionCursor[] CursorsOf(ServerCursors assigned)
     {
         lock (_lock)
         {
-            mine.RemoveAll(static c => c.IsDone || c.IsRemoved);
-            return [.. mine];
+            assigned.RemoveAll(static c => c.IsDone || c.IsRemoved);
+            return [.. assigned];
         }
     }
 
-    /// <summary>Sets <see cref="FetchLane.OnAdded"/>, and calls it if a partition was added since the last snapshot.</summary>
-    public void Listen(FetchLane mine, Action? onAdded)
+    /// <summary>Sets <see cref="ServerCursors.OnAdded"/>, and calls it if a partition was added since the last snapshot.</summary>
+    public void SetOnAdded(ServerCursors assigned, Action? onAdded)
     {
         lock (_lock)
         {
-            mine.OnAdded = onAdded;
-            if (mine.IsWoken)
+            assigned.OnAdded = onAdded;
+            if (assigned.HasAdded)
             {
                 onAdded?.Invoke();
             }
@@ -148,7 +148,7 @@ internal sealed class Fetcher : IAsyncDisposable
     public bool BelongsElsewhere(PartitionCursor cursor, string server) => ServerOf(cursor) is { } better && !IsSame(better, server);
 
     /// <summary>Moves partitions away from a server that cannot serve them now, after a wait unless another one is known.</summary>
-    public void MoveAway(FetchLane mine, PartitionCursor[] cursors, LogBrokerException why)
+    public void RerouteAfterError(ServerCursors assigned, PartitionCursor[] cursors, LogBrokerException why)
     {
         if (why is ServerUnreachableException { Endpoint: { } server })
         {
@@ -157,7 +157,7 @@ internal sealed class Fetcher : IAsyncDisposable
 
         lock (_lock)
         {
-            mine.RemoveAll(cursors.ToHashSet().Contains);
+            assigned.RemoveAll(cursors.ToHashSet().Contains);
         }
 
         long leaderOnlyUntil = Clock.GetTimestamp() + (long)(LeaderOnlyTime.TotalSeconds * Clock.TimestampFrequency);
@@ -166,16 +166,16 @@ internal sealed class Fetcher : IAsyncDisposable
             cursor.LeaderOnlyUntil = leaderOnlyUntil;
         }
 
-        Place([.. cursors], why);
+        Route([.. cursors], why);
     }
 
     /// <summary>Releases partitions that another server should serve by now. True when there were any.</summary>
-    public bool MoveOn(string server, FetchLane mine)
+    public bool RerouteMoved(string server, ServerCursors assigned)
     {
         List<PartitionCursor>? gone = null;
         lock (_lock)
         {
-            foreach (PartitionCursor cursor in mine)
+            foreach (PartitionCursor cursor in assigned)
             {
                 if (BelongsElsewhere(cursor, server))
                 {
@@ -185,7 +185,7 @@ internal sealed class Fetcher : IAsyncDisposable
 
             if (gone is not null)
             {
-                mine.RemoveAll(gone.Contains);
+                assigned.RemoveAll(gone.Contains);
             }
         }
 
@@ -194,23 +194,23 @@ internal sealed class Fetcher : IAsyncDisposable
             return false;
         }
 
-        Place(gone, null);
+        Route(gone, null);
         return true;
     }
 
-    /// <summary>Removes a broken loop. Otherwise partitions that are read again would be given to a lane that no loop serves.</summary>
-    public void Close(string server, FetchLane mine, LogBrokerException why)
+    /// <summary>Removes a broken loop. Otherwise restarted partitions would be added to a list that no loop serves.</summary>
+    public void Close(string server, ServerCursors assigned, LogBrokerException why)
     {
         PartitionCursor[] left;
         lock (_lock)
         {
-            if (_byServer.GetValueOrDefault(server) == mine)
+            if (_byServer.GetValueOrDefault(server) == assigned)
             {
                 _byServer.Remove(server);
             }
 
-            left = [.. mine];
-            mine.Clear();
+            left = [.. assigned];
+            assigned.Clear();
         }
 
         foreach (PartitionCursor cursor in left.Where(static c => !c.IsDone))
@@ -224,33 +224,33 @@ internal sealed class Fetcher : IAsyncDisposable
     {
         foreach (string topic in cursors.Select(static c => c.Topic).Distinct())
         {
-            await Metadata.RefreshAsync(topic, _stop.Token, isElsewhere: true).ConfigureAwait(false);
+            await Metadata.RefreshAsync(topic, _stop.Token, useOtherServer: true).ConfigureAwait(false);
         }
     }
 
-    private void Place(List<PartitionCursor> cursors, LogBrokerException? why)
+    private void Route(List<PartitionCursor> cursors, LogBrokerException? why)
     {
-        var placing = Task.Run(() => PlaceAsync(cursors, why));
+        var routing = Task.Run(() => RouteAsync(cursors, why));
         lock (_lock)
         {
             _loops.RemoveAll(static l => l.IsCompleted);
-            _loops.Add(placing);
+            _loops.Add(routing);
         }
     }
 
     /// <summary>Gives partitions to the loops of their servers, waiting for leaders if need be. Never fails.</summary>
-    private async Task PlaceAsync(List<PartitionCursor> cursors, LogBrokerException? why)
+    private async Task RouteAsync(List<PartitionCursor> cursors, LogBrokerException? why)
     {
         if (why is { IsRetriable: true, Endpoint: { } left })
         {
-            cursors.RemoveAll(c => TryHop(c, left));
+            cursors.RemoveAll(c => TryRedirect(c, left));
         }
 
         while (cursors.RemoveAll(static c => c.IsRemoved) >= 0 && cursors.Count > 0 && !_stop.IsCancellationRequested)
         {
             if (why is null)
             {
-                cursors.RemoveAll(TryPlace);
+                cursors.RemoveAll(TryRoute);
                 why = cursors.Count > 0 ? Metadata.NoLeader(cursors[0].Id) : null;
                 continue;
             }
@@ -258,14 +258,14 @@ internal sealed class Fetcher : IAsyncDisposable
             PartitionCursor worst = cursors.MaxBy(static c => c.Failures)!;
             cursors.ForEach(c => c.FailedAgain(Clock.GetTimestamp()));
             TimeSpan wait = Calls.Retry.Wait(worst.Failures, why.RetryAfter);
-            bool isOver = Options.UnreachableTimeout != Timeout.InfiniteTimeSpan
+            bool isTimedOut = Options.UnreachableTimeout != Timeout.InfiniteTimeSpan
                 && Clock.GetElapsedTime(worst.FailingSince) + wait > Options.UnreachableTimeout;
-            if (isOver || !why.IsRetriable)
+            if (isTimedOut || !why.IsRetriable)
             {
                 // A missing topic must not fail the partitions of other topics.
                 string? topic = why.Topic;
-                bool isOfOne = topic is not null && cursors.Exists(c => c.Topic == topic);
-                cursors.FindAll(c => !isOfOne || c.Topic == topic).ForEach(c => _items.Fail(c, why));
+                bool isTopicError = topic is not null && cursors.Exists(c => c.Topic == topic);
+                cursors.FindAll(c => !isTopicError || c.Topic == topic).ForEach(c => _items.Fail(c, why));
                 cursors.RemoveAll(static c => c.IsDone);
                 why = null;
                 continue;
@@ -295,18 +295,18 @@ internal sealed class Fetcher : IAsyncDisposable
     }
 
     /// <summary>Moves a partition without a backoff if its known leader is not the server that failed.</summary>
-    private bool TryHop(PartitionCursor cursor, string left)
+    private bool TryRedirect(PartitionCursor cursor, string left)
     {
-        if (cursor.Hops >= HopsMax || ServerOf(cursor) is not { } server || IsSame(server, left))
+        if (cursor.Redirects >= RedirectsMax || ServerOf(cursor) is not { } server || IsSame(server, left))
         {
             return false;
         }
 
-        cursor.Hops++;
-        return TryPlace(cursor);
+        cursor.Redirects++;
+        return TryRoute(cursor);
     }
 
-    private bool TryPlace(PartitionCursor cursor)
+    private bool TryRoute(PartitionCursor cursor)
     {
         if (ServerOf(cursor) is not { } server)
         {
@@ -315,16 +315,16 @@ internal sealed class Fetcher : IAsyncDisposable
 
         lock (_lock)
         {
-            if (!_byServer.TryGetValue(server, out FetchLane? mine))
+            if (!_byServer.TryGetValue(server, out ServerCursors? assigned))
             {
-                _byServer.Add(server, mine = []);
-                var loop = new FetchLoop(this, _taker, server, mine);
+                _byServer.Add(server, assigned = []);
+                var loop = new FetchLoop(this, _handler, server, assigned);
                 _loops.Add(Task.Run(loop.RunAsync));
             }
 
-            mine.Add(cursor);
-            mine.IsWoken = true;
-            mine.OnAdded?.Invoke();
+            assigned.Add(cursor);
+            assigned.HasAdded = true;
+            assigned.OnAdded?.Invoke();
         }
 
         return true;

@@ -30,20 +30,20 @@ internal sealed class HangDetector(Fetcher fetcher, string server)
 
     private TimeProvider Clock => _calls.Options.TimeProvider;
 
-    /// <summary>Records that the server has responded, or that it owed no response until now.</summary>
+    /// <summary>Records that the server has responded, or that no response was expected until now.</summary>
     public void Reset() => Volatile.Write(ref _since, Clock.GetTimestamp());
 
     /// <summary>True when the response is overdue, or another node leads one of the partitions.</summary>
     public bool IsHanging(PartitionCursor[] cursors)
     {
         long since = Since;
-        TimeSpan silence = Clock.GetElapsedTime(since);
-        if (silence < RefreshFirst)
+        TimeSpan waited = Clock.GetElapsedTime(since);
+        if (waited < RefreshFirst)
         {
             return false;
         }
 
-        bool isOverdue = silence > _options.FetchMaxWait + _calls.Options.RequestTimeout;
+        bool isOverdue = waited > _options.FetchMaxWait + _calls.Options.RequestTimeout;
         if (isOverdue || !_calls.Servers.HasSeveral)
         {
             return isOverdue;
@@ -51,14 +51,14 @@ internal sealed class HangDetector(Fetcher fetcher, string server)
 
         TimeSpan last = Clock.GetElapsedTime(since, Math.Max(since, _refreshedAt));
         TimeSpan due = last < RefreshFirst ? RefreshFirst : last < RefreshSecond ? RefreshSecond : last + RefreshInterval;
-        if (_refreshing.IsCompleted && silence >= due)
+        if (_refreshing.IsCompleted && waited >= due)
         {
             _refreshedAt = Clock.GetTimestamp();
             _refreshing = RefreshAsync(cursors);
         }
 
         return _options.AllowFollowers
-            ? silence > _options.FetchMaxWait + FollowerGrace
+            ? waited > _options.FetchMaxWait + FollowerGrace
             : cursors.Any(cursor => fetcher.BelongsElsewhere(cursor, server));
     }
 

@@ -5,7 +5,7 @@ using LogBroker.Rpc;
 namespace LogBroker.Client;
 
 /// <summary>Fetches with one call for each response, from a broker that has no fetch streams. It abandons a server that hangs.</summary>
-internal sealed class LongPoll(Fetcher fetcher, FetchedPartHandler taker, string server, FetchLane mine)
+internal sealed class LongPoll(Fetcher fetcher, FetchedPartHandler handler, string server, ServerCursors assigned)
 {
     private readonly BrokerCalls _calls = fetcher.Calls;
     private readonly ReadOptions _options = fetcher.Options;
@@ -18,7 +18,7 @@ internal sealed class LongPoll(Fetcher fetcher, FetchedPartHandler taker, string
     {
         List<FetchedPart> parts;
         using var poll = CancellationTokenSource.CreateLinkedTokenSource(_stop);
-        fetcher.Listen(mine, () => _ = poll.CancelAsync());
+        fetcher.SetOnAdded(assigned, () => _ = poll.CancelAsync());
         try
         {
             long begin = Clock.GetTimestamp();
@@ -28,8 +28,9 @@ internal sealed class LongPoll(Fetcher fetcher, FetchedPartHandler taker, string
                 new CallOptions(timeout: _options.FetchMaxWait + _calls.Options.RequestTimeout, cancellationToken: poll.Token));
             if (await IsHangingAsync(cursors, call.ResponseAsync).ConfigureAwait(false))
             {
-                Forget(call.ResponseAsync);
-                fetcher.MoveAway(mine, cursors, new ServerUnreachableException($"{server} does not respond") { Endpoint = server });
+                DisposeOnArrival(call.ResponseAsync);
+                fetcher.RerouteAfterError(
+                    assigned, cursors, new ServerUnreachableException($"{server} does not respond") { Endpoint = server });
                 return;
             }
 
@@ -41,47 +42,47 @@ internal sealed class LongPoll(Fetcher fetcher, FetchedPartHandler taker, string
             _stop.ThrowIfCancellationRequested();
             if (!poll.IsCancellationRequested)
             {
-                fetcher.MoveAway(mine, cursors, CallErrors.ToException(e, new CallInfo(server, cursors[0].Topic)));
+                fetcher.RerouteAfterError(assigned, cursors, CallErrors.ToException(e, new CallInfo(server, cursors[0].Topic)));
             }
 
             return;
         }
         finally
         {
-            fetcher.Listen(mine, null);
+            fetcher.SetOnAdded(assigned, null);
         }
 
-        await TakeAllAsync(cursors, parts).ConfigureAwait(false);
+        await HandlePartsAsync(cursors, parts).ConfigureAwait(false);
     }
 
-    private async Task TakeAllAsync(PartitionCursor[] cursors, List<FetchedPart> parts)
+    private async Task HandlePartsAsync(PartitionCursor[] cursors, List<FetchedPart> parts)
     {
-        int taken = 0;
+        int handled = 0;
         try
         {
-            while (taken < parts.Count)
+            while (handled < parts.Count)
             {
-                FetchedPart part = parts[taken];
-                PartitionCursor? cursor = taken < cursors.Length ? cursors[taken] : null;
+                FetchedPart part = parts[handled];
+                PartitionCursor? cursor = handled < cursors.Length ? cursors[handled] : null;
                 if (cursor is null || part.Partition != cursor.Partition || part.Topic != cursor.Topic)
                 {
                     throw new LogBrokerException(ErrorCode.Internal, $"{server} returned partitions that the fetch did not request");
                 }
 
                 part.Server = server;
-                taken++;
-                if (await taker.TakeAsync(server, cursor, part).ConfigureAwait(false) is { } why)
+                handled++;
+                if (await handler.HandleAsync(server, cursor, part).ConfigureAwait(false) is { } why)
                 {
-                    fetcher.MoveAway(mine, [cursor], why);
+                    fetcher.RerouteAfterError(assigned, [cursor], why);
                 }
             }
         }
         finally
         {
             // The earlier parts belong to the reader.
-            for (; taken < parts.Count; taken++)
+            for (; handled < parts.Count; handled++)
             {
-                parts[taken].Dispose();
+                parts[handled].Dispose();
             }
         }
     }
@@ -102,11 +103,11 @@ internal sealed class LongPoll(Fetcher fetcher, FetchedPartHandler taker, string
     /// <summary>Waits for the response, or until the server is known to hang.</summary>
     private async ValueTask<bool> IsHangingAsync(PartitionCursor[] cursors, Task response)
     {
-        var silence = new HangDetector(fetcher, server);
+        var detector = new HangDetector(fetcher, server);
         while (!response.IsCompleted && _calls.Servers.HasSeveral)
         {
             await response.WaitAsync(HangDetector.CheckInterval, Clock).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-            if (!response.IsCompleted && silence.IsHanging(cursors))
+            if (!response.IsCompleted && detector.IsHanging(cursors))
             {
                 return true;
             }
@@ -116,7 +117,7 @@ internal sealed class LongPoll(Fetcher fetcher, FetchedPartHandler taker, string
     }
 
     /// <summary>Releases the buffers of an abandoned response when it arrives.</summary>
-    private static void Forget(Task<List<FetchedPart>> response) => response.ContinueWith(
+    private static void DisposeOnArrival(Task<List<FetchedPart>> response) => response.ContinueWith(
         static late =>
         {
             if (late.IsCompletedSuccessfully)

@@ -59,7 +59,7 @@ internal sealed class OffsetLookup(BrokerCalls calls, MetadataCache metadata)
         long begin = calls.Options.TimeProvider.GetTimestamp();
         for (int attempt = 1; ; attempt++)
         {
-            LogBrokerException? failure = await ListOpenAsync(requests, responses, attempt, begin, cancellation).ConfigureAwait(false);
+            LogBrokerException? failure = await ListMissingAsync(requests, responses, attempt, begin, cancellation).ConfigureAwait(false);
             if (failure is null)
             {
                 return;
@@ -68,7 +68,7 @@ internal sealed class OffsetLookup(BrokerCalls calls, MetadataCache metadata)
             await WaitOrThrowAsync(calls, failure, begin, attempt, cancellation).ConfigureAwait(false);
             foreach (string topic in requests.Where((_, i) => responses[i] is null).Select(q => q.Partition.Topic).Distinct())
             {
-                await metadata.RefreshAsync(topic, cancellation, isElsewhere: true).ConfigureAwait(false);
+                await metadata.RefreshAsync(topic, cancellation, useOtherServer: true).ConfigureAwait(false);
             }
         }
     }
@@ -104,7 +104,7 @@ internal sealed class OffsetLookup(BrokerCalls calls, MetadataCache metadata)
         }
     }
 
-    private async Task<LogBrokerException?> ListOpenAsync(
+    private async Task<LogBrokerException?> ListMissingAsync(
         IReadOnlyList<(TopicPartition Partition, Position Position)> requests,
         ListedOffset?[] responses,
         int attempt,
@@ -145,7 +145,7 @@ internal sealed class OffsetLookup(BrokerCalls calls, MetadataCache metadata)
             Position = PositionCoding.ToWire(requests[i].Position),
             WithAge = WithAge,
         }));
-        TimeSpan timeout = CallRules.Growing(CallRules.QueryTimeout, callInfo.Attempts);
+        TimeSpan timeout = CallRules.TimeoutOfAttempt(CallRules.QueryTimeout, callInfo.Attempts);
         if (!calls.Servers.HasSeveral || timeout > calls.Options.RequestTimeout)
         {
             timeout = calls.Options.RequestTimeout;
@@ -155,7 +155,7 @@ internal sealed class OffsetLookup(BrokerCalls calls, MetadataCache metadata)
         {
             ListOffsetsResponse response = await calls.OnceAsync(
                 server, ServerMethods.ListOffsets, request, timeout, cancellation).ConfigureAwait(false);
-            return Take(response.Partitions, responses, some, callInfo);
+            return ApplyResponse(response.Partitions, responses, some, callInfo);
         }
         catch (RpcException e)
         {
@@ -174,7 +174,7 @@ internal sealed class OffsetLookup(BrokerCalls calls, MetadataCache metadata)
         }
     }
 
-    private LogBrokerException? Take(
+    private LogBrokerException? ApplyResponse(
         RepeatedField<Protocol.V1.ListedOffset> listed, ListedOffset?[] responses, int[] some, CallInfo callInfo)
     {
         LogBrokerException? failure = null;
@@ -183,10 +183,10 @@ internal sealed class OffsetLookup(BrokerCalls calls, MetadataCache metadata)
             Protocol.V1.ListedOffset response = listed[i];
             if (response.Error is { Code: not 0 } error)
             {
-                LogBrokerException refusal = CallErrors.ToException(
+                LogBrokerException rejection = CallErrors.ToException(
                     error, callInfo with { Topic = response.Topic, Partition = response.Partition });
-                metadata.TakeHint(response.Topic, response.Partition, refusal);
-                failure ??= refusal;
+                metadata.ApplyLeaderHint(response.Topic, response.Partition, rejection);
+                failure ??= rejection;
                 continue;
             }
 

@@ -51,10 +51,10 @@ internal sealed class PartitionCursor(TopicPartition partition, long from, long 
     public long FailingSince { get; private set; }
 
     /// <summary>True from an out-of-range error until the next success. Only a second such error in a row is acted on.</summary>
-    public bool IsRangeDoubted { get; set; }
+    public bool HadOutOfRangeError { get; set; }
 
     /// <summary>The number of redirects without a backoff since the last successful response.</summary>
-    public int Hops { get; set; }
+    public int Redirects { get; set; }
 
     /// <summary>Until this monotonic time, it is fetched only from the leader.</summary>
     public long LeaderOnlyUntil { get; set; }
@@ -62,8 +62,8 @@ internal sealed class PartitionCursor(TopicPartition partition, long from, long 
     public void Succeeded()
     {
         Failures = 0;
-        Hops = 0;
-        IsRangeDoubted = false;
+        Redirects = 0;
+        HadOutOfRangeError = false;
     }
 
     public void FailedAgain(long now)

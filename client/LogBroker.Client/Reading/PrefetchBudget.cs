@@ -5,14 +5,14 @@ internal sealed class PrefetchBudget(long bytesMax)
 {
     private readonly Lock _lock = new();
     private long _held;
-    private TaskCompletionSource? _room;
+    private TaskCompletionSource? _space;
 
     /// <summary>Waits until less than the bound is held. Then one more response is allowed, whatever its size.</summary>
     public async ValueTask WaitAsync(CancellationToken cancellation)
     {
         while (true)
         {
-            Task room;
+            Task space;
             lock (_lock)
             {
                 if (_held < bytesMax)
@@ -20,11 +20,11 @@ internal sealed class PrefetchBudget(long bytesMax)
                     return;
                 }
 
-                _room ??= new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
-                room = _room.Task;
+                _space ??= new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+                space = _space.Task;
             }
 
-            await room.WaitAsync(cancellation).ConfigureAwait(false);
+            await space.WaitAsync(cancellation).ConfigureAwait(false);
         }
     }
 
@@ -38,16 +38,16 @@ internal sealed class PrefetchBudget(long bytesMax)
 
     public void Remove(long bytes)
     {
-        TaskCompletionSource? room = null;
+        TaskCompletionSource? space = null;
         lock (_lock)
         {
             _held -= bytes;
             if (_held < bytesMax)
             {
-                (room, _room) = (_room, null);
+                (space, _space) = (_space, null);
             }
         }
 
-        room?.TrySetResult();
+        space?.TrySetResult();
     }
 }

@@ -7,7 +7,7 @@ namespace LogBroker.Client;
 /// The partitions of one fetch stream, by id. Ids are never reused, so a response that was in flight during a seek cannot be mistaken for
 /// one of the new position. Thread-safe.
 /// </summary>
-internal sealed class StreamedCursors(Fetcher fetcher, FetchLane lane)
+internal sealed class StreamedCursors(Fetcher fetcher, ServerCursors assigned)
 {
     private readonly Lock _lock = new();
     private readonly Dictionary<long, PartitionCursor> _byId = [];
@@ -22,7 +22,7 @@ internal sealed class StreamedCursors(Fetcher fetcher, FetchLane lane)
         }
     }
 
-    /// <summary>Records that the server has dropped a partition. If the lane still has it, the next update adds it again.</summary>
+    /// <summary>Records that the server has dropped a partition. If it is still routed there, the next update adds it again.</summary>
     public void OnDropped(long id)
     {
         lock (_lock)
@@ -31,13 +31,13 @@ internal sealed class StreamedCursors(Fetcher fetcher, FetchLane lane)
         }
     }
 
-    /// <summary>Adds the differences between stream and lane to a request, and returns the lane's partitions.</summary>
+    /// <summary>Adds the partitions to add and remove to a request, and returns all that are routed to this server.</summary>
     public PartitionCursor[] Update(StreamFetchRequest request)
     {
-        // The lane is read under the lock: a partition that has just moved to another server must not be added again.
+        // The list is read under the lock: a partition that has just moved to another server must not be added again.
         lock (_lock)
         {
-            PartitionCursor[] wanted = fetcher.CursorsOf(lane);
+            PartitionCursor[] wanted = fetcher.CursorsOf(assigned);
             if (wanted.Length == _byId.Count && !_byId.Values.Any(static c => c.IsDone || c.IsRemoved))
             {
                 return wanted;

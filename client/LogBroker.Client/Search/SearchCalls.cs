@@ -22,15 +22,15 @@ internal sealed class SearchCalls
 
     /// <summary>The request without its partitions.</summary>
     private readonly SearchRequest _template;
-    private readonly ConcurrentDictionary<int, SearchPartition> _open;
-    private volatile bool _hasMoved;
+    private readonly ConcurrentDictionary<int, SearchPartition> _unfinished;
+    private volatile bool _hasProgressed;
 
     private SearchCalls(BrokerCalls calls, MetadataCache metadata, SearchRequest request)
     {
         _calls = calls;
         _metadata = metadata;
         _template = request.Clone();
-        _open = new(_template.Partitions.ToDictionary(static p => p.Partition));
+        _unfinished = new(_template.Partitions.ToDictionary(static p => p.Partition));
         _template.Partitions.Clear();
     }
 
@@ -62,24 +62,24 @@ internal sealed class SearchCalls
         try
         {
             long begin = time.GetTimestamp();
-            for (int attempt = 1; !_open.IsEmpty; attempt++)
+            for (int attempt = 1; !_unfinished.IsEmpty; attempt++)
             {
                 var callInfo = new CallInfo(Topic: _template.Topic, Attempts: attempt, Elapsed: time.GetElapsedTime(begin));
-                LogBrokerException?[] failures = await Task.WhenAll(_open.Values
+                LogBrokerException?[] failures = await Task.WhenAll(_unfinished.Values
                     .OrderBy(static p => p.Partition)
                     .GroupBy(p => _metadata.LeaderOf(_template.Topic, p.Partition)?.Server)
                     .Select(some => CallAsync([.. some], callInfo with { Endpoint = some.Key }, cancellation))).ConfigureAwait(false);
-                if (_hasMoved)
+                if (_hasProgressed)
                 {
-                    (begin, attempt, _hasMoved) = (time.GetTimestamp(), 1, false);
+                    (begin, attempt, _hasProgressed) = (time.GetTimestamp(), 1, false);
                 }
 
-                if (!_open.IsEmpty)
+                if (!_unfinished.IsEmpty)
                 {
                     LogBrokerException failure = failures.FirstOrDefault(static f => f is not null)
                         ?? new LogBrokerException(ErrorCode.OffsetNotAvailable, "the broker ended the search before its end");
                     await OffsetLookup.WaitOrThrowAsync(_calls, failure, begin, attempt, cancellation).ConfigureAwait(false);
-                    await _metadata.RefreshAsync(_template.Topic, cancellation, isElsewhere: true).ConfigureAwait(false);
+                    await _metadata.RefreshAsync(_template.Topic, cancellation, useOtherServer: true).ConfigureAwait(false);
                 }
             }
 
@@ -108,7 +108,7 @@ internal sealed class SearchCalls
                 Search, request, new CallOptions(cancellationToken: cancellation));
             while (await call.ResponseStream.MoveNext(cancellation).ConfigureAwait(false))
             {
-                failure = await TakeAsync(call.ResponseStream.Current, callInfo, cancellation).ConfigureAwait(false) ?? failure;
+                failure = await HandleResponseAsync(call.ResponseStream.Current, callInfo, cancellation).ConfigureAwait(false) ?? failure;
             }
 
             return failure;
@@ -126,19 +126,20 @@ internal sealed class SearchCalls
         }
     }
 
-    private async ValueTask<LogBrokerException?> TakeAsync(SearchResponse response, CallInfo callInfo, CancellationToken cancellation)
+    private async ValueTask<LogBrokerException?> HandleResponseAsync(
+        SearchResponse response, CallInfo callInfo, CancellationToken cancellation)
     {
         await _responses.Writer.WriteAsync(response, cancellation).ConfigureAwait(false);
-        SearchPartition partition = _open[response.Partition];
+        SearchPartition partition = _unfinished[response.Partition];
         if (response.Done || response.NextOffset > partition.FromOffset)
         {
-            _hasMoved = true;
+            _hasProgressed = true;
             partition.FromOffset = response.NextOffset;
         }
 
         if (response.Done)
         {
-            _open.TryRemove(response.Partition, out _);
+            _unfinished.TryRemove(response.Partition, out _);
         }
 
         if (response.Error is not { Code: not 0 } status)
@@ -146,9 +147,9 @@ internal sealed class SearchCalls
             return null;
         }
 
-        LogBrokerException refusal = CallErrors.ToException(status, callInfo with { Partition = response.Partition });
-        _metadata.TakeHint(_template.Topic, response.Partition, refusal);
-        return OnFailure(refusal);
+        LogBrokerException rejection = CallErrors.ToException(status, callInfo with { Partition = response.Partition });
+        _metadata.ApplyLeaderHint(_template.Topic, response.Partition, rejection);
+        return OnFailure(rejection);
     }
 
     /// <summary>A permanent failure ends the responses immediately, without waiting for the other calls.</summary>

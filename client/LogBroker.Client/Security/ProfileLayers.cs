@@ -10,7 +10,7 @@ internal static class ProfileLayers
         ClientProfile variables = FromVariables(environment);
 
         // Variables that name servers belong to those servers, not to the profile that the caller chose.
-        ClientProfile upper = name is not null && variables.Servers is not null ? given : Over(given, variables);
+        ClientProfile upper = name is not null && variables.Servers is not null ? given : Overlay(given, variables);
         var file = ProfileFile.Load(environment);
         if ((name ?? Text(environment, "LOGBROKER_PROFILE") ?? file.Current) is not { } chosen)
         {
@@ -27,7 +27,7 @@ internal static class ProfileLayers
 
         // The broker would prefer the profile's password to the certificate that was requested.
         bool asksForCertificate = (upper.TlsDirectory ?? upper.CertificateFile) is not null && upper.User is null && !HasSecret(upper);
-        return Over(upper, asksForCertificate ? WithoutCredentials(profile) : profile);
+        return Overlay(upper, asksForCertificate ? WithoutCredentials(profile) : profile);
     }
 
     /// <summary>A variable, or null when it is not set or blank.</summary>
@@ -58,7 +58,7 @@ internal static class ProfileLayers
         TokenFile = Text(environment, "LOGBROKER_TOKEN_FILE"),
     };
 
-    private static ClientProfile Over(ClientProfile upper, ClientProfile lower)
+    private static ClientProfile Overlay(ClientProfile upper, ClientProfile lower)
     {
         bool isOtherCaller = HasToken(upper) || (upper.User is { } user && (HasToken(lower) || user != (lower.User ?? user)));
         lower = isOtherCaller ? WithoutCredentials(lower) : lower;

@@ -14,8 +14,7 @@ public interface IDeserializer<out T>
 {
     /// <summary>
     /// Reads a value. <paramref name="isNull"/> distinguishes null (no key, a tombstone) from empty. The bytes are valid only during the
-    /// call. It
-    /// may throw any exception for bytes that it does not understand; the reader adds topic, partition and offset.
+    /// call. It may throw any exception for bytes that it does not understand; the reader adds topic, partition and offset.
     /// </summary>
     T Deserialize(ReadOnlySpan<byte> bytes, bool isNull);
 }

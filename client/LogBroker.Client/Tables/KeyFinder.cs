@@ -4,7 +4,7 @@ namespace LogBroker.Client;
 /// Finds the keys of one table: first where its own partitioner puts them, then where the other stock partitioners do, unless the
 /// partitioner was named. Thread-safe.
 /// </summary>
-internal sealed class KeyFinder(TableCalls calls, string topic, IPartitioner own, bool isNamed)
+internal sealed class KeyFinder(TableCalls calls, string topic, IPartitioner partitioner, bool isExplicit)
 {
     private static readonly TableReadOptions Newest = new() { Linearizable = true };
 
@@ -55,9 +55,9 @@ internal sealed class KeyFinder(TableCalls calls, string topic, IPartitioner own
         return results.Where(static result => result.Entry.Found);
     }
 
-    private int FirstOf(byte[] key, int count, TableReadOptions options) => (options.Partitioner ?? own).Choose(key, count);
+    private int FirstOf(byte[] key, int count, TableReadOptions options) => (options.Partitioner ?? partitioner).Choose(key, count);
 
-    private IEnumerable<int> OthersOf(byte[] key, int count, TableReadOptions options) => isNamed || options.Partitioner is not null
+    private IEnumerable<int> OthersOf(byte[] key, int count, TableReadOptions options) => isExplicit || options.Partitioner is not null
         ? []
-        : StockPartitioners.All.Select(stock => stock.Choose(key, count)).Except([own.Choose(key, count)]);
+        : StockPartitioners.All.Select(stock => stock.Choose(key, count)).Except([partitioner.Choose(key, count)]);
 }

@@ -33,7 +33,7 @@ public sealed class Table<TKey, TValue> : ITable<TKey, TValue>, IAsyncDisposable
         _values = values;
         _options = options;
         IPartitioner partitioner = options.Partitioner ?? shared?.Options.Partitioner ?? KeyPartitioner.Instance;
-        _finder = new KeyFinder(_calls, topic, partitioner, isNamed: options.Partitioner is not null);
+        _finder = new KeyFinder(_calls, topic, partitioner, isExplicit: options.Partitioner is not null);
         _producer = new(() => shared?.For<TKey, TValue>(topic, keys, values)
             ?? client.CreateProducer<TKey, TValue>(topic, keys, values, new ProducerOptions { Partitioner = partitioner }));
     }

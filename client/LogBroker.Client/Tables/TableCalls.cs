@@ -16,7 +16,7 @@ internal readonly record struct TableLookup(int Partition, WireEntry Entry, Wire
 internal sealed class TableCalls(BrokerCalls calls, MetadataCache metadata)
 {
     private const int KeysMax = 1_000;
-    private const int HopsMax = 3;
+    private const int RedirectsMax = 3;
 
     private readonly LookupRoutes _routes = new(calls);
     private readonly ConcurrentDictionary<(string Topic, int Partition, bool Linearizable, bool Followers), SharedLookups> _shared = new();
@@ -44,13 +44,14 @@ internal sealed class TableCalls(BrokerCalls calls, MetadataCache metadata)
         await Task.WhenAll(Enumerable.Range(0, keys.Length)
             .GroupBy(i => keys[i].Partition)
             .SelectMany(static p => p.Chunk(KeysMax).Select(some => (Partition: p.Key, Some: some)))
-            .Select(async ask =>
+            .Select(async chunk =>
             {
                 TableLookup[] part = await GetInPartsAsync(
-                    new(topic, ask.Partition), [.. ask.Some.Select(i => keys[i].Key)], options, begin, cancellation).ConfigureAwait(false);
+                    new(topic, chunk.Partition), [.. chunk.Some.Select(i => keys[i].Key)], options, begin, cancellation)
+                        .ConfigureAwait(false);
                 for (int i = 0; i < part.Length; i++)
                 {
-                    responses[ask.Some[i]] = part[i];
+                    responses[chunk.Some[i]] = part[i];
                 }
             })).ConfigureAwait(false);
         return responses;
@@ -81,10 +82,10 @@ internal sealed class TableCalls(BrokerCalls calls, MetadataCache metadata)
     private async IAsyncEnumerable<TableLookup> ScanOneAsync(
         TableScanRequest request, TableReadOptions options, [EnumeratorCancellation] CancellationToken cancellation)
     {
-        var walk = new Walk(this, new TopicPartition(request.Topic, request.Partition), options, Clock.GetTimestamp(), cancellation);
+        var retry = new Walk(this, new TopicPartition(request.Topic, request.Partition), options, Clock.GetTimestamp(), cancellation);
         for (bool isOver = false; !isOver;)
         {
-            string server = await walk.ServerAsync().ConfigureAwait(false);
+            string server = await retry.ServerAsync().ConfigureAwait(false);
             using AsyncServerStreamingCall<TableScanResponse> call = calls.Channels.For(server, ChannelUse.Fetch).ServerStreaming(
                 GroupMethods.TableScan, request.Clone(), new CallOptions(cancellationToken: cancellation));
             while (true)
@@ -93,12 +94,12 @@ internal sealed class TableCalls(BrokerCalls calls, MetadataCache metadata)
                 try
                 {
                     response = await call.ResponseStream.MoveNext(cancellation).ConfigureAwait(false) ? call.ResponseStream.Current : null;
-                    walk.Succeeded();
+                    retry.Succeeded();
                 }
                 catch (RpcException e)
                 {
                     cancellation.ThrowIfCancellationRequested();
-                    await walk.FailedAsync(e, server).ConfigureAwait(false);
+                    await retry.FailedAsync(e, server).ConfigureAwait(false);
                     break;
                 }
 
@@ -147,14 +148,14 @@ internal sealed class TableCalls(BrokerCalls calls, MetadataCache metadata)
             AllowFollower = options.AllowFollowers,
         };
         request.Keys.Add(keys.Select(static k => UnsafeByteOperations.UnsafeWrap(k)));
-        var walk = new Walk(this, partition, options, begin, cancellation);
+        var retry = new Walk(this, partition, options, begin, cancellation);
         while (true)
         {
-            string server = await walk.ServerAsync().ConfigureAwait(false);
+            string server = await retry.ServerAsync().ConfigureAwait(false);
             try
             {
                 TableGetResponse response = await _routes.GetAsync(
-                    server, request, walk.AttemptTimeout, cancellation).ConfigureAwait(false);
+                    server, request, retry.AttemptTimeout, cancellation).ConfigureAwait(false);
                 if (response.Entries.Count != keys.Length)
                 {
                     throw new LogBrokerException(
@@ -170,7 +171,7 @@ internal sealed class TableCalls(BrokerCalls calls, MetadataCache metadata)
             catch (RpcException e)
             {
                 cancellation.ThrowIfCancellationRequested();
-                await walk.FailedAsync(e, server).ConfigureAwait(false);
+                await retry.FailedAsync(e, server).ConfigureAwait(false);
             }
         }
     }
@@ -182,7 +183,7 @@ internal sealed class TableCalls(BrokerCalls calls, MetadataCache metadata)
         private readonly BrokerCalls _calls = owner.Calls;
         private long _begin = begin;
         private int _attempt = 1;
-        private int _hops;
+        private int _redirects;
         private bool _isLeaderOnly;
 
         public TimeSpan AttemptTimeout
@@ -190,7 +191,7 @@ internal sealed class TableCalls(BrokerCalls calls, MetadataCache metadata)
             get
             {
                 TimeSpan left = _calls.Options.RequestTimeout - _calls.Options.TimeProvider.GetElapsedTime(_begin);
-                TimeSpan one = CallRules.Growing(CallRules.WorkTimeout, _attempt);
+                TimeSpan one = CallRules.TimeoutOfAttempt(CallRules.WorkTimeout, _attempt);
                 return _calls.Servers.HasSeveral && one < left ? one : left;
             }
         }
@@ -199,7 +200,7 @@ internal sealed class TableCalls(BrokerCalls calls, MetadataCache metadata)
         {
             while (true)
             {
-                if (Known() is { } server)
+                if (CachedServer() is { } server)
                 {
                     return server;
                 }
@@ -213,7 +214,7 @@ internal sealed class TableCalls(BrokerCalls calls, MetadataCache metadata)
         {
             _begin = _calls.Options.TimeProvider.GetTimestamp();
             _attempt = 1;
-            _hops = 0;
+            _redirects = 0;
         }
 
         public Task FailedAsync(RpcException e, string server) => FailedAsync(CallErrors.ToException(
@@ -234,18 +235,18 @@ internal sealed class TableCalls(BrokerCalls calls, MetadataCache metadata)
 
             // All calls skip an unreachable replica. If a replica returns an error, only this request falls back to the leader.
             _isLeaderOnly |= failure is not ServerUnreachableException && failure.Reason != ErrorCode.Timeout;
-            if (owner.Metadata.TakeHint(partition.Topic, partition.Partition, failure) && _hops++ < HopsMax)
+            if (owner.Metadata.ApplyLeaderHint(partition.Topic, partition.Partition, failure) && _redirects++ < RedirectsMax)
             {
                 return;
             }
 
-            _hops = 0;
+            _redirects = 0;
             await OffsetLookup.WaitOrThrowAsync(_calls, failure, _begin, _attempt, cancellation).ConfigureAwait(false);
             _attempt++;
-            await owner.Metadata.RefreshAsync(partition.Topic, cancellation, isElsewhere: true).ConfigureAwait(false);
+            await owner.Metadata.RefreshAsync(partition.Topic, cancellation, useOtherServer: true).ConfigureAwait(false);
         }
 
-        private string? Known() => (options.AllowFollowers && !_isLeaderOnly
+        private string? CachedServer() => (options.AllowFollowers && !_isLeaderOnly
             ? owner.Metadata.ReplicaOf(partition.Topic, partition.Partition)
             : owner.Metadata.LeaderOf(partition.Topic, partition.Partition))?.Server;
     }

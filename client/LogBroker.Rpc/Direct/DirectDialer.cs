@@ -54,7 +54,7 @@ internal static class DirectDialer
         return DirectProtocol.Accepted.SequenceEqual(response);
     }
 
-    /// <summary>HTTP/2's pings do not pass here, and a NAT gateway forgets a connection that is quiet.</summary>
+    /// <summary>Enables TCP keep-alive: this connection has no HTTP/2 pings, and NAT gateways drop idle connections.</summary>
     private static void KeepAlive(Socket socket)
     {
         socket.SetSocketOption(SocketOptionLevel.Socket, SocketOptionName.KeepAlive, true);

@@ -9,10 +9,10 @@ namespace LogBroker.Rpc;
 internal sealed class DirectUpgrade(ClientCall call, Func<Stream, Task> switchRequests)
 {
     /// <summary>A call with fewer responses is not worth a connection.</summary>
-    public const int ResponsesBefore = 4;
+    public const int ResponsesBeforeUpgrade = 4;
 
     /// <summary>How long the server may take to report on HTTP/2 why it has closed the connection.</summary>
-    private static readonly TimeSpan StatusWait = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan StatusTimeout = TimeSpan.FromSeconds(1);
 
     private Stream? _stream;
     private Task _http2Ended = Task.CompletedTask;
@@ -27,7 +27,7 @@ internal sealed class DirectUpgrade(ClientCall call, Func<Stream, Task> switchRe
     /// <summary>Counts a response, and connects when there have been enough.</summary>
     public void OnResponse()
     {
-        if (_responses < ResponsesBefore && ++_responses == ResponsesBefore && call.DirectTicket is { } ticket)
+        if (_responses < ResponsesBeforeUpgrade && ++_responses == ResponsesBeforeUpgrade && call.DirectTicket is { } ticket)
         {
             _ = Task.Run(() => ConnectAsync(ticket));
         }
@@ -52,7 +52,8 @@ internal sealed class DirectUpgrade(ClientCall call, Func<Stream, Task> switchRe
     public async Task<RpcException> FailAsync(Exception cause)
     {
         Close();
-        await _http2Ended.WaitAsync(StatusWait, call.Channel.Options.TimeProvider).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await _http2Ended.WaitAsync(StatusTimeout, call.Channel.Options.TimeProvider)
+            .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         if (_http2Ended.IsCompleted && call.CurrentEnd is null && call.HasFailureInTrailers)
         {
             call.EndByTrailers(partialMessage: false);

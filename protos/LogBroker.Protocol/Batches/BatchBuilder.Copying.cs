@@ -22,7 +22,7 @@ public sealed partial class BatchBuilder
         Span<byte> free = _buffer.AsSpan(_length);
         int at = WriteStart(free, bodyBytes, timestampDeltaMs);
         record.Body.CopyTo(free[at..]);
-        Count(record.TimestampMs, at + record.Body.Length);
+        OnRecordWritten(record.TimestampMs, at + record.Body.Length);
         return true;
     }
 }

@@ -110,7 +110,7 @@ public sealed partial class BatchBuilder : IDisposable
         }
 
         Invariant.Require(_length + at == totalBytes);
-        Count(timestampMs, at);
+        OnRecordWritten(timestampMs, at);
         return true;
     }
 
@@ -124,7 +124,7 @@ public sealed partial class BatchBuilder : IDisposable
     }
 
     /// <summary>A record of so many bytes is in the buffer.</summary>
-    private void Count(long timestampMs, int bytes)
+    private void OnRecordWritten(long timestampMs, int bytes)
     {
         _baseTimestampMs = RecordsCount == 0 ? timestampMs : _baseTimestampMs;
         _maxTimestampMs = RecordsCount == 0 ? timestampMs : Math.Max(_maxTimestampMs, timestampMs);
@@ -248,7 +248,7 @@ public sealed partial class BatchBuilder : IDisposable
         ReadOnlySpan<byte> records = _buffer.AsSpan(BatchHeader.Bytes, _length - BatchHeader.Bytes);
         _compressed.Reserve(BatchHeader.Bytes);
         _compressed.Advance(BatchHeader.Bytes);
-        codec.Deflate(records, _level, _compressed);
+        codec.Compress(records, _level, _compressed);
         if (_codec == CompressionCodec.Gzip)
         {
             GzipCodec.PadForFirstRelease(_compressed, BatchHeader.Bytes, records.Length);

@@ -85,7 +85,7 @@ internal static class BatchErrors
             Metadata = new Dictionary<string, string> { ["size"] = Number(bytes), ["limit"] = Number(bytesMax) },
         };
 
-    public static BrokerError InflatesTooMuch(int compressedBytes, long inflatedBytesMax) =>
+    public static BrokerError DecompressesTooMuch(int compressedBytes, long inflatedBytesMax) =>
         new(
             ErrorCode.RecordTooLarge,
             $"compressed batch of {Number(compressedBytes)} bytes decompresses to more than {Number(inflatedBytesMax)} bytes")

@@ -31,7 +31,7 @@ public static class BatchHeader
     /// <summary>The bytes that <c>batchLength</c> does not count: base offset and the length itself, 12 bytes.</summary>
     public const int LengthPrefixBytes = 12;
 
-    /// <summary>The only format version spoken.</summary>
+    /// <summary>The only supported format version.</summary>
     public const byte Magic = 2;
 
     /// <summary>Position of <c>baseOffset</c>, int64.</summary>

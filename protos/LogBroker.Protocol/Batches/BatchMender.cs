@@ -53,7 +53,7 @@ public static class BatchMender
 
         using var compressed = new RecordMemory();
         IRecordCodec? codec = RecordCodecs.Find(batch.Codec);
-        codec?.Deflate(renumbered.Written.Span, level: null, compressed);
+        codec?.Compress(renumbered.Written.Span, level: null, compressed);
         byte[] rebuilt = [.. bytes[..BatchHeader.Bytes], .. (codec is null ? renumbered : compressed).Written.Span];
         BinaryPrimitives.WriteInt32BigEndian(rebuilt.AsSpan(BatchHeader.BatchLengthAt), rebuilt.Length - BatchHeader.LengthPrefixBytes);
         BatchHeader.StampCrc(rebuilt);

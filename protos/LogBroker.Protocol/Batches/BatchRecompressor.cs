@@ -25,7 +25,7 @@ public static class BatchRecompressor
         memory.Write(batch.Bytes[..BatchHeader.Bytes]);
         if (RecordCodecs.Find(codec) is { } compressor)
         {
-            compressor.Deflate(records, level, memory);
+            compressor.Compress(records, level, memory);
         }
         else
         {

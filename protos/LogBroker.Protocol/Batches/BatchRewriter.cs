@@ -5,17 +5,17 @@ namespace LogBroker.Protocol;
 /// <summary>Decides which records of a batch stay.</summary>
 public interface IRecordFilter
 {
-    /// <summary>True when the record at an offset stays. Records without a key are never asked for: they stay.</summary>
+    /// <summary>True when the record at an offset stays. Not called for records without a key, which always stay.</summary>
     bool Keeps(Offset offset, ReadOnlySpan<byte> key, bool isTombstone);
 }
 
 /// <summary>What became of a batch.</summary>
 public enum RewriteOutcome
 {
-    /// <summary>All records stay, and nothing is to be noted in it.</summary>
+    /// <summary>All records stay, and the header does not change.</summary>
     Unchanged = 0,
 
-    /// <summary>Its records do not parse or inflate: it is to stay as it is.</summary>
+    /// <summary>Its records cannot be parsed or decompressed, so it stays as it is.</summary>
     Unreadable,
 
     /// <summary>No record stays.</summary>
@@ -38,7 +38,7 @@ public sealed class BatchRewriter
 
     private readonly record struct KeptRecord(int Start, int BodyAt, int End, long TimestampMs, int OffsetDelta, bool IsRenumbered);
 
-    /// <summary>The new batch after <see cref="RewriteOutcome.Changed"/>; good until the next call.</summary>
+    /// <summary>The new batch after <see cref="RewriteOutcome.Changed"/>; valid until the next call.</summary>
     public ReadOnlySpan<byte> Result => _result.Written.Span;
 
     /// <summary>Filters a batch whose header and checksum are known to be right.</summary>
@@ -79,7 +79,7 @@ public sealed class BatchRewriter
             Build(records, batch, newHorizonMs: null);
         }
 
-        // The client's level may have been one that made more of them.
+        // The client may have compressed at a higher level, so the result can be too large.
         return _result.Length > Limits.BatchBytesMax ? RewriteOutcome.Unchanged : RewriteOutcome.Changed;
     }
 
@@ -128,15 +128,15 @@ public sealed class BatchRewriter
         }
 
         _result.Dispose();
-        Span<byte> room = _result.Reserve(bytesMax);
+        Span<byte> space = _result.Reserve(bytesMax);
         int at = BatchHeader.Bytes;
         long maxTimestampMs = long.MinValue;
         foreach (KeptRecord record in _kept)
         {
             maxTimestampMs = Math.Max(maxTimestampMs, record.TimestampMs);
             at += newHorizonMs is null && !record.IsRenumbered
-                ? CopyOf(records[record.Start..record.End], room[at..])
-                : WriteShifted(records, record, baseMs, room[at..]);
+                ? CopyOf(records[record.Start..record.End], space[at..])
+                : WriteRebased(records, record, baseMs, space[at..]);
         }
 
         _result.Advance(at);
@@ -165,7 +165,7 @@ public sealed class BatchRewriter
     }
 
     /// <summary>Writes the record with its timestamp relative to this base, and with the offset delta that readers gave it.</summary>
-    private static int WriteShifted(ReadOnlySpan<byte> records, KeptRecord record, long baseMs, Span<byte> destination)
+    private static int WriteRebased(ReadOnlySpan<byte> records, KeptRecord record, long baseMs, Span<byte> destination)
     {
         long deltaMs = unchecked(record.TimestampMs - baseMs);
         ReadOnlySpan<byte> body = records[record.BodyAt..record.End];
@@ -188,7 +188,7 @@ public sealed class BatchRewriter
         ReadOnlySpan<byte> records = _result.Written.Span[BatchHeader.Bytes..];
         _compressed.Reserve(BatchHeader.Bytes);
         _compressed.Advance(BatchHeader.Bytes);
-        codec.Deflate(records, level: null, _compressed);
+        codec.Compress(records, level: null, _compressed);
         if (number == CompressionCodec.Gzip && isForFirstRelease)
         {
             GzipCodec.PadForFirstRelease(_compressed, BatchHeader.Bytes, records.Length);

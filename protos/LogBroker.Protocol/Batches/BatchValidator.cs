@@ -91,7 +91,7 @@ public static class BatchValidator
         error ??= willFixHeader ? null : CheckLargest(batch, rules, maxTimestampMs);
         if (error is not null)
         {
-            return RefusedRecords.Name(error, batch, rules);
+            return RefusedRecords.AddIndexes(error, batch, rules);
         }
 
         facts = new BatchFacts(
@@ -159,7 +159,7 @@ public static class BatchValidator
             return BatchErrors.Argument(ErrorCode.UnsupportedVersion, "attributes", "transactions are not supported");
         }
 
-        if (!RecordCodecs.Knows(batch.Codec))
+        if (!RecordCodecs.IsSupported(batch.Codec))
         {
             return BatchErrors.Codec((int)batch.Codec);
         }

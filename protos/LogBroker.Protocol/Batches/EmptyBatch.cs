@@ -19,7 +19,7 @@ public static class EmptyBatch
     /// <summary>Size in bytes.</summary>
     public const int Bytes = BatchHeader.Bytes;
 
-    /// <summary>Most offsets that one stands for.</summary>
+    /// <summary>The most offsets that one empty batch covers.</summary>
     public const long SpanMax = int.MaxValue;
 
     /// <summary>Writes the empty batch for the offsets from <paramref name="from"/> up to <paramref name="next"/>, at least one.</summary>

@@ -4,7 +4,7 @@ namespace LogBroker.Protocol;
 
 /// <summary>
 /// An epoch marker: a control batch without records that starts a leader epoch and takes no offset. It precedes record <see cref="Start"/>.
-/// Every segment but the first begins with a restated marker, which has the same format and gives the epoch of the record before the
+/// Every segment but the first begins with a repeated marker, which has the same format and gives the epoch of the record before the
 /// segment. A marker is a 61-byte header, followed by its <see cref="VoterLists"/> if it has any.
 /// <code>
 ///   baseOffset            start s           lastOffsetDelta          -1, so that the last offset is s - 1
@@ -15,7 +15,7 @@ namespace LogBroker.Protocol;
 /// A batch's CRC covers neither base offset nor leader epoch, which are a marker's whole content, so both are repeated in fields that the
 /// CRC covers. A marker whose copies differ is corrupt.
 /// </summary>
-/// <param name="Epoch">The epoch that starts, at least 1 (0 only in a restated marker of a log without leaders).</param>
+/// <param name="Epoch">The epoch that starts, at least 1 (0 only in a repeated marker of a log without leaders).</param>
 /// <param name="Start">The offset of the first record that may be of it.</param>
 public readonly record struct EpochRow(Epoch Epoch, Offset Start)
 {
@@ -42,7 +42,7 @@ public readonly record struct EpochRow(Epoch Epoch, Offset Start)
         return row;
     }
 
-    /// <summary>Writes the marker, restated or not, into the first <see cref="Length"/> bytes of <paramref name="destination"/>.</summary>
+    /// <summary>Writes the marker, repeated or not, into the first <see cref="Length"/> bytes of <paramref name="destination"/>.</summary>
     public void WriteTo(Span<byte> destination)
     {
         Invariant.Require(Start.Value >= 0 && Epoch.Value >= 0);

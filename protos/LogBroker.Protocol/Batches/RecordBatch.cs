@@ -39,7 +39,7 @@ public readonly ref struct RecordBatch
     /// <summary>How the records are compressed; may be a value without a name.</summary>
     public CompressionCodec Codec => (CompressionCodec)(Attributes & BatchHeader.CodecMask);
 
-    /// <summary>Whose clock the timestamps are.</summary>
+    /// <summary>The source of the timestamps.</summary>
     public TimestampType TimestampType =>
         (Attributes & BatchHeader.LogAppendTimeBit) != 0 ? TimestampType.LogAppendTime : TimestampType.CreateTime;
 
@@ -49,7 +49,7 @@ public readonly ref struct RecordBatch
     /// <summary>True for batches that are not for applications.</summary>
     public bool IsControl => (Attributes & BatchHeader.ControlBit) != 0;
 
-    /// <summary>True for an epoch marker, restated or not: a control batch without records; not checked further.</summary>
+    /// <summary>True for an epoch marker, repeated or not: a control batch without records; not checked further.</summary>
     public bool IsEpochRow => RecordsCount == 0 && IsControl;
 
     /// <summary>True for a batch whose records were all compacted away: it stands for its offsets, see <see cref="EmptyBatch"/>.</summary>
@@ -94,7 +94,7 @@ public readonly ref struct RecordBatch
     /// </summary>
     public int RecordsCount => BinaryPrimitives.ReadInt32BigEndian(_bytes[BatchHeader.RecordsCountAt..]);
 
-    /// <summary>True when the view stands on all bytes of the batch.</summary>
+    /// <summary>True when the view covers all bytes of the batch.</summary>
     public bool IsWhole => _bytes.Length >= BatchHeader.ReadTotalBytes(_bytes);
 
     /// <summary>The whole batch.</summary>

@@ -59,7 +59,7 @@ public struct RecordReader
     /// <summary>The number of records.</summary>
     public int RecordsCount { get; }
 
-    /// <summary>Whose clock the timestamps are.</summary>
+    /// <summary>The source of the timestamps.</summary>
     public TimestampType TimestampType { get; }
 
     /// <summary>Largest timestamp in milliseconds since 1970-01-01.</summary>

@@ -56,7 +56,7 @@ public static class RefusedRecords
     }
 
     /// <summary>Adds the offending records to the error, if the fault is per record and the records can be read.</summary>
-    internal static BrokerError Name(BrokerError error, RecordBatch batch, in BatchRules rules)
+    internal static BrokerError AddIndexes(BrokerError error, RecordBatch batch, in BatchRules rules)
     {
         using var memory = new RecordMemory();
         int bytesMax = InflationBounds.Of(batch.Records.Length, InflationBounds.BytesMax);
@@ -78,7 +78,7 @@ public static class RefusedRecords
             }
 
             at = record.End;
-            bool isRefused = Has(record, error.Code, batch, rules);
+            bool isRefused = HasFault(record, error.Code, batch, rules);
             first = isRefused && first < 0 ? i : first;
             bool isLast = i == batch.RecordsCount - 1;
             if (first >= 0 && (!isRefused || isLast))
@@ -96,7 +96,7 @@ public static class RefusedRecords
         };
     }
 
-    private static bool Has(in RecordLayout record, ErrorCode fault, RecordBatch batch, in BatchRules rules) => fault switch
+    private static bool HasFault(in RecordLayout record, ErrorCode fault, RecordBatch batch, in BatchRules rules) => fault switch
     {
         ErrorCode.RecordWithoutKey => record.Key.IsNull,
         ErrorCode.InvalidArgument => record.HeadersCount > rules.HeadersMax,

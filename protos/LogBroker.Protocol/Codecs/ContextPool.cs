@@ -10,7 +10,7 @@ internal sealed class ContextPool<T>(Func<T> make)
 
     public T Rent() => _free.TryDequeue(out T? free) ? free : make();
 
-    /// <summary>Gives one back, whatever became of its run.</summary>
+    /// <summary>Returns a context to the pool, even after a failure.</summary>
     public void Return(T context)
     {
         if (_free.Count < Environment.ProcessorCount)

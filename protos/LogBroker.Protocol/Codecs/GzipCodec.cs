@@ -12,7 +12,7 @@ internal sealed class GzipCodec : IRecordCodec
     private const byte CommentFlag = 0x10;
 
     /// <summary>Initial buffer size per compressed byte, because the length in the trailer is untrusted.</summary>
-    private const int FirstRatio = 32;
+    private const int InitialRatio = 32;
 
     public unsafe BrokerError? Decompress(ReadOnlySpan<byte> compressed, int bytesMax, RecordMemory output)
     {
@@ -22,7 +22,7 @@ internal sealed class GzipCodec : IRecordCodec
         }
 
         uint lastMemberBytes = BinaryPrimitives.ReadUInt32LittleEndian(compressed[^4..]);
-        int next = (int)Math.Min(lastMemberBytes, Math.Min(bytesMax, (long)compressed.Length * FirstRatio));
+        int next = (int)Math.Min(lastMemberBytes, Math.Min(bytesMax, (long)compressed.Length * InitialRatio));
         try
         {
             fixed (byte* start = compressed)
@@ -32,8 +32,8 @@ internal sealed class GzipCodec : IRecordCodec
                 while (true)
                 {
                     // One byte more than allowed, to see whether there is one.
-                    Span<byte> room = output.Reserve(Math.Min(next, bytesMax - output.Length) + 1);
-                    int read = gzip.Read(room[..Math.Min(room.Length, bytesMax - output.Length + 1)]);
+                    Span<byte> space = output.Reserve(Math.Min(next, bytesMax - output.Length) + 1);
+                    int read = gzip.Read(space[..Math.Min(space.Length, bytesMax - output.Length + 1)]);
                     if (read == 0)
                     {
                         break;
@@ -42,7 +42,7 @@ internal sealed class GzipCodec : IRecordCodec
                     output.Advance(read);
                     if (output.Length > bytesMax)
                     {
-                        return BatchErrors.InflatesTooMuch(compressed.Length, bytesMax);
+                        return BatchErrors.DecompressesTooMuch(compressed.Length, bytesMax);
                     }
 
                     next = 0;
@@ -60,7 +60,7 @@ internal sealed class GzipCodec : IRecordCodec
             : null;
     }
 
-    public void Deflate(ReadOnlySpan<byte> records, int? level, RecordMemory output)
+    public void Compress(ReadOnlySpan<byte> records, int? level, RecordMemory output)
     {
         using var stream = new OutputStream(output);
         using GZipStream gzip = level is { } chosen
@@ -96,7 +96,7 @@ internal sealed class GzipCodec : IRecordCodec
         comment[^1] = 0;
     }
 
-    /// <summary>Shows the memory to the library, which writes to streams only.</summary>
+    /// <summary>Adapts the memory to a stream, which GZipStream requires.</summary>
     private sealed class OutputStream(RecordMemory output) : Stream
     {
         public override bool CanRead => false;

@@ -12,10 +12,10 @@ public static class InflationBounds
     /// <summary>Most bytes for each compressed one.</summary>
     public const int RatioMax = 500;
 
-    /// <summary>So many bytes are allowed at any ratio.</summary>
+    /// <summary>This size is allowed at any ratio.</summary>
     public const int BytesAlways = 4 * 1024 * 1024;
 
-    /// <summary>The bound for so many compressed bytes, under an absolute one.</summary>
+    /// <summary>The limit for this compressed size, capped at an absolute maximum.</summary>
     internal static int Of(int compressedBytes, int bytesMax = BytesMax) =>
         (int)Math.Min(bytesMax, Math.Max(BytesAlways, (long)compressedBytes * RatioMax));
 

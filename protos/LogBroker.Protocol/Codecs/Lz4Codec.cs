@@ -18,7 +18,7 @@ internal sealed class Lz4Codec : IRecordCodec
     /// <summary>In the length of a block: its bytes are not compressed.</summary>
     private const uint StoredBit = 0x8000_0000;
 
-    /// <summary>No block grows more.</summary>
+    /// <summary>The maximum expansion ratio of a block.</summary>
     private const int RatioMax = 255;
 
     /// <summary>Magic, version 1 with independent blocks, blocks of 64 KiB, and the checksum of these two bytes.</summary>
@@ -44,7 +44,7 @@ internal sealed class Lz4Codec : IRecordCodec
         return null;
     }
 
-    public void Deflate(ReadOnlySpan<byte> records, int? level, RecordMemory output)
+    public void Compress(ReadOnlySpan<byte> records, int? level, RecordMemory output)
     {
         output.Write(FrameStart);
         LZ4Level chosen = (LZ4Level)Math.Min(level ?? 0, (int)LZ4Level.L12_MAX);
@@ -52,16 +52,16 @@ internal sealed class Lz4Codec : IRecordCodec
         while (!records.IsEmpty)
         {
             ReadOnlySpan<byte> block = records[..Math.Min(BlockBytes, records.Length)];
-            Span<byte> room = output.Reserve(sizeof(uint) + Lz4Block.MaximumOutputSize(block.Length));
-            int bytes = Lz4Block.Encode(block, room[sizeof(uint)..], chosen);
+            Span<byte> space = output.Reserve(sizeof(uint) + Lz4Block.MaximumOutputSize(block.Length));
+            int bytes = Lz4Block.Encode(block, space[sizeof(uint)..], chosen);
             bool isStored = bytes <= 0 || bytes >= block.Length;
             if (isStored)
             {
-                block.CopyTo(room[sizeof(uint)..]);
+                block.CopyTo(space[sizeof(uint)..]);
                 bytes = block.Length;
             }
 
-            BinaryPrimitives.WriteUInt32LittleEndian(room, (uint)bytes | (isStored ? StoredBit : 0));
+            BinaryPrimitives.WriteUInt32LittleEndian(space, (uint)bytes | (isStored ? StoredBit : 0));
             output.Advance(sizeof(uint) + bytes);
             records = records[block.Length..];
         }
@@ -80,7 +80,7 @@ internal sealed class Lz4Codec : IRecordCodec
             if (field == 0)
             {
                 at += frame.ContentChecksumBytes;
-                return at <= compressed.Length ? null : CutOff();
+                return at <= compressed.Length ? null : Truncated();
             }
 
             uint bytes = field & ~StoredBit;
@@ -98,11 +98,11 @@ internal sealed class Lz4Codec : IRecordCodec
 
             if (output.Length > bytesMax)
             {
-                return BatchErrors.InflatesTooMuch(compressed.Length, bytesMax);
+                return BatchErrors.DecompressesTooMuch(compressed.Length, bytesMax);
             }
         }
 
-        return CutOff();
+        return Truncated();
     }
 
     private static bool TryDecompressBlock(
@@ -114,10 +114,10 @@ internal sealed class Lz4Codec : IRecordCodec
             return true;
         }
 
-        int roomBytes = (int)Math.Min(frame.BlockBytesMax, (long)block.Length * RatioMax);
-        Span<byte> room = output.Reserve(roomBytes)[..roomBytes];
+        int spaceBytes = (int)Math.Min(frame.BlockBytesMax, (long)block.Length * RatioMax);
+        Span<byte> space = output.Reserve(spaceBytes)[..spaceBytes];
         int windowFrom = frame.IsLinked ? Math.Max(frameStart, output.Length - WindowBytes) : output.Length;
-        int bytes = Lz4Block.Decode(block, room, output.Written.Span[windowFrom..]);
+        int bytes = Lz4Block.Decode(block, space, output.Written.Span[windowFrom..]);
         if (bytes < 0)
         {
             return false;
@@ -127,5 +127,5 @@ internal sealed class Lz4Codec : IRecordCodec
         return true;
     }
 
-    private static BrokerError CutOff() => BatchErrors.Corrupt(BatchHeader.Bytes, "lz4 data is truncated");
+    private static BrokerError Truncated() => BatchErrors.Corrupt(BatchHeader.Bytes, "lz4 data is truncated");
 }

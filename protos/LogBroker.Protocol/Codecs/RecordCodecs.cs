@@ -11,7 +11,7 @@ internal static class RecordCodecs
     public static IRecordCodec? Find(CompressionCodec codec) => All[(int)codec & BatchHeader.CodecMask];
 
     /// <summary>True for none, and for what <see cref="Find"/> finds.</summary>
-    public static bool Knows(CompressionCodec codec) => codec == CompressionCodec.None || Find(codec) is not null;
+    public static bool IsSupported(CompressionCodec codec) => codec == CompressionCodec.None || Find(codec) is not null;
 
     /// <summary>Returns a batch's records: its own bytes, or the memory that <see cref="Decompress"/> decompressed them into.</summary>
     public static BrokerError? Open(RecordBatch batch, int bytesMax, RecordMemory memory, out ReadOnlySpan<byte> records)
@@ -32,7 +32,7 @@ internal static class RecordCodecs
     /// </summary>
     /// <param name="batch">The batch.</param>
     /// <param name="bytesMax">Most bytes; see <see cref="InflationBounds"/>.</param>
-    /// <param name="memory">Where to.</param>
+    /// <param name="memory">The destination.</param>
     public static BrokerError? Decompress(RecordBatch batch, int bytesMax, RecordMemory memory)
     {
         memory.Clear();

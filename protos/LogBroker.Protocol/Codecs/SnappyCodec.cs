@@ -11,7 +11,7 @@ internal sealed class SnappyCodec : IRecordCodec
 {
     private const int StreamHeaderBytes = 16;
 
-    /// <summary>No block grows more: 64 bytes take at least three.</summary>
+    /// <summary>The maximum expansion ratio of a block: 64 bytes take at least three.</summary>
     private const int RatioMax = 22;
 
     private static ReadOnlySpan<byte> StreamMagic => [0x82, (byte)'S', (byte)'N', (byte)'A', (byte)'P', (byte)'P', (byte)'Y', 0];
@@ -30,7 +30,7 @@ internal sealed class SnappyCodec : IRecordCodec
         }
     }
 
-    public void Deflate(ReadOnlySpan<byte> records, int? level, RecordMemory output) =>
+    public void Compress(ReadOnlySpan<byte> records, int? level, RecordMemory output) =>
         output.Advance(Snappy.Compress(records, output.Reserve(Snappy.GetMaxCompressedLength(records.Length))));
 
     private static BrokerError? DecompressStream(ReadOnlySpan<byte> compressed, int bytesMax, RecordMemory output)
@@ -71,7 +71,7 @@ internal sealed class SnappyCodec : IRecordCodec
 
         if (bytes > bytesMax - output.Length)
         {
-            return BatchErrors.InflatesTooMuch(compressedBytes, bytesMax);
+            return BatchErrors.DecompressesTooMuch(compressedBytes, bytesMax);
         }
 
         if (!Snappy.TryDecompress(block, output.Reserve((int)bytes)[..(int)bytes], out int written) || written != bytes)

@@ -15,15 +15,15 @@ internal sealed class ZstdCodec : IRecordCodec
         {
             // Exact for frames with a size; those without one are counted in blocks.
             ulong bound = Decompressor.GetDecompressedSize(compressed);
-            int roomBytes = (int)Math.Min(bound, (ulong)bytesMax);
-            if (decompressor.TryUnwrap(compressed, output.Reserve(roomBytes)[..roomBytes], out int written))
+            int spaceBytes = (int)Math.Min(bound, (ulong)bytesMax);
+            if (decompressor.TryUnwrap(compressed, output.Reserve(spaceBytes)[..spaceBytes], out int written))
             {
                 output.Advance(written);
                 return null;
             }
 
             return bound > (ulong)bytesMax
-                ? BatchErrors.InflatesTooMuch(compressed.Length, bytesMax)
+                ? BatchErrors.DecompressesTooMuch(compressed.Length, bytesMax)
                 : BatchErrors.Corrupt(BatchHeader.Bytes, "zstd data is larger than it states");
         }
         catch (ZstdException)
@@ -36,7 +36,7 @@ internal sealed class ZstdCodec : IRecordCodec
         }
     }
 
-    public void Deflate(ReadOnlySpan<byte> records, int? level, RecordMemory output)
+    public void Compress(ReadOnlySpan<byte> records, int? level, RecordMemory output)
     {
         Compressor compressor = _compressors.Rent();
         compressor.Level = level ?? Compressor.DefaultCompressionLevel;

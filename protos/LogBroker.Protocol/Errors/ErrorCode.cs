@@ -39,10 +39,10 @@ public enum ErrorCode
     /// <summary>A batch does not parse or its checksum is wrong; nothing was written.</summary>
     CorruptBatch = 10,
 
-    /// <summary>The batch names a codec that this broker does not take, or that another node of its cluster cannot read yet.</summary>
+    /// <summary>The batch names a codec that this broker does not accept, or that another node of its cluster cannot read yet.</summary>
     UnsupportedCompression = 11,
 
-    /// <summary>The batch or request is of a format version that this broker does not speak.</summary>
+    /// <summary>The batch or request is of a format version that this broker does not support.</summary>
     UnsupportedVersion = 12,
 
     /// <summary>A client tried to write to or change a topic that belongs to the broker.</summary>
@@ -75,7 +75,7 @@ public enum ErrorCode
     /// <summary>The request was made for an older leader epoch.</summary>
     FencedEpoch = 31,
 
-    /// <summary>The request knows a newer leader epoch than this node.</summary>
+    /// <summary>The request carries a newer leader epoch than this node knows.</summary>
     UnknownEpoch = 32,
 
     /// <summary>A new leader does not know its high watermark yet.</summary>
@@ -147,7 +147,7 @@ public enum ErrorCode
     /// <summary>The group has as many members as it may have.</summary>
     GroupFull = 67,
 
-    /// <summary>The text of a committed offset is too long; nothing was stored for it.</summary>
+    /// <summary>The metadata of a committed offset is too long; nothing was stored for it.</summary>
     OffsetMetadataTooLarge = 68,
 
     /// <summary>The member does not hold the partition; nothing was stored for it.</summary>

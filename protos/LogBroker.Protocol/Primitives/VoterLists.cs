@@ -8,15 +8,15 @@ namespace LogBroker.Protocol;
 /// Immutable; equal by content. On disk, big-endian:
 /// <code>u8 version = 1 | i64 change | u8 count, i32 node ids | u8 count, i32 node ids of the new set</code>
 /// </summary>
-/// <param name="Voters">The list; the old one during a change.</param>
-/// <param name="Next">The new list; empty when there is one list.</param>
+/// <param name="Voters">The voter set; the old one during a change.</param>
+/// <param name="Next">The new voter set; empty unless the configuration is joint.</param>
 /// <param name="Change">Id (metadata log offset) of the last reassignment, or <see cref="NoChange"/>.</param>
 public sealed record VoterLists(IReadOnlyList<NodeId> Voters, IReadOnlyList<NodeId> Next, long Change)
 {
     /// <summary>Most nodes in one list.</summary>
     public const int NodesMax = 63;
 
-    /// <summary>The change number of voters that were never changed.</summary>
+    /// <summary>The reassignment id of voters that were never changed.</summary>
     public const long NoChange = -1;
 
     /// <summary>Size on disk of the longest lists, in bytes.</summary>
@@ -32,10 +32,10 @@ public sealed record VoterLists(IReadOnlyList<NodeId> Voters, IReadOnlyList<Node
     /// <summary>True in a joint configuration: every quorum needs a majority of each set (R32).</summary>
     public bool IsJoint => Next.Count > 0;
 
-    /// <summary>Everybody in either list, each once, the old list first.</summary>
+    /// <summary>The nodes of both sets, each once, the old set first.</summary>
     public IEnumerable<NodeId> All => Voters.Union(Next);
 
-    /// <summary>One list.</summary>
+    /// <summary>Creates a single voter set.</summary>
     public static VoterLists Of(IReadOnlyList<NodeId> voters, long change = NoChange) => new(voters, [], change);
 
     /// <summary>True when a node is in either list.</summary>

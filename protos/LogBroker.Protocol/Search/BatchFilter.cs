@@ -28,7 +28,7 @@ public sealed class BatchFilter(IRecordMatcher matcher, RecordRange range, Func<
     private readonly RecordMemory _kept = new();
     private long _decompressedBytes;
 
-    /// <summary>The matches; good until the disposal.</summary>
+    /// <summary>The matches; valid until disposal.</summary>
     public ReadOnlyMemory<byte> Kept => _kept.Written;
 
     /// <summary>All records before this offset were searched.</summary>
@@ -129,7 +129,7 @@ public sealed class BatchFilter(IRecordMatcher matcher, RecordRange range, Func<
                 continue;
             }
 
-            if (matcher.MayMatch(record) && matcher.Matches(new RecordParts(records, layout)) && IsInTime(batch, layout))
+            if (matcher.MayMatch(record) && matcher.Matches(new RecordParts(records, layout)) && IsInTimeRange(batch, layout))
             {
                 if ((_kept.Length > 0 && _kept.Length + record.Length > BytesPerScan) || !mayKeep())
                 {
@@ -154,7 +154,7 @@ public sealed class BatchFilter(IRecordMatcher matcher, RecordRange range, Func<
         return error;
     }
 
-    private bool IsInTime(RecordBatch batch, in RecordLayout layout)
+    private bool IsInTimeRange(RecordBatch batch, in RecordLayout layout)
     {
         long timestampMs = batch.TimestampType == TimestampType.LogAppendTime
             ? batch.MaxTimestampMs

@@ -17,8 +17,8 @@ internal sealed class ConditionParser(string text)
 {
     private const string Operators = "=, !=, contains, !contains, <, <=, >, >=, exists or missing";
     private const string HexPrefix = "hex:";
-    private const string EndsOfHeaderName = "=!<>~\"'";
-    private const string EndsOfName = EndsOfHeaderName + ".[]";
+    private const string HeaderDelimiters = "=!<>~\"'";
+    private const string NameDelimiters = HeaderDelimiters + ".[]";
 
     private int _at;
 
@@ -28,7 +28,7 @@ internal sealed class ConditionParser(string text)
     {
         if (text.Length > Limits.SearchTextCharsMax)
         {
-            throw Fault(Limits.SearchTextCharsMax, $"it has {text.Length} characters; at most {Limits.SearchTextCharsMax} are allowed");
+            throw SyntaxError(Limits.SearchTextCharsMax, $"it has {text.Length} characters; use at most {Limits.SearchTextCharsMax}");
         }
 
         var conditions = new List<SearchCondition>();
@@ -48,8 +48,9 @@ internal sealed class ConditionParser(string text)
     /// <summary>Reads a text that is only a path, without a dot before its first name.</summary>
     public List<SearchStep> ReadWholePath()
     {
-        List<SearchStep> path = Next == '[' ? ReadPath() : [new SearchStep(ReadName(EndsOfName), null), .. ReadPath()];
-        return _at == text.Length ? path : throw Fault(_at, "expected a dot, [ or the end; put a name with spaces or signs in quotes");
+        List<SearchStep> path = Next == '[' ? ReadPath() : [new SearchStep(ReadName(NameDelimiters), null), .. ReadPath()];
+        return _at == text.Length ? path
+            : throw SyntaxError(_at, "expected a dot, [ or the end; put a name with spaces or signs in quotes");
     }
 
     private void ReadAnd()
@@ -61,31 +62,31 @@ internal sealed class ConditionParser(string text)
                 SkipSpace();
                 return;
             case "OR" or "||":
-                throw Fault(start, "there is no 'or': all conditions must hold; search once for each case");
+                throw SyntaxError(start, "there is no 'or': all conditions must hold; search once for each case");
             default:
-                throw Fault(start, "expected 'and' or the end; put text with spaces in quotes");
+                throw SyntaxError(start, "expected 'and' or the end; put text with spaces in quotes");
         }
     }
 
     private SearchCondition ReadField()
     {
         int start = _at;
-        switch (ReadWord(EndsOfName).ToUpperInvariant())
+        switch (ReadWord(NameDelimiters).ToUpperInvariant())
         {
             case "KEY":
                 return new SearchCondition { Part = SearchPart.Key, Path = ReadPath() };
             case "VALUE":
                 return new SearchCondition { Part = SearchPart.Value, Path = ReadPath() };
             case "HEADER" or "HEADERS":
-                return Take('.')
-                    ? new SearchCondition { Part = SearchPart.Header, HeaderName = ReadName(EndsOfHeaderName) }
-                    : throw Fault(_at, "expected a dot and the header's name, as in header.source");
+                return TryConsume('.')
+                    ? new SearchCondition { Part = SearchPart.Header, HeaderName = ReadName(HeaderDelimiters) }
+                    : throw SyntaxError(_at, "expected a dot and the header's name, as in header.source");
             default:
                 _at = start;
-                string name = ReadWord(EndsOfHeaderName).TrimStart('$', '.');
+                string name = ReadWord(HeaderDelimiters).TrimStart('$', '.');
                 bool isName = name.Length is > 0 and <= Limits.ShownValueCharsMax
                     && name.All(c => char.IsLetterOrDigit(c) || c is '.' or '_');
-                throw Fault(start, $"expected key, value, header.NAME, or a JSON field such as value.{(isName ? name : "id")}");
+                throw SyntaxError(start, $"expected key, value, header.NAME, or a JSON field such as value.{(isName ? name : "id")}");
         }
     }
 
@@ -96,10 +97,10 @@ internal sealed class ConditionParser(string text)
         {
             if (path.Count == Limits.SearchPathStepsMax)
             {
-                throw Fault(_at, $"a path may have at most {Limits.SearchPathStepsMax} steps");
+                throw SyntaxError(_at, $"a path may have at most {Limits.SearchPathStepsMax} steps");
             }
 
-            path.Add(text[_at++] == '.' ? new SearchStep(ReadName(EndsOfName), null) : ReadBrackets());
+            path.Add(text[_at++] == '.' ? new SearchStep(ReadName(NameDelimiters), null) : ReadBrackets());
         }
 
         return path;
@@ -108,25 +109,25 @@ internal sealed class ConditionParser(string text)
     private SearchStep ReadBrackets()
     {
         int start = _at;
-        SearchStep step = Next is '"' or '\'' ? new SearchStep(ReadQuoted(), null) : ReadWord(EndsOfName) switch
+        SearchStep step = Next is '"' or '\'' ? new SearchStep(ReadQuoted(), null) : ReadWord(NameDelimiters) switch
         {
             "" or "*" => default,
             string word when int.TryParse(word, NumberStyles.None, CultureInfo.InvariantCulture, out int index) => new(null, index),
-            _ => throw Fault(start, "expected an index from 0, or * for any element"),
+            _ => throw SyntaxError(start, "expected an index from 0, or * for any element"),
         };
-        return Take(']') ? step : throw Fault(_at, "expected ]");
+        return TryConsume(']') ? step : throw SyntaxError(_at, "expected ]");
     }
 
-    private string ReadName(string ends) =>
+    private string ReadName(string delimiters) =>
         Next is '"' or '\'' ? ReadQuoted()
-        : ReadWord(ends) is { Length: > 0 } name ? name
-        : throw Fault(_at, "expected a name after the dot; put a name with spaces or signs in quotes");
+        : ReadWord(delimiters) is { Length: > 0 } name ? name
+        : throw SyntaxError(_at, "expected a name after the dot; put a name with spaces or signs in quotes");
 
     private SearchCondition ReadComparison(SearchCondition field)
     {
         SkipSpace();
         int start = _at;
-        bool isWord = char.IsAsciiLetter(Next) || (Take('!') && char.IsAsciiLetter(Next));
+        bool isWord = char.IsAsciiLetter(Next) || (TryConsume('!') && char.IsAsciiLetter(Next));
         while (isWord ? char.IsAsciiLetter(Next) : Next is '=' or '<' or '>' or '~')
         {
             _at++;
@@ -144,7 +145,7 @@ internal sealed class ConditionParser(string text)
             "<=" => (SearchOperator.LessOrEqual, false),
             ">" => (SearchOperator.Greater, false),
             ">=" => (SearchOperator.GreaterOrEqual, false),
-            _ => throw Fault(start, "expected " + Operators),
+            _ => throw SyntaxError(start, "expected " + Operators),
         };
         SearchCondition condition = field with { Operator = requested, IsNegated = isNegated };
         return requested == SearchOperator.Exists ? condition : ReadOperand(condition);
@@ -154,13 +155,13 @@ internal sealed class ConditionParser(string text)
     {
         if (!SkipSpace())
         {
-            throw Fault(_at, "expected something to compare with; write \"\" for empty text");
+            throw SyntaxError(_at, "expected something to compare with; write \"\" for empty text");
         }
 
         int start = _at;
         if (Next is '\u201C' or '\u201E' or '\u2018')
         {
-            throw Fault(start, "this is a typographic quote; write \" or '");
+            throw SyntaxError(start, "this is a typographic quote; write \" or '");
         }
 
         bool isQuoted = Next is '"' or '\'';
@@ -169,7 +170,7 @@ internal sealed class ConditionParser(string text)
         byte[] bytes = isBinary ? BytesOf(operand, start) : Encoding.UTF8.GetBytes(operand);
         if (condition.Operator is not (SearchOperator.Equal or SearchOperator.Contains) && (isBinary || !NumberText.TryParse(bytes, out _)))
         {
-            throw Fault(start, "expected a number such as 100, -0.5 or 1e6: <, <=, > and >= compare numbers only");
+            throw SyntaxError(start, "expected a number such as 100, -0.5 or 1e6: <, <=, > and >= compare numbers only");
         }
 
         return condition with { Operand = bytes, IsBinary = isBinary };
@@ -181,7 +182,7 @@ internal sealed class ConditionParser(string text)
         byte[] bytes = new byte[digits.Length / 2];
         return Convert.FromHexString(digits, bytes, out _, out _) == OperationStatus.Done
             ? bytes
-            : throw Fault(start + HexPrefix.Length, "expected pairs of hex digits, as in hex:00ff; put text in quotes");
+            : throw SyntaxError(start + HexPrefix.Length, "expected pairs of hex digits, as in hex:00ff; put text in quotes");
     }
 
     private string ReadQuoted()
@@ -189,11 +190,11 @@ internal sealed class ConditionParser(string text)
         int start = _at;
         char quote = text[_at++];
         var content = new StringBuilder();
-        while (!Take(quote))
+        while (!TryConsume(quote))
         {
             if (_at == text.Length)
             {
-                throw Fault(start, "this quote is not closed");
+                throw SyntaxError(start, "this quote is not closed");
             }
 
             content.Append(quote == '"' && Next == '\\' ? ReadEscape() : text[_at++]);
@@ -212,20 +213,20 @@ internal sealed class ConditionParser(string text)
             return "\"\\/\b\f\n\r\t"[known];
         }
 
-        if (Take('u') && _at + 4 <= text.Length
+        if (TryConsume('u') && _at + 4 <= text.Length
             && ushort.TryParse(text.AsSpan(_at, 4), NumberStyles.AllowHexSpecifier, CultureInfo.InvariantCulture, out ushort code))
         {
             _at += 4;
             return (char)code;
         }
 
-        throw Fault(start, "this is no escape of JSON; write \\\\ for a backslash, or use single quotes");
+        throw SyntaxError(start, "invalid JSON escape; write \\\\ for a backslash, or use single quotes");
     }
 
-    private string ReadWord(string ends)
+    private string ReadWord(string delimiters)
     {
         int start = _at;
-        while (_at < text.Length && !char.IsWhiteSpace(Next) && !ends.Contains(Next, StringComparison.Ordinal))
+        while (_at < text.Length && !char.IsWhiteSpace(Next) && !delimiters.Contains(Next, StringComparison.Ordinal))
         {
             _at++;
         }
@@ -233,7 +234,7 @@ internal sealed class ConditionParser(string text)
         return text[start.._at];
     }
 
-    private bool Take(char expected)
+    private bool TryConsume(char expected)
     {
         bool isThere = Next == expected;
         _at += isThere ? 1 : 0;
@@ -251,5 +252,5 @@ internal sealed class ConditionParser(string text)
         return _at < text.Length;
     }
 
-    private SearchSyntaxException Fault(int index, string problem) => new(text, index, problem);
+    private SearchSyntaxException SyntaxError(int index, string problem) => new(text, index, problem);
 }

@@ -26,7 +26,7 @@ public readonly ref struct NumberText
     public static bool TryParse(ReadOnlySpan<byte> text, out NumberText number)
     {
         number = default;
-        int sign = TakeSign(ref text);
+        int sign = ReadSign(ref text);
         int point = -1;
         int first = -1;
         int last = -1;
@@ -94,7 +94,7 @@ public readonly ref struct NumberText
         }
 
         text = text[1..];
-        int sign = TakeSign(ref text);
+        int sign = ReadSign(ref text);
         foreach (byte digit in text)
         {
             if (!char.IsAsciiDigit((char)digit))
@@ -109,7 +109,7 @@ public readonly ref struct NumberText
         return !text.IsEmpty;
     }
 
-    private static int TakeSign(scoped ref ReadOnlySpan<byte> text)
+    private static int ReadSign(scoped ref ReadOnlySpan<byte> text)
     {
         int sign = text is [(byte)'-', ..] ? -1 : 1;
         text = text is [(byte)'-' or (byte)'+', ..] ? text[1..] : text;

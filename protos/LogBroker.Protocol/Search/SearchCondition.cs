@@ -61,7 +61,7 @@ public sealed record SearchCondition
     /// <summary>The name of the header; empty for the other parts.</summary>
     public string HeaderName { get; internal init; } = "";
 
-    /// <summary>The way to a field of the part's JSON; empty for the whole part.</summary>
+    /// <summary>The path to a field of the part's JSON; empty for the whole part.</summary>
     public IReadOnlyList<SearchStep> Path { get; internal init; } = [];
 
     /// <summary>The comparison.</summary>

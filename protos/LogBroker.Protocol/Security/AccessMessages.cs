@@ -32,7 +32,7 @@ public static class AccessMessages
         Permission = (Acl.Types.Permission)(filter.Permission ?? 0),
     };
 
-    /// <summary>Whom a quota is for.</summary>
+    /// <summary>A quota entity.</summary>
     public static QuotaSubject ToMessage(QuotaEntity entity)
     {
         var subject = new QuotaSubject();
@@ -74,7 +74,7 @@ public static class AccessMessages
         Permission = acl.Permission == 0 ? null : (AccessPermission)acl.Permission,
     };
 
-    /// <summary>Whom a quota is for.</summary>
+    /// <summary>A quota entity.</summary>
     public static QuotaEntity EntityOf(QuotaSubject subject) =>
         new(subject.HasUser ? subject.User : null, subject.HasClientId ? subject.ClientId : null, subject.HasIp ? subject.Ip : null);
 }

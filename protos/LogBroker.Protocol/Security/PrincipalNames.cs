@@ -12,7 +12,7 @@ public static partial class PrincipalNames
     public static string? WarningOf(string user)
     {
         string? cause = IsSubject(user) ? "a certificate's user is its common name, unless Auth:PrincipalMappingRules keeps the subject"
-            : user is [_, .., '*'] ? "a * within a name is no wildcard"
+            : user is [_, .., '*'] ? "a * within a name is not a wildcard"
             : TypePrefix().IsMatch(user) ? "the text before its colon counts as part of a user's name"
             : null;
         return cause is null ? null : $"user {ShownValue.Of(user)} may match nobody: {cause}; `logbroker whoami` shows a client's name";

@@ -35,7 +35,7 @@ public static class HumanUnits
 
     /// <summary>Bytes, or false when it is no size or does not fit into 63 bits.</summary>
     public static bool TryParseBytes(ReadOnlySpan<char> text, out long bytes) =>
-        TryTakePart(text.Trim(), SizeUnits, 1, out bytes, out ReadOnlySpan<char> rest, out _) && rest.IsEmpty;
+        TryReadQuantity(text.Trim(), SizeUnits, 1, out bytes, out ReadOnlySpan<char> rest, out _) && rest.IsEmpty;
 
     /// <summary>Parses a duration; a bare number is milliseconds. False when it is invalid or does not fit into 63 bits.</summary>
     public static bool TryParseMilliseconds(ReadOnlySpan<char> text, out long milliseconds) =>
@@ -45,7 +45,7 @@ public static class HumanUnits
     public static bool TryParseMilliseconds(ReadOnlySpan<char> text, int bareUnitMs, out long milliseconds)
     {
         ReadOnlySpan<char> rest = text.Trim();
-        if (IsClock(rest, out milliseconds))
+        if (TryParseTimeSpan(rest, out milliseconds))
         {
             return true;
         }
@@ -53,7 +53,7 @@ public static class HumanUnits
         decimal sum = 0;
         for (int parts = 1; ; parts++)
         {
-            if (!TryTakePart(rest, DurationUnits, bareUnitMs, out long part, out rest, out bool hasUnit)
+            if (!TryReadQuantity(rest, DurationUnits, bareUnitMs, out long part, out rest, out bool hasUnit)
                 || ((parts > 1 || !rest.IsEmpty) && (!hasUnit || part < 0)))
             {
                 return false;
@@ -88,15 +88,15 @@ public static class HumanUnits
     }
 
     /// <summary>Parses .NET's TimeSpan format: <c>00:00:45</c>, <c>1.02:00:00</c>.</summary>
-    private static bool IsClock(ReadOnlySpan<char> text, out long milliseconds)
+    private static bool TryParseTimeSpan(ReadOnlySpan<char> text, out long milliseconds)
     {
         bool isClock = text.Count(':') == 2 & TimeSpan.TryParseExact(text, "c", CultureInfo.InvariantCulture, out TimeSpan span);
         milliseconds = isClock ? (long)span.TotalMilliseconds : 0;
         return isClock;
     }
 
-    /// <summary>Reads a number with its unit from the front; parts of the smallest unit are no number of it.</summary>
-    private static bool TryTakePart(
+    /// <summary>Reads a number with its unit from the front; fractions of the smallest unit are invalid.</summary>
+    private static bool TryReadQuantity(
         ReadOnlySpan<char> text,
         (string Unit, decimal Factor)[] units,
         int bareFactor,

@@ -80,7 +80,7 @@ public static class SavedText
 
         string? name = rune.Value switch
         {
-            0 => "a NUL byte: part of the file is in UTF-16, or it is no text",
+            0 => "a NUL byte: part of the file is in UTF-16, or it is not text",
             MarkChar => "a byte-order mark: files were joined there",
             0x00a0 or 0x202f or 0x2007 => "a non-breaking space in place of a space",
             0x200b or 0x200c or 0x200d or 0x2060 => "an invisible zero-width space",

@@ -10,7 +10,7 @@ public static class TopicName
     public const string ClusterMetadata = "__cluster_metadata";
 
     /// <summary>
-    /// True for names that belong to the broker itself: clients may not create, write or change these topics. They are few, for tools that
+    /// True for names that belong to the broker: clients may not create, write or change these topics. They are few, because tools that
     /// were made for Kafka give topics of their own names with "__".
     /// </summary>
     public static bool IsInternal(string name) =>

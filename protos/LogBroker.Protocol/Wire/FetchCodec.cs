@@ -18,7 +18,7 @@ public readonly record struct FetchedHead(
     public long Id { get; init; }
 }
 
-/// <summary>A <c>FetchedPartition</c> parsed in place: topic and batches are slices of the response's bytes and die with them.</summary>
+/// <summary>A <c>FetchedPartition</c> parsed in place: topic and batches are slices of the response and share their lifetime.</summary>
 public struct FetchedPartitionView
 {
     /// <summary>UTF-8; <see cref="NameCache"/> turns it into a string.</summary>
@@ -82,7 +82,7 @@ public static class FetchCodec
         {
             int errorBytes = head.Error.CalculateSize();
             writer.Length(ErrorField, errorBytes);
-            head.Error.WriteTo(writer.Take(errorBytes));
+            head.Error.WriteTo(writer.Reserve(errorBytes));
         }
 
         writer.Field(LogStartOffsetField, head.LogStartOffset);

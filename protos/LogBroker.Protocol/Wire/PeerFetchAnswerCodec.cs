@@ -20,7 +20,7 @@ public readonly record struct PeerFetchAnswer(
     /// <summary>When the first entry was appended, in milliseconds since 1970-01-01; 0 if not reported.</summary>
     public long AppendedMs { get; init; }
 
-    /// <summary>The lists of the target's epoch as <see cref="VoterLists.WriteTo"/> writes them; empty when it has none.</summary>
+    /// <summary>The voter sets of the target's epoch as <see cref="VoterLists.WriteTo"/> writes them; empty when it has none.</summary>
     public ReadOnlyMemory<byte> TargetLists { get; init; }
 }
 
@@ -108,7 +108,7 @@ public static class PeerFetchAnswerCodec
             return;
         }
 
-        // Written by hand: a false flag has to stand there too.
+        // Written directly, because a false flag must be encoded too.
         Invariant.Require(destination.Length == FlagBytes);
         destination[0] = ((ItemsIntactField << 3) & 0x7F) | 0x80;
         destination[1] = (ItemsIntactField << 3) >> 7;
@@ -122,7 +122,7 @@ public static class PeerFetchAnswerCodec
         {
             var writer = new WireWriter(destination);
             writer.Length(TargetListsField, answer.TargetLists.Length);
-            answer.TargetLists.Span.CopyTo(writer.Take(answer.TargetLists.Length));
+            answer.TargetLists.Span.CopyTo(writer.Reserve(answer.TargetLists.Length));
         }
     }
 

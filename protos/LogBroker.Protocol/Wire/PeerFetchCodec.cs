@@ -23,7 +23,7 @@ public readonly record struct PeerFetch(
 }
 
 /// <summary>
-/// The hand codec of <c>Fetch</c> frames: the same bytes as the generated one, without its objects. Pure and thread-safe.
+/// A manual codec for <c>Fetch</c> frames: the same bytes as the generated one, without its objects. Pure and thread-safe.
 /// </summary>
 public static class PeerFetchCodec
 {
@@ -70,7 +70,7 @@ public static class PeerFetchCodec
         Invariant.Require(writer.Written == destination.Length);
     }
 
-    /// <summary>Parses the member of a frame; false when the bytes are no such message.</summary>
+    /// <summary>Parses the member of a frame; false when the bytes are malformed.</summary>
     public static bool TryParse(in ReadOnlySequence<byte> body, out PeerFetch fetch)
     {
         var fields = default(Fields);

@@ -20,13 +20,13 @@ public enum PeerFrameKind
     /// <summary>The end of the handshake.</summary>
     Accepted = 4,
 
-    /// <summary>A replica's place in its log; see <see cref="PeerFetchCodec"/>.</summary>
+    /// <summary>A replica's fetch request; see <see cref="PeerFetchCodec"/>.</summary>
     Fetch = 5,
 
     /// <summary>A fetch response; see <see cref="PeerFetchAnswerCodec"/>.</summary>
     FetchAnswer = 6,
 
-    /// <summary>A sign of life; see <see cref="PeerHeartbeatCodec"/>.</summary>
+    /// <summary>A heartbeat; see <see cref="PeerHeartbeatCodec"/>.</summary>
     Heartbeat = 7,
 
     /// <summary>The rare messages between two replicas.</summary>
@@ -149,7 +149,7 @@ internal static class PeerIds
         if (id != Guid.Empty)
         {
             writer.Length(field, Bytes);
-            id.TryWriteBytes(writer.Take(Bytes), bigEndian: true, out _);
+            id.TryWriteBytes(writer.Reserve(Bytes), bigEndian: true, out _);
         }
     }
 

@@ -6,19 +6,19 @@ namespace LogBroker.Protocol;
 public readonly record struct PeerHeartbeat(
     long Sequence, Guid EchoBoot, long EchoSequence, ulong LedDigest, int LedCount, bool IsLeaving)
 {
-    /// <summary>The sender's disk.</summary>
+    /// <summary>The sender's data directory id.</summary>
     public Guid Disk { get; init; }
 
-    /// <summary>Its age.</summary>
+    /// <summary>The generation of that data directory.</summary>
     public long DiskAge { get; init; }
 
     /// <summary>The receiver's data directory id, as known to the sender.</summary>
     public Guid NotedDisk { get; init; }
 
-    /// <summary>The age of the receiver's disk that the sender has stored.</summary>
+    /// <summary>The generation of the receiver's data directory, as stored by the sender.</summary>
     public long NotedAge { get; init; }
 
-    /// <summary>The receiver's disk is an old copy.</summary>
+    /// <summary>True when the receiver's data directory is stale.</summary>
     public bool IsOldCopy { get; init; }
 
     /// <summary>A digest over the replicas that are not in sync.</summary>
@@ -28,7 +28,7 @@ public readonly record struct PeerHeartbeat(
     public int Condition { get; init; }
 }
 
-/// <summary>The hand codec of <c>Heartbeat</c> frames: the same bytes as the generated one. Pure and thread-safe.</summary>
+/// <summary>A manual codec for <c>Heartbeat</c> frames: the same bytes as the generated one. Pure and thread-safe.</summary>
 public static class PeerHeartbeatCodec
 {
     private const int SequenceField = 1;
@@ -70,7 +70,7 @@ public static class PeerHeartbeatCodec
         Invariant.Require(writer.Written == destination.Length);
     }
 
-    /// <summary>Parses the member of a frame; false when the bytes are no such message.</summary>
+    /// <summary>Parses the member of a frame; false when the bytes are malformed.</summary>
     public static bool TryParse(in ReadOnlySequence<byte> body, out PeerHeartbeat heartbeat)
     {
         long sequence = 0;

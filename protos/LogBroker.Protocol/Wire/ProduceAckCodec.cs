@@ -22,7 +22,7 @@ public readonly record struct ProduceAckView(
 }
 
 /// <summary>
-/// The hand codec of the acks in <c>ProduceResponse</c>: the same bytes as the generated one. Allocates only for errors. The other
+/// A manual codec for the acks in <c>ProduceResponse</c>: the same bytes as the generated one. Allocates only for errors. The other
 /// members of that oneof are rare: the generated codec serves them. Pure and thread-safe.
 /// </summary>
 public static class ProduceAckCodec
@@ -62,7 +62,7 @@ public static class ProduceAckCodec
         {
             int errorBytes = ack.Error.CalculateSize();
             writer.Length(ErrorField, errorBytes);
-            ack.Error.WriteTo(writer.Take(errorBytes));
+            ack.Error.WriteTo(writer.Reserve(errorBytes));
         }
 
         Invariant.Require(writer.Written == destination.Length);

@@ -27,11 +27,11 @@ public enum ProduceRequestKind
     /// <summary>A batch.</summary>
     Batch = 2,
 
-    /// <summary>A sign of life.</summary>
+    /// <summary>A heartbeat.</summary>
     Heartbeat = 3,
 }
 
-/// <summary>A <c>ProduceRequest</c> parsed in place: texts and records are slices of the request's bytes and die with them.</summary>
+/// <summary>A <c>ProduceRequest</c> parsed in place: texts and records are slices of the request and share their lifetime.</summary>
 public struct ProduceRequestView
 {
     /// <summary>The message kind; only the fields of that kind are set.</summary>
@@ -69,7 +69,7 @@ public struct ProduceRequestView
 }
 
 /// <summary>
-/// The hand codec of <c>ProduceRequest</c>: the same bytes as the generated one, written around records that are not copied
+/// A manual codec for <c>ProduceRequest</c>: the same bytes as the generated one, written around records that are not copied
 /// through a message, and parsed without allocating. The records are the last bytes of the message. Pure and thread-safe.
 /// </summary>
 public static class ProduceCodec
@@ -118,7 +118,7 @@ public static class ProduceCodec
         Invariant.Require(writer.Written == destination.Length);
     }
 
-    /// <summary>Parses a request in place; false when the bytes are no protobuf message.</summary>
+    /// <summary>Parses a request in place; false when the bytes are malformed.</summary>
     public static bool TryParse(in ReadOnlySequence<byte> bytes, out ProduceRequestView request)
     {
         request = default;

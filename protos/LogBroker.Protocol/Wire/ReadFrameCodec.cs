@@ -6,7 +6,7 @@ namespace LogBroker.Protocol;
 public readonly record struct ReadFrameHead(long HighWatermark, int LeaderEpoch);
 
 /// <summary>
-/// The hand codec of <c>ReadEvent</c> with a frame: the same bytes as the generated one. The batches are the last bytes of the
+/// A manual codec for <c>ReadEvent</c> with a frame: the same bytes as the generated one. The batches are the last bytes of the
 /// message. The other events are rare: the generated codec serves them. Pure and thread-safe.
 /// </summary>
 public static class ReadFrameCodec
@@ -43,7 +43,7 @@ public static class ReadFrameCodec
 
     /// <summary>
     /// Parses an event in place; false when the bytes are malformed. <paramref name="isFrame"/> is false for the other events, which
-    /// the generated parser reads. The batches are a slice of the given bytes and die with them.
+    /// the generated parser reads. The batches are a slice of the given bytes and share their lifetime.
     /// </summary>
     public static bool TryParse(
         in ReadOnlySequence<byte> bytes,

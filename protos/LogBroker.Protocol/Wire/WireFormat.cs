@@ -4,7 +4,7 @@ using System.Text;
 
 namespace LogBroker.Protocol;
 
-/// <summary>The tags and sizes of protobuf's wire format that the hand codecs of hot messages need.</summary>
+/// <summary>The tags and sizes of protobuf's wire format that the manual codecs of hot messages need.</summary>
 internal static class WireFormat
 {
     public const uint Varint = 0;
@@ -25,7 +25,7 @@ internal static class WireFormat
     public static int FieldSize(long value) => FieldSize((ulong)value);
 
     /// <summary>Size of a field that is written whenever it is there, with a tag of one byte.</summary>
-    public static int OptionalSize(long? value) => value is { } there ? 1 + SizeOf((ulong)there) : 0;
+    public static int OptionalSize(long? value) => value is { } present ? 1 + SizeOf((ulong)present) : 0;
 
     /// <summary>Size of a length-delimited field with a tag of one byte, written even when it is empty.</summary>
     public static int MessageSize(int bytes) => 1 + SizeOf((ulong)bytes) + bytes;
@@ -54,10 +54,10 @@ internal ref struct WireWriter(Span<byte> destination)
     /// <summary>A number that is written whenever it is there, 0 too.</summary>
     public void Optional(int field, long? value)
     {
-        if (value is { } there)
+        if (value is { } present)
         {
             Varint(WireFormat.Tag(field, WireFormat.Varint));
-            Varint((ulong)there);
+            Varint((ulong)present);
         }
     }
 
@@ -79,11 +79,11 @@ internal ref struct WireWriter(Span<byte> destination)
     }
 
     /// <summary>Reserves the next bytes for the caller to fill.</summary>
-    public Span<byte> Take(int bytes)
+    public Span<byte> Reserve(int bytes)
     {
-        Span<byte> taken = _destination.Slice(Written, bytes);
+        Span<byte> reserved = _destination.Slice(Written, bytes);
         Written += bytes;
-        return taken;
+        return reserved;
     }
 
     private void Varint(ulong value)

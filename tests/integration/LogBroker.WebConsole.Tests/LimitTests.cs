@@ -109,7 +109,7 @@ public sealed class LimitTests(Shop shop)
         public Task<Result<IConsoleUser>> SignInAsync(HttpContext request, string authorization) =>
             Task.FromResult<Result<IConsoleUser>>(new TrustingNode(authorization));
 
-        public BrokerError? Review() => null;
+        public BrokerError? Revalidate() => null;
     }
 
     private sealed class BodyLimit : IHttpMaxRequestBodySizeFeature

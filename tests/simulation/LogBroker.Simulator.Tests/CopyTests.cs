@@ -107,7 +107,7 @@ public sealed class CopyTests
         scenario.Reassign(1, 3);
         scenario.Script.Run(3_000);
         Assert.Equal("the nodes 1, 3 have no majority without node 3, which is unreachable", scenario.Listed().Reason);
-        Assert.Null(scenario.Replica(1)!.Core.Table.LastLists);
+        Assert.Null(scenario.Replica(1)!.Core.Table.LastVoters);
         scenario.Node(3).Start();
         scenario.End("{1,3}");
     }
@@ -131,7 +131,7 @@ public sealed class CopyTests
         scenario.Add(4, 5, 6);
         scenario.UntilMoved();
         scenario.EndWriting();
-        scenario.Script.Run(ProducersFirst.LatelyMs);
+        scenario.Script.Run(ProducersFirst.RecentMs);
         scenario.Throttle(1);
         scenario.Reassign(4, 5, 6);
         scenario.Script.Run(1_000);
@@ -195,7 +195,7 @@ public sealed class CopyTests
     /// <summary>Producers whose batches all stand before the two lists have none in that epoch. They waited for two elections.</summary>
     [Theory]
     [InlineData(0, true)]
-    [InlineData(ProducersFirst.LatelyMs, false)]
+    [InlineData(ProducersFirst.RecentMs, false)]
     public void TheLastStepWaitsOnlyForProducersThatWroteLately(int idleMs, bool isWaiting)
     {
         var scenario = new MoveScript(nodes: 3, spares: 3);

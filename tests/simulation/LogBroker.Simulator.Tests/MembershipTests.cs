@@ -107,7 +107,7 @@ public sealed class MembershipTests
         scenario.Add(4, 5);
         scenario.UntilMoved();
         scenario.Reassign(1, 4, 5);
-        scenario.UntilStep(() => scenario.Cluster.InService.Any(n => scenario.Replica(n.Id.Value) is { Lists.IsJoint: true }));
+        scenario.UntilStep(() => scenario.Cluster.InService.Any(n => scenario.Replica(n.Id.Value) is { VoterConfig.IsJoint: true }));
         scenario.Node(4).Kill(LossMode.LoseUnsynced);
         scenario.Node(5).Kill(LossMode.LoseUnsynced);
         scenario.UntilWritten();

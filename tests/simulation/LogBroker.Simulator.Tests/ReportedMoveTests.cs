@@ -40,7 +40,8 @@ public sealed class ReportedMoveTests
         scenario.Reassign(1, 4);
         if (hasTwoLists)
         {
-            scenario.UntilStep(() => scenario.Replica(1) is { Lists.IsJoint: true } || scenario.Replica(2) is { Lists.IsJoint: true });
+            scenario.UntilStep(
+                () => scenario.Replica(1) is { VoterConfig.IsJoint: true } || scenario.Replica(2) is { VoterConfig.IsJoint: true });
             scenario.Node(4).Pause();
         }
 

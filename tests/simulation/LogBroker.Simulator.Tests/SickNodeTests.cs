@@ -35,7 +35,7 @@ public sealed class SickNodeTests
         _leader.Disk.TotalBytes -= sickness == Sickness.FullDisk ? _leader.Disk.Space("/").FreeBytes : 0;
         _script.Send(Orders, _script.Batch(1_000));
         _script.Run(5_000);
-        PartitionPlace replaced = PlaceAt(_follower);
+        PartitionLocation replaced = PlaceAt(_follower);
         Assert.NotEqual(_leader.Id, replaced.Leader);
         Assert.Equal(replaced.Leader, PlaceAt(_leader).Leader);
         Assert.True(heartbeats[^1].IsLeaving, "older versions would hand the leadership back");
@@ -116,5 +116,5 @@ public sealed class SickNodeTests
         Assert.Equal((false, 7), (dead.IsInSync, dead.LagRecords));
     }
 
-    private static PartitionPlace PlaceAt(SimNode node) => node.Broker!.Locate(Orders.Topic)!.Partitions[0];
+    private static PartitionLocation PlaceAt(SimNode node) => node.Broker!.Locate(Orders.Topic)!.Partitions[0];
 }

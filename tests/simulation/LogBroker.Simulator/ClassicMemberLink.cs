@@ -89,7 +89,7 @@ internal sealed class ClassicMemberLink(
             "consumer",
             [new ClassicProtocol("some", metadata)])
         {
-            TakesMemberIdFirst = true,
+            RequiresMemberId = true,
         };
         Ask<(ClassicJoined Answer, TopicPartition[] Partitions)>(
             async broker =>

@@ -77,7 +77,8 @@ internal sealed class MajorityLoss : IProduceCallback
 
     public static void Run(SimCluster before, Swarm swarm, Action<string>? trace)
     {
-        NodeId[] Staying() => [.. before.Registered.Where(n => before.Node(n).IsInService && before.Newest!.Cluster.MemberList.Stays(n))];
+        NodeId[] Staying() =>
+            [.. before.Registered.Where(n => before.Node(n).IsInService && before.Newest!.Cluster.MemberList.IsStaying(n))];
         _ = before.RunUntil(() => Staying().Length > 0, SimScheduler.Ms(PatienceMs));
         NodeId[] candidates = Staying();
         before.Random.Shuffle(candidates);
@@ -223,7 +224,7 @@ internal sealed class MajorityLoss : IProduceCallback
                 || voters[p.Id].Count() != p.Nodes.Count
                 || voters[p.Id].DistinctBy(core => core.AppendedPosition).Count() > 1
                 || voters[p.Id].Any(core => !core.IsReadmitted || core.HighWatermark < core.End))
-            .Select(p => $"{p.Name} is wanted on {string.Join(',', p.Wanted)}, and has "
+            .Select(p => $"{p.Name} is wanted on {string.Join(',', p.FinalNodes)}, and has "
                 + string.Join(", ", voters[p.Id].Select(core => $"{core.Lists} at {core.AppendedPosition}")))
             .FirstOrDefault();
     }

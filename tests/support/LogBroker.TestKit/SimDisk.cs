@@ -209,7 +209,7 @@ public sealed partial class SimDisk : IDisk, ISimulatedDevice
         }
     }
 
-    public long BirthOf(string path)
+    public long CreationTimeOf(string path)
     {
         lock (_gate)
         {

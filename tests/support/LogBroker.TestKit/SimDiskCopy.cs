@@ -20,6 +20,6 @@ internal sealed record SimDiskCopy(
         }
 
         state.Write(all, sync: true);
-        return DiskGeneration.Load(state, out _) is { Generation: > 0 } age && KnownDisks.Proves(to.Store, age.Later);
+        return DiskGeneration.Load(state, out _) is { Generation: > 0 } age && KnownDisks.ProvesStale(to.Store, age.AfterSecond);
     }
 }

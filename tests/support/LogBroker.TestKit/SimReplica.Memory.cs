@@ -13,7 +13,7 @@ internal sealed partial class SimReplica
 
     public Epoch Epoch => _epoch;
 
-    private bool IsGivenUp => Live?.Log.Damage is { IsGivenUp: true };
+    private bool IsGivenUp => Live?.Log.Damage is { IsAbandoned: true };
 
     /// <summary>True while it is exempt from the checks and neither votes nor counts toward a majority.</summary>
     public bool HasNoVote => IsExcused && (Live is null || !Live.Core.IsReadmitted || _isUnreadable || IsGivenUp);
@@ -50,7 +50,7 @@ internal sealed partial class SimReplica
     /// </summary>
     private void NoteGivenUp(LogDamage? damage)
     {
-        if (damage is not ({ IsGivenUp: true } or { IsGivenUpInPart: true }))
+        if (damage is not ({ IsAbandoned: true } or { IsTailAbandoned: true }))
         {
             return;
         }
@@ -61,6 +61,6 @@ internal sealed partial class SimReplica
                 "CommittedIsKept", $"{partition.Name}: node {node.Id} gives up {Position}, and no power cut took anything");
         }
 
-        IsExcused |= damage.IsGivenUp;
+        IsExcused |= damage.IsAbandoned;
     }
 }

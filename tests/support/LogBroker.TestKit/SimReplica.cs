@@ -376,7 +376,7 @@ internal sealed partial class SimReplica(SimCluster cluster, SimNode node, SimPa
         }
 
         (_role, _epoch) = (core.Role, core.Epoch);
-        string details = cluster.Trace.IsText ? $"{partition.Name} {_role} {Live!.Lists}{(core.IsReadmitted ? "" : " no vote")}" : "";
+        string details = cluster.Trace.IsText ? $"{partition.Name} {_role} {Live!.VoterConfig}{(core.IsReadmitted ? "" : " no vote")}" : "";
         cluster.Trace.Note("role", node.Id.Value, (long)_role, _epoch.Value, core.Leader.Value, partition.Name.Topic, details);
         if (isNewLeader && !_isUnreadable)
         {

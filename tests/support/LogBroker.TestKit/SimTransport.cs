@@ -56,7 +56,7 @@ internal sealed class SimTransport(SimNetwork network, SimNode node) : IPeerTran
         return isLetIn && IsOpen && other.IsOpen && Accepts(peer) && other.Accepts(node.Id) && ReadAlike(this, other);
     }
 
-    public void Follow(PeerList peers)
+    public void SetPeers(PeerList peers)
     {
         _peers = peers;
         if (IsOpen)
@@ -104,7 +104,7 @@ internal sealed class SimTransport(SimNetwork network, SimNode node) : IPeerTran
     private bool LetsIn(SimTransport other)
     {
         bool hasCards = _reads.Contains(ClusterFeature.Membership) && other._reads.Contains(ClusterFeature.Membership);
-        PeerCard card = hasCards ? other.Receiver!.Card : PeerCard.Blank;
+        HandshakeData card = hasCards ? other.Receiver!.Card : HandshakeData.Blank;
         string? refusal = "its process ended";
         node.Enter(() => refusal = Receiver!.OnHandshake(other.Self, card));
         if (refusal is not null)

@@ -86,10 +86,11 @@ internal sealed class SimVoterChecks(SimNode node, SimPartition partition)
     public void RequireListsOf(Epoch lastRow, PartitionReplica replica)
     {
         VoterLists lists = partition.Voters.At(lastRow);
-        if (!lists.Equals(replica.Lists))
+        if (!lists.Equals(replica.VoterConfig))
         {
             throw new SimViolation(
-                "ListsFollowLog", $"{partition.Name}: node {node.Id} goes by {replica.Lists}, and its last row {lastRow} has {lists}");
+                "ListsFollowLog",
+                $"{partition.Name}: node {node.Id} goes by {replica.VoterConfig}, and its last row {lastRow} has {lists}");
         }
 
         if (replica.Core.Role == RaftRole.Leader && replica.Core.Epoch == lastRow && !lists.Contains(node.Id))

@@ -160,7 +160,7 @@ public sealed class ConsumerCommitTests
         Assert.Contains("within 0.05 s", late.Message);
 
         // A revocation says so in the log and goes on.
-        await committer.CommitProvenAsync(null, TimeSpan.Zero, CancellationToken.None).WaitAsync(Patience);
+        await committer.AutoCommitAsync(null, TimeSpan.Zero, CancellationToken.None).WaitAsync(Patience);
         Assert.False(silent.IsCompleted);
         answered.SetResult();
         await silent.WaitAsync(Patience);

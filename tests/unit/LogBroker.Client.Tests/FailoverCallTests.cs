@@ -192,8 +192,8 @@ public sealed class FailoverCallTests
         Assert.Equal("n2:1", book.AddressOf(2));
         Assert.Equal("east", book.RackOf(2));
         Assert.Equal(["boot:1", "n2:1", "n3:1"], book.InOrder());
-        Assert.Equal(["n2:1", "n3:1", "boot:1"], book.InOrder(isElsewhere: true));
-        Assert.Equal(["n3:1", "boot:1", "n2:1"], book.InOrder(isElsewhere: true));
+        Assert.Equal(["n2:1", "n3:1", "boot:1"], book.InOrder(useOtherServer: true));
+        Assert.Equal(["n3:1", "boot:1", "n2:1"], book.InOrder(useOtherServer: true));
 
         // What node 1 advertises counts when it changes.
         book.Learn(2, "n2:1", [new BrokerNode(1, "n1:2", "")]);
@@ -225,7 +225,7 @@ public sealed class FailoverCallTests
         };
         int changes = 0;
         client.Metadata.LeaderChanged += _ => changes++;
-        Assert.Equal(counts, client.Metadata.TakeHint("t", 0, hint));
+        Assert.Equal(counts, client.Metadata.ApplyLeaderHint("t", 0, hint));
         Assert.Equal(counts ? 1 : 0, changes);
         LeaderLocation leader = client.Metadata.LeaderOf("t", 0) ?? new LeaderLocation("", 0, 5);
         Assert.Equal(counts ? (node, epoch) : (knownNode, knownEpoch), (leader.NodeId, leader.Epoch));

@@ -35,19 +35,19 @@ public sealed class SmallPartsTests
     public void MemoryIsGivenInOrderOfArrivalAndOneBatchAlwaysGetsIn()
     {
         var gate = new MemoryGate(100);
-        Assert.True(gate.TryTake(500));
-        Assert.False(gate.TryTake(1));
-        Task first = gate.TakeAsync(60, CancellationToken.None);
-        Task second = gate.TakeAsync(60, CancellationToken.None);
+        Assert.True(gate.TryReserve(500));
+        Assert.False(gate.TryReserve(1));
+        Task first = gate.ReserveAsync(60, CancellationToken.None);
+        Task second = gate.ReserveAsync(60, CancellationToken.None);
         Assert.True(gate.HasWaiters);
-        gate.Give(500);
+        gate.Release(500);
         Assert.True(first.IsCompletedSuccessfully);
         Assert.False(second.IsCompleted);
-        Assert.False(gate.TryTake(1));
-        gate.Give(60);
+        Assert.False(gate.TryReserve(1));
+        gate.Release(60);
         Assert.True(second.IsCompletedSuccessfully);
         Assert.False(gate.HasWaiters);
-        Assert.True(gate.TryTake(40));
+        Assert.True(gate.TryReserve(40));
         Assert.Equal(100, gate.Held);
     }
 
@@ -55,10 +55,10 @@ public sealed class SmallPartsTests
     public async Task WhoeverStopsWaitingForMemoryBlocksNobody()
     {
         var gate = new MemoryGate(100);
-        Assert.True(gate.TryTake(90));
+        Assert.True(gate.TryReserve(90));
         using var cancellation = new CancellationTokenSource();
-        Task first = gate.TakeAsync(50, cancellation.Token);
-        Task second = gate.TakeAsync(10, CancellationToken.None);
+        Task first = gate.ReserveAsync(50, cancellation.Token);
+        Task second = gate.ReserveAsync(10, CancellationToken.None);
         Assert.False(second.IsCompleted);
         await cancellation.CancelAsync();
         await Assert.ThrowsAnyAsync<OperationCanceledException>(() => first);
@@ -69,7 +69,7 @@ public sealed class SmallPartsTests
     [Fact]
     public void TheLaneIsLeftInOrder()
     {
-        var lane = new Lane();
+        var lane = new AppendQueue();
         Assert.False(lane.IsBusy);
         Assert.True(lane.EnterAsync().IsCompleted);
         Task second = lane.EnterAsync();

@@ -146,7 +146,7 @@ public sealed class UnavailableProducerTests
         partition.AssignTo(sender);
         Assert.Equal(TakeOutcome.Batch, partition.TryTake(sender, 1, out ProducerBatch? batch, out int attempt, out _));
         partition.OnUnsent(batch!, attempt, new ServerUnreachableException("the stream ended"));
-        core.Batches.Drop(batch!);
+        core.Batches.Release(batch!);
         clock.Advance(Hasty.DeliveryTimeout);
         partition.Sweep();
         Assert.Equal($"not sent to t/0 {InTime}: the stream ended", failure?.Message);

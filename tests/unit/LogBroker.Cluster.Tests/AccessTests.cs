@@ -79,7 +79,7 @@ public sealed class AccessTests
             await cluster.Stop(2);
             if (round < 3)
             {
-                AccessChange change = new AccessChange.OfRule(Rule, Holds: round == 2);
+                AccessChange change = new AccessChange.OfRule(Rule, IsAdded: round == 2);
                 Assert.Null(await cluster.AtController(async broker => (await broker.Access.Change(_ => [change], default)).Error));
             }
 
@@ -129,7 +129,7 @@ public sealed class AccessTests
     }
 
     private static bool Reads(params AccessRule[] rules) =>
-        Reads(rules.Aggregate(AccessRules.Empty, (all, rule) => all.With(rule, holds: true)), "orders");
+        Reads(rules.Aggregate(AccessRules.Empty, (all, rule) => all.With(rule, isAdded: true)), "orders");
 
     private static bool Reads(AccessRules rules, string topic) =>
         (rules.OperationsOn("User:shop", IPAddress.Loopback, AccessResource.Topic, topic) & AccessRules.BitOf(AccessOperation.Read)) != 0;

@@ -30,7 +30,7 @@ public sealed class CatchUpTests
         {
             Progress peer = core.Peers.First(p => p.WantsItems && p.Position == core.AppendedPosition);
             var asked = new ReplicaOutbox.ColdRead(peer.Voter, peer.Position, new Epoch(core.Epoch.Value - epochsAgo));
-            replica.Outbox.TakeColdRead(asked, (Result<LogSlice>)(LogSlice)slice);
+            replica.Outbox.CompleteColdRead(asked, (Result<LogSlice>)(LogSlice)slice);
             return true;
         }));
         await cluster.Until(() => slice.IsDisposed);

@@ -258,7 +258,7 @@ public sealed class CompactedTopicTests
     /// <summary>Lets the clock run until nothing is dirty.</summary>
     private static void Clean(TestBroker broker, PartitionLog log)
     {
-        for (int i = 0; i < 100 && (log.Compactions == 0 || log.MeasureDirt(broker.NowMs).IsDue); i++)
+        for (int i = 0; i < 100 && (log.Compactions == 0 || log.MeasureDirty(broker.NowMs).IsDue); i++)
         {
             broker.Time.Advance(TimeSpan.FromSeconds(5));
             broker.Pump();

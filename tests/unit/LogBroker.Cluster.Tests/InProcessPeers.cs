@@ -64,7 +64,7 @@ internal sealed class InProcessPeers
 
         public bool Lists(Node other) => _peers.Others.Any(n => n.Node == other.Id);
 
-        public void Follow(PeerList peers)
+        public void SetPeers(PeerList peers)
         {
             _peers = peers;
             if (Receiver is not null)

@@ -69,7 +69,7 @@ public sealed class JoinTests
             GoOn.Wait(WaitMax);
         }
 
-        public void Follow(PeerList peers)
+        public void SetPeers(PeerList peers)
         {
         }
 

@@ -13,7 +13,7 @@ public sealed class KnownNodesTests
     public void A_stranger_with_a_newer_roster_becomes_a_peer_and_brings_the_others()
     {
         KnownNodes one = Node(1, KnownNodes.OfBootstrap(Ours, Founders), configured: [1, 2, 3]);
-        Assert.Null(one.OnHandshake(Peer(4), new PeerCard("", RosterOf(20, [1, 4, 5], removed: [2, 3]))));
+        Assert.Null(one.OnHandshake(Peer(4), new HandshakeData("", RosterOf(20, [1, 4, 5], removed: [2, 3]))));
         Assert.Equal([new ClusterNode(new NodeId(4), "logged-4"), new ClusterNode(new NodeId(5), "logged-5")], one.Peers.Others);
     }
 
@@ -22,10 +22,10 @@ public sealed class KnownNodesTests
     {
         KnownNodes one = Node(1, RosterOf(20, [1, 2, 4], removed: [3]));
         PeerList before = one.Peers;
-        string? refusal = one.OnHandshake(Peer(3), new PeerCard("", RosterOf(10, [1, 2, 3, 4])));
+        string? refusal = one.OnHandshake(Peer(3), new HandshakeData("", RosterOf(10, [1, 2, 3, 4])));
         Assert.Contains("node 3 was removed", refusal, StringComparison.Ordinal);
         Assert.Contains("empty data directory", refusal, StringComparison.Ordinal);
-        Assert.Contains("cluster add-node 9", one.OnHandshake(Peer(9), PeerCard.Blank), StringComparison.Ordinal);
+        Assert.Contains("cluster add-node 9", one.OnHandshake(Peer(9), HandshakeData.Blank), StringComparison.Ordinal);
         one.Applied(RosterOf(10, [1, 2, 3, 4]));
         one.Receive(RosterOf(30, [1, 7]) with { Cluster = new ClusterId(Guid.NewGuid()) });
         Assert.Same(before, one.Peers);
@@ -35,15 +35,15 @@ public sealed class KnownNodesTests
     public void An_id_that_was_added_again_is_refused_with_its_old_directory_only()
     {
         KnownNodes one = Node(1, RosterOf(30, [1, 2, 3], removed: [3]));
-        Assert.Contains("was removed", one.OnHandshake(Peer(3), PeerCard.Blank), StringComparison.Ordinal);
-        Assert.Null(one.OnHandshake(Peer(3) with { Directory = new DirectoryId(Guid.NewGuid()) }, PeerCard.Blank));
+        Assert.Contains("was removed", one.OnHandshake(Peer(3), HandshakeData.Blank), StringComparison.Ordinal);
+        Assert.Null(one.OnHandshake(Peer(3) with { Directory = new DirectoryId(Guid.NewGuid()) }, HandshakeData.Blank));
     }
 
     [Fact]
     public void A_removed_node_has_no_peers_and_no_later_roster_brings_it_back()
     {
         KnownNodes three = Node(3, RosterOf(10, [1, 2, 3]), configured: [1, 2, 3]);
-        Assert.NotNull(three.OnHandshake(Peer(1), new PeerCard("", RosterOf(20, [1, 2], removed: [3]).ForStranger(new NodeId(3)))));
+        Assert.NotNull(three.OnHandshake(Peer(1), new HandshakeData("", RosterOf(20, [1, 2], removed: [3]).ForNonMember(new NodeId(3)))));
         three.Receive(RosterOf(30, [1, 2, 3]));
         Assert.True(three.IsRemoved);
         Assert.Empty(three.Peers.Others);
@@ -53,8 +53,8 @@ public sealed class KnownNodesTests
     public void The_configured_address_wins_then_the_one_that_a_node_says_then_the_logged_one()
     {
         KnownNodes one = Node(1, RosterOf(20, [1, 2, 4, 5]), configured: [1, 2]);
-        Assert.Null(one.OnHandshake(Peer(2), new PeerCard("said-2", null)));
-        Assert.Null(one.OnHandshake(Peer(4), new PeerCard("said-4", null)));
+        Assert.Null(one.OnHandshake(Peer(2), new HandshakeData("said-2", null)));
+        Assert.Null(one.OnHandshake(Peer(4), new HandshakeData("said-4", null)));
         Assert.Equal(["configured-1", "configured-2", "said-4", "logged-5"], Ids(1, 2, 4, 5).Select(one.AddressOf));
 
         one.Applied(RosterOf(21, [1]) with { Members = [new(new NodeId(1), "logged-1"), new(new NodeId(4), "admitted-anew")] });
@@ -65,11 +65,11 @@ public sealed class KnownNodesTests
     public void An_announced_address_is_a_fallback_for_the_configured_one_and_a_logged_one_is_not()
     {
         KnownNodes one = Node(1, RosterOf(20, [1, 2, 3]), configured: [1, 2, 3]);
-        Assert.Null(one.OnHandshake(Peer(2), new PeerCard("said-2", null)));
+        Assert.Null(one.OnHandshake(Peer(2), new HandshakeData("said-2", null)));
         one.Applied(RosterOf(21, [1]) with { Members = [.. Ids(1, 2, 3).Select(n => new ClusterNode(n, $"registered-{n}"))] });
         Assert.Equal([new ClusterNode(new NodeId(2), "said-2")], one.Peers.Moved);
 
-        Assert.Null(one.OnHandshake(Peer(2), new PeerCard("configured-2", null)));
+        Assert.Null(one.OnHandshake(Peer(2), new HandshakeData("configured-2", null)));
         Assert.Empty(one.Peers.Moved);
     }
 
@@ -78,11 +78,11 @@ public sealed class KnownNodesTests
     {
         KnownNodes four = Node(4, null);
         _ = four.OnHandshake(
-            Peer(1), new PeerCard("", RosterOf(20, [1, 2, 3], removed: [4]) with { Removed = [new(new NodeId(4), default)] }));
-        _ = four.OnHandshake(Peer(2), new PeerCard("", RosterOf(10, [1, 2, 3, 4])));
+            Peer(1), new HandshakeData("", RosterOf(20, [1, 2, 3], removed: [4]) with { Removed = [new(new NodeId(4), default)] }));
+        _ = four.OnHandshake(Peer(2), new HandshakeData("", RosterOf(10, [1, 2, 3, 4])));
         Assert.Null(four.StoredMembers);
 
-        _ = four.OnHandshake(Peer(1), new PeerCard("", RosterOf(30, [1, 2, 3, 4])));
+        _ = four.OnHandshake(Peer(1), new HandshakeData("", RosterOf(30, [1, 2, 3, 4])));
         Assert.Equal("logged-4", four.Peers.OwnAddress);
 
         // It reads the log from the beginning, where it was no member yet.
@@ -94,7 +94,7 @@ public sealed class KnownNodesTests
     public void A_wiped_founder_that_has_met_the_living_cluster_forms_no_other()
     {
         KnownNodes one = Node(1, null, configured: [1, 2, 3]);
-        _ = one.OnHandshake(Peer(2), new PeerCard("", RosterOf(20, [2, 4, 5], removed: [1, 3])));
+        _ = one.OnHandshake(Peer(2), new HandshakeData("", RosterOf(20, [2, 4, 5], removed: [1, 3])));
         Assert.False(one.TryBegin(KnownNodes.OfBootstrap(new ClusterId(Guid.NewGuid()), Founders)));
     }
 
@@ -103,7 +103,7 @@ public sealed class KnownNodesTests
     {
         KnownNodes one = Node(1, RosterOf(1, [1, 2, 3]) with { Restores = 1 });
         KnownNodes four = Node(4, null);
-        _ = four.OnHandshake(Peer(2), new PeerCard("", RosterOf(30, [1, 2, 3, 4])));
+        _ = four.OnHandshake(Peer(2), new HandshakeData("", RosterOf(30, [1, 2, 3, 4])));
 
         Assert.Contains("node 4 has data from before that", one.OnHandshake(Peer(4), four.Card), StringComparison.Ordinal);
         one.Receive(four.StoredMembers!);
@@ -118,7 +118,7 @@ public sealed class KnownNodesTests
     [Fact]
     public void A_node_that_has_lost_its_roster_or_its_disk_learns_of_the_restore()
     {
-        var card = new PeerCard("", KnownNodes.OfBootstrap(Ours, Founders) with { Restores = 2 });
+        var card = new HandshakeData("", KnownNodes.OfBootstrap(Ours, Founders) with { Restores = 2 });
         KnownNodes withoutRoster = Node(1, KnownNodes.OfBootstrap(Ours, Founders), configured: [1, 2, 3]);
         Assert.Null(withoutRoster.OnHandshake(Peer(2), card));
         Assert.Equal(2, withoutRoster.StoredMembers!.Restores);

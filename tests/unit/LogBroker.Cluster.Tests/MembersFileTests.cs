@@ -100,7 +100,7 @@ public sealed class MembersFileTests : IDisposable
     {
         _disk.Open("/data/restored.signal", DiskAccess.CreateNew).Dispose();
         ClusterMembers? roster = Load();
-        Assert.True(RestoredCluster.TakeSignal(_disk, _directory, _state, ref roster));
+        Assert.True(RestoredCluster.RestoreIfSignaled(_disk, _directory, _state, ref roster));
     }
 
     private ClusterMembers? Load()

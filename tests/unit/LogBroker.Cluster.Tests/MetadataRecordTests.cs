@@ -14,7 +14,7 @@ public sealed class MetadataRecordTests
         new MetadataRecord.ConfigChanged(Id, new Dictionary<string, string> { ["b"] = "2", ["a"] = "1" }),
         new MetadataRecord.PartitionsAdded(Id, 7),
         new MetadataRecord.TopicDeleted(Id),
-        new MetadataRecord.ProducerIdsTaken(new ProducerId(0x0102030405060708), 1000),
+        new MetadataRecord.ProducerIdBlock(new ProducerId(0x0102030405060708), 1000),
     ];
 
     private static readonly string[] Golden =

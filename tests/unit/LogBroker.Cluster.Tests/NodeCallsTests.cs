@@ -34,19 +34,19 @@ public sealed class NodeCallsTests
         await using ThreeNodes cluster = await ThreeNodes.Start();
         await cluster.Create("orders", 1);
         await cluster.Until(() => PlacesOf(cluster) is [{ InSync.Count: 3 }]);
-        PartitionPlace before = PlacesOf(cluster)[0];
+        PartitionLocation before = PlacesOf(cluster)[0];
         Assert.NotEqual(Epoch.None, before.LeaderEpoch);
 
         await cluster.Kill(before.Leader.Value - 1);
         await cluster.Until(() => PlacesOf(cluster) is [{ Leader.Value: > 0, InSync.Count: 2 }]);
-        PartitionPlace after = PlacesOf(cluster)[0];
+        PartitionLocation after = PlacesOf(cluster)[0];
         Assert.True(after.LeaderEpoch > before.LeaderEpoch);
         Assert.DoesNotContain(before.Leader, after.InSync);
         Assert.Equal(before.Replicas, after.Replicas);
     }
 
     /// <summary>What the living nodes say of the partition, each different answer once.</summary>
-    private static PartitionPlace[] PlacesOf(ThreeNodes cluster) =>
+    private static PartitionLocation[] PlacesOf(ThreeNodes cluster) =>
     [
         .. cluster.Brokers.Where(b => b is not null).Select(b => b!.Locate("orders")).Select(t => t is null ? default : t.Partitions[0])
             .DistinctBy(p => (p.Leader, p.LeaderEpoch, string.Join(',', p.InSync ?? []))),

@@ -58,7 +58,7 @@ public sealed class ProducerTableTests
         Assert.Equal(ErrorCode.SequenceReuse, _table.Check(Batch(0, 2)).Error!.Code);
         Assert.Equal(ErrorCode.SequenceReuse, _table.Check(Batch(2, 4)).Error!.Code);
         Assert.True(_table.Check(Batch(0, 3) with { Crc = null }).IsDuplicate);
-        Assert.True(_table.Check((Batch(0, 3) with { Crc = 99, Bytes = 99 }).ByNumbers()).IsDuplicate);
+        Assert.True(_table.Check((Batch(0, 3) with { Crc = 99, Bytes = 99 }).BySequenceOnly()).IsDuplicate);
     }
 
     [Fact]

@@ -189,11 +189,11 @@ public sealed class TableTests
         await broker.ProduceOk("t", 0, Keyed.Of(("gone", "1"), ("kept", "1")));
         Assert.Equal(["gone=1", "kept=1"], await Scan(broker));
         PartitionId id = IdOf(broker);
-        LogPosition lagging = TableKeys.MarkOf(broker.Tables.Get(TableKeys.Mark(id)))!.Value.Applied;
+        LogPosition lagging = TableKeys.CheckpointOf(broker.Tables.Get(TableKeys.Checkpoint(id)))!.Value.Applied;
         await broker.Restart();
         await DropTombstoneOfGone(broker);
-        var mark = new TableMark(lagging, 2, broker.NowMs, long.MinValue);
-        broker.Tables.Write(new StateBatch().Put(TableKeys.Mark(id), TableKeys.MarkValue(mark)));
+        var mark = new TableCheckpoint(lagging, 2, broker.NowMs, long.MinValue);
+        broker.Tables.Write(new StateBatch().Put(TableKeys.Checkpoint(id), TableKeys.CheckpointValue(mark)));
         Assert.Equal([null, "1"], (await Get(broker, "gone", "kept")).Entries.Select(Text));
     }
 
@@ -291,12 +291,12 @@ public sealed class TableTests
             Assert.Contains("the table's disk is away", error.Message, StringComparison.Ordinal);
         }
 
-        Assert.Contains("the table's disk is away", View(broker).Fault, StringComparison.Ordinal);
+        Assert.Contains("the table's disk is away", View(broker).LastError, StringComparison.Ordinal);
         tables.Refuses = false;
         await broker.ProduceOk("t", 0, Keyed.Of(("b", "1")));
         broker.Pump();
         Assert.Equal(["a=new 4", "b=1"], await Scan(broker));
-        Assert.Null(View(broker).Fault);
+        Assert.Null(View(broker).LastError);
     }
 
     /// <summary>It had nothing, or was far behind, and said that it was not behind: its own high watermark was all it knew.</summary>

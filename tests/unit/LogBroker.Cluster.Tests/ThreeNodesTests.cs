@@ -142,7 +142,7 @@ public sealed class ThreeNodesTests
         disk.TotalBytes -= disk.Space("/data").FreeBytes;
         Assert.Null((await cluster.Produce(Orders, TestBatches.Of(5, 5_000))).Error);
         Assert.Null(cluster.Brokers[full]!.Hosted.Find(Orders, out HostedPartition hosted));
-        await cluster.Until(() => hosted.Replica!.Faults.ItemsRefused >= 5);
+        await cluster.Until(() => hosted.Replica!.Faults.EntriesRefused >= 5);
         Assert.Single(log.Lines, static l => l.Contains("orders/0 could not append all log entries from node", StringComparison.Ordinal));
 
         disk.TotalBytes = 1L << 40;

@@ -23,16 +23,16 @@ public sealed class ChangingPeersTests
                 return "no card";
             }
 
-            one.Transport.Follow(new PeerList("", [new ClusterNode(peer.Node, card.Address)]));
+            one.Transport.SetPeers(new PeerList("", [new ClusterNode(peer.Node, card.Address)]));
             return null;
         };
         await using var two = await TestNode.StartAsync(_nodes[..2], 2);
-        two.Receiver.Card = new PeerCard(two.Address, PeerSamples.Roster);
+        two.Receiver.Card = new HandshakeData(two.Address, PeerSamples.Roster);
         await one.Receiver.WaitAsync<LinkUpEvent>(2);
         await two.Receiver.WaitAsync<LinkUpEvent>(2);
 
         one.Receiver.OnMeet = (_, _) => "node 2 was removed";
-        one.Transport.Follow(new PeerList("", []));
+        one.Transport.SetPeers(new PeerList("", []));
         await two.Receiver.WaitAsync<LinkDownEvent>(2);
     }
 
@@ -40,12 +40,12 @@ public sealed class ChangingPeersTests
     public async Task A_node_that_is_refused_has_seen_the_card_and_is_told_why()
     {
         await using var one = await TestNode.StartAsync(_nodes, 1, s => s with { Nodes = [] });
-        one.Receiver.Card = new PeerCard("", PeerSamples.Roster);
+        one.Receiver.Card = new HandshakeData("", PeerSamples.Roster);
         one.Receiver.OnMeet = (_, _) => "node 3 was removed";
         await using var three = await TestNode.StartAsync(_nodes, 3, s => s with { Nodes = [] });
-        var seen = new TaskCompletionSource<PeerCard>(TaskCreationOptions.RunContinuationsAsynchronously);
+        var seen = new TaskCompletionSource<HandshakeData>(TaskCreationOptions.RunContinuationsAsynchronously);
         three.Receiver.OnMeet = (_, card) => seen.TrySetResult(card) ? null : "once is enough";
-        three.Transport.Follow(new PeerList("", [_nodes[0]]));
+        three.Transport.SetPeers(new PeerList("", [_nodes[0]]));
 
         Assert.Contains("node 3 was removed", await three.Log.WaitAsync(1056), StringComparison.Ordinal);
         Assert.Equal(PeerSamples.Roster.Removed, (await seen.Task).Roster!.Removed);
@@ -57,10 +57,10 @@ public sealed class ChangingPeersTests
     {
         ClusterNode[] members = [.. Enumerable.Range(1, 500).Select(n => new ClusterNode(new NodeId(n), $"node-{n}.rack.example:7071"))];
         await using var one = await TestNode.StartAsync(_nodes[..2], 1);
-        one.Receiver.Card = new PeerCard("", PeerSamples.Roster with { Members = members });
+        one.Receiver.Card = new HandshakeData("", PeerSamples.Roster with { Members = members });
         await using var two = await TestNode.StartAsync(
             _nodes, 2, s => s with { Nodes = [], EndPoints = [], BackoffMax = TimeSpan.FromMilliseconds(20) });
-        var seen = new TaskCompletionSource<PeerCard>(TaskCreationOptions.RunContinuationsAsynchronously);
+        var seen = new TaskCompletionSource<HandshakeData>(TaskCreationOptions.RunContinuationsAsynchronously);
         two.Receiver.OnMeet = (_, card) =>
         {
             seen.TrySetResult(card);
@@ -72,10 +72,10 @@ public sealed class ChangingPeersTests
         using (var taken = new TcpListener(IPAddress.Loopback, 0))
         {
             taken.Start();
-            two.Transport.Follow(new PeerList(taken.LocalEndpoint.ToString()!, [_nodes[0]]));
+            two.Transport.SetPeers(new PeerList(taken.LocalEndpoint.ToString()!, [_nodes[0]]));
             Assert.Contains("in use by another process", await two.Log.WaitAsync(1065), StringComparison.Ordinal);
             Assert.Empty(one.Receiver.All);
-            two.Transport.Follow(new PeerList(_nodes[1].PeerAddress, [_nodes[0]]));
+            two.Transport.SetPeers(new PeerList(_nodes[1].PeerAddress, [_nodes[0]]));
             await one.Receiver.WaitAsync<LinkUpEvent>(2);
         }
 
@@ -88,7 +88,7 @@ public sealed class ChangingPeersTests
     [InlineData("the id of a living node", "node id 2 is used twice")]
     public async Task A_visit_that_must_fail_shows_no_card_and_says_why(string what, string said)
     {
-        await using var one = await TestNode.StartAsync(_nodes, 1, s => what == "an older version" ? s with { Reads = [] } : s);
+        await using var one = await TestNode.StartAsync(_nodes, 1, s => what == "an older version" ? s with { Features = [] } : s);
         await using var living = new RawPeer(one, node: 2);
         await living.ProveAsync();
         await using var visitor = await TestNode.StartAsync(_nodes, 2, s => s with
@@ -112,7 +112,7 @@ public sealed class ChangingPeersTests
     public async Task A_node_without_cards_is_sent_none_and_is_refused_once_nodes_may_change()
     {
         await using var one = await TestNode.StartAsync(_nodes, 1);
-        one.Receiver.Card = new PeerCard("", PeerSamples.Roster);
+        one.Receiver.Card = new HandshakeData("", PeerSamples.Roster);
         await using var old = new RawPeer(one, node: 2) { Reads = [] };
         await old.ProveAsync();
         one.Transport.Require(ClusterFeature.Membership);

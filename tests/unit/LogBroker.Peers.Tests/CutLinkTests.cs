@@ -41,9 +41,9 @@ public sealed class CutLinkTests
 
     private static PeerLink LinkWith(TimeSpan probeTime)
     {
-        var settings = TestNode.Settings(TestNode.Nodes(1), 1) with { ProbeTime = probeTime };
+        var settings = TestNode.Settings(TestNode.Nodes(1), 1) with { ProbeTimeout = probeTime };
         return new PeerLink(
-            LinkSide.Accepted, PeerFacts.Of(TestNode.Identity(2), null), settings, new RecordingReceiver(), static (_, _) => { });
+            LinkSide.Accepted, PeerInfo.Of(TestNode.Identity(2), null), settings, new RecordingReceiver(), static (_, _) => { });
     }
 
     private sealed class SilentReader : IAsyncStreamReader<PeerFrame>

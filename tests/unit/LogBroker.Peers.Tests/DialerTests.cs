@@ -85,8 +85,8 @@ public sealed class DialerTests
             {
                 BackoffMin = TimeSpan.FromMinutes(10),
                 BackoffMax = TimeSpan.FromMinutes(10),
-                ConnectTime = TimeSpan.FromSeconds(30),
-                HandshakeTime = TimeSpan.FromSeconds(30),
+                ConnectTimeout = TimeSpan.FromSeconds(30),
+                HandshakeTimeout = TimeSpan.FromSeconds(30),
             });
         await one.Log.WaitAsync(1055); // refused once: the next attempt would be in ten minutes
         await using var two = await TestNode.StartAsync(nodes, 2);
@@ -152,9 +152,9 @@ public sealed class DialerTests
 
     private static Wire.Challenge Challenge(string what, Wire.Hello hello)
     {
-        var facts = PeerFacts.Of(Two, what == "another cluster" ? new ClusterId(Guid.Parse("0cb00000-0000-0000-0000-000000000002")) : null);
-        var role = what == "the proof of the other role" ? PeerFacts.DialerRole : PeerFacts.DialedRole;
-        byte[] mac = PeerFacts.Prove(TestNode.Secret, role, PeerFacts.Of(hello), facts, new NodeId(2));
+        var facts = PeerInfo.Of(Two, what == "another cluster" ? new ClusterId(Guid.Parse("0cb00000-0000-0000-0000-000000000002")) : null);
+        var role = what == "the proof of the other role" ? PeerInfo.DialerRole : PeerInfo.DialedRole;
+        byte[] mac = PeerInfo.ComputeProof(TestNode.Secret, role, PeerInfo.Of(hello), facts, new NodeId(2));
         return new Wire.Challenge
         {
             FormatVersion = what == "another version" ? 9 : facts.FormatVersion,

@@ -95,7 +95,7 @@ public sealed class FrameTests
             }
             catch (RpcException e)
             {
-                Assert.NotNull(PeerViolation.In(e));
+                Assert.NotNull(PeerViolation.Describe(e));
                 refused++;
             }
         }
@@ -116,7 +116,7 @@ public sealed class FrameTests
         var bytes = new byte[PeerFetchCodec.SizeOf(fetch)];
         PeerFetchCodec.Write(fetch, bytes);
         var refused = Assert.Throws<RpcException>(() => Marshaller.Deserialize(new ReadOnlySequence<byte>(bytes)));
-        Assert.NotNull(PeerViolation.In(refused));
+        Assert.NotNull(PeerViolation.Describe(refused));
     }
 
     [Fact]

@@ -194,7 +194,7 @@ public sealed class HandshakeTests : IAsyncLifetime
     {
         var patience = TimeSpan.FromMinutes(1); // Also that for the connection, which passes on the real clock.
         var time = new FakeTimeProvider();
-        await using var node = await TestNode.StartAsync(TestNode.Nodes(2), 1, s => s with { HandshakeTime = patience, Time = time });
+        await using var node = await TestNode.StartAsync(TestNode.Nodes(2), 1, s => s with { HandshakeTimeout = patience, Time = time });
         await using var raw = new RawPeer(node, node: 2);
         var end = raw.EndAsync();
         using var timer = new PeriodicTimer(TimeSpan.FromMilliseconds(5));

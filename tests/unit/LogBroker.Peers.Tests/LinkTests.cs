@@ -225,5 +225,5 @@ public sealed class LinkTests
 
     /// <summary>On a loaded machine the answer may take a while.</summary>
     private static PeerTransportSettings Patient(PeerTransportSettings settings) =>
-        settings with { ProbeTime = TimeSpan.FromSeconds(30) };
+        settings with { ProbeTimeout = TimeSpan.FromSeconds(30) };
 }

@@ -75,7 +75,7 @@ public sealed class MutualTlsTests : IDisposable
     {
         await using TestNode one = await StartAsync(1, _authority.Issue("one", Here, node: 1), knowsPeers: false);
         await using TestNode two = await StartAsync(2, _authority.Issue("two", Here, node: namesNode ? 2 : null), knowsPeers: false);
-        (Task<PeerCard> atOne, Task<PeerCard> atTwo) = (CardShownTo(one), CardShownTo(two));
+        (Task<HandshakeData> atOne, Task<HandshakeData> atTwo) = (CardShownTo(one), CardShownTo(two));
         two.Transport.Probe(one.Address);
         Assert.Equal(namesNode, (await atOne).Roster is not null);
         Assert.Equal(namesNode, (await atTwo).Roster!.Members.Count > 0);
@@ -93,7 +93,7 @@ public sealed class MutualTlsTests : IDisposable
         await using TestNode two = await StartAsync(2, _authority.Issue("two", Here, node: 2), change: settings => settings with
         {
             Secret = secret is null ? null : PeerSecret.Of(Encoding.UTF8.GetBytes(secret)),
-            Reads = [.. settings.Reads.Where(feature => !isOld || feature != ClusterFeature.PeerSecretOverTls)],
+            Features = [.. settings.Features.Where(feature => !isOld || feature != ClusterFeature.PeerSecretOverTls)],
         });
         await using TestNode one = await StartAsync(1, _authority.Issue("one", Here, node: 1), change: settings => settings with
         {
@@ -113,10 +113,10 @@ public sealed class MutualTlsTests : IDisposable
 
     public void Dispose() => _directory.Delete(recursive: true);
 
-    private static Task<PeerCard> CardShownTo(TestNode node)
+    private static Task<HandshakeData> CardShownTo(TestNode node)
     {
-        var shown = new TaskCompletionSource<PeerCard>(TaskCreationOptions.RunContinuationsAsynchronously);
-        node.Receiver.Card = new PeerCard("", PeerSamples.Roster);
+        var shown = new TaskCompletionSource<HandshakeData>(TaskCreationOptions.RunContinuationsAsynchronously);
+        node.Receiver.Card = new HandshakeData("", PeerSamples.Roster);
         node.Receiver.OnMeet = (_, card) =>
         {
             shown.TrySetResult(card);

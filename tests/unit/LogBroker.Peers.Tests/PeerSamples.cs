@@ -50,7 +50,7 @@ internal static class PeerSamples
         new Heartbeat(5, new BootId(Guid.NewGuid()), 4, ulong.MaxValue, 9, true)
         {
             Disk = new DiskGeneration(new DirectoryId(Guid.NewGuid()), 7),
-            Noted = new StoredGeneration(new DiskGeneration(new DirectoryId(Guid.NewGuid()), 8), true),
+            EchoDisk = new StoredGeneration(new DiskGeneration(new DirectoryId(Guid.NewGuid()), 8), true),
             LaggingDigest = ulong.MaxValue,
         },
         new Heartbeat(1, default, 0, 0, 0, false),

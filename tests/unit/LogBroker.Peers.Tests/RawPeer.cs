@@ -38,7 +38,7 @@ internal sealed class RawPeer : IAsyncDisposable
     /// <summary>What this peer says first; the dialed node is right.</summary>
     public Wire.Hello Hello() => new()
     {
-        FormatVersion = PeerFacts.CurrentFormatVersion,
+        FormatVersion = PeerInfo.CurrentFormatVersion,
         NodeId = Self.Node.Value,
         DirectoryId = PeerTranslation.ToWire(Self.Directory.Value),
         BootId = PeerTranslation.ToWire(Self.Boot.Value),
@@ -47,13 +47,13 @@ internal sealed class RawPeer : IAsyncDisposable
     };
 
     /// <summary>The whole handshake as it should be.</summary>
-    public async Task<PeerFacts> ProveAsync(ClusterId? cluster = null)
+    public async Task<PeerInfo> ProveAsync(ClusterId? cluster = null)
     {
         var settings = TestNode.Settings([new ClusterNode(Self.Node, "127.0.0.1:1")], 1) with
         {
             Self = Self.Node,
             Secret = _secret,
-            Reads = Reads,
+            Features = Reads,
         };
         return await new PeerHandshake(settings, Self, () => cluster, () => [], new RecordingReceiver())
             .DialAsync(_target.Self.Node, _call.RequestStream, _call.ResponseStream, () => { }, _deadline.Token);

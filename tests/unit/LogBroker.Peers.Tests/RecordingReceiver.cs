@@ -39,12 +39,12 @@ internal sealed class RecordingReceiver : IPeerReceiver
     /// <summary>Called with each message after it was kept.</summary>
     public Action<PeerIdentity, PeerMessage>? OnMessage { get; set; }
 
-    public PeerCard Card { get; set; } = PeerCard.Blank;
+    public HandshakeData Card { get; set; } = HandshakeData.Blank;
 
     /// <summary>Called in each handshake; what it returns refuses the peer.</summary>
-    public Func<PeerIdentity, PeerCard, string?>? OnMeet { get; set; }
+    public Func<PeerIdentity, HandshakeData, string?>? OnMeet { get; set; }
 
-    public string? OnHandshake(PeerIdentity peer, PeerCard card) => OnMeet?.Invoke(peer, card);
+    public string? OnHandshake(PeerIdentity peer, HandshakeData card) => OnMeet?.Invoke(peer, card);
 
     public void Received(PeerIdentity from, PeerMessage message)
     {

@@ -110,7 +110,7 @@ public sealed class BadInputTests
     public void Input20_a_bomb_ends_at_a_bound(CompressionCodec codec, int inflatedBytes)
     {
         using var bomb = new RecordMemory();
-        RecordCodecs.Find(codec)!.Deflate(new byte[inflatedBytes], null, bomb);
+        RecordCodecs.Find(codec)!.Compress(new byte[inflatedBytes], null, bomb);
         byte[] batch = Batches.Around(bomb.Written.Span, recordsCount: 1, attributes: (int)codec);
         BrokerError? refusal = BatchValidator.Check(batch, Batches.Rules with { BatchBytesMax = Limits.BatchBytesMax }, out _);
         Assert.Equal(ErrorCode.RecordTooLarge, refusal?.Code);

@@ -129,7 +129,7 @@ public sealed class CodecTests
     private static byte[] Deflate(CompressionCodec codec, byte[] bytes, int? level = null)
     {
         using var memory = new RecordMemory();
-        RecordCodecs.Find(codec)!.Deflate(bytes, level, memory);
+        RecordCodecs.Find(codec)!.Compress(bytes, level, memory);
         return memory.Written.ToArray();
     }
 

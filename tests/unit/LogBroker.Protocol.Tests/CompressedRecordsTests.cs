@@ -94,7 +94,7 @@ public sealed class CompressedRecordsTests
     private static byte[] Of(CompressionCodec codec, byte[] records, int count)
     {
         using var compressed = new RecordMemory();
-        RecordCodecs.Find(codec)?.Deflate(records, level: null, compressed);
+        RecordCodecs.Find(codec)?.Compress(records, level: null, compressed);
         return Batches.Around(codec == CompressionCodec.None ? records : compressed.Written.Span, count, (int)codec);
     }
 

@@ -45,7 +45,7 @@ public sealed class RenumberedCompactionTests
         byte[] RecordAt(int i) => i == tombstone ? [14, 0, 0, 0, 2, (byte)i, 1, 0] : [16, 0, (byte)(2 * (i % 50)), 0, 2, (byte)i, 2, 7, 0];
         using var compressed = new RecordMemory();
         byte[] records = [.. Enumerable.Range(0, Count).SelectMany(RecordAt)];
-        RecordCodecs.Find(codec)!.Deflate(records, level: null, compressed);
+        RecordCodecs.Find(codec)!.Compress(records, level: null, compressed);
         return Batches.Around(compressed.Written.Span, Count, (int)codec);
     }
 

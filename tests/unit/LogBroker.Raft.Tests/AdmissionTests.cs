@@ -91,7 +91,7 @@ public sealed class AdmissionTests
         core.Receive(From(C), new FetchRequest(new Epoch(2), LogPosition.Zero, at, default, 0, true, true));
         core.Receive(From(C), new FetchRequest(new Epoch(2), at, at, default, SeenRound: 5, true, true));
         Assert.Equal(2, core.Violations);
-        Assert.All(core.Peers, p => Assert.Null(p.Counted));
+        Assert.All(core.Peers, p => Assert.Null(p.MatchOffset));
     }
 
     [Fact]

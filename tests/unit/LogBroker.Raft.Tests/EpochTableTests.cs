@@ -48,7 +48,7 @@ public sealed class EpochTableTests
                     Assert.Equal(kept.Where(i => i.IsRow).Select(i => i.Epoch).DefaultIfEmpty(0).Last(), cut.Epoch.Value);
                     Assert.Equal(kept.Count(i => !i.IsRow), cut.Offset.Value);
                     table.Truncate(cut);
-                    Assert.Equal(Table(kept).Rows, table.Rows);
+                    Assert.Equal(Table(kept).Markers, table.Markers);
                 }
             }
         }
@@ -64,8 +64,8 @@ public sealed class EpochTableTests
                 new(new Epoch(2), new Offset(5)),
                 new(new Epoch(4), new Offset(9)),
             ]);
-        table.DropFront(new EpochRow(new Epoch(2), new Offset(7)));
-        Assert.Equal([new(new Epoch(2), new Offset(7)), new EpochRow(new Epoch(4), new Offset(9))], table.Rows);
+        table.DropBefore(new EpochRow(new Epoch(2), new Offset(7)));
+        Assert.Equal([new(new Epoch(2), new Offset(7)), new EpochRow(new Epoch(4), new Offset(9))], table.Markers);
         Assert.Equal(new Epoch(2), table.EpochOf(new Offset(8)));
         Assert.Throws<InvariantViolationException>(() => table.EpochOf(new Offset(6)));
     }

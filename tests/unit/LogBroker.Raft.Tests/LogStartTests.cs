@@ -26,7 +26,7 @@ public sealed class LogStartTests
         RaftCore core = world["A"].Core;
         Assert.Equal(new Offset(10), core.HighWatermark);
         var begin = new EpochRow(new Epoch(1), new Offset(4));
-        core.LogStartAdvanced(core.LogStartFor(new Offset(7)), begin, itemStart: new Offset(4));
+        core.LogStartAdvanced(core.LogStartFor(new Offset(7)), begin, batchStart: new Offset(4));
         core.TakeReady();
 
         var at = new LogPosition(new Epoch(position == 0 ? 0 : 1), new Offset(position));
@@ -34,7 +34,7 @@ public sealed class LogStartTests
         core.Receive(new RaftSender(c, Replica.DirectoryOf(c, 1)), new FetchRequest(new Epoch(2), at, at, default, 0, true, true));
         Progress peer = core.Peers[1];
         FetchResult result = core.IsResponseDue(peer)
-            ? core.Respond(peer, withItems: true)
+            ? core.Respond(peer, withEntries: true)
             : (FetchResult)core.TakeReady().Messages.Single().Message;
         Assert.Equal(outcome, result.Outcome);
         Assert.Equal(outcome == FetchOutcome.Reset ? new LogPosition(new Epoch(1), new Offset(4)) : default, result.Target);
@@ -60,18 +60,18 @@ public sealed class LogStartTests
         Assert.False(leader.IsResponseDue(follower));
         world["A"].Trim(new Offset(2), unlinks: false);
         Assert.True(leader.IsResponseDue(follower));
-        Assert.Equal(new Offset(2), leader.Respond(follower, withItems: false).LogStart);
+        Assert.Equal(new Offset(2), leader.Respond(follower, withEntries: false).LogStart);
         Assert.False(leader.IsResponseDue(follower));
-        Assert.False(leader.IsLogStartKept(new Offset(2)));
+        Assert.False(leader.IsLogStartOnMajority(new Offset(2)));
 
         verbs.Do(["trim", "B", "3"]); // its own, further than it was told
         verbs.Do(["report", "B", "A"]);
-        Assert.True(leader.IsLogStartKept(new Offset(2)));
-        Assert.False(leader.IsLogStartKept(new Offset(3)));
+        Assert.True(leader.IsLogStartOnMajority(new Offset(2)));
+        Assert.False(leader.IsLogStartOnMajority(new Offset(3)));
         Assert.Equal(new Offset(3), leader.PeersLogStart);
         Assert.Equal(Offset.Zero, world["B"].Core.PeersLogStart);
         verbs.Do(["trim", "A", "3"]);
-        Assert.True(leader.IsLogStartKept(new Offset(3)));
+        Assert.True(leader.IsLogStartOnMajority(new Offset(3)));
         Assert.False(leader.IsResponseDue(follower));
     }
 
@@ -133,7 +133,7 @@ public sealed class LogStartTests
 
             Assert.False(core.Receive(from, result));
             RaftReady ready = core.TakeReady();
-            Assert.True(ready is { GiveUp: true, Truncate: null, Reset: null });
+            Assert.True(ready is { AbandonLog: true, Truncate: null, Reset: null });
             core.Refresh();
             Assert.True(core.TakeReady().IsEmpty); // nothing is asked for any more
         }

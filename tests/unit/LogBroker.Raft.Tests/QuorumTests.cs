@@ -41,7 +41,7 @@ public sealed class QuorumTests
                     progress.Add(voter);
                 }
 
-                Assert.Equal(BySorting(counts, voters), Quorum.Reached(progress));
+                Assert.Equal(BySorting(counts, voters), Quorum.MajorityOffset(progress));
             }
         }
     }
@@ -68,7 +68,7 @@ public sealed class QuorumTests
                 }
 
                 echoes.Sort((a, b) => b.CompareTo(a));
-                Assert.Equal(echoes[voters / 2], Quorum.Confirmed(progress, voters - 1, Round));
+                Assert.Equal(echoes[voters / 2], Quorum.MajorityRound(progress, voters - 1, Round));
             }
         }
     }
@@ -77,10 +77,10 @@ public sealed class QuorumTests
     public void R11_ACountNeverFalls()
     {
         var voter = new Progress(new NodeId(1));
-        Assert.Null(voter.Counted);
+        Assert.Null(voter.MatchOffset);
         voter.Count(new Offset(5));
         voter.Count(new Offset(3));
-        Assert.Equal(new Offset(5), voter.Counted);
+        Assert.Equal(new Offset(5), voter.MatchOffset);
     }
 
     private static Offset? BySorting(List<long> counts, int voters)

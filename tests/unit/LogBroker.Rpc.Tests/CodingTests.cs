@@ -135,8 +135,8 @@ public sealed class CodingTests
     [Fact]
     public void ForeignTextIsCutAndEscaped()
     {
-        Assert.Equal("a\\u0000b", Escaped.Cut("a\0b"));
-        var cut = Escaped.Cut(new string('ä', 1000));
+        Assert.Equal("a\\u0000b", Escaped.Truncate("a\0b"));
+        var cut = Escaped.Truncate(new string('ä', 1000));
         Assert.True(cut.Length <= 65 && cut.EndsWith('…'), cut);
     }
 

@@ -13,7 +13,7 @@ public sealed class LostResponseTests
     [Fact]
     public async Task AStreamThatKestrelLeftMarkedAnswersItsNextCall()
     {
-        Assert.True(PooledOutput.IsKnown);
+        Assert.True(KestrelFlagWorkaround.IsSupported);
         var streams = new List<IFeatureCollection>();
         await using var server = await TestServer.StartAsync(services: s => s.Unary(TestServiceMethods.EmptyCall, (_, context) =>
         {
@@ -23,7 +23,7 @@ public sealed class LostResponseTests
         for (int i = 0; i < 20; i++)
         {
             await server.Channel.Unary(TestServiceMethods.EmptyCall, new Empty(), new CallOptions(timeout: TimeSpan.FromSeconds(20)));
-            PooledOutput.Block(streams[^1]);
+            KestrelFlagWorkaround.SetStaleFlag(streams[^1]);
         }
 
         Assert.True(streams.Distinct(ReferenceEqualityComparer.Instance).Count() < streams.Count, "no stream was used again");

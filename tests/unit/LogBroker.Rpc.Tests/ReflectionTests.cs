@@ -11,7 +11,7 @@ public sealed class ReflectionTests
 
     private static Task<TestServer> StartAsync() =>
         TestServer.StartAsync(
-            offered: new GrpcServices { Health = new HealthServiceImpl(), Described = () => [TestServiceMethods.Service] });
+            offered: new GrpcServices { Health = new HealthServiceImpl(), ReflectedServices = () => [TestServiceMethods.Service] });
 
     [Fact]
     public async Task GrpcurlListsDescribesAndCalls()

@@ -37,7 +37,7 @@ public sealed class SocketListenerTests
         {
             Assert.Equal(passed, tries);
             Assert.False(accepting.IsCompleted);
-            _time.Advance(SocketListener.ShortageWait - TimeSpan.FromMilliseconds(1));
+            _time.Advance(SocketListener.ShortageBackoff - TimeSpan.FromMilliseconds(1));
             Assert.Equal(passed, tries);
             _time.Advance(TimeSpan.FromMilliseconds(1));
             await Wait.UntilAsync(() => tries == passed + 1);
@@ -155,7 +155,7 @@ public sealed class SocketListenerTests
         public MemoryPool<byte> Create(MemoryPoolOptions? options = null)
         {
             Created++;
-            return new TransportBlocks();
+            return new TransportMemoryPool();
         }
     }
 }

@@ -175,7 +175,7 @@ public sealed class CompactionStateTests
         int segments = log.Log.SegmentCount;
         log.World.NowMs += 1_001;
         log.World.Commit();
-        _ = log.Log.MeasureDirt(log.World.NowMs);
+        _ = log.Log.MeasureDirty(log.World.NowMs);
         Assert.Equal(segments + 1, log.Log.SegmentCount);
     }
 

@@ -70,13 +70,13 @@ public sealed class CompactionTests
         Fill(log, keys: 1, batches: 30);
         log.World.Commit();
         Assert.Null(log.Compact());
-        Assert.Equal(0, log.Log.MeasureDirt(log.World.NowMs).DirtyBytes);
+        Assert.Equal(0, log.Log.MeasureDirty(log.World.NowMs).DirtyBytes);
         log.World.NowMs += 1_001;
-        LogDirt dirt = log.Log.MeasureDirt(log.World.NowMs);
+        DirtyStats dirt = log.Log.MeasureDirty(log.World.NowMs);
         Assert.True(dirt.DirtyBytes > 0 && dirt.Ratio == 1 && !dirt.IsDue);
         log.World.NowMs += 60_000;
         int segments = log.Log.SegmentCount;
-        Assert.True(log.Log.MeasureDirt(log.World.NowMs).IsDue);
+        Assert.True(log.Log.MeasureDirty(log.World.NowMs).IsDue);
         Assert.Equal(segments + 1, log.Log.SegmentCount); // the open one was rolled for it
         Assert.NotNull(log.Compact());
         Assert.Single(log.Check());
@@ -87,14 +87,14 @@ public sealed class CompactionTests
     {
         KeyedLog log = Filled(keys: 200, batches: 100, with: KeyedLog.Compacted with { DirtyRatioMin = 0.5 });
         log.World.Commit();
-        LogDirt dirt = log.Log.MeasureDirt(log.World.NowMs);
+        DirtyStats dirt = log.Log.MeasureDirty(log.World.NowMs);
         Assert.True(dirt.IsDue && dirt.CleanBytes == 0);
         log.Compact();
-        dirt = log.Log.MeasureDirt(log.World.NowMs);
+        dirt = log.Log.MeasureDirty(log.World.NowMs);
         Assert.True(dirt.DirtyBytes == 0 && dirt.CleanBytes > 0 && !dirt.IsDue);
         log.Roll();
         log.World.Commit();
-        dirt = log.Log.MeasureDirt(log.World.NowMs);
+        dirt = log.Log.MeasureDirty(log.World.NowMs);
         Assert.InRange(dirt.Ratio, 0.001, 0.5);
         Assert.False(dirt.IsDue);
     }
@@ -268,7 +268,7 @@ public sealed class CompactionTests
         log.World.Row(2);
         log.World.Commit();
         log.World.NowMs += KeyedLog.DayMs + 1;
-        Assert.True(log.Log.MeasureDirt(log.World.NowMs).IsDue);
+        Assert.True(log.Log.MeasureDirty(log.World.NowMs).IsDue);
         Assert.Equal(1, log.Compact()!.RecordsAfter);
         Assert.Equal(2, log.Log.Epochs.Last.Value);
         log.Check();
@@ -343,7 +343,7 @@ public sealed class CompactionTests
     {
         KeyedLog log = Filled(keys: 5, batches: 60);
         log.World.Commit();
-        Assert.True(log.Log.MeasureDirt(log.World.NowMs).IsDue);
+        Assert.True(log.Log.MeasureDirty(log.World.NowMs).IsDue);
         log.Log.Reset(new LogPosition(new Epoch(2), log.Log.Bounds.End));
         Assert.Null(log.CompactUnflushed());
         Assert.Null(log.World.Failure.Cause);

@@ -100,7 +100,7 @@ public sealed class DamageTests
         });
         world.Start();
         Assert.Equal(4, world.Log.Bounds.End.Value);
-        Assert.Equal(start, world.Opening.Report.Cut!.Position);
+        Assert.Equal(start, world.Opening.Report.Truncation!.Position);
         string kept = Assert.Single(world.Opening.Report.CutFiles);
         byte[] bytes = world.Disk.ReadAll(kept);
         Assert.True(bytes.AsSpan().SequenceEqual(damaged.AsSpan(start, bytes.Length)));

@@ -180,17 +180,17 @@ public abstract class DiskContractTests : IDisposable
     public void A_directory_has_one_birth_and_another_directory_another()
     {
         Disk.CreateDirectory(Root + "/one");
-        long birth = Disk.BirthOf(Root + "/one");
+        long birth = Disk.CreationTimeOf(Root + "/one");
         long other = birth;
         for (int i = 0; other == birth && birth != 0 && i < 20_000; i++) // file systems count by ticks of the kernel
         {
             Disk.CreateDirectory(Root + "/one/" + i);
-            other = Disk.BirthOf(Root + "/one/" + i);
+            other = Disk.CreationTimeOf(Root + "/one/" + i);
         }
 
         Assert.True(birth == 0 || other != birth);
-        Assert.Equal(birth, Disk.BirthOf(Root + "/one"));
-        Assert.Equal(0, Disk.BirthOf(Root + "/none"));
+        Assert.Equal(birth, Disk.CreationTimeOf(Root + "/one"));
+        Assert.Equal(0, Disk.CreationTimeOf(Root + "/none"));
     }
 
     [Fact]

@@ -98,7 +98,7 @@ public sealed class DiskFailureTests
         // What was refused is not there after a crash either.
         world.Restart(LossMode.KeepAll);
         Assert.Equal(accepted, world.Log.Bounds.End.Value);
-        Assert.Null(world.Opening.Report.Cut);
+        Assert.Null(world.Opening.Report.Truncation);
         world.Log.RaiseHighWatermark(world.Log.Bounds.End);
         Assert.True(world.Log.ApplyRetention(world.NowMs) > 0);
         Assert.Null(world.TryAppend(TestBatches.Of(10, 90)).Error);
@@ -134,10 +134,10 @@ public sealed class DiskFailureTests
         var machine = new SimMachine();
         var disk = new SimDisk(machine) { TotalBytes = 1024 * 1024 };
         var guard = new DiskSpaceGuard(disk, "/", headroomBytes: 512 * 1024);
-        Assert.True(guard.TryTake(100 * 1024));
-        Assert.False(guard.TryTake(600 * 1024));
+        Assert.True(guard.TryReserve(100 * 1024));
+        Assert.False(guard.TryReserve(600 * 1024));
         Assert.True(guard.IsFull);
-        Assert.True(guard.TryTake(100 * 1024));
+        Assert.True(guard.TryReserve(100 * 1024));
         Assert.False(guard.IsFull);
         Assert.Equal(2L << 20, new DiskSpaceGuard(disk, "/").HeadroomBytes(8L << 20));
         Assert.Equal(1L << 30, new DiskSpaceGuard(disk, "/").HeadroomBytes(1L << 40));

@@ -114,7 +114,7 @@ public sealed class IdleSegmentTests
             Assert.DoesNotContain(reports.SelectMany(r => r.Findings), f => f.Severity == VerifySeverity.Damage);
             world.Start();
             Assert.Null(world.Opening.Damage);
-            Assert.Null(world.Opening.Report.Cut);
+            Assert.Null(world.Opening.Report.Truncation);
         }
 
         CheckIsAt(world, position, rows: 2);

@@ -28,7 +28,7 @@ public sealed class LackOfSpaceTests
         world.Commit();
         world.Restart(LossMode.KeepAll);
         Assert.Equal(2, world.Log.Bounds.End.Value);
-        Assert.Null(world.Opening.Report.Cut);
+        Assert.Null(world.Opening.Report.Truncation);
         Assert.Null(world.Failure.Cause);
     }
 
@@ -89,7 +89,7 @@ public sealed class LackOfSpaceTests
     {
         var disk = new SimDisk(new SimMachine()) { TotalBytes = 1 << 20 };
         var guard = new DiskSpaceGuard(disk, "/", headroomBytes: 512 * 1024);
-        Assert.False(guard.TryTake(600 * 1024));
+        Assert.False(guard.TryReserve(600 * 1024));
         Assert.True(guard.IsFull);
         disk.TotalBytes = 2 << 20;
         Assert.False(guard.IsFull);

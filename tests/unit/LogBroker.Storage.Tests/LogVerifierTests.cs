@@ -75,7 +75,7 @@ public sealed class LogVerifierTests
         world.Disk.DeleteFile(LogVerifier.Verify(world.Disk, LogWorld.Directory).ElementAt(1).File);
         Assert.Contains(
             LogVerifier.Verify(world.Disk, LogWorld.Directory).SelectMany(r => r.Findings),
-            f => f.Severity == VerifySeverity.Damage && f.Reason.Contains("is due", StringComparison.Ordinal));
+            f => f.Severity == VerifySeverity.Damage && f.Reason.Contains(", expected ", StringComparison.Ordinal));
     }
 
     [Theory]

@@ -113,11 +113,11 @@ public sealed class QuietLogTests
     }
 
     /// <summary>As the broker does it: what was closed is flushed before it counts.</summary>
-    private static LogDirt LookAndFlush(KeyedLog log)
+    private static DirtyStats LookAndFlush(KeyedLog log)
     {
-        _ = log.Log.MeasureDirt(log.World.NowMs);
+        _ = log.Log.MeasureDirty(log.World.NowMs);
         log.World.Commit();
-        return log.Log.MeasureDirt(log.World.NowMs);
+        return log.Log.MeasureDirty(log.World.NowMs);
     }
 
     private static string[] Left(KeyedLog log) => [.. log.ReadAll().Select(r => $"{r.Key}={r.Value}")];

@@ -46,7 +46,7 @@ public sealed class RaceTests
             {
                 swept = true;
                 world.Log.AdvanceLogStart(new Offset(100));
-                world.Env.DeletedSegments.Sweep(leaseAgeMsMax: -1_000);
+                world.Env.DeletedSegments.Sweep(sliceAgeMsMax: -1_000);
             }
 
             return null;

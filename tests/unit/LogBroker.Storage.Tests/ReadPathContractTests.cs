@@ -166,11 +166,11 @@ public abstract class ReadPathContractTests : IDisposable, IFlushListener
         _log.Close();
         using (SliceMemory memory = slice.Open())
         {
-            _env.DeletedSegments.Sweep(leaseAgeMsMax: -1);
+            _env.DeletedSegments.Sweep(sliceAgeMsMax: -1);
             Assert.Equal(appended, memory.Bytes.ToArray());
         }
 
-        _env.DeletedSegments.Sweep(leaseAgeMsMax: -1);
+        _env.DeletedSegments.Sweep(sliceAgeMsMax: -1);
         Assert.Empty(ThisProcess.MapsUnder(_root));
         Assert.Throws<DiskReadException>(() => slice.Send(_sender.SafeHandle, 0, 1));
     }

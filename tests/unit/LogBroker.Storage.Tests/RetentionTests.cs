@@ -123,7 +123,7 @@ public sealed class RetentionTests
         Assert.NotEmpty(LogWorld.Records(lease));
         world.Env.DeletedSegments.Sweep();
         Assert.True(world.Env.DeletedSegments.HeldBytes > 0);
-        world.Env.DeletedSegments.Sweep(leaseAgeMsMax: -1);
+        world.Env.DeletedSegments.Sweep(sliceAgeMsMax: -1);
         world.Env.DeletedSegments.Sweep();
         Assert.Equal(0, world.Env.DeletedSegments.HeldBytes);
         Assert.Throws<DiskReadException>(() => lease.CopyTo(0, new byte[10]));

@@ -89,10 +89,10 @@ public sealed class VoterListsTests
         foreach (int epoch in (int[])[3, 2])
         {
             Assert.True(world.Log.Truncate(new Epoch(epoch), end));
-            Assert.Equal(TestLists.Of(epoch), world.Log.Epochs.LastLists);
+            Assert.Equal(TestLists.Of(epoch), world.Log.Epochs.LastVoters);
             world.Log.Close();
             world.Restart(LossMode.LoseUnsynced);
-            Assert.Equal(TestLists.Of(epoch), world.Log.Epochs.LastLists);
+            Assert.Equal(TestLists.Of(epoch), world.Log.Epochs.LastVoters);
         }
     }
 
@@ -125,7 +125,7 @@ public sealed class VoterListsTests
         Fill(world, batches: 5);
         world.Flush();
         world.Log.Reset(LeadersStart, lists: null);
-        Assert.Null(world.Log.Epochs.LastLists);
+        Assert.Null(world.Log.Epochs.LastVoters);
         Fill(world, batches: 1);
         world.Log.Close();
         world.Restart(LossMode.LoseUnsynced);
@@ -151,7 +151,7 @@ public sealed class VoterListsTests
             isDone = Record.Exception(() => world.Log.Reset(LeadersStart, TestLists.Of(12))) is not SimulatedCrashException;
             world.Restart(mode, crashes);
             Assert.Contains(world.Log.Bounds.Appended, (LogPosition[])(isDone ? [LeadersStart] : [before, LeadersStart]));
-            Assert.NotNull(world.Log.Epochs.LastLists);
+            Assert.NotNull(world.Log.Epochs.LastVoters);
             TestLists.Check(world.Log);
 
             Fill(world, batches: 1);

@@ -18,19 +18,19 @@ internal sealed class AlterUserScramCredentialsHandler(IBroker broker)
         IEnumerable<Alteration> alterations = request.Deletions.Select(d => new Alteration(d.Name, d.Mechanism, null))
             .Concat(request.Upsertions.Select(u => new Alteration(u.Name, u.Mechanism, u)));
         var results = new List<AlterUserScramCredentialsResponse.AlterUserScramCredentialsResult>();
-        foreach (IGrouping<string, Alteration> ofUser in alterations.GroupBy(alteration => alteration.User))
+        foreach (IGrouping<string, Alteration> perUser in alterations.GroupBy(alteration => alteration.User))
         {
             var changes = new List<AccessChange.OfUser>();
             AdminError error = refusal is not null
                 ? AdminErrors.Of(refusal)
-                : ofUser.Select(alteration => Plan(alteration, changes)).FirstOrDefault(planned => planned.IsError);
+                : perUser.Select(alteration => Plan(alteration, changes)).FirstOrDefault(planned => planned.IsError);
             if (!error.IsError)
             {
                 var audited = new AuditedChanges(Broker, caller, cancellation);
-                error = AdminErrors.Of((await audited.ChangeAccess(state => state.EndingOldPassword(ofUser.Key, changes))).Error);
+                error = AdminErrors.Of((await audited.ChangeAccess(state => state.RevokingOldPassword(perUser.Key, changes))).Error);
             }
 
-            results.Add(new() { User = ofUser.Key, ErrorCode = error.Code, ErrorMessage = error.Message });
+            results.Add(new() { User = perUser.Key, ErrorCode = error.Code, ErrorMessage = error.Message });
         }
 
         return new AlterUserScramCredentialsResponse { Results = [.. results] };
@@ -41,12 +41,12 @@ internal sealed class AlterUserScramCredentialsHandler(IBroker broker)
     {
         if (ScramMechanism.Find(alteration.Mechanism) is not { } scram)
         {
-            return AdminErrors.Because(KafkaError.UnsupportedSaslMechanism, $"mechanism {alteration.Mechanism} is neither 1 nor 2");
+            return AdminErrors.Create(KafkaError.UnsupportedSaslMechanism, $"mechanism {alteration.Mechanism} is neither 1 nor 2");
         }
 
         if (changes.Exists(change => change.Mechanism == scram))
         {
-            return AdminErrors.Because(KafkaError.DuplicateResource, $"the user's {scram.Name} credential is in the request twice");
+            return AdminErrors.Create(KafkaError.DuplicateResource, $"the user's {scram.Name} credential is in the request twice");
         }
 
         if (alteration.Set is not { } set)
@@ -54,14 +54,14 @@ internal sealed class AlterUserScramCredentialsHandler(IBroker broker)
             changes.Add(new(alteration.User, scram, null));
             return Broker.Access.State.MechanismsOf(alteration.User).Contains(scram)
                 ? AdminError.None
-                : AdminErrors.Because(KafkaError.ResourceNotFound, $"the user has no {scram.Name} credential");
+                : AdminErrors.Create(KafkaError.ResourceNotFound, $"the user has no {scram.Name} credential");
         }
 
         changes.Add(new(alteration.User, scram, scram.CredentialOf(set.SaltedPassword, set.Salt, set.Iterations)));
         string? problem = set.SaltedPassword.Length != scram.KeyBytes
             ? $"the salted password has {set.SaltedPassword.Length} bytes, but {scram.Name} requires {scram.KeyBytes}"
             : AccessChecks.Check(changes[^1])?.Message;
-        return problem is null ? AdminError.None : AdminErrors.Because(KafkaError.UnacceptableCredential, problem);
+        return problem is null ? AdminError.None : AdminErrors.Create(KafkaError.UnacceptableCredential, problem);
     }
 
     private sealed record Alteration(string User, sbyte Mechanism, AlterUserScramCredentialsRequest.ScramCredentialUpsertion? Set);

@@ -20,16 +20,16 @@ internal sealed class DescribeUserScramCredentialsHandler(IBroker broker)
         {
             ErrorCode = error.Code,
             ErrorMessage = error.Message,
-            Results = [.. users.CountBy(user => user).Select(same => ToWire(state, same.Key, isTwice: same.Value > 1))],
+            Results = [.. users.CountBy(user => user).Select(same => ToWire(state, same.Key, isDuplicate: same.Value > 1))],
         });
     }
 
     private static DescribeUserScramCredentialsResponse.DescribeUserScramCredentialsResult ToWire(
-        AccessState state, string user, bool isTwice)
+        AccessState state, string user, bool isDuplicate)
     {
-        ScramMechanism[] mechanisms = isTwice ? [] : [.. state.MechanismsOf(user)];
-        AdminError error = isTwice ? AdminErrors.Because(KafkaError.DuplicateResource, "the user is in the request twice")
-            : mechanisms.Length == 0 ? AdminErrors.Because(KafkaError.ResourceNotFound, "the user has no credential")
+        ScramMechanism[] mechanisms = isDuplicate ? [] : [.. state.MechanismsOf(user)];
+        AdminError error = isDuplicate ? AdminErrors.Create(KafkaError.DuplicateResource, "the user is in the request twice")
+            : mechanisms.Length == 0 ? AdminErrors.Create(KafkaError.ResourceNotFound, "the user has no credential")
             : AdminError.None;
         return new()
         {

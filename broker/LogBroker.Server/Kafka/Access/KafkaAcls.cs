@@ -21,7 +21,7 @@ internal static class KafkaAcls
     public static AdminError Refusal(Caller caller, KafkaPermissions permissions, BrokerError? other) =>
         caller.Connection.Authenticator.Options.Authenticates
             ? AdminErrors.Of(permissions.CheckCluster(caller) ?? other)
-            : AdminErrors.Because(KafkaError.SecurityDisabled, "ACLs are disabled: without authentication, every client has full access");
+            : AdminErrors.Create(KafkaError.SecurityDisabled, "ACLs are disabled: without authentication, every client has full access");
 
     /// <summary>Converts a request's ACL filter.</summary>
     public static AccessRuleFilter FilterOf(
@@ -37,8 +37,8 @@ internal static class KafkaAcls
         };
 
     /// <summary>The "authorized operations" field of a response.</summary>
-    public static int Operations(this KafkaCall call, bool isAsked, AccessResource resource, string name = AccessRule.ClusterName) =>
-        !isAsked ? NotRequested : call.Caller.OperationsOn(resource, name) & resource switch
+    public static int Operations(this KafkaCall call, bool isRequested, AccessResource resource, string name = AccessRule.ClusterName) =>
+        !isRequested ? NotRequested : call.Caller.OperationsOn(resource, name) & resource switch
         {
             AccessResource.Topic => TopicOperations,
             AccessResource.Group => GroupOperations,

@@ -12,7 +12,7 @@ internal static class AdminErrors
         : KafkaErrors.CodeOf(error);
 
     /// <summary>An error that a handler found itself.</summary>
-    public static AdminError Because(KafkaError error, string message) => new((short)error, message);
+    public static AdminError Create(KafkaError error, string message) => new((short)error, message);
 
     /// <summary>An error of the broker, or none.</summary>
     public static AdminError Of(BrokerError? error) => new(CodeOf(error), error?.Message);

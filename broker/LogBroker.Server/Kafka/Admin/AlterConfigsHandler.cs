@@ -21,12 +21,12 @@ internal sealed class AlterConfigsHandler(IBroker broker)
             request.Resources.GroupBy(r => (r.ResourceType, r.ResourceName)))
         {
             AdminError error = refusal is not null ? AdminErrors.Of(refusal)
-                : same.Skip(1).Any() ? AdminErrors.Because(KafkaError.InvalidRequest, "a resource is in the request twice")
+                : same.Skip(1).Any() ? AdminErrors.Create(KafkaError.InvalidRequest, "a resource is in the request twice")
                 : await _changes.ApplyAsync(
                     caller,
                     same.Key.Type,
                     same.Key.Name,
-                    OfNode(same.First().Configs),
+                    BrokerKeyChanges(same.First().Configs),
                     request.ValidateOnly,
                     topic => Plan(topic, same.First().Configs, request.ValidateOnly),
                     cancellation);
@@ -38,7 +38,7 @@ internal sealed class AlterConfigsHandler(IBroker broker)
     }
 
     /// <summary>A throttle key that the request omits is reset.</summary>
-    private static IEnumerable<(string Key, string? Value)> OfNode(AlterConfigsRequest.AlterableConfig[] configs) =>
+    private static IEnumerable<(string Key, string? Value)> BrokerKeyChanges(AlterConfigsRequest.AlterableConfig[] configs) =>
         ThrottleKeys.All.Select(key => (key, (string?)null)).Concat(configs.Select(c => (c.Name, (string?)(c.Value ?? ""))));
 
     private static Result<AlterTopicCommand> Plan(TopicInfo topic, AlterConfigsRequest.AlterableConfig[] configs, bool validateOnly)

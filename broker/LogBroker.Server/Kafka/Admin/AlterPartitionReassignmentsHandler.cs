@@ -24,17 +24,18 @@ internal sealed class AlterPartitionReassignmentsHandler(KafkaCluster cluster)
             Array.ForEach(topic.Partitions, p => requested[new TopicPartition(topic.Name, p.PartitionIndex)] = p.Replicas);
         }
 
-        var work = new Work([.. Broker.DescribeCluster().Nodes.Select(node => node.Node.Value)], request.AllowReplicationFactorChange);
+        var work = new ReassignmentBatch(
+            [.. Broker.DescribeCluster().Nodes.Select(node => node.Node.Value)], request.AllowReplicationFactorChange);
         BrokerError? denied = Permissions.CheckCluster(caller);
         refusal ??= NoController;
         foreach (IGrouping<string, KeyValuePair<TopicPartition, int[]?>> topic
             in requested.GroupBy(p => p.Key.Topic, StringComparer.Ordinal))
         {
             BrokerError? error = denied ?? Permissions.CheckTopic(caller, topic.Key) ?? refusal;
-            TopicPlaces? places = error is null ? cluster.Locate(topic.Key) : null;
+            TopicLocations? places = error is null ? cluster.Locate(topic.Key) : null;
             foreach ((TopicPartition partition, int[]? replicas) in topic)
             {
-                work.Errors[partition] = error is null ? work.Take(places, partition, replicas) : AdminErrors.Of(error);
+                work.Errors[partition] = error is null ? work.AddPartition(places, partition, replicas) : AdminErrors.Of(error);
             }
         }
 
@@ -46,12 +47,12 @@ internal sealed class AlterPartitionReassignmentsHandler(KafkaCluster cluster)
         AlterPartitionReassignmentsRequest request, Dictionary<TopicPartition, AdminError> errors)
     {
         // Clients look for another controller only after a top-level error.
-        AdminError whole = errors.Values.FirstOrDefault(error => error.Code == (short)KafkaError.NotController);
+        AdminError topLevel = errors.Values.FirstOrDefault(error => error.Code == (short)KafkaError.NotController);
         return new AlterPartitionReassignmentsResponse
         {
             AllowReplicationFactorChange = request.AllowReplicationFactorChange,
-            ErrorCode = whole.Code,
-            ErrorMessage = whole.Message,
+            ErrorCode = topLevel.Code,
+            ErrorMessage = topLevel.Message,
             Responses = Array.ConvertAll(request.Topics, topic => new ReassignableTopicResponse
             {
                 Name = topic.Name,
@@ -65,25 +66,25 @@ internal sealed class AlterPartitionReassignmentsHandler(KafkaCluster cluster)
     }
 
     /// <summary>The changes that one request submits to the controller, and the result for each partition.</summary>
-    private sealed class Work(HashSet<int> members, bool allowsOtherCount)
+    private sealed class ReassignmentBatch(HashSet<int> members, bool canChangeFactor)
     {
-        private readonly List<WantedNodes> _wanted = [];
+        private readonly List<WantedNodes> _targets = [];
         private readonly List<TopicPartition> _cancelled = [];
 
         public Dictionary<TopicPartition, AdminError> Errors { get; } = [];
 
         /// <summary>Validates and records the change for one partition.</summary>
-        public AdminError Take(TopicPlaces? places, TopicPartition partition, int[]? replicas)
+        public AdminError AddPartition(TopicLocations? places, TopicPartition partition, int[]? replicas)
         {
             if (places is null || (uint)partition.Partition >= (uint)places.Partitions.Count)
             {
-                return AdminErrors.Because(KafkaError.UnknownTopicOrPartition, "there is no such partition");
+                return AdminErrors.Create(KafkaError.UnknownTopicOrPartition, "there is no such partition");
             }
 
-            KafkaMove? move = KafkaMove.Of(places, partition.Partition);
+            KafkaReassignment? move = KafkaReassignment.Of(places, partition.Partition);
             if (replicas is null && move is null)
             {
-                return AdminErrors.Because(KafkaError.NoReassignmentInProgress, "no reassignment is in progress");
+                return AdminErrors.Create(KafkaError.NoReassignmentInProgress, "no reassignment is in progress");
             }
 
             if (replicas is null)
@@ -92,11 +93,11 @@ internal sealed class AlterPartitionReassignmentsHandler(KafkaCluster cluster)
                 return AdminError.None;
             }
 
-            IReadOnlyList<NodeId> heading = move?.To ?? places.Topic.NodesOf(partition.Partition);
-            AdminError error = Validate(replicas, heading.Count);
-            if (!error.IsError && !heading.SequenceEqual(ReplicaLists.Read(replicas)))
+            IReadOnlyList<NodeId> target = move?.To ?? places.Topic.NodesOf(partition.Partition);
+            AdminError error = Validate(replicas, target.Count);
+            if (!error.IsError && !target.SequenceEqual(ReplicaLists.Read(replicas)))
             {
-                _wanted.Add(new WantedNodes(partition, ReplicaLists.Read(replicas)));
+                _targets.Add(new WantedNodes(partition, ReplicaLists.Read(replicas)));
             }
 
             return error;
@@ -109,37 +110,37 @@ internal sealed class AlterPartitionReassignmentsHandler(KafkaCluster cluster)
                 _cancelled.ForEach(partition => Errors[partition] = ErrorOf(notCancelled));
             }
 
-            if (_wanted.Count > 0 && (await moves.Reassign(_wanted, validateOnly: false)).Error is { } notMoved)
+            if (_targets.Count > 0 && (await moves.Reassign(_targets, validateOnly: false)).Error is { } notMoved)
             {
-                _wanted.ForEach(wanted => Errors[wanted.Partition] = ErrorOf(notMoved));
+                _targets.ForEach(wanted => Errors[wanted.Partition] = ErrorOf(notMoved));
             }
         }
 
         private static AdminError ErrorOf(BrokerError error) => error.Code switch
         {
-            ErrorCode.InvalidArgument or ErrorCode.InvalidReplicationFactor => Wrong(error.Message),
-            ErrorCode.UnsupportedVersion => AdminErrors.Because(KafkaError.UnsupportedVersion, error.Message),
+            ErrorCode.InvalidArgument or ErrorCode.InvalidReplicationFactor => Invalid(error.Message),
+            ErrorCode.UnsupportedVersion => AdminErrors.Create(KafkaError.UnsupportedVersion, error.Message),
             _ => AdminErrors.Of(error),
         };
 
-        private static AdminError Wrong(string why) => AdminErrors.Because(KafkaError.InvalidReplicaAssignment, why);
+        private static AdminError Invalid(string why) => AdminErrors.Create(KafkaError.InvalidReplicaAssignment, why);
 
-        private AdminError Validate(int[] replicas, int countNow)
+        private AdminError Validate(int[] replicas, int factor)
         {
             if (replicas.Length == 0)
             {
-                return Wrong("the list of replicas is empty; a partition needs at least one node");
+                return Invalid("the list of replicas is empty; a partition needs at least one node");
             }
 
             if (Array.FindIndex(replicas, node => !members.Contains(node)) is >= 0 and var unknown)
             {
-                return Wrong($"there is no node {replicas[unknown]}; the nodes are {string.Join(", ", members.Order())}");
+                return Invalid($"there is no node {replicas[unknown]}; the nodes are {string.Join(", ", members.Order())}");
             }
 
-            return replicas.Distinct().Count() < replicas.Length ? Wrong("a node is in the list of replicas twice")
-                : allowsOtherCount || replicas.Length == countNow ? AdminError.None
-                : AdminErrors.Because(
-                    KafkaError.InvalidReplicationFactor, $"the request forbids a change from {countNow} to {replicas.Length} replicas");
+            return replicas.Distinct().Count() < replicas.Length ? Invalid("a node is in the list of replicas twice")
+                : canChangeFactor || replicas.Length == factor ? AdminError.None
+                : AdminErrors.Create(
+                    KafkaError.InvalidReplicationFactor, $"the request forbids a change from {factor} to {replicas.Length} replicas");
         }
     }
 }

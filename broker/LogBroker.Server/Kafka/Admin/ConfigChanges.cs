@@ -13,7 +13,7 @@ internal sealed class ConfigChanges(IBroker broker, KafkaApi api)
     /// <param name="caller">The caller.</param>
     /// <param name="resource">The resource type.</param>
     /// <param name="name">Its name.</param>
-    /// <param name="ofNode">For any resource but a topic: its keys, each with its new value, or null to reset it.</param>
+    /// <param name="brokerKeys">For any resource but a topic: its keys, each with its new value, or null to reset it.</param>
     /// <param name="validateOnly">True when nothing is to change.</param>
     /// <param name="plan">Computes the change from the topic's current state.</param>
     /// <param name="cancellation">Cancels the wait.</param>
@@ -21,7 +21,7 @@ internal sealed class ConfigChanges(IBroker broker, KafkaApi api)
         Caller caller,
         sbyte resource,
         string name,
-        IEnumerable<(string Key, string? Value)> ofNode,
+        IEnumerable<(string Key, string? Value)> brokerKeys,
         bool validateOnly,
         Func<TopicInfo, Result<AlterTopicCommand>> plan,
         CancellationToken cancellation)
@@ -37,20 +37,20 @@ internal sealed class ConfigChanges(IBroker broker, KafkaApi api)
                 break;
             case KafkaResource.Broker:
                 // Tools set and clear the throttle for each node in turn, also when there is none.
-                Result<long?> rate = ThrottleKeys.Read(ofNode);
-                return AdminErrors.Of(rate.IsOk && rate.Value is { } bytes && !validateOnly && !IsThrottle(bytes)
+                Result<long?> rate = ThrottleKeys.Read(brokerKeys);
+                return AdminErrors.Of(rate.IsOk && rate.Value is { } bytes && !validateOnly && !IsCurrentRate(bytes)
                     ? await new AuditedMoves(broker.Moves, caller, cancellation).Throttle(bytes)
                     : rate.Error);
-            case KafkaResource.Group or KafkaResource.ClientMetrics or KafkaResource.BrokerLogger when ofNode.All(c => c.Value is null):
+            case KafkaResource.Group or KafkaResource.ClientMetrics or KafkaResource.BrokerLogger when brokerKeys.All(c => c.Value is null):
                 return AdminError.None; // they have no keys, so there is nothing to delete
             default:
-                return AdminErrors.Because(
+                return AdminErrors.Create(
                     KafkaError.InvalidRequest, $"resources of type {resource} have no configuration that can change: 2 is a topic");
         }
 
         if (broker.Topics.Find(name) is not { } topic)
         {
-            return AdminErrors.Because(KafkaError.UnknownTopicOrPartition, $"topic {ShownValue.Of(name)} does not exist");
+            return AdminErrors.Create(KafkaError.UnknownTopicOrPartition, $"topic {ShownValue.Of(name)} does not exist");
         }
 
         Result<AlterTopicCommand> command = plan(topic);
@@ -58,5 +58,5 @@ internal sealed class ConfigChanges(IBroker broker, KafkaApi api)
         return AdminErrors.Of(command.IsOk ? (await changes.AlterTopic(command.Value)).Error : command.Error);
     }
 
-    private bool IsThrottle(long bytesPerSecond) => broker.Controller == broker.NodeId && broker.Moves.BytesPerSecond == bytesPerSecond;
+    private bool IsCurrentRate(long bytesPerSecond) => broker.Controller == broker.NodeId && broker.Moves.BytesPerSecond == bytesPerSecond;
 }

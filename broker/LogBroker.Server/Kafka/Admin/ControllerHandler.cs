@@ -52,7 +52,7 @@ internal abstract class ControllerHandler<TRequest, TResponse>(KafkaApi api, sho
 
     /// <inheritdoc/>
     protected sealed override async ValueTask<TResponse?> RespondAsync(TRequest request, KafkaCall call) =>
-        await RunAsync(request, call.Caller, call.Version, call.Ends);
+        await RunAsync(request, call.Caller, call.Version, call.Aborted);
 
     /// <summary>Executes a request on this node.</summary>
     /// <param name="request">The request.</param>

@@ -19,7 +19,7 @@ internal sealed class CreatePartitionsHandler(IBroker broker)
         {
             AdminError error = refusal is not null ? AdminErrors.Of(refusal)
                 : same.Skip(1).Any()
-                    ? AdminErrors.Because(KafkaError.InvalidRequest, $"topic {ShownValue.Of(same.Key)} is in the request twice")
+                    ? AdminErrors.Create(KafkaError.InvalidRequest, $"topic {ShownValue.Of(same.Key)} is in the request twice")
                 : await GrowAsync(same.First(), caller, request.ValidateOnly, cancellation);
             results.Add(new() { Name = same.Key, ErrorCode = error.Code, ErrorMessage = error.Message });
         }
@@ -38,7 +38,7 @@ internal sealed class CreatePartitionsHandler(IBroker broker)
         // The broker treats the current partition count as a retry; Kafka clients expect an error.
         if (Broker.Topics.Find(topic.Name) is { IsInternal: false } now && topic.Count <= now.PartitionCount)
         {
-            return AdminErrors.Because(
+            return AdminErrors.Create(
                 KafkaError.InvalidPartitions,
                 $"topic {ShownValue.Of(topic.Name)} has {now.PartitionCount} partitions already: {topic.Count} is not an increase");
         }

@@ -26,7 +26,7 @@ internal sealed class CreateTopicsHandler(IBroker broker, KafkaTopicConfigs conf
         CreateTopicsRequest.CreatableTopic topic = same[0];
         refusal = Permissions.CheckTopic(caller, topic.Name) ?? refusal;
         AdminError error = refusal is not null ? AdminErrors.Of(refusal)
-            : same.Length > 1 ? AdminErrors.Because(KafkaError.InvalidRequest, $"topic {ShownValue.Of(topic.Name)} is in the request twice")
+            : same.Length > 1 ? AdminErrors.Create(KafkaError.InvalidRequest, $"topic {ShownValue.Of(topic.Name)} is in the request twice")
             : Check(topic);
         if (error.IsError)
         {
@@ -58,27 +58,27 @@ internal sealed class CreateTopicsHandler(IBroker broker, KafkaTopicConfigs conf
         string name = ShownValue.Of(topic.Name);
         if (topic.Name == TopicName.ClusterMetadata)
         {
-            return AdminErrors.Because(KafkaError.InvalidRequest, $"topic {name} belongs to the broker");
+            return AdminErrors.Create(KafkaError.InvalidRequest, $"topic {name} belongs to the broker");
         }
 
         if (Broker.Topics.Find(topic.Name) is { IsInternal: true })
         {
-            return AdminErrors.Because(KafkaError.TopicAlreadyExists, $"topic {name} exists already");
+            return AdminErrors.Create(KafkaError.TopicAlreadyExists, $"topic {name} exists already");
         }
 
         if (topic.Configs.FirstOrDefault(c => c.Value is null) is { } without)
         {
-            return AdminErrors.Because(KafkaError.InvalidConfig, $"config: {ShownValue.Of(without.Name)} has no value");
+            return AdminErrors.Create(KafkaError.InvalidConfig, $"config: {ShownValue.Of(without.Name)} has no value");
         }
 
         if (topic.Assignments.Length == 0)
         {
             return topic.NumPartitions is 0 or < Default
-                ? AdminErrors.Because(
+                ? AdminErrors.Create(
                     KafkaError.InvalidPartitions,
                     $"topic {name} cannot have {topic.NumPartitions} partitions: at least 1, or -1 for the default")
                 : topic.ReplicationFactor is 0 or < Default
-                    ? AdminErrors.Because(
+                    ? AdminErrors.Create(
                         KafkaError.InvalidReplicationFactor,
                         $"topic {name} cannot have {topic.ReplicationFactor} replicas: at least 1, or -1 for the default")
                     : AdminError.None;
@@ -86,13 +86,13 @@ internal sealed class CreateTopicsHandler(IBroker broker, KafkaTopicConfigs conf
 
         if (topic.NumPartitions != Default || topic.ReplicationFactor != Default)
         {
-            return AdminErrors.Because(
+            return AdminErrors.Create(
                 KafkaError.InvalidRequest, "with replicas given for each partition, the numbers of partitions and replicas must be -1");
         }
 
         return topic.Assignments.Select(a => a.PartitionIndex).Order().SequenceEqual(Enumerable.Range(0, topic.Assignments.Length))
             ? AdminError.None
-            : AdminErrors.Because(
+            : AdminErrors.Create(
                 KafkaError.InvalidReplicaAssignment, "replicas must be given for the partitions 0, 1, 2 and so on, once for each");
     }
 

@@ -28,7 +28,7 @@ internal sealed class DeleteTopicsHandler(IBroker broker)
     }
 
     private async ValueTask<DeleteTopicsResponse.DeletableTopicResult> DeleteAsync(
-        string? name, Guid id, bool isTwice, Caller caller, BrokerError? refusal, CancellationToken cancellation)
+        string? name, Guid id, bool isDuplicate, Caller caller, BrokerError? refusal, CancellationToken cancellation)
     {
         TopicInfo? byId = name is null ? Broker.Topics.Find(new TopicId(id)) : null;
         if ((name ?? byId?.Name) is { } known && Permissions.CheckTopic(caller, known) is { } denied)
@@ -40,14 +40,14 @@ internal sealed class DeleteTopicsHandler(IBroker broker)
 
         AdminError error = refusal is not null ? AdminErrors.Of(refusal)
             : name is null && id == Guid.Empty
-                ? AdminErrors.Because(KafkaError.InvalidRequest, "specify a topic name or a topic id")
+                ? AdminErrors.Create(KafkaError.InvalidRequest, "specify a topic name or a topic id")
             : name == TopicName.ClusterMetadata
-                ? AdminErrors.Because(KafkaError.UnknownTopicOrPartition, $"topic {ShownValue.Of(name)} does not exist for clients")
-            : isTwice ? AdminErrors.Because(
+                ? AdminErrors.Create(KafkaError.UnknownTopicOrPartition, $"topic {ShownValue.Of(name)} does not exist for clients")
+            : isDuplicate ? AdminErrors.Create(
                 KafkaError.InvalidRequest, $"topic {ShownValue.Of(name ?? id.ToString())} is in the request twice")
             : name is not null && id != Guid.Empty
-                ? AdminErrors.Because(KafkaError.InvalidRequest, "specify a topic name or a topic id, not both")
-            : name is null && byId is null ? AdminErrors.Because(KafkaError.UnknownTopicId, $"no topic has the id {id}")
+                ? AdminErrors.Create(KafkaError.InvalidRequest, "specify a topic name or a topic id, not both")
+            : name is null && byId is null ? AdminErrors.Create(KafkaError.UnknownTopicId, $"no topic has the id {id}")
             : AdminError.None;
         if (!error.IsError)
         {

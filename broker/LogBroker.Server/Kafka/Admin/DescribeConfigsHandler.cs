@@ -47,7 +47,7 @@ internal sealed class DescribeConfigsHandler(KafkaCluster cluster, KafkaTopicCon
                 }
 
                 return TopicName.Check(name) is { } bad ? AdminErrors.Of(bad)
-                    : AdminErrors.Because(KafkaError.UnknownTopicOrPartition, $"topic {ShownValue.Of(name)} does not exist");
+                    : AdminErrors.Create(KafkaError.UnknownTopicOrPartition, $"topic {ShownValue.Of(name)} does not exist");
             case KafkaResource.Broker when name.Length == 0:
                 return AdminError.None; // cluster-wide defaults: none can be set
             case KafkaResource.Broker:
@@ -57,13 +57,13 @@ internal sealed class DescribeConfigsHandler(KafkaCluster cluster, KafkaTopicCon
                     return AdminError.None;
                 }
 
-                return AdminErrors.Because(
+                return AdminErrors.Create(
                     KafkaError.InvalidRequest,
                     $"this is node {cluster.Broker.NodeId}: ask node {ShownValue.Of(name)} for its configuration");
             case KafkaResource.BrokerLogger or KafkaResource.ClientMetrics or KafkaResource.Group:
                 return AdminError.None; // they have none
             default:
-                return AdminErrors.Because(
+                return AdminErrors.Create(
                     KafkaError.InvalidRequest, $"resources of type {resource.ResourceType} are not known: 2 is a topic, 4 a node");
         }
     }

@@ -33,7 +33,7 @@ internal sealed class DescribeTopicPartitionsHandler(KafkaCluster cluster)
 
             int first = name == request.Cursor?.TopicName ? Math.Max(0, request.Cursor.PartitionIndex) : 0;
             DescribeTopicPartitionsResponse.DescribeTopicPartitionsResponseTopic topic = Describe(name, first, limit, nodes, out int end);
-            topic.TopicAuthorizedOperations = call.Operations(isAsked: true, AccessResource.Topic, name);
+            topic.TopicAuthorizedOperations = call.Operations(isRequested: true, AccessResource.Topic, name);
             topics.Add(topic);
             limit -= topic.Partitions.Length;
             if (end >= 0)
@@ -56,7 +56,7 @@ internal sealed class DescribeTopicPartitionsHandler(KafkaCluster cluster)
         return request.Cursor is { } cursor ? names.SkipWhile(n => string.CompareOrdinal(n, cursor.TopicName) < 0) : names;
     }
 
-    /// <summary>Describes up to <c>room</c> partitions from <c>first</c>. <c>end</c> is the partition to continue with, or -1.</summary>
+    /// <summary>Describes up to <c>limit</c> partitions from <c>first</c>. <c>end</c> is the partition to continue with, or -1.</summary>
     private DescribeTopicPartitionsResponse.DescribeTopicPartitionsResponseTopic Describe(
         string name, int first, int limit, KafkaNode[] nodes, out int end)
     {
@@ -85,9 +85,9 @@ internal sealed class DescribeTopicPartitionsHandler(KafkaCluster cluster)
     }
 
     private static DescribeTopicPartitionsResponse.DescribeTopicPartitionsResponsePartition ToWire(
-        TopicPlaces places, int index, KafkaNode[] nodes)
+        TopicLocations places, int index, KafkaNode[] nodes)
     {
-        KafkaPlace place = KafkaCluster.PlaceOf(places, index, nodes);
+        KafkaPartitionInfo place = KafkaCluster.PartitionOf(places, index, nodes);
         return new DescribeTopicPartitionsResponse.DescribeTopicPartitionsResponsePartition
         {
             ErrorCode = (short)place.Error,

@@ -35,7 +35,7 @@ internal sealed class ElectLeadersHandler(KafkaCluster cluster)
                 t => Enumerable.Range(0, t.PartitionCount).Select(i => new TopicPartition(t.Name, i)))]
             : [.. NamedIn(request).Distinct()];
         var results = new List<(TopicPartition Partition, AdminError Error)>();
-        var elsewhere = new Dictionary<NodeId, List<TopicPartition>>();
+        var byLeader = new Dictionary<NodeId, List<TopicPartition>>();
         foreach (TopicPartition partition in partitions)
         {
             if (Permissions.CheckTopic(call.Caller, partition.Topic) is { } hidden)
@@ -46,20 +46,20 @@ internal sealed class ElectLeadersHandler(KafkaCluster cluster)
             {
                 results.Add((partition, decided));
             }
-            else if (elsewhere.TryGetValue(leader, out List<TopicPartition>? ofLeader))
+            else if (byLeader.TryGetValue(leader, out List<TopicPartition>? ofLeader))
             {
                 ofLeader.Add(partition);
             }
             else
             {
-                elsewhere.Add(leader, [partition]);
+                byLeader.Add(leader, [partition]);
             }
         }
 
-        foreach ((NodeId leader, List<TopicPartition> ofLeader) in elsewhere)
+        foreach ((NodeId leader, List<TopicPartition> ofLeader) in byLeader)
         {
             results.AddRange(leader == cluster.Broker.NodeId
-                ? await TransferAsync(ofLeader, call.Caller, call.Ends)
+                ? await TransferAsync(ofLeader, call.Caller, call.Aborted)
                 : await ForwardAsync(leader, ofLeader, call));
         }
 
@@ -73,28 +73,28 @@ internal sealed class ElectLeadersHandler(KafkaCluster cluster)
         leader = NodeId.None;
         if (type is not (Preferred or Unclean))
         {
-            return AdminErrors.Because(KafkaError.InvalidRequest, $"election type {type} is neither 0, preferred, nor 1, unclean");
+            return AdminErrors.Create(KafkaError.InvalidRequest, $"election type {type} is neither 0, preferred, nor 1, unclean");
         }
 
         if (cluster.Locate(partition.Topic) is not { } places || (uint)partition.Partition >= (uint)places.Partitions.Count)
         {
-            return AdminErrors.Because(KafkaError.UnknownTopicOrPartition, $"partition {partition} does not exist");
+            return AdminErrors.Create(KafkaError.UnknownTopicOrPartition, $"partition {partition} does not exist");
         }
 
-        PartitionPlace place = places.Partitions[partition.Partition];
+        PartitionLocation place = places.Partitions[partition.Partition];
         leader = place.Leader;
         NodeId preferred = place.Replicas[0];
         if (type == Unclean)
         {
             return leader == NodeId.None
-                ? AdminErrors.Because(
+                ? AdminErrors.Create(
                     KafkaError.EligibleLeadersNotAvailable, "a leader is elected when a majority of the replicas is available")
-                : AdminErrors.Because(KafkaError.ElectionNotNeeded, $"node {leader} leads it");
+                : AdminErrors.Create(KafkaError.ElectionNotNeeded, $"node {leader} leads it");
         }
 
-        return leader == preferred ? AdminErrors.Because(KafkaError.ElectionNotNeeded, $"node {preferred}, the preferred leader, leads it")
+        return leader == preferred ? AdminErrors.Create(KafkaError.ElectionNotNeeded, $"node {preferred}, the preferred leader, leads it")
             : leader == NodeId.None || !cluster.Broker.Nodes.Any(n => n.Node == preferred)
-                ? AdminErrors.Because(
+                ? AdminErrors.Create(
                     KafkaError.PreferredLeaderNotAvailable, $"node {preferred}, the preferred leader, is not available")
             : null;
     }
@@ -111,7 +111,7 @@ internal sealed class ElectLeadersHandler(KafkaCluster cluster)
         {
             Result<NodeId> moved = await new AuditedChanges(cluster.Broker, caller, cancellation).TransferLeader(partition, NodeId.None);
             return (partition, moved.Error is { Code: ErrorCode.Timeout } late
-                ? AdminErrors.Because(KafkaError.PreferredLeaderNotAvailable, late.Message)
+                ? AdminErrors.Create(KafkaError.PreferredLeaderNotAvailable, late.Message)
                 : AdminErrors.Of(moved.Error));
         }));
 
@@ -130,7 +130,7 @@ internal sealed class ElectLeadersHandler(KafkaCluster cluster)
             ],
         };
         Result<ElectLeadersResponse> response = await ForwardedRequests.ForwardAsync<ElectLeadersRequest, ElectLeadersResponse>(
-            cluster.Broker, leader, Api, call.Version, request, call.Caller, call.Ends);
+            cluster.Broker, leader, Api, call.Version, request, call.Caller, call.Aborted);
         return response.IsOk
             ? response.Value.ReplicaElectionResults.SelectMany(t => t.PartitionResult.Select(
                 p => (new TopicPartition(t.Topic, p.PartitionId), new AdminError(p.ErrorCode, p.ErrorMessage))))

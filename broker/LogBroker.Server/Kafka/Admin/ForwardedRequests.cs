@@ -42,14 +42,14 @@ internal static class ForwardedRequests
     }
 
     /// <summary>Starts serving the requests that other nodes forward.</summary>
-    public static void Serve(IBroker broker, Authenticator gate, IEnumerable<IKafkaHandler> handlers)
+    public static void Serve(IBroker broker, Authenticator auth, IEnumerable<IKafkaHandler> handlers)
     {
         var byApi = handlers.OfType<IForwardedRequestHandler>().ToDictionary(h => (short)h.Api);
         broker.NodeCalls.SetHandler(async (request, cancellation) =>
         {
             try
             {
-                return Execute(byApi, gate, new(request), cancellation, out short version) is { } response
+                return Execute(byApi, auth, new(request), cancellation, out short version) is { } response
                     ? Write(await response, version)
                     : ReadOnlyMemory<byte>.Empty;
             }
@@ -62,7 +62,7 @@ internal static class ForwardedRequests
 
     private static Task<IKafkaMessage>? Execute(
         Dictionary<short, IForwardedRequestHandler> byApi,
-        Authenticator gate,
+        Authenticator auth,
         ReadOnlySequence<byte> request,
         CancellationToken cancellation,
         out short version)
@@ -74,12 +74,12 @@ internal static class ForwardedRequests
 
         // A node without authentication neither verifies identities nor checks permissions, so both nodes must be in the same mode.
         if (!IPAddress.TryParse(reader.String(isFlexible: false), out IPAddress? host)
-            || gate.Options.Authenticates == (identity.Method == Identity.ByNothing))
+            || auth.Options.Authenticates == (identity.Method == Identity.NoMethod))
         {
             return null;
         }
 
-        var caller = new Caller(new ClientConnection(gate, ListenerKind.Kafka, host), identity);
+        var caller = new Caller(new ClientConnection(auth, ListenerKind.Kafka, host), identity);
         return byApi.TryGetValue(key, out IForwardedRequestHandler? handler)
             && version >= handler.VersionMin && version <= handler.VersionMax
             ? handler.ExecuteAsync(request.Slice(reader.Consumed), caller, version, cancellation)

@@ -30,7 +30,7 @@ internal sealed class IncrementalAlterConfigsHandler(IBroker broker)
             request.Resources.GroupBy(r => (r.ResourceType, r.ResourceName)))
         {
             AdminError error = refusal is not null ? AdminErrors.Of(refusal)
-                : same.Skip(1).Any() ? AdminErrors.Because(KafkaError.InvalidRequest, "a resource is in the request twice")
+                : same.Skip(1).Any() ? AdminErrors.Create(KafkaError.InvalidRequest, "a resource is in the request twice")
                 : await AlterAsync(same.First(), caller, request.ValidateOnly, cancellation);
             responses.Add(
                 new() { ErrorCode = error.Code, ErrorMessage = error.Message, ResourceType = same.Key.Type, ResourceName = same.Key.Name });
@@ -84,7 +84,7 @@ internal sealed class IncrementalAlterConfigsHandler(IBroker broker)
             Result<string> planned = operation switch
             {
                 Operation.Set => value,
-                Operation.Append or Operation.Subtract => Edit(topic, key, value, operation == Operation.Append),
+                Operation.Append or Operation.Subtract => EditList(topic, key, value, operation == Operation.Append),
                 _ => new BrokerError(ErrorCode.InvalidArgument, $"operation {config.ConfigOperation} is none of 0 to 3"),
             };
             if (!planned.IsOk)
@@ -99,7 +99,7 @@ internal sealed class IncrementalAlterConfigsHandler(IBroker broker)
     }
 
     /// <summary>The effective list with the given items appended or subtracted.</summary>
-    private static Result<string> Edit(TopicInfo topic, string key, string words, bool isMore)
+    private static Result<string> EditList(TopicInfo topic, string key, string items, bool isAppend)
     {
         if (TopicConfigKeys.Find(key) is not { } known)
         {
@@ -112,7 +112,7 @@ internal sealed class IncrementalAlterConfigsHandler(IBroker broker)
         }
 
         string[] now = known.Show(topic.Config).Split(',', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries);
-        string[] given = words.Split(',', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries);
-        return string.Join(',', isMore ? now.Union(given, StringComparer.Ordinal) : now.Except(given, StringComparer.Ordinal));
+        string[] given = items.Split(',', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries);
+        return string.Join(',', isAppend ? now.Union(given, StringComparer.Ordinal) : now.Except(given, StringComparer.Ordinal));
     }
 }

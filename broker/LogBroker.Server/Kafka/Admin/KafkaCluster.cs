@@ -35,7 +35,7 @@ internal sealed class KafkaCluster(IBroker broker, string listener = Listener.De
         {
             IReadOnlyList<BrokerNode> current = broker.Nodes;
             Reachable known = Volatile.Read(ref _reachable);
-            if (!IsSame(known.Heard, current))
+            if (!IsSame(known.Source, current))
             {
                 known = new Reachable(current, [.. current.Select(Read).OfType<KafkaNode>()]);
                 Volatile.Write(ref _reachable, known);
@@ -52,25 +52,25 @@ internal sealed class KafkaCluster(IBroker broker, string listener = Listener.De
     public TopicInfo? Find(string name) => name == TopicName.ClusterMetadata ? null : broker.Topics.Find(name);
 
     /// <summary>The replica placement of a topic that clients can see, or null.</summary>
-    public TopicPlaces? Locate(string name) => name == TopicName.ClusterMetadata ? null : broker.Locate(name);
+    public TopicLocations? Locate(string name) => name == TopicName.ClusterMetadata ? null : broker.Locate(name);
 
     /// <summary>The controller id to advertise: the controller, else this node; -1 if clients can reach neither.</summary>
     public int ControllerOf(KafkaNode[] nodes) => IsIn(nodes, broker.Controller.Value) ? broker.Controller.Value
         : IsIn(nodes, broker.NodeId.Value) ? broker.NodeId.Value : -1;
 
     /// <summary>A partition as reported to clients.</summary>
-    public static KafkaPlace PlaceOf(TopicPlaces places, int partition, KafkaNode[] nodes)
+    public static KafkaPartitionInfo PartitionOf(TopicLocations places, int partition, KafkaNode[] nodes)
     {
-        PartitionPlace place = places.Partitions[partition];
+        PartitionLocation place = places.Partitions[partition];
         int[] replicas = Ids(place.Replicas);
         int[] inSync = ReferenceEquals(place.InSync, place.Replicas) ? replicas : Ids(place.InSync);
-        if (KafkaMove.Of(places, partition) is { } move)
+        if (KafkaReassignment.Of(places, partition) is { } move)
         {
             replicas = [.. move.Replicas.Union(replicas)];
         }
 
         bool hasLeader = IsIn(nodes, place.Leader.Value);
-        return new KafkaPlace(
+        return new KafkaPartitionInfo(
             hasLeader ? KafkaError.None : KafkaError.LeaderNotAvailable,
             hasLeader ? place.Leader.Value : -1,
             place.LeaderEpoch == Epoch.None ? -1 : place.LeaderEpoch.Value,
@@ -137,7 +137,7 @@ internal sealed class KafkaCluster(IBroker broker, string listener = Listener.De
         ? new KafkaNode(node.Node.Value, at.Host, at.Port, node.Rack.Length == 0 ? null : node.Rack)
         : null;
 
-    private sealed record Reachable(IReadOnlyList<BrokerNode> Heard, KafkaNode[] Nodes);
+    private sealed record Reachable(IReadOnlyList<BrokerNode> Source, KafkaNode[] Nodes);
 }
 
 /// <summary>A partition as reported to clients.</summary>
@@ -147,5 +147,5 @@ internal sealed class KafkaCluster(IBroker broker, string listener = Listener.De
 /// <param name="Replicas">The replicas, the preferred leader first.</param>
 /// <param name="InSync">The in-sync replicas.</param>
 /// <param name="Offline">The unreachable replicas.</param>
-internal readonly record struct KafkaPlace(
+internal readonly record struct KafkaPartitionInfo(
     KafkaError Error, int Leader, int LeaderEpoch, int[] Replicas, int[] InSync, int[] Offline);

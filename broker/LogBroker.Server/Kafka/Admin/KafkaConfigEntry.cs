@@ -9,10 +9,10 @@ internal enum KafkaConfigSource : sbyte
     Topic = 1,
 
     /// <summary>A dynamic broker config, set at runtime.</summary>
-    RunningNode = 2,
+    DynamicBroker = 2,
 
     /// <summary>The node's static configuration.</summary>
-    Node = 4,
+    StaticBroker = 4,
 
     /// <summary>The built-in default.</summary>
     Default = 5,

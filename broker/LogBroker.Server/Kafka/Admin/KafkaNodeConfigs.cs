@@ -17,13 +17,14 @@ internal sealed class KafkaNodeConfigs(IBroker broker, EffectiveConfig config, K
     private const long HourMs = TimeSpan.MillisecondsPerHour;
 
     /// <summary>All keys, in order of name.</summary>
-    public IEnumerable<KafkaConfigEntry> All() => Named().Concat(OfTopics()).Concat(OfGroups()).Concat(topics.OfNode())
-        .Concat(OfListeners())
+    public IEnumerable<KafkaConfigEntry> All() =>
+        GeneralEntries().Concat(TopicEntries()).Concat(GroupEntries()).Concat(topics.BrokerDefaults())
+        .Concat(ListenerEntries())
         .Concat(ThrottleKeys.EntriesOf(broker.Moves.BytesPerSecond))
         .OrderBy(e => e.Name, StringComparer.Ordinal)
-        .Concat(config.Values.Select(Own));
+        .Concat(config.Values.Select(NativeEntry));
 
-    private IEnumerable<KafkaConfigEntry> OfListeners()
+    private IEnumerable<KafkaConfigEntry> ListenerEntries()
     {
         BrokerNode? self = broker.Nodes.FirstOrDefault(n => n.Node == broker.NodeId);
         var all = ListenerKeys.EntriesOf(config, ListenerKeys.Kafka).Select(entry => (
@@ -44,7 +45,7 @@ internal sealed class KafkaNodeConfigs(IBroker broker, EffectiveConfig config, K
         yield return List("listener.security.protocol.map", "The security of each listener.", all.Select(l => $"{l.Name}:{l.Protocol}"));
     }
 
-    private IEnumerable<KafkaConfigEntry> Named()
+    private IEnumerable<KafkaConfigEntry> GeneralEntries()
     {
         yield return Entry("auto.create.topics.enable", TopicConfigType.Flag, ConfigTable.KafkaAutoCreateTopics);
         yield return Entry("broker.id", TopicConfigType.Int32, ConfigTable.NodeId);
@@ -59,7 +60,7 @@ internal sealed class KafkaNodeConfigs(IBroker broker, EffectiveConfig config, K
         yield return Entry("producer.id.expiration.ms", TopicConfigType.Int32, ConfigTable.ProducerExpiry);
     }
 
-    private IEnumerable<KafkaConfigEntry> OfTopics()
+    private IEnumerable<KafkaConfigEntry> TopicEntries()
     {
         TopicInfo? offsets = broker.Topics.Find(OffsetsTopic);
         int replicas = broker.ReplicationFactorDefault;
@@ -78,7 +79,7 @@ internal sealed class KafkaNodeConfigs(IBroker broker, EffectiveConfig config, K
         yield return Number("replica.fetch.max.bytes", "Replicas copy batches of every allowed size.", Limits.BatchBytesMax);
     }
 
-    private IEnumerable<KafkaConfigEntry> OfGroups()
+    private IEnumerable<KafkaConfigEntry> GroupEntries()
     {
         yield return Entry("group.consumer.max.size", TopicConfigType.Int32, ConfigTable.GroupsMaxMembers);
         yield return Entry("group.consumer.session.timeout.ms", TopicConfigType.Int32, ConfigTable.GroupsSessionTimeout);
@@ -111,7 +112,7 @@ internal sealed class KafkaNodeConfigs(IBroker broker, EffectiveConfig config, K
     private static KafkaConfigEntry Entry(string name, TopicConfigType type, string documentation, string value) =>
         new(name, type, documentation, IsReadOnly: true, [new KafkaConfigSynonym(name, value, KafkaConfigSource.Default)]);
 
-    private static KafkaConfigEntry Own(ConfigValue value) => new(
+    private static KafkaConfigEntry NativeEntry(ConfigValue value) => new(
         value.Key.Name,
         value.Key.Type == ConfigType.Flag ? TopicConfigType.Flag : TopicConfigType.Text,
         value.Key.Documentation,
@@ -119,5 +120,5 @@ internal sealed class KafkaNodeConfigs(IBroker broker, EffectiveConfig config, K
         [new KafkaConfigSynonym(value.Key.Name, value.Text, SourceOf(value))]);
 
     private static KafkaConfigSource SourceOf(ConfigValue value) =>
-        value.Origin == ConfigOrigin.Default ? KafkaConfigSource.Default : KafkaConfigSource.Node;
+        value.Origin == ConfigOrigin.Default ? KafkaConfigSource.Default : KafkaConfigSource.StaticBroker;
 }

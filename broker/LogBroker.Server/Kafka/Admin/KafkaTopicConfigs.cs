@@ -48,7 +48,7 @@ internal sealed class KafkaTopicConfigs(EffectiveConfig config)
                 : NodeSynonyms(key)));
 
     /// <summary>This node's topic defaults, under their broker key names.</summary>
-    public IEnumerable<KafkaConfigEntry> OfNode() => TopicConfigKeys.All.Select(key =>
+    public IEnumerable<KafkaConfigEntry> BrokerDefaults() => TopicConfigKeys.All.Select(key =>
         new KafkaConfigEntry(NodeKeyOf(key), key.Type, key.Documentation, IsReadOnly: true, NodeSynonyms(key)));
 
     private static string NodeKeyOf(TopicConfigKey key) => NodeKeys.GetValueOrDefault(key.Key, "log." + key.Key);
@@ -58,6 +58,6 @@ internal sealed class KafkaTopicConfigs(EffectiveConfig config)
         string name = NodeKeyOf(key);
         var initial = new KafkaConfigSynonym(name, key.Show(BuiltIn), KafkaConfigSource.Default);
         string now = key.Show(Defaults);
-        return now == initial.Value ? [initial] : [new KafkaConfigSynonym(name, now, KafkaConfigSource.Node), initial];
+        return now == initial.Value ? [initial] : [new KafkaConfigSynonym(name, now, KafkaConfigSource.StaticBroker), initial];
     }
 }

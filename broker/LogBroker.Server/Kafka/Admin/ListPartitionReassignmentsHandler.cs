@@ -30,10 +30,10 @@ internal sealed class ListPartitionReassignmentsHandler(KafkaCluster cluster)
 
     private IEnumerable<OngoingPartitionReassignment> MovesOf(TopicInfo topic, HashSet<int>? requested)
     {
-        TopicPlaces? places = cluster.Locate(topic.Name);
+        TopicLocations? places = cluster.Locate(topic.Name);
         for (int partition = 0; partition < places?.Partitions.Count; partition++)
         {
-            if (requested?.Contains(partition) != false && KafkaMove.Of(places, partition) is { } move)
+            if (requested?.Contains(partition) != false && KafkaReassignment.Of(places, partition) is { } move)
             {
                 yield return new OngoingPartitionReassignment
                 {

@@ -133,12 +133,12 @@ internal sealed class MetadataHandler(KafkaCluster cluster, TopicAutoCreation? c
     private static MetadataResponse.MetadataResponseTopic Denied(string? name, Guid id) =>
         new() { ErrorCode = (short)KafkaError.TopicAuthorizationFailed, Name = name, TopicId = id };
 
-    private static MetadataResponse.MetadataResponseTopic ToWire(TopicPlaces places, KafkaNode[] nodes)
+    private static MetadataResponse.MetadataResponseTopic ToWire(TopicLocations places, KafkaNode[] nodes)
     {
         var partitions = new MetadataResponse.MetadataResponsePartition[places.Partitions.Count];
         for (int i = 0; i < partitions.Length; i++)
         {
-            KafkaPlace place = KafkaCluster.PlaceOf(places, i, nodes);
+            KafkaPartitionInfo place = KafkaCluster.PartitionOf(places, i, nodes);
             partitions[i] = new MetadataResponse.MetadataResponsePartition
             {
                 ErrorCode = (short)place.Error,

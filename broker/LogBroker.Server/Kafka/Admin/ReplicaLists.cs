@@ -11,6 +11,6 @@ internal static class ReplicaLists
 
     /// <summary>Maps a failure to create partitions. If the client assigned replicas, an invalid argument means that assignment.</summary>
     public static AdminError ErrorOf(BrokerError error, bool isAssigned) => isAssigned && error.Code == ErrorCode.InvalidArgument
-        ? AdminErrors.Because(KafkaError.InvalidReplicaAssignment, error.Message)
+        ? AdminErrors.Create(KafkaError.InvalidReplicaAssignment, error.Message)
         : AdminErrors.Of(error);
 }

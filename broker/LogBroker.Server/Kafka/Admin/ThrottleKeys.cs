@@ -11,7 +11,7 @@ namespace LogBroker.Server;
 internal static class ThrottleKeys
 {
     /// <summary>Throttles moves between the data directories of a node. There are no such moves, so any limit holds.</summary>
-    private const string BetweenDirectories = "replica.alter.log.dirs.io.max.bytes.per.second";
+    private const string LogDirThrottleKey = "replica.alter.log.dirs.io.max.bytes.per.second";
 
     /// <summary>In order of name.</summary>
     public static IReadOnlyList<string> All { get; } = ["follower.replication.throttled.rate", "leader.replication.throttled.rate"];
@@ -27,7 +27,7 @@ internal static class ThrottleKeys
             if (!All.Contains(key))
             {
                 // Deleting a key that cannot be set is a no-op.
-                if (value is null || key == BetweenDirectories)
+                if (value is null || key == LogDirThrottleKey)
                 {
                     continue;
                 }
@@ -55,5 +55,5 @@ internal static class ThrottleKeys
             TopicConfigType.Int64,
             "Bytes per second that each node copies for moves. It is one value for both keys and all nodes.",
             IsReadOnly: false,
-            [new KafkaConfigSynonym(key, bytesPerSecond.ToString(CultureInfo.InvariantCulture), KafkaConfigSource.RunningNode)]));
+            [new KafkaConfigSynonym(key, bytesPerSecond.ToString(CultureInfo.InvariantCulture), KafkaConfigSource.DynamicBroker)]));
 }

@@ -7,14 +7,14 @@ namespace LogBroker.Server;
 internal sealed class TopicAutoCreation(CreateTopicsHandler creation)
 {
     /// <summary>The limit on concurrent creations. Further topics are created on the client's next request.</summary>
-    private const int UnderWayMax = 100;
+    private const int InProgressMax = 100;
 
-    private readonly ConcurrentDictionary<string, bool> _underWay = new(StringComparer.Ordinal);
+    private readonly ConcurrentDictionary<string, bool> _inProgress = new(StringComparer.Ordinal);
 
     /// <summary>Starts creating a topic, unless that is already in progress.</summary>
     public void Begin(string topic, Caller caller)
     {
-        if (_underWay.Count < UnderWayMax && _underWay.TryAdd(topic, true))
+        if (_inProgress.Count < InProgressMax && _inProgress.TryAdd(topic, true))
         {
             _ = Task.Run(() => CreateAsync(topic, caller));
         }
@@ -42,7 +42,7 @@ internal sealed class TopicAutoCreation(CreateTopicsHandler creation)
         }
         finally
         {
-            _ = _underWay.TryRemove(topic, out _);
+            _ = _inProgress.TryRemove(topic, out _);
         }
     }
 }

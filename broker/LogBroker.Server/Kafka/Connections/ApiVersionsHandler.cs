@@ -15,9 +15,9 @@ internal sealed class ApiVersionsHandler(IReadOnlyList<IKafkaHandler> others) : 
     /// <summary>The consumer group protocol, and the level of Kafka 4.3, from which tools derive the version. Neither can change.</summary>
     private static readonly (string Name, short Level)[] Features = [("group.version", 1), ("metadata.version", 30)];
 
-    private readonly ApiVersionsResponse.ApiVersion[] _shown =
+    private readonly ApiVersionsResponse.ApiVersion[] _advertised =
     [
-        .. others.Select(ShownOf)
+        .. others.Select(VersionRangeOf)
             .Append(new ApiVersionsResponse.ApiVersion { ApiKey = (short)KafkaApi.ApiVersions, MaxVersion = VersionNewest })
             .OrderBy(shown => shown.ApiKey),
     ];
@@ -36,7 +36,7 @@ internal sealed class ApiVersionsHandler(IReadOnlyList<IKafkaHandler> others) : 
     /// <inheritdoc/>
     public ValueTask<IKafkaMessage?> HandleAsync(in ReadOnlySequence<byte> body, KafkaCall call) => new(Respond(body, call));
 
-    private static ApiVersionsResponse.ApiVersion ShownOf(IKafkaHandler handler) =>
+    private static ApiVersionsResponse.ApiVersion VersionRangeOf(IKafkaHandler handler) =>
         new() { ApiKey = (short)handler.Api, MinVersion = handler.VersionMin, MaxVersion = handler.VersionMax };
 
     private IKafkaMessage Respond(in ReadOnlySequence<byte> body, KafkaCall call)
@@ -46,7 +46,7 @@ internal sealed class ApiVersionsHandler(IReadOnlyList<IKafkaHandler> others) : 
             return new InVersion0(new ApiVersionsResponse
             {
                 ErrorCode = (short)KafkaError.UnsupportedVersion,
-                ApiKeys = [ShownOf(this)],
+                ApiKeys = [VersionRangeOf(this)],
             });
         }
 
@@ -65,7 +65,7 @@ internal sealed class ApiVersionsHandler(IReadOnlyList<IKafkaHandler> others) : 
 
         return new ApiVersionsResponse
         {
-            ApiKeys = _shown,
+            ApiKeys = _advertised,
             SupportedFeatures = Array.ConvertAll(Features, f =>
                 new ApiVersionsResponse.SupportedFeatureKey { Name = f.Name, MinVersion = f.Level, MaxVersion = f.Level }),
             FinalizedFeaturesEpoch = 1,

@@ -44,7 +44,7 @@ internal sealed class CaughtUpHandler(IKafkaHandler inner, IBroker broker) : IKa
                 throw new KafkaFormatException($"this node cannot serve {Api} yet: {why.Message}");
             }
 
-            await Task.Delay(CheckInterval, call.Ends);
+            await Task.Delay(CheckInterval, call.Aborted);
         }
 
         return await inner.HandleAsync(body, call);

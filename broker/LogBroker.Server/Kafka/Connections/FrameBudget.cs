@@ -8,45 +8,45 @@ namespace LogBroker.Server;
 internal sealed class FrameBudget(long bytesMax)
 {
     /// <summary>Smaller requests are exempt: a heartbeat must not wait behind records.</summary>
-    public const int FreeBytes = 16 * 1024;
+    public const int ExemptBytesMax = 16 * 1024;
 
     private readonly Lock _lock = new();
     private readonly Queue<(int Bytes, TaskCompletionSource Turn)> _waiting = [];
-    private long _taken;
+    private long _reservedBytes;
 
     /// <summary>Reserves bytes until <see cref="Return"/> is called.</summary>
-    public ValueTask TakeAsync(int bytes)
+    public ValueTask ReserveAsync(int bytes)
     {
-        if (bytes <= FreeBytes)
+        if (bytes <= ExemptBytesMax)
         {
             return default;
         }
 
         lock (_lock)
         {
-            if (_waiting.Count == 0 && TryTake(bytes))
+            if (_waiting.Count == 0 && TryReserve(bytes))
             {
                 return default;
             }
 
-            var turn = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
-            _waiting.Enqueue((bytes, turn));
-            return new ValueTask(turn.Task);
+            var waiter = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+            _waiting.Enqueue((bytes, waiter));
+            return new ValueTask(waiter.Task);
         }
     }
 
     /// <summary>Releases reserved bytes.</summary>
     public void Return(int bytes)
     {
-        if (bytes <= FreeBytes)
+        if (bytes <= ExemptBytesMax)
         {
             return;
         }
 
         lock (_lock)
         {
-            _taken -= bytes;
-            while (_waiting.TryPeek(out (int Bytes, TaskCompletionSource Turn) next) && TryTake(next.Bytes))
+            _reservedBytes -= bytes;
+            while (_waiting.TryPeek(out (int Bytes, TaskCompletionSource Turn) next) && TryReserve(next.Bytes))
             {
                 _waiting.Dequeue();
                 next.Turn.SetResult();
@@ -54,14 +54,14 @@ internal sealed class FrameBudget(long bytesMax)
         }
     }
 
-    private bool TryTake(int bytes)
+    private bool TryReserve(int bytes)
     {
-        if (_taken > 0 && _taken + bytes > bytesMax)
+        if (_reservedBytes > 0 && _reservedBytes + bytes > bytesMax)
         {
             return false;
         }
 
-        _taken += bytes;
+        _reservedBytes += bytes;
         return true;
     }
 }

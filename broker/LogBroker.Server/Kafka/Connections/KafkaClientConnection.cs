@@ -20,11 +20,11 @@ internal sealed class KafkaClientConnection : IDisposable
     private readonly KafkaMetrics _metrics;
     private readonly KafkaClient _client;
     private readonly ILogger _log;
-    private readonly Action<string> _refused;
+    private readonly Action<string> _logRefusal;
     private readonly CancellationToken _stopping;
-    private readonly CancellationTokenSource _ends = new();
+    private readonly CancellationTokenSource _abort = new();
     private readonly long _connectedAt;
-    private Task _last = Task.CompletedTask;
+    private Task _lastRequest = Task.CompletedTask;
     private int _calls;
     private long _activeAt;
     private string _software = KafkaMetrics.NoSoftware;
@@ -34,7 +34,7 @@ internal sealed class KafkaClientConnection : IDisposable
     /// <param name="client">The client's state.</param>
     /// <param name="server">State shared by all connections.</param>
     /// <param name="stopping">Fires when no further request is to be served.</param>
-    public KafkaClientConnection(KafkaTransport transport, KafkaClient client, KafkaServerParts server, CancellationToken stopping)
+    public KafkaClientConnection(KafkaTransport transport, KafkaClient client, KafkaServerState server, CancellationToken stopping)
     {
         _frames = new KafkaFrames(transport, client.Auth, server, Abort);
         _handlers = server.Handlers;
@@ -42,7 +42,7 @@ internal sealed class KafkaClientConnection : IDisposable
         _metrics = server.Metrics;
         _client = client;
         _log = server.Log;
-        _refused = reason => server.LogRefused(client.Host, reason);
+        _logRefusal = reason => server.LogRefused(client.Host, reason);
         _stopping = stopping;
         _activeAt = _connectedAt = _options.Time.GetTimestamp();
     }
@@ -59,37 +59,37 @@ internal sealed class KafkaClientConnection : IDisposable
             }
             catch (KafkaFormatException e)
             {
-                _refused(e.Message);
+                _logRefusal(e.Message);
             }
 
-            await _last;
+            await _lastRequest;
         }
 
         _metrics.Disconnected(_software);
     }
 
     /// <summary>Cancels the requests in flight.</summary>
-    public void Abort() => _ = _ends.CancelAsync();
+    public void Abort() => _ = _abort.CancelAsync();
 
     /// <summary>Ends the connection if the client was idle or slow for too long. Called periodically.</summary>
     public void Check()
     {
         if (_frames.IsReadingTooLong)
         {
-            _refused($"the client stalled in the middle of a request for {_options.ReadTimeout.TotalSeconds} s");
+            _logRefusal($"the client stalled in the middle of a request for {_options.ReadTimeout.TotalSeconds} s");
             _frames.Abort();
         }
         else if (_frames.IsWritingTooLong)
         {
-            _refused($"the client read nothing of its response for {_options.WriteTimeout.TotalSeconds} s");
+            _logRefusal($"the client read nothing of its response for {_options.WriteTimeout.TotalSeconds} s");
             _frames.Abort();
         }
         else if (_client.Auth.NeedsAuthentication && _options.Time.GetElapsedTime(_connectedAt) > _options.ReadTimeout)
         {
-            _refused($"the client did not authenticate within {_options.ReadTimeout.TotalSeconds} s");
+            _logRefusal($"the client did not authenticate within {_options.ReadTimeout.TotalSeconds} s");
             _frames.Abort();
         }
-        else if (_client.Auth.Review() is not null)
+        else if (_client.Auth.Revalidate() is not null)
         {
             _frames.Abort();
         }
@@ -114,7 +114,7 @@ internal sealed class KafkaClientConnection : IDisposable
             }
 
             KafkaCall call = Begin(frame);
-            await PauseAsync(call);
+            await WaitForQuotaAsync(call);
             next = _frames.ReadAsync();
             await call.NextAllowed;
         }
@@ -123,17 +123,17 @@ internal sealed class KafkaClientConnection : IDisposable
     /// <summary>
     /// A client over its quota gets its response immediately, but is not read until the throttle time has passed (KIP-219).
     /// </summary>
-    private async ValueTask PauseAsync(KafkaCall call)
+    private async ValueTask WaitForQuotaAsync(KafkaCall call)
     {
         string bytes = call.Header.Key == (short)KafkaApi.Fetch ? QuotaKeys.ConsumerByteRate : QuotaKeys.ProducerByteRate;
         bool hasRecords = (KafkaApi)call.Header.Key is KafkaApi.Fetch or KafkaApi.Produce;
         if (_client.Auth.Caller is null
-            || !(call.Throttle.Owes(QuotaKeys.RequestPercentage) || (hasRecords && call.Throttle.Owes(bytes))))
+            || !(call.Throttle.IsOverQuota(QuotaKeys.RequestPercentage) || (hasRecords && call.Throttle.IsOverQuota(bytes))))
         {
             return;
         }
 
-        using var ends = CancellationTokenSource.CreateLinkedTokenSource(_ends.Token, _stopping);
+        using var ends = CancellationTokenSource.CreateLinkedTokenSource(_abort.Token, _stopping);
         await Task.WhenAll(
                 call.Throttle.WaitAsync(QuotaKeys.RequestPercentage, ends.Token).AsTask(),
                 hasRecords ? call.Throttle.WaitAsync(bytes, ends.Token).AsTask() : Task.CompletedTask)
@@ -166,14 +166,14 @@ internal sealed class KafkaClientConnection : IDisposable
             throw;
         }
 
-        var call = new KafkaCall(header, _client, _ends.Token) { Stopping = _stopping, Frame = frame };
+        var call = new KafkaCall(header, _client, _abort.Token) { Stopping = _stopping, Frame = frame };
         Interlocked.Increment(ref _calls);
-        _last = ServeAsync(handler, call, frame, body, _last);
+        _lastRequest = ServeAsync(handler, call, frame, body, _lastRequest);
         return call;
     }
 
     /// <summary>Never throws.</summary>
-    private async Task ServeAsync(IKafkaHandler handler, KafkaCall call, SharedBuffer frame, ReadOnlySequence<byte> body, Task before)
+    private async Task ServeAsync(IKafkaHandler handler, KafkaCall call, SharedBuffer frame, ReadOnlySequence<byte> body, Task previous)
     {
         long beganAt = _options.Time.GetTimestamp();
         int received = frame.Length;
@@ -190,7 +190,7 @@ internal sealed class KafkaClientConnection : IDisposable
                 frame.Release();
             }
 
-            await before;
+            await previous;
             if (response is not null && !_isBroken)
             {
                 await _frames.SendAsync(call.Header, response);
@@ -204,8 +204,8 @@ internal sealed class KafkaClientConnection : IDisposable
         catch (Exception e)
         {
             // Earlier responses are still sent.
-            await before;
-            Break(call, e);
+            await previous;
+            FailConnection(call, e);
         }
         finally
         {
@@ -214,21 +214,22 @@ internal sealed class KafkaClientConnection : IDisposable
             _metrics.Served(call.Header.Key, _options.Time.GetElapsedTime(beganAt, _activeAt), received);
             if (call.Header.Key == (short)KafkaApi.ApiVersions)
             {
-                _software = _metrics.Named(_software, _client);
+                _software = _metrics.RelabelConnection(_software, _client);
             }
 
             call.End();
         }
     }
 
-    private void Break(KafkaCall call, Exception e)
+    private void FailConnection(KafkaCall call, Exception e)
     {
-        bool isGone = e is SocketException || (e is OperationCanceledException or ObjectDisposedException && _ends.IsCancellationRequested);
+        bool isGone = e is SocketException
+            || (e is OperationCanceledException or ObjectDisposedException && _abort.IsCancellationRequested);
         if (!_isBroken && !isGone)
         {
             if (e is KafkaFormatException)
             {
-                _refused(e.Message);
+                _logRefusal(e.Message);
             }
             else
             {

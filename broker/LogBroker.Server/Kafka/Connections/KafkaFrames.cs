@@ -18,18 +18,18 @@ internal sealed class KafkaFrames : IDisposable
     /// The chunk size for copied data; longer log slices go from the page cache to the socket. Smaller chunks wake clients more often: 64
     /// KiB cost 50% more CPU time.
     /// </summary>
-    private const int PieceBytes = 1024 * 1024;
+    private const int ChunkBytes = 1024 * 1024;
 
     /// <summary>Smaller with TLS, so that the client decrypts one chunk while the next is encrypted.</summary>
-    private const int TlsPieceBytes = 128 * 1024;
+    private const int TlsChunkBytes = 128 * 1024;
 
     private readonly KafkaTransport _transport;
     private readonly KafkaAuthentication _auth;
     private readonly KafkaServerOptions _options;
     private readonly KafkaMetrics _metrics;
     private readonly FrameBudget _budget;
-    private readonly Action<int> _returned;
-    private readonly Action _gone;
+    private readonly Action<int> _releaseBudget;
+    private readonly Action _onDisconnect;
     private readonly KafkaOutput _output = new();
     private readonly byte[] _head = PinnedBufferPool.Shared.Rent(HeadBytes);
     private int _headStart;
@@ -43,23 +43,23 @@ internal sealed class KafkaFrames : IDisposable
     /// <param name="transport">Connected.</param>
     /// <param name="auth">Determines whether the client may send large requests.</param>
     /// <param name="server">State shared by all connections.</param>
-    /// <param name="gone">Called when the client has closed the connection or cannot be reached.</param>
-    public KafkaFrames(KafkaTransport transport, KafkaAuthentication auth, KafkaServerParts server, Action gone)
+    /// <param name="onDisconnect">Called when the client has closed the connection or cannot be reached.</param>
+    public KafkaFrames(KafkaTransport transport, KafkaAuthentication auth, KafkaServerState server, Action onDisconnect)
     {
         _transport = transport;
         _auth = auth;
         _options = server.Options;
         _metrics = server.Metrics;
         _budget = server.Budget;
-        _returned = _budget.Return;
-        _gone = gone;
+        _releaseBudget = _budget.Return;
+        _onDisconnect = onDisconnect;
     }
 
     /// <summary>True when the client has stalled in the middle of a request.</summary>
-    public bool IsReadingTooLong => IsOver(ref _readingSince, _options.ReadTimeout);
+    public bool IsReadingTooLong => HasTimedOut(ref _readingSince, _options.ReadTimeout);
 
     /// <summary>True when the client does not read its response.</summary>
-    public bool IsWritingTooLong => IsOver(ref _writingSince, _options.WriteTimeout);
+    public bool IsWritingTooLong => HasTimedOut(ref _writingSince, _options.WriteTimeout);
 
     /// <summary>The next request, or null at the end of the stream.</summary>
     /// <exception cref="KafkaFormatException">The client does not speak Kafka's protocol.</exception>
@@ -82,8 +82,8 @@ internal sealed class KafkaFrames : IDisposable
         int bytesMax = _auth.NeedsAuthentication ? _auth.PreAuthBytesMax : _options.RequestBytesMax;
         int size = KafkaPreface.SizeOf(_head.AsSpan(_headStart, sizeof(int)), bytesMax);
         _headStart += sizeof(int);
-        await _budget.TakeAsync(size);
-        return await ReadAsync(SharedBuffer.Rent(size, _returned));
+        await _budget.ReserveAsync(size);
+        return await ReadAsync(SharedBuffer.Rent(size, _releaseBudget));
     }
 
     /// <summary>Sends a response.</summary>
@@ -95,7 +95,7 @@ internal sealed class KafkaFrames : IDisposable
         try
         {
             Write(header, response);
-            await (_output.HasInserts ? SendPiecesAsync() : SendAsync(_output.Bytes));
+            await (_output.HasInserts ? SendChunksAsync() : SendAsync(_output.Bytes));
         }
         finally
         {
@@ -123,7 +123,7 @@ internal sealed class KafkaFrames : IDisposable
 
     private async ValueTask<SharedBuffer?> ReadAsync(SharedBuffer frame)
     {
-        bool isWhole = false;
+        bool isComplete = false;
         try
         {
             int have = Math.Min(frame.Length, _headEnd - _headStart);
@@ -141,13 +141,13 @@ internal sealed class KafkaFrames : IDisposable
                 have += received;
             }
 
-            isWhole = true;
+            isComplete = true;
             return frame;
         }
         finally
         {
             Volatile.Write(ref _readingSince, 0);
-            if (!isWhole)
+            if (!isComplete)
             {
                 frame.Release();
             }
@@ -170,7 +170,7 @@ internal sealed class KafkaFrames : IDisposable
 
         if (received == 0 && !_isEnding)
         {
-            _gone();
+            _onDisconnect();
         }
 
         return received;
@@ -190,16 +190,16 @@ internal sealed class KafkaFrames : IDisposable
         _metrics.Responded(header.Key, _output.Length, _output.Errors);
     }
 
-    private async ValueTask SendPiecesAsync()
+    private async ValueTask SendChunksAsync()
     {
-        byte[] piece = PinnedBufferPool.Shared.Rent((int)Math.Min(_output.Length, PieceBytes));
+        byte[] buffer = PinnedBufferPool.Shared.Rent((int)Math.Min(_output.Length, ChunkBytes));
         bool hasTls = _transport.PlainSocket is null;
-        Memory<byte> chunk = piece.AsMemory(0, hasTls ? Math.Min(piece.Length, TlsPieceBytes) : piece.Length);
+        Memory<byte> chunk = buffer.AsMemory(0, hasTls ? Math.Min(buffer.Length, TlsChunkBytes) : buffer.Length);
         try
         {
             while (_output.Read(chunk.Span, copiesAll: hasTls) is > 0 and var count)
             {
-                await SendAsync(piece.AsMemory(0, count));
+                await SendAsync(buffer.AsMemory(0, count));
                 if (_transport.PlainSocket is { } socket)
                 {
                     _output.SendLog(socket);
@@ -208,7 +208,7 @@ internal sealed class KafkaFrames : IDisposable
         }
         finally
         {
-            PinnedBufferPool.Shared.Return(piece);
+            PinnedBufferPool.Shared.Return(buffer);
         }
     }
 
@@ -221,6 +221,6 @@ internal sealed class KafkaFrames : IDisposable
         }
     }
 
-    private bool IsOver(ref long since, TimeSpan timeout) =>
+    private bool HasTimedOut(ref long since, TimeSpan timeout) =>
         Volatile.Read(ref since) is not 0 and var began && _options.Time.GetElapsedTime(began) > timeout;
 }

@@ -8,7 +8,7 @@ namespace LogBroker.Server;
 /// A node's Kafka listeners: binds their ports, handles port conflicts, and keeps the addresses on reopening. Not thread-safe.
 /// </summary>
 internal sealed class KafkaListeners(
-    BrokerOptions options, Authenticator gate, ServerMetrics metrics, ILoggerFactory loggers) : IAsyncDisposable
+    BrokerOptions options, Authenticator auth, ServerMetrics metrics, ILoggerFactory loggers) : IAsyncDisposable
 {
     private readonly ILogger _log = loggers.CreateLogger<KafkaListeners>();
     private readonly KafkaCapacity _capacity = new(options.Config.Number(ConfigTable.MaxBytesInFlightTotal));
@@ -32,7 +32,7 @@ internal sealed class KafkaListeners(
     /// <returns>Null, or why an explicitly configured address cannot be bound.</returns>
     public async Task<string?> OpenAsync(IBroker broker)
     {
-        var settings = new KafkaHandlerSettings { Broker = broker, Config = options.Config, Authenticator = gate };
+        var settings = new KafkaHandlerSettings { Broker = broker, Config = options.Config, Authenticator = auth };
         for (int i = _namedServers.Count; i < _named.Length; i++)
         {
             ListenerPort port = _named[i];
@@ -44,7 +44,7 @@ internal sealed class KafkaListeners(
             }
             catch (IOException e)
             {
-                return PortProbe.Fault(options, port.Key, e).ToString();
+                return PortProbe.BindError(options, port.Key, e).ToString();
             }
         }
 
@@ -63,9 +63,9 @@ internal sealed class KafkaListeners(
         {
             _server = await StartAsync(handlers, _endPoints);
         }
-        catch (IOException e) when (options.IsKafkaChosen)
+        catch (IOException e) when (options.IsKafkaExplicit)
         {
-            return PortProbe.Fault(options, ConfigTable.ListenKafka, e).ToString();
+            return PortProbe.BindError(options, ConfigTable.ListenKafka, e).ToString();
         }
         catch (IOException) when (options.Cluster is null)
         {
@@ -107,8 +107,8 @@ internal sealed class KafkaListeners(
         var limits = new KafkaServerOptions
         {
             EndPoints = endPoints,
-            Authenticator = gate,
-            Listener = listener ?? gate.Options.DefaultListener,
+            Authenticator = auth,
+            Listener = listener ?? auth.Options.DefaultListener,
             ConnectionsMax = (int)options.Config.Number(ConfigTable.MaxConnections),
             Capacity = _capacity,
             ReadTimeout = options.Config.Duration(ConfigTable.MessageReadTimeout),

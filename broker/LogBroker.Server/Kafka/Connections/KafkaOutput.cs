@@ -11,7 +11,7 @@ namespace LogBroker.Server;
 /// </summary>
 internal sealed class KafkaOutput : IKafkaRecordsOutput
 {
-    /// <summary>Of a log slice at least this long, only the beginning is copied.</summary>
+    /// <summary>A log slice at least this long is sent without copying, except for its first bytes.</summary>
     private const int UncopiedBytesMin = 256 * 1024;
 
     private const int CopiedBytes = 64 * 1024;

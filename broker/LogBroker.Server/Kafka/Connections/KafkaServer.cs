@@ -16,7 +16,7 @@ internal sealed class KafkaServer : IAsyncDisposable
 {
     private const int NamesMax = 10_000;
 
-    private readonly KafkaServerParts _parts;
+    private readonly KafkaServerState _parts;
     private readonly KestrelServer _kestrel;
     private readonly List<ListenOptions> _listens = [];
     private readonly NameCache _names = new(NamesMax);
@@ -25,7 +25,7 @@ internal sealed class KafkaServer : IAsyncDisposable
     public KafkaServer(
         KafkaServerOptions options, IReadOnlyList<IKafkaHandler> handlers, KafkaMetrics metrics, ILoggerFactory loggers)
     {
-        _parts = new KafkaServerParts(options, handlers, metrics, loggers.CreateLogger<KafkaServer>());
+        _parts = new KafkaServerState(options, handlers, metrics, loggers.CreateLogger<KafkaServer>());
         var kestrel = new KestrelServerOptions();
         foreach (var endPoint in options.EndPoints)
         {
@@ -60,8 +60,8 @@ internal sealed class KafkaServer : IAsyncDisposable
     /// <summary>Stops accepting connections and reading requests. Requests in flight get the grace period to finish.</summary>
     public async Task StopAsync(TimeSpan grace)
     {
-        using var cut = new CancellationTokenSource(grace);
-        await _kestrel.StopAsync(cut.Token);
+        using var deadline = new CancellationTokenSource(grace);
+        await _kestrel.StopAsync(deadline.Token);
     }
 
     /// <inheritdoc/>

@@ -11,7 +11,7 @@ internal sealed class DeleteRecordsHandler(IBroker broker)
     /// <inheritdoc/>
     protected override async ValueTask<DeleteRecordsResponse?> RespondAsync(DeleteRecordsRequest request, KafkaCall call)
     {
-        using var timeout = CancellationTokenSource.CreateLinkedTokenSource(call.Ends);
+        using var timeout = CancellationTokenSource.CreateLinkedTokenSource(call.Aborted);
         timeout.CancelAfter(
             request.TimeoutMs > 0 ? Math.Min(request.TimeoutMs, Limits.ProduceTimeoutMsMax) : Limits.ProduceTimeoutMsDefault);
 

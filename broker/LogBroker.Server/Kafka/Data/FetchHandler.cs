@@ -13,26 +13,26 @@ internal sealed class FetchHandler(KafkaCluster cluster, FetchSessions sessions)
     private const short FirstVersionFromFollowers = 11;
 
     private readonly IBroker _broker = cluster.Broker;
-    private readonly NearReplicas _near = new(cluster);
+    private readonly RackReplicaSelector _replicaSelector = new(cluster);
 
     /// <inheritdoc/>
     [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
     protected override async ValueTask<FetchResponse?> RespondAsync(FetchRequest request, KafkaCall call)
     {
-        if (sessions.Begin(request, call.Version, out KafkaError error, call.Caller.Identity.User) is not { } session)
+        if (sessions.Acquire(request, call.Version, out KafkaError error, call.Caller.Identity.User) is not { } session)
         {
             return new FetchResponse { ErrorCode = (short)error };
         }
 
         if (session.Items.Count == 0)
         {
-            return new FetchResponse { SessionId = sessions.End(request, session) };
+            return new FetchResponse { SessionId = sessions.Release(request, session) };
         }
 
-        if (call.Throttle.Charge(QuotaKeys.ConsumerByteRate, 0) is { TotalMilliseconds: >= 1 and var owedMs })
+        if (call.Throttle.Charge(QuotaKeys.ConsumerByteRate, 0) is { TotalMilliseconds: >= 1 and var delayMs })
         {
-            int kept = request.SessionEpoch > 0 ? sessions.End(request, session) : 0;
-            return new FetchResponse { SessionId = kept, ThrottleTimeMs = (int)owedMs };
+            int sessionId = request.SessionEpoch > 0 ? sessions.Release(request, session) : 0;
+            return new FetchResponse { SessionId = sessionId, ThrottleTimeMs = (int)delayMs };
         }
 
         FetchResponse? response = null;
@@ -41,7 +41,7 @@ internal sealed class FetchHandler(KafkaCluster cluster, FetchSessions sessions)
             session.Resolve(_broker.Topics);
             int throttleMs = 0;
             FetchCommand command = CommandOf(request, session, call);
-            int[]? near = _near.Find(command.Items, request.RackId);
+            int[]? near = _replicaSelector.Find(command.Items, request.RackId);
             command = near is null ? command : command with { WaitMsMax = 0 };
             Result<FetchedSlices> found = await FetchAsync(command, call);
             if (found.Error is { Code: ErrorCode.Busy })
@@ -57,14 +57,14 @@ internal sealed class FetchHandler(KafkaCluster cluster, FetchSessions sessions)
             }
 
             call.DisposeAtEnd(found.Value);
-            response = new FetchResponses(cluster, session, request, call.Version, call.Caller) { NearReplicas = near }.Of(found.Value);
-            TimeSpan owed = call.Throttle.Charge(QuotaKeys.ConsumerByteRate, found.Value.Bytes);
-            response.ThrottleTimeMs = Math.Max(throttleMs, (int)owed.TotalMilliseconds);
+            response = new FetchResponses(cluster, session, request, call.Version, call.Caller) { ReadReplicas = near }.Of(found.Value);
+            TimeSpan throttleTime = call.Throttle.Charge(QuotaKeys.ConsumerByteRate, found.Value.Bytes);
+            response.ThrottleTimeMs = Math.Max(throttleMs, (int)throttleTime.TotalMilliseconds);
             return response;
         }
         finally
         {
-            int id = sessions.End(request, session);
+            int id = sessions.Release(request, session);
             _ = response is null ? 0 : response.SessionId = id;
         }
     }
@@ -100,17 +100,17 @@ internal sealed class FetchHandler(KafkaCluster cluster, FetchSessions sessions)
     {
         if (command.WaitMsMax == 0)
         {
-            return await _broker.Fetch(command, call.Ends);
+            return await _broker.Fetch(command, call.Aborted);
         }
 
-        using var waits = CancellationTokenSource.CreateLinkedTokenSource(call.Ends, call.Stopping);
+        using var waits = CancellationTokenSource.CreateLinkedTokenSource(call.Aborted, call.Stopping);
         try
         {
             return await _broker.Fetch(command, waits.Token);
         }
-        catch (OperationCanceledException) when (!call.Ends.IsCancellationRequested)
+        catch (OperationCanceledException) when (!call.Aborted.IsCancellationRequested)
         {
-            return await _broker.Fetch(command with { WaitMsMax = 0 }, call.Ends);
+            return await _broker.Fetch(command with { WaitMsMax = 0 }, call.Aborted);
         }
     }
 }

@@ -14,7 +14,7 @@ internal sealed class FetchResponses(KafkaCluster cluster, FetchSession session,
     private readonly LeaderHints _leaders = new(cluster);
 
     /// <summary>The preferred read replica of each partition, or -1; null if no partition has one.</summary>
-    public int[]? NearReplicas { get; init; }
+    public int[]? ReadReplicas { get; init; }
 
     /// <summary>Builds the response. An incremental fetch gets only the partitions that changed; a full fetch gets all.</summary>
     public FetchResponse Of(FetchedSlices response)
@@ -28,7 +28,7 @@ internal sealed class FetchResponses(KafkaCluster cluster, FetchSession session,
         {
             KafkaError error = ErrorOf(session.Items[i], items[i]);
             bool isChanged = session.MarkSent(i, items[i], error != KafkaError.None);
-            if (!isChanged && !isFull && NearReplicaOf(i) < 0)
+            if (!isChanged && !isFull && PreferredReplicaOf(i) < 0)
             {
                 continue;
             }
@@ -77,7 +77,7 @@ internal sealed class FetchResponses(KafkaCluster cluster, FetchSession session,
                 : found.Slice.HasRecords ? new KafkaRecords(found.Slice, found.Slice.Length)
                 : EmptiedRecords.Of(found.Slice),
         };
-        data.PreferredReadReplica = NearReplicaOf(at);
+        data.PreferredReadReplica = PreferredReplicaOf(at);
         data.Records = data.PreferredReadReplica < 0 ? data.Records : KafkaRecords.Empty;
         int lastEpoch = session.LastFetchedEpochOf(at);
         if (lastEpoch >= 0 && DivergenceOf(requested, lastEpoch) is { } diverging)
@@ -89,7 +89,7 @@ internal sealed class FetchResponses(KafkaCluster cluster, FetchSession session,
         return data;
     }
 
-    private int NearReplicaOf(int at) => NearReplicas?[at] ?? -1;
+    private int PreferredReplicaOf(int at) => ReadReplicas?[at] ?? -1;
 
     private KafkaError ErrorOf(in FetchItem requested, in FetchedItem found)
     {
@@ -99,8 +99,8 @@ internal sealed class FetchResponses(KafkaCluster cluster, FetchSession session,
             return KafkaError.TopicAuthorizationFailed;
         }
 
-        // A leader serves every epoch of its leadership, but Kafka's clients must not get records of a later epoch than they name:
-        // librdkafka takes them for a sign that the log was truncated, and reads them again.
+        // A leader serves every epoch of its leadership, but Kafka clients must not get records of a later epoch than they requested:
+        // librdkafka would conclude that the log was truncated, and read them again.
         if (found.Error is null && requested.LeaderEpoch != Epoch.None && requested.LeaderEpoch < found.LeaderEpoch)
         {
             return KafkaError.FencedLeaderEpoch;

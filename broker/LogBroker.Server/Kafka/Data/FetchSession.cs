@@ -18,9 +18,9 @@ internal sealed class FetchSession
 
     // Parallel lists: the items to fetch from the broker, and the remaining state of each partition.
     private readonly List<FetchItem> _items;
-    private readonly List<Told> _told;
-    private Dictionary<Key, int>? _places;
-    private TopicCatalog? _namesFrom;
+    private readonly List<PartitionEntry> _states;
+    private Dictionary<Key, int>? _indexByKey;
+    private TopicCatalog? _resolvedCatalog;
     private int _firstItem;
 
     public FetchSession(FetchRequest request, short version)
@@ -33,7 +33,7 @@ internal sealed class FetchSession
         }
 
         _items = new List<FetchItem>(count);
-        _told = new List<Told>(count);
+        _states = new List<PartitionEntry>(count);
         foreach (FetchRequest.FetchTopic topic in request.Topics)
         {
             foreach (FetchRequest.FetchPartition partition in topic.Partitions)
@@ -53,30 +53,30 @@ internal sealed class FetchSession
     public int FirstItem => _firstItem < _items.Count ? _firstItem : 0;
 
     /// <summary>True when a request of this version names topics as the session does.</summary>
-    public bool Fits(short version) => _hasTopicIds == version >= FirstVersionWithTopicId;
+    public bool SupportsVersion(short version) => _hasTopicIds == version >= FirstVersionWithTopicId;
 
     /// <summary>Applies the changes of an incremental request.</summary>
-    public void Change(FetchRequest request)
+    public void ApplyIncremental(FetchRequest request)
     {
         if (request.Topics.Length == 0 && request.ForgottenTopicsData.Length == 0)
         {
             return;
         }
 
-        Dictionary<Key, int> places = Places();
+        Dictionary<Key, int> index = GetIndex();
         foreach (FetchRequest.FetchTopic topic in request.Topics)
         {
             foreach (FetchRequest.FetchPartition partition in topic.Partitions)
             {
-                if (places.TryGetValue(new Key(topic.Topic, topic.TopicId, partition.Partition), out int at))
+                if (index.TryGetValue(new Key(topic.Topic, topic.TopicId, partition.Partition), out int at))
                 {
                     _items[at] = ItemOf(_items[at].Partition.Topic, partition);
-                    CollectionsMarshal.AsSpan(_told)[at].LastFetchedEpoch = partition.LastFetchedEpoch;
+                    CollectionsMarshal.AsSpan(_states)[at].LastFetchedEpoch = partition.LastFetchedEpoch;
                 }
                 else
                 {
                     Add(topic, partition);
-                    places.Add(KeyOf(_items.Count - 1), _items.Count - 1);
+                    index.Add(KeyOf(_items.Count - 1), _items.Count - 1);
                 }
             }
         }
@@ -85,7 +85,7 @@ internal sealed class FetchSession
         {
             foreach (int partition in topic.Partitions)
             {
-                Remove(places, new Key(topic.Topic, topic.TopicId, partition));
+                Remove(index, new Key(topic.Topic, topic.TopicId, partition));
             }
         }
     }
@@ -93,28 +93,28 @@ internal sealed class FetchSession
     /// <summary>Resolves topic ids to their current names; an unknown id gets "".</summary>
     public void Resolve(TopicCatalog topics)
     {
-        if (!_hasTopicIds || ReferenceEquals(topics, _namesFrom))
+        if (!_hasTopicIds || ReferenceEquals(topics, _resolvedCatalog))
         {
             return;
         }
 
-        _namesFrom = topics;
+        _resolvedCatalog = topics;
         for (int i = 0; i < _items.Count; i++)
         {
-            string name = topics.Find(new TopicId(_told[i].TopicId))?.Name ?? "";
+            string name = topics.Find(new TopicId(_states[i].TopicId))?.Name ?? "";
             _items[i] = _items[i] with { Partition = new TopicPartition(name, _items[i].Partition.Partition) };
         }
     }
 
     /// <summary>The id by which the client knows the topic of a partition; zeros when it uses the name.</summary>
-    public Guid TopicIdOf(int at) => _told[at].TopicId;
+    public Guid TopicIdOf(int at) => _states[at].TopicId;
 
     /// <summary>The epoch of the last record that a replica has; -1 from consumers.</summary>
-    public int LastFetchedEpochOf(int at) => _told[at].LastFetchedEpoch;
+    public int LastFetchedEpochOf(int at) => _states[at].LastFetchedEpoch;
 
     /// <summary>True when two partitions are of one topic.</summary>
     public bool IsSameTopic(int a, int b) =>
-        _hasTopicIds ? _told[a].TopicId == _told[b].TopicId : _items[a].Partition.Topic == _items[b].Partition.Topic;
+        _hasTopicIds ? _states[a].TopicId == _states[b].TopicId : _items[a].Partition.Topic == _items[b].Partition.Topic;
 
     /// <summary>Records a partition's state as sent, and returns true if it is new to the client. Records and errors always are.</summary>
     public bool MarkSent(int at, in FetchedItem found, bool isRefused)
@@ -127,10 +127,10 @@ internal sealed class FetchSession
 
         // After an error, the partition's offsets are sent again.
         Offset highWatermark = isRefused ? Offset.None : found.HighWatermark;
-        ref Told told = ref CollectionsMarshal.AsSpan(_told)[at];
-        bool isChanged = hasRecords || isRefused || told.HighWatermark != highWatermark || told.LogStart != found.LogStart;
-        told.HighWatermark = highWatermark;
-        told.LogStart = found.LogStart;
+        ref PartitionEntry state = ref CollectionsMarshal.AsSpan(_states)[at];
+        bool isChanged = hasRecords || isRefused || state.HighWatermark != highWatermark || state.LogStart != found.LogStart;
+        state.HighWatermark = highWatermark;
+        state.LogStart = found.LogStart;
         return isChanged;
     }
 
@@ -142,9 +142,9 @@ internal sealed class FetchSession
 
     private void Add(FetchRequest.FetchTopic topic, FetchRequest.FetchPartition partition)
     {
-        _namesFrom = null;
+        _resolvedCatalog = null;
         _items.Add(ItemOf(topic.Topic, partition));
-        _told.Add(new Told
+        _states.Add(new PartitionEntry
         {
             TopicId = topic.TopicId,
             LastFetchedEpoch = partition.LastFetchedEpoch,
@@ -154,9 +154,9 @@ internal sealed class FetchSession
     }
 
     /// <summary>Moves the last partition into the removed one's slot.</summary>
-    private void Remove(Dictionary<Key, int> places, Key key)
+    private void Remove(Dictionary<Key, int> index, Key key)
     {
-        if (!places.Remove(key, out int at))
+        if (!index.Remove(key, out int at))
         {
             return;
         }
@@ -165,43 +165,43 @@ internal sealed class FetchSession
         if (at < last)
         {
             _items[at] = _items[last];
-            _told[at] = _told[last];
-            places[KeyOf(at)] = at;
+            _states[at] = _states[last];
+            index[KeyOf(at)] = at;
         }
 
         _items.RemoveAt(last);
-        _told.RemoveAt(last);
+        _states.RemoveAt(last);
     }
 
     /// <summary>The index of each partition. The first call removes duplicates.</summary>
-    private Dictionary<Key, int> Places()
+    private Dictionary<Key, int> GetIndex()
     {
-        if (_places is not null)
+        if (_indexByKey is not null)
         {
-            return _places;
+            return _indexByKey;
         }
 
-        _places = new Dictionary<Key, int>(_items.Count);
+        _indexByKey = new Dictionary<Key, int>(_items.Count);
         int kept = 0;
         for (int i = 0; i < _items.Count; i++)
         {
-            if (_places.TryAdd(KeyOf(i), kept))
+            if (_indexByKey.TryAdd(KeyOf(i), kept))
             {
                 _items[kept] = _items[i];
-                _told[kept++] = _told[i];
+                _states[kept++] = _states[i];
             }
         }
 
         _items.RemoveRange(kept, _items.Count - kept);
-        _told.RemoveRange(kept, _told.Count - kept);
-        return _places;
+        _states.RemoveRange(kept, _states.Count - kept);
+        return _indexByKey;
     }
 
-    private Key KeyOf(int at) => new(_hasTopicIds ? "" : _items[at].Partition.Topic, _told[at].TopicId, _items[at].Partition.Partition);
+    private Key KeyOf(int at) => new(_hasTopicIds ? "" : _items[at].Partition.Topic, _states[at].TopicId, _items[at].Partition.Partition);
 
     private readonly record struct Key(string Topic, Guid TopicId, int Partition);
 
-    private struct Told
+    private struct PartitionEntry
     {
         public Guid TopicId;
         public int LastFetchedEpoch;

@@ -12,13 +12,13 @@ namespace LogBroker.Server;
 /// <param name="partitionsMax">The maximum number of partitions in all sessions.</param>
 internal sealed class FetchSessions(TimeProvider time, int sessionsMax = 1_000, int partitionsMax = 1_000_000)
 {
-    private const int FirstEpoch = 0;
-    private const int LastEpoch = -1;
+    private const int InitialEpoch = 0;
+    private const int FinalEpoch = -1;
 
-    private static readonly TimeSpan SafeTime = TimeSpan.FromMinutes(2);
+    private static readonly TimeSpan EvictionAgeMin = TimeSpan.FromMinutes(2);
 
     private readonly Lock _lock = new();
-    private readonly Dictionary<int, Kept> _kept = [];
+    private readonly Dictionary<int, CachedSession> _sessions = [];
     private long _partitions;
 
     /// <summary>How many sessions there are.</summary>
@@ -28,86 +28,86 @@ internal sealed class FetchSessions(TimeProvider time, int sessionsMax = 1_000, 
         {
             lock (_lock)
             {
-                return _kept.Count;
+                return _sessions.Count;
             }
         }
     }
 
-    /// <summary>Returns the request's session, which it holds exclusively until <see cref="End"/>.</summary>
+    /// <summary>Returns the request's session, which it holds exclusively until <see cref="Release"/>.</summary>
     /// <returns>Null with the error when the client must start a new session.</returns>
-    public FetchSession? Begin(FetchRequest request, short version, out KafkaError error, string owner = "")
+    public FetchSession? Acquire(FetchRequest request, short version, out KafkaError error, string owner = "")
     {
         error = KafkaError.None;
         lock (_lock)
         {
             // Treat another user's session as nonexistent: it would reveal which topics that user reads.
-            if (_kept.TryGetValue(request.SessionId, out Kept? named) && named.Session.Owner != owner)
+            if (_sessions.TryGetValue(request.SessionId, out CachedSession? named) && named.Session.Owner != owner)
             {
                 request.SessionId = 0;
             }
 
-            if (request.SessionEpoch is FirstEpoch or LastEpoch)
+            if (request.SessionEpoch is InitialEpoch or FinalEpoch)
             {
                 Remove(request.SessionId);
                 return new FetchSession(request, version) { Owner = owner };
             }
 
-            if (!_kept.TryGetValue(request.SessionId, out Kept? kept))
+            if (!_sessions.TryGetValue(request.SessionId, out CachedSession? cached))
             {
                 error = KafkaError.FetchSessionIdNotFound;
                 return null;
             }
 
-            if (request.SessionEpoch != kept.Epoch || kept.IsInUse)
+            if (request.SessionEpoch != cached.Epoch || cached.IsInUse)
             {
                 error = KafkaError.InvalidFetchSessionEpoch;
                 return null;
             }
 
-            if (!kept.Session.Fits(version))
+            if (!cached.Session.SupportsVersion(version))
             {
                 error = KafkaError.FetchSessionTopicIdError;
                 return null;
             }
 
-            kept.Epoch = kept.Epoch == int.MaxValue ? 1 : kept.Epoch + 1;
-            kept.IsInUse = true;
-            kept.UsedAt = time.GetTimestamp();
-            kept.Session.Change(request);
-            Recount(kept);
-            return kept.Session;
+            cached.Epoch = cached.Epoch == int.MaxValue ? 1 : cached.Epoch + 1;
+            cached.IsInUse = true;
+            cached.UsedAt = time.GetTimestamp();
+            cached.Session.ApplyIncremental(request);
+            Recount(cached);
+            return cached.Session;
         }
     }
 
     /// <summary>Releases the session, and returns the session id for the response; 0 for none.</summary>
-    public int End(FetchRequest request, FetchSession session)
+    public int Release(FetchRequest request, FetchSession session)
     {
         lock (_lock)
         {
-            if (request.SessionEpoch == LastEpoch || session.Items.Count == 0)
+            if (request.SessionEpoch == FinalEpoch || session.Items.Count == 0)
             {
                 Remove(request.SessionId);
                 return 0;
             }
 
-            if (request.SessionEpoch == FirstEpoch)
+            if (request.SessionEpoch == InitialEpoch)
             {
-                return Keep(session);
+                return TryCache(session);
             }
 
-            if (_kept.TryGetValue(request.SessionId, out Kept? kept) && kept.Session == session)
+            if (_sessions.TryGetValue(request.SessionId, out CachedSession? cached) && cached.Session == session)
             {
-                kept.IsInUse = false;
+                cached.IsInUse = false;
             }
 
             return request.SessionId;
         }
     }
 
-    private int Keep(FetchSession session)
+    private int TryCache(FetchSession session)
     {
         int count = session.Items.Count;
-        if ((_kept.Count >= sessionsMax && !TryEvict(count)) || _partitions + count > partitionsMax)
+        if ((_sessions.Count >= sessionsMax && !TryEvict(count)) || _partitions + count > partitionsMax)
         {
             return 0;
         }
@@ -117,12 +117,12 @@ internal sealed class FetchSessions(TimeProvider time, int sessionsMax = 1_000, 
         {
             id = Random.Shared.Next(1, int.MaxValue);
         }
-        while (_kept.ContainsKey(id));
+        while (_sessions.ContainsKey(id));
 
         long now = time.GetTimestamp();
-        var kept = new Kept(session, now) { UsedAt = now };
-        _kept.Add(id, kept);
-        Recount(kept);
+        var cached = new CachedSession(session, now) { UsedAt = now };
+        _sessions.Add(id, cached);
+        Recount(cached);
         return id;
     }
 
@@ -131,45 +131,45 @@ internal sealed class FetchSessions(TimeProvider time, int sessionsMax = 1_000, 
     {
         int oldest = 0;
         int smallest = 0;
-        foreach ((int id, Kept kept) in _kept)
+        foreach ((int id, CachedSession cached) in _sessions)
         {
-            bool isUnused = time.GetElapsedTime(kept.UsedAt) > SafeTime;
-            if (isUnused && (oldest == 0 || kept.UsedAt < _kept[oldest].UsedAt))
+            bool isUnused = time.GetElapsedTime(cached.UsedAt) > EvictionAgeMin;
+            if (isUnused && (oldest == 0 || cached.UsedAt < _sessions[oldest].UsedAt))
             {
                 oldest = id;
             }
 
-            bool isWorthLess = kept.Partitions < partitions && time.GetElapsedTime(kept.MadeAt) > SafeTime;
-            if (isWorthLess && (smallest == 0 || kept.Partitions < _kept[smallest].Partitions))
+            bool isSmaller = cached.Partitions < partitions && time.GetElapsedTime(cached.CreatedAt) > EvictionAgeMin;
+            if (isSmaller && (smallest == 0 || cached.Partitions < _sessions[smallest].Partitions))
             {
                 smallest = id;
             }
         }
 
-        int leaving = oldest != 0 ? oldest : smallest;
-        Remove(leaving);
-        return leaving != 0;
+        int victim = oldest != 0 ? oldest : smallest;
+        Remove(victim);
+        return victim != 0;
     }
 
     private void Remove(int id)
     {
-        if (_kept.Remove(id, out Kept? kept))
+        if (_sessions.Remove(id, out CachedSession? cached))
         {
-            _partitions -= kept.Partitions;
+            _partitions -= cached.Partitions;
         }
     }
 
-    private void Recount(Kept kept)
+    private void Recount(CachedSession cached)
     {
-        _partitions += kept.Session.Items.Count - kept.Partitions;
-        kept.Partitions = kept.Session.Items.Count;
+        _partitions += cached.Session.Items.Count - cached.Partitions;
+        cached.Partitions = cached.Session.Items.Count;
     }
 
-    private sealed class Kept(FetchSession session, long madeAt)
+    private sealed class CachedSession(FetchSession session, long createdAt)
     {
         public FetchSession Session => session;
 
-        public long MadeAt => madeAt;
+        public long CreatedAt => createdAt;
 
         public long UsedAt { get; set; }
 

@@ -9,10 +9,10 @@ namespace LogBroker.Server;
 /// coordination, even when there is no controller. The controller's sequential ids are smaller.
 /// </summary>
 internal sealed class InitProducerIdHandler()
-    : KafkaHandler<InitProducerIdRequest, InitProducerIdResponse>(KafkaApi.InitProducerId, 0, VersionShown)
+    : KafkaHandler<InitProducerIdRequest, InitProducerIdResponse>(KafkaApi.InitProducerId, 0, AdvertisedVersionMax)
 {
     /// <summary>Version 6 is for two-phase commit, which Kafka 4.3 does not offer either.</summary>
-    private const short VersionShown = 5;
+    private const short AdvertisedVersionMax = 5;
 
     private const long RandomIdMin = 1L << 62;
 

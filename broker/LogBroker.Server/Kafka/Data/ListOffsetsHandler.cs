@@ -56,14 +56,14 @@ internal sealed class ListOffsetsHandler(IBroker broker)
 
         var partition = new TopicPartition(topic, requested.PartitionIndex);
         Result<FoundOffset> found = await broker.FindOffset(
-            partition, query with { LeaderEpoch = KafkaEpochs.Expected(requested.CurrentLeaderEpoch) }, call.Ends);
+            partition, query with { LeaderEpoch = KafkaEpochs.Expected(requested.CurrentLeaderEpoch) }, call.Aborted);
         if (!found.IsOk)
         {
             response.ErrorCode = (short)CodeOf(found.Error, partition, call.Version);
             return response;
         }
 
-        // Nothing is tiered; and for a time that no record has, an offset without a timestamp would stop Java clients.
+        // Nothing is tiered. If no record matches a timestamp, return no offset: one without a timestamp would fail Java clients.
         FoundOffset at = found.Value;
         bool isByTime = query.Kind is LogQueryKind.Timestamp or LogQueryKind.LargestTimestamp;
         if (requested.Timestamp is not (LatestTiered or EarliestNotTiered) && (!isByTime || at.TimestampMs >= 0))
@@ -93,8 +93,8 @@ internal sealed class ListOffsetsHandler(IBroker broker)
     private KafkaError CodeOf(BrokerError error, TopicPartition partition, short version)
     {
         KafkaError code = KafkaErrors.Of(error);
-        bool isLeadersFirstMoment = code == KafkaError.NotLeaderOrFollower && broker.Find(partition).Leader == broker.NodeId;
-        return !isLeadersFirstMoment ? code
+        bool isNewLeader = code == KafkaError.NotLeaderOrFollower && broker.Find(partition).Leader == broker.NodeId;
+        return !isNewLeader ? code
             : version >= FirstVersionWithOffsetNotAvailable ? KafkaError.OffsetNotAvailable
             : KafkaError.LeaderNotAvailable;
     }

@@ -8,15 +8,15 @@ namespace LogBroker.Server;
 
 /// <summary>Produce: submits batches in request order and responds once acks are satisfied. The next request is read meanwhile.</summary>
 internal sealed class ProduceHandler(KafkaCluster cluster)
-    : KafkaHandler<ProduceRequest, ProduceResponse>(KafkaApi.Produce, VersionShown, ProduceRequest.VersionMax)
+    : KafkaHandler<ProduceRequest, ProduceResponse>(KafkaApi.Produce, AdvertisedVersionMin, ProduceRequest.VersionMax)
 {
     /// <summary>Older versions of librdkafka compress only for brokers that advertise version 0, though no client uses it.</summary>
-    private const short VersionShown = 0;
+    private const short AdvertisedVersionMin = 0;
 
     private const short FirstVersionWithLeader = 10;
     private const short FirstVersionWithTopicId = 13;
 
-    /// <summary>Some clients try three times within 300 ms: it is better to delay a batch during an election.</summary>
+    /// <summary>Some clients use up their three attempts within 300 ms, so batches are delayed during an election.</summary>
     private const int ElectionWaitMs = 1_000;
 
     private readonly IBroker _broker = cluster.Broker;
@@ -35,10 +35,10 @@ internal sealed class ProduceHandler(KafkaCluster cluster)
         if (!call.Client.HasProduced)
         {
             call.Client.HasProduced = true;
-            await call.Throttle.WaitAsync(QuotaKeys.ProducerByteRate, call.Ends);
+            await call.Throttle.WaitAsync(QuotaKeys.ProducerByteRate, call.Aborted);
         }
 
-        TimeSpan owed = call.Throttle.Charge(QuotaKeys.ProducerByteRate, call.Frame?.Length ?? 0);
+        TimeSpan delay = call.Throttle.Charge(QuotaKeys.ProducerByteRate, call.Frame?.Length ?? 0);
         BrokerError? refusal = ProduceChecks.Refusal(request);
         var outcomes = new ProduceOutcomes(BatchesOf(request));
         if (refusal is null)
@@ -50,7 +50,7 @@ internal sealed class ProduceHandler(KafkaCluster cluster)
             call.Client.Produces.Remove(number);
         }
 
-        return request.Acks == 0 ? NoResponse(outcomes, refusal) : Respond(request, outcomes, refusal, call, owed);
+        return request.Acks == 0 ? NoResponse(outcomes, refusal) : Respond(request, outcomes, refusal, call, delay);
     }
 
     private static int BatchesOf(ProduceRequest request)
@@ -83,7 +83,7 @@ internal sealed class ProduceHandler(KafkaCluster cluster)
                 }
 
                 var target = new TopicPartition(name!, partition.Index);
-                await UntilLedAsync(target, call);
+                await WaitForLeaderAsync(target, call);
                 var command = new ProduceCommand(
                     target,
                     ProduceRequests.CorrelationIdOf(number, batch),
@@ -96,16 +96,16 @@ internal sealed class ProduceHandler(KafkaCluster cluster)
         }
     }
 
-    /// <summary>Kafka appends whatever the timeout is: it only limits the wait for followers.</summary>
+    /// <summary>As in Kafka, the timeout never prevents the append: it only limits the wait for followers.</summary>
     private static int TimeoutMsOf(ProduceRequest request) => Math.Clamp(
         request.TimeoutMs, request is { Acks: -1, TimeoutMs: > 0 } ? 1 : Limits.ProduceTimeoutMsDefault, Limits.ProduceTimeoutMsMax);
 
     /// <summary>Waits for an election once: a partition that stays without a leader must not hold up the others repeatedly.</summary>
-    private async ValueTask UntilLedAsync(TopicPartition partition, KafkaCall call)
+    private async ValueTask WaitForLeaderAsync(TopicPartition partition, KafkaCall call)
     {
         HashSet<TopicPartition> leaderless = call.Client.Produces.Leaderless;
         bool wasWaitedFor = leaderless.Count > 0 && leaderless.Contains(partition);
-        if (await _broker.UntilLed(partition, wasWaitedFor ? 0 : ElectionWaitMs, call.Ends))
+        if (await _broker.UntilLed(partition, wasWaitedFor ? 0 : ElectionWaitMs, call.Aborted))
         {
             _ = wasWaitedFor && leaderless.Remove(partition);
         }
@@ -131,7 +131,7 @@ internal sealed class ProduceHandler(KafkaCluster cluster)
             $"the client produces with acks 0, and a batch was refused: {refusal.Message}");
     }
 
-    private ProduceResponse Respond(ProduceRequest request, ProduceOutcomes outcomes, BrokerError? refusal, KafkaCall call, TimeSpan owed)
+    private ProduceResponse Respond(ProduceRequest request, ProduceOutcomes outcomes, BrokerError? refusal, KafkaCall call, TimeSpan delay)
     {
         short version = call.Version;
         var leaders = new LeaderHints(cluster);
@@ -155,7 +155,7 @@ internal sealed class ProduceHandler(KafkaCluster cluster)
                         : new() { Index = p.Index, ErrorCode = response.ErrorCode, BaseOffset = -1, LogStartOffset = -1 };
                 }),
             }),
-            ThrottleTimeMs = (int)owed.TotalMilliseconds,
+            ThrottleTimeMs = (int)delay.TotalMilliseconds,
             NodeEndpoints = leaders.Nodes.Count == 0 ? [] : EndPointsOf(leaders),
         };
     }

@@ -30,7 +30,7 @@ internal sealed class ConsumerGroupDescribeHandler(IBroker broker)
     private async ValueTask<ConsumerGroupDescribeResponse.DescribedGroup> DescribeAsync(string id, KafkaCall call)
     {
         Result<DescribedGroup> described = Permissions.CheckGroup(call.Caller, id)
-            ?? await broker.Groups.DescribeFor(call.Caller, id, call.Ends);
+            ?? await broker.Groups.DescribeFor(call.Caller, id, call.Aborted);
         if (!described.IsOk)
         {
             return new() { GroupId = id, ErrorCode = GroupCodes.CodeOf(described.Error), ErrorMessage = described.Error.Message };

@@ -10,9 +10,9 @@ internal sealed class ConsumerGroupHeartbeatHandler(IBroker broker)
     : KafkaHandler<ConsumerGroupHeartbeatRequest, ConsumerGroupHeartbeatResponse>(
         KafkaApi.ConsumerGroupHeartbeat, ConsumerGroupHeartbeatRequest.VersionMin, ConsumerGroupHeartbeatRequest.VersionMax)
 {
-    private const short VersionWithOwnIds = 1;
+    private const short VersionWithMemberId = 1;
     private const int LeaveEpoch = -1;
-    private const int LeaveForAWhileEpoch = -2;
+    private const int StaticLeaveEpoch = -2;
 
     /// <inheritdoc/>
     protected override async ValueTask<ConsumerGroupHeartbeatResponse?> RespondAsync(
@@ -36,19 +36,19 @@ internal sealed class ConsumerGroupHeartbeatHandler(IBroker broker)
                 $"ServerAssignor {ShownValue.Of(assignor)} is not known; there are {GroupAssignors.Uniform} and {GroupAssignors.Range}");
         }
 
-        return request.MemberEpoch < 0 ? await LeaveAsync(request, call.Ends) : await BeatAsync(request, call);
+        return request.MemberEpoch < 0 ? await LeaveAsync(request, call.Aborted) : await HeartbeatAsync(request, call);
     }
 
     private async ValueTask<ConsumerGroupHeartbeatResponse> LeaveAsync(ConsumerGroupHeartbeatRequest request, CancellationToken ends)
     {
-        bool isForAWhile = request.MemberEpoch == LeaveForAWhileEpoch;
-        BrokerError? error = await broker.Groups.Leave(request.GroupId, request.MemberId, request.MemberEpoch, isForAWhile, ends);
+        bool isStaticLeave = request.MemberEpoch == StaticLeaveEpoch;
+        BrokerError? error = await broker.Groups.Leave(request.GroupId, request.MemberId, request.MemberEpoch, isStaticLeave, ends);
         return error is null
             ? new() { MemberId = request.MemberId, MemberEpoch = request.MemberEpoch }
             : Refused(CoordinatorErrors.Of(error), error.Message);
     }
 
-    private async ValueTask<ConsumerGroupHeartbeatResponse> BeatAsync(ConsumerGroupHeartbeatRequest request, KafkaCall call)
+    private async ValueTask<ConsumerGroupHeartbeatResponse> HeartbeatAsync(ConsumerGroupHeartbeatRequest request, KafkaCall call)
     {
         string? regex = request.SubscribedTopicRegex;
         if (regex is { Length: > 0 } && !Re2Pattern.TryTranslate(regex, out regex, out string problem))
@@ -72,7 +72,7 @@ internal sealed class ConsumerGroupHeartbeatHandler(IBroker broker)
                 ? null
                 : [.. request.TopicPartitions.Select(t => new HeldPartitions("", new TopicId(t.TopicId), t.Partitions))],
         };
-        Result<MemberHeartbeatResult> response = await broker.Groups.Heartbeat(heartbeat, call.Ends);
+        Result<MemberHeartbeatResult> response = await broker.Groups.Heartbeat(heartbeat, call.Aborted);
         if (!response.IsOk)
         {
             bool isRegex = response.Error.Code == ErrorCode.InvalidSubscription && regex is { Length: > 0 };
@@ -100,12 +100,12 @@ internal sealed class ConsumerGroupHeartbeatHandler(IBroker broker)
     {
         bool isJoin = request.MemberEpoch == 0;
         return request.GroupId.Length == 0 ? "GroupId is empty"
-            : request.MemberId.Length == 0 && (version >= VersionWithOwnIds || !isJoin) ? "MemberId is empty"
+            : request.MemberId.Length == 0 && (version >= VersionWithMemberId || !isJoin) ? "MemberId is empty"
             : request.InstanceId is { Length: 0 } ? "InstanceId is empty; a member without one sends null"
             : request.RackId is { Length: 0 } ? "RackId is empty; a member without one sends null"
-            : request.MemberEpoch < LeaveForAWhileEpoch ? $"MemberEpoch {request.MemberEpoch} is below {LeaveForAWhileEpoch}"
-            : request.MemberEpoch == LeaveForAWhileEpoch && request.InstanceId is null
-                ? $"MemberEpoch {LeaveForAWhileEpoch} is for members with an InstanceId; others leave with {LeaveEpoch}"
+            : request.MemberEpoch < StaticLeaveEpoch ? $"MemberEpoch {request.MemberEpoch} is below {StaticLeaveEpoch}"
+            : request.MemberEpoch == StaticLeaveEpoch && request.InstanceId is null
+                ? $"MemberEpoch {StaticLeaveEpoch} is for members with an InstanceId; others leave with {LeaveEpoch}"
             : !isJoin ? null
             : request.RebalanceTimeoutMs < 0 ? "RebalanceTimeoutMs is missing in a request that joins"
             : request.TopicPartitions is not { Length: 0 } ? "TopicPartitions must be an empty list in a request that joins"

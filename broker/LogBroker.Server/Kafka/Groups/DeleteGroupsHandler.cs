@@ -18,7 +18,7 @@ internal sealed class DeleteGroupsHandler(IBroker broker) : KafkaHandler<DeleteG
             {
                 GroupId = group,
                 ErrorCode = GroupCodes.CodeOf(Permissions.CheckGroup(call.Caller, group)
-                    ?? await new AuditedChanges(broker, call.Caller, call.Ends).DeleteGroup(group, validateOnly: false)),
+                    ?? await new AuditedChanges(broker, call.Caller, call.Aborted).DeleteGroup(group, validateOnly: false)),
             };
         }
 

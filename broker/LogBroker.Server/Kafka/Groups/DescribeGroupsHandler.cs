@@ -28,7 +28,7 @@ internal sealed class DescribeGroupsHandler(IBroker broker) : KafkaHandler<Descr
     private async ValueTask<DescribeGroupsResponse.DescribedGroup> DescribeAsync(string id, KafkaCall call)
     {
         Result<DescribedGroup> described = Permissions.CheckGroup(call.Caller, id)
-            ?? await broker.Groups.DescribeFor(call.Caller, id, call.Ends);
+            ?? await broker.Groups.DescribeFor(call.Caller, id, call.Aborted);
         if (!described.IsOk && described.Error.Code != ErrorCode.UnknownGroup)
         {
             return new() { GroupId = id, ErrorCode = GroupCodes.CodeOf(described.Error), ErrorMessage = described.Error.Message };

@@ -58,16 +58,16 @@ internal sealed class FindCoordinatorHandler(KafkaCluster cluster) : KafkaHandle
             return Refused(key, KafkaError.GroupAuthorizationFailed, denied.Message);
         }
 
-        Result<CoordinatorLocation> place = await cluster.Broker.Groups.FindCoordinator(key, call.Ends);
+        Result<CoordinatorLocation> location = await cluster.Broker.Groups.FindCoordinator(key, call.Aborted);
         call.Client.ShouldTryAnotherNode |= (cluster.Broker.NotReady ?? cluster.Broker.Health.Outdated) is not null
-            && !(place.IsOk && cluster.Nodes.Any(n => n.Id == place.Value.Node.Value));
-        if (!place.IsOk)
+            && !(location.IsOk && cluster.Nodes.Any(n => n.Id == location.Value.Node.Value));
+        if (!location.IsOk)
         {
-            bool isForever = place.Error.Code == ErrorCode.InvalidGroupId;
-            return Refused(key, isForever ? KafkaError.InvalidGroupId : KafkaError.CoordinatorNotAvailable, place.Error.Message);
+            bool isPermanent = location.Error.Code == ErrorCode.InvalidGroupId;
+            return Refused(key, isPermanent ? KafkaError.InvalidGroupId : KafkaError.CoordinatorNotAvailable, location.Error.Message);
         }
 
-        return cluster.Nodes.FirstOrDefault(n => n.Id == place.Value.Node.Value) is { } node
+        return cluster.Nodes.FirstOrDefault(n => n.Id == location.Value.Node.Value) is { } node
             ? new FindCoordinatorResponse.Coordinator
             {
                 Key = key,
@@ -79,7 +79,7 @@ internal sealed class FindCoordinatorHandler(KafkaCluster cluster) : KafkaHandle
             : Refused(
                 key,
                 KafkaError.CoordinatorNotAvailable,
-                $"node {place.Value.Node} coordinates group {ShownValue.Of(key)}, and Kafka clients cannot reach it");
+                $"node {location.Value.Node} coordinates group {ShownValue.Of(key)}, and Kafka clients cannot reach it");
     }
 
     private static FindCoordinatorResponse.Coordinator Refused(string key, KafkaError error, string message) =>

@@ -17,7 +17,7 @@ internal sealed class HeartbeatHandler(IBroker broker) : KafkaHandler<HeartbeatR
         }
 
         var member = new ClassicIdentity(request.MemberId, request.GroupInstanceId);
-        KafkaError error = await broker.Groups.Classic.Heartbeat(request.GroupId, member, request.GenerationId, call.Ends);
+        KafkaError error = await broker.Groups.Classic.Heartbeat(request.GroupId, member, request.GenerationId, call.Aborted);
         return new HeartbeatResponse { ErrorCode = (short)error };
     }
 }

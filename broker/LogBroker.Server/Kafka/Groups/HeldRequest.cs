@@ -8,12 +8,12 @@ internal static class HeldRequest
     public static async ValueTask<T?> WaitAsync<T>(KafkaCall call, Func<CancellationToken, ValueTask<T>> send)
         where T : class
     {
-        using var ends = CancellationTokenSource.CreateLinkedTokenSource(call.Ends, call.Stopping);
+        using var ends = CancellationTokenSource.CreateLinkedTokenSource(call.Aborted, call.Stopping);
         try
         {
             return await send(ends.Token);
         }
-        catch (OperationCanceledException) when (!call.Ends.IsCancellationRequested)
+        catch (OperationCanceledException) when (!call.Aborted.IsCancellationRequested)
         {
             return null;
         }

@@ -9,7 +9,7 @@ internal sealed class JoinGroupHandler(IBroker broker) : KafkaHandler<JoinGroupR
     KafkaApi.JoinGroup, JoinGroupRequest.VersionMin, JoinGroupRequest.VersionMax)
 {
     private const short VersionWithRebalanceTimeout = 1;
-    private const short VersionWithIdFirst = 4;
+    private const short VersionRequiringMemberId = 4;
     private const short VersionWithSkip = 9;
 
     /// <inheritdoc/>
@@ -31,7 +31,7 @@ internal sealed class JoinGroupHandler(IBroker broker) : KafkaHandler<JoinGroupR
             request.ProtocolType,
             [.. request.Protocols.Select(p => new ClassicProtocol(p.Name, p.Metadata))])
         {
-            TakesMemberIdFirst = call.Version >= VersionWithIdFirst,
+            RequiresMemberId = call.Version >= VersionRequiringMemberId,
             MaySkipAssignment = call.Version >= VersionWithSkip,
         };
         ClassicJoined joined = await HeldRequest.WaitAsync(call, ends => broker.Groups.Classic.Join(join, ends))

@@ -22,7 +22,7 @@ internal sealed class LeaveGroupHandler(IBroker broker) : KafkaHandler<LeaveGrou
         ClassicIdentity[] members = isOne
             ? [new ClassicIdentity(request.MemberId, null)]
             : [.. request.Members.Select(m => new ClassicIdentity(m.MemberId, m.GroupInstanceId))];
-        (KafkaError error, KafkaError[] errors) = await broker.Groups.Classic.Leave(request.GroupId, members, call.Ends);
+        (KafkaError error, KafkaError[] errors) = await broker.Groups.Classic.Leave(request.GroupId, members, call.Aborted);
         if (error != KafkaError.None || isOne)
         {
             return new LeaveGroupResponse { ErrorCode = (short)(error != KafkaError.None ? error : errors[0]) };

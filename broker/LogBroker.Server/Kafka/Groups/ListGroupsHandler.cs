@@ -11,7 +11,7 @@ internal sealed class ListGroupsHandler(IBroker broker) : KafkaHandler<ListGroup
     /// <inheritdoc/>
     protected override async ValueTask<ListGroupsResponse?> RespondAsync(ListGroupsRequest request, KafkaCall call)
     {
-        IReadOnlyList<GroupListing> groups = await broker.Groups.List(call.Ends);
+        IReadOnlyList<GroupListing> groups = await broker.Groups.List(call.Aborted);
         return new ListGroupsResponse
         {
             Groups =

@@ -38,21 +38,21 @@ internal sealed class OffsetCommitHandler(IBroker broker) : KafkaHandler<OffsetC
         var member = new ClassicIdentity(request.MemberId, request.GroupInstanceId);
         var commit = new ClassicCommit(request.GroupId, member, request.GenerationIdOrMemberEpoch, offsets)
         {
-            KnowsEpochs = call.Version >= VersionWithEpochs,
+            SupportsEpochs = call.Version >= VersionWithEpochs,
         };
-        (KafkaError error, KafkaError[] codes) = await broker.Groups.Classic.Commit(commit, call.Ends);
+        (KafkaError error, KafkaError[] codes) = await broker.Groups.Classic.Commit(commit, call.Aborted);
         if (error == KafkaError.GroupIdNotFound && call.Version < VersionWithEpochs)
         {
             error = KafkaError.IllegalGeneration;
         }
 
         // This is how tools reset offsets. Consumers with manual assignment commit the same way repeatedly, so only the first is audited.
-        bool isSet = request.MemberId.Length == 0 && error == KafkaError.None && codes.Contains(KafkaError.None);
-        if (isSet && call.Client.LastGroupSet != request.GroupId)
+        bool isOffsetReset = request.MemberId.Length == 0 && error == KafkaError.None && codes.Contains(KafkaError.None);
+        if (isOffsetReset && call.Client.LastAuditedGroup != request.GroupId)
         {
-            call.Client.LastGroupSet = request.GroupId;
+            call.Client.LastAuditedGroup = request.GroupId;
             IEnumerable<string> set = offsets.Where((_, i) => codes[i] == KafkaError.None).Select(o => $"{o.Partition}={o.Offset}");
-            call.Caller.Changed($"set offsets of group {request.GroupId}: {string.Join(", ", set)}");
+            call.Caller.AuditChange($"set offsets of group {request.GroupId}: {string.Join(", ", set)}");
         }
 
         return Respond(request, refusals, error, codes);

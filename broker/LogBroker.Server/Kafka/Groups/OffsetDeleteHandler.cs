@@ -29,15 +29,15 @@ internal sealed class OffsetDeleteHandler(IBroker broker) : KafkaHandler<OffsetD
             .. request.Topics.SelectMany(t => t.Partitions.Select(p => new TopicPartition(t.Name, p.PartitionIndex)))
                 .Where(p => RefusalOf(p.Topic, p.Partition) is null),
         ];
-        (KafkaError error, KafkaError[] codes) = await broker.Groups.Classic.ForgetOffsets(request.GroupId, known, call.Ends);
+        (KafkaError error, KafkaError[] codes) = await broker.Groups.Classic.DeleteOffsets(request.GroupId, known, call.Aborted);
         if (error != KafkaError.None)
         {
             return new OffsetDeleteResponse { ErrorCode = (short)error };
         }
 
-        if (known.Where((_, i) => codes[i] == KafkaError.None).ToArray() is { Length: > 0 } forgotten)
+        if (known.Where((_, i) => codes[i] == KafkaError.None).ToArray() is { Length: > 0 } deleted)
         {
-            call.Caller.Changed($"deleted offsets of group {request.GroupId}: {string.Join(", ", forgotten)}");
+            call.Caller.AuditChange($"deleted offsets of group {request.GroupId}: {string.Join(", ", deleted)}");
         }
 
         int next = 0;

@@ -15,31 +15,31 @@ internal sealed class OffsetFetchHandler(IBroker broker) : KafkaHandler<OffsetFe
     private const short VersionWithIds = 10;
 
     /// <summary>The requested partitions of one topic; the name is null for an id that no topic has.</summary>
-    private readonly record struct Asked(string? Name, Guid Id, int[] Partitions, KafkaError Error = KafkaError.None);
+    private readonly record struct RequestedTopic(string? Name, Guid Id, int[] Partitions, KafkaError Error = KafkaError.None);
 
     /// <inheritdoc/>
     protected override async ValueTask<OffsetFetchResponse?> RespondAsync(OffsetFetchRequest request, KafkaCall call)
     {
         if (call.Version < VersionWithGroups)
         {
-            return await OfOneGroupAsync(request, call);
+            return await FetchSingleGroupAsync(request, call);
         }
 
         var groups = new OffsetFetchResponse.OffsetFetchResponseGroup[request.Groups.Length];
         for (int i = 0; i < groups.Length; i++)
         {
-            groups[i] = await OfAsync(request.Groups[i], call);
+            groups[i] = await FetchGroupAsync(request.Groups[i], call);
         }
 
         return new OffsetFetchResponse { Groups = groups };
     }
 
-    private async ValueTask<OffsetFetchResponse.OffsetFetchResponseGroup> OfAsync(
+    private async ValueTask<OffsetFetchResponse.OffsetFetchResponseGroup> FetchGroupAsync(
         OffsetFetchRequest.OffsetFetchRequestGroup requested, KafkaCall call)
     {
         TopicCatalog topics = broker.Topics;
         bool hasIds = call.Version >= VersionWithIds;
-        Asked[]? partitions = requested.Topics is null ? null :
+        RequestedTopic[]? partitions = requested.Topics is null ? null :
         [
             .. requested.Topics.Select(t => Authorize(
                     call.Caller, hasIds ? topics.Find(new TopicId(t.TopicId))?.Name : t.Name, t.TopicId, t.PartitionIndexes)),
@@ -70,9 +70,9 @@ internal sealed class OffsetFetchHandler(IBroker broker) : KafkaHandler<OffsetFe
         };
     }
 
-    private async ValueTask<OffsetFetchResponse> OfOneGroupAsync(OffsetFetchRequest request, KafkaCall call)
+    private async ValueTask<OffsetFetchResponse> FetchSingleGroupAsync(OffsetFetchRequest request, KafkaCall call)
     {
-        Asked[]? partitions =
+        RequestedTopic[]? partitions =
             request.Topics is null ? null : [.. request.Topics.Select(t => Authorize(call.Caller, t.Name, default, t.PartitionIndexes))];
         Result<StoredOffset[]> stored = await FetchAsync(request.GroupId, "", -1, partitions, call);
         short error = GroupCodes.CodeOf(stored.Error);
@@ -101,36 +101,37 @@ internal sealed class OffsetFetchHandler(IBroker broker) : KafkaHandler<OffsetFe
     }
 
     private async ValueTask<Result<StoredOffset[]>> FetchAsync(
-        string group, string member, int memberEpoch, Asked[]? partitions, KafkaCall call)
+        string group, string member, int memberEpoch, RequestedTopic[]? partitions, KafkaCall call)
     {
         Result<StoredOffset[]> stored = Permissions.CheckGroup(call.Caller, group) is { } denied
             ? denied
-            : await broker.Groups.FetchCommitted(group, member, memberEpoch, partitions is null ? null : [.. Named(partitions)], call.Ends);
+            : await broker.Groups.FetchCommitted(
+                group, member, memberEpoch, partitions is null ? null : [.. Named(partitions)], call.Aborted);
         return stored.IsOk && partitions is null ? Array.FindAll(stored.Value, o => call.Caller.SeesTopic(o.Partition.Topic)) : stored;
     }
 
-    private Asked Authorize(Caller caller, string? name, Guid id, int[] partitions) =>
+    private RequestedTopic Authorize(Caller caller, string? name, Guid id, int[] partitions) =>
         new(name, id, partitions, name is null ? KafkaError.UnknownTopicId : KafkaErrors.Of(Permissions.CheckTopic(caller, name)));
 
-    private static IEnumerable<TopicPartition> Named(Asked[] topics) =>
+    private static IEnumerable<TopicPartition> Named(RequestedTopic[] topics) =>
         topics.Where(t => t.Error == KafkaError.None).SelectMany(t => t.Partitions.Select(p => new TopicPartition(t.Name!, p)));
 
     /// <summary>Groups the stored offsets in request order, or by topic when all were requested.</summary>
-    private static IEnumerable<(Asked Topic, IEnumerable<StoredOffset> Offsets)> ByTopic(
-        Asked[]? requested, StoredOffset[] stored, TopicCatalog topics)
+    private static IEnumerable<(RequestedTopic Topic, IEnumerable<StoredOffset> Offsets)> ByTopic(
+        RequestedTopic[]? requested, StoredOffset[] stored, TopicCatalog topics)
     {
         if (requested is null)
         {
             foreach (IGrouping<string, StoredOffset> topic in stored.GroupBy(o => o.Partition.Topic, StringComparer.Ordinal))
             {
-                yield return (new Asked(topic.Key, topics.Find(topic.Key)?.Id.Value ?? default, []), topic);
+                yield return (new RequestedTopic(topic.Key, topics.Find(topic.Key)?.Id.Value ?? default, []), topic);
             }
 
             yield break;
         }
 
         int next = 0;
-        foreach (Asked topic in requested)
+        foreach (RequestedTopic topic in requested)
         {
             if (topic.Error != KafkaError.None)
             {

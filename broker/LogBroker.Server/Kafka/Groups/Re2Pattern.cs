@@ -54,7 +54,7 @@ internal static class Re2Pattern
             }
             else if (c == '[')
             {
-                // A bracket that ends the class is an ordinary character where it is the first.
+                // A closing bracket is a literal if it comes first in the class.
                 int length = re2.AsSpan(at + 1).StartsWith("^]") ? 3 : re2.AsSpan(at + 1).StartsWith("]") ? 2
                     : re2.AsSpan(at + 1).StartsWith("^") ? 2 : 1;
                 to.Append(re2, at, length);

@@ -26,5 +26,5 @@ internal sealed class BareTokenHandler : IKafkaHandler
     public ValueTask<IKafkaMessage?> HandleAsync(in ReadOnlySequence<byte> body, KafkaCall call) => RespondAsync(body.ToArray(), call);
 
     private static async ValueTask<IKafkaMessage?> RespondAsync(byte[] token, KafkaCall call) =>
-        await call.Client.Auth.StepAsync(token, call.Ends) is { ErrorCode: 0 } response ? new BareToken(response.AuthBytes) : null;
+        await call.Client.Auth.StepAsync(token, call.Aborted) is { ErrorCode: 0 } response ? new BareToken(response.AuthBytes) : null;
 }

@@ -47,18 +47,18 @@ internal sealed class KafkaAuthentication(ClientConnection connection, TlsPeer? 
         if (_caller is null)
         {
             bool isEarly = connection.Authenticator is { Options.Authenticates: true, IsStateKnown: false };
-            Result<Caller> admitted = connection.Admit(isEarly ? ClientConnection.NotReady : connection.ProofBy(peer));
+            Result<Caller> admitted = connection.Admit(isEarly ? ClientConnection.NotReady : connection.Authenticate(peer));
             _caller = admitted.IsOk ? admitted.Value : throw new KafkaFormatException(admitted.Error.Message);
         }
 
-        if ((Review() ?? await connection.CountClientAsync(_caller, header.ClientId ?? "")) is { } why)
+        if ((Revalidate() ?? await connection.CountClientAsync(_caller, header.ClientId ?? "")) is { } why)
         {
             throw new KafkaFormatException(why);
         }
     }
 
     /// <summary>Why the caller's identity is no longer valid, or null. Any thread.</summary>
-    public string? Review() => _caller?.Review();
+    public string? Revalidate() => _caller?.Revalidate();
 
     /// <summary>Begins an exchange.</summary>
     public SaslHandshakeResponse Begin(string mechanism, bool isBare)
@@ -95,7 +95,7 @@ internal sealed class KafkaAuthentication(ClientConnection connection, TlsPeer? 
             return new() { ErrorCode = (short)KafkaError.IllegalSaslState, ErrorMessage = "no SaslHandshake has begun an exchange" };
         }
 
-        (string answer, Proof? proof) = await exchange.StepAsync(Encoding.UTF8.GetString(token), cancellation);
+        (string answer, AuthResult? proof) = await exchange.StepAsync(Encoding.UTF8.GetString(token), cancellation);
         var response = new SaslAuthenticateResponse { AuthBytes = Encoding.UTF8.GetBytes(answer) };
         if (proof is null)
         {
@@ -103,8 +103,8 @@ internal sealed class KafkaAuthentication(ClientConnection connection, TlsPeer? 
         }
 
         _exchange = null;
-        bool isAnother = _caller is { } before && proof.Identity is { } now && now.User != before.Identity.User;
-        Result<Caller> admitted = connection.Admit(isAnother ? Proof.Failed("the principal of a connection cannot change") : proof);
+        bool isOtherUser = _caller is { } before && proof.Identity is { } now && now.User != before.Identity.User;
+        Result<Caller> admitted = connection.Admit(isOtherUser ? AuthResult.Failed("the principal of a connection cannot change") : proof);
         if (!admitted.IsOk)
         {
             HasFailed = true;

@@ -8,5 +8,5 @@ internal sealed class SaslAuthenticateHandler()
 {
     /// <inheritdoc/>
     protected override async ValueTask<SaslAuthenticateResponse?> RespondAsync(SaslAuthenticateRequest request, KafkaCall call) =>
-        await call.Client.Auth.StepAsync(request.AuthBytes, call.Ends);
+        await call.Client.Auth.StepAsync(request.AuthBytes, call.Aborted);
 }

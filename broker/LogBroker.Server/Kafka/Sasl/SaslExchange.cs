@@ -28,10 +28,10 @@ internal abstract class SaslExchange(string mechanism)
     }
 
     /// <summary>Returns the response to a client message, and the authentication result after the last one.</summary>
-    public abstract Task<(string Answer, Proof? Proof)> StepAsync(string message, CancellationToken cancellation);
+    public abstract Task<(string Answer, AuthResult? Proof)> StepAsync(string message, CancellationToken cancellation);
 
     /// <summary>Fails the exchange on a malformed message. The message may hold a secret, so it is not shown.</summary>
-    protected (string, Proof?) Malformed(string expected) => ("", Proof.Failed($"the {mechanism} message must be {expected}"));
+    protected (string, AuthResult?) Malformed(string expected) => ("", AuthResult.Failed($"the {mechanism} message must be {expected}"));
 
     /// <summary>True unless the client asks to act as another user (<c>a=</c> of RFC 5801).</summary>
     protected static bool ActsAs(string authorization, string user) => authorization.Length == 0 || Unescape(authorization) == "a=" + user;
@@ -43,8 +43,8 @@ internal abstract class SaslExchange(string mechanism)
     /// <summary>RFC 4616.</summary>
     private sealed class Plain(Passwords passwords, ClientConnection connection) : SaslExchange("PLAIN")
     {
-        public override async Task<(string, Proof?)> StepAsync(string message, CancellationToken cancellation) =>
-            message.Split('\0') is [var acting, var user, var password] && (acting.Length == 0 || acting == user)
+        public override async Task<(string, AuthResult?)> StepAsync(string message, CancellationToken cancellation) =>
+            message.Split('\0') is [var authzId, var user, var password] && (authzId.Length == 0 || authzId == user)
                 ? ("", await passwords.CheckAsync(user, password, connection.Host, cancellation))
                 : Malformed("NUL, the user, NUL and the password, for no other user");
     }
@@ -54,9 +54,9 @@ internal abstract class SaslExchange(string mechanism)
     {
         private const string TokenKey = "auth=Bearer ";
 
-        private Proof? _failure;
+        private AuthResult? _failure;
 
-        public override async Task<(string, Proof?)> StepAsync(string message, CancellationToken cancellation)
+        public override async Task<(string, AuthResult?)> StepAsync(string message, CancellationToken cancellation)
         {
             if (_failure is not null)
             {
@@ -64,16 +64,16 @@ internal abstract class SaslExchange(string mechanism)
             }
 
             string[] parts = message.Split('\u0001');
-            if (parts[0].Split(',') is not ["n" or "y", var acting, ""]
+            if (parts[0].Split(',') is not ["n" or "y", var authzId, ""]
                 || Array.Find(parts, part => part.StartsWith(TokenKey, StringComparison.OrdinalIgnoreCase)) is not { } token)
             {
                 return Malformed("n,, and auth=Bearer with the token");
             }
 
-            Proof proof = await tokens.CheckAsync(token[TokenKey.Length..].Trim(), cancellation);
+            AuthResult proof = await tokens.CheckAsync(token[TokenKey.Length..].Trim(), cancellation);
             if (proof.Identity is not null || proof.IsRetriable)
             {
-                return proof.Identity is { } identity && !ActsAs(acting, identity.User) ? Malformed("for the token's user") : ("", proof);
+                return proof.Identity is { } identity && !ActsAs(authzId, identity.User) ? Malformed("for the token's user") : ("", proof);
             }
 
             // Some clients hang up instead of acknowledging.

@@ -9,51 +9,51 @@ namespace LogBroker.Server;
 /// <summary>SCRAM (RFC 5802) without channel binding. An unknown user fails at the same step as a wrong password.</summary>
 internal sealed class ScramExchange(ScramMechanism scram, Passwords passwords, IPAddress host) : SaslExchange(scram.Name)
 {
-    private Begun? _begun;
+    private FirstRound? _firstRound;
 
     /// <summary>The server's part of the nonce.</summary>
     public string Nonce { get; init; } = RandomNumberGenerator.GetHexString(32);
 
     /// <inheritdoc/>
-    public override Task<(string Answer, Proof? Proof)> StepAsync(string message, CancellationToken cancellation) =>
-        _begun is { } begun ? FinishAsync(begun, message, cancellation) : Task.FromResult(Begin(message));
+    public override Task<(string Answer, AuthResult? Proof)> StepAsync(string message, CancellationToken cancellation) =>
+        _firstRound is { } first ? FinishAsync(first, message, cancellation) : Task.FromResult(Begin(message));
 
-    private (string, Proof?) Begin(string message)
+    private (string, AuthResult?) Begin(string message)
     {
-        if (message.Split(',') is not [("n" or "y") and var binding, var acting, ['n', '=', .. var name], ['r', '=', .. var nonce], ..]
-            || name.Length == 0 || nonce.Length == 0 || !ActsAs(acting, Unescape(name)))
+        if (message.Split(',') is not [("n" or "y") and var binding, var authzId, ['n', '=', .. var name], ['r', '=', .. var nonce], ..]
+            || name.Length == 0 || nonce.Length == 0 || !ActsAs(authzId, Unescape(name)))
         {
             return Malformed("n,,n=USER,r=NONCE, for no other user");
         }
 
-        string header = $"{binding},{acting},";
+        string header = $"{binding},{authzId},";
         ScramCredential credential = passwords.Find(Unescape(name), scram);
         string response = $"r={nonce}{Nonce},s={Convert.ToBase64String(credential.Salt)},i={credential.Iterations}";
-        _begun = new(
+        _firstRound = new(
             Unescape(name), Convert.ToBase64String(Encoding.UTF8.GetBytes(header)), nonce, $"{message[header.Length..]},{response}");
         return (response, null);
     }
 
-    private async Task<(string, Proof?)> FinishAsync(Begun begun, string message, CancellationToken cancellation)
+    private async Task<(string, AuthResult?)> FinishAsync(FirstRound first, string message, CancellationToken cancellation)
     {
         // librdkafka before 2.6.1, and so the kcat of most systems, sends its own part of the nonce twice.
-        string whole = begun.ClientNonce + Nonce;
-        if (message.Split(',') is not [['c', '=', .. var binding], ['r', '=', .. var nonce], .., ['p', '=', .. var shown]]
-            || binding != begun.Binding || (nonce != whole && nonce != begun.ClientNonce + whole)
-            || !Base64.IsValid(shown, out int length) || length != scram.KeyBytes)
+        string whole = first.ClientNonce + Nonce;
+        if (message.Split(',') is not [['c', '=', .. var binding], ['r', '=', .. var nonce], .., ['p', '=', .. var proof64]]
+            || binding != first.Binding || (nonce != whole && nonce != first.ClientNonce + whole)
+            || !Base64.IsValid(proof64, out int length) || length != scram.KeyBytes)
         {
             return Malformed("c=HEADER,r=NONCE,p=PROOF with the header and nonce of this exchange");
         }
 
-        byte[] authBytes = Encoding.UTF8.GetBytes($"{begun.Transcript},{message[..message.LastIndexOf(',')]}");
+        byte[] authBytes = Encoding.UTF8.GetBytes($"{first.Transcript},{message[..message.LastIndexOf(',')]}");
         byte[] StoredKeyOf(ScramCredential credential) =>
-            scram.Hash([.. Convert.FromBase64String(shown).Zip(scram.Hmac(credential.StoredKey, authBytes), (a, b) => (byte)(a ^ b))]);
+            scram.Hash([.. Convert.FromBase64String(proof64).Zip(scram.Hmac(credential.StoredKey, authBytes), (a, b) => (byte)(a ^ b))]);
 
-        Proof proof = await passwords.CheckAsync(begun.User, scram, StoredKeyOf, host, cancellation);
+        AuthResult proof = await passwords.CheckAsync(first.User, scram, StoredKeyOf, host, cancellation);
         return (proof.Identity?.Password is var (_, known)
             ? "v=" + Convert.ToBase64String(scram.Hmac(known.ServerKey, authBytes)) : "", proof);
     }
 
     /// <summary>The state after the first two messages.</summary>
-    private sealed record Begun(string User, string Binding, string ClientNonce, string Transcript);
+    private sealed record FirstRound(string User, string Binding, string ClientNonce, string Transcript);
 }

@@ -11,10 +11,10 @@ internal sealed record Identity(string User, string Method)
     public const string ByCertificate = "certificate";
     public const string ByPassword = "password";
     public const string ByToken = "token";
-    public const string ByNothing = "none";
+    public const string NoMethod = "none";
 
     /// <summary>Every client of a node without authentication.</summary>
-    public static Identity Anonymous { get; } = new("ANONYMOUS", ByNothing);
+    public static Identity Anonymous { get; } = new("ANONYMOUS", NoMethod);
 
     /// <summary>
     /// A caller without credentials to whom ACLs apply. Its method differs from that of <see cref="Anonymous"/>, so a node that checks no
@@ -35,7 +35,7 @@ internal sealed record Identity(string User, string Method)
 /// <summary>The result of an authentication attempt. Immutable.</summary>
 /// <param name="Identity">The identity, or null on failure.</param>
 /// <param name="Problem">The error message for the client on failure.</param>
-internal sealed record Proof(Identity? Identity, string Problem)
+internal sealed record AuthResult(Identity? Identity, string Problem)
 {
     /// <summary>The detailed cause for the broker's log, if the client must not learn it.</summary>
     public string? Cause { get; init; }
@@ -44,9 +44,9 @@ internal sealed record Proof(Identity? Identity, string Problem)
     public bool IsRetriable { get; init; }
 
     /// <summary>Success, unless the user name is invalid.</summary>
-    public static Proof Of(Identity identity) =>
-        AccessChecks.ProblemOfUser(identity.User) is { } problem ? Failed(problem) : new Proof(identity, "");
+    public static AuthResult Of(Identity identity) =>
+        AccessChecks.ProblemOfUser(identity.User) is { } problem ? Failed(problem) : new AuthResult(identity, "");
 
     /// <summary>Failure.</summary>
-    public static Proof Failed(string problem) => new(null, problem);
+    public static AuthResult Failed(string problem) => new(null, problem);
 }

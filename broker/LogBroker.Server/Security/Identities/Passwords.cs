@@ -14,17 +14,17 @@ internal sealed class Passwords(Func<AccessState> state, TimeProvider time)
 {
     private const int FreeFailures = 3;
     private const int WaitingMax = 5;
-    private const int RememberedMax = 10_000;
+    private const int TrackedMax = 10_000;
 
-    private static readonly TimeSpan FailureTime = TimeSpan.FromMilliseconds(100);
+    private static readonly TimeSpan FailureDelay = TimeSpan.FromMilliseconds(100);
     private static readonly TimeSpan Penalty = TimeSpan.FromSeconds(1);
-    private static readonly TimeSpan Memory = TimeSpan.FromMinutes(1);
+    private static readonly TimeSpan FailureExpiry = TimeSpan.FromMinutes(1);
 
     private readonly Lock _lock = new();
     private readonly Dictionary<(IPAddress Host, int User), Failures> _failures = [];
 
     /// <summary>Hashing a password takes milliseconds, so unauthenticated clients get at most half of the cores.</summary>
-    private readonly SemaphoreSlim _cores = new(Math.Max(1, Environment.ProcessorCount / 2));
+    private readonly SemaphoreSlim _hashSlots = new(Math.Max(1, Environment.ProcessorCount / 2));
 
     private volatile ScramDecoys? _decoys;
 
@@ -40,7 +40,7 @@ internal sealed class Passwords(Func<AccessState> state, TimeProvider time)
     }
 
     /// <summary>Verifies a plaintext password.</summary>
-    public Task<Proof> CheckAsync(string user, string password, IPAddress host, CancellationToken cancellation)
+    public Task<AuthResult> CheckAsync(string user, string password, IPAddress host, CancellationToken cancellation)
     {
         ScramMechanism mechanism = state().MechanismsOf(user).FirstOrDefault(ScramMechanism.All[0]);
         return CheckAsync(
@@ -48,47 +48,47 @@ internal sealed class Passwords(Func<AccessState> state, TimeProvider time)
     }
 
     /// <summary>Verifies that the client's proof yields the stored key of the user's credential.</summary>
-    public async Task<Proof> CheckAsync(
+    public async Task<AuthResult> CheckAsync(
         string user, ScramMechanism mechanism, Func<ScramCredential, byte[]> storedKeyOf, IPAddress host, CancellationToken cancellation)
     {
         (IPAddress, int) key = (host, user.GetHashCode());
         if (ReserveAttempt(key) is not { } wait)
         {
-            return Proof.Failed("too many attempts with a wrong password; try again later") with { IsRetriable = true };
+            return AuthResult.Failed("too many attempts with a wrong password; try again later") with { IsRetriable = true };
         }
 
         await Task.Delay(wait, time, cancellation);
 
         ScramCredential credential = Find(user, mechanism);
         bool isCorrect;
-        await _cores.WaitAsync(cancellation);
-        Task responseDue = Task.Delay(FailureTime, time, CancellationToken.None);
+        await _hashSlots.WaitAsync(cancellation);
+        Task failureDelay = Task.Delay(FailureDelay, time, CancellationToken.None);
         try
         {
             isCorrect = CryptographicOperations.FixedTimeEquals(storedKeyOf(credential), credential.StoredKey);
         }
         finally
         {
-            _cores.Release();
+            _hashSlots.Release();
         }
 
         RecordAttempt(key, isCorrect);
         if (isCorrect)
         {
-            return Proof.Of(new Identity(user, Identity.ByPassword) { Password = (mechanism, credential) });
+            return AuthResult.Of(new Identity(user, Identity.ByPassword) { Password = (mechanism, credential) });
         }
 
-        await responseDue;
+        await failureDelay;
         string cause = state().Credentials.ContainsKey((user, mechanism)) ? "wrong password"
             : state().MechanismsOf(user).Any() ? $"no {mechanism.Name} credential"
             : "unknown user";
-        return Proof.Failed("the user name or the password is wrong") with { Cause = $"{cause}: {ShownValue.Of(user)}" };
+        return AuthResult.Failed("the user name or the password is wrong") with { Cause = $"{cause}: {ShownValue.Of(user)}" };
     }
 
     private TimeSpan Now => time.GetElapsedTime(0);
 
     private Failures FailuresOf((IPAddress, int) key) =>
-        _failures.TryGetValue(key, out Failures failures) && Now - failures.At < Memory ? failures : default;
+        _failures.TryGetValue(key, out Failures failures) && Now - failures.At < FailureExpiry ? failures : default;
 
     /// <summary>Reserves the next attempt and returns its delay; null when too many are waiting.</summary>
     private TimeSpan? ReserveAttempt((IPAddress, int) key)
@@ -100,13 +100,13 @@ internal sealed class Passwords(Func<AccessState> state, TimeProvider time)
                 return TimeSpan.Zero;
             }
 
-            TimeSpan wait = TimeSpan.FromTicks(Math.Max(0, (failures.LastTurn - Now).Ticks)) + Penalty;
+            TimeSpan wait = TimeSpan.FromTicks(Math.Max(0, (failures.LastSlotAt - Now).Ticks)) + Penalty;
             if (wait > WaitingMax * Penalty)
             {
                 return null;
             }
 
-            _failures[key] = failures with { LastTurn = Now + wait };
+            _failures[key] = failures with { LastSlotAt = Now + wait };
             return wait;
         }
     }
@@ -121,9 +121,9 @@ internal sealed class Passwords(Func<AccessState> state, TimeProvider time)
                 return;
             }
 
-            if (_failures.Count >= RememberedMax)
+            if (_failures.Count >= TrackedMax)
             {
-                _failures.OrderBy(f => f.Value.At).Take(RememberedMax / 2).ToList().ForEach(old => _failures.Remove(old.Key));
+                _failures.OrderBy(f => f.Value.At).Take(TrackedMax / 2).ToList().ForEach(old => _failures.Remove(old.Key));
             }
 
             Failures before = FailuresOf(key);
@@ -131,5 +131,5 @@ internal sealed class Passwords(Func<AccessState> state, TimeProvider time)
         }
     }
 
-    private readonly record struct Failures(int Count, TimeSpan At, TimeSpan LastTurn);
+    private readonly record struct Failures(int Count, TimeSpan At, TimeSpan LastSlotAt);
 }

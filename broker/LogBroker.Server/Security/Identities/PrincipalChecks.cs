@@ -11,10 +11,10 @@ internal sealed class PrincipalChecks(SecurityOptions options, Func<AccessState>
     public static string? WarningOf(string user, PrincipalMapping mapping) =>
         !PrincipalNames.IsSubject(user) ? PrincipalNames.WarningOf(user)
         : mapping.ProblemOfSubject(user) is { } problem ? $"user {ShownValue.Of(user)} matches no certificate: {problem}"
-        : mapping.Keeps(user) ? null
+        : mapping.MapsToItself(user) ? null
         : PrincipalNames.WarningOf(user);
 
-    /// <summary>The reason why a change is refused, or null. Any name may come in a token, or once authentication is enabled.</summary>
+    /// <summary>Why a change is rejected, or null. With tokens, or while authentication is off, any name is allowed.</summary>
     public BrokerError? Check(AccessChange change) => AccessChecks.Check(change) ?? (
         options is { Authenticates: true, Tokens: null } && UnknownUserOf(change) is { } user && PrincipalNames.IsSubject(user)
         && options.Principals.ProblemOfSubject(user) is { } problem

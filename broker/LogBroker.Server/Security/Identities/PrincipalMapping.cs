@@ -10,7 +10,7 @@ internal sealed partial class PrincipalMapping
 {
     private const string Key = "Auth:PrincipalMappingRules";
 
-    private static readonly TimeSpan MatchTime = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan MatchTimeout = TimeSpan.FromSeconds(1);
     private static readonly Func<string, string?> KeepWhole = name => name;
 
     private readonly List<Func<string, string?>> _rules = [];
@@ -29,7 +29,7 @@ internal sealed partial class PrincipalMapping
     }
 
     /// <summary>The identity of a trusted certificate.</summary>
-    public Proof ProofOf(X509Certificate2 certificate)
+    public AuthResult Authenticate(X509Certificate2 certificate)
     {
         try
         {
@@ -37,21 +37,21 @@ internal sealed partial class PrincipalMapping
             string[] ids = [.. CertificateChecks.UrisOf(certificate).Where(uri => SpiffeId().IsMatch(uri))];
             string? spiffeId = ids is [var only] ? only : null;
             string? user = _rules.Count == 0 ? subject.CommonName ?? spiffeId : Map(subject.Text, spiffeId ?? "");
-            return user is not null ? Proof.Of(new Identity(user, Identity.ByCertificate)) : Proof.Failed(
+            return user is not null ? AuthResult.Of(new Identity(user, Identity.ByCertificate)) : AuthResult.Failed(
                 $"the certificate {ShownValue.Of(spiffeId ?? subject.Text)} " + (_rules.Count == 0
                     ? $"must have one common name (CN) or one SPIFFE ID, or the node needs {Key}"
                     : $"matches no rule of {Key}"));
         }
         catch (AsnContentException)
         {
-            return Proof.Failed($"the certificate {ShownValue.Of(certificate.Subject)} has a malformed name");
+            return AuthResult.Failed($"the certificate {ShownValue.Of(certificate.Subject)} has a malformed name");
         }
     }
 
-    /// <summary>True when the certificate with this subject has it as its user's name.</summary>
-    public bool Keeps(string subject) => CertificateSubject.IsCanonical(subject) && Map(subject) == subject;
+    /// <summary>True when this subject maps to itself as the user name.</summary>
+    public bool MapsToItself(string subject) => CertificateSubject.IsCanonical(subject) && Map(subject) == subject;
 
-    /// <summary>The reason why no certificate has this subject as its user's name; null if one may.</summary>
+    /// <summary>Why no certificate can map to this subject as its user name, or null if one can.</summary>
     public string? ProblemOfSubject(string subject) =>
         _rules.Count == 0 ? $"a certificate's user is its common name; give that without CN=, or set {Key}=DEFAULT for whole subjects"
         : Map(subject) is { } user && !PrincipalNames.IsSubject(user) ? $"{Key} maps this subject to {ShownValue.Of(user)}; give that name"
@@ -83,7 +83,7 @@ internal sealed partial class PrincipalMapping
         try
         {
             // As in Java, \w and \d match only ASCII.
-            return new Regex(pattern, RegexOptions.ECMAScript | RegexOptions.CultureInvariant, MatchTime);
+            return new Regex(pattern, RegexOptions.ECMAScript | RegexOptions.CultureInvariant, MatchTimeout);
         }
         catch (RegexParseException e)
         {

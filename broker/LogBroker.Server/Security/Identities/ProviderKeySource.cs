@@ -27,7 +27,7 @@ internal sealed class ProviderKeySource(TokenOptions options)
         }
 
         // A new client per load rereads the CA file, so that the file can be replaced.
-        using var handler = new SocketsHttpHandler { SslOptions = options.AuthorityFile.Length > 0 ? OwnTrust() : new() };
+        using var handler = new SocketsHttpHandler { SslOptions = options.AuthorityFile.Length > 0 ? CustomCaOptions() : new() };
         using var http = new HttpClient(handler) { Timeout = TimeSpan.FromSeconds(5), MaxResponseContentBufferSize = 1024 * 1024 };
         var documents = new HttpDocumentRetriever(http) { RequireHttps = !new Uri(Location).IsLoopback };
         string address = options.Keys.Length > 0 ? options.Keys
@@ -49,10 +49,10 @@ internal sealed class ProviderKeySource(TokenOptions options)
         }
     }
 
-    private SslClientAuthenticationOptions OwnTrust() => new()
+    private SslClientAuthenticationOptions CustomCaOptions() => new()
     {
         CertificateChainPolicy = CertificateChecks.PolicyOf(PemFiles.ReadCertificates(options.AuthorityFile)),
-        RemoteCertificateValidationCallback = (_, certificate, chain, errors) => certificate is X509Certificate2 shown
-            && (CertificateChecks.ProblemOf(shown, chain, errors) is { } problem ? throw new AuthenticationException(problem) : true),
+        RemoteCertificateValidationCallback = (_, certificate, chain, errors) => certificate is X509Certificate2 cert
+            && (CertificateChecks.ProblemOf(cert, chain, errors) is { } problem ? throw new AuthenticationException(problem) : true),
     };
 }

@@ -27,27 +27,28 @@ internal sealed class Tokens(TokenOptions options, TimeProvider time, ILogger lo
     private readonly ProviderKeys _keys = new(options, time, log);
 
     /// <summary>Validates a token and returns its identity.</summary>
-    public async Task<Proof> CheckAsync(string text, CancellationToken cancellation)
+    public async Task<AuthResult> CheckAsync(string text, CancellationToken cancellation)
     {
         if (text.Length > Limits.TokenBytesMax)
         {
-            return Proof.Failed($"the token has {text.Length} bytes, at most {Limits.TokenBytesMax} are allowed; remove claims from it");
+            return AuthResult.Failed(
+                $"the token has {text.Length} bytes, at most {Limits.TokenBytesMax} are allowed; remove claims from it");
         }
 
         if (Read(text) is not { } token)
         {
-            return Proof.Failed("the token is not a JSON Web Token");
+            return AuthResult.Failed("the token is not a JSON Web Token");
         }
 
         if (!Algorithms.Contains(token.Alg))
         {
-            return Proof.Failed($"the token's algorithm {ShownValue.Of(token.Alg)} is none of {string.Join(", ", Algorithms)}");
+            return AuthResult.Failed($"the token's algorithm {ShownValue.Of(token.Alg)} is none of {string.Join(", ", Algorithms)}");
         }
 
         bool isKeyKnown = _keys.Current.Any(key => token.Kid.Length == 0 || key.KeyId == token.Kid);
         if (!isKeyKnown && !await _keys.RefreshAsync().WaitAsync(cancellation))
         {
-            return Proof.Failed("the token's key is not known, and the identity provider is unreachable") with { IsRetriable = true };
+            return AuthResult.Failed("the token's key is not known, and the identity provider is unreachable") with { IsRetriable = true };
         }
 
         TokenValidationResult result = await _handler.ValidateTokenAsync(token, new TokenValidationParameters
@@ -60,12 +61,12 @@ internal sealed class Tokens(TokenOptions options, TimeProvider time, ILogger lo
         });
         if (!result.IsValid)
         {
-            return Proof.Failed("the token " + ProblemOf(result.Exception, token));
+            return AuthResult.Failed("the token " + ProblemOf(result.Exception, token));
         }
 
         return token.TryGetPayloadValue(options.UserClaim, out string? user) && user is not null
-            ? Proof.Of(new Identity(user, Identity.ByToken) { ExpiresAt = DateTimeUtil.Add(token.ValidTo, options.ClockSkew) })
-            : Proof.Failed($"the token has no claim {ShownValue.Of(options.UserClaim)} with the user's name");
+            ? AuthResult.Of(new Identity(user, Identity.ByToken) { ExpiresAt = DateTimeUtil.Add(token.ValidTo, options.ClockSkew) })
+            : AuthResult.Failed($"the token has no claim {ShownValue.Of(options.UserClaim)} with the user's name");
     }
 
     /// <inheritdoc/>

@@ -3,23 +3,23 @@ using LogBroker.Protocol;
 namespace LogBroker.Server;
 
 /// <summary>The rates of one user with one client id, by the keys of <see cref="QuotaKeys"/>. Immutable.</summary>
-internal readonly struct Throttle(Authenticator gate, string user, string clientId)
+internal readonly struct Throttle(Authenticator auth, string user, string clientId)
 {
     /// <summary>How long a waiting client takes to notice that its quota was raised.</summary>
     private static readonly TimeSpan Step = TimeSpan.FromSeconds(1);
 
     /// <summary>Counts an amount. Returns how long the client must wait now.</summary>
-    public TimeSpan Charge(string key, double amount) => gate.Quotas.Charge(gate.Quotas.Find(key, user, clientId), amount);
+    public TimeSpan Charge(string key, double amount) => auth.Quotas.Charge(auth.Quotas.Find(key, user, clientId), amount);
 
     /// <summary>True when the client must wait now.</summary>
-    public bool Owes(string key) => Charge(key, 0) > TimeSpan.Zero;
+    public bool IsOverQuota(string key) => Charge(key, 0) > TimeSpan.Zero;
 
     /// <summary>Charges the time until disposal as request time. Wrap what a handler does before it first awaits.</summary>
-    public RequestTimer TimeRequest() => new(gate, gate.Quotas.Find(QuotaKeys.RequestPercentage, user, clientId));
+    public RequestTimer TimeRequest() => new(auth, auth.Quotas.Find(QuotaKeys.RequestPercentage, user, clientId));
 
     /// <summary>Caps a fetch at one second's worth of the quota, so that throttle delays stay short.</summary>
     public int FetchBytesOf(int requested) =>
-        gate.Quotas.Find(QuotaKeys.ConsumerByteRate, user, clientId) is { } quota ? (int)Math.Clamp(quota.Limit, 1, requested) : requested;
+        auth.Quotas.Find(QuotaKeys.ConsumerByteRate, user, clientId) is { } quota ? (int)Math.Clamp(quota.Limit, 1, requested) : requested;
 
     /// <summary>
     /// Waits out the current throttle time. Later charges by others on the account do not extend it, so the wait is bounded.
@@ -28,30 +28,30 @@ internal readonly struct Throttle(Authenticator gate, string user, string client
 
     /// <summary>As the other overload, and announces each part of the wait, which is at most a second long.</summary>
     public ValueTask WaitAsync(string key, Action<TimeSpan>? onWait, CancellationToken cancellation) =>
-        Charge(key, 0) is { Ticks: > 0 } owed ? new ValueTask(WaitAsync(key, owed, onWait, cancellation)) : default;
+        Charge(key, 0) is { Ticks: > 0 } debt ? new ValueTask(WaitAsync(key, debt, onWait, cancellation)) : default;
 
-    private async Task WaitAsync(string key, TimeSpan owed, Action<TimeSpan>? onWait, CancellationToken cancellation)
+    private async Task WaitAsync(string key, TimeSpan debt, Action<TimeSpan>? onWait, CancellationToken cancellation)
     {
-        for (; owed > TimeSpan.Zero && Owes(key); owed -= Step)
+        for (; debt > TimeSpan.Zero && IsOverQuota(key); debt -= Step)
         {
-            TimeSpan wait = owed < Step ? owed : Step;
-            gate.Metrics.Throttled(key, wait);
+            TimeSpan wait = debt < Step ? debt : Step;
+            auth.Metrics.Throttled(key, wait);
             onWait?.Invoke(wait);
-            await Task.Delay(wait, gate.Time, cancellation);
+            await Task.Delay(wait, auth.Time, cancellation);
         }
     }
 
     /// <summary>See <see cref="TimeRequest"/>.</summary>
-    public readonly struct RequestTimer(Authenticator gate, Quota? quota) : IDisposable
+    public readonly struct RequestTimer(Authenticator auth, Quota? quota) : IDisposable
     {
-        private readonly long _beganAt = quota is null ? 0 : gate.Time.GetTimestamp();
+        private readonly long _beganAt = quota is null ? 0 : auth.Time.GetTimestamp();
 
         /// <inheritdoc/>
         public void Dispose()
         {
             if (quota is not null)
             {
-                gate.Quotas.Charge(quota, 100 * gate.Time.GetElapsedTime(_beganAt).TotalSeconds);
+                auth.Quotas.Charge(quota, 100 * auth.Time.GetElapsedTime(_beganAt).TotalSeconds);
             }
         }
     }

@@ -4,16 +4,16 @@ using LogBroker.Protocol;
 
 namespace LogBroker.Server;
 
-/// <summary>Where the node's certificate, key and authorities are, and what they must be good for. Immutable.</summary>
+/// <summary>The paths of the node's certificate, key and CAs, and the names that the certificate must cover. Immutable.</summary>
 /// <param name="Certificate">The certificate, followed by intermediate ones.</param>
 /// <param name="Key">Its key.</param>
-/// <param name="Authority">The authorities of clients and peers, or "" for none.</param>
+/// <param name="Authority">The CAs of clients and peers, or "" for none.</param>
 internal sealed record TlsFiles(string Certificate, string Key, string Authority)
 {
-    /// <summary>The node that the certificate must prove to peers, with its peer host if known; null where peers do not ask.</summary>
+    /// <summary>The node that the certificate must identify, with its peer host if known; null if peers do not use these files.</summary>
     public (NodeId Id, string? Host)? Node { get; init; }
 
-    /// <summary>The hosts that clients are told to connect to.</summary>
+    /// <summary>The hosts advertised to clients.</summary>
     public IReadOnlyList<string> ClientHosts { get; init; } = [];
 
     /// <summary>True when the CA file was not named, but came with the certificate that clients see. It may hold a public CA.</summary>
@@ -25,7 +25,7 @@ internal sealed record TlsFiles(string Certificate, string Key, string Authority
     /// </summary>
     public bool IsForClientsOnly { get; init; }
 
-    /// <summary>What the files hold, to see whether it has changed.</summary>
+    /// <summary>The content of the files, for change detection.</summary>
     /// <exception cref="InvalidDataException">One cannot be read.</exception>
     public string ReadText() => string.Concat(((string[])[Certificate, Key, Authority]).Where(f => f.Length > 0).Select(PemFiles.ReadText));
 
@@ -35,12 +35,12 @@ internal sealed record TlsFiles(string Certificate, string Key, string Authority
     {
         SslStreamCertificateContext identity = PemFiles.ReadIdentity(Certificate, Key);
         X509Certificate2Collection listed = Authority.Length > 0 ? PemFiles.ReadCertificates(Authority) : [];
-        X509Certificate2[] ofSystem = IsAuthorityImplicit ? [.. listed.Where(IsTrustedBySystem)] : [];
-        X509Certificate2[] ignored = [.. ofSystem.Where(ca => IsForClientsOnly || !ReachesRoot(ca, CertificateChecks.PolicyOf(listed)))];
+        X509Certificate2[] systemCas = IsAuthorityImplicit ? [.. listed.Where(IsTrustedBySystem)] : [];
+        X509Certificate2[] ignored = [.. systemCas.Where(ca => IsForClientsOnly || !ReachesRoot(ca, CertificateChecks.PolicyOf(listed)))];
         var material = new TlsMaterial(identity, [.. listed.Except(ignored)])
         {
-            Warning = ofSystem.Length == 0 ? null
-                : $"{Authority} has {ShownValue.Of(ignored.FirstOrDefault(ofSystem[0]).Subject)}, which may be a public CA because the "
+            Warning = systemCas.Length == 0 ? null
+                : $"{Authority} has {ShownValue.Of(ignored.FirstOrDefault(systemCas[0]).Subject)}, which may be a public CA because the "
                     + $"system trusts it. {(ignored.Length > 0 ? "It is ignored" : "It can issue any identity")}: "
                     + "name your own CA with --tls-ca",
         };

@@ -14,7 +14,7 @@ using Microsoft.Extensions.Logging;
 
 namespace LogBroker.Server;
 
-/// <summary>The other end of a connection with TLS; a feature of the connection.</summary>
+/// <summary>The remote side of a TLS connection; a connection feature.</summary>
 internal sealed class TlsPeer
 {
     /// <summary>Its certificate, if it presented a trusted one.</summary>
@@ -45,7 +45,7 @@ internal sealed class TlsPeer
 /// Adds Kestrel's TLS to a port, and logs failed connections. A bad client certificate does not fail the handshake, because the client
 /// would see only a closed connection; the listener rejects the caller with the reason instead. Thread-safe.
 /// </summary>
-internal sealed class TlsPort(ListenerKind listener, TlsCertificates certificates, TimeSpan handshakeTime, ILogger log)
+internal sealed class TlsPort(ListenerKind listener, TlsCertificates certificates, TimeSpan timeLimit, ILogger log)
 {
     /// <summary>The supported TLS versions.</summary>
     public const SslProtocols Protocols = SslProtocols.Tls12 | SslProtocols.Tls13;
@@ -67,11 +67,11 @@ internal sealed class TlsPort(ListenerKind listener, TlsCertificates certificate
         return builder.Build().Services;
     });
 
-    private readonly PeriodicLine _plaintext = new(LogPeriod, TimeProvider.System);
-    private readonly PeriodicLine _failed = new(LogPeriod, TimeProvider.System);
+    private readonly LogRateLimiter _plaintext = new(LogPeriod, TimeProvider.System);
+    private readonly LogRateLimiter _failed = new(LogPeriod, TimeProvider.System);
 
     /// <summary>True when a client certificate is requested.</summary>
-    public bool AsksForCertificate { get; init; }
+    public bool RequestsCertificate { get; init; }
 
     /// <summary>True when plaintext connections are accepted too: for peers, while a cluster migrates to TLS.</summary>
     public bool AllowsPlaintext { get; init; }
@@ -82,7 +82,7 @@ internal sealed class TlsPort(ListenerKind listener, TlsCertificates certificate
         ConnectionDelegate? inner = null;
         listen.KestrelServerOptions.ApplicationServices ??= KestrelServices.Value;
         listen.Use(tls => connection => ServeAsync(connection, tls, inner!));
-        listen.UseHttps(new TlsHandshakeCallbackOptions { HandshakeTimeout = handshakeTime, OnConnection = OptionsOf });
+        listen.UseHttps(new TlsHandshakeCallbackOptions { HandshakeTimeout = timeLimit, OnConnection = OptionsOf });
         listen.Use(next =>
         {
             inner = next;
@@ -97,26 +97,26 @@ internal sealed class TlsPort(ListenerKind listener, TlsCertificates certificate
     }
 
     /// <summary>Closes and logs TLS connections on a plaintext port that would not report them itself.</summary>
-    public static void RefuseTls(ListenOptions listen, ListenerKind listener, TimeSpan handshakeTime, ILogger log)
+    public static void RefuseTls(ListenOptions listen, ListenerKind listener, TimeSpan timeLimit, ILogger log)
     {
-        var line = new PeriodicLine(LogPeriod, TimeProvider.System);
+        var line = new LogRateLimiter(LogPeriod, TimeProvider.System);
         listen.Use(next => async connection =>
         {
-            if (await PeekAsync(connection.Transport.Input, handshakeTime) != HandshakeRecord)
+            if (await PeekAsync(connection.Transport.Input, timeLimit) != HandshakeRecord)
             {
                 await next(connection);
             }
-            else if (line.TryTake(out long more))
+            else if (line.TryAcquire(out long skipped))
             {
                 SecurityLog.ConnectionClosed(
-                    log, listener.Name, $"{connection.RemoteEndPoint}", "it speaks TLS, and this port does not", more);
+                    log, listener.Name, $"{connection.RemoteEndPoint}", "it speaks TLS, and this port does not", skipped);
             }
         });
     }
 
     private async Task ServeAsync(ConnectionContext connection, ConnectionDelegate tls, ConnectionDelegate plain)
     {
-        switch (await PeekAsync(connection.Transport.Input, handshakeTime))
+        switch (await PeekAsync(connection.Transport.Input, timeLimit))
         {
             case null:
                 break;
@@ -131,7 +131,7 @@ internal sealed class TlsPort(ListenerKind listener, TlsCertificates certificate
                 {
                     LogClosed(_failed, connection,
                         "the TLS handshake was not completed. The other end may not trust this node's certificate, "
-                        + $"present a forged one, offer neither TLS 1.2 nor 1.3, or take more than {handshakeTime.TotalSeconds} s");
+                        + $"present a forged one, offer neither TLS 1.2 nor 1.3, or take more than {timeLimit.TotalSeconds} s");
                 }
 
                 break;
@@ -146,9 +146,9 @@ internal sealed class TlsPort(ListenerKind listener, TlsCertificates certificate
     }
 
     /// <summary>Peeks at the first byte; null when none arrives, as with a port probe.</summary>
-    private static async Task<byte?> PeekAsync(PipeReader input, TimeSpan handshakeTime)
+    private static async Task<byte?> PeekAsync(PipeReader input, TimeSpan timeLimit)
     {
-        using var timeout = new CancellationTokenSource(handshakeTime);
+        using var timeout = new CancellationTokenSource(timeLimit);
         try
         {
             ReadResult read = await input.ReadAsync(timeout.Token);
@@ -171,7 +171,7 @@ internal sealed class TlsPort(ListenerKind listener, TlsCertificates certificate
             ServerCertificateContext = material.Identity,
             EnabledSslProtocols = Protocols,
             ApplicationProtocols = listener == ListenerKind.Kafka ? [] : null,
-            ClientCertificateRequired = AsksForCertificate,
+            ClientCertificateRequired = RequestsCertificate,
             CertificateChainPolicy = CertificateChecks.PolicyOf(material.Authorities),
 
             // A resumed session comes without the client's chain.
@@ -184,9 +184,9 @@ internal sealed class TlsPort(ListenerKind listener, TlsCertificates certificate
         });
     }
 
-    private void LogClosed(PeriodicLine line, ConnectionContext connection, string reason)
+    private void LogClosed(LogRateLimiter line, ConnectionContext connection, string reason)
     {
-        if (line.TryTake(out long suppressed))
+        if (line.TryAcquire(out long suppressed))
         {
             SecurityLog.ConnectionClosed(log, listener.Name, connection.RemoteEndPoint?.ToString() ?? "", reason, suppressed);
         }

@@ -18,7 +18,7 @@ internal sealed record StreamedTopics(string[] Names);
 /// </summary>
 internal sealed class FetchStream(IBroker broker, ServerCallContext context)
 {
-    private readonly AuthorizedCall _pass = AuthorizedCall.Of(context);
+    private readonly AuthorizedCall _call = AuthorizedCall.Of(context);
     private readonly AsyncSignal _wake = new();
     private readonly AsyncSignal _applied = new();
     private readonly FetchOut _response = new() { Addresses = context.Addresses };
@@ -54,7 +54,7 @@ internal sealed class FetchStream(IBroker broker, ServerCallContext context)
     {
         if (error is not null)
         {
-            throw _pass.Addresses.ToStatus(error).ToException();
+            throw _call.Addresses.ToStatus(error).ToException();
         }
     }
 
@@ -68,7 +68,7 @@ internal sealed class FetchStream(IBroker broker, ServerCallContext context)
                 Require(FetchRequests.Check(request, isFirst));
                 if (isFirst || request.Add.Count > 0 || request.Remove.Count > 0)
                 {
-                    await PassChangeAsync(request, end.Token);
+                    await SubmitChangeAsync(request, end.Token);
                 }
 
                 Interlocked.Add(ref _creditBytes, request.CreditBytes);
@@ -89,7 +89,7 @@ internal sealed class FetchStream(IBroker broker, ServerCallContext context)
         }
     }
 
-    private async Task PassChangeAsync(StreamFetchRequest request, CancellationToken end)
+    private async Task SubmitChangeAsync(StreamFetchRequest request, CancellationToken end)
     {
         Interlocked.Exchange(ref _change, request);
         Interrupt();
@@ -147,8 +147,8 @@ internal sealed class FetchStream(IBroker broker, ServerCallContext context)
 
     private void Apply(StreamFetchRequest change, StreamedPartitions partitions)
     {
-        using Throttle.RequestTimer timed = _pass.Throttle.TimeRequest();
-        Require(partitions.Apply(change) ?? _pass.Check(new StreamedTopics(partitions.Topics)));
+        using Throttle.RequestTimer timed = _call.Throttle.TimeRequest();
+        Require(partitions.Apply(change) ?? _call.Check(new StreamedTopics(partitions.Topics)));
         context.AllowIdleRequests();
         _applied.Set();
     }
@@ -158,7 +158,7 @@ internal sealed class FetchStream(IBroker broker, ServerCallContext context)
     {
         try
         {
-            Throttle throttle = _pass.Throttle;
+            Throttle throttle = _call.Throttle;
             await throttle.WaitAsync(QuotaKeys.ConsumerByteRate, interrupt);
             await throttle.WaitAsync(QuotaKeys.RequestPercentage, interrupt);
             int bytesMax = throttle.FetchBytesOf((int)Math.Min(Volatile.Read(ref _creditBytes), Limits.FetchBytesMax));
@@ -181,8 +181,8 @@ internal sealed class FetchStream(IBroker broker, ServerCallContext context)
     /// <summary>Checks that the caller is still authorized, and charges a response's bytes to the credit and the quota.</summary>
     private void Charge(long bytes)
     {
-        _pass.RequireValid();
+        _call.RequireValid();
         Interlocked.Add(ref _creditBytes, -bytes);
-        _pass.Throttle.Charge(QuotaKeys.ConsumerByteRate, bytes);
+        _call.Throttle.Charge(QuotaKeys.ConsumerByteRate, bytes);
     }
 }

@@ -23,7 +23,7 @@ internal sealed class StreamedPartitions(StreamFetchOptions options)
     /// <summary>The items of the current fetch: those of the first partitions.</summary>
     private readonly List<FetchItem> _items = [];
 
-    /// <summary>True when a change may have interrupted a wait. Another whole wait would delay the heartbeat.</summary>
+    /// <summary>True when a change may have interrupted a long poll. Waiting in full again would delay the heartbeat.</summary>
     private bool _isResponseDue;
 
     public int Count => _partitions.Count;

@@ -14,7 +14,7 @@ internal sealed class DeadLetterReplay
     private const int GroupBytesMax = 249;
 
     private static readonly TimeSpan ProgressInterval = TimeSpan.FromMilliseconds(200);
-    private static readonly TimeSpan LastSaveMax = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan FinalSaveTimeout = TimeSpan.FromSeconds(5);
 
     private readonly LogBrokerClient _client;
     private readonly string _topic;
@@ -110,7 +110,7 @@ internal sealed class DeadLetterReplay
 
     private async Task SaveCommittedAsync(ReplayRange range)
     {
-        using var limit = new CancellationTokenSource(LastSaveMax, _client.Options.TimeProvider);
+        using var limit = new CancellationTokenSource(FinalSaveTimeout, _client.Options.TimeProvider);
         await _checkpoints.SaveAsync(await SkipCommittedAsync(range, limit.Token).ConfigureAwait(false), limit.Token).ConfigureAwait(false);
     }
 

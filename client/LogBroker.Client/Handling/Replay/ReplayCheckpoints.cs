@@ -39,7 +39,7 @@ internal sealed class ReplayCheckpoints(LogBrokerClient client, string deadLette
     /// <summary>Stores that everything before the start of the range is replayed.</summary>
     public async Task SaveAsync(ReplayRange range, CancellationToken cancellation)
     {
-        await client.Topics.EnsureAsync(_topic, Describe, cancellation).ConfigureAwait(false);
+        await client.Topics.EnsureAsync(_topic, Configure, cancellation).ConfigureAwait(false);
         await using Producer producer = client.CreateProducer(DeadLetterWriter.Options);
         Producer<string, string> checkpoints = producer.For<string, string>(_topic);
         for (int partition = 0; partition < range.From.Length; partition++)
@@ -52,7 +52,7 @@ internal sealed class ReplayCheckpoints(LogBrokerClient client, string deadLette
     /// <summary>Contains the topic's id, so that a dead-letter topic that was deleted and created again starts without progress.</summary>
     private string KeyOf(ReplayRange range, int partition) => $"{replayGroup}/{range.DeadLetterTopicId}/{partition}";
 
-    private static void Describe(TopicSpec spec)
+    private static void Configure(TopicSpec spec)
     {
         spec.Partitions = 1;
         spec.Config["cleanup.policy"] = "compact";

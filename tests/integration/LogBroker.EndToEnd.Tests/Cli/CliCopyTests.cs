@@ -182,11 +182,11 @@ public sealed class CliCopyTests(CliBroker broker)
         progress.AddPartition(0, 5);
         PendingCopy[] sent = [progress.Begin(0, 5, 1), progress.Begin(0, 7, 1), progress.Begin(0, 8, 1)];
         progress.Advance(0, 9);
-        progress.End(sent[2], isWritten: true);
-        progress.End(sent[0], isWritten: true);
-        Assert.True(progress.Resumption() is ([(0, 7)], false));
-        progress.End(sent[1], isWritten: true);
-        Assert.True(progress.Resumption() is ([(0, 9)], true));
+        progress.Complete(sent[2], isWritten: true);
+        progress.Complete(sent[0], isWritten: true);
+        Assert.True(progress.ResumePoint() is ([(0, 7)], false));
+        progress.Complete(sent[1], isWritten: true);
+        Assert.True(progress.ResumePoint() is ([(0, 9)], true));
     }
 
     [HeavyFact]
@@ -230,7 +230,7 @@ public sealed class CliCopyTests(CliBroker broker)
     {
         CommandContext context = Context(new() { ["LOGBROKER_TOKEN"] = "secret" }, "-s", "source.invalid");
         Assert.NotNull(context.Connection.Credentials);
-        Assert.Null(ConnectionChoice.OfOtherCluster(context, "target.invalid", null).Credentials);
+        Assert.Null(ConnectionResolver.OfOtherCluster(context, "target.invalid", null).Credentials);
     }
 
     /// <summary>Chooses a connection, and opens none.</summary>

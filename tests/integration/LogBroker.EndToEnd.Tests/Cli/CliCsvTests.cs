@@ -144,7 +144,7 @@ public sealed class CliCsvTests(CliBroker broker)
         {
             CliException fault = await Assert.ThrowsAsync<CliException>(() => reading);
             Assert.Contains(message, fault.Message);
-            Assert.True(fault.IsOfOneRecord);
+            Assert.True(fault.IsRecordError);
         }
 
         await LeftOut("the row in line 2 is longer", rows.ReadAsync(ct).AsTask());

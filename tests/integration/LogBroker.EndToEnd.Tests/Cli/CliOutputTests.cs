@@ -90,7 +90,7 @@ public sealed class CliOutputTests
             [new TopicConfigEntry("k", "v", ConfigOrigin.Topic, "d")],
             false,
             1);
-        AssertNames(TopicRecords.Whole(topic), V1.Topic.Descriptor, isWhole: true);
+        AssertNames(TopicRecords.Details(topic), V1.Topic.Descriptor, isWhole: true);
         AssertNames(TopicRecords.Summary(topic), V1.Topic.Descriptor, isWhole: false);
     }
 

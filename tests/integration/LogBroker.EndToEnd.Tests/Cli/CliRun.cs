@@ -41,7 +41,7 @@ internal sealed record CliRun(int ExitCode, string Output, string Error)
             StdinIsTerminal = isTerminal,
             OpenScreen = screen is null ? null : () => screen,
             UsesColor = false,
-            NodePatience = nodePatience ?? TimeSpan.FromMinutes(1),
+            NodeTimeout = nodePatience ?? TimeSpan.FromMinutes(1),
             Environment = name => environment?.GetValueOrDefault(name) ?? (name == "LOGBROKER_TIMEOUT" ? Timeout : null),
         };
         using var limit = new CancellationTokenSource(Patience);

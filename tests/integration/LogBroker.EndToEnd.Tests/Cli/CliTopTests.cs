@@ -14,7 +14,7 @@ public sealed partial class CliTopTests(CliBroker broker)
     public void A_late_number_and_a_new_partition_are_no_growth()
     {
         var time = new FakeTimeProvider();
-        var growth = new Growth(time, mayShrink: false);
+        var growth = new RateTracker(time, mayShrink: false);
         double? Look(params long[] ends)
         {
             time.Advance(TimeSpan.FromSeconds(2));

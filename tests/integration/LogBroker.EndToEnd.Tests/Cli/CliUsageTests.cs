@@ -215,9 +215,9 @@ public sealed class CliUsageTests
     [Fact]
     public void Colours_are_not_wanted_by_everybody()
     {
-        Assert.True(CliHost.ColorIsWelcome(_ => null));
-        Assert.False(CliHost.ColorIsWelcome(name => name == "NO_COLOR" ? "1" : null));
-        Assert.False(CliHost.ColorIsWelcome(name => name == "TERM" ? "dumb" : null));
+        Assert.True(CliHost.AllowsColor(_ => null));
+        Assert.False(CliHost.AllowsColor(name => name == "NO_COLOR" ? "1" : null));
+        Assert.False(CliHost.AllowsColor(name => name == "TERM" ? "dumb" : null));
     }
 
     private static IEnumerable<string[]> Leaves()

@@ -14,7 +14,7 @@ public sealed class ClusterMergeTests
         Assert.Equal([1, 1, 2], view.Partitions.Select(p => p.LeaderNodeId));
         Assert.All(view.Partitions, p => Assert.Equal(3, p.Progress.Count));
         Assert.Equal(1, view.ControllerNodeId);
-        Assert.Equal([2, 1, 0], view.Nodes.Select(n => n.Leads));
+        Assert.Equal([2, 1, 0], view.Nodes.Select(n => n.LeaderCount));
         Assert.All(view.Nodes, n => Assert.Equal(NodePresence.Online, n.Presence));
     }
 
@@ -75,7 +75,7 @@ public sealed class ClusterMergeTests
         Assert.True(partition.IsLeaderless);
         Assert.Equal("node 2 was the leader and does not respond", partition.Detail);
         Assert.Equal(NodePresence.Silent, view.Nodes[1].Presence);
-        Assert.Equal(TimeSpan.FromMilliseconds(500), view.Nodes[1].Described.Silence);
+        Assert.Equal(TimeSpan.FromMilliseconds(500), view.Nodes[1].Description.Silence);
     }
 
     [Fact]
@@ -89,7 +89,7 @@ public sealed class ClusterMergeTests
             ],
             []);
         Assert.Equal([NodePresence.Online, NodePresence.Online, NodePresence.Partial], view.Nodes.Select(n => n.Presence));
-        Assert.Equal([1], view.Nodes[2].UnheardBy);
+        Assert.Equal([1], view.Nodes[2].UnreachableFrom);
     }
 
     [Fact]
@@ -101,8 +101,8 @@ public sealed class ClusterMergeTests
                 Sayings.Answer(2, [Sayings.Node(1), Sayings.Node(2)], [Sayings.Metadata(2)]),
             ],
             []);
-        Assert.True(view.Nodes[1].Described.IsDraining);
-        Assert.False(view.Nodes[0].Described.IsDraining);
+        Assert.True(view.Nodes[1].Description.IsDraining);
+        Assert.False(view.Nodes[0].Description.IsDraining);
     }
 
     [Fact]
@@ -110,7 +110,7 @@ public sealed class ClusterMergeTests
     {
         NodeReport first = Sayings.Healthy[0];
         ClusterView view = ClusterMerge.Merge([first, first with { Server = "localhost:7001" }], []);
-        Assert.Equal(1, view.NodesAnswering);
+        Assert.Equal(1, view.NodesResponding);
         Assert.Equal(3, view.Nodes.Count);
     }
 
@@ -120,7 +120,7 @@ public sealed class ClusterMergeTests
         ClusterView view = ClusterMerge.Merge(
             [.. Sayings.Healthy, Sayings.Answer(1, [Sayings.Node(1)], [Sayings.Led("orders", 0, 1, epoch: 99)], cluster: "other")], []);
         Assert.Equal(Sayings.Cluster, view.ClusterId);
-        Assert.Equal("other", Assert.Single(view.Strangers).Nodes.ClusterId);
+        Assert.Equal("other", Assert.Single(view.ForeignNodes).Nodes.ClusterId);
         Assert.Equal(1, view.Partitions.Single(p => p.Name == "orders/0").LeaderEpoch);
     }
 
@@ -148,7 +148,7 @@ public sealed class ClusterMergeTests
     {
         ClusterPartition alone = Sayings.Led("alone", 0, 1) with { ReplicaNodeIds = [1] };
         ClusterView view = ClusterMerge.Merge([Sayings.Answer(1, Sayings.Three, [alone, Sayings.Led("orders", 0, 1)])], []);
-        Assert.Equal(["orders/0"], ClusterLeaderCommands.ToMove(view, 1).Select(p => p.Name));
+        Assert.Equal(["orders/0"], ClusterLeaderCommands.MovableLeaders(view, 1).Select(p => p.Name));
     }
 
     [Fact]

@@ -78,7 +78,7 @@ internal static class Sayings
         });
 
     /// <summary>A server that does not answer.</summary>
-    public static NodeSilence Silence(int node, string reason = "Connection refused") => new($"127.0.0.1:{7000 + node}", reason);
+    public static QueryFailure Silence(int node, string reason = "Connection refused") => new($"127.0.0.1:{7000 + node}", reason);
 
     /// <summary>Three nodes, orders/0 led by node 1 and orders/1 by node 2, all well.</summary>
     public static NodeReport[] Healthy =>
@@ -89,6 +89,6 @@ internal static class Sayings
     ];
 
     /// <summary>Merged and judged.</summary>
-    public static ClusterHealth HealthOf(IReadOnlyList<NodeReport> responses, params NodeSilence[] silences) =>
+    public static ClusterHealth HealthOf(IReadOnlyList<NodeReport> responses, params QueryFailure[] silences) =>
         ClusterHealth.Of(ClusterMerge.Merge(responses, silences));
 }

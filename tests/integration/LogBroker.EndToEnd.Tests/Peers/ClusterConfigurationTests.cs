@@ -79,7 +79,7 @@ public sealed class ClusterConfigurationTests : IDisposable
         string secret = Secret("0123456789abcdef", UnixFileMode.UserRead);
         System.Net.IPEndPoint[] bound = [];
         var options = ServerFlags.Read(["--node-id", "4", "--join", "127.0.0.1", "--peer-secret-file", secret], out _)!;
-        var open = options.OpenPortsWith(() => bound);
+        var open = options.InsecurePortsWith(() => bound);
         Assert.Empty(open);
         bound = [System.Net.IPEndPoint.Parse("192.0.2.4:7071")];
         Assert.Equal(["the peer port 192.0.2.4:7071 accepts connections without TLS"], open);

@@ -118,7 +118,7 @@ public sealed class PermissionsTests(SecuredServer secured)
         await secured.Admin.Access.CreateRulesAsync([new("User:twin", AccessOperation.All, AccessResource.Topic, "twin.a")]);
         await using var caller = new AnyCaller(secured, "twin");
         CallOutcome outcome = await caller.CallAsync(MethodOf("CreateTopic"), new Protocol.V1.CreateTopicRequest { Name = "twin.a" });
-        Assert.Equal("topic \"twin.a\" is too like another name; choose a new one", outcome.Text);
+        Assert.Equal("topic \"twin.a\" collides with another name; choose a new one", outcome.Text);
     }
 
     [Fact]

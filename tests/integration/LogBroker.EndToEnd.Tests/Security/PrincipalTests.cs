@@ -27,7 +27,7 @@ public sealed class PrincipalTests
     [InlineData("RULE:CN=Shop/admin/", Account, null)]
     [InlineData("RULE:^CN=([^,]*),CN=Users$/$1/", "CN=\"admin,CN=Users\"", null)]
     public void A_subject_is_mapped(string rules, string subject, string? user) =>
-        Assert.Equal(user, new PrincipalMapping(rules).ProofOf(Authority.IssueFor(subject)).Identity?.User);
+        Assert.Equal(user, new PrincipalMapping(rules).Authenticate(Authority.IssueFor(subject)).Identity?.User);
 
     [Theory]
     [InlineData("", "O=SPIRE,C=US", Workload)]
@@ -38,7 +38,7 @@ public sealed class PrincipalTests
     {
         var names = new SubjectAlternativeNameBuilder();
         names.AddUri(new Uri(Workload));
-        Assert.Equal(user, new PrincipalMapping(rules).ProofOf(Authority.IssueFor(subject, names.Build())).Identity?.User);
+        Assert.Equal(user, new PrincipalMapping(rules).Authenticate(Authority.IssueFor(subject, names.Build())).Identity?.User);
     }
 
     [Theory]

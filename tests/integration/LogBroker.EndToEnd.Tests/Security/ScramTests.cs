@@ -21,7 +21,7 @@ public sealed class ScramTests
     [Fact]
     public async Task The_example_of_the_RFC()
     {
-        (string response, Proof? proof) = await FinishAsync($"c=biws,r={Own}{Servers},p=dHzbZapWIk4jUhN+Ute9ytag9zjfMHgsqmmiz7AndVQ=");
+        (string response, AuthResult? proof) = await FinishAsync($"c=biws,r={Own}{Servers},p=dHzbZapWIk4jUhN+Ute9ytag9zjfMHgsqmmiz7AndVQ=");
         Assert.Equal(("v=6rriTRBi23WpRR/wtup+mMhUZUn/dB5nLTJRsjl95G4=", "User:user"), (response, proof!.Identity!.Principal));
     }
 
@@ -36,7 +36,7 @@ public sealed class ScramTests
         byte[] salted = System.Security.Cryptography.Rfc2898DeriveBytes.Pbkdf2(password, Credential.Salt, 4096, Scram.Algorithm, 32);
         byte[] key = Scram.Hmac(salted, "Client Key"u8);
         byte[] signature = Scram.Hmac(Scram.Hash(key), Encoding.UTF8.GetBytes($"n=user,r={Own},{First},{last}"));
-        (_, Proof? proof) = await FinishAsync($"{last},p={Convert.ToBase64String([.. key.Zip(signature, (a, b) => (byte)(a ^ b))])}");
+        (_, AuthResult? proof) = await FinishAsync($"{last},p={Convert.ToBase64String([.. key.Zip(signature, (a, b) => (byte)(a ^ b))])}");
         Assert.Equal(isTaken, proof!.Identity is not null);
     }
 
@@ -75,14 +75,15 @@ public sealed class ScramTests
         var passwords = new Passwords(() => State, time);
         for (int i = 0; i < 3; i++)
         {
-            Task<Proof> failure = passwords.CheckAsync(user, "wrong", IPAddress.Loopback, default);
+            Task<AuthResult> failure = passwords.CheckAsync(user, "wrong", IPAddress.Loopback, default);
             time.Advance(TimeSpan.FromMilliseconds(99));
             Assert.False(failure.IsCompleted);
             time.Advance(TimeSpan.FromMilliseconds(1));
             Assert.Null((await failure).Identity);
         }
 
-        Task<Proof>[] slowed = [.. Enumerable.Range(0, 6).Select(_ => passwords.CheckAsync(user, "pencil", IPAddress.Loopback, default))];
+        Task<AuthResult>[] slowed =
+            [.. Enumerable.Range(0, 6).Select(_ => passwords.CheckAsync(user, "pencil", IPAddress.Loopback, default))];
         time.Advance(TimeSpan.FromMilliseconds(999));
         Assert.DoesNotContain(slowed[..5], attempt => attempt.IsCompleted);
         Assert.True(await slowed[5] is { Identity: null, IsRetriable: true });
@@ -91,7 +92,7 @@ public sealed class ScramTests
 
     private static ScramExchange Exchange() => new(Scram, new(() => State, TimeProvider.System), IPAddress.Loopback) { Nonce = Servers };
 
-    private static async Task<(string, Proof?)> FinishAsync(string last)
+    private static async Task<(string, AuthResult?)> FinishAsync(string last)
     {
         ScramExchange exchange = Exchange();
         Assert.Equal(First, (await exchange.StepAsync($"n,,n=user,r={Own}", default)).Answer);

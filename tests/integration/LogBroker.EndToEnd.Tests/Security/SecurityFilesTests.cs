@@ -71,7 +71,7 @@ public sealed class SecurityFilesTests : IDisposable
     [InlineData("--tls-dir ./good --auth:tokenissuer https://login.example --auth:tokenkeys http://login.example", "https")]
     public void What_would_not_be_secure_or_would_not_work_is_refused(string flags, string said)
     {
-        Assert.Null(From(flags, out IReadOnlyList<ConfigFault> faults));
+        Assert.Null(From(flags, out IReadOnlyList<ConfigError> faults));
         Assert.Contains(said, Assert.Single(faults).ToString(), StringComparison.Ordinal);
     }
 
@@ -79,16 +79,17 @@ public sealed class SecurityFilesTests : IDisposable
     public void Listeners_that_a_controller_would_not_register_are_refused()
     {
         string listeners = string.Join(',', Enumerable.Range(0, 20).Select(n => $"net{n}://127.0.0.1:0"));
-        Assert.Null(From($"--kafka-listeners {listeners} {Cluster}", out IReadOnlyList<ConfigFault> faults));
+        Assert.Null(From($"--kafka-listeners {listeners} {Cluster}", out IReadOnlyList<ConfigError> faults));
         Assert.Contains("a cluster stores 384", Assert.Single(faults).ToString(), StringComparison.Ordinal);
     }
 
     [Fact]
     public void Ports_beyond_loopback_are_secured_or_named_as_open()
     {
-        Assert.Empty(From($"--tls-dir ./good --http 0.0.0.0:7080 --peer 0.0.0.0:17071 {Cluster}", out _)!.OpenPorts);
+        Assert.Empty(From($"--tls-dir ./good --http 0.0.0.0:7080 --peer 0.0.0.0:17071 {Cluster}", out _)!.InsecurePorts);
         Assert.Equal(
-            ["the http port 0.0.0.0:7080 has no TLS and no authentication"], From("--insecure true --http 0.0.0.0:7080", out _)!.OpenPorts);
+            ["the http port 0.0.0.0:7080 has no TLS and no authentication"],
+            From("--insecure true --http 0.0.0.0:7080", out _)!.InsecurePorts);
     }
 
     [Theory]
@@ -180,6 +181,6 @@ public sealed class SecurityFilesTests : IDisposable
 
     public void Dispose() => _directory.Dispose();
 
-    private BrokerOptions? From(string flags, out IReadOnlyList<ConfigFault> faults) =>
+    private BrokerOptions? From(string flags, out IReadOnlyList<ConfigError> faults) =>
         ServerFlags.Read([.. flags.Split(' ').Select(word => word is ['.', '/', .. var name] ? _directory.File(name) : word)], out faults);
 }

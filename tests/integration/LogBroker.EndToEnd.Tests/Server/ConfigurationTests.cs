@@ -36,7 +36,7 @@ public sealed class ConfigurationTests
               "LogBroker": { "Limits": { "MaxCalls": 11, "MaxConnections": 12, "MaxHttpConnections": 13 } } }
             """);
         var variables = new Hashtable { ["LOGBROKER__LIMITS__MAXCONNECTIONS"] = "22", ["LOGBROKER__Limits__MaxHttpConnections"] = "23" };
-        WrittenValue[] flags = [new("limits:maxhttpconnections", "33", ConfigOrigin.Flag, "flag --limits:maxhttpconnections")];
+        RawConfigValue[] flags = [new("limits:maxhttpconnections", "33", ConfigOrigin.Flag, "flag --limits:maxhttpconnections")];
         var config = ConfigLoader.Load(file, variables, flags, out var faults);
         Assert.Empty(faults);
         Assert.Equal((11, ConfigOrigin.File), Of(ConfigTable.MaxCalls));
@@ -71,7 +71,7 @@ public sealed class ConfigurationTests
     [InlineData("Node:Id", "0", false)]
     public void Values_are_read_with_units_and_checked(string key, string text, bool isGood)
     {
-        ConfigLoader.Load(null, NoVariables, [new WrittenValue(key, text, ConfigOrigin.Flag, "flag --x")], out var faults);
+        ConfigLoader.Load(null, NoVariables, [new RawConfigValue(key, text, ConfigOrigin.Flag, "flag --x")], out var faults);
         Assert.Equal(isGood, faults.Count == 0);
         if (!isGood)
         {
@@ -129,7 +129,7 @@ public sealed class ConfigurationTests
     [InlineData("Groups:MaxTimeout", "4min", "Groups:RebalanceTimeout")]
     public void Values_that_do_not_fit_together_are_refused(string key, string text, string said)
     {
-        var config = ConfigLoader.Load(null, NoVariables, [new WrittenValue(key, text, ConfigOrigin.Flag, "flag --x")], out _);
+        var config = ConfigLoader.Load(null, NoVariables, [new RawConfigValue(key, text, ConfigOrigin.Flag, "flag --x")], out _);
         Assert.Null(BrokerOptions.From(config!, null, out var faults));
         Assert.Contains(faults, fault => fault.ToString().Contains(said, StringComparison.Ordinal));
     }
@@ -137,14 +137,14 @@ public sealed class ConfigurationTests
     [Fact]
     public void A_wildcard_with_insecure_still_needs_an_address_to_advertise()
     {
-        WrittenValue[] flags =
+        RawConfigValue[] flags =
         [
             new("Listen:Grpc", "0.0.0.0:7070", ConfigOrigin.Flag, "flag --grpc"),
             new("Listen:Insecure", "true", ConfigOrigin.Flag, "flag --insecure"),
         ];
         Assert.Null(BrokerOptions.From(ConfigLoader.Load(null, NoVariables, flags, out _)!, null, out var faults));
         Assert.Contains("--advertise", Assert.Single(faults).ToString(), StringComparison.Ordinal);
-        WrittenValue[] advertised = [.. flags, new("Node:AdvertisedGrpc", "broker.example:7070", ConfigOrigin.Flag, "flag --advertise")];
+        RawConfigValue[] advertised = [.. flags, new("Node:AdvertisedGrpc", "broker.example:7070", ConfigOrigin.Flag, "flag --advertise")];
         Assert.NotNull(BrokerOptions.From(ConfigLoader.Load(null, NoVariables, advertised, out _)!, null, out _));
     }
 

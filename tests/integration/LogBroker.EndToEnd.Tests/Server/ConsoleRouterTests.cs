@@ -110,9 +110,9 @@ public sealed class ConsoleRouterTests(ServerFixture fixture)
     [InlineData("0.0.0.0:7080", "true", "at http://broker.example:7080")]
     public void Beyond_loopback_a_console_without_identities_must_be_asked_for(string http, string? enabled, string said)
     {
-        WrittenValue Flag(string key, string text) => new(key, text, LogBroker.Server.ConfigOrigin.Flag, "a flag");
-        WrittenValue[] asked = enabled is null ? [] : [Flag("Console:Enabled", enabled)];
-        WrittenValue[] flags = [Flag("Listen:Http", http), Flag("Listen:Insecure", "true"), .. asked];
+        RawConfigValue Flag(string key, string text) => new(key, text, LogBroker.Server.ConfigOrigin.Flag, "a flag");
+        RawConfigValue[] asked = enabled is null ? [] : [Flag("Console:Enabled", enabled)];
+        RawConfigValue[] flags = [Flag("Listen:Http", http), Flag("Listen:Insecure", "true"), .. asked];
         BrokerOptions options = BrokerOptions.From(ConfigLoader.Load(null, new Dictionary<string, string>(), flags, out _)!, null, out _)!;
 
         Assert.Equal(said.StartsWith("at", StringComparison.Ordinal), ConsoleKeys.IsOn(options));

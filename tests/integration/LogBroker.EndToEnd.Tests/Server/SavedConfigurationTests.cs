@@ -58,7 +58,7 @@ public sealed class SavedConfigurationTests
         }
     }
 
-    private static EffectiveConfig? Load(byte[] content, out IReadOnlyList<ConfigFault> faults)
+    private static EffectiveConfig? Load(byte[] content, out IReadOnlyList<ConfigError> faults)
     {
         using var directory = new TestDirectory();
         string file = directory.File("broker.json");

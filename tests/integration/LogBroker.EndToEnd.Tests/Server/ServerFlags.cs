@@ -6,9 +6,9 @@ namespace LogBroker.EndToEnd.Tests;
 /// <summary>Reads flags of logbrokerd, each with its value, without starting anything.</summary>
 internal static class ServerFlags
 {
-    public static BrokerOptions? Read(string[] flags, out IReadOnlyList<ConfigFault> faults)
+    public static BrokerOptions? Read(string[] flags, out IReadOnlyList<ConfigError> faults)
     {
-        var written = flags.Chunk(2).Select(pair => new WrittenValue(
+        var written = flags.Chunk(2).Select(pair => new RawConfigValue(
             ConfigTable.All.Single(key => key.ShortFlag == pair[0] || key.Flag == pair[0]).Name,
             pair[1],
             ConfigOrigin.Flag,

@@ -80,7 +80,7 @@ public sealed class SickNodeListenerTests
         var loading = StartupOptions.LoadAsync(
             (out faults) =>
             {
-                faults = [new ConfigFault("flag", "Listen:Grpc", "here:1", "does not resolve", "wait") { IsUnresolvedName = true }];
+                faults = [new ConfigError("flag", "Listen:Grpc", "here:1", "does not resolve", "wait") { IsUnresolvedName = true }];
                 return failures-- > 0 ? null : BrokerOptions.From(ConfigLoader.Load(null, new Hashtable(), [], out _)!, null, out faults);
             },
             errors,

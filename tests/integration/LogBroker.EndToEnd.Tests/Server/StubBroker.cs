@@ -58,7 +58,7 @@ internal sealed class StubBroker(int nodeId) : IBroker
         ? throw new RpcException(new Status(StatusCode.Unavailable, "it is starting"))
         : new(1, 2, 0, 0, 10, 50, 100, DiskFull: false) { PartitionsLeaderless = PartitionsLeaderless };
 
-    public TopicPlaces? Locate(string topic) => null;
+    public TopicLocations? Locate(string topic) => null;
 
     public ClusterDescription DescribeCluster() => Cluster;
 

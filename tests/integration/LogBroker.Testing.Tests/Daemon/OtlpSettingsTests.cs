@@ -13,7 +13,7 @@ public sealed class OtlpSettingsTests
         OtlpSettings otlp = Read(["OTEL_EXPORTER_OTLP_PROTOCOL=http/protobuf", "OTEL_SERVICE_NAME=a", "OTEL_EXPORTER_OTLP_ENDPOINT="]);
         Assert.Null(otlp.Traces);
         Assert.Null(otlp.Metrics);
-        Assert.Empty(otlp.Notes);
+        Assert.Empty(otlp.Warnings);
     }
 
     [Theory]
@@ -27,7 +27,7 @@ public sealed class OtlpSettingsTests
         OtlpSettings otlp = Read([$"OTEL_EXPORTER_OTLP_ENDPOINT={address}", $"OTEL_EXPORTER_OTLP_PROTOCOL={protocol}"]);
         Assert.Equal((traces, isHttp), (otlp.Traces!.Endpoint.ToString(), otlp.Traces.IsHttp));
         Assert.Equal(traces.Replace("traces", "metrics", StringComparison.Ordinal), otlp.Metrics!.Endpoint.ToString());
-        Assert.Empty(otlp.Notes);
+        Assert.Empty(otlp.Warnings);
     }
 
     [Fact]
@@ -68,7 +68,7 @@ public sealed class OtlpSettingsTests
     {
         OtlpSettings otlp = Read(["OTEL_EXPORTER_OTLP_ENDPOINT=http://c:4317", variable]);
         Assert.Equal((traces, metrics), (otlp.Traces is not null, otlp.Metrics is not null));
-        Assert.Empty(otlp.Notes);
+        Assert.Empty(otlp.Warnings);
     }
 
     [Fact]
@@ -89,8 +89,8 @@ public sealed class OtlpSettingsTests
     public void What_is_not_possible_here_is_noted_and_refuses_no_start(string variable, string part)
     {
         OtlpSettings otlp = Read(["OTEL_EXPORTER_OTLP_ENDPOINT=http://c:4317", variable]);
-        Assert.Contains(otlp.Notes, note => note.Contains(part, StringComparison.Ordinal));
-        Assert.DoesNotContain(otlp.Notes, note => note.Contains("secret", StringComparison.Ordinal));
+        Assert.Contains(otlp.Warnings, note => note.Contains(part, StringComparison.Ordinal));
+        Assert.DoesNotContain(otlp.Warnings, note => note.Contains("secret", StringComparison.Ordinal));
     }
 
     /// <summary>OpenTelemetry's own buckets are for milliseconds: the first ends at 5, and every fsync was in it.</summary>
@@ -118,7 +118,7 @@ public sealed class OtlpSettingsTests
     private static OtlpSettings Read(string[] variables, params (string Key, string Value)[] flags)
     {
         Dictionary<string, string> environment = variables.Select(v => v.Split('=', 2)).ToDictionary(v => v[0], v => v[1]);
-        IEnumerable<WrittenValue> written = flags.Select(f => new WrittenValue(f.Key, f.Value, ConfigOrigin.Flag, "flag " + f.Key));
+        IEnumerable<RawConfigValue> written = flags.Select(f => new RawConfigValue(f.Key, f.Value, ConfigOrigin.Flag, "flag " + f.Key));
         EffectiveConfig config = ConfigLoader.Load(null, new Dictionary<string, string>(), written, out _)!;
         return OtlpSettings.From(config, environment.GetValueOrDefault);
     }

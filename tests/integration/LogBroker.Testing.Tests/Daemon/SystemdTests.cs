@@ -77,14 +77,14 @@ public sealed class SystemdTests
         EffectiveConfig config = Load(environment, (DataDirectory, "/var/lib/logbroker"), ("Node:Rack", "a"));
         ConfigValue beaten = Assert.Single(config.Overridden);
         Assert.Equal("/srv/log", beaten.Text);
-        Assert.Equal("environment variable LOGBROKER__Storage__DataDirectory", beaten.Place);
+        Assert.Equal("environment variable LOGBROKER__Storage__DataDirectory", beaten.Source);
         Assert.Equal("/var/lib/logbroker", config[beaten.Key].Text);
     }
 
     private static EffectiveConfig Load(Dictionary<string, string> environment, params (string Key, string Value)[] flags)
     {
-        IEnumerable<WrittenValue> written = flags.Select(f => new WrittenValue(f.Key, f.Value, ConfigOrigin.Flag, "flag " + f.Key));
-        EffectiveConfig? config = ConfigLoader.Load(null, new Hashtable(environment), written, out IReadOnlyList<ConfigFault> faults);
+        IEnumerable<RawConfigValue> written = flags.Select(f => new RawConfigValue(f.Key, f.Value, ConfigOrigin.Flag, "flag " + f.Key));
+        EffectiveConfig? config = ConfigLoader.Load(null, new Hashtable(environment), written, out IReadOnlyList<ConfigError> faults);
         Assert.Empty(faults);
         return config!;
     }

@@ -136,7 +136,7 @@ public sealed class HostedHandlerTests(HandlerBroker broker)
 
     [Theory]
     [InlineData("log", "Handlers:billing:Concurrency", "Handlers:billing: Concurrency is 0")]
-    [InlineData("log", "Handlers:billing:Retries", "LogBrokerClient:log:Handlers:billing:Retries is no setting")]
+    [InlineData("log", "Handlers:billing:Retries", "LogBrokerClient:log:Handlers:billing:Retries is not a setting")]
     [InlineData("lgo", "Rack", "ConnectionStrings:lgo is missing")]
     public async Task Mistakes_are_named_at_the_start(string connection, string key, string message)
     {

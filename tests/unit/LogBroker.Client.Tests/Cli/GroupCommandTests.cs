@@ -201,7 +201,7 @@ public sealed class GroupCommandTests
     [InlineData("member a to revoke t/0; it is fenced in 4000 ms", "member b to revoke t/0; it is fenced in 4000 ms", false)]
     [InlineData("members to receive their assignments", "", false)]
     public void ACountdownIsNoChange(string before, string after, bool isSame) =>
-        Assert.Equal(isSame, GroupRecords.Shape(Waiting(before)) == GroupRecords.Shape(Waiting(after)));
+        Assert.Equal(isSame, GroupRecords.Fingerprint(Waiting(before)) == GroupRecords.Fingerprint(Waiting(after)));
 
     /// <summary>The whole plan was refused for one offset whose records retention had deleted since the export.</summary>
     [Fact]

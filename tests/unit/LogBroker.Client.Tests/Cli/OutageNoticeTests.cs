@@ -15,7 +15,7 @@ public sealed class OutageNoticeTests
     public void ALongOutageIsNamedOnce()
     {
         OutageNotice notice = Create("consume", "t", "--follow");
-        Retry(notice, OutageNotice.SilentFor - TimeSpan.FromSeconds(1));
+        Retry(notice, OutageNotice.ReportDelay - TimeSpan.FromSeconds(1));
         Assert.Empty(_stderr.ToString());
         Retry(notice, TimeSpan.FromMinutes(1));
         Assert.Equal("still trying: cannot reach a:1: Connection refused\n", _stderr.ToString());
@@ -27,13 +27,13 @@ public sealed class OutageNoticeTests
         OutageNotice notice = Create("consume", "t", "--follow");
         for (int i = 0; i < 5; i++)
         {
-            Retry(notice, OutageNotice.SilentFor - TimeSpan.FromSeconds(1));
-            _time.Advance(OutageNotice.OverAfter);
+            Retry(notice, OutageNotice.ReportDelay - TimeSpan.FromSeconds(1));
+            _time.Advance(OutageNotice.OutageEndDelay);
         }
 
         Assert.Empty(_stderr.ToString());
         Retry(notice, TimeSpan.FromMinutes(1));
-        _time.Advance(OutageNotice.OverAfter);
+        _time.Advance(OutageNotice.OutageEndDelay);
         Retry(notice, TimeSpan.FromMinutes(1));
         Assert.Equal(2, _stderr.ToString().Count(static c => c == '\n'));
     }

@@ -106,7 +106,7 @@ public sealed class RegistrationTests
             () => provider.GetRequiredService<IOptions<LogBrokerSettings>>().Value);
         IEnumerable<string> names = options.GetProperties().Select(static p => p.Name).Except(others.Split(','));
         string known = string.Join(", ", names.Order(StringComparer.Ordinal));
-        Assert.Equal($"LogBroker:{section}:Nonsense is no setting; there are {known}", refused.Message);
+        Assert.Equal($"LogBroker:{section}:Nonsense is not a setting; the valid keys are {known}", refused.Message);
     }
 
     [Fact]
@@ -139,7 +139,7 @@ public sealed class RegistrationTests
     }
 
     [Theory]
-    [InlineData("Consumers:billing:Topic", "orders", "LogBroker:Consumers:billing:Topic is no setting; there are Assignor, ")]
+    [InlineData("Consumers:billing:Topic", "orders", "LogBroker:Consumers:billing:Topic is not a setting; the valid keys are Assignor, ")]
     [InlineData("Consumers:billing:GroupId", "billing", "Consumers:billing: Topics is empty and there is no TopicRegex")]
     [InlineData("Consumers:billing:SessionTimeout", "00:00:01", "Consumers:billing: ")]
     [InlineData("Consumers:billing:CommitMode", "sometimes", "billing:CommitMode is \"sometimes\"; it must be one of Auto, Manual")]
@@ -149,7 +149,7 @@ public sealed class RegistrationTests
     [InlineData("Producers:bulk:EnableIdempotence", "maybe", "LogBroker:Producers:bulk:EnableIdempotence is \"maybe\"")]
     [InlineData("Producers:bulk:Linger:Max", "1", "LogBroker:Producers:bulk:Linger is a section, not a value")]
     [InlineData("Health:LagDegraded", "-5", "Health: LagDegraded is -5; it must be at least 0")]
-    [InlineData("Serverz", "a:1", "LogBroker:Serverz is no setting")]
+    [InlineData("Serverz", "a:1", "LogBroker:Serverz is not a setting")]
     [InlineData("RequestTimeout", "soon", "LogBroker:RequestTimeout is \"soon\"")]
     [InlineData("RequestTimeout", "02:00:00", "RequestTimeout is 02:00:00; it must be from")]
     [InlineData("Servers", "", "the list of servers is empty")]

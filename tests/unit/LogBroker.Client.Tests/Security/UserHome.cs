@@ -24,9 +24,9 @@ internal sealed class UserHome : IDisposable
             Stdout = stdout,
             Stderr = TextWriter.Synchronized(stderr),
             Stdin = new MemoryStream(Encoding.UTF8.GetBytes(input)),
-            AskHidden = askHidden,
+            PromptHidden = askHidden,
             Environment = Variable,
-            NodePatience = Clients.ConnectTimeMax,
+            NodeTimeout = Clients.ConnectTimeMax,
         };
         int exit = (int)await CliApp.RunAsync([.. line.Split(' ').Select(word => word.Replace("~", _root))], host, default);
         return new CliCall(exit, Encoding.UTF8.GetString(stdout.ToArray()), stderr.ToString());

@@ -57,7 +57,7 @@ public sealed class MovePlannerTests
     {
         ClusterLayout layout = new(Nodes("", "", ""), [.. Enumerable.Range(0, 6).Select(i => Partition(i, Gigabyte, 1))]);
 
-        MovePlan plan = MovePlanner.Describe(layout, MovePlanner.Even(layout, _ => true, replicas: 3));
+        MovePlan plan = MovePlanner.Describe(layout, MovePlanner.Balance(layout, _ => true, replicas: 3));
 
         Assert.All(plan.Nodes, n => Assert.Equal(new NodeLoad(6, 2, 6 * Gigabyte), n.After));
     }
@@ -67,7 +67,7 @@ public sealed class MovePlannerTests
     {
         ClusterLayout layout = new([.. Nodes("", ""), new LayoutNode(new NodeId(3), "", false, true)], OnFirstThree(6, Gigabyte));
 
-        MovePlan plan = MovePlanner.Describe(layout, MovePlanner.Even(layout, _ => true, replicas: 2));
+        MovePlan plan = MovePlanner.Describe(layout, MovePlanner.Balance(layout, _ => true, replicas: 2));
 
         Assert.Equal([6, 6, 0], plan.Nodes.Select(n => n.After.Replicas));
         Assert.Equal(0, Copies(plan));
@@ -88,7 +88,7 @@ public sealed class MovePlannerTests
     {
         ClusterLayout layout = new(Nodes("", "", "", ""), OnFirstThree(12, Gigabyte));
 
-        Assert.Equal([0, 1], MovePlanner.Even(layout, p => p.Partition < 2, 0).Select(w => w.Partition.Partition));
+        Assert.Equal([0, 1], MovePlanner.Balance(layout, p => p.Partition < 2, 0).Select(w => w.Partition.Partition));
     }
 
     [Fact]
@@ -96,7 +96,7 @@ public sealed class MovePlannerTests
     {
         ClusterLayout layout = new(Nodes("", "", "", "", ""), OnFirstThree(12, Gigabyte));
 
-        MovePlan plan = MovePlanner.Describe(layout, MovePlanner.Without(layout, new NodeId(3)));
+        MovePlan plan = MovePlanner.Describe(layout, MovePlanner.Evacuate(layout, new NodeId(3)));
 
         Assert.Equal([12, 12, 0, 6, 6], plan.Nodes.Select(n => n.After.Replicas));
         Assert.Equal(12, Copies(plan));
@@ -109,7 +109,7 @@ public sealed class MovePlannerTests
         for (int seed = 0; seed < 100; seed++)
         {
             ClusterLayout layout = RandomLayout(new Random(seed), nodes: 3 + (seed % 6), partitions: 1 + (seed % 40));
-            Assert.Empty(Even(Apply(layout, MovePlanner.Even(layout, _ => true, 0))).Moves);
+            Assert.Empty(Even(Apply(layout, MovePlanner.Balance(layout, _ => true, 0))).Moves);
             for (int steps = 0; MovePlanner.NextStep(layout, _ => true) is { } step; steps++)
             {
                 Assert.True(steps < 6 * layout.Partitions.Count, $"seed {seed}: the steps do not end");
@@ -128,7 +128,7 @@ public sealed class MovePlannerTests
         Assert.All(plan.Nodes, n => Assert.InRange(n.After.Leaders, 90, 110));
     }
 
-    private static MovePlan Even(ClusterLayout layout) => MovePlanner.Describe(layout, MovePlanner.Even(layout, _ => true, 0));
+    private static MovePlan Even(ClusterLayout layout) => MovePlanner.Describe(layout, MovePlanner.Balance(layout, _ => true, 0));
 
     private static int Copies(MovePlan plan) => plan.Moves.Sum(m => m.To.Except(m.From).Count());
 

@@ -56,7 +56,7 @@ internal sealed class ClassicClient(IGroups groups, string group, string clientI
     private ClassicJoin JoinRequest() => new(
         group, Identity, clientId, "/127.0.0.1", 6_000, 20_000, "consumer", [new ClassicProtocol("range", ClassicScript.Wants(topic))])
     {
-        TakesMemberIdFirst = true,
+        RequiresMemberId = true,
     };
 
     private byte[] Share(int member, int of, int partitions) => Versioned.Write(

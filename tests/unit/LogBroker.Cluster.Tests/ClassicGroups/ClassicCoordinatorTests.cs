@@ -92,10 +92,10 @@ public sealed class ClassicCoordinatorTests
         await ClassicTester.Run(broker, a.Commit(0, 3));
         IGroups groups = broker.Broker.Groups;
         Assert.Equal(ErrorCode.GroupNotEmpty, (await groups.Delete(Group, false, CancellationToken.None))?.Code);
-        Assert.Equal(KafkaError.GroupSubscribedToTopic, (await groups.Classic.ForgetOffsets(
+        Assert.Equal(KafkaError.GroupSubscribedToTopic, (await groups.Classic.DeleteOffsets(
             Group, [new TopicPartition("t", 0)], CancellationToken.None)).Partitions[0]);
         Assert.Equal(KafkaError.None, await ClassicTester.Run(broker, a.Leave()));
-        Assert.Equal(KafkaError.None, (await groups.Classic.ForgetOffsets(
+        Assert.Equal(KafkaError.None, (await groups.Classic.DeleteOffsets(
             Group, [new TopicPartition("t", 0)], CancellationToken.None)).Partitions[0]);
         Assert.Equal(-1, await groups.Committed(Group, "t", 0));
         Assert.Null(await groups.Delete(Group, false, CancellationToken.None));

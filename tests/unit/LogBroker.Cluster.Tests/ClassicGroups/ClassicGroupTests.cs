@@ -11,11 +11,11 @@ public sealed class ClassicGroupTests
     public void ANewClientIsGivenItsIdFirst()
     {
         var group = new ClassicScript();
-        ClassicJoined given = group.Joined(group.Join(with: j => j with { TakesMemberIdFirst = true }));
+        ClassicJoined given = group.Joined(group.Join(with: j => j with { RequiresMemberId = true }));
         Assert.Equal((KafkaError.MemberIdRequired, "client-1", -1), (given.Error, given.MemberId, given.Generation));
         Assert.Equal(0, group.Machine.MembersCount);
 
-        ClassicJoined joined = group.Joined(group.Join(Of(given), with: j => j with { TakesMemberIdFirst = true }));
+        ClassicJoined joined = group.Joined(group.Join(Of(given), with: j => j with { RequiresMemberId = true }));
         Assert.Equal((KafkaError.None, "client-1", 1, "client-1"), (joined.Error, joined.MemberId, joined.Generation, joined.Leader));
     }
 
@@ -23,7 +23,7 @@ public sealed class ClassicGroupTests
     public void AnIdThatNobodyUsesIsForgotten()
     {
         var group = new ClassicScript();
-        ClassicJoined given = group.Joined(group.Join(with: j => j with { TakesMemberIdFirst = true }));
+        ClassicJoined given = group.Joined(group.Join(with: j => j with { RequiresMemberId = true }));
         group.Pass(10_000);
         Assert.Equal(KafkaError.UnknownMemberId, group.CodeOf(group.Join(Of(given))));
         Assert.True(group.Machine.IsUnused);

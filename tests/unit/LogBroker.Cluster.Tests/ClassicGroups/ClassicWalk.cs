@@ -106,7 +106,7 @@ internal sealed class ClassicWalk
             var join = new ClassicJoin(
                 "g", client.Identity, "c", "h", client.SessionMs, client.RebalanceMs, "consumer", client.Protocols)
             {
-                TakesMemberIdFirst = client.IsNew,
+                RequiresMemberId = client.IsNew,
                 MaySkipAssignment = client.IsNew,
             };
             client.Held = []; // an eager client lets go of everything first

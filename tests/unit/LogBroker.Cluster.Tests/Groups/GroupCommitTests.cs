@@ -84,7 +84,7 @@ public sealed class GroupCommitTests
         _script.Leave("a");
         log.Append(_script.Effects.Append);
         _script.Effects.Clear();
-        _script.Machine.Forget(_script.Effects);
+        _script.Machine.Delete(_script.Effects);
         log.Append(_script.Effects.Append);
         Assert.Empty(log.Records);
     }

@@ -80,8 +80,8 @@ public sealed class GroupRecordTests
             new GroupRecord.TargetEpochSet(texts[0], ints[0]),
             new GroupRecord.TargetSet(texts[0], texts[1], set),
             new GroupRecord.CurrentSet(texts[0], texts[1], ints[0], ints[1], state, set, other),
-            new GroupRecord.Forgotten(texts[0], 7, texts[1]),
-            new GroupRecord.Forgotten(texts[0], 3, ""))
+            new GroupRecord.Tombstone(texts[0], 7, texts[1]),
+            new GroupRecord.Tombstone(texts[0], 3, ""))
         select record;
 
     [Fact]
@@ -94,9 +94,9 @@ public sealed class GroupRecordTests
             Assert.Equal(record.Version, GroupRecord.VersionOf(record.WriteKey()));
         }
 
-        Assert.Null(new GroupRecord.Forgotten("g", 8, "m").WriteValue());
-        Assert.Equal("0008" + "000167" + "00016D", Convert.ToHexString(new GroupRecord.Forgotten("g", 8, "m").WriteKey()));
-        Assert.Equal("0006" + "000167", Convert.ToHexString(new GroupRecord.Forgotten("g", 6, "").WriteKey()));
+        Assert.Null(new GroupRecord.Tombstone("g", 8, "m").WriteValue());
+        Assert.Equal("0008" + "000167" + "00016D", Convert.ToHexString(new GroupRecord.Tombstone("g", 8, "m").WriteKey()));
+        Assert.Equal("0006" + "000167", Convert.ToHexString(new GroupRecord.Tombstone("g", 6, "").WriteKey()));
     }
 
     [Fact]

@@ -434,7 +434,7 @@ internal sealed class GroupWalk
                 Moves++;
                 _current[current.MemberId] = current;
             }
-            else if (record is GroupRecord.Forgotten { KeyVersion: 8 } forgotten)
+            else if (record is GroupRecord.Tombstone { KeyVersion: 8 } forgotten)
             {
                 NoteEnd(e, forgotten.MemberId);
             }

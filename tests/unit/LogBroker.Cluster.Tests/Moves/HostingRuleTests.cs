@@ -62,11 +62,11 @@ public sealed class HostingRuleTests
     {
         _script.Commit(_script.Reassign(MetadataPartition.TopicName, 0, 2));
         _script.EndMoves();
-        Assert.False(HostingRule.Deletes(_script.Metadata, new NodeId(1), None, null));
+        Assert.False(HostingRule.MustDelete(_script.Metadata, new NodeId(1), None, null));
     }
 
-    private long WantedFor(int node) => HostingRule.WantedFor(_script.Partition("t"), new NodeId(node));
+    private long WantedFor(int node) => HostingRule.RequiredMoveId(_script.Partition("t"), new NodeId(node));
 
     private bool Deletes(int node, long madeFor, VoterLists? lists = null) =>
-        HostingRule.Deletes(_script.Partition("t"), new NodeId(node), madeFor, lists);
+        HostingRule.MustDelete(_script.Partition("t"), new NodeId(node), madeFor, lists);
 }

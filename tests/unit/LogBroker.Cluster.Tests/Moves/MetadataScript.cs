@@ -105,7 +105,7 @@ internal sealed class MetadataScript
     }
 
     /// <summary>Wishes for nodes of partition 0, unchecked; returns the change number.</summary>
-    public long SetTarget(string topic, params int[] nodes) => Apply(new MetadataRecord.NodesWanted(Partition(topic).Id, Nodes(nodes)));
+    public long SetTarget(string topic, params int[] nodes) => Apply(new MetadataRecord.TargetAssigned(Partition(topic).Id, Nodes(nodes)));
 
     /// <summary>All moves end as they are wanted, and the controller does what follows.</summary>
     public void EndMoves()

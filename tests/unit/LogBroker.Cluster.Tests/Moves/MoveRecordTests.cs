@@ -18,8 +18,8 @@ public sealed class MoveRecordTests
             (new MetadataRecord.NodeAdmitted(new NodeId(4), "h:1"), "010B000000040003683A31"),
             (new MetadataRecord.NodeLeaving(new NodeId(4), true), "010C000000040001"),
             (new MetadataRecord.NodeRemoved(new NodeId(4), new DirectoryId(id)), "010D00000004" + IdHex),
-            (new MetadataRecord.NodesWanted(partition, Nodes(5, 4)), "010E" + IdHex + "0000000700020000000500000004"),
-            (new MetadataRecord.MoveEnded(partition, Nodes(5), 812), "010F" + IdHex + "00000007000100000005000000000000032C"),
+            (new MetadataRecord.TargetAssigned(partition, Nodes(5, 4)), "010E" + IdHex + "0000000700020000000500000004"),
+            (new MetadataRecord.MoveCompleted(partition, Nodes(5), 812), "010F" + IdHex + "00000007000100000005000000000000032C"),
             (new MetadataRecord.MovesThrottled(0x0102030485060708), "01100102030485060708"),
         ];
         foreach ((MetadataRecord record, string hex) in all)
@@ -40,9 +40,9 @@ public sealed class MoveRecordTests
         long first = script.SetTarget("t", 2, 3);
         long second = script.SetTarget("t", 3);
         PartitionInfo partition = script.Partition("t");
-        Assert.Equal(("1", "3", second), (Text(partition.Nodes), Text(partition.Wanted), partition.Target!.Change));
+        Assert.Equal(("1", "3", second), (Text(partition.Nodes), Text(partition.FinalNodes), partition.Target!.Change));
 
-        var ended = new MetadataRecord.MoveEnded(script.Partition("t").Id, Nodes(2, 3), first);
+        var ended = new MetadataRecord.MoveCompleted(script.Partition("t").Id, Nodes(2, 3), first);
         script.Apply(ended);
         partition = script.Partition("t");
         Assert.Equal(("2,3", first, 2), (Text(partition.Nodes), partition.Change, partition.Topic.ReplicationFactor));

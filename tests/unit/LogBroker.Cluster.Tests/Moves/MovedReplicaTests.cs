@@ -61,7 +61,7 @@ public sealed class MovedReplicaTests
         SetTarget(host, 1);
         ReplicaIdentity? made = IdentityOf(host);
         RestartWithMetadataUpTo(host, beforeWish);
-        Assert.False(PartitionOf(host).Names(new NodeId(1)));
+        Assert.False(PartitionOf(host).Includes(new NodeId(1)));
         PartitionReplica? opened = ReplicaOf(host);
         host.Settle();
         Assert.NotNull(opened);
@@ -214,10 +214,10 @@ public sealed class MovedReplicaTests
         {
             Assert.Equal((true, Records), (ReplicaOf(host)!.Core.IsReadmitted, ReplicaOf(host)!.Log.Bounds.End.Value));
         }
-        else if (partition.Names(new NodeId(1)))
+        else if (partition.Includes(new NodeId(1)))
         {
             Assert.Equal((false, 2), (ReplicaOf(host)!.Core.IsReadmitted, FormatOf(host)));
-            Assert.Equal(HostingRule.WantedFor(partition, new NodeId(1)), IdentityOf(host)!.Value.MadeFor);
+            Assert.Equal(HostingRule.RequiredMoveId(partition, new NodeId(1)), IdentityOf(host)!.Value.MadeFor);
         }
         else
         {

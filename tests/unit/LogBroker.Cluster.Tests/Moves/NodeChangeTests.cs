@@ -62,7 +62,7 @@ public sealed class NodeChangeTests
         script.Silent.Add(3);
         script.Commit(script.Add(7));
         script.Commit(script.Replace(3, 7));
-        Assert.Equal(["1,2,7", "2,7,1", "7,1,2", "1,2,7"], script.Map.Partitions.Select(p => Text(p.Wanted)));
+        Assert.Equal(["1,2,7", "2,7,1", "7,1,2", "1,2,7"], script.Map.Partitions.Select(p => Text(p.FinalNodes)));
         Assert.Equal(0, script.Commit(script.Replace(3, 7)));
         Assert.Equal(0, script.Commit(NodeChanges.FollowUp(script.Map)));
         Refused(ErrorCode.InvalidArgument, "is being removed", script.Reassign("t", 0, 3));
@@ -82,7 +82,7 @@ public sealed class NodeChangeTests
         script.Join(4);
         script.Create("t", [3, 4, 1]);
         script.Commit(script.Replace(3, 4));
-        Assert.Equal("1,2,4", Sorted(script.Partition("t").Wanted));
+        Assert.Equal("1,2,4", Sorted(script.Partition("t").FinalNodes));
     }
 
     [Fact]
@@ -125,9 +125,9 @@ public sealed class NodeChangeTests
             script.Register(node, rack);
         }
 
-        Assert.Equal("1,3,4", Text(Assert.Single(NodeChanges.FollowUp(script.Map).Wanted).Nodes));
+        Assert.Equal("1,3,4", Text(Assert.Single(NodeChanges.FollowUp(script.Map).Targets).Nodes));
         script.Silent.Add(3);
-        Assert.Equal("1,4,2", Text(Assert.Single(NodeChanges.FollowUp(script.Map).Wanted).Nodes));
+        Assert.Equal("1,4,2", Text(Assert.Single(NodeChanges.FollowUp(script.Map).Targets).Nodes));
     }
 
     /// <summary>A dead node was chosen while there was no other, and the move waited for it although new nodes had come.</summary>
@@ -140,7 +140,7 @@ public sealed class NodeChangeTests
         script.EndMoves();
         script.Commit(script.Remove(2));
         script.Join(4, 5, 6);
-        Assert.Equal("4,5,6", Sorted(script.Metadata.Wanted));
+        Assert.Equal("4,5,6", Sorted(script.Metadata.FinalNodes));
     }
 
     [Fact]
@@ -150,9 +150,9 @@ public sealed class NodeChangeTests
         script.Join(4);
         script.Commit(script.Reassign(MetadataPartition.TopicName, 0, 4));
         script.EndMoves();
-        Assert.Equal("4", Text(script.Metadata.Wanted));
+        Assert.Equal("4", Text(script.Metadata.FinalNodes));
         script.Join(5);
-        Assert.Equal("4,1,2,3,5", Text(script.Metadata.Wanted));
+        Assert.Equal("4,1,2,3,5", Text(script.Metadata.FinalNodes));
     }
 
     /// <summary>In Kafka a topic that was deleted while it moved left a move that never ended.</summary>

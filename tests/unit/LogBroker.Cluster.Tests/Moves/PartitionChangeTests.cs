@@ -54,13 +54,13 @@ public sealed class PartitionChangeTests
     public void ARemovalIsTakenBack(string by)
     {
         _script.Commit(_script.Remove(2));
-        Assert.Single(_script.Metadata.Wanted);
+        Assert.Single(_script.Metadata.FinalNodes);
         _script.Commit(by == "add-node"
             ? _script.Add(2)
             : PartitionChanges.Cancel(_script.Map, by == "all" ? null : [new TopicPartition("t", 1)]));
         _script.Commit(NodeChanges.FollowUp(_script.Map));
         _script.EndMoves();
-        Assert.True(_script.State.Members.Stays(new NodeId(2)));
+        Assert.True(_script.State.Members.IsStaying(new NodeId(2)));
         Assert.Equal("1,2,3", Sorted(_script.Metadata.Nodes));
     }
 
@@ -74,7 +74,7 @@ public sealed class PartitionChangeTests
         Assert.Equal(0, _script.Commit(PartitionChanges.Cancel(_script.Map, null)));
         Assert.Equal(1, _script.Commit(PartitionChanges.Cancel(_script.Map, [_script.Metadata.Name])));
         _script.EndMoves();
-        Assert.Equal("1,2,3", Text(_script.Metadata.Wanted));
+        Assert.Equal("1,2,3", Text(_script.Metadata.FinalNodes));
     }
 
     [Fact]
@@ -83,8 +83,8 @@ public sealed class PartitionChangeTests
         _script.Create(OffsetsTopic.Name, [1, 2, 3]);
         Result<MoveDecision> Plan(int replicas, params string[] topics) =>
             PartitionChanges.Plan(_script.Map, _script.Layout, new PlanRequest(topics, replicas));
-        Assert.Equal(["t", "t"], Plan(2).Value.Wanted.Select(w => w.Partition.Topic));
-        Assert.All(Plan(3).Value.Wanted, w => Assert.Equal("1,2,3", Sorted(w.Nodes)));
+        Assert.Equal(["t", "t"], Plan(2).Value.Targets.Select(w => w.Partition.Topic));
+        Assert.All(Plan(3).Value.Targets, w => Assert.Equal("1,2,3", Sorted(w.Nodes)));
         Refused(ErrorCode.UnknownTopicOrPartition, "does not exist", Plan(0, "other"));
         Refused(ErrorCode.InvalidReplicationFactor, "outside 1 to 3", Plan(4));
         Refused(ErrorCode.InvalidReplicationFactor, "outside 1 to 3", Plan(-1));

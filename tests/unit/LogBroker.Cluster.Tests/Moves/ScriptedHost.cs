@@ -153,7 +153,7 @@ internal sealed class ScriptedHost : IDisposable
 
         public void Start(PeerIdentity self, ClusterId? cluster, IPeerReceiver receiver) => Receiver = receiver;
 
-        public void Follow(PeerList peers)
+        public void SetPeers(PeerList peers)
         {
         }
 

@@ -141,7 +141,7 @@ internal sealed class Replica(World world, NodeId id)
     public void KeepFor(long change)
     {
         MadeFor = change;
-        _core?.KeptFor(change);
+        _core?.OnKeptByReassignment(change);
     }
 
     /// <summary>R39: all goes but its change number; what is made here later is another replica.</summary>
@@ -279,7 +279,7 @@ internal sealed class Replica(World world, NodeId id)
         }
 
         PendingCut = ready.Truncate ?? PendingCut;
-        (PendingReset, _resetLists) = ready.Reset is null ? (PendingReset, _resetLists) : (ready.Reset, ready.ResetLists);
+        (PendingReset, _resetLists) = ready.Reset is null ? (PendingReset, _resetLists) : (ready.Reset, ready.ResetVoters);
         if (!HoldsCuts)
         {
             Cut();

@@ -252,7 +252,7 @@ internal sealed partial class Verbs(World? world = null)
                 "in-office" => core.HoldsLeadership.ToString(),
                 "knows-hw" => core.KnowsHighWatermark.ToString(),
                 "ready" => string.Concat(It.Replicas.Where(r => core.IsReady(r.Id, It.Wishes.Newest, int.MaxValue)).Select(r => r.Name)),
-                _ => core.Peers.First(p => p.Voter == Replica.IdOf(pair[0])).Counted?.ToString() ?? "none",
+                _ => core.Peers.First(p => p.Voter == Replica.IdOf(pair[0])).MatchOffset?.ToString() ?? "none",
             };
             Assert.Equal($"{replica.Name} {fact}", $"{replica.Name} {pair[0]}={actual}");
         }

@@ -86,7 +86,7 @@ internal sealed class World
 #if INJECTED
         voters = InjectedBugs.Has(43) && !Voters.Contains(self) ? [self] : voters;
 #endif
-        return new RaftConfig(self, directory, voters, isReadmitted) { Seed = (Seed * 31) + (ulong)self.Value, RaiseTicks = 30 };
+        return new RaftConfig(self, directory, voters, isReadmitted) { Seed = (Seed * 31) + (ulong)self.Value, EpochBumpTicks = 30 };
     }
 
     /// <summary>Who votes by a row (R31).</summary>

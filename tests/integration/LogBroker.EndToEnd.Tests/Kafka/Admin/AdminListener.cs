@@ -36,8 +36,8 @@ internal sealed class AdminListener : IAsyncDisposable
         EffectiveConfig? config = ConfigLoader.Load(
             null,
             new Dictionary<string, string>(),
-            [.. written.Select(w => new WrittenValue(w.Key, w.Value, ConfigOrigin.Flag, "test"))],
-            out IReadOnlyList<ConfigFault> faults);
+            [.. written.Select(w => new RawConfigValue(w.Key, w.Value, ConfigOrigin.Flag, "test"))],
+            out IReadOnlyList<ConfigError> faults);
         Assert.Empty(faults);
         BrokerOptions options = BrokerOptions.From(config!, null, out faults)!;
         Assert.Empty(faults);

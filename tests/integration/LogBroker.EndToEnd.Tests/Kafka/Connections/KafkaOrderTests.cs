@@ -127,7 +127,7 @@ public sealed class KafkaOrderTests
     {
         var handler = new TestHandler(async (_, call) =>
         {
-            await Task.Delay(Timeout.Infinite, call.Ends); // because nothing but the end of the call ends it
+            await Task.Delay(Timeout.Infinite, call.Aborted); // because nothing but the end of the call ends it
             return null;
         });
         await using TestKafkaServer server = await TestKafkaServer.StartAsync(handler);
@@ -147,7 +147,7 @@ public sealed class KafkaOrderTests
         {
             call.DisposeAtEnd(new Disposing(disposed.SetResult));
             var over = new TaskCompletionSource();
-            await using (call.Ends.Register(over.SetResult))
+            await using (call.Aborted.Register(over.SetResult))
             {
                 await over.Task;
             }

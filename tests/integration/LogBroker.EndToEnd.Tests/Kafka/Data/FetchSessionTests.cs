@@ -50,7 +50,7 @@ public sealed class FetchSessionTests
         Assert.Equal(0, Open(sessions, 1)); // nothing smaller is there, nothing is unused
         int larger = Open(sessions, 3);
         Assert.NotEqual(0, larger);
-        Assert.Null(sessions.Begin(Going(small, 2), Version, out KafkaError error));
+        Assert.Null(sessions.Acquire(Going(small, 2), Version, out KafkaError error));
         Assert.Equal(KafkaError.FetchSessionIdNotFound, error);
         Use(sessions, large, 2);
         time.Advance(TimeSpan.FromMinutes(2.5));
@@ -66,12 +66,12 @@ public sealed class FetchSessionTests
         var sessions = new FetchSessions(TimeProvider.System);
         int id = Open(sessions, 2);
         FetchRequest first = Going(id, 1);
-        FetchSession session = sessions.Begin(first, Version, out _)!;
-        Assert.Null(sessions.Begin(Going(id, 2), Version, out KafkaError error));
+        FetchSession session = sessions.Acquire(first, Version, out _)!;
+        Assert.Null(sessions.Acquire(Going(id, 2), Version, out KafkaError error));
         Assert.Equal(KafkaError.InvalidFetchSessionEpoch, error);
-        Assert.Equal(id, sessions.End(first, session));
+        Assert.Equal(id, sessions.Release(first, session));
         Use(sessions, id, 2);
-        Assert.Null(sessions.Begin(Going(id, 3), version: 13, out error));
+        Assert.Null(sessions.Acquire(Going(id, 3), version: 13, out error));
         Assert.Equal(KafkaError.FetchSessionTopicIdError, error);
     }
 
@@ -79,13 +79,13 @@ public sealed class FetchSessionTests
     {
         FetchRequest request = Requests.Fetch("t", [.. Enumerable.Range(0, partitions).Select(p => Requests.From(0, p))]);
         request.SessionEpoch = 0;
-        return sessions.End(request, sessions.Begin(request, Version, out _)!);
+        return sessions.Release(request, sessions.Acquire(request, Version, out _)!);
     }
 
     private static void Use(FetchSessions sessions, int id, int epoch)
     {
         FetchRequest request = Going(id, epoch);
-        Assert.Equal(id, sessions.End(request, sessions.Begin(request, Version, out _)!));
+        Assert.Equal(id, sessions.Release(request, sessions.Acquire(request, Version, out _)!));
     }
 
     private static FetchRequest Going(int id, int epoch) => new() { SessionId = id, SessionEpoch = epoch };
@@ -166,9 +166,9 @@ public sealed class FetchSessionTests
             Heard.RemoveWhere(h => _forgotten.Contains(h.Item1));
             _changed.Clear();
             _forgotten.Clear();
-            FetchSession session = sessions.Begin(request, Version, out _)!;
+            FetchSession session = sessions.Acquire(request, Version, out _)!;
             FetchResponse response = Ask(session, request, partitions);
-            _session = sessions.End(request, session);
+            _session = sessions.Release(request, session);
             foreach (FetchResponse.PartitionData told in response.Responses.SelectMany(t => t.Partitions))
             {
                 Heard.RemoveWhere(h => h.Item1 == told.PartitionIndex);

@@ -4,7 +4,7 @@ using LogBroker.Protocol;
 namespace LogBroker.Cli;
 
 /// <summary>Warns when <c>max.message.bytes</c> exceeds the gRPC request limit. Not an error: Kafka clients can use it.</summary>
-internal static class MessageSizeNote
+internal static class MessageSizeWarning
 {
     private const string TopicKey = "max.message.bytes";
     private const string BrokerKey = "Limits:MaxRequestBytes";
@@ -22,7 +22,7 @@ internal static class MessageSizeNote
         if (bytes > Limits.BatchBytesMax)
         {
             bytes = Limits.BatchBytesMax;
-            context.Note($"warning: {TopicKey} is {text}, but no batch can be larger than {HumanUnits.OfBytes(bytes)}");
+            context.Info($"warning: {TopicKey} is {text}, but no batch can be larger than {HumanUnits.OfBytes(bytes)}");
         }
 
         try
@@ -30,7 +30,7 @@ internal static class MessageSizeNote
             string? limit = (await client.Cluster.ListConfigAsync(ct)).FirstOrDefault(e => e.Key == BrokerKey)?.Value;
             if (HumanUnits.TryParseBytes(limit, out long requestBytes) && bytes > requestBytes - RequestOverheadBytes)
             {
-                context.Note(
+                context.Info(
                     $"warning: {TopicKey} is {text}, but the broker's {BrokerKey} of {limit} lets the SDK and this program send only "
                     + $"{HumanUnits.OfBytes(requestBytes - RequestOverheadBytes)}; "
                     + $"raise it to {HumanUnits.OfBytes(bytes + RequestOverheadBytes)} on every node");

@@ -6,13 +6,13 @@ namespace LogBroker.Cli;
 /// <summary>The arguments of <c>quota</c>, such as <c>user=shop producer_byte_rate=1MiB</c>.</summary>
 /// <param name="Entity">The user, client id or address that they apply to.</param>
 /// <param name="Limits">The keys that they name, each with the text of its value or null.</param>
-internal sealed record QuotaWords(QuotaEntity Entity, IReadOnlyDictionary<string, string?> Limits)
+internal sealed record QuotaArguments(QuotaEntity Entity, IReadOnlyDictionary<string, string?> Limits)
 {
     /// <summary>The default entity: applies to each user, client id or address without its own quota.</summary>
     public const string Default = "*";
 
     /// <exception cref="CliException">A word is unknown or repeated, or no entity is named.</exception>
-    public static QuotaWords Parse(string[] words)
+    public static QuotaArguments Parse(string[] words)
     {
         var pairs = new Dictionary<string, string?>();
         foreach (string[] pair in words.Select(word => word.Split('=', 2)))
@@ -31,7 +31,7 @@ internal sealed record QuotaWords(QuotaEntity Entity, IReadOnlyDictionary<string
         }
 
         return entity != default
-            ? new QuotaWords(entity, pairs)
+            ? new QuotaArguments(entity, pairs)
             : throw CliException.Usage("no entity is named; add user=NAME, client-id=NAME or ip=ADDRESS");
 
         string? Take(string kind) => !pairs.Remove(kind.Replace('-', '_'), out string? name) ? null

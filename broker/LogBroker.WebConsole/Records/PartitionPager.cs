@@ -2,22 +2,22 @@ using LogBroker.Client;
 
 namespace LogBroker.WebConsole;
 
-/// <summary>The rows of one partition for one page, from an offset on towards its end or its start. Reads on demand.</summary>
+/// <summary>Reads one partition's rows for a page, forwards or backwards from an offset, on demand.</summary>
 /// <param name="call">The call for the page.</param>
 /// <param name="partition">The partition.</param>
-/// <param name="from">Forwards the first offset; backwards the one after it.</param>
-/// <param name="limit">Forwards the end of the partition; backwards its log start.</param>
+/// <param name="from">The offset to start at: inclusive forwards, exclusive backwards.</param>
+/// <param name="limit">The end offset when reading forwards; the log start when reading backwards.</param>
 /// <param name="isBackward">True for the newest record first.</param>
-internal sealed class PartitionLane(ApiCall call, int partition, long from, long limit, bool isBackward)
+internal sealed class PartitionPager(ApiCall call, int partition, long from, long limit, bool isBackward)
 {
-    /// <summary>A range with more records than this is not read to its end to find its last ones.</summary>
-    private const int CrowdedRecords = 1_000;
+    /// <summary>The most records that a backward step scans; a range with more is narrowed.</summary>
+    private const int ScanRecordsMax = 1_000;
 
     private readonly Queue<RecordRow> _rows = new();
     private long _read = from;
 
     /// <summary>Small fetches: a page needs few records of each partition.</summary>
-    public static ReadOptions Reading { get; } = new()
+    public static ReadOptions Options { get; } = new()
     {
         PrefetchBytes = 256 * 1024,
         PartitionMaxBytes = 128 * 1024,
@@ -34,7 +34,7 @@ internal sealed class PartitionLane(ApiCall call, int partition, long from, long
 
     public bool HasMore => isBackward ? Cursor > limit : Cursor < limit;
 
-    public RecordRow Take() => _rows.Dequeue();
+    public RecordRow Dequeue() => _rows.Dequeue();
 
     /// <summary>Reads up to <paramref name="count"/> rows, unless some are still buffered.</summary>
     public Task FillAsync(int count) => Head is not null || !HasMore ? Task.CompletedTask
@@ -56,14 +56,15 @@ internal sealed class PartitionLane(ApiCall call, int partition, long from, long
         _read = limit;
     }
 
-    /// <summary>A log is read forwards only, and compaction leaves gaps. The range doubles while empty, and halves if crowded.</summary>
+    /// <summary>Logs read only forwards, and compaction leaves gaps: the range doubles while empty, and halves if too full.</summary>
     private async Task FillBackwardAsync(int count)
     {
         for (long span = count; _rows.Count == 0 && _read > limit;)
         {
             long first = Math.Max(limit, _read - span);
-            List<RecordRow> found = await Read(first, _read).Take(CrowdedRecords).Select(r => RecordRow.Of(r)).ToListAsync(call.Over);
-            if (found.Count == CrowdedRecords)
+            List<RecordRow> found = await Read(first, _read).Take(ScanRecordsMax).Select(r => RecordRow.Of(r))
+                .ToListAsync(call.Cancellation);
+            if (found.Count == ScanRecordsMax)
             {
                 span = Math.Max(count, (_read - found[^1].Offset) / 2);
                 continue;
@@ -76,5 +77,5 @@ internal sealed class PartitionLane(ApiCall call, int partition, long from, long
     }
 
     private IAsyncEnumerable<ConsumedRecord> Read(long first, long end) =>
-        call.Client.ReadAsync(call.Topic, Position.At(first), Position.At(end), [partition], Reading, call.Over);
+        call.Client.ReadAsync(call.Topic, Position.At(first), Position.At(end), [partition], Options, call.Cancellation);
 }

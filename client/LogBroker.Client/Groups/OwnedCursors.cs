@@ -1,12 +1,12 @@
 namespace LogBroker.Client;
 
 /// <summary>Starts and stops the cursors of owned partitions. Guarded by the lock of <see cref="OwnedPartitions"/>.</summary>
-internal sealed class HeldReading(Fetcher fetcher)
+internal sealed class OwnedCursors(Fetcher fetcher)
 {
     /// <summary>Reads a partition from its position on, if it may be read and is not being read.</summary>
     public void Start(HeldPartition held)
     {
-        if (held.IsReadable && held is { Cursor: null, IsBegun: true, IsStalled: false, Position: >= 0 })
+        if (held.IsReadable && held is { Cursor: null, IsStarted: true, IsStalled: false, Position: >= 0 })
         {
             held.Cursor = new PartitionCursor(held.Id, held.Position, long.MaxValue)
             {

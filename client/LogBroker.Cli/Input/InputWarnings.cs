@@ -6,14 +6,14 @@ namespace LogBroker.Cli;
 /// Writes notes to stderr, once each, when the input may not have been read as intended: as text, or byte for byte although it looks
 /// like text from Windows.
 /// </summary>
-internal sealed class InputNotes(CommandContext context, SavedInput input, byte[] delimiter)
+internal sealed class InputWarnings(CommandContext context, TextFileInput input, byte[] delimiter)
 {
     private readonly bool _isLines = delimiter is [.., (byte)'\n'];
-    private readonly bool _keepsReturns = !delimiter.Contains((byte)'\r');
-    private bool _hasNotedJoined;
-    private bool _hasNotedReturn;
-    private bool _hasNotedEmpty;
-    private bool _hasNotedBinary;
+    private readonly bool _keepsCr = !delimiter.Contains((byte)'\r');
+    private bool _hasWarnedOfBom;
+    private bool _hasWarnedOfCr;
+    private bool _hasWarnedOfBlank;
+    private bool _hasWarnedOfBinary;
 
     /// <summary>False when empty lines are skipped.</summary>
     public bool WritesEmptyLines { get; init; }
@@ -21,11 +21,11 @@ internal sealed class InputNotes(CommandContext context, SavedInput input, byte[
     /// <summary>True, with a note, when the rest of the input is text that ends in the end-of-file mark of DOS.</summary>
     public bool DropsCtrlZ(ReadOnlySpan<byte> rest)
     {
-        bool drops = _isLines && !_hasNotedBinary && rest is [.., (byte)CsvDecoder.CtrlZ]
+        bool drops = _isLines && !_hasWarnedOfBinary && rest is [.., (byte)CsvDecoder.CtrlZ]
             && OutputText.IsText(rest) && !rest.ContainsAnyInRange((byte)1, (byte)8);
         if (drops)
         {
-            context.Note("the Ctrl-Z at the end of the input is dropped; -i bytes keeps it");
+            context.Info("the Ctrl-Z at the end of the input is dropped; -i bytes keeps it");
         }
 
         return drops;
@@ -34,20 +34,20 @@ internal sealed class InputNotes(CommandContext context, SavedInput input, byte[
     /// <summary>Checks a record as split from the input. <paramref name="number"/> counts from 1.</summary>
     public void Check(long number, ReadOnlySpan<byte> record)
     {
-        if (number == 1 && input.Form is { } form)
+        if (number == 1 && input.DetectedEncoding is { } form)
         {
-            context.Note($"the input is {form}: it is read as text, without marks and with plain line ends; -i bytes takes it as it is");
+            context.Info($"the input is {form}: it is read as text, without marks and with plain line ends; -i bytes takes it as it is");
         }
 
-        if (_isLines && !_hasNotedBinary)
+        if (_isLines && !_hasWarnedOfBinary)
         {
             CheckLine(number, record);
         }
 
-        if (!_hasNotedJoined && record.StartsWith(SavedText.Utf8Mark) && RecordJson.IsText(record))
+        if (!_hasWarnedOfBom && record.StartsWith(SavedText.Utf8Mark) && RecordJson.IsText(record))
         {
-            _hasNotedJoined = true;
-            context.Note($"record {number} begins with a byte-order mark, which stays in it: was another file joined there?");
+            _hasWarnedOfBom = true;
+            context.Info($"record {number} begins with a byte-order mark, which stays in it: was another file joined there?");
         }
     }
 
@@ -56,31 +56,31 @@ internal sealed class InputNotes(CommandContext context, SavedInput input, byte[
         bool isPlain = !record.ContainsAnyExceptInRange((byte)' ', (byte)'~');
         if (!isPlain && !OutputText.IsText(record))
         {
-            _hasNotedBinary = true;
-            context.Note(record.StartsWith(GzipInput.Magic)
+            _hasWarnedOfBinary = true;
+            context.Info(record.StartsWith(GzipInput.Magic)
                 ? $"warning: record {number} is compressed with gzip, and is written as it is; for its lines, {GzipInput.PipeHint}"
                 : $"record {number} is not UTF-8 text, and is written as it is: is the input compressed, or in another encoding?");
         }
-        else if (!isPlain && _keepsReturns && !_hasNotedReturn && record.Contains((byte)'\r'))
+        else if (!isPlain && _keepsCr && !_hasWarnedOfCr && record.Contains((byte)'\r'))
         {
-            _hasNotedReturn = true;
+            _hasWarnedOfCr = true;
             string ends = string.Concat(Enumerable.Repeat("\\r\\n", delimiter.Count(b => b == '\n')));
-            context.Note(
+            context.Info(
                 record[..^1].Contains((byte)'\r') && record.IndexOf("\r\n"u8) < 0
                     ? $"record {number} has a \\r in it; if the lines of the input end in \\r alone, add -D '\\r'"
                 : number == 1
                     ? $"the lines of the input end in \\r\\n, as in Windows, and the \\r stays in the records; -D '{ends}' removes it"
                     : $"the input has mixed line ends: record {number} is the first with \\r\\n, and the \\r stays in it");
         }
-        else if (!isPlain && !_hasNotedReturn && delimiter is [(byte)'\r', (byte)'\n'] && record.Contains((byte)'\n'))
+        else if (!isPlain && !_hasWarnedOfCr && delimiter is [(byte)'\r', (byte)'\n'] && record.Contains((byte)'\n'))
         {
-            _hasNotedReturn = true;
-            context.Note($"the input has mixed line ends: record {number} has several lines, because \\n alone does not end it");
+            _hasWarnedOfCr = true;
+            context.Info($"the input has mixed line ends: record {number} has several lines, because \\n alone does not end it");
         }
-        else if (WritesEmptyLines && !_hasNotedEmpty && !record.ContainsAnyExcept(" \t\r"u8))
+        else if (WritesEmptyLines && !_hasWarnedOfBlank && !record.ContainsAnyExcept(" \t\r"u8))
         {
-            _hasNotedEmpty = true;
-            context.Note($"record {number} is a blank line; blank lines are records too");
+            _hasWarnedOfBlank = true;
+            context.Info($"record {number} is a blank line; blank lines are records too");
         }
     }
 }

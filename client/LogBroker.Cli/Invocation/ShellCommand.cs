@@ -6,7 +6,7 @@ using System.Text;
 namespace LogBroker.Cli;
 
 /// <summary>Rebuilds this run's command line for any terminal: its options, some changed, plus the environment's broker settings.</summary>
-internal static class RepeatedCommand
+internal static class ShellCommand
 {
     /// <summary>Writes the command.</summary>
     /// <param name="context">The run.</param>

@@ -9,23 +9,23 @@ namespace LogBroker.Cli;
 /// </summary>
 /// <param name="Bytes">The number of bytes read.</param>
 /// <param name="Hash">The hash of their first and last bytes.</param>
-internal sealed record FileMark(long Bytes, string Hash)
+internal sealed record FileFingerprint(long Bytes, string Hash)
 {
     private const int EndBytes = 1024;
 
     /// <summary>The mark of an empty or missing file. It matches every file.</summary>
-    public static FileMark Empty { get; } = new(0, Convert.ToHexStringLower(SHA256.HashData([])));
+    public static FileFingerprint Empty { get; } = new(0, Convert.ToHexStringLower(SHA256.HashData([])));
 
     /// <summary>The mark of the first bytes of a file; null when it has fewer.</summary>
-    public static FileMark? Of(SafeFileHandle file, long bytes)
+    public static FileFingerprint? Of(SafeFileHandle file, long bytes)
     {
         int count = (int)Math.Min(bytes, EndBytes);
         Span<byte> ends = stackalloc byte[2 * count];
         return RandomAccess.Read(file, ends[..count], 0) + RandomAccess.Read(file, ends[count..], bytes - count) == ends.Length
-            ? new FileMark(bytes, Convert.ToHexStringLower(SHA256.HashData(ends)))
+            ? new FileFingerprint(bytes, Convert.ToHexStringLower(SHA256.HashData(ends)))
             : null;
     }
 
     /// <summary>True when the file still has these bytes.</summary>
-    public bool IsOf(SafeFileHandle file) => Of(file, Bytes) == this;
+    public bool Matches(SafeFileHandle file) => Of(file, Bytes) == this;
 }

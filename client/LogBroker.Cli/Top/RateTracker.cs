@@ -3,11 +3,11 @@ namespace LogBroker.Cli;
 /// <summary>Computes growth rates of per-partition values between samples. Drops values that a sample lacks. Thread-safe.</summary>
 /// <param name="time">The clock.</param>
 /// <param name="mayShrink">False for a monotonic value: a lower one is a stale follower's, and its recovery is not growth.</param>
-internal sealed class Growth(TimeProvider time, bool mayShrink)
+internal sealed class RateTracker(TimeProvider time, bool mayShrink)
 {
     private readonly Lock _lock = new();
     private Dictionary<(string, string, int), (long Value, long At)> _last = [];
-    private Dictionary<(string, string, int), (long Value, long At)> _now = [];
+    private Dictionary<(string, string, int), (long Value, long At)> _current = [];
     private long _sampledAt;
 
     /// <summary>Starts a sample. Values are timestamped now: leaders respond promptly, even if the sample waits for a dead node.</summary>
@@ -15,7 +15,7 @@ internal sealed class Growth(TimeProvider time, bool mayShrink)
     {
         lock (_lock)
         {
-            (_last, _now, _sampledAt) = (_now, [], time.GetTimestamp());
+            (_last, _current, _sampledAt) = (_current, [], time.GetTimestamp());
         }
     }
 
@@ -29,7 +29,7 @@ internal sealed class Growth(TimeProvider time, bool mayShrink)
             foreach (((string, string, int) key, long value) in numbers.Where(n => n.Value >= 0))
             {
                 bool isKnown = _last.TryGetValue(key, out (long Value, long At) last) && now > last.At;
-                _now[key] = isKnown && value < last.Value && !mayShrink ? last : (value, now);
+                _current[key] = isKnown && value < last.Value && !mayShrink ? last : (value, now);
                 sum = isKnown ? (sum ?? 0) + (Math.Max(0, value - last.Value) / time.GetElapsedTime(last.At, now).TotalSeconds) : sum;
             }
         }

@@ -4,10 +4,10 @@ using Microsoft.Extensions.Logging;
 namespace LogBroker.Server;
 
 /// <summary>State shared by the connections of a <see cref="KafkaServer"/>. Thread-safe.</summary>
-internal sealed class KafkaServerParts(
+internal sealed class KafkaServerState(
     KafkaServerOptions options, IReadOnlyList<IKafkaHandler> handlers, KafkaMetrics metrics, ILogger log)
 {
-    private readonly PeriodicLine _refusals = new(TimeSpan.FromSeconds(10), options.Time);
+    private readonly LogRateLimiter _refusals = new(TimeSpan.FromSeconds(10), options.Time);
 
     /// <summary>The limits.</summary>
     public KafkaServerOptions Options => options;
@@ -30,9 +30,9 @@ internal sealed class KafkaServerParts(
     /// <summary>Logs why a connection was closed, with rate limiting.</summary>
     public void LogRefused(string client, string reason)
     {
-        if (_refusals.TryTake(out long suppressed))
+        if (_refusals.TryAcquire(out long suppressed))
         {
-            KafkaLog.Refused(log, client, reason, suppressed, _refusals.Seconds);
+            KafkaLog.Refused(log, client, reason, suppressed, _refusals.PeriodSeconds);
         }
     }
 }

@@ -6,7 +6,7 @@ namespace LogBroker.Server;
 /// <summary>A reassignment in progress, in Kafka's terms.</summary>
 /// <param name="From">The current assignment.</param>
 /// <param name="To">The target assignment.</param>
-internal sealed record KafkaMove(IReadOnlyList<NodeId> From, IReadOnlyList<NodeId> To)
+internal sealed record KafkaReassignment(IReadOnlyList<NodeId> From, IReadOnlyList<NodeId> To)
 {
     /// <summary>The replicas during the reassignment: the target ones, then those being removed.</summary>
     public int[] Replicas => Ids(To.Union(From));
@@ -18,7 +18,7 @@ internal sealed record KafkaMove(IReadOnlyList<NodeId> From, IReadOnlyList<NodeI
     public int[] Removing => Ids(From.Except(To));
 
     /// <summary>A partition's reassignment, or null. A cancelled one counts as finished immediately, as in Kafka.</summary>
-    public static KafkaMove? Of(TopicPlaces places, int partition)
+    public static KafkaReassignment? Of(TopicLocations places, int partition)
     {
         if (places.Topic.TargetOf(partition) is not { } target)
         {
@@ -26,7 +26,7 @@ internal sealed record KafkaMove(IReadOnlyList<NodeId> From, IReadOnlyList<NodeI
         }
 
         IReadOnlyList<NodeId> from = places.Topic.NodesOf(partition);
-        return from.SequenceEqual(target.Nodes) ? null : new KafkaMove(from, target.Nodes);
+        return from.SequenceEqual(target.Nodes) ? null : new KafkaReassignment(from, target.Nodes);
     }
 
     private static int[] Ids(IEnumerable<NodeId> nodes) => [.. nodes.Select(node => node.Value)];

@@ -9,20 +9,20 @@ namespace LogBroker.Cli;
 /// <param name="Topic">The topic name, as it appears in the directory name.</param>
 /// <param name="Partition">The partition number, or -1 if the directory name is not a number.</param>
 /// <param name="Directory">The directory.</param>
-internal sealed record StoragePlace(string Topic, int Partition, string Directory)
+internal sealed record StoredPartition(string Topic, int Partition, string Directory)
 {
     /// <summary>The DIR argument.</summary>
     public static Argument<string> Argument(string description) => new("dir") { HelpName = "DIR", Description = description };
 
     /// <summary>The partition of a directory <c>topics/NAME~ID/PARTITION</c>.</summary>
-    public static StoragePlace Of(string directory)
+    public static StoredPartition Of(string directory)
     {
         string full = Path.GetFullPath(directory);
         string topic = Path.GetFileName(Path.GetDirectoryName(full) ?? "");
         int tilde = topic.LastIndexOf('~');
         string number = Path.GetFileName(full).Split('~')[0];
         bool isNumber = int.TryParse(number, NumberStyles.None, CultureInfo.InvariantCulture, out int partition);
-        return new StoragePlace(tilde > 0 ? topic[..tilde] : topic, isNumber ? partition : -1, directory);
+        return new StoredPartition(tilde > 0 ? topic[..tilde] : topic, isNumber ? partition : -1, directory);
     }
 }
 
@@ -43,9 +43,9 @@ internal sealed class StorageFilter
 
     /// <summary>Returns the partition of one segment file.</summary>
     /// <exception cref="CliException">The options select another partition.</exception>
-    public StoragePlace PlaceOfFile(CommandContext context, string file)
+    public StoredPartition PartitionOfFile(CommandContext context, string file)
     {
-        var place = StoragePlace.Of(Path.GetDirectoryName(Path.GetFullPath(file))!);
+        var place = StoredPartition.Of(Path.GetDirectoryName(Path.GetFullPath(file))!);
         bool isSelected = (context.Arguments.GetValue(Topic) ?? place.Topic) == place.Topic
             && ConsumePlan.ParsePartitions(context.Arguments.GetRequiredValue(Partitions))?.Contains(place.Partition) != false;
         return isSelected ? place : throw CliException.Usage(
@@ -55,7 +55,7 @@ internal sealed class StorageFilter
 
     /// <summary>The partitions under a path.</summary>
     /// <exception cref="CliException">There are no partitions, or none matches the filter.</exception>
-    public StoragePlace[] Find(CommandContext context, string path)
+    public StoredPartition[] Find(CommandContext context, string path)
     {
         if (!System.IO.Directory.Exists(path))
         {
@@ -63,7 +63,7 @@ internal sealed class StorageFilter
         }
 
         string directory = path.Length > 1 ? path.TrimEnd('/') : path;
-        StoragePlace[] all = [.. LogVerifier.PartitionsUnder(HostSystem.Disk, directory).Select(StoragePlace.Of)];
+        StoredPartition[] all = [.. LogVerifier.PartitionsUnder(HostSystem.Disk, directory).Select(StoredPartition.Of)];
         if (all.Length == 0)
         {
             throw new CliException(
@@ -75,7 +75,7 @@ internal sealed class StorageFilter
         string? topic = context.Arguments.GetValue(Topic);
         int[]? partitions = ConsumePlan.ParsePartitions(context.Arguments.GetRequiredValue(Partitions));
         bool withInternal = DefaultsToInternal || topic is not null || all.Length == 1 || context.Arguments.GetValue(Internal);
-        StoragePlace[] found =
+        StoredPartition[] found =
         [
             .. all.Where(p => topic is null || p.Topic == topic)
                 .Where(p => partitions is null || partitions.Contains(p.Partition))

@@ -6,13 +6,13 @@ namespace LogBroker.Cli;
 
 /// <summary>
 /// The input of <c>produce</c>, which may be a text file from Windows. Input with a byte-order mark is text: UTF-16 becomes UTF-8, and
-/// <see cref="TextCleaner"/> removes the marks and the returns. Other input passes byte for byte. It waits for no more bytes than it needs
+/// <see cref="TextCleaner"/> removes BOMs and CRs. Other input passes byte for byte. It waits for no more bytes than it needs
 /// to decide. Not thread-safe.
 /// </summary>
 /// <param name="input">The bytes.</param>
 /// <param name="isJson">True when each line is JSON: no byte-order mark is needed to see UTF-16, and the reader drops marks.</param>
-/// <param name="keepsReturns">True when the records' delimiter contains a carriage return.</param>
-internal sealed class SavedInput(Stream input, bool isJson, bool keepsReturns) : InputStream
+/// <param name="keepsCr">True when the records' delimiter contains a carriage return.</param>
+internal sealed class TextFileInput(Stream input, bool isJson, bool keepsCr) : InputStream
 {
     private static readonly Encoding StrictUtf8 = new UTF8Encoding(false, throwOnInvalidBytes: true);
 
@@ -20,18 +20,18 @@ internal sealed class SavedInput(Stream input, bool isJson, bool keepsReturns) :
     private ReadOnlyMemory<byte> _pending;
     private Decoder? _decoder;
     private TextCleaner? _cleaner;
-    private bool _isBegun;
+    private bool _isDetected;
 
     /// <summary>The detected text encoding, worded for the user; null for bytes.</summary>
-    public string? Form { get; private set; }
+    public string? DetectedEncoding { get; private set; }
 
     /// <inheritdoc/>
     /// <exception cref="CliException">The input stops being valid UTF-16.</exception>
     public override async ValueTask<int> ReadAsync(Memory<byte> buffer, CancellationToken cancellationToken = default)
     {
-        if (!_isBegun)
+        if (!_isDetected)
         {
-            await BeginAsync(cancellationToken).ConfigureAwait(false);
+            await DetectAsync(cancellationToken).ConfigureAwait(false);
         }
 
         while (_pending.IsEmpty && (_decoder is not null || _cleaner is not null))
@@ -55,7 +55,7 @@ internal sealed class SavedInput(Stream input, bool isJson, bool keepsReturns) :
         return count;
     }
 
-    private async ValueTask BeginAsync(CancellationToken ct)
+    private async ValueTask DetectAsync(CancellationToken ct)
     {
         int count = 0;
         int read;
@@ -66,21 +66,21 @@ internal sealed class SavedInput(Stream input, bool isJson, bool keepsReturns) :
         }
         while (read > 0 && (isJson ? count < 2 : NeedsMore(_raw.AsSpan(0, count))));
 
-        _isBegun = true;
+        _isDetected = true;
         byte[] start = _raw[..count];
         Encoding? utf16 = isJson ? SavedText.Utf16OfAscii(start) : SavedText.Utf16ByMark(start);
         if (utf16 is not null && (isJson || IsText(utf16, start)))
         {
-            Form = "UTF-16";
+            DetectedEncoding = "UTF-16";
             _decoder = utf16.GetDecoder();
         }
         else if (!isJson && start.AsSpan().StartsWith(SavedText.Utf8Mark) && IsText(StrictUtf8, start))
         {
-            Form = "UTF-8 with a byte-order mark";
+            DetectedEncoding = "UTF-8 with a byte-order mark";
         }
 
-        _cleaner = Form is null || isJson ? null : new TextCleaner(keepsReturns);
-        _pending = Form is null ? start : Converted(start);
+        _cleaner = DetectedEncoding is null || isJson ? null : new TextCleaner(keepsCr);
+        _pending = DetectedEncoding is null ? start : Converted(start);
     }
 
     private byte[] Converted(ReadOnlySpan<byte> bytes)
@@ -124,9 +124,9 @@ internal sealed class SavedInput(Stream input, bool isJson, bool keepsReturns) :
             Span<char> text = chars.AsSpan(0, strict.GetDecoder().GetChars(start, chars, flush: false));
             foreach (char c in text)
             {
-                bool isTyped = char.GetUnicodeCategory(c) is not (UnicodeCategory.OtherNotAssigned or UnicodeCategory.PrivateUse)
+                bool isPrintable = char.GetUnicodeCategory(c) is not (UnicodeCategory.OtherNotAssigned or UnicodeCategory.PrivateUse)
                     && (!char.IsControl(c) || c is '\t' or '\n' or '\r' or '\f' or '\e' or CsvDecoder.CtrlZ);
-                if (!isTyped)
+                if (!isPrintable)
                 {
                     return false;
                 }

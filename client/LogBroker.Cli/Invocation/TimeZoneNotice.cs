@@ -3,7 +3,7 @@ using LogBroker.Client;
 namespace LogBroker.Cli;
 
 /// <summary>Reports that a time without a zone is read as UTC, because users often mean local time.</summary>
-internal static class ZoneNote
+internal static class TimeZoneNotice
 {
     /// <summary>Checks the argument of an option that takes positions.</summary>
     public static void Write(CommandContext context, string option, string? text)
@@ -11,7 +11,7 @@ internal static class ZoneNote
         if (text is not null && LacksZone(text) && PositionRange.TryParse(text, out PositionRange range, context.Host.Time))
         {
             string until = range.Until is { } end ? $" to {end}" : "";
-            context.Note($"{option} {text} names no time zone and is taken as UTC: {range.From}{until}");
+            context.Info($"{option} {text} names no time zone and is taken as UTC: {range.From}{until}");
         }
     }
 

@@ -3,16 +3,16 @@ using LogBroker.Protocol;
 namespace LogBroker.Storage;
 
 /// <summary>Accepts segments as the checkpoint describes them, unread: the closed ones below it, and a cleanly closed tail.</summary>
-internal sealed class SegmentTrust(RecoveringLog log)
+internal sealed class TrustedSegments(RecoveringLog log)
 {
-    /// <summary>True when the whole log was taken, with its tail.</summary>
+    /// <summary>True when the whole log was accepted, including its tail.</summary>
     public bool HasTail { get; private set; }
 
     /// <summary>
     /// Accepts closed segments below the checkpoint as the state store describes them, if their lengths agree, and returns the number of
     /// files that need no scan. A tail that was closed cleanly needs none either.
     /// </summary>
-    public int Take(List<Offset> bases)
+    public int Accept(List<Offset> bases)
     {
         if (log.Checkpoint is null || !StoredEpochsFit(log.Checkpoint))
         {
@@ -42,17 +42,17 @@ internal sealed class SegmentTrust(RecoveringLog log)
     private bool TryTrust(RecoveryCheckpoint checkpoint, List<Offset> bases, int at)
     {
         Offset baseOffset = bases[at];
-        if (checkpoint.FactsOf(baseOffset) is not { } facts)
+        if (checkpoint.InfoOf(baseOffset) is not { } info)
         {
             return false;
         }
 
         Segment segment = log.OpenSegment(baseOffset);
-        if (segment.FileBytes < facts.Bytes)
+        if (segment.FileBytes < info.Bytes)
         {
             _ = segment.Retire();
             throw RecoveringLog.Damaged(
-                segment.Path, segment.FileBytes, $"the segment is shorter than the {facts.Bytes} bytes that were flushed");
+                segment.Path, segment.FileBytes, $"the segment is shorter than the {info.Bytes} bytes that were flushed");
         }
 
         int nextKnown = checkpoint.IndexOf(baseOffset) + 1;
@@ -62,16 +62,16 @@ internal sealed class SegmentTrust(RecoveringLog log)
             throw RecoveringLog.Damaged(log.PathOf(checkpoint.Segments[nextKnown].Base), 0, "a segment is missing");
         }
 
-        if (segment.FileBytes != facts.Bytes)
+        if (segment.FileBytes != info.Bytes)
         {
             _ = segment.Retire();
             return false;
         }
 
-        segment.Recovered(facts.Bytes, bases[at + 1], endsWithRecord: true);
-        segment.FirstAppendMs = facts.FirstAppendMs;
-        segment.LastAppendMs = facts.LastAppendMs;
-        segment.Index.MarkClosed(facts.MaxTimestampMs);
+        segment.Recovered(info.Bytes, bases[at + 1], endsWithRecord: true);
+        segment.FirstAppendMs = info.FirstAppendMs;
+        segment.LastAppendMs = info.LastAppendMs;
+        segment.Index.MarkClosed(info.MaxTimestampMs);
         segment.MarkClosed();
         log.Segments.Add(segment);
         return true;
@@ -80,13 +80,13 @@ internal sealed class SegmentTrust(RecoveringLog log)
     /// <summary>A tail that ends exactly at the checkpoint was trimmed by an orderly close.</summary>
     private bool TryTrustTail(RecoveryCheckpoint checkpoint)
     {
-        if (checkpoint.FactsOf(checkpoint.FileBase) is not { } facts || facts.Bytes != checkpoint.FileBytes)
+        if (checkpoint.InfoOf(checkpoint.FileBase) is not { } info || info.Bytes != checkpoint.FileBytes)
         {
             return false;
         }
 
         Segment segment = log.OpenSegment(checkpoint.FileBase);
-        if (segment.FileBytes != facts.Bytes || !segment.Index.TryReopen(log.Env.Disk, facts.Bytes, facts.MaxTimestampMs))
+        if (segment.FileBytes != info.Bytes || !segment.Index.TryReopen(log.Env.Disk, info.Bytes, info.MaxTimestampMs))
         {
             _ = segment.Retire();
             return false;
@@ -95,9 +95,9 @@ internal sealed class SegmentTrust(RecoveringLog log)
         log.Epochs = checkpoint.Epochs;
         log.End = checkpoint.Position.Offset;
         bool endsWithRecord = log.End > checkpoint.FileBase && log.Epochs.Markers[^1].Start < log.End;
-        segment.Recovered(facts.Bytes, log.End, endsWithRecord);
-        segment.FirstAppendMs = facts.FirstAppendMs;
-        segment.LastAppendMs = facts.LastAppendMs;
+        segment.Recovered(info.Bytes, log.End, endsWithRecord);
+        segment.FirstAppendMs = info.FirstAppendMs;
+        segment.LastAppendMs = info.LastAppendMs;
         log.Segments.Add(segment);
         HasTail = true;
         return true;
@@ -119,12 +119,12 @@ internal sealed class SegmentTrust(RecoveringLog log)
             return true;
         }
 
-        EpochRow due = checkpoint.Epochs.RestatedAt(checkpoint.FileBase);
-        if (due.Epoch == Epoch.None && checkpoint.Epochs.Markers is [{ } first, ..] && first.Start == checkpoint.FileBase)
+        EpochRow expected = checkpoint.Epochs.RepeatedMarkerAt(checkpoint.FileBase);
+        if (expected.Epoch == Epoch.None && checkpoint.Epochs.Markers is [{ } first, ..] && first.Start == checkpoint.FileBase)
         {
-            due = first;
+            expected = first;
         }
 
-        return due.Epoch != Epoch.None && due == log.RestatedOf(checkpoint.FileBase);
+        return expected.Epoch != Epoch.None && expected == log.RepeatedMarkerOf(checkpoint.FileBase);
     }
 }

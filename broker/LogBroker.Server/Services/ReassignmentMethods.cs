@@ -7,7 +7,7 @@ using LogBroker.Protocol.V1;
 namespace LogBroker.Server;
 
 /// <summary>The methods of logbroker.v1.Cluster that change its nodes and move replicas: translates only.</summary>
-internal sealed class MoveMethods(IBroker broker, RecentDescription recent)
+internal sealed class ReassignmentMethods(IBroker broker, RecentDescription recent)
 {
     /// <summary>Registers the methods.</summary>
     public void AddTo(ServiceTable table)
@@ -25,23 +25,23 @@ internal sealed class MoveMethods(IBroker broker, RecentDescription recent)
     private static MovePlanInfo Respond(ServerCallContext context, Result<MovePlan> plan) =>
         plan.IsOk ? MoveMessages.ToInfo(plan.Value, context.Caller) : ErrorMap.Refuse<MovePlanInfo>(context, plan.Error);
 
-    private static BrokerError? NoNode(string field, int id) => ErrorMap.OutOfRange(field, id, 1, int.MaxValue);
+    private static BrokerError? CheckId(string field, int id) => ErrorMap.OutOfRange(field, id, 1, int.MaxValue);
 
     private AuditedMoves MovesOf(ServerCallContext context) => new(broker.Moves, context.Caller, context.CancellationToken);
 
     private async Task<AddNodeResponse> AddNode(AddNodeRequest request, ServerCallContext context)
     {
-        var error = NoNode("node_id", request.NodeId) ?? await MovesOf(context).AddNode(new NodeId(request.NodeId), request.PeerAddress);
+        var error = CheckId("node_id", request.NodeId) ?? await MovesOf(context).AddNode(new NodeId(request.NodeId), request.PeerAddress);
         return error is null ? new AddNodeResponse() : ErrorMap.Refuse<AddNodeResponse>(context, error);
     }
 
     private async Task<MovePlanInfo> RemoveNode(RemoveNodeRequest request, ServerCallContext context) =>
-        NoNode("node_id", request.NodeId) is { } error
+        CheckId("node_id", request.NodeId) is { } error
             ? Respond(context, error)
             : Respond(context, await MovesOf(context).RemoveNode(new NodeId(request.NodeId), request.MoveReplicas, request.ValidateOnly));
 
     private async Task<MovePlanInfo> ReplaceNode(ReplaceNodeRequest request, ServerCallContext context) =>
-        (NoNode("node_id", request.NodeId) ?? NoNode("by_node_id", request.ByNodeId)) is { } error
+        (CheckId("node_id", request.NodeId) ?? CheckId("by_node_id", request.ByNodeId)) is { } error
             ? Respond(context, error)
             : Respond(
                 context,
@@ -58,7 +58,7 @@ internal sealed class MoveMethods(IBroker broker, RecentDescription recent)
     }
 
     private async Task<MovePlanInfo> Reassign(ReassignRequest request, ServerCallContext context) =>
-        Respond(context, await MovesOf(context).Reassign([.. request.Partitions.Select(MoveMessages.ToWanted)], request.ValidateOnly));
+        Respond(context, await MovesOf(context).Reassign([.. request.Partitions.Select(MoveMessages.ToTarget)], request.ValidateOnly));
 
     private async Task<MovePlanInfo> CancelMoves(CancelMovesRequest request, ServerCallContext context)
     {
@@ -91,7 +91,7 @@ internal sealed class MoveMethods(IBroker broker, RecentDescription recent)
         Caller caller = context.Caller;
         return new ListMovesResponse
         {
-            Moves = { report.Value.Moves.Where(move => caller.KnowsOf(move.Partition.Topic)).Select(MoveMessages.ToInfo) },
+            Moves = { report.Value.Moves.Where(move => caller.MayList(move.Partition.Topic)).Select(MoveMessages.ToInfo) },
             RemovingNodeIds = { report.Value.Removing.Select(node => node.Value) },
             ThrottleBytesPerSecond = report.Value.BytesPerSecond,
             NodeId = broker.NodeId.Value,

@@ -4,7 +4,7 @@ using LogBroker.Cli;
 namespace LogBroker.Client.Tests;
 
 /// <summary>What <c>produce</c> reads, in the forms in which people, Windows and spreadsheets save it.</summary>
-public sealed class SavedInputTests
+public sealed class TextFileInputTests
 {
     private const string Lines = "k1:v1\nk2:grüß\n\nk3:\n";
 
@@ -111,11 +111,11 @@ public sealed class SavedInputTests
     }
 
     private static JsonlRecordSource Json(byte[] saved) =>
-        new(new ChunkReader(new SavedInput(new MemoryStream(saved), isJson: true, keepsReturns: false), "\n"u8.ToArray()), new(), false);
+        new(new ChunkReader(new TextFileInput(new MemoryStream(saved), isJson: true, keepsCr: false), "\n"u8.ToArray()), new(), false);
 
     private static async Task<byte[]> ReadAsync(byte[] saved, int pieceBytes, bool isJson)
     {
-        var input = new SavedInput(new Trickle(saved, pieceBytes), isJson, keepsReturns: false);
+        var input = new TextFileInput(new Trickle(saved, pieceBytes), isJson, keepsCr: false);
         var read = new MemoryStream();
         byte[] buffer = new byte[5];
         while (await input.ReadAsync(buffer) is var count and > 0)

@@ -3,7 +3,7 @@ using LogBroker.Protocol;
 namespace LogBroker.Server;
 
 /// <summary>One configuration error, printed on one line: source, key, value, problem and remedy.</summary>
-internal sealed record ConfigFault(string Place, string Key, string? Value, string Problem, string Remedy)
+internal sealed record ConfigError(string Source, string Key, string? Value, string Problem, string Remedy)
 {
     /// <summary>True for a host name that does not resolve; it may resolve once the network is up.</summary>
     public bool IsUnresolvedName { get; init; }
@@ -12,6 +12,6 @@ internal sealed record ConfigFault(string Place, string Key, string? Value, stri
     public override string ToString()
     {
         string subject = Value is null ? Key : $"{Key} = {ShownValue.Of(Value)}";
-        return subject.Length == 0 ? $"{Place}: {Problem}; {Remedy}" : $"{Place}: {subject}: {Problem}; {Remedy}";
+        return subject.Length == 0 ? $"{Source}: {Problem}; {Remedy}" : $"{Source}: {subject}: {Problem}; {Remedy}";
     }
 }

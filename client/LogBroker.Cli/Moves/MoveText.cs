@@ -3,7 +3,7 @@ using LogBroker.Client;
 namespace LogBroker.Cli;
 
 /// <summary>Describes plans and moves in a sentence. Pure.</summary>
-internal static class MoveWords
+internal static class MoveText
 {
     /// <summary>The hint for watching moves in progress.</summary>
     public const string WatchHint = "see: logbroker cluster moves --watch";

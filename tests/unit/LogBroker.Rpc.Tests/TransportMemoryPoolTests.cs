@@ -3,12 +3,12 @@ using LogBroker.Rpc.Server;
 
 namespace LogBroker.Rpc.Tests;
 
-public sealed class TransportBlocksTests
+public sealed class TransportMemoryPoolTests
 {
     [Fact]
     public void Blocks_hold_four_frames_and_are_used_again()
     {
-        using var blocks = new TransportBlocks();
+        using var blocks = new TransportMemoryPool();
         IMemoryOwner<byte> first = blocks.Rent(1);
         Assert.Equal(64 * 1024, first.Memory.Length);
         Assert.Equal(64 * 1024, blocks.MaxBufferSize);
@@ -20,7 +20,7 @@ public sealed class TransportBlocksTests
     [Fact]
     public void A_block_that_is_given_back_twice_is_handed_out_once()
     {
-        using var blocks = new TransportBlocks();
+        using var blocks = new TransportMemoryPool();
         IMemoryOwner<byte> block = blocks.Rent();
         block.Dispose();
         block.Dispose();
@@ -30,7 +30,7 @@ public sealed class TransportBlocksTests
     [Fact]
     public void More_than_a_block_is_refused()
     {
-        using var blocks = new TransportBlocks();
+        using var blocks = new TransportMemoryPool();
         Assert.Throws<ArgumentOutOfRangeException>(() => blocks.Rent(64 * 1024 + 1));
     }
 }

@@ -8,7 +8,7 @@ namespace LogBroker.Server;
 /// Redirects consumers that send a rack id to a replica in that rack, to avoid cross-rack traffic. They return to the leader automatically
 /// when that replica fails or falls behind. Stateless and thread-safe.
 /// </summary>
-internal sealed class NearReplicas(KafkaCluster cluster)
+internal sealed class RackReplicaSelector(KafkaCluster cluster)
 {
     /// <summary>The preferred read replica of each partition, or -1; null if no partition has one. Only leaders redirect clients.</summary>
     public int[]? Find(IReadOnlyList<FetchItem> partitions, string rack)
@@ -27,7 +27,7 @@ internal sealed class NearReplicas(KafkaCluster cluster)
         }
 
         int[]? found = null;
-        TopicPlaces? places = null;
+        TopicLocations? places = null;
         for (int i = 0; i < partitions.Count; i++)
         {
             TopicPartition partition = partitions[i].Partition;
@@ -37,7 +37,7 @@ internal sealed class NearReplicas(KafkaCluster cluster)
                 continue;
             }
 
-            PartitionPlace place = places.Partitions[partition.Partition];
+            PartitionLocation place = places.Partitions[partition.Partition];
             int node = place.Leader.Value == own
                 ? Array.Find(nodes, n => n.Rack == rack && place.InSync.Contains(new NodeId(n.Id)))?.Id ?? -1
                 : -1;

@@ -1,10 +1,10 @@
 namespace LogBroker.Client;
 
 /// <summary>The partitions that are fetched from one server. Under the fetcher's lock.</summary>
-internal sealed class FetchLane : List<PartitionCursor>
+internal sealed class ServerCursors : List<PartitionCursor>
 {
     /// <summary>True when a partition was added since the last snapshot.</summary>
-    public bool IsWoken { get; set; }
+    public bool HasAdded { get; set; }
 
     /// <summary>Notifies the stream or the long poll that a partition was added; null for none. It must not block.</summary>
     public Action? OnAdded { get; set; }

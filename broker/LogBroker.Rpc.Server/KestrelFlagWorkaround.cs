@@ -9,44 +9,44 @@ namespace LogBroker.Rpc.Server;
 /// Any response that exhausts a window can trigger it. Nothing is queued at the start of a call, so a set flag is stale and is cleared.
 /// Does nothing if Kestrel no longer has the flag.
 /// </summary>
-internal static class PooledOutput
+internal static class KestrelFlagWorkaround
 {
     private const string Kestrel = "Microsoft.AspNetCore.Server.Kestrel.Core";
     private const string Protocol = Kestrel + ".Internal.Http.HttpProtocol, " + Kestrel;
-    private const string AnyOutput = Kestrel + ".Internal.Http.IHttpOutputProducer, " + Kestrel;
+    private const string OutputInterface = Kestrel + ".Internal.Http.IHttpOutputProducer, " + Kestrel;
     private const string Output = Kestrel + ".Internal.Http2.Http2OutputProducer, " + Kestrel;
 
     private static readonly Type? ProtocolType = Type.GetType(Protocol);
     private static readonly Type? OutputType = Type.GetType(Output);
-    private static volatile bool _isUnknown = ProtocolType is null || OutputType is null;
+    private static volatile bool _isUnsupported = ProtocolType is null || OutputType is null;
 
-    /// <summary>True when this version of Kestrel is built as expected.</summary>
-    public static bool IsKnown => !_isUnknown;
+    /// <summary>True when this version of Kestrel has the expected internals.</summary>
+    public static bool IsSupported => !_isUnsupported;
 
     /// <summary>Clears the stale flag at the start of a call. True when the response would have been lost.</summary>
-    public static bool Release(IFeatureCollection stream)
+    public static bool ClearStaleFlag(IFeatureCollection stream)
     {
-        if (_isUnknown || !ProtocolType!.IsInstanceOfType(stream))
+        if (_isUnsupported || !ProtocolType!.IsInstanceOfType(stream))
         {
             return false;
         }
 
         try
         {
-            return ReleaseKnown(stream);
+            return ClearStaleFlagCore(stream);
         }
         catch (Exception e) when (e is MissingMemberException or TypeLoadException)
         {
-            _isUnknown = true;
+            _isUnsupported = true;
             return false;
         }
     }
 
     /// <summary>Marks a stream as Kestrel does by mistake, for tests.</summary>
-    internal static void Block(IFeatureCollection stream) => IsScheduled(OutputOf(stream)) = true;
+    internal static void SetStaleFlag(IFeatureCollection stream) => IsScheduled(OutputOf(stream)) = true;
 
     [MethodImpl(MethodImplOptions.NoInlining)]
-    private static bool ReleaseKnown(IFeatureCollection stream)
+    private static bool ClearStaleFlagCore(IFeatureCollection stream)
     {
         object output = OutputOf(stream);
         if (output.GetType() != OutputType)
@@ -65,7 +65,7 @@ internal static class PooledOutput
     }
 
     [UnsafeAccessor(UnsafeAccessorKind.Method, Name = "get_Output")]
-    [return: UnsafeAccessorType(AnyOutput)]
+    [return: UnsafeAccessorType(OutputInterface)]
     private static extern object OutputOf([UnsafeAccessorType(Protocol)] object stream);
 
     [UnsafeAccessor(UnsafeAccessorKind.Field, Name = "_isScheduled")]

@@ -1,7 +1,7 @@
 namespace LogBroker.Replication;
 
 /// <summary>The lifecycle stages of a replica.</summary>
-internal enum ReplicaLife
+internal enum ReplicaLifecycle
 {
     /// <summary>Accepts batches.</summary>
     Running,

@@ -4,10 +4,10 @@ using LogBroker.Client;
 namespace LogBroker.Cli;
 
 /// <summary>Resolves a command's servers and credentials: from its options, then the environment, then the profile.</summary>
-internal static class ConnectionChoice
+internal static class ConnectionResolver
 {
     /// <summary>The settings from the options alone, with absolute paths.</summary>
-    public static ClientProfile Given(CommandContext context) => new()
+    public static ClientProfile FromOptions(CommandContext context) => new()
     {
         Servers = context.Arguments.GetValue(context.Globals.Servers)?.Trim() is { Length: > 0 } servers ? servers : null,
         Tls = context.Arguments.GetValue(context.Globals.Tls) ? true : null,
@@ -17,24 +17,25 @@ internal static class ConnectionChoice
     };
 
     /// <summary>Builds the client options, and prompts for a missing password.</summary>
-    public static LogBrokerClientOptions Make(CommandContext context) =>
-        Make(context, Given(context), context.Arguments.GetValue(context.Globals.Profile), context.Host.Environment);
+    public static LogBrokerClientOptions Resolve(CommandContext context) =>
+        Resolve(context, FromOptions(context), context.Arguments.GetValue(context.Globals.Profile), context.Host.Environment);
 
     /// <summary>A second cluster, by its servers or profile alone: the credentials of the first must not be sent to it.</summary>
     public static LogBrokerClientOptions OfOtherCluster(CommandContext context, string? servers, string? profile) =>
         servers is not null && string.IsNullOrWhiteSpace(servers)
             ? throw CliException.Usage("--to-servers is empty; give HOST:PORT")
-            : Make(context, new ClientProfile { Servers = servers }, profile, v => IsOfFile(v) ? context.Host.Environment(v) : null);
+            : Resolve(context, new ClientProfile { Servers = servers }, profile,
+                v => LocatesProfiles(v) ? context.Host.Environment(v) : null);
 
-    private static LogBrokerClientOptions Make(
-        CommandContext context, ClientProfile given, string? profile, Func<string, string?> environment) => Checked(() =>
+    private static LogBrokerClientOptions Resolve(
+        CommandContext context, ClientProfile given, string? profile, Func<string, string?> environment) => OrUsageError(() =>
     {
-        ClientProfile chosen = Completed(context, given, profile, environment);
+        ClientProfile chosen = ApplyProfile(context, given, profile, environment);
         if (chosen is { User: { } user, Password: null, PasswordFile: null, Token: null, TokenFile: null })
         {
-            string request = $"password of {UserNames.Of(user, "LOGBROKER_USER")}";
+            string prompt = $"password of {UserNames.Of(user, "LOGBROKER_USER")}";
             const string Ways = "set LOGBROKER_PASSWORD_FILE or LOGBROKER_PASSWORD, or keep it in a profile: logbroker profile set --help";
-            chosen = chosen with { Password = PasswordPrompt.Ask(context.Host, request, Ways) };
+            chosen = chosen with { Password = PasswordPrompt.Read(context.Host, prompt, Ways) };
         }
 
         return chosen.ToOptions();
@@ -44,7 +45,8 @@ internal static class ConnectionChoice
     /// Ignores a damaged profiles file when servers are given and no profile is named. The file may have required TLS for these
     /// servers, so it is still an error if records would then cross a network in plaintext without the user having chosen that.
     /// </summary>
-    private static ClientProfile Completed(CommandContext context, ClientProfile given, string? profile, Func<string, string?> environment)
+    private static ClientProfile ApplyProfile(
+        CommandContext context, ClientProfile given, string? profile, Func<string, string?> environment)
     {
         try
         {
@@ -53,13 +55,13 @@ internal static class ConnectionChoice
         catch (Exception e) when (e is InvalidDataException or ArgumentException
             && profile is null && string.IsNullOrWhiteSpace(environment("LOGBROKER_PROFILE")))
         {
-            ClientProfile alone = given.Complete(null, name => IsOfFile(name) ? null : environment(name));
-            if (alone.Servers is not { } servers)
+            ClientProfile withoutProfile = given.Complete(null, name => LocatesProfiles(name) ? null : environment(name));
+            if (withoutProfile.Servers is not { } servers)
             {
                 throw;
             }
 
-            bool hasSecurity = alone != new ClientProfile { Servers = servers };
+            bool hasSecurity = withoutProfile != new ClientProfile { Servers = servers };
             if (!hasSecurity && !servers.Split(',', StringSplitOptions.TrimEntries).All(IsLoopback))
             {
                 throw CliException.Usage(
@@ -67,18 +69,19 @@ internal static class ConnectionChoice
                     $"a profile may require TLS to {servers}; to run without the file, add --tls or set LOGBROKER_PROFILES=/dev/null");
             }
 
-            context.Note($"warning: no profile is used: {e.Message}");
-            return alone;
+            context.Info($"warning: no profile is used: {e.Message}");
+            return withoutProfile;
         }
     }
 
     private static bool IsLoopback(string server) => Uri.TryCreate("http://" + server, UriKind.Absolute, out Uri? uri) && uri.IsLoopback;
 
     /// <summary>True for the variables that locate the profiles file.</summary>
-    private static bool IsOfFile(string variable) => variable is "LOGBROKER_PROFILES" or "XDG_CONFIG_HOME" or "HOME" or "USERPROFILE";
+    private static bool LocatesProfiles(string variable) =>
+        variable is "LOGBROKER_PROFILES" or "XDG_CONFIG_HOME" or "HOME" or "USERPROFILE";
 
     /// <summary>Turns the SDK's errors about options and files into usage errors.</summary>
-    public static T Checked<T>(Func<T> make)
+    public static T OrUsageError<T>(Func<T> make)
     {
         try
         {

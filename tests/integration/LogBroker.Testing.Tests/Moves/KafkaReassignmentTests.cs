@@ -6,7 +6,7 @@ namespace LogBroker.Testing.Tests.Moves;
 
 /// <summary>Moves as Kafka's clients see them. The requests of its tool go to node 4, which is never the controller.</summary>
 [Collection(FourNodesDefinition.Name)]
-public sealed class KafkaMoveTests(FourNodes cluster)
+public sealed class KafkaReassignmentTests(FourNodes cluster)
 {
     private const string LeaderRate = "leader.replication.throttled.rate";
 

@@ -8,11 +8,11 @@ namespace LogBroker.Rpc.Server;
 /// frames, where it would take four receives, each with its own hop between threads, to bring one. An idle connection holds no block:
 /// Kestrel waits for data before it requests memory. Thread-safe.
 /// </summary>
-internal sealed class TransportBlocks : MemoryPool<byte>
+internal sealed class TransportMemoryPool : MemoryPool<byte>
 {
     private const int BlockBytes = 64 * 1024;
 
-    /// <summary>More idle blocks than these are left to the collector.</summary>
+    /// <summary>Idle blocks beyond this number are left to the garbage collector.</summary>
     private const int IdleBlocksMax = 512;
 
     private readonly Lock _lock = new();
@@ -37,7 +37,7 @@ internal sealed class TransportBlocks : MemoryPool<byte>
 
     protected override void Dispose(bool disposing)
     {
-        // The blocks are ordinary memory of the collector.
+        // The blocks are managed memory, so there is nothing to free.
     }
 
     private void Return(Block block)
@@ -54,12 +54,12 @@ internal sealed class TransportBlocks : MemoryPool<byte>
     /// <summary>Hands the same pool to all of a server's transports.</summary>
     public sealed class Factory : IMemoryPoolFactory<byte>
     {
-        private readonly TransportBlocks _blocks = new();
+        private readonly TransportMemoryPool _blocks = new();
 
         public MemoryPool<byte> Create(MemoryPoolOptions? options = null) => _blocks;
     }
 
-    private sealed class Block(TransportBlocks pool) : IMemoryOwner<byte>
+    private sealed class Block(TransportMemoryPool pool) : IMemoryOwner<byte>
     {
         private int _taken;
 

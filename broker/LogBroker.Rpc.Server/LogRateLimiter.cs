@@ -1,7 +1,7 @@
 namespace LogBroker.Rpc.Server;
 
 /// <summary>Allows one log line per period, so that a misbehaving client cannot flood the log. Thread-safe.</summary>
-public sealed class PeriodicLine(TimeSpan period, TimeProvider time)
+public sealed class LogRateLimiter(TimeSpan period, TimeProvider time)
 {
     private readonly Lock _lock = new();
     private bool _hasWritten;
@@ -9,10 +9,10 @@ public sealed class PeriodicLine(TimeSpan period, TimeProvider time)
     private long _suppressed;
 
     /// <summary>The period in seconds.</summary>
-    public double Seconds => period.TotalSeconds;
+    public double PeriodSeconds => period.TotalSeconds;
 
-    /// <summary>True when the line may be written; then with the number of those that were not since the last.</summary>
-    public bool TryTake(out long suppressed)
+    /// <summary>Returns true if a line may be logged, with the number of lines suppressed since the last one.</summary>
+    public bool TryAcquire(out long suppressed)
     {
         lock (_lock)
         {

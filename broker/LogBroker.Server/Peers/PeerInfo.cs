@@ -6,12 +6,12 @@ using Wire = LogBroker.Protocol.Peer.V1;
 
 namespace LogBroker.Server;
 
-/// <summary>The handshake data that one end of a link sends about itself. Immutable.</summary>
+/// <summary>The handshake data that a node sends about itself. Immutable.</summary>
 /// <param name="FormatVersion">The version of the peer protocol it speaks.</param>
 /// <param name="Cluster">The cluster it belongs to, or null.</param>
 /// <param name="Identity">Its node, directory and boot ids.</param>
 /// <param name="Nonce">Random bytes of this handshake.</param>
-internal sealed record PeerFacts(int FormatVersion, ClusterId? Cluster, PeerIdentity Identity, ReadOnlyMemory<byte> Nonce)
+internal sealed record PeerInfo(int FormatVersion, ClusterId? Cluster, PeerIdentity Identity, ReadOnlyMemory<byte> Nonce)
 {
     /// <summary>The version that this program speaks.</summary>
     public const int CurrentFormatVersion = 1;
@@ -22,36 +22,36 @@ internal sealed record PeerFacts(int FormatVersion, ClusterId? Cluster, PeerIden
     private const int Bytes = 4 + 1 + 16 + 4 + 16 + 16;
 
     /// <summary>The features that it supports. Not covered by the proof, which must stay compatible with version 0.1.0.</summary>
-    public IReadOnlyCollection<string> Reads { get; init; } = [];
+    public IReadOnlyCollection<string> Features { get; init; } = [];
 
     /// <summary>True for a dialer that expects no particular node: it wants only a discovery handshake, not a link.</summary>
     public bool IsDiscovery { get; init; }
 
     /// <summary>This node's handshake data, with a new nonce.</summary>
-    public static PeerFacts Of(PeerIdentity self, ClusterId? cluster) =>
+    public static PeerInfo Of(PeerIdentity self, ClusterId? cluster) =>
         new(CurrentFormatVersion, cluster, self, RandomNumberGenerator.GetBytes(NonceBytes));
 
     /// <summary>Reads the dialer's handshake data.</summary>
     /// <exception cref="Rpc.RpcException">A <see cref="PeerViolation"/>.</exception>
-    public static PeerFacts Of(Wire.Hello hello) => new(
+    public static PeerInfo Of(Wire.Hello hello) => new(
         hello.FormatVersion, PeerTranslation.OptionalCluster(hello.ClusterId),
         IdentityOf(hello.NodeId, hello.DirectoryId, hello.BootId), CheckNonce(hello.Nonce.Memory))
     {
-        Reads = hello.Reads,
+        Features = hello.Reads,
         IsDiscovery = hello.DialedNodeId == 0,
     };
 
     /// <summary>Reads the accepting side's handshake data.</summary>
     /// <inheritdoc cref="Of(Wire.Hello)"/>
-    public static PeerFacts Of(Wire.Challenge challenge) => new(
+    public static PeerInfo Of(Wire.Challenge challenge) => new(
         challenge.FormatVersion, PeerTranslation.OptionalCluster(challenge.ClusterId),
         IdentityOf(challenge.NodeId, challenge.DirectoryId, challenge.BootId), CheckNonce(challenge.Nonce.Memory))
     {
-        Reads = challenge.Reads,
+        Features = challenge.Reads,
     };
 
     /// <summary>
-    /// Computes the proof that one end knows the secret. The role label prevents reflection, the two nonces prevent replay, and the two
+    /// Computes the proof that a node knows the secret. The role label prevents reflection, the two nonces prevent replay, and the two
     /// identities bind the proof to this handshake's data. All parts have fixed lengths.
     /// </summary>
     /// <param name="secret">The secret of the cluster.</param>
@@ -59,7 +59,7 @@ internal sealed record PeerFacts(int FormatVersion, ClusterId? Cluster, PeerIden
     /// <param name="dialer">The dialer's handshake data.</param>
     /// <param name="dialed">The accepting side's handshake data.</param>
     /// <param name="expected">The node that the dialer expects.</param>
-    public static byte[] Prove(PeerSecret secret, ReadOnlySpan<byte> role, PeerFacts dialer, PeerFacts dialed, NodeId expected)
+    public static byte[] ComputeProof(PeerSecret secret, ReadOnlySpan<byte> role, PeerInfo dialer, PeerInfo dialed, NodeId expected)
     {
         Invariant.Require(role.Length == DialerRole.Length);
         Span<byte> text = stackalloc byte[role.Length + (2 * NonceBytes) + (2 * Bytes) + 4];
@@ -74,17 +74,17 @@ internal sealed record PeerFacts(int FormatVersion, ClusterId? Cluster, PeerIden
         return secret.Mac(text);
     }
 
-    /// <summary>The role of the end that dials, in a proof.</summary>
+    /// <summary>The dialer's role label in a proof.</summary>
     public static ReadOnlySpan<byte> DialerRole => "logbroker peer: dialer"u8;
 
-    /// <summary>The role of the end that was dialed, in a proof.</summary>
+    /// <summary>The acceptor's role label in a proof.</summary>
     public static ReadOnlySpan<byte> DialedRole => "logbroker peer: dialed"u8;
 
     private static PeerIdentity IdentityOf(int node, Google.Protobuf.ByteString directory, Google.Protobuf.ByteString boot)
     {
         if (node < 1)
         {
-            throw PeerViolation.Because($"node id {node}");
+            throw PeerViolation.Create($"node id {node}");
         }
 
         return new PeerIdentity(
@@ -94,7 +94,7 @@ internal sealed record PeerFacts(int FormatVersion, ClusterId? Cluster, PeerIden
     }
 
     private static ReadOnlyMemory<byte> CheckNonce(ReadOnlyMemory<byte> nonce) =>
-        nonce.Length == NonceBytes ? nonce : throw PeerViolation.Because($"a nonce of {nonce.Length} bytes");
+        nonce.Length == NonceBytes ? nonce : throw PeerViolation.Create($"a nonce of {nonce.Length} bytes");
 
     private void WriteTo(Span<byte> text)
     {

@@ -4,7 +4,7 @@ namespace LogBroker.Storage;
 /// Writes at the end of a log. A write that hits a full disk is rolled back durably before the error is returned; otherwise recovery could
 /// find complete batches that were reported as not written. Owner: the writer.
 /// </summary>
-internal sealed class LogEnd(PublishedLog log)
+internal sealed class TailWriter(PublishedLog log)
 {
     /// <summary>
     /// True while part of a refused group remains after the end, because the disk was too full to remove it. Until it is gone, nothing is
@@ -12,8 +12,8 @@ internal sealed class LogEnd(PublishedLog log)
     /// </summary>
     public bool HasLeftover { get; private set; }
 
-    /// <summary>Tries to remove what is left there of a refused group. False while that cannot be done.</summary>
-    public bool TryClean()
+    /// <summary>Tries to erase the leftover bytes of a refused append. False while the disk is too full for that.</summary>
+    public bool TryEraseLeftover()
     {
         if (HasLeftover)
         {
@@ -65,8 +65,8 @@ internal sealed class LogEnd(PublishedLog log)
     {
         try
         {
-            log.GuardedByFatal(
-                "erasing of a refused group",
+            log.RunOrExit(
+                "rollback of a refused append",
                 () =>
                 {
                     if (SegmentTail.HasBytes(tail.File, tail.Bytes))
@@ -75,7 +75,7 @@ internal sealed class LogEnd(PublishedLog log)
                         tail.File.SyncData();
                     }
                 },
-                mayLackRoom: true);
+                mayLackSpace: true);
         }
         catch (DiskFullException)
         {
