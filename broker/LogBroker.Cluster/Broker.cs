@@ -131,7 +131,7 @@ public sealed class Broker : IBroker, IAsyncDisposable
     public ClusterId ClusterId => _directory.Meta.ClusterId;
 
     /// <inheritdoc/>
-    public bool IsFormed => _cluster.MetadataIfFormed is not null;
+    public bool IsFormed => _cluster.MetadataIfBootstrapped is not null;
 
     /// <inheritdoc/>
     public BrokerError? NotReady => _cluster.NotReady;
@@ -179,7 +179,7 @@ public sealed class Broker : IBroker, IAsyncDisposable
     internal async Task<BrokerError?> Start(IProgress<RecoveryProgress>? progress, CancellationToken cancellation)
     {
         bool isMember = _directory.Meta.IsFormed; // a node that joins later opens the metadata log when it joins
-        if (!_env.Self.IsAlone)
+        if (!_env.Self.IsStandalone)
         {
             _env.Peers.Start(
                 new PeerIdentity(_env.Self.Id, _env.Self.Directory, _env.Peers.Boot), isMember ? ClusterId : null, _messages);
@@ -267,7 +267,7 @@ public sealed class Broker : IBroker, IAsyncDisposable
     public int ReplicationFactorDefault => ReplicationFactors.Default(_cluster.NodeCount);
 
     /// <inheritdoc/>
-    public NodeId Controller => _cluster.MetadataIfFormed?.Replica.AdvertisedView.Leader ?? NodeId.None;
+    public NodeId Controller => _cluster.MetadataIfBootstrapped?.Replica.AdvertisedView.Leader ?? NodeId.None;
 
     /// <inheritdoc/>
     public bool Supports(ClusterFeature feature) => _features.Supports(feature);

@@ -180,7 +180,7 @@ internal sealed class BrokerStart
             return null;
         }
 
-        if (MembersKeeper.Load(deps.Disk, directory, log, out ClusterMembers? members) is { } failure)
+        if (MemberListSync.Load(deps.Disk, directory, log, out ClusterMembers? members) is { } failure)
         {
             return failure;
         }

@@ -50,10 +50,10 @@ internal sealed class NodeGauges(
             "logbroker_table_entries", TableEntries, null, "Keys in this node's materialized tables of a topic.");
         ReplicaGauge(
             "logbroker_topic_partition_in_sync_replicas", null, "Voters in sync, of partitions led here.",
-            r => self.IsAlone ? (r.View.Leader == self.Id ? 1 : 0) : r.Progress.Count(p => p.IsInSync));
+            r => self.IsStandalone ? (r.View.Leader == self.Id ? 1 : 0) : r.Progress.Count(p => p.IsInSync));
         metrics.Meter.CreateObservableCounter(
             "logbroker_hard_states_written_total", () => threads.HardStates.Written, null, "Votes and epochs made durable.");
-        if (!self.IsAlone)
+        if (!self.IsStandalone)
         {
             ObservePeers();
         }

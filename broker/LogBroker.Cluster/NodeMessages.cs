@@ -43,7 +43,7 @@ internal sealed class NodeMessages(
                 threads.Start(() => features.Commit(request.Feature, CancellationToken.None)); // as above
                 break;
             case PartitionEndsQuery request:
-                lags.OnEndsRequest(from.Node, request);
+                lags.OnEndOffsetsRequest(from.Node, request);
                 break;
             case PartitionEndsReport report:
                 lags.OnEndsResponse(from.Node, report);

@@ -26,7 +26,7 @@ internal sealed class NodeTicks(
         try
         {
             health.Tick((int)Interval.TotalMilliseconds);
-            if (!self.IsAlone)
+            if (!self.IsStandalone)
             {
                 membership.Tick();
                 recovery.Tick();

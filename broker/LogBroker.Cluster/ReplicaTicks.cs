@@ -39,7 +39,7 @@ internal sealed class ReplicaTicks(
 
         bool maySend = peers.MayParticipate;
         _awake.Visit(replica => Tick(replica, maySend, peersChanged));
-        if (maySend && !self.IsAlone && _ticks % SweepTicks == 0)
+        if (maySend && !self.IsStandalone && _ticks % SweepTicks == 0)
         {
             Sweep(all);
         }
@@ -86,7 +86,7 @@ internal sealed class ReplicaTicks(
     private bool Tick(PartitionReplica replica, bool maySend, bool peersChanged)
     {
         ReplicaView view = replica.View;
-        bool isTickDue = maySend && (self.IsAlone ? !view.Serves : NeedsTick(replica, view) || (peersChanged && replica.IsMoving));
+        bool isTickDue = maySend && (self.IsStandalone ? !view.Serves : NeedsTick(replica, view) || (peersChanged && replica.IsMoving));
         bool hasPending = replica.HasPending;
         if (isTickDue)
         {
@@ -97,8 +97,8 @@ internal sealed class ReplicaTicks(
             replica.Schedule(); // lets pending requests time out
         }
 
-        bool isProgressDue = !self.IsAlone && view.Leader == self.Id && replica.IsProgressDue;
-        if (maySend && !self.IsAlone && !HealIfDamaged(replica) && isProgressDue && (_ticks + replica.Number) % ProgressTicks == 0)
+        bool isProgressDue = !self.IsStandalone && view.Leader == self.Id && replica.IsProgressDue;
+        if (maySend && !self.IsStandalone && !HealIfDamaged(replica) && isProgressDue && (_ticks + replica.Number) % ProgressTicks == 0)
         {
             replica.UpdateProgress();
         }

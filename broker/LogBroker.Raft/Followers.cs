@@ -189,7 +189,7 @@ internal sealed class Followers
         HasMajorities(v => v == Self ? own >= offset : v.IsReadmitted && v.LogStart >= offset);
 
     /// <summary>True when a replica without a vote may be readmitted: R24 for a voter, R37 for a learner.</summary>
-    public bool IsReadmissionDue(Progress peer, Epoch epoch, Offset highWatermark, bool countsAppended)
+    public bool IsReadmissionDue(Progress peer, Epoch epoch, Offset highWatermark, bool commitsBeforeFsync)
     {
         bool hasMarker = peer.Durable.Epoch == epoch; // S40
         if (peer.IsReadmitted || !hasMarker)
@@ -197,7 +197,7 @@ internal sealed class Followers
             return false;
         }
 
-        Offset replicated = countsAppended ? peer.Position.Offset : peer.Durable.Offset;
+        Offset replicated = commitsBeforeFsync ? peer.Position.Offset : peer.Durable.Offset;
         return peer.IsVoter ? MayReadmitVoter(peer, replicated, highWatermark) : MayAdmitLearner(peer, replicated);
     }
 

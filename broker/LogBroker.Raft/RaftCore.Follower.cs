@@ -200,7 +200,7 @@ public sealed partial class RaftCore
             case FetchOutcome.Diverging:
                 RequestTruncation(result.Target);
                 return false;
-            case FetchOutcome.Reset when CountsAppended && result.Target.Offset < HighWatermark:
+            case FetchOutcome.Reset when CommitsBeforeFsync && result.Target.Offset < HighWatermark:
                 AbandonLog();
                 return false;
             case FetchOutcome.Reset:
@@ -219,7 +219,7 @@ public sealed partial class RaftCore
     /// <summary>R17: requests a truncation. The high watermark of a diverging response is ignored (R13, S12).</summary>
     private void RequestTruncation(LogPosition target)
     {
-        bool isLost = CountsAppended && IsCommittedAfter(target);
+        bool isLost = CommitsBeforeFsync && IsCommittedAfter(target);
         if (isLost)
         {
             AbandonLog();

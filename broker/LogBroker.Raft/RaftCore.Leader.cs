@@ -101,7 +101,7 @@ public sealed partial class RaftCore
             return;
         }
 
-        _followers.Self.Count(CountsAppended ? End : Durable.Offset);
+        _followers.Self.Count(CommitsBeforeFsync ? End : Durable.Offset);
         AdvanceHighWatermark();
     }
 
@@ -112,7 +112,7 @@ public sealed partial class RaftCore
     private void CountPeer(Progress peer, FetchRequest fetch)
     {
         Epoch durableEpoch = fetch.Durable.Epoch;
-        Offset count = CountsAppended ? fetch.Appended.Offset : fetch.Durable.Offset;
+        Offset count = CommitsBeforeFsync ? fetch.Appended.Offset : fetch.Durable.Offset;
         if (!peer.IsVoter)
         {
             peer.Lag.Report(new LogPosition(durableEpoch, count), AppendedPosition);

@@ -171,7 +171,7 @@ public sealed partial class RaftCore
         }
     }
 
-    private bool IsReadmissionDue(Progress peer) => _followers.IsReadmissionDue(peer, Epoch, HighWatermark, CountsAppended);
+    private bool IsReadmissionDue(Progress peer) => _followers.IsReadmissionDue(peer, Epoch, HighWatermark, CommitsBeforeFsync);
 
     private FetchResult NotLeader(in RaftSender to, FetchRequest fetch) => new(
         Epoch, FetchOutcome.NotLeader, fetch.Appended, to.Directory, default, 0, default, default, false, KnownLeader);

@@ -103,7 +103,7 @@ public sealed partial class RaftCore
     /// True when appended entries count as durable, for topics with durability=memory. An epoch's marker must still be durable before
     /// anything of that epoch counts.
     /// </summary>
-    public bool CountsAppended { get; private set; }
+    public bool CommitsBeforeFsync { get; private set; }
 
     /// <summary>False for a wiped or new replica until its leader has given it a vote and that is stored (R23, R24, R37).</summary>
     public bool IsReadmitted { get; private set; }
@@ -176,10 +176,10 @@ public sealed partial class RaftCore
         }
     }
 
-    /// <summary>Sets <see cref="CountsAppended"/>. A high watermark that was reached stays.</summary>
-    public void CountAppended(bool countsAppended)
+    /// <summary>Sets <see cref="CommitsBeforeFsync"/>. A high watermark that was reached stays.</summary>
+    public void CommitBeforeFsync(bool commitsBeforeFsync)
     {
-        CountsAppended = countsAppended;
+        CommitsBeforeFsync = commitsBeforeFsync;
         CountSelf();
     }
 

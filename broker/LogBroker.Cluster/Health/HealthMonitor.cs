@@ -75,7 +75,7 @@ internal sealed class HealthMonitor(LocalNode self, LogEnvironment logs, PeerRou
 
     private BrokerHealth WithControllerContact(BrokerHealth health, int elapsedMs)
     {
-        _withoutControllerMs = cluster.MetadataIfFormed is { Replica.HasLeader: false } ? _withoutControllerMs + elapsedMs : 0;
+        _withoutControllerMs = cluster.MetadataIfBootstrapped is { Replica.HasLeader: false } ? _withoutControllerMs + elapsedMs : 0;
         if (health.Stall is null && _withoutControllerMs < UnreachableMs)
         {
             return health;

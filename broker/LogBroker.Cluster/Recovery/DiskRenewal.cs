@@ -37,7 +37,7 @@ internal sealed class DiskRenewal(
 
         _isRenewing = false;
         var confirmers = new ConfirmingPeers(self.Id, peers.Nodes!.Peers.Others, [], NodeId.None);
-        if (!disk.MayParticipate && cluster.MetadataIfFormed?.Replica is { } log)
+        if (!disk.MayParticipate && cluster.MetadataIfBootstrapped?.Replica is { } log)
         {
             // A log from before a recovery names voters that may never respond, and the next controller may need this node's vote.
             IReadOnlyList<NodeId> voters = log.Log.Epochs.Last < peers.Nodes!.StoredMembers!.Recovery.Epoch

@@ -229,7 +229,7 @@ internal sealed class BrokerGroups(
             { } missing => ReplicaView.Starting with { Detail = missing.Damage?.ToString() ?? missing.Detail },
             null => ReplicaView.Starting,
         };
-        if (!self.IsAlone)
+        if (!self.IsStandalone)
         {
             await watches.Until(() => Now().Leader != NodeId.None, Leaderships.LeaderWaitMs).WaitAsync(cancellation);
         }

@@ -54,7 +54,7 @@ internal sealed class GroupCoordinators : IReplicaPlugin
             Volatile.Write(ref _areTopicsKnown, true);
             foreach (GroupCoordinator coordinator in Host.All)
             {
-                coordinator.Runtime.Post(static () => { });
+                coordinator.Runtime.Replica.Schedule();
             }
         }
     }

@@ -6,16 +6,16 @@ using LogBroker.Storage;
 namespace LogBroker.Coordinators;
 
 /// <summary>
-/// Reports metrics, about a second old, for the groups that this node coordinates. Only a partition's leader knows its end offset, so
-/// remote partitions use the leader's last report (<see cref="RemoteEnds"/>), and this node serves the same request for others. Runs on
-/// scrape threads and never waits for another node.
+/// Reports metrics of the groups that this node coordinates. Values are about a second old. Only a partition's leader knows its end offset,
+/// so remote partitions use the leader's last report (<see cref="RemoteEndOffsets"/>), and this node responds to the end offset requests of
+/// other coordinators. Runs on scrape threads and never waits for another node.
 /// </summary>
 internal sealed class GroupLags(
     LocalNode self, PeerRouter peers, ClusterMetrics metrics, IBrokerThreads threads, ClusterView cluster,
     GroupCoordinators coordinators)
 {
     private readonly ConcurrentDictionary<NodeId, bool> _responding = [];
-    private readonly RemoteEnds _remoteEnds = new(self, peers);
+    private readonly RemoteEndOffsets _remoteEnds = new(self, peers);
 
     /// <summary>Adds the metrics of groups to those of the broker.</summary>
     public void Observe()
@@ -57,8 +57,8 @@ internal sealed class GroupLags(
             new KeyValuePair<string, object?>("topic", t.Key))));
 
     /// <summary>
-    /// Returns the largest known value, which is a lower bound. Returns null instead of a misleading 0 if a value is missing or the group
-    /// has no partitions (its first commit may be in flight).
+    /// Returns the largest known value, which is a lower bound. Returns null if the result would be 0 while a value is unknown, or if the
+    /// group has no partitions (its first commit may be in flight).
     /// </summary>
     private static long? GreatestOf(IEnumerable<GroupPartitionLag> lags, Func<GroupPartitionLag, long> value)
     {
@@ -78,7 +78,7 @@ internal sealed class GroupLags(
     /// <summary>Without a commit, lag counts from the log start, where a group begins by default.</summary>
     private IEnumerable<GroupPartitionLag> LagsOf(GroupSnapshot group, bool withAge)
     {
-        if (!self.IsAlone)
+        if (!self.IsStandalone)
         {
             _remoteEnds.Request(RemotePositions()); // for the next scrape
         }
@@ -131,7 +131,7 @@ internal sealed class GroupLags(
     }
 
     /// <summary>Responds to another node's coordinator. Serves one request per node at a time and drops others, which are resent.</summary>
-    public void OnEndsRequest(NodeId to, PartitionEndsQuery request)
+    public void OnEndOffsetsRequest(NodeId to, PartitionEndsQuery request)
     {
         if (!_responding.TryAdd(to, true))
         {
@@ -160,7 +160,7 @@ internal sealed class GroupLags(
     /// <summary>A group's lag in one partition.</summary>
     /// <param name="Topic">Its topic.</param>
     /// <param name="IsKnown">False until the partition's leader has reported.</param>
-    /// <param name="Records">Records that are not committed.</param>
+    /// <param name="Records">Records after the group's committed offset.</param>
     /// <param name="AgeMs">How long the first of them has been in the partition.</param>
     private readonly record struct GroupPartitionLag(string Topic, bool IsKnown, long Records, long AgeMs);
 }

@@ -18,7 +18,7 @@ internal sealed class OffsetsTopicCreation(
         for (int attempt = 0; attempt < AttemptsMax && !IsKnown; attempt++)
         {
             NodeId leader = cluster.Metadata.Replica.View.Leader;
-            if (leader == self.Id || self.IsAlone)
+            if (leader == self.Id || self.IsStandalone)
             {
                 if (await Create(cancellation) is { } error)
                 {

@@ -38,9 +38,9 @@ internal sealed class CoordinatorHost<T>(
     {
         long nowMs = self.RunningMs;
         bool refreshes = nowMs - _refreshedMs >= RefreshMs;
+        _refreshedMs = refreshes ? nowMs : _refreshedMs;
         foreach (HostedPartition partition in Partitions)
         {
-            _refreshedMs = refreshes ? nowMs : _refreshedMs;
             CoordinatorRuntime? runtime = RuntimeOf(partition);
             if (refreshes && runtime is { NeedsRefresh: true })
             {

@@ -53,6 +53,9 @@ internal sealed class CoordinatorRuntime : IReplicaHook
 
     public PartitionReplica Replica => _replica;
 
+    /// <inheritdoc/>
+    public bool ReadsCommittedRecords => true;
+
     public CoordinatorStage Stage { get; private set; }
 
     public bool IsServing => Stage == CoordinatorStage.Serving;

@@ -11,7 +11,7 @@ internal sealed class AccessCommands(ClusterView cluster, Controller controller,
     private volatile bool _isKnown;
 
     /// <inheritdoc/>
-    public AccessState State => cluster.MetadataIfFormed?.State.Access ?? AccessState.Empty;
+    public AccessState State => cluster.MetadataIfBootstrapped?.State.Access ?? AccessState.Empty;
 
     /// <inheritdoc/>
     public bool PeersProveSecretOverTls => features.Supports(ClusterFeature.PeerSecretOverTls);
@@ -21,7 +21,7 @@ internal sealed class AccessCommands(ClusterView cluster, Controller controller,
     {
         get
         {
-            if (_isKnown || cluster.MetadataIfFormed is not { Replica: var replica } metadata)
+            if (_isKnown || cluster.MetadataIfBootstrapped is not { Replica: var replica } metadata)
             {
                 return _isKnown;
             }

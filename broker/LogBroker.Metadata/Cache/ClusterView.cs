@@ -25,7 +25,7 @@ internal sealed class ClusterView
     private FrozenSet<TopicId> _deletedTopics = FrozenSet<TopicId>.Empty;
 
     /// <summary>The metadata log; null until the node belongs to a cluster.</summary>
-    public MetadataLog? MetadataIfFormed => _metadata;
+    public MetadataLog? MetadataIfBootstrapped => _metadata;
 
     /// <summary>The metadata log of a node that belongs to a cluster.</summary>
     public MetadataLog Metadata
@@ -54,7 +54,7 @@ internal sealed class ClusterView
     public IReadOnlyList<ClusterNode> Members => _members.Members;
 
     /// <summary>The removed nodes, each with the data directory it had at removal.</summary>
-    public IReadOnlyList<RemovedDisk> Removed => _members.Removed;
+    public IReadOnlyList<RemovedDirectory> Removed => _members.Removed;
 
     /// <summary>The nodes that new topics can count on; at least 1.</summary>
     public int NodeCount => Math.Max(1, _members.CountStaying(Nodes));

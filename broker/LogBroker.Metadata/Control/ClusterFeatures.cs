@@ -24,7 +24,7 @@ internal sealed class ClusterFeatures(LocalNode self, PeerRouter peers, ClusterV
     /// <summary>Implements <c>IBroker.Supports</c>.</summary>
     public bool Supports(ClusterFeature feature)
     {
-        if (self.IsAlone || cluster.FeaturesInUse.Contains(feature))
+        if (self.IsStandalone || cluster.FeaturesInUse.Contains(feature))
         {
             return true;
         }
@@ -98,11 +98,11 @@ internal sealed class ClusterFeatures(LocalNode self, PeerRouter peers, ClusterV
                 return refusal;
             }
 
-            NodeId leader = self.IsAlone ? self.Id : cluster.MetadataIfFormed?.Replica.View.Leader ?? NodeId.None;
+            NodeId leader = self.IsStandalone ? self.Id : cluster.MetadataIfBootstrapped?.Replica.View.Leader ?? NodeId.None;
             if (refusal is null && leader == self.Id)
             {
                 refusal = await Commit(feature, cancellation);
-                if (refusal is null || self.IsAlone)
+                if (refusal is null || self.IsStandalone)
                 {
                     return refusal;
                 }
@@ -122,7 +122,7 @@ internal sealed class ClusterFeatures(LocalNode self, PeerRouter peers, ClusterV
     /// <summary>Null if every member supports a feature, else an error that names one that does not; Busy while unknown.</summary>
     private BrokerError? CheckSupport(ClusterFeature feature, NodeRecord[] registered)
     {
-        if (self.IsAlone)
+        if (self.IsStandalone)
         {
             return null;
         }

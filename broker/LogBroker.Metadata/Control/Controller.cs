@@ -41,7 +41,7 @@ internal sealed class Controller(LocalNode self, ChangeLock changes, ClusterView
     /// <summary>Null if this node leads the metadata log and has applied all of it; otherwise a redirect or an error.</summary>
     private BrokerError? Refusal()
     {
-        if (cluster.MetadataIfFormed is not { } metadata)
+        if (cluster.MetadataIfBootstrapped is not { } metadata)
         {
             return cluster.NotReady;
         }

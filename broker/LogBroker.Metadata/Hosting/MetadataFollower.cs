@@ -13,11 +13,14 @@ internal sealed class MetadataFollower(
 {
     private int _applyDue;
 
+    /// <inheritdoc/>
+    public bool ReadsCommittedRecords => true;
+
     /// <summary>Opens the metadata log and the partitions it lists. A single-node cluster waits until all are serving.</summary>
     public async Task<BrokerError?> Start(IProgress<RecoveryProgress>? progress, CancellationToken cancellation)
     {
         TopicInfo topic = MetadataPartition.TopicWith(
-            self.Settings.MetadataSegmentBytes, self.IsAlone ? [new FormedVoter(self.Id, self.Directory)] : directory.Meta.FormedWith);
+            self.Settings.MetadataSegmentBytes, self.IsStandalone ? [new FormedVoter(self.Id, self.Directory)] : directory.Meta.FormedWith);
         HostedPartition partition = opener.Open(topic, 0, out _);
         if (partition.Replica is not { } replica)
         {
@@ -28,7 +31,7 @@ internal sealed class MetadataFollower(
 
         var metadata = new MetadataLog(replica, threads, self.Settings);
         await opener.StartElections([replica]);
-        if (self.IsAlone && !replica.View.Serves)
+        if (self.IsStandalone && !replica.View.Serves)
         {
             return new BrokerError(
                 logs.Space.IsFull ? ErrorCode.DiskFull : ErrorCode.Internal,
@@ -44,7 +47,7 @@ internal sealed class MetadataFollower(
         cluster.Hosted = new HostedTopics([new HostedTopic(topic, [partition])]);
         hosting.RemoveLeftovers();
         await hosting.Start(progress, cancellation);
-        if (!self.IsAlone)
+        if (!self.IsStandalone)
         {
             Follow(replica);
         }

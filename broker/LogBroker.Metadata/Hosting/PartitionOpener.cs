@@ -124,7 +124,7 @@ internal sealed class PartitionOpener(
     {
         foreach (PartitionReplica replica in replicas)
         {
-            if (env.Self.IsAlone)
+            if (env.Self.IsStandalone)
             {
                 replica.Tick(isLeaderReachable: false);
             }
@@ -134,7 +134,7 @@ internal sealed class PartitionOpener(
             }
         }
 
-        if (env.Self.IsAlone)
+        if (env.Self.IsStandalone)
         {
             await threads.UntilAll([.. replicas.Select(r => r.Served)]);
         }
@@ -186,7 +186,7 @@ internal sealed class PartitionOpener(
         }
 
         LogDamage damage = known ?? tried!.Damage!;
-        if (env.Self.IsAlone || damage.IsTransient)
+        if (env.Self.IsStandalone || damage.IsTransient)
         {
             return tried!;
         }
@@ -236,7 +236,7 @@ internal sealed class PartitionOpener(
 
     // A single node wrote every epoch marker itself: a marker above the stored epoch means that the state store is older than the log.
     private LogOpenOptions OptionsOf(PartitionId id) =>
-        new(env.Self.WallClockMs, env.Self.IsAlone ? null : HardStateStore.Load(env.Logs.State, id)?.Epoch);
+        new(env.Self.WallClockMs, env.Self.IsStandalone ? null : HardStateStore.Load(env.Logs.State, id)?.Epoch);
 
     private void LogTruncation(TopicPartition name, LogOpening opening)
     {

@@ -128,7 +128,7 @@ internal sealed class TopicHosting(
                 DeleteFiles(state.Deleted[id], id);
                 ControlLog.LeftoverRemoved(self.Log, state.Deleted[id], id.ToString());
             }
-            else if (self.IsAlone)
+            else if (self.IsStandalone)
             {
                 // Only without peers: a cluster member may hold topics whose metadata it has not received yet.
                 ControlLog.UnknownDirectory(self.Log, directory.TopicsPath + "/" + name);

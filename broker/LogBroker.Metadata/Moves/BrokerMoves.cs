@@ -17,7 +17,7 @@ internal sealed class BrokerMoves(
 
     /// <inheritdoc/>
     public Task<BrokerError?> AddNode(NodeId node, string peerAddress, CancellationToken cancellation) =>
-        Change(map => self.IsAlone ? MoveErrors.SingleNode(self.Id) : NodeChanges.Add(map, node, peerAddress), cancellation);
+        Change(map => self.IsStandalone ? MoveErrors.SingleNode(self.Id) : NodeChanges.Add(map, node, peerAddress), cancellation);
 
     /// <inheritdoc/>
     public Task<Result<MovePlan>> RemoveNode(NodeId node, bool moveReplicas, bool validateOnly, CancellationToken cancellation) =>
@@ -93,7 +93,7 @@ internal sealed class BrokerMoves(
             return decided.Error;
         }
 
-        BrokerError? error = self.IsAlone
+        BrokerError? error = self.IsStandalone
             ? MoveErrors.SingleNode(self.Id)
             : cluster.Metadata.CheckSize(records) ?? features.Refusal(ClusterFeature.Membership);
         if (error is not null || validateOnly)

@@ -37,12 +37,12 @@ internal sealed class MoveReports(LocalNode self, PeerRouter peers, ClusterView 
     /// <summary>Null when this node may respond. The controller is authoritative, so it must first apply all committed records.</summary>
     private async Task<BrokerError?> UntilCurrent(CancellationToken cancellation)
     {
-        if (cluster.MetadataIfFormed is null || cluster.Members.Count == 0)
+        if (cluster.MetadataIfBootstrapped is null || cluster.Members.Count == 0)
         {
             return cluster.NotReady ?? new BrokerError(ErrorCode.Busy, "the metadata of the cluster is being read; try again");
         }
 
-        bool IsOther() => self.IsAlone || cluster.Metadata.Replica.View.Leader != self.Id;
+        bool IsOther() => self.IsStandalone || cluster.Metadata.Replica.View.Leader != self.Id;
         bool serves = await watches.Until(() => IsOther() || cluster.Metadata.Replica.View.Serves, ViewWaitMs).WaitAsync(cancellation);
         Offset committed = cluster.Metadata.Replica.Log.Bounds.HighWatermark;
         return serves && await watches.Until(() => IsOther() || cluster.HostedUpTo >= committed, ViewWaitMs).WaitAsync(cancellation)

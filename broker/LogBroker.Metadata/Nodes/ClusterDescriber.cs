@@ -80,7 +80,7 @@ internal sealed class ClusterDescriber(LocalNode self, LogEnvironment logs, Peer
         [
             .. hosted.Topics.OrderBy(t => t.Info.Name, StringComparer.Ordinal).SelectMany(t => t.Partitions.Select(p => Describe(t, p))),
         ];
-        MetadataLog? metadata = cluster.MetadataIfFormed;
+        MetadataLog? metadata = cluster.MetadataIfBootstrapped;
         MemberList members = cluster.MemberList;
         NodeDescription[] nodes = DescribeNodes();
         return new ClusterDescription(
@@ -126,7 +126,7 @@ internal sealed class ClusterDescriber(LocalNode self, LogEnvironment logs, Peer
             described.Leader,
             described.LeaderEpoch,
             topic.Info.ReplicasOf(partition.Index, described.Leader),
-            self.IsAlone && described.Leader == self.Id
+            self.IsStandalone && described.Leader == self.Id
                 ? [new ReplicaProgress(self.Id, true, 0, 0, true)]
                 : partition.Replica?.Progress ?? [],
             described.State,

@@ -23,7 +23,7 @@ internal sealed class Leaderships(LocalNode self, PeerRouter peers, ClusterView 
     /// <summary>Transfers all leaderships before the node stops. Does nothing in a single-node cluster.</summary>
     public async Task ResignAll(CancellationToken cancellation)
     {
-        if (self.IsAlone)
+        if (self.IsStandalone)
         {
             return;
         }
@@ -106,12 +106,12 @@ internal sealed class Leaderships(LocalNode self, PeerRouter peers, ClusterView 
     /// <summary>Implements <c>IBroker.SetDraining</c>.</summary>
     public async ValueTask<BrokerError?> SetDraining(NodeId node, bool isDraining, CancellationToken cancellation)
     {
-        if (self.IsAlone && !isDraining && node == self.Id)
+        if (self.IsStandalone && !isDraining && node == self.Id)
         {
             return null; // a single node is never draining
         }
 
-        if (self.IsAlone)
+        if (self.IsStandalone)
         {
             string why = isDraining
                 ? "a single-node cluster cannot be drained: no other node could lead"

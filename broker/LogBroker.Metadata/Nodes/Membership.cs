@@ -4,11 +4,11 @@ using LogBroker.Storage;
 namespace LogBroker.Metadata;
 
 /// <summary>
-/// Makes this node a cluster member. If all nodes are empty, the one with the lowest id bootstraps the cluster and the others join (R27).
-/// An added node joins once it receives a member list that includes it. Each node registers with the controller. Peer messages arrive on
-/// any thread and start work under <see cref="ChangeLock"/>, which guards the list of empty peers.
-/// Invariants: a node persists its membership before it hosts any of the cluster's data, and a node that has seen a cluster with members
-/// other than its founders never helps to bootstrap a second one.
+/// Makes this node a cluster member. If all data directories are empty, the one with the lowest id bootstraps the cluster and the others
+/// join (R27). An added node joins once it receives a member list that includes it. Each node registers with the controller. Peer messages
+/// arrive on any thread and start work under <see cref="ChangeLock"/>, which guards the list of empty peers.
+/// Invariants: a node persists its membership before it hosts any of the cluster's data, and a node that has seen a cluster whose
+/// membership changed after bootstrap never takes part in another bootstrap.
 /// </summary>
 internal sealed class Membership(
     LocalNode self, LogEnvironment logs, PeerRouter peers, IBrokerThreads threads, DataDirectory directory, ChangeLock changes,
@@ -19,8 +19,8 @@ internal sealed class Membership(
     private const int ResponseTicksMax = 40;
 
     private readonly Dictionary<NodeId, (DirectoryId Directory, long Tick)> _emptyPeers = [];
-    private readonly MembersKeeper _keeper = new(self, logs, peers, threads, directory, changes, cluster);
-    private readonly ClusterSearch _search = new(self, peers, cluster);
+    private readonly MemberListSync _keeper = new(self, logs, peers, threads, directory, changes, cluster);
+    private readonly ClusterDiscovery _search = new(self, peers, cluster);
     private int _isRegistering;
     private long _ticks;
 
@@ -32,13 +32,13 @@ internal sealed class Membership(
 
     /// <summary>True for an empty node that knows of no cluster and has waited long enough to be contacted by one.</summary>
     private bool MayBootstrap => Settings.Join.Count == 0
-        && Nodes is { StoredMembers: null, Excluding: null }
+        && Nodes is { StoredMembers: null, ClusterWithoutThisNode: null }
         && Volatile.Read(ref _ticks) >= Settings.BootstrapWaitTicks;
 
     /// <summary>Called when a peer connects. A node without a cluster queries the peer immediately.</summary>
     public void LinkUp(PeerIdentity peer)
     {
-        if (cluster.MetadataIfFormed is null)
+        if (cluster.MetadataIfBootstrapped is null)
         {
             peers.Send(peer.Node, new BootstrapQuery());
         }
@@ -50,7 +50,7 @@ internal sealed class Membership(
         MetaFile meta = directory.Meta;
         switch (message)
         {
-            case BootstrapQuery when Nodes.StoredMembers is { IsChangeable: true } members:
+            case BootstrapQuery when Nodes.StoredMembers is { HasDynamicMembership: true } members:
                 peers.Send(from.Node, new MemberListUpdate(members));
                 break;
             case BootstrapQuery when meta.IsFormed:
@@ -79,7 +79,7 @@ internal sealed class Membership(
     {
         _ticks++;
         _search.Tick();
-        if (cluster.MetadataIfFormed is { } log)
+        if (cluster.MetadataIfBootstrapped is { } log)
         {
             _keeper.Tick();
             if (_ticks % RegisterTicks == 1)
@@ -116,7 +116,7 @@ internal sealed class Membership(
         }
         else if (MayBootstrap && isWaitOver && LowestNode != self.Id)
         {
-            peers.Send(LowestNode, new BootstrapReport(IsEmpty: true, null)); // its earlier requests got no response
+            peers.Send(LowestNode, new BootstrapReport(IsEmpty: true, null)); // this node ignored its earlier queries
         }
     }
 
@@ -166,7 +166,7 @@ internal sealed class Membership(
             {
                 cluster.PublishNodes();
                 bool isMember = cluster.MemberList.Has(record.Node)
-                    && !cluster.Removed.Contains(new RemovedDisk(record.Node, record.Directory));
+                    && !cluster.Removed.Contains(new RemovedDirectory(record.Node, record.Directory));
                 if (!isMember || cluster.Metadata.State.Node(record.Node) == record)
                 {
                     return true;
@@ -229,7 +229,7 @@ internal sealed class Membership(
     {
         NodeId[] configured = [.. Settings.Nodes.Select(n => n.Node).Order(ById)];
         bool isOurs = offer.FormedWith.Select(v => v.Node).Order(ById).SequenceEqual(configured);
-        if (Nodes is not { StoredMembers: null, Excluding: null })
+        if (Nodes is not { StoredMembers: null, ClusterWithoutThisNode: null })
         {
             return;
         }
@@ -268,8 +268,8 @@ internal sealed class Membership(
     private static readonly Comparer<NodeId> ById = Comparer<NodeId>.Create((a, b) => a.Value.CompareTo(b.Value));
 
     /// <summary>
-    /// Persists this node's membership before it hosts any of the cluster's data. The member list is stored first, so that of any two
-    /// members, the one that joined later can always dial the other.
+    /// Persists this node's membership before it hosts any of the cluster's data. The member list is stored first, so that a new
+    /// member always has the addresses of all earlier members.
     /// </summary>
     private async Task<ClusterMembers> PersistMembership()
     {

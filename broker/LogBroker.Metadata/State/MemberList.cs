@@ -12,7 +12,7 @@ public sealed record MemberList(
     IReadOnlyList<ClusterNode> Members,
     IReadOnlyList<NodeId> Founders,
     IReadOnlyList<NodeId> Leaving,
-    IReadOnlyList<RemovedDisk> Removed,
+    IReadOnlyList<RemovedDirectory> Removed,
     long ChangedAt)
 {
     /// <summary>The member list at cluster bootstrap.</summary>
@@ -49,6 +49,6 @@ public sealed record MemberList(
         [.. Members.Where(m => m.Node != node)],
         [.. Founders.Except([node])],
         [.. Leaving.Except([node])],
-        [.. Removed, new RemovedDisk(node, directory)],
+        [.. Removed, new RemovedDirectory(node, directory)],
         offset);
 }

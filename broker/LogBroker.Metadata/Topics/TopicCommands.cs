@@ -76,13 +76,13 @@ internal sealed class TopicCommands(
     /// <summary>The partitions that a topic would have if it were created now, each with the node that would lead it first.</summary>
     private PartitionDescription[] Planned(TopicInfo topic, IReadOnlyList<IReadOnlyList<NodeId>>? replicas)
     {
-        bool hasNodes = !self.IsAlone && topic.ReplicationFactor <= cluster.Metadata.State.EligibleNodes.Count;
+        bool hasNodes = !self.IsStandalone && topic.ReplicationFactor <= cluster.Metadata.State.EligibleNodes.Count;
         IReadOnlyList<PartitionPlacement> placed = hasNodes ? Place(topic, topic.PartitionCount, replicas) : [];
         return
         [
             .. Enumerable.Range(0, topic.PartitionCount).Select(i =>
             {
-                NodeId leader = self.IsAlone ? self.Id : hasNodes ? placed[i].Voters[0].Node : NodeId.None;
+                NodeId leader = self.IsStandalone ? self.Id : hasNodes ? placed[i].Voters[0].Node : NodeId.None;
                 return new PartitionDescription(
                     i,
                     leader,
@@ -120,7 +120,7 @@ internal sealed class TopicCommands(
     /// <summary>Waits, with a timeout, until all partitions of a new topic have a leader, so it is usable immediately.</summary>
     private async Task<Result<TopicDescription>> WithLeaders(TopicDescription topic)
     {
-        if (self.IsAlone)
+        if (self.IsStandalone)
         {
             return topic;
         }
@@ -136,7 +136,7 @@ internal sealed class TopicCommands(
 
     /// <summary>The record that places new partitions; none in a single-node cluster.</summary>
     private IEnumerable<MetadataRecord> Placed(
-        TopicInfo topic, int first, int count, IReadOnlyList<IReadOnlyList<NodeId>>? replicas) => self.IsAlone
+        TopicInfo topic, int first, int count, IReadOnlyList<IReadOnlyList<NodeId>>? replicas) => self.IsStandalone
         ? []
         : [new MetadataRecord.PartitionsPlaced(topic.Id, first, Place(topic, count, replicas))];
 
@@ -295,7 +295,7 @@ internal sealed class TopicCommands(
         int candidates = state.EligibleNodes.Count;
         int staying = state.Members.CountStaying(state.Nodes);
         string needs = $"topic {ShownValue.Of(topic.Name)} needs {topic.ReplicationFactor} nodes";
-        return self.IsAlone || topic.ReplicationFactor <= candidates ? null
+        return self.IsStandalone || topic.ReplicationFactor <= candidates ? null
             : topic.ReplicationFactor <= staying ? new BrokerError(ErrorCode.NotLeader, $"{needs}; {candidates} have registered so far")
             : new BrokerError(ErrorCode.InvalidReplicationFactor, $"{needs}; the cluster has {staying} that are not being removed");
     }
@@ -303,7 +303,7 @@ internal sealed class TopicCommands(
     /// <summary>Null if all assigned nodes have registered; otherwise a retriable error.</summary>
     private BrokerError? Unregistered(IReadOnlyList<IReadOnlyList<NodeId>>? replicas)
     {
-        foreach (NodeId node in self.IsAlone || replicas is null ? [] : replicas.SelectMany(r => r))
+        foreach (NodeId node in self.IsStandalone || replicas is null ? [] : replicas.SelectMany(r => r))
         {
             if (cluster.Metadata.State.Node(node) is null)
             {

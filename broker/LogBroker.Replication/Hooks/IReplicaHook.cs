@@ -11,11 +11,17 @@ internal interface IReplicaHook
     /// <summary>The offset that it has applied, if it must see every tombstone: compaction keeps those from here on.</summary>
     Offset? Applied => null;
 
+    /// <summary>True if it reads committed records on a follower, which must then learn of each new high watermark promptly.</summary>
+    bool ReadsCommittedRecords => false;
+
     /// <summary>Called in every poll, after posted commands and before appends, so that the same poll writes what it submits.</summary>
     void OnPoll() { }
 
     /// <summary>Called when more records are known to be committed.</summary>
     void OnCommitted() { }
+
+    /// <summary>Called when the replica is known to have all committed records (see <see cref="ReplicaConsistency"/>).</summary>
+    void OnCaughtUp() { }
 
     /// <summary>
     /// Called before committed records from <paramref name="end"/> on are removed. That happens only in a memory topic after a power loss,

@@ -39,7 +39,7 @@ internal static class LogReplayer
     /// <summary>Applies all slices up to a limit, advancing <paramref name="applied"/>. Stops at the first error.</summary>
     public static BrokerError? Run(PartitionLog log, ref Offset applied, Offset limit, Apply apply)
     {
-        while (true)
+        while (Offset.Max(applied, log.Bounds.LogStart) < limit)
         {
             Offset reached = applied;
             Result<int> bytes = Step(log, applied, limit, (batches, from, next) => apply(batches, from, reached = next));
@@ -55,6 +55,8 @@ internal static class LogReplayer
 
             applied = reached;
         }
+
+        return null;
     }
 
     /// <summary>Applies each record from an offset on. Stops at the first error, or at an unreadable batch.</summary>

@@ -6,18 +6,25 @@ namespace LogBroker.Replication;
 internal sealed class ReplicaHooks
 {
     private volatile IReplicaHook[] _hooks = [];
+    private IAppendCheck[] _checks = [];
 
-    /// <summary>Set before the first poll.</summary>
-    public IAppendCheck[] Checks { get; set; } = [];
+    public ReadOnlySpan<IAppendCheck> Checks => _checks;
 
     /// <summary>The lowest <see cref="IReplicaHook.Applied"/>, or null.</summary>
     public Offset? Applied => _hooks.Min(hook => hook.Applied);
 
+    public bool ReadCommittedRecords => Array.Exists(_hooks, static hook => hook.ReadsCommittedRecords);
+
     public void Add(IReplicaHook hook) => _hooks = [.. _hooks, hook];
+
+    /// <summary>Adds a check; call before the first poll.</summary>
+    public void AddCheck(IAppendCheck check) => _checks = [.. _checks, check];
 
     /// <summary>The hook of this type, or null. Allocates nothing.</summary>
     public T? Find<T>()
         where T : class, IReplicaHook => (T?)Array.Find(_hooks, static hook => hook is T);
 
     public void Each(Action<IReplicaHook> call) => Array.ForEach(_hooks, call);
+
+    public void EachCheck(Action<IAppendCheck> call) => Array.ForEach(_checks, call);
 }

@@ -13,7 +13,7 @@ internal sealed class LocalNode(TimeProvider time)
     public required NodeSettings Settings { get; init; }
 
     /// <summary>True in a single-node cluster: the node leads everything, and nothing is replicated.</summary>
-    public bool IsAlone => Settings.Cluster is null;
+    public bool IsStandalone => Settings.Cluster is null;
 
     public required NodeId Id { get; init; }
 

@@ -18,7 +18,7 @@ public sealed record ClusterMembers(
     ClusterId Cluster,
     IReadOnlyList<FormedVoter> FormedWith,
     IReadOnlyList<ClusterNode> Members,
-    IReadOnlyList<RemovedDisk> Removed,
+    IReadOnlyList<RemovedDirectory> Removed,
     long Version)
 {
     /// <summary>Maximum number of members, and of removed nodes; the most recently removed are kept.</summary>
@@ -37,7 +37,7 @@ public sealed record ClusterMembers(
     public Epoch FencedAt { get; init; }
 
     /// <summary>True once the members may differ from the bootstrap nodes.</summary>
-    public bool IsChangeable => Version > 0;
+    public bool HasDynamicMembership => Version > 0;
 
     /// <summary>True for a member.</summary>
     public bool Has(NodeId node) => Members.Any(m => m.Node == node);
@@ -85,14 +85,14 @@ public sealed record ClusterMembers(
         this with { FormedWith = [], Members = [], Removed = [.. Removed.Where(r => r.Node == node)] };
 
     /// <summary>True when both name the same nodes at the same addresses, after as many restores.</summary>
-    public bool HasSameNodes(ClusterMembers other) => IsChangeable == other.IsChangeable
+    public bool HasSameNodes(ClusterMembers other) => HasDynamicMembership == other.HasDynamicMembership
         && (Restores, Recovery, FencedAt) == (other.Restores, other.Recovery, other.FencedAt)
         && Members.SequenceEqual(other.Members)
         && Removed.SequenceEqual(other.Removed);
 }
 
 /// <summary>A node that was removed, and the data directory that it had registered last.</summary>
-public readonly record struct RemovedDisk(NodeId Node, DirectoryId Directory);
+public readonly record struct RemovedDirectory(NodeId Node, DirectoryId Directory);
 
 /// <summary>The data that a node sends in a handshake, after both nodes have authenticated. Immutable.</summary>
 /// <param name="Address">Its peer HOST:PORT according to its own configuration, or "".</param>

@@ -37,7 +37,7 @@ internal sealed class KnownNodes
     public ClusterMembers? StoredMembers => _members;
 
     /// <summary>The member list of a running cluster that does not include this empty node, or null.</summary>
-    public ClusterMembers? Excluding => _excluding;
+    public ClusterMembers? ClusterWithoutThisNode => _excluding;
 
     /// <summary>The peers to stay connected to; a new object after each change.</summary>
     public PeerList Peers => _peers;
@@ -195,7 +195,7 @@ internal sealed class KnownNodes
         }
 
         // While the membership is unchanged, bootstrap nodes join by R27, which compares their configurations.
-        if (!offered.IsChangeable && _settings.Join.Count == 0)
+        if (!offered.HasDynamicMembership && _settings.Join.Count == 0)
         {
             _ofFounders = offered.Restores is null ? _ofFounders : offered;
             return;
@@ -216,7 +216,7 @@ internal sealed class KnownNodes
             }
 
             // An added node must know the restore count, because it may have no backup when the cluster is restored.
-            Set(offered.IsChangeable ? offered with { Restores = offered.Restores ?? 0 } : offered);
+            Set(offered.HasDynamicMembership ? offered with { Restores = offered.Restores ?? 0 } : offered);
         }
         else
         {

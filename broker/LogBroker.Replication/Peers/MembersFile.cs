@@ -128,7 +128,7 @@ internal static class MembersFile
                 [.. root.GetProperty("members").EnumerateArray().Select(m => new ClusterNode(NodeOf(m), TextOf(m, "address")))],
                 [
                     .. root.GetProperty("removed").EnumerateArray()
-                        .Select(r => new RemovedDisk(NodeOf(r), new DirectoryId(IdOf(r, "directoryId")))),
+                        .Select(r => new RemovedDirectory(NodeOf(r), new DirectoryId(IdOf(r, "directoryId")))),
                 ],
                 root.GetProperty("version").GetInt64())
             {

@@ -27,7 +27,7 @@ internal sealed class NodeCalls(LocalNode self, PeerRouter peers, ChangeLock cha
                     + $"at most {INodeCalls.RequestBytesMax}; split the request, or send it to that node");
         }
 
-        if (self.IsAlone || !peers.IsReachable(node))
+        if (self.IsStandalone || !peers.IsReachable(node))
         {
             return new BrokerError(ErrorCode.NotLeader, $"node {node} must handle this request, but is unreachable");
         }

@@ -66,7 +66,7 @@ internal sealed class PeerRouter : IPeerReceiver
         _node = node;
         Nodes?.Watch(ApplyPeers);
         _transport.Start(self, cluster, this);
-        if (Nodes?.StoredMembers is { IsChangeable: true })
+        if (Nodes?.StoredMembers is { HasDynamicMembership: true })
         {
             Require(ClusterFeature.Membership);
         }

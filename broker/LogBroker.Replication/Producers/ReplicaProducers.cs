@@ -134,7 +134,7 @@ internal sealed class ReplicaProducers(ReplicaContext replica)
     /// Deletes a snapshot that covers committed records after an end, before they are truncated. Returns false if it also covers records
     /// that are no longer in the log, because it is their only trace.
     /// </summary>
-    public bool TryForgetCommitted(Offset end)
+    public bool TryPrepareTruncatingCommitted(Offset end)
     {
         if (Stored is not { } snapshot || ProducerSnapshot.UpToOf(snapshot) <= end)
         {
@@ -263,7 +263,7 @@ internal sealed class ReplicaProducers(ReplicaContext replica)
         }
 
         _upTo = bounds.HighWatermark;
-        bool mayBeLost = replica.Core.CountsAppended && replica.Core.Durable.Offset < bounds.HighWatermark;
+        bool mayBeLost = replica.Core.CommitsBeforeFsync && replica.Core.Durable.Offset < bounds.HighWatermark;
         if (storesWhatItRead && isBehind && !mayBeLost)
         {
             Store(ProducerSnapshot.Write(_table, bounds.HighWatermark, nowMs), bounds.HighWatermark);

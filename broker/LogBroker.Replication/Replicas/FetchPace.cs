@@ -17,7 +17,7 @@ internal sealed class FetchPace(ReplicaContext replica, LearnerPace throttle)
     public void OnReceived(int bytes, Offset committed)
     {
         throttle.OnReceived(bytes);
-        _chunkBytes = replica.Core.End < committed && !replica.Core.CountsAppended ? _chunkBytes + bytes : 0;
+        _chunkBytes = replica.Core.End < committed && !replica.Core.CommitsBeforeFsync ? _chunkBytes + bytes : 0;
         Update();
     }
 

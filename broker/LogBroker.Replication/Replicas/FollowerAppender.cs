@@ -7,12 +7,12 @@ namespace LogBroker.Replication;
 
 /// <summary>
 /// Applies the leader's log to a follower: appends entries (R16), and removes what the leader lacks by truncation (R17) or by a reset to
-/// the leader's log start (R26). Propagates each change to producer state, parked fetches and the hooks. Owned by the partition's loop.
+/// the leader's log start (R26). Propagates each change to producer state, delayed fetches and the hooks. Owned by the partition's loop.
 /// </summary>
 internal sealed class FollowerAppender(
     ReplicaContext replica,
     ReplicaProducers producers,
-    SentProducers sentProducers,
+    ProducerSnapshotTransfer snapshotTransfer,
     ReplicaReads reads,
     ReplicaConsistency consistency,
     FollowerLag lag,
@@ -23,19 +23,19 @@ internal sealed class FollowerAppender(
     private static readonly EpochRow[] NoMarkers = [];
 
     /// <summary>
-    /// Handles a fetch response. Returns false if the core did not accept it as entries; the caller must then apply the core's decision
+    /// Handles a fetch response. Returns false if the core rejected it for appending; the caller must then apply the core's decision
     /// (truncation or reset) before the next message.
     /// </summary>
     public bool TryApplyResponse(in RaftSender sender, FetchResult result, BatchBuffer? received, long appendedMs)
     {
-        sentProducers.Receive(result, received);
+        snapshotTransfer.Receive(result, received);
         if (!replica.Core.Receive(sender, result))
         {
             return false;
         }
 
         logStart.OnLeaderLogStart(result.LogStart);
-        if (received is not { Length: > 0 } entries || SentProducers.AreCarriedBy(result))
+        if (received is not { Length: > 0 } entries || ProducerSnapshotTransfer.AreCarriedBy(result))
         {
             replica.Core.EntriesAppended(result, NoMarkers, replica.Core.End, isRefused: false);
             lag.OnResponse(result.HighWatermark);
@@ -52,17 +52,17 @@ internal sealed class FollowerAppender(
     {
         LogPosition before = replica.Log.Bounds.Appended;
         Offset end = replica.Core.Table.TruncationPoint(at.Epoch, at.Offset, before.Offset).Offset;
-        if (replica.Core.CountsAppended && !TryForgetCommitted(end))
+        if (replica.Core.CommitsBeforeFsync && !TryPrepareTruncatingCommitted(end))
         {
-            GiveUp(isWhole: true);
+            ReopenAfterDataLoss(isWhole: true);
             return;
         }
 
-        ReplicaHooks? hooks = replica.Core.CountsAppended ? replica.Hooks : null; // only a memory topic loses committed records
+        ReplicaHooks? hooks = replica.Core.CommitsBeforeFsync ? replica.Hooks : null; // only durability=memory loses committed records
         hooks?.Each(hook => hook.BeforeTruncate(end));
         if (!replica.Log.Truncate(at.Epoch, at.Offset))
         {
-            return; // it is damaged, and will be healed
+            return; // the log is damaged, and will be copied from the leader again
         }
 
         hooks?.Each(hook => hook.AfterTruncate(end));
@@ -77,7 +77,7 @@ internal sealed class FollowerAppender(
     public void Reset(LogPosition start, VoterLists? lists)
     {
         ReplicationLog.Reset(replica.Self.Log, replica.Name.ToString(), replica.Log.Bounds.Appended.ToString(), start.ToString());
-        if (sentProducers.TakeReceived(start.Offset) is { } sent)
+        if (snapshotTransfer.TakeReceived(start.Offset) is { } sent)
         {
             producers.Store(sent, ProducerSnapshot.UpToOf(sent)); // durable with the reset
         }
@@ -91,11 +91,11 @@ internal sealed class FollowerAppender(
     }
 
     /// <summary>
-    /// Handles the loss, by other replicas, of records that were committed only in memory. This replica reopens without its high watermark
-    /// hint, so a normal truncation removes those records and it keeps its vote. If that was not enough, it discards its log and copies the
-    /// leader's.
+    /// Called when other replicas have lost records that were committed but not fsynced. This replica reopens without its high watermark
+    /// hint, so a normal truncation removes those records and it keeps its vote. If that would leave the log incomplete, it discards the
+    /// log and copies the leader's.
     /// </summary>
-    public void GiveUp(bool isWhole)
+    public void ReopenAfterDataLoss(bool isWhole)
     {
         ReplicationLog.GivenUp(replica.Self.Log, replica.Name.ToString(), replica.Log.Bounds.Appended.ToString());
         replica.Log.Abandon(isWhole);
@@ -113,9 +113,8 @@ internal sealed class FollowerAppender(
             faults.OnEntriesRefused(leader, error);
         }
 
-        // Readers wait for high watermarks: consumers, tables, and the broker itself in its own topics.
-        TopicInfo topic = replica.Topic;
-        replica.Core.IsPatient = !reads.HasServedAsFollower && !topic.Config.IsCompacted && !TopicName.IsInternal(topic.Name);
+        // The leader may defer high watermark updates unless this follower has readers: consumers, or hooks.
+        replica.Core.IsPatient = !reads.HasServedAsFollower && !replica.Hooks.ReadCommittedRecords;
         Offset end = outcome.Position.Offset;
         bool hasMarker = markers.Length > before.Length;
         replica.Core.EntriesAppended(result, hasMarker ? [.. markers.Skip(before.Length)] : NoMarkers, end, outcome.Error is not null);
@@ -128,7 +127,7 @@ internal sealed class FollowerAppender(
             reads.OnAppended(end, producers.OnReplicated(entries.Span, end));
         }
 
-        if (hasMarker || (end > from && !replica.Core.CountsAppended))
+        if (hasMarker || (end > from && !replica.Core.CommitsBeforeFsync))
         {
             replica.RequestFlush(); // an epoch marker must be durable regardless of the topic's durability (R11)
         }
@@ -136,8 +135,9 @@ internal sealed class FollowerAppender(
 
     /// <summary>
     /// Prepares to truncate records that may have been committed before a power loss. Returns false if the remaining log would be
-    /// incomplete: compaction removed older records in favour of the truncated ones, or the producer state of deleted records exists only
-    /// in a snapshot that also covers the truncated ones.
+    /// incomplete: compaction has removed records that the truncated ones superseded, or the only producer snapshot for the deleted
+    /// records extends past the truncation point.
     /// </summary>
-    private bool TryForgetCommitted(Offset end) => end >= replica.Log.SupersededUpto && producers.TryForgetCommitted(end);
+    private bool TryPrepareTruncatingCommitted(Offset end) =>
+        end >= replica.Log.SupersededUpto && producers.TryPrepareTruncatingCommitted(end);
 }

@@ -99,7 +99,7 @@ internal sealed class Leadership(
 
         replica.HasServed = false;
         _isDeletingFirst = false;
-        Array.ForEach(replica.Hooks.Checks, static check => check.Forget());
+        replica.Hooks.EachCheck(static check => check.Forget());
         Progress.Forget();
         acks.FailAll("leadership was lost");
         logStart.OnLeadershipLost();
@@ -147,7 +147,7 @@ internal sealed class Leadership(
 
         replica.HasServed = true;
         lag.OnAllCommitted();
-        Array.ForEach(replica.Hooks.Checks, static check => check.Begin());
+        replica.Hooks.EachCheck(static check => check.Begin());
         replica.Publish(new ReplicaView(replica.Self.Id, replica.Core.Epoch, true, "") { ServesSince = replica.Core.Epoch });
         _served.TrySetResult();
         reads.Waiters.WakeAll();

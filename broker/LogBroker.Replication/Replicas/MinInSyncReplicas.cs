@@ -35,7 +35,7 @@ internal static class MinInSyncReplicas
     }
 
     private static bool HasReached(ReplicaContext replica, NodeId voter, Offset next) => voter == replica.Self.Id
-        ? replica.Core.CountsAppended || replica.Core.Durable.Offset >= next
+        ? replica.Core.CommitsBeforeFsync || replica.Core.Durable.Offset >= next
         : replica.Core.FindPeer(voter)?.MatchOffset >= next;
 
     private static bool IsAvailable(ReplicaContext replica, NodeId voter) => voter == replica.Self.Id

@@ -17,7 +17,7 @@ internal sealed class PartitionReplica
 {
     private readonly ReplicaContext _replica;
     private readonly ReplicaProducers _producers;
-    private readonly SentProducers _sentProducers;
+    private readonly ProducerSnapshotTransfer _snapshotTransfer;
     private readonly ReplicaAppends _appends;
     private readonly PendingAcks _acks;
     private readonly FetchPace _pace;
@@ -57,16 +57,16 @@ internal sealed class PartitionReplica
         _checks = new LeadershipChecks(_replica);
         _acks = new PendingAcks(_replica);
         _producers = new ReplicaProducers(_replica);
-        _sentProducers = new SentProducers(_replica, _producers);
+        _snapshotTransfer = new ProducerSnapshotTransfer(_replica, _producers);
         Consistency = new ReplicaConsistency(_replica);
         LogStart = new ReplicaLogStart(_replica, _producers);
         _appends = new ReplicaAppends(_replica, _producers, Reads, _acks);
         _leadership = new Leadership(_replica, _producers, Reads, _acks, Consistency, LogStart, Lag);
         _move = new ReplicaMove(_replica, _leadership.Transfer);
         _pace = new FetchPace(_replica, _move.Pace);
-        _appender = new FollowerAppender(_replica, _producers, _sentProducers, Reads, Consistency, Lag, LogStart, Faults, _pace);
-        Outbox = new ReplicaOutbox(_replica, _sentProducers, _move.Copies);
-        _vote = new ReplicaVote(_replica, _producers, _sentProducers);
+        _appender = new FollowerAppender(_replica, _producers, _snapshotTransfer, Reads, Consistency, Lag, LogStart, Faults, _pace);
+        Outbox = new ReplicaOutbox(_replica, _snapshotTransfer, _move.Copies);
+        _vote = new ReplicaVote(_replica, _producers, _snapshotTransfer);
         _maintenance = new ReplicaMaintenance(_replica, _producers, LogStart);
         log.FlushListener = Inbox;
         log.RaiseHighWatermark(core.HighWatermark);
@@ -234,14 +234,14 @@ internal sealed class PartitionReplica
         _replica.Topic = topic;
         Log.Config = topic.Config;
         Hooks.Each(static hook => hook.OnConfigured());
-        bool countsAppended = topic.Config.Durability == TopicDurability.Memory;
-        if (Core.CountsAppended && !countsAppended)
+        bool commitsBeforeFsync = topic.Config.Durability == TopicDurability.Memory;
+        if (Core.CommitsBeforeFsync && !commitsBeforeFsync)
         {
             _acks.MarkMemoryUntilNow();
             _replica.RequestFlush();
         }
 
-        Core.CountAppended(countsAppended);
+        Core.CommitBeforeFsync(commitsBeforeFsync);
     });
 
     /// <summary>Returns true only to the first caller, which must then heal the damage. Any thread.</summary>
@@ -322,7 +322,7 @@ internal sealed class PartitionReplica
             ApplyReady();
         }
 
-        _sentProducers.Drop();
+        _snapshotTransfer.Drop();
         Scheduler.RunPosted();
         Hooks.Each(static hook => hook.OnPoll());
         if (!_leadership.IsHolding())
@@ -442,7 +442,7 @@ internal sealed class PartitionReplica
 
             if (ready.AbandonLog)
             {
-                _appender.GiveUp(isWhole: Log.Bounds.HighWatermark == Log.Bounds.LogStart);
+                _appender.ReopenAfterDataLoss(isWhole: Log.Bounds.HighWatermark == Log.Bounds.LogStart);
             }
 
             if (ready.StoreReadmitted)

@@ -96,7 +96,7 @@ internal sealed class PendingAcks(ReplicaContext replica)
                 return ReachedDurability.None;
             case RequiredAcks.Leader when isDurable:
                 return ReachedDurability.LeaderFsync;
-            case RequiredAcks.Leader when replica.Core.CountsAppended:
+            case RequiredAcks.Leader when replica.Core.CommitsBeforeFsync:
                 return ReachedDurability.LeaderMemory;
             case RequiredAcks.Leader:
                 return null;
@@ -107,7 +107,7 @@ internal sealed class PendingAcks(ReplicaContext replica)
                 }
 
                 // Records committed while the topic was a memory topic are reported as in memory only.
-                bool isMemory = replica.Core.CountsAppended || ack.NextOffset <= _memoryUntil;
+                bool isMemory = replica.Core.CommitsBeforeFsync || ack.NextOffset <= _memoryUntil;
                 // Local durability implies majority durability only if there is no other voter.
                 return isMemory && !(isDurable && replica.Voters.Count == 1)
                     ? ReachedDurability.QuorumMemory

@@ -367,7 +367,7 @@ internal sealed class ReplicaAppends(ReplicaContext replica, ReplicaProducers pr
         Array.Clear(_batches, 0, batches);
         if (outcome.Error is not null)
         {
-            Array.ForEach(replica.Hooks.Checks, static check => check.Forget()); // they may include batches that the log rejected
+            replica.Hooks.EachCheck(static check => check.Forget()); // they may include batches that the log rejected
         }
 
         Offset end = replica.Log.Bounds.End;
@@ -386,7 +386,7 @@ internal sealed class ReplicaAppends(ReplicaContext replica, ReplicaProducers pr
         producers.OnAppended(bytes);
         replica.AppendedBytes += bytes;
         replica.Core.Appended(end);
-        if (!replica.Core.CountsAppended)
+        if (!replica.Core.CommitsBeforeFsync)
         {
             replica.RequestFlush();
         }

@@ -50,10 +50,7 @@ internal sealed class ReplicaConsistency(ReplicaContext replica)
     public void OnCaughtUp()
     {
         Volatile.Write(ref _consistentFrom, replica.Core.HighWatermark.Value);
-        if (replica.Topic.Config.IsCompacted)
-        {
-            replica.Hooks.Each(static hook => hook.OnCommitted());
-        }
+        replica.Hooks.Each(static hook => hook.OnCaughtUp());
     }
 
     private static bool HasCompacted(ReadOnlySpan<byte> entries)

@@ -14,6 +14,7 @@ internal sealed class ReplicaContext(
 {
     private ReplicaView _view = ReplicaView.Starting;
     private TopicInfo _topic = null!;
+    private string? _stateName;
     private volatile ReplicaLifecycle _life;
     private volatile VoterLists _voterConfig = core.Lists;
     private volatile IReadOnlyList<NodeId> _voters = AllVoters(core.Lists);
@@ -121,7 +122,7 @@ internal sealed class ReplicaContext(
     public void RequestFlush() => env.Threads.Flushes.Request(log);
 
     /// <summary>Writes to the state store. A write that fails ends the process.</summary>
-    public void WriteState(StateBatch batch, bool sync) => env.Logs.StoreState(batch, $"state of partition {Name}", sync);
+    public void WriteState(StateBatch batch, bool sync) => env.Logs.StoreState(batch, _stateName ??= $"state of partition {Name}", sync);
 
     /// <summary>The error for a leader-only request, or null if this replica may serve it.</summary>
     /// <param name="view">The leader state on which the response is based.</param>

@@ -27,7 +27,7 @@ internal sealed class ReplicaMaintenance(ReplicaContext replica, ReplicaProducer
         replica.Hooks.Each(static hook => hook.Maintain());
 
         // A memory topic is flushed only for retention, which deletes nothing that is not durable.
-        if (replica.Core.CountsAppended && replica.Log.IsDirty)
+        if (replica.Core.CommitsBeforeFsync && replica.Log.IsDirty)
         {
             replica.RequestFlush();
         }

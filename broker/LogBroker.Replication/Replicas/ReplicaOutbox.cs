@@ -10,7 +10,7 @@ namespace LogBroker.Replication;
 /// (<see cref="CatchUpShares"/>), and yield to traffic at the log tail. Learners get what <see cref="LearnerCopies"/> allows. Owned by the
 /// partition's loop.
 /// </summary>
-internal sealed class ReplicaOutbox(ReplicaContext replica, SentProducers producers, LearnerCopies copies)
+internal sealed class ReplicaOutbox(ReplicaContext replica, ProducerSnapshotTransfer producers, LearnerCopies copies)
 {
     /// <summary>A follower that lags by more records than this is in catch-up mode.</summary>
     private const long CatchUpRecords = 50_000;

@@ -49,7 +49,7 @@ internal static class ReplicaRecovery
             BatchStart = log.EntryStartOf(bounds.LogStart),
         };
         var core = new RaftCore(ConfigOf(env, log.Id, identity, voters), recovered);
-        core.CountAppended(topic.Config.Durability == TopicDurability.Memory);
+        core.CommitBeforeFsync(topic.Config.Durability == TopicDurability.Memory);
         return core;
     }
 

@@ -6,7 +6,7 @@ namespace LogBroker.Replication;
 /// Updates the stored identity of a running replica when it gets its vote (R24, R37) or a later reassignment keeps it (R39). The core is
 /// notified only once the change is durable. Owned by the partition's loop, except where noted.
 /// </summary>
-internal sealed class ReplicaVote(ReplicaContext replica, ReplicaProducers producers, SentProducers sentProducers)
+internal sealed class ReplicaVote(ReplicaContext replica, ReplicaProducers producers, ProducerSnapshotTransfer snapshotTransfer)
 {
     private ReplicaIdentity _written = replica.Identity;
     private long _madeFor = replica.Identity.MadeFor; // as far as it is durable
@@ -17,7 +17,7 @@ internal sealed class ReplicaVote(ReplicaContext replica, ReplicaProducers produ
         var batch = new StateBatch();
         _written = _written with { IsReadmitted = true };
         ReplicaIdentityStore.Put(batch, replica.Id, _written);
-        if (producers.MissesDeleted(producers.Stored) && sentProducers.TakeReceived(replica.Core.LogStart) is { } sent)
+        if (producers.MissesDeleted(producers.Stored) && snapshotTransfer.TakeReceived(replica.Core.LogStart) is { } sent)
         {
             producers.Replace(sent, batch);
         }

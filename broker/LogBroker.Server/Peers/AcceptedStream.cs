@@ -32,7 +32,7 @@ internal sealed class AcceptedStream(
     /// <inheritdoc/>
     public bool TryRead([MaybeNullWhen(false)] out PeerFrame message)
     {
-        // MoveNext returns buffered messages without waiting.
+        // gRPC has no non-blocking read, so callers fall back to MoveNext.
         message = null;
         return false;
     }

@@ -52,7 +52,7 @@ internal static class MemberListTranslation
             ],
             [
                 .. PeerChecks.AtMost(wire.Removed, "removed", ClusterMembers.NodesMax)
-                    .Select(r => new RemovedDisk(PeerChecks.RequiredNode(r.NodeId), DirectoryOf(r))),
+                    .Select(r => new RemovedDirectory(PeerChecks.RequiredNode(r.NodeId), DirectoryOf(r))),
             ],
             PeerChecks.Count(wire.Version, "version"))
         {

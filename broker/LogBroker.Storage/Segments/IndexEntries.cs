@@ -5,11 +5,11 @@ namespace LogBroker.Storage;
 /// <summary>A batch's last offset, relative to the segment's base, and its byte position.</summary>
 internal readonly record struct OffsetEntry(int RelativeOffset, int Position);
 
-/// <summary>Largest timestamp up to and including the batch whose last offset is given.</summary>
+/// <summary>Largest timestamp up to and including the batch that ends at the relative offset.</summary>
 internal readonly record struct TimeEntry(long TimestampMs, int RelativeOffset);
 
 /// <summary>
-/// The sparse indexes of one segment in memory. One thread adds while any number look up: the arrays only grow, and an entry is written
+/// The sparse indexes of one segment in memory. One writer, many concurrent readers: the arrays only grow, and an entry is written
 /// before the count that includes it.
 /// </summary>
 internal sealed class IndexEntries
@@ -75,7 +75,7 @@ internal sealed class IndexEntries
         Volatile.Write(ref _timeCount, count + 1);
     }
 
-    /// <summary>The last entry whose offset is at most the target; default (byte 0) if there is none.</summary>
+    /// <summary>The last entry whose offset is at most the target; null if there is none.</summary>
     public OffsetEntry? FloorByOffset(long relativeOffset)
     {
         ReadOnlySpan<OffsetEntry> entries = Offsets;
@@ -97,7 +97,7 @@ internal sealed class IndexEntries
         return low == 0 ? null : entries[low - 1];
     }
 
-    /// <summary>The last entry that stands at or before a byte.</summary>
+    /// <summary>The last entry whose file position is at most the given one.</summary>
     public OffsetEntry? FloorByPosition(long position)
     {
         ReadOnlySpan<OffsetEntry> entries = Offsets;

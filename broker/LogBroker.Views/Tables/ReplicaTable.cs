@@ -17,6 +17,9 @@ internal sealed class ReplicaTable(PartitionReplica replica, TableHost host) : I
     /// <inheritdoc/>
     public Offset? Applied => ViewIfUsed?.Applied;
 
+    /// <inheritdoc/>
+    public bool ReadsCommittedRecords => replica.Topic.Config.IsCompacted;
+
     /// <summary>The view, created on demand. It may still be lagging.</summary>
     public TableView View
     {
@@ -86,6 +89,9 @@ internal sealed class ReplicaTable(PartitionReplica replica, TableHost host) : I
 
     /// <inheritdoc/>
     public void OnCommitted() => ViewIfUsed?.Advance();
+
+    /// <inheritdoc/>
+    public void OnCaughtUp() => ViewIfUsed?.Advance();
 
     /// <inheritdoc/>
     public void OnConfigured() => ViewIfUsed?.Advance();

@@ -36,7 +36,7 @@ internal sealed class TableHost(Func<ITableStore> open, IBrokerThreads threads, 
     {
         var table = new ReplicaTable(replica, this);
         replica.Hooks.Add(table);
-        replica.Hooks.Checks = [.. replica.Hooks.Checks, new AppendConditions(replica, table, this)];
+        replica.Hooks.AddCheck(new AppendConditions(replica, table, this));
     }
 
     /// <summary>Drops a deleted replica's data. Leftovers are never mistaken for the view of a recreated replica.</summary>

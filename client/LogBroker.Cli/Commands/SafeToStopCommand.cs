@@ -72,7 +72,8 @@ internal static class SafeToStopCommand
 
         // A node that does not respond to this client counts as down as soon as one peer misses it: the others may notice later.
         HashSet<int> running = [.. view.Nodes
-            .Where(n => n.Status is not null || n is { Presence: NodePresence.Unreachable, UnreachableFrom.Count: 0 }).Select(n => n.NodeId)];
+            .Where(n => n.Status is not null || n is { Presence: NodePresence.Unreachable, UnreachableFrom.Count: 0 })
+                .Select(n => n.NodeId)];
         var risks =
             from partition in view.Partitions
             let inSync = partition.Progress.Count == 0 ? null : partition.Progress.Where(p => p.IsInSync).Select(p => p.NodeId).ToArray()

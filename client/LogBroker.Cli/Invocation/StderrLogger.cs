@@ -3,10 +3,12 @@ using Microsoft.Extensions.Logging.Abstractions;
 
 namespace LogBroker.Cli;
 
-/// <summary>Writes the SDK's log to stderr with <c>-v</c>. Without it, the log only feeds an <see cref="OutageNotice"/>.</summary>
+/// <summary>
+/// Writes the SDK's log to stderr when <c>-v</c> is given. Otherwise log events only trigger an <see cref="OutageNotice"/>.
+/// </summary>
 internal sealed class StderrLogger(TextWriter stderr) : ILogger
 {
-    /// <summary>The factory for a run; without <c>-v</c> only <paramref name="notice"/> listens, if there is one.</summary>
+    /// <summary>Creates the logger factory for one command. Without <c>-v</c>, events go only to <paramref name="notice"/>.</summary>
     public static ILoggerFactory Factory(CliHost host, bool isVerbose, OutageNotice? notice) =>
         isVerbose ? new SingleLoggerFactory(new StderrLogger(host.Stderr))
             : notice is not null ? new SingleLoggerFactory(notice)

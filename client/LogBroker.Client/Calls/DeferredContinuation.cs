@@ -35,7 +35,7 @@ internal sealed class DeferredContinuation
     public static YieldAwaiter Yield() => default;
 
     /// <summary>Stops collecting on this thread, because a user callback follows and may block.</summary>
-    public static void StopCollecting()
+    public static void StopDeferring()
     {
         _collecting?.QueueDeferred();
         _collecting = null;

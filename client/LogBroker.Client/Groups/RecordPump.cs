@@ -4,18 +4,18 @@ using LogBroker.Protocol;
 namespace LogBroker.Client;
 
 /// <summary>
-/// Returns fetched records to the caller, one by one, and drops those of partitions that are no longer held. One caller at a time. It lives
-/// as long as its consumer, so an enumeration continues where the last one stopped.
+/// Returns fetched records to the caller, one by one, and drops those of partitions that are no longer assigned. One caller at a time. It
+/// lives as long as its consumer, so an enumeration continues where the last one stopped.
 /// </summary>
 internal sealed class RecordPump(ConsumerCore core)
 {
-    private readonly PartIterator _iterator = new(core.Options.Read.InflatedBytesMax);
+    private readonly CompletedFetch _iterator = new(core.Options.Read.InflatedBytesMax);
     private long _delivered;
 
     /// <summary>True when the current record was put back and is returned next.</summary>
     private bool _isPutBack;
 
-    /// <summary>A failure that was taken from the queue and waits for the next request.</summary>
+    /// <summary>A failure that was taken from the queue and waits for the next poll.</summary>
     private FetchedItem? _deferredFailure;
 
     public ConsumedRecord Current => _iterator.Current;
@@ -26,11 +26,11 @@ internal sealed class RecordPump(ConsumerCore core)
     /// <summary>True while it iterates over fetched bytes.</summary>
     public bool HasPart => _iterator.Part is not null;
 
-    /// <summary>True when the last attempt hit a failure that ends the collected batch. The next request throws it.</summary>
+    /// <summary>True when the last attempt hit a failure that is deferred until the records read so far are returned.</summary>
     public bool EndsBatch { get; private set; }
 
     /// <summary>The next record, without waiting; false when there is none now. It is valid until the next call.</summary>
-    /// <param name="forBatch">True adds it to the collected batch; false delivers it and marks the previous one as processed.</param>
+    /// <param name="forBatch">True adds it to the result of this poll; false delivers it and marks the previous one as processed.</param>
     /// <exception cref="LogBrokerException">Reading, or the membership, failed, and there is no batch to return first.</exception>
     public bool TryNext(bool forBatch)
     {
@@ -64,7 +64,7 @@ internal sealed class RecordPump(ConsumerCore core)
         }
     }
 
-    /// <summary>Removes the current record from the collected batch, so that the next request returns it first.</summary>
+    /// <summary>Removes the current record from the result of this poll, so that the next poll returns it first.</summary>
     public void PutBack()
     {
         _delivered--;
@@ -73,7 +73,7 @@ internal sealed class RecordPump(ConsumerCore core)
         FinishReplacedPart();
     }
 
-    /// <summary>Rewinds the collected records for redelivery, because their batch failed before it was complete.</summary>
+    /// <summary>Rewinds the records read so far for redelivery, because their poll failed.</summary>
     public void DiscardCollected()
     {
         if (!core.Stopping.IsCancellationRequested && core.Partitions.Current.DiscardCollected())
@@ -91,7 +91,7 @@ internal sealed class RecordPump(ConsumerCore core)
         }
     }
 
-    /// <summary>Ends a part of a cursor that was just replaced; its remaining records are fetched again.</summary>
+    /// <summary>Drops the buffered records after the fetch position was reset; they are fetched again.</summary>
     private void FinishReplacedPart()
     {
         if (HasPart && _iterator.Cursor.Held!.Cursor != _iterator.Cursor)
@@ -121,7 +121,7 @@ internal sealed class RecordPump(ConsumerCore core)
         {
             // The cursor was stopped or replaced, so its error is irrelevant.
         }
-        catch (LogBrokerException) when (IsForNextPoll(forBatch))
+        catch (LogBrokerException) when (TryDeferFailure(forBatch))
         {
             // The iterator stays before the unreadable data.
             return false;
@@ -139,11 +139,11 @@ internal sealed class RecordPump(ConsumerCore core)
     }
 
     /// <summary>True when a failure has to wait, because the collected batch has records, which are returned first.</summary>
-    private bool IsForNextPoll(bool forBatch) => EndsBatch = forBatch && core.Partitions.Current.HasCollected;
+    private bool TryDeferFailure(bool forBatch) => EndsBatch = forBatch && core.Partitions.Current.HasCollected;
 
     private void ThrowFault(bool forBatch)
     {
-        if (core.IsFaulted && !IsForNextPoll(forBatch))
+        if (core.IsFaulted && !TryDeferFailure(forBatch))
         {
             CountAsPoll(forBatch);
             core.ThrowIfFaulted();
@@ -151,8 +151,8 @@ internal sealed class RecordPump(ConsumerCore core)
     }
 
     /// <summary>
-    /// Treats a failed poll like any other: marks the previous record as processed and restarts the poll interval. A batch poll already did
-    /// that when it began.
+    /// Treats a failed poll like a successful one: marks the previous record as processed and restarts the poll interval. A batch poll
+    /// already did that when it began.
     /// </summary>
     private void CountAsPoll(bool forBatch)
     {
@@ -181,7 +181,7 @@ internal sealed class RecordPump(ConsumerCore core)
             else if (item.Failure is not null)
             {
                 bool isFatal = item.Failure.Reason != ErrorCode.UnknownTopicOrPartition;
-                if (isFatal && IsForNextPoll(forBatch))
+                if (isFatal && TryDeferFailure(forBatch))
                 {
                     _deferredFailure = item;
                     return false;

@@ -123,12 +123,12 @@ internal sealed class BatchSplit
 
     private LogBrokerException FailureOf(long timestampMs) =>
         new(_rejection.Error.Reason, _rejection.Describe(timestampMs), _rejection.Error)
-    {
-        Topic = _rejected.Owner.Topic,
-        Partition = _rejected.Owner.Partition,
-        Endpoint = _rejection.Error.Endpoint,
-        Attempts = _rejected.Attempts,
-        Elapsed = _core.Elapsed(_rejected.SubmittedAt),
-        Details = _details,
-    };
+        {
+            Topic = _rejected.Owner.Topic,
+            Partition = _rejected.Owner.Partition,
+            Endpoint = _rejection.Error.Endpoint,
+            Attempts = _rejected.Attempts,
+            Elapsed = _core.Elapsed(_rejected.SubmittedAt),
+            Details = _details,
+        };
 }

@@ -29,7 +29,7 @@ internal sealed partial class ProducerBatch
 
     public PartitionQueue Owner { get; private set; } = null!;
 
-    /// <summary>The bytes reserved for it in the <see cref="MemoryGate"/>.</summary>
+    /// <summary>The bytes reserved for it in the <see cref="BufferMemoryLimiter"/>.</summary>
     public long HeldBytes { get; set; }
 
     /// <summary>The monotonic time at which its first record was appended.</summary>
@@ -49,16 +49,16 @@ internal sealed partial class ProducerBatch
     /// <summary>Sequence of its first record; -1 until it is first sent.</summary>
     public int Sequence { get; private set; } = -1;
 
-    /// <summary>The bytes as they were last stamped.</summary>
+    /// <summary>The serialized batch with its current producer id, epoch and sequence.</summary>
     public ReadOnlyMemory<byte> Bytes { get; private set; }
 
     /// <summary>Its send order within its partition, from 1; 0 until it is first sent.</summary>
     public long SendOrder { get; set; }
 
-    /// <summary>The offset that its only record must get, or null.</summary>
+    /// <summary>For a conditional write, which is alone in its batch: the offset that it must get. Else null.</summary>
     public long? ExpectedOffset { get; private set; }
 
-    /// <summary>The version that the key of its only record must have, or null.</summary>
+    /// <summary>For a conditional write: the offset that the key's latest record must have. Else null.</summary>
     public long? ExpectedKeyVersion { get; private set; }
 
     /// <summary>The number of times it was sent. It distinguishes the latest attempt's response from earlier ones.</summary>
@@ -82,7 +82,7 @@ internal sealed partial class ProducerBatch
 
     public int Records => Builder.RecordsCount;
 
-    /// <summary>The number of records without a listener. Only the next flush reports their failure.</summary>
+    /// <summary>The number of records without a delivery callback or task. Only the next flush reports their failure.</summary>
     public int UnobservedRecords => Builder.RecordsCount - (_deliveries.Count - _failures.Count);
 
     /// <summary>Initializes a new or pooled batch for a partition.</summary>
@@ -116,7 +116,7 @@ internal sealed partial class ProducerBatch
     /// <summary>Starts the batch's delivery timeout at its oldest record.</summary>
     public void UpdateSubmittedAt(long submittedAt) => SubmittedAt = Math.Min(SubmittedAt, submittedAt);
 
-    /// <summary>Copies the conditions of its only record.</summary>
+    /// <summary>Copies the conditions of a conditional write.</summary>
     public void SetConditions(in ProducerRecord record)
     {
         ExpectedOffset = record.ExpectedOffset;
@@ -149,7 +149,7 @@ internal sealed partial class ProducerBatch
 
     /// <summary>
     /// Returns the bytes to send. Called without the partition's lock: the sender holds a reference, and a batch in flight is never
-    /// modified. Two senders may call it concurrently: one that hangs, and that of the new leader.
+    /// modified. Two senders may call it concurrently: one still blocked on the old leader, and the one for the new leader.
     /// </summary>
     public ReadOnlyMemory<byte> Finish()
     {
@@ -176,7 +176,7 @@ internal sealed partial class ProducerBatch
         Failure = failure;
     }
 
-    /// <summary>A task that completes after all listeners of the batch were notified. Called under the partition's lock.</summary>
+    /// <summary>A task that completes after all delivery callbacks of the batch have run. Called under the partition's lock.</summary>
     public Task CompletedAsync() => (_completed ??= new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously)).Task;
 
     /// <summary>Notifies all listeners. Called once, by the thread that takes the completed batch from the queue.</summary>
@@ -212,7 +212,7 @@ internal sealed partial class ProducerBatch
                 source.Fail(failure);
                 break;
             case DeliveryCallback callback:
-                DeferredContinuation.StopCollecting();
+                DeferredContinuation.StopDeferring();
                 try
                 {
                     callback(indexed.Delivery.State, receipt, failure);

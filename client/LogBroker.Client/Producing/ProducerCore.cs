@@ -31,7 +31,7 @@ internal sealed class ProducerCore : IAsyncDisposable
         Metadata = client.Metadata;
         Clock = client.Options.TimeProvider;
         ClientId = client.Options.ClientId;
-        Memory = new MemoryGate(options.BufferBytes);
+        Memory = new BufferMemoryLimiter(options.BufferBytes);
         LingerTicks = Ticks(options.Linger);
         DeliveryTicks = Ticks(options.DeliveryTimeout);
         StreamTimeoutTicks = Ticks(options.AckTimeout + StreamTimeoutGrace);
@@ -55,7 +55,7 @@ internal sealed class ProducerCore : IAsyncDisposable
 
     public string ClientId { get; }
 
-    public MemoryGate Memory { get; }
+    public BufferMemoryLimiter Memory { get; }
 
     public long LingerTicks { get; }
 

@@ -191,7 +191,8 @@ internal sealed class SentBatches(
         }
 
         var why = new ServerUnreachableException(
-            $"{InFlightSender.Server} does not respond and {leader.Server} leads now") { Endpoint = InFlightSender.Server };
+            $"{InFlightSender.Server} does not respond and {leader.Server} leads now")
+        { Endpoint = InFlightSender.Server };
         ProducerBatch[] unacknowledged = [.. _inFlight];
         _inFlight.Clear();
         LogEvents.LeaderLeft(core.Log, topic.Name, partition, InFlightSender.Server, leader.Server, unacknowledged.Length);

@@ -48,8 +48,8 @@ internal sealed class UnsentBatches(ProducerCore core, TopicQueue topic, Partiti
     {
         ReadOnlySpan<RecordHeader> headers = HeadersOf(record.Headers);
         neededBytes = 0;
-        bool isAlone = record.IsConditional;
-        if (_open is not null && (isAlone || !_open.Builder.TryAppend(timestampMs, record.Key, record.Value, headers)))
+        bool isStandalone = record.IsConditional;
+        if (_open is not null && (isStandalone || !_open.Builder.TryAppend(timestampMs, record.Key, record.Value, headers)))
         {
             Seal();
         }
@@ -83,13 +83,13 @@ internal sealed class UnsentBatches(ProducerCore core, TopicQueue topic, Partiti
             _open!.AddLink(caller);
         }
 
-        if (isAlone)
+        if (isStandalone)
         {
             _open!.SetConditions(record);
         }
 
         Grow(_open!);
-        if (isAlone)
+        if (isStandalone)
         {
             SealOpen();
         }

@@ -18,7 +18,7 @@ internal sealed class EventReader : IAsyncDisposable
     private readonly Fetcher _fetcher;
     private int _openPartitions = -1;
     private PartitionCursor? _cursor;
-    private readonly PartIterator _iterator;
+    private readonly CompletedFetch _iterator;
     private readonly TimeWindow _window;
     private bool _isRecordPending;
     private long _delivered;
@@ -35,7 +35,7 @@ internal sealed class EventReader : IAsyncDisposable
         _recordsOnly = recordsOnly;
         _cancellation = CancellationTokenSource.CreateLinkedTokenSource(first, second);
         _token = _cancellation.Token;
-        _iterator = new PartIterator(plan.Options.InflatedBytesMax);
+        _iterator = new CompletedFetch(plan.Options.InflatedBytesMax);
         _window = TimeWindow.Of(plan.From, plan.Until);
         _fetcher = new Fetcher(calls, metadata, plan.Options);
     }

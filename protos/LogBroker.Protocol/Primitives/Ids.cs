@@ -24,7 +24,7 @@ public readonly record struct ClusterId(Guid Value)
     public override string ToString() => Value.ToString("N");
 }
 
-/// <summary>Identifies a topic permanently: a topic deleted and created again under the same name has another one.</summary>
+/// <summary>Identifies a topic permanently: a topic deleted and created again under the same name gets a new id.</summary>
 public readonly record struct TopicId(Guid Value)
 {
     /// <summary>32 lower-case hex digits.</summary>
@@ -34,7 +34,7 @@ public readonly record struct TopicId(Guid Value)
     public string Short => Value.ToString("N")[..8];
 }
 
-/// <summary>A partition by topic id: what the broker uses inside. Names are for people and clients.</summary>
+/// <summary>A partition by topic id: used inside the broker. Clients use <see cref="TopicPartition"/>.</summary>
 public readonly record struct PartitionId(TopicId Topic, int Index)
 {
     /// <inheritdoc/>

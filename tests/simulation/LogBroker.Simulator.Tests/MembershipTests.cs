@@ -26,12 +26,12 @@ public sealed class MembershipTests
     [InlineData(true)]
     public void OneNodeBecomesThreeAndOneAgain(bool beginsAlone)
     {
-        var scenario = new MoveScript(nodes: 1, spares: 2, prepare: cluster => cluster.IsAlone = beginsAlone);
+        var scenario = new MoveScript(nodes: 1, spares: 2, prepare: cluster => cluster.IsStandalone = beginsAlone);
         if (beginsAlone)
         {
             scenario.Node(1).Stop();
             scenario.UntilStep(() => scenario.Node(1).State == SimNodeState.Down);
-            scenario.Cluster.IsAlone = false;
+            scenario.Cluster.IsStandalone = false;
             scenario.Node(1).Start();
         }
 

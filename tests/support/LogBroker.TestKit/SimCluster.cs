@@ -33,7 +33,7 @@ internal sealed class SimCluster
         Checks = new SimChecks(this);
         Founders = [.. InService.Select(n => n.Id)];
         Members = Founders;
-        IsAlone = Nodes.Count == 1;
+        IsStandalone = Nodes.Count == 1;
         Seed = seed;
     }
 
@@ -84,7 +84,7 @@ internal sealed class SimCluster
     public IEnumerable<NodeId> Registered => Newest?.Cluster.Nodes.Select(n => n.Node).Intersect(Members) ?? [];
 
     /// <summary>True while node 1 is started as a single-node cluster.</summary>
-    public bool IsAlone { get; set; }
+    public bool IsStandalone { get; set; }
 
     /// <summary>True when nodes are started with <see cref="ClusterSettings.AutoBalance"/>.</summary>
     public bool BalancesItself { get; set; }
@@ -176,7 +176,7 @@ internal sealed class SimCluster
     internal BrokerDependencies SurroundingsOf(SimNode node, TimeProvider time)
     {
         BrokerSettings settings = Settings with { NodeId = node.Id, NewId = NextId, Cluster = ClusterOf(node) };
-        IPeerTransport? peers = IsAlone ? null : Network.Attach(node);
+        IPeerTransport? peers = IsStandalone ? null : Network.Attach(node);
         return new BrokerDependencies(settings, node.Disk, node.Store, time, new SimLog(Trace, node.Id.Value), node.Fatal, peers)
         {
             Tables = node.Tables,
@@ -197,7 +197,7 @@ internal sealed class SimCluster
         Checks.Died(node, isInStep);
     }
 
-    private ClusterSettings? ClusterOf(SimNode node) => IsAlone ? null : new ClusterSettings
+    private ClusterSettings? ClusterOf(SimNode node) => IsStandalone ? null : new ClusterSettings
     {
         Nodes = node.Joinings > 0 ? [] : [.. Founders.Select(n => new ClusterNode(n, PeerAddressOf(n)))],
         Join = node.Joinings > 0 ? [.. InService.Where(n => n != node).Select(n => PeerAddressOf(n.Id)).DefaultIfEmpty("nobody:7071")] : [],

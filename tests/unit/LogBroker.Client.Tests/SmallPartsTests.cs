@@ -34,7 +34,7 @@ public sealed class SmallPartsTests
     [Fact]
     public void MemoryIsGivenInOrderOfArrivalAndOneBatchAlwaysGetsIn()
     {
-        var gate = new MemoryGate(100);
+        var gate = new BufferMemoryLimiter(100);
         Assert.True(gate.TryReserve(500));
         Assert.False(gate.TryReserve(1));
         Task first = gate.ReserveAsync(60, CancellationToken.None);
@@ -54,7 +54,7 @@ public sealed class SmallPartsTests
     [Fact]
     public async Task WhoeverStopsWaitingForMemoryBlocksNobody()
     {
-        var gate = new MemoryGate(100);
+        var gate = new BufferMemoryLimiter(100);
         Assert.True(gate.TryReserve(90));
         using var cancellation = new CancellationTokenSource();
         Task first = gate.ReserveAsync(50, cancellation.Token);

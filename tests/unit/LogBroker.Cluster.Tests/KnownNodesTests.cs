@@ -159,7 +159,7 @@ public sealed class KnownNodesTests
         Ours,
         Founders,
         [.. Ids(members).Select(n => new ClusterNode(n, $"logged-{n}"))],
-        [.. Ids(removed ?? []).Select(n => new RemovedDisk(n, DiskOf(n.Value)))],
+        [.. Ids(removed ?? []).Select(n => new RemovedDirectory(n, DiskOf(n.Value)))],
         version);
 
     private static PeerIdentity Peer(int id) => new(new NodeId(id), DiskOf(id), new BootId(Guid.NewGuid()));

@@ -18,7 +18,7 @@ public sealed class MembersFileTests : IDisposable
         new ClusterId(Guid.NewGuid()),
         [new FormedVoter(Founder, new DirectoryId(Guid.NewGuid()))],
         [new ClusterNode(Founder, "[::1]:7071"), new ClusterNode(Self, "four:7071")],
-        [new RemovedDisk(new NodeId(2), new DirectoryId(Guid.NewGuid()))],
+        [new RemovedDirectory(new NodeId(2), new DirectoryId(Guid.NewGuid()))],
         812);
 
     public MembersFileTests()
@@ -105,7 +105,7 @@ public sealed class MembersFileTests : IDisposable
 
     private ClusterMembers? Load()
     {
-        Assert.Null(MembersKeeper.Load(_disk, _directory, NullLogger.Instance, out ClusterMembers? roster));
+        Assert.Null(MemberListSync.Load(_disk, _directory, NullLogger.Instance, out ClusterMembers? roster));
         return roster;
     }
 }

@@ -20,7 +20,7 @@ internal static class PeerSamples
         new ClusterId(Guid.NewGuid()),
         [new FormedVoter(new NodeId(1), Directory), new FormedVoter(new NodeId(3), Directory)],
         [new ClusterNode(new NodeId(1), "one:7071"), new ClusterNode(new NodeId(2), "[::1]:7071")],
-        [new RemovedDisk(new NodeId(3), Directory), new RemovedDisk(new NodeId(9), default)],
+        [new RemovedDirectory(new NodeId(3), Directory), new RemovedDirectory(new NodeId(9), default)],
         812)
     {
         Restores = 2,

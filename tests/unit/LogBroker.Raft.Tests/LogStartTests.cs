@@ -108,7 +108,7 @@ public sealed class LogStartTests
     [InlineData(FetchOutcome.Reset, 2, 2)]
     public void R17_ALogOfAMemoryTopicThatHoldsWhatOthersLostIsGivenUp(FetchOutcome outcome, int epoch, int offset)
     {
-        foreach (bool countsAppended in new[] { true, false })
+        foreach (bool commitsBeforeFsync in new[] { true, false })
         {
             World world = World.Of(new Epoch(1), "1 1 1 1 1", "1");
             NodeId b = world["B"].Id;
@@ -117,7 +117,7 @@ public sealed class LogStartTests
                 [new EpochRow(new Epoch(1), new Offset(2))], new Offset(2), new Offset(5), new Offset(4));
             RaftConfig config = world.Config(world["A"].Id, world["A"].Directory, isReadmitted: true);
             var core = new RaftCore(config, recovered);
-            core.CountAppended(countsAppended);
+            core.CommitBeforeFsync(commitsBeforeFsync);
             core.OnLeaderClaim(b, new Epoch(2));
             core.HardStatePersisted(core.TakeReady().Persist!.Value);
             Assert.IsType<FetchRequest>(core.TakeReady().Messages.Single().Message);
@@ -125,7 +125,7 @@ public sealed class LogStartTests
                 new Epoch(2), outcome, core.AppendedPosition, config.SelfDirectory,
                 new LogPosition(new Epoch(epoch), new Offset(offset)), 0, default, default, false, b);
             var from = new RaftSender(b, world["B"].Directory);
-            if (!countsAppended)
+            if (!commitsBeforeFsync)
             {
                 Assert.Throws<InvariantViolationException>(() => core.Receive(from, result));
                 continue;

@@ -115,13 +115,13 @@ public sealed class SingleVoterTests
     public void MemoryTopicsCountTheEndButTheRowMustBeDurable()
     {
         var voter = new SingleVoter();
-        voter.Core.CountAppended(true);
+        voter.Core.CommitBeforeFsync(true);
         voter.Lead();
         Assert.False(voter.Core.MayServe);
         voter.Flush();
         voter.Append(4);
         Assert.Equal(new Offset(4), voter.Core.HighWatermark);
-        voter.Core.CountAppended(false);
+        voter.Core.CommitBeforeFsync(false);
         Assert.Equal(new Offset(4), voter.Core.HighWatermark);
         voter.Append(1);
         Assert.Equal(new Offset(4), voter.Core.HighWatermark);

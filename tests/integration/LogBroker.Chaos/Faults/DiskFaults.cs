@@ -21,7 +21,7 @@ internal static class DiskFaults
         () => Task.WhenAll(nodes.Select(scenario.Cluster.StartAsync)))
     {
         HoldMax = TimeSpan.FromSeconds(3),
-        IsAlone = nodes.Length > 1,
+        IsStandalone = nodes.Length > 1,
     };
 
     /// <summary>
@@ -49,7 +49,7 @@ internal static class DiskFaults
     {
         HoldMin = TimeSpan.FromSeconds(4),
         HoldMax = TimeSpan.FromSeconds(8),
-        IsAlone = true,
+        IsStandalone = true,
     };
 
     /// <summary>
@@ -71,7 +71,7 @@ internal static class DiskFaults
         })
     {
         HoldMax = TimeSpan.FromSeconds(3),
-        IsAlone = true,
+        IsStandalone = true,
     };
 
     /// <summary>Restarts a node on a stale copy of its disk. No record may be lost.</summary>
@@ -95,7 +95,7 @@ internal static class DiskFaults
         })
     {
         HoldMax = TimeSpan.FromSeconds(2),
-        IsAlone = true,
+        IsStandalone = true,
     };
 
     private static Fault PauseAndPowerCut(ChaosScenario scenario, Random random)

@@ -14,7 +14,7 @@ internal sealed record Fault(int Number, string Name, Func<Task> BeginAsync, Fun
     public TimeSpan HoldMax { get; init; } = TimeSpan.FromSeconds(5);
 
     /// <summary>True if no other fault may overlap it, because it loses a disk or affects all nodes.</summary>
-    public bool IsAlone { get; init; }
+    public bool IsStandalone { get; init; }
 
     public static Task Nothing() => Task.CompletedTask;
 }

@@ -56,7 +56,7 @@ internal sealed class FaultSchedule(ChaosScenario scenario, int seed, string onl
     {
         var kind = Choose();
         var fault = kind.Make(scenario, _random);
-        if (running.Count > 0 && (fault.IsAlone || running.Any(other => other.IsAlone)))
+        if (running.Count > 0 && (fault.IsStandalone || running.Any(other => other.IsStandalone)))
         {
             return;
         }
@@ -76,7 +76,7 @@ internal sealed class FaultSchedule(ChaosScenario scenario, int seed, string onl
         catch (Exception e) when (e is TimeoutException or InvalidOperationException)
         {
             // Either two faults conflicted, or the cluster never reached the fault's precondition. The latter is a failure.
-            if (fault.IsAlone || e is TimeoutException)
+            if (fault.IsStandalone || e is TimeoutException)
             {
                 scenario.Load.AddProblem($"{fault.Name} could not begin: {e.Message}");
             }

@@ -81,7 +81,7 @@ internal sealed class ChaosReader(LoadContext context, string name)
         var events = client.ReadEventsAsync([context.Topic], Position.At(offset), partitions: partitions, cancellationToken: cancellation);
         var taken = new List<PlacedRecord>();
         bool hasRead = false;
-        bool isAlone = false;
+        bool isStandalone = false;
         int invocation = context.Recorder.Invoke(process, OpAction.Poll);
         try
         {
@@ -110,7 +110,7 @@ internal sealed class ChaosReader(LoadContext context, string name)
         }
         catch (ServerUnreachableException) when (!hasRead)
         {
-            isAlone = true; // it started while all nodes were down; only a client that has connected keeps waiting
+            isStandalone = true; // it started while all nodes were down; only a client that has connected keeps waiting
         }
         catch (LogBrokerException e)
         {
@@ -122,7 +122,7 @@ internal sealed class ChaosReader(LoadContext context, string name)
             context.Recorder.Mark(process, OpAction.Crash);
         }
 
-        if (isAlone)
+        if (isStandalone)
         {
             await FollowAsync(client, partitions, offset, cancellation);
         }

@@ -103,7 +103,7 @@ public sealed class MoveRecordTests
 
         script.Commit(script.Add(4, "other:1"));
         Assert.Equal(new ClusterNode(new NodeId(4), "other:1"), script.State.Members.Members[^1]);
-        Assert.Equal(new RemovedDisk(new NodeId(4), DirectoryOf(4)), Assert.Single(script.State.Members.Removed));
+        Assert.Equal(new RemovedDirectory(new NodeId(4), DirectoryOf(4)), Assert.Single(script.State.Members.Removed));
         Assert.Equal(3, script.State.Members.CountStaying(script.State.Nodes)); // it has not come yet
     }
 

@@ -94,7 +94,7 @@ internal sealed class Replica(World world, NodeId id)
         _core = new RaftCore(
             world.Config(id, Directory, IsReadmitted) with { MadeFor = MadeFor },
             new RecoveredReplica(Stored, rows, Log.Start.Offset, Log.Position.Offset, HighWatermarkCheckpoint));
-        _core.CountAppended(world.IsMemoryTopic);
+        _core.CommitBeforeFsync(world.IsMemoryTopic);
         CarryOut();
     }
 

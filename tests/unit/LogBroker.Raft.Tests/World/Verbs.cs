@@ -25,7 +25,7 @@ internal sealed partial class Verbs(World? world = null)
                 break;
             case "memory-topic":
                 It.IsMemoryTopic = true;
-                It.Replicas.ToList().ForEach(r => r.Core.CountAppended(true));
+                It.Replicas.ToList().ForEach(r => r.Core.CommitBeforeFsync(true));
                 break;
             case "expect":
                 Expect(It[rest[0]], rest[1..]);

@@ -10,7 +10,7 @@ namespace LogBroker.Replication;
 /// replica would append a resent batch twice once it leads.
 /// The snapshot replaces the entries in fetch responses that carry none, and holds only committed state. Owned by the partition's loop.
 /// </summary>
-internal sealed class SentProducers(ReplicaContext replica, ReplicaProducers producers)
+internal sealed class ProducerSnapshotTransfer(ReplicaContext replica, ReplicaProducers producers)
 {
     /// <summary>Size limit of a sent snapshot; beyond it the longest-idle producers are dropped.</summary>
     private const int SentBytesMax = 4 * 1024 * 1024;

@@ -7,7 +7,7 @@ namespace LogBroker.Metadata;
 /// <see cref="ClusterView.NotServingReason"/>. An empty node probes its join addresses. A member that cannot reach a controller probes
 /// those too, plus the configured nodes missing from its member list, because all the nodes it knows may be gone. Tick thread only.
 /// </summary>
-internal sealed class ClusterSearch
+internal sealed class ClusterDiscovery
 {
     private const int JoinProbeTicks = 10;
     private const int NoControllerProbeTicks = 20;
@@ -23,10 +23,10 @@ internal sealed class ClusterSearch
     private bool _hasCaughtUp;
     private bool _hasReachedController;
 
-    public ClusterSearch(LocalNode self, PeerRouter peers, ClusterView cluster)
+    public ClusterDiscovery(LocalNode self, PeerRouter peers, ClusterView cluster)
     {
         (_self, _peers, _cluster) = (self, peers, cluster);
-        if (!self.IsAlone)
+        if (!self.IsStandalone)
         {
             cluster.NotServingReason = WhyNotServing();
         }
@@ -56,7 +56,7 @@ internal sealed class ClusterSearch
             LogOutdatedAddresses(members);
         }
 
-        NodeId controller = _cluster.MetadataIfFormed?.Replica.View.Leader ?? NodeId.None;
+        NodeId controller = _cluster.MetadataIfBootstrapped?.Replica.View.Leader ?? NodeId.None;
         if (controller != NodeId.None && _peers.IsReachable(controller))
         {
             _ticksWithoutController = 0;
@@ -80,7 +80,7 @@ internal sealed class ClusterSearch
     {
         if (Nodes.StoredMembers is not { } members)
         {
-            return Nodes.Excluding?.RefusalOf(_self.Id, _self.Directory) ?? (Settings.Join.Count == 0
+            return Nodes.ClusterWithoutThisNode?.RefusalOf(_self.Id, _self.Directory) ?? (Settings.Join.Count == 0
                 ? null
                 : $"node {_self.Id} is waiting to join a cluster, and has no response from {string.Join(", ", Settings.Join)} yet");
         }
@@ -96,9 +96,9 @@ internal sealed class ClusterSearch
         }
 
         // A replica that has just found its leader has no high watermark yet, and would mistake its empty log for the complete one.
-        _hasCaughtUp = _hasCaughtUp || (_cluster.MetadataIfFormed is { } metadata
-            && (!members.IsChangeable || (metadata.Applied.Value >= members.Version && IsRegistered)));
-        return _hasCaughtUp || (!members.IsChangeable && Settings.Join.Count == 0)
+        _hasCaughtUp = _hasCaughtUp || (_cluster.MetadataIfBootstrapped is { } metadata
+            && (!members.HasDynamicMembership || (metadata.Applied.Value >= members.Version && IsRegistered)));
+        return _hasCaughtUp || (!members.HasDynamicMembership && Settings.Join.Count == 0)
             ? null
             : $"the metadata of the cluster is not known yet: node {_self.Id} reads it from the controller";
     }
@@ -107,7 +107,8 @@ internal sealed class ClusterSearch
 
     private void LogRefusal()
     {
-        if (Nodes.Excluding is { } excluding && excluding.RefusalOf(_self.Id, _self.Directory) is { } refusal && refusal != _loggedRefusal)
+        if (Nodes.ClusterWithoutThisNode is { } excluding && excluding.RefusalOf(_self.Id, _self.Directory) is { } refusal
+            && refusal != _loggedRefusal)
         {
             _loggedRefusal = refusal;
             MembershipLog.NotAdmitted(_self.Log, excluding.Cluster.ToString(), refusal);

@@ -4,7 +4,7 @@ namespace LogBroker.Client;
 /// Bounds the memory of batches. Callers wait for it in order of arrival. When nothing is held at all, a request of any size is granted, so
 /// that one batch always fits. Thread-safe.
 /// </summary>
-internal sealed class MemoryGate(long bytesMax)
+internal sealed class BufferMemoryLimiter(long bytesMax)
 {
     private readonly Lock _lock = new();
     private readonly LinkedList<Waiter> _waiters = new();

@@ -9,7 +9,7 @@ internal readonly record struct RemotePosition(NodeId Leader, string Group, LagP
 /// Caches, for lag metrics, the end offsets that other nodes report for partitions they lead. A scrape sends new requests, at most once a
 /// second, and shows the results of earlier ones; without scrapes nothing is sent. Thread-safe and non-blocking.
 /// </summary>
-internal sealed class RemoteEnds(LocalNode self, PeerRouter peers)
+internal sealed class RemoteEndOffsets(LocalNode self, PeerRouter peers)
 {
     private const int RequestMsMin = 1_000;
 

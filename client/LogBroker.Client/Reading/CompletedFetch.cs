@@ -8,7 +8,7 @@ namespace LogBroker.Client;
 /// Iterates over the records of a fetched part, checking each batch's CRC when it reaches it. For one caller at a time. The current record
 /// points into the part's buffer or into the decompression buffer.
 /// </summary>
-internal sealed class PartIterator(int inflatedBytesMax)
+internal sealed class CompletedFetch(int inflatedBytesMax)
 {
     private readonly RecordMemory _decompressed = new();
     private PartitionCursor? _cursor;

@@ -9,7 +9,7 @@ namespace LogBroker.Metadata;
 /// removed. Ticks run on the tick thread, everything else under <see cref="ChangeLock"/>.
 /// A list is used before it is stored. After a crash the node has an older one, which any peer brings up to date.
 /// </summary>
-internal sealed class MembersKeeper(
+internal sealed class MemberListSync(
     LocalNode self, LogEnvironment logs, PeerRouter peers, IBrokerThreads threads, DataDirectory directory, ChangeLock changes,
     ClusterView cluster)
 {
@@ -68,7 +68,7 @@ internal sealed class MembersKeeper(
     /// <exception cref="DiskException">The file system refused.</exception>
     public void Store(ClusterMembers members)
     {
-        if (members.IsChangeable || members.Restores > 0 || members.FencedAt != Epoch.None || self.Settings.Cluster!.Join.Count > 0)
+        if (members.HasDynamicMembership || members.Restores > 0 || members.FencedAt != Epoch.None || self.Settings.Cluster!.Join.Count > 0)
         {
             MembersFile.Write(logs.Disk, directory, members);
         }
@@ -94,7 +94,7 @@ internal sealed class MembersKeeper(
         }
 
         _sent = members;
-        if (isChanged && members.IsChangeable && !Nodes.IsRemoved)
+        if (isChanged && members.HasDynamicMembership && !Nodes.IsRemoved)
         {
             Broadcast(members);
         }
