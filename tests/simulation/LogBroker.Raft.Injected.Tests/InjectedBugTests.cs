@@ -20,7 +20,7 @@ public sealed class InjectedBugTests
         { 7, "S7_VoteNotDurable", "OneLeaderPerEpoch" },
         { 8, "S8_ReleadSameEpoch", "OneLeaderPerEpoch" },
         { 9, "S9_TruncateDropsEqualRows", "CommittedRowIsDurable" },
-        { 10, "S10_TruncateKeepsEqualRows", "cut < AppendedPosition" },
+        { 10, "S10_TruncateKeepsEqualRows", "newEnd < AppendedPosition" },
         { 11, "S11_ResurrectTruncatedSuffix", "CommittedIsDurable" },
         { 12, "S12_HwFromDiverging", "without the records from offset 0 on" },
         { 13, "S13_ResponseOffsetOnly", "without the records from offset 0 on" },
