@@ -30,7 +30,6 @@ public sealed class Broker : IBroker, IAsyncDisposable
     private readonly ClusterDescriber _describer;
     private readonly NodeMessages _messages;
     private readonly NodeGauges _gauges;
-    private readonly Cleaning _cleaning;
     private readonly NodeTicks _ticks;
     private IDisposable? _ticker;
 
@@ -42,9 +41,12 @@ public sealed class Broker : IBroker, IAsyncDisposable
         (_env, _cluster, _directory, _ownedState) = (env, cluster, directory, ownedState);
 
         // Features that follow replicas.
-        var coordinators = new GroupCoordinators(self, settings.Groups, metrics, threads, cluster);
-        _cleaning = new Cleaning(self, logs, threads, () => cluster.Hosted.Replicas);
-        Plugins = [tables, coordinators, _cleaning];
+        var router = new TransactionRouter(self, peers, cluster);
+        var participants = new TransactionParticipants(self, logs, directory, router, () => cluster.Hosted.Replicas);
+        var transactions = new TransactionCoordinators(self, settings.Transactions, metrics.Meter, threads, cluster, participants);
+        var coordinators = new GroupCoordinators(self, settings.Groups, metrics, threads, cluster, router);
+        var cleaning = new Cleaning(self, logs, threads, () => cluster.Hosted.Replicas, () => Supports(ClusterFeature.Transactions));
+        Plugins = [participants, tables, coordinators, transactions, cleaning];
 
         // Partition hosting.
         var opener = new PartitionOpener(env, threads, directory, Plugins);
@@ -67,8 +69,12 @@ public sealed class Broker : IBroker, IAsyncDisposable
         Moves = new BrokerMoves(self, peers, cluster, controller, _features, loads, new MoveReports(self, peers, cluster, loads, watches));
 
         // Client requests.
-        var offsetsTopic = new OffsetsTopicCreation(self, settings.Groups, peers, cluster, controller, _topics, watches);
-        Groups = new BrokerGroups(self, settings.Groups, threads, cluster, coordinators, offsetsTopic, watches, _features);
+        CoordinatorTopic TopicOf(CoordinatorTopicPlan plan) => new(self, plan, peers, cluster, controller, _topics, watches);
+        CoordinatorTopic offsetsTopic = TopicOf(OffsetsTopic.Plan(settings.Groups));
+        CoordinatorTopic transactionsTopic = TopicOf(TransactionsTopic.Plan(settings.Transactions, settings.Groups));
+        Transactions = new BrokerTransactions(
+            self, settings.Transactions, cluster, _features, transactions.Host, transactionsTopic, offsetsTopic, router);
+        Groups = new BrokerGroups(self, settings.Groups, threads, cluster, coordinators, offsetsTopic, _features);
         _writer = new PartitionWriter(env.Refusals, _changes, cluster, _features);
         _reader = new PartitionReader(self, peers, threads, _changes, cluster);
         _lookup = new PartitionLookup(peers, cluster, watches);
@@ -79,7 +85,9 @@ public sealed class Broker : IBroker, IAsyncDisposable
         var groupLags = new GroupLags(self, peers, metrics, threads, cluster, coordinators);
         var calls = new NodeCalls(self, peers, _changes);
         NodeCalls = calls;
-        _messages = new NodeMessages(threads, _changes, membership, _features, offsetsTopic, groupLags, calls, loads, completed, recovery);
+        _messages = new NodeMessages(
+            threads, _changes, cluster, membership, _features, offsetsTopic, transactionsTopic, router, groupLags, calls, loads, completed,
+            recovery);
         _gauges = new NodeGauges(self, logs, peers, metrics, env.Budget, threads, cluster, _describer, _reader, groupLags);
         var replicas = new ReplicaTicks(self, logs, peers, threads, _changes, cluster, hosting, renewal);
         var moves = new MoveTicks(self, peers, threads, _changes, cluster, hosting, completed);
@@ -114,6 +122,9 @@ public sealed class Broker : IBroker, IAsyncDisposable
 
     /// <inheritdoc/>
     public IGroups Groups { get; }
+
+    /// <inheritdoc/>
+    public ITransactions Transactions { get; }
 
     /// <inheritdoc/>
     public IAccess Access { get; }
@@ -324,7 +335,7 @@ public sealed class Broker : IBroker, IAsyncDisposable
     /// <summary>Stops the threads and closes the logs cleanly. Throws if the disk is gone.</summary>
     private async Task CloseAsync(PartitionReplica[] replicas)
     {
-        _cleaning.Stop();
+        Plugins.OfType<Cleaning>().Single().Stop();
         Threads.StopCleaning();
         await _env.Peers.StopAsync();
         Threads.StopLoops();

@@ -33,6 +33,9 @@ public sealed record BrokerSettings : NodeSettings
     /// <summary>Consumer groups.</summary>
     public GroupSettings Groups { get; init; } = new();
 
+    /// <summary>Transactions.</summary>
+    public TransactionSettings Transactions { get; init; } = new();
+
     internal DataDirectoryOptions DirectoryOptions => new(NodeId, ClusterId)
     {
         NewId = NewId,
@@ -66,6 +69,10 @@ public sealed record BrokerSettings : NodeSettings
             ("Groups.OffsetsCheckMs", Groups.OffsetsCheckMs, 1, long.MaxValue / 2),
             ("Groups.MembersMax", Groups.MembersMax, 1, 100_000),
             ("Groups.CommitMsMax", Groups.CommitMsMax, 1, int.MaxValue),
+            ("Transactions.Partitions", Transactions.Partitions, 1,
+                Math.Min(Limits.PartitionsPerTopicMax, TransactionsTopic.PartitionsMax)),
+            ("Transactions.TimeoutMsMax", Transactions.TimeoutMsMax, 1, int.MaxValue),
+            ("Transactions.IdExpiryMs", Transactions.IdExpiryMs, 1, long.MaxValue / 2),
             ("Cluster.MetadataVoters", Cluster?.MetadataVoters ?? 1, 1, VoterLists.NodesMax),
             ("CleanerIntervalMs", CleanerIntervalMs, 1, int.MaxValue),
             ("CleanerMapBytes", CleanerMapBytes, 1024, 1L << 34),

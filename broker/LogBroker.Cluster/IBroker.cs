@@ -91,6 +91,9 @@ public interface IBroker
     /// <summary>Consumer groups.</summary>
     IGroups Groups { get; }
 
+    /// <summary>Transactional ids and their transactions.</summary>
+    ITransactions Transactions { get; }
+
     /// <summary>Users, ACLs and quotas.</summary>
     IAccess Access { get; }
 

@@ -43,6 +43,9 @@ internal sealed class NodeGauges(
             () => DirtyParts().Where(d => d.IsDue).Select(d => Math.Max(0, self.WallClockMs - d.OldestMs) / 1000).DefaultIfEmpty(0).Max());
         ReplicaGauge("logbroker_topic_partition_start_offset", null, "First offset kept.", r => r.Log.Bounds.LogStart.Value);
         ReplicaGauge("logbroker_topic_partition_high_watermark", null, "End of committed records.", r => r.Log.Bounds.HighWatermark.Value);
+        ReplicaGauge(
+            "logbroker_topic_partition_last_stable_offset", null, "End for committed readers: the start of the oldest open transaction.",
+            r => r.Context.LastStableOffset.Value);
         ReplicaGauge("logbroker_topic_partition_log_end_offset", null, "End of the log.", r => r.Log.Bounds.End.Value);
         ReplicaGauge("logbroker_topic_partition_bytes", "By", "Bytes of the log.", r => r.Log.SizeBytes);
         ReplicaGauge("logbroker_topic_partition_leader", null, "Node id of the leader, 0 for none.", r => r.View.Leader.Value);

@@ -4,9 +4,12 @@ namespace LogBroker.Cluster;
 internal sealed class NodeMessages(
     IBrokerThreads threads,
     ChangeLock changes,
+    ClusterView cluster,
     Membership membership,
     ClusterFeatures features,
-    OffsetsTopicCreation offsetsTopic,
+    CoordinatorTopic offsetsTopic,
+    CoordinatorTopic transactionsTopic,
+    TransactionRouter transactions,
     GroupLags lags,
     NodeCalls calls,
     LeaderLoads loads,
@@ -32,6 +35,15 @@ internal sealed class NodeMessages(
         {
             case OffsetsTopicRequest:
                 threads.Start(() => offsetsTopic.Create(CancellationToken.None)); // no response: the sender watches the metadata
+                break;
+            case TransactionsTopicRequest:
+                threads.Start(() => transactionsTopic.Create(CancellationToken.None));
+                break;
+            case TransactionMessage transaction:
+                transactions.Receive(from.Node, transaction);
+                break;
+            case CompactionMessage compaction:
+                CompactionWatermark.Receive(cluster.Hosted.Find(compaction.Partition)?.Replica, from.Node, compaction);
                 break;
             case RecoveryReported reported:
                 recovery.Receive(from.Node, reported.Report);

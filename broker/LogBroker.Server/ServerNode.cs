@@ -269,6 +269,7 @@ internal static class ServerNode
         DiskHeadroomBytes = options.Config.Number(ConfigTable.DiskHeadroom) is > 0 and var bytes ? bytes : null,
         ProduceBytesMax = options.Config.Number(ConfigTable.MaxBytesInFlightTotal),
         FetchWaitersMax = (int)options.Config.Number(ConfigTable.MaxFetchWaiters),
+        Transactions = TransactionKeys.SettingsOf(options.Config.Number),
         Groups = new GroupSettings
         {
             OffsetsPartitions = (int)options.Config.Number(ConfigTable.GroupsOffsetsPartitions),
@@ -342,6 +343,7 @@ internal static class ServerNode
         new TablesService(broker).AddTo(services);
         new ClusterService(broker, facts).AddTo(services);
         new GroupsService(broker, facts).AddTo(services);
+        new TransactionsService(broker, facts).AddTo(services);
         new AccessService(broker).AddTo(services);
         return services;
     }

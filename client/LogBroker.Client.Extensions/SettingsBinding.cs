@@ -66,6 +66,7 @@ internal static class SettingsBinding
         [nameof(ReadOptions.PartitionMaxBytes)] = static (ref o, e) => o = o with { PartitionMaxBytes = SettingValue.Number<int>(e) },
         [nameof(ReadOptions.FetchMinBytes)] = static (ref o, e) => o = o with { FetchMinBytes = SettingValue.Number<int>(e) },
         [nameof(ReadOptions.FetchMaxWait)] = static (ref o, e) => o = o with { FetchMaxWait = SettingValue.Time(e) },
+        [nameof(ReadOptions.Isolation)] = static (ref o, e) => o = o with { Isolation = SettingValue.Choice<ReadIsolation>(e) },
         [nameof(ReadOptions.InflatedBytesMax)] = static (ref o, e) => o = o with { InflatedBytesMax = SettingValue.Number<int>(e) },
         [nameof(ReadOptions.UnreachableTimeout)] = static (ref o, e) => o = o with { UnreachableTimeout = SettingValue.Time(e) },
         [nameof(ReadOptions.FailOnTruncation)] = static (ref o, e) => o = o with { FailOnTruncation = SettingValue.Bool(e) },

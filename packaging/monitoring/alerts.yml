@@ -212,6 +212,16 @@ groups:
           description: >-
             A member crashes again and again, or misses its session timeout. Read the logs of its consumers.
 
+      - alert: LogBrokerTransactionOpen
+        expr: logbroker_transaction_oldest_seconds > 300
+        for: 1m
+        labels:
+          severity: warning
+        annotations:
+          summary: "A transaction of {{ $labels.instance }} has held readers up for more than five minutes."
+          description: >-
+            Find it with "logbroker transaction list --open". It ends at its timeout, or with "logbroker transaction abort".
+
       - alert: LogBrokerCertificateExpires
         expr: logbroker_certificate_expiry_timestamp_seconds - time() < 14 * 86400
         for: 10m

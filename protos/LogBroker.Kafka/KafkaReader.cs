@@ -160,6 +160,19 @@ public ref struct KafkaReader
         return values;
     }
 
+    /// <summary>An array of 64-bit numbers; null when it is.</summary>
+    public long[]? Int64Array(bool isFlexible)
+    {
+        int count = Count(isFlexible);
+        long[]? values = count < 0 ? null : count * 8L > _bytes.Remaining ? throw Short() : new long[count];
+        for (int i = 0; i < count; i++)
+        {
+            values![i] = Int64();
+        }
+
+        return values;
+    }
+
     /// <summary>An array of bytes as numbers; null when it is.</summary>
     public sbyte[]? Int8Array(bool isFlexible)
     {

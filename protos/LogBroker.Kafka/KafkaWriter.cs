@@ -142,6 +142,16 @@ public readonly ref struct KafkaWriter(IBufferWriter<byte> output)
         }
     }
 
+    /// <summary>An array of 64-bit numbers, or null.</summary>
+    public void Int64Array(long[]? values, bool isFlexible)
+    {
+        Count(values?.Length ?? -1, isFlexible);
+        foreach (long value in values ?? [])
+        {
+            Int64(value);
+        }
+    }
+
     /// <summary>An array of bytes as numbers, or null.</summary>
     public void Int8Array(sbyte[]? values, bool isFlexible)
     {

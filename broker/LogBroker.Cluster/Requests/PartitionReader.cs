@@ -93,16 +93,34 @@ internal sealed class PartitionReader(LocalNode self, PeerRouter peers, IBrokerT
     public ValueTask<Result<FoundOffset>> FindOffset(TopicPartition partition, LogQuery query)
     {
         BrokerError? error = cluster.Find(partition, out HostedPartition hosted);
-        Result<FoundOffset> found = error is null ? hosted.Replica!.Reads.FindOffset(query) : error;
-        return found.IsOk && query.WithAge ? WithAge(hosted.Replica!.Log, found.Value) : ValueTask.FromResult(found);
+        return error is not null ? ValueTask.FromResult<Result<FoundOffset>>(error)
+            : hosted.Replica!.Context.Stable.MarkersCommitted is { IsCompleted: false } markers ? FindAfter(markers, hosted.Replica, query)
+            : FindNow(hosted.Replica, query);
     }
 
-    private async ValueTask<Result<FoundOffset>> WithAge(PartitionLog log, FoundOffset response)
+    /// <summary>
+    /// A transaction's end is acknowledged once its markers are appended, so a lookup that follows it waits for them (T18).
+    /// </summary>
+    private async ValueTask<Result<FoundOffset>> FindAfter(Task markers, PartitionReplica replica, LogQuery query) =>
+        await Waiting.InTime(markers, LeadershipChecks.TimeMax, self.Time)
+            ? await FindNow(replica, query)
+            : PartitionErrors.NotYetServing(replica.Name);
+
+    private ValueTask<Result<FoundOffset>> FindNow(PartitionReplica replica, LogQuery query)
     {
-        long ReadOnce() => FirstRecord.AppendedMsOf(log, response.Offset, log.Bounds.HighWatermark);
+        Result<FoundOffset> found = replica.Reads.FindOffset(query);
+        return found.IsOk && query.WithAge ? WithAge(replica, found.Value) : ValueTask.FromResult(found);
+    }
+
+    private async ValueTask<Result<FoundOffset>> WithAge(PartitionReplica replica, FoundOffset response)
+    {
+        (PartitionLog log, Offset end, StableLog stable) = (replica.Log, replica.Context.LastStableOffset, replica.Context.Stable);
+        long ReadOnce() => FirstRecord.AppendedMsOf(log, response.Offset, end, stable.Aborted);
         ColdReads? cold = log.IsProbablyCold(response.Offset, FirstRecord.LookAheadBytes) ? threads.Cold : null;
         long appendedMs = cold is null ? ReadOnce() : await cold.Run(ReadOnce);
-        return response with { AgeMs = appendedMs > 0 ? Math.Max(0, self.WallClockMs - appendedMs) : 0 };
+        return appendedMs > 0
+            ? response with { AgeMs = Math.Max(0, self.WallClockMs - appendedMs) }
+            : response with { OnlyMarkersFollow = stable.MayHaveMarkers && !FirstRecord.Exists(log, response.Offset, end, stable.Aborted) };
     }
 
     private static BrokerError? CheckFetch(FetchCommand command)
@@ -224,7 +242,7 @@ internal sealed class PartitionReader(LocalNode self, PeerRouter peers, IBrokerT
         }
 
         FetchedItem item = partition.Replica!.Reads.Fetch(request, (int)Math.Min(request.BytesMax, bytesLeft), command, isConfirmed);
-        isFinal |= item.Error is not null || (item.Slice.Length > 0 && item.Slice.NextOffset < item.HighWatermark);
+        isFinal |= item.Error is not null || (item.Slice.Length > 0 && item.Slice.NextOffset < item.End);
         if (!isFirst && item.Slice.Length > bytesLeft)
         {
             item.Slice.Dispose();

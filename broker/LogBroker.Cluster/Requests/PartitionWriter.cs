@@ -11,7 +11,25 @@ internal sealed class PartitionWriter(EarlierRefusals refusals, ChangeLock chang
     /// <summary>See <see cref="IBroker.Produce"/>.</summary>
     public ValueTask Produce(in ProduceCommand command, BatchBuffer batch, IProduceCallback callback)
     {
-        BrokerError? error = Check(command, out HostedPartition partition);
+        if (batch.Length < BatchHeader.Bytes || new RecordBatch(batch.Span) is not { Magic: BatchHeader.Magic, IsControl: false } header)
+        {
+            return Route(command with { Transactional = null }, batch, callback, null); // validation rejects it
+        }
+
+        BrokerError? error = TransactionErrors.CheckBatch(header, command);
+        return header.IsTransactional ? Route(command with { Acks = RequiredAcks.Quorum }, batch, callback, error ?? CheckTransactions())
+            : command.Transactional is null ? Route(command, batch, callback, error)
+            : Route(command with { Transactional = null }, batch, callback, error);
+    }
+
+    /// <summary>No producer can have a transactional id before the feature is in use, but this node may not know yet.</summary>
+    private BrokerError? CheckTransactions() => features.InUse.Contains(ClusterFeature.Transactions)
+        ? null
+        : new BrokerError(ErrorCode.Busy, "this node knows of no transactional id yet; nothing was written");
+
+    private ValueTask Route(in ProduceCommand command, BatchBuffer batch, IProduceCallback callback, BrokerError? invalid)
+    {
+        BrokerError? error = Check(command, out HostedPartition partition) ?? invalid;
         CompressionCodec codec = batch.Length < BatchHeader.Bytes ? CompressionCodec.None : new RecordBatch(batch.Span).Codec;
         if (error is null && codec is CompressionCodec.Snappy or CompressionCodec.Lz4 or CompressionCodec.Zstd)
         {

@@ -1,4 +1,3 @@
-using System.Buffers;
 using LogBroker.Kafka;
 
 namespace LogBroker.Coordinators;
@@ -27,36 +26,4 @@ internal static class ClassicRecord
     /// <summary>Parses a value; null if it is unreadable.</summary>
     public static GroupMetadataValue? Read(byte[] value) =>
         Versioned.Read<GroupMetadataValue>(value, GroupMetadataValue.VersionMax);
-}
-
-/// <summary>Encodes Kafka structs that are prefixed with their version, in records and classic member metadata. Pure.</summary>
-internal static class Versioned
-{
-    public static byte[] Write(IKafkaMessage message, short version)
-    {
-        var bytes = new ArrayBufferWriter<byte>();
-        var writer = new KafkaWriter(bytes);
-        writer.Int16(version);
-        message.Write(ref writer, version);
-        return bytes.WrittenSpan.ToArray();
-    }
-
-    /// <summary>
-    /// Null for malformed bytes. A version above <paramref name="versionMax"/> is read as that one: newer ones only add
-    /// fields at the end.
-    /// </summary>
-    public static T? Read<T>(byte[] bytes, short versionMax)
-        where T : class, IKafkaMessage<T>
-    {
-        try
-        {
-            var reader = new KafkaReader(new ReadOnlySequence<byte>(bytes));
-            short version = reader.Int16();
-            return version < 0 ? null : T.Read(ref reader, Math.Min(version, versionMax));
-        }
-        catch (KafkaFormatException)
-        {
-            return null;
-        }
-    }
 }

@@ -108,4 +108,7 @@ public sealed record ClassicCommit(string Group, ClassicIdentity Member, int Gen
     /// <see cref="KafkaError.UnsupportedVersion"/>.
     /// </summary>
     public bool SupportsEpochs { get; init; }
+
+    /// <summary>The transaction that the offsets belong to, or null. They count once it commits.</summary>
+    public TransactionalWrite? Transaction { get; init; }
 }

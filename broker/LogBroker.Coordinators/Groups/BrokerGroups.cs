@@ -6,7 +6,7 @@ namespace LogBroker.Coordinators;
 /// <summary>Validates a listener's group request, posts it to the group's coordinator, and awaits the response. Thread-safe.</summary>
 internal sealed class BrokerGroups(
     LocalNode self, GroupSettings settings, IBrokerThreads threads, ClusterView cluster, GroupCoordinators coordinators,
-    OffsetsTopicCreation offsetsTopic, TickWatches watches, ClusterFeatures features) : IGroups
+    CoordinatorTopic offsetsTopic, ClusterFeatures features) : IGroups
 {
     /// <summary>Maximum size of an offset's metadata, in bytes.</summary>
     public const int MetadataBytesMax = 4096;
@@ -17,20 +17,10 @@ internal sealed class BrokerGroups(
     public IClassicGroups Classic { get; } = new BrokerClassicGroups(cluster, features, coordinators);
 
     /// <inheritdoc/>
-    public async ValueTask<Result<CoordinatorLocation>> FindCoordinator(string group, CancellationToken cancellation)
-    {
-        if ((GroupChecks.GroupIdLength(group) ?? cluster.NotReady ?? await offsetsTopic.Ensure(cancellation)) is { } error)
-        {
-            return error;
-        }
-
-        HostedTopic topic = cluster.Hosted.Find(OffsetsTopic.Name)!;
-        int partition = CoordinatorKeys.PartitionOf(group, topic.Partitions.Length);
-        ReplicaView view = await AwaitLeader(partition, cancellation);
-        return view.Leader == NodeId.None
-            ? OffsetsTopic.Kind.NotCoordinator(group, new TopicPartition(OffsetsTopic.Name, partition), view, null)
-            : new CoordinatorLocation(view.Leader, cluster.ClientAddressOf(view.Leader) ?? "", partition, view.Epoch);
-    }
+    public ValueTask<Result<CoordinatorLocation>> FindCoordinator(string group, CancellationToken cancellation) =>
+        GroupChecks.GroupIdLength(group) is { } error
+            ? ValueTask.FromResult<Result<CoordinatorLocation>>(error)
+            : offsetsTopic.FindCoordinator(group, cancellation);
 
     /// <inheritdoc/>
     public IMembership Join(MemberOpening opening, IMemberSink sink)
@@ -97,14 +87,22 @@ internal sealed class BrokerGroups(
     }
 
     /// <inheritdoc/>
-    public ValueTask<Result<StoredOffset[]>> FetchCommitted(
-        string group, IReadOnlyList<TopicPartition>? partitions, CancellationToken cancellation) =>
-        FetchCommitted(group, "", -1, partitions, cancellation);
+    public async ValueTask<Result<StoredOffset[]>> FetchCommitted(
+        string group, IReadOnlyList<TopicPartition>? partitions, CancellationToken cancellation)
+    {
+        Result<StoredOffset[]> stored = await FetchCommitted(
+            new OffsetFetch(group, "", -1, partitions) { WaitsUntilStable = partitions is not null }, cancellation);
+        return partitions is not null && stored.IsOk && Array.Find(stored.Value, o => o.IsUnstable) is { IsUnstable: true } unstable
+            ? OffsetsTopic.Kind.About(
+                ErrorCode.CoordinatorLoading, group,
+                $"an open transaction has an offset of group {ShownValue.Of(group)} for {unstable.Partition}")
+            : stored;
+    }
 
     /// <inheritdoc/>
-    public async ValueTask<Result<StoredOffset[]>> FetchCommitted(
-        string group, string member, int memberEpoch, IReadOnlyList<TopicPartition>? partitions, CancellationToken cancellation)
+    public async ValueTask<Result<StoredOffset[]>> FetchCommitted(OffsetFetch fetch, CancellationToken cancellation)
     {
+        (string group, _, _, IReadOnlyList<TopicPartition>? partitions) = fetch;
         if ((coordinators.FindAny(group, out GroupCoordinator coordinator) ?? TooMany("partitions", partitions?.Count ?? 0)) is { } error)
         {
             return error;
@@ -115,7 +113,7 @@ internal sealed class BrokerGroups(
         await threads.Until(confirmed);
         return await confirmed.WaitAsync(cancellation)
             ? await coordinators.Host.Call<Result<StoredOffset[]>>(
-                response => coordinator.Offsets.Fetch(group, member, memberEpoch, partitions, response), cancellation)
+                response => coordinator.Offsets.Fetch(fetch, response), cancellation)
             : coordinator.Runtime.Redirect(group);
     }
 
@@ -217,24 +215,6 @@ internal sealed class BrokerGroups(
         return await Waiting.InTime(confirmed, LeadershipChecks.TimeMax, self.Time) && confirmed.Result && offset > end
             ? GroupErrors.BadOffset(name, offset, end, $"is beyond its end {end}")
             : null;
-    }
-
-    /// <summary>Waits, with a timeout, until a partition of the offsets topic has a leader, and returns its leader state.</summary>
-    private async Task<ReplicaView> AwaitLeader(int partition, CancellationToken cancellation)
-    {
-        ReplicaView Now() => cluster.Hosted.Find(OffsetsTopic.Name)?.Partitions[partition] switch
-        {
-            { Replica: { } replica } => replica.AdvertisedView,
-            { RemoteState: { } elsewhere } => elsewhere.View,
-            { } missing => ReplicaView.Starting with { Detail = missing.Damage?.ToString() ?? missing.Detail },
-            null => ReplicaView.Starting,
-        };
-        if (!self.IsStandalone)
-        {
-            await watches.Until(() => Now().Leader != NodeId.None, Leaderships.LeaderWaitMs).WaitAsync(cancellation);
-        }
-
-        return Now();
     }
 
     /// <summary>The high watermark of a partition that this node leads; else -1, because a follower may lag far behind.</summary>

@@ -27,6 +27,8 @@ internal sealed class CoordinatedGroup(string id) : CoordinatedEntity(id)
     /// <summary>Committed offsets by topic name. The topic id is checked on read, in case the topic was recreated.</summary>
     public Dictionary<TopicPartition, CommittedEntry> Offsets { get; } = [];
 
+    public PendingOffsets PendingOffsets { get; } = new();
+
     /// <summary>Time of the last record of the group's epoch: for a group without members, when the last one left. 0 for none.</summary>
     public long EmptySinceMs { get; set; }
 
@@ -85,6 +87,25 @@ internal sealed class CoordinatedGroup(string id) : CoordinatedEntity(id)
         return commit.Generation < 0 && Machine.MembersCount == 0 ? KafkaError.None
             : isTooOld ? KafkaError.UnsupportedVersion
             : Validate(commit.Member, commit.Generation, out _);
+    }
+
+    /// <summary>
+    /// Validates a transaction's commit. As in Kafka, one that names no member is accepted even if the group has members.
+    /// </summary>
+    public KafkaError ValidateTransactionalCommit(ClassicCommit commit, long nowMs)
+    {
+        if (commit is { Generation: < 0, Member: { MemberId: "", InstanceId: null } })
+        {
+            return KafkaError.None;
+        }
+
+        return (Classic?.ValidateCommit(commit.Member, commit.Generation, nowMs)
+            ?? Validate(commit.Member, commit.Generation, out _)) switch
+        {
+            KafkaError.RebalanceInProgress when Classic is not null => KafkaError.None,
+            KafkaError.RebalanceInProgress or KafkaError.StaleMemberEpoch => KafkaError.IllegalGeneration,
+            var other => other,
+        };
     }
 
     /// <summary>Checks that a Kafka client belongs to this consumer-protocol group with the given generation or epoch.</summary>

@@ -10,39 +10,47 @@ internal static class FirstRecord
     /// <summary>Bytes of one read.</summary>
     public const int LookAheadBytes = 64 * 1024;
     private const int LookAheadReadsMax = 16;
+    private const int ExistsOffsetsMax = 10_000;
 
     /// <summary>Returns the Unix time, in ms, when the first record in [from, end) was appended; 0 if none can be read.</summary>
-    public static long AppendedMsOf(PartitionLog log, Offset from, Offset end)
+    public static long AppendedMsOf(PartitionLog log, Offset from, Offset end, AbortedTransactions aborted) =>
+        Find(log, from, end, aborted, out _) is var (first, timestampMs) ? log.AppendedMsOf(first, timestampMs) : 0;
+
+    /// <summary>
+    /// False if [from, end) has only markers and aborted records. A long range is assumed to have others, and is not read.
+    /// </summary>
+    public static bool Exists(PartitionLog log, Offset from, Offset end, AbortedTransactions aborted) =>
+        end - from > ExistsOffsetsMax || Find(log, from, end, aborted, out bool isSearched) is not null || !isSearched;
+
+    private static (Offset First, long TimestampMs)? Find(
+        PartitionLog log, Offset from, Offset end, AbortedTransactions aborted, out bool isSearched)
     {
         // Compaction may have left a long run without records.
+        isSearched = false;
         Offset next = from;
         for (int i = 0; i < LookAheadReadsMax && next < end; i++)
         {
             Result<LogSlice> read = log.Read(next, end, LookAheadBytes);
-            if (!read.IsOk)
+            using LogSlice? slice = read.IsOk ? read.Value : null;
+            if (slice is not { Length: > 0 })
             {
-                return 0;
+                return null;
             }
 
-            using LogSlice slice = read.Value;
-            if (slice.Length == 0)
+            if (TryFind(slice, from, aborted, out Offset first, out long timestampMs))
             {
-                return 0;
-            }
-
-            if (TryFind(slice, from, out Offset first, out long timestampMs))
-            {
-                return log.AppendedMsOf(first, timestampMs);
+                return (first, timestampMs);
             }
 
             next = slice.NextOffset;
         }
 
-        return 0;
+        isSearched = next >= end;
+        return null;
     }
 
     /// <summary>False when the batches have no such record.</summary>
-    private static bool TryFind(LogSlice slice, Offset from, out Offset first, out long timestampMs)
+    private static bool TryFind(LogSlice slice, Offset from, AbortedTransactions aborted, out Offset first, out long timestampMs)
     {
         first = Offset.None;
         timestampMs = 0;
@@ -56,7 +64,7 @@ internal static class FirstRecord
             {
                 ReadOnlyMemory<byte> bytes = rest[..batch.TotalBytes];
                 rest = rest[batch.TotalBytes..];
-                if (batch.RecordsCount == 0 || batch.IsControl
+                if (batch.RecordsCount == 0 || batch.IsControl || aborted.Include(batch)
                     || RecordReader.TryOpen(bytes, InflationBounds.BytesMax, memory, out RecordReader reader) is not null)
                 {
                     continue;

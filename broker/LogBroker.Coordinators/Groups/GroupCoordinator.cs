@@ -6,17 +6,19 @@ namespace LogBroker.Coordinators;
 /// Coordinates the groups of one <c>__consumer_offsets</c> partition; <see cref="CoordinatorRuntime"/> loads it and writes its records.
 /// Unloading closes the members' streams. They stay in their groups, because the next coordinator reads the same records.
 /// </summary>
-internal sealed class GroupCoordinator : ICoordinator
+internal sealed class GroupCoordinator : ICoordinator, ITransactionParticipant
 {
     private readonly LocalNode _self;
     private readonly GroupSettings _settings;
     private readonly ServedGroups _groups;
     private readonly ClassicMembers _classic;
     private readonly TakeoverSummary _takeovers;
+    private readonly OffsetWriter _offsetWriter;
+    private readonly GroupTransactions _transactions;
 
     public GroupCoordinator(
         LocalNode self, GroupSettings settings, ClusterMetrics metrics, CoordinatorRuntime runtime, ServedGroups groups,
-        TakeoverSummary takeovers)
+        TakeoverSummary takeovers, ITransactionRouter router)
     {
         (_self, _settings, Runtime, _groups, _takeovers) = (self, settings, runtime, groups, takeovers);
         var kinds = new GroupKinds(self, runtime, groups);
@@ -24,7 +26,9 @@ internal sealed class GroupCoordinator : ICoordinator
         Members = new GroupMembers(self, settings, runtime, groups, _classic);
         Classic = new ClassicRequests(self, runtime, groups, kinds, _classic, new AdoptedMembers(runtime, groups, Members));
         Heartbeats = new GroupHeartbeats(runtime, groups, Members);
-        Offsets = new GroupOffsets(self, settings, metrics, runtime, groups);
+        _offsetWriter = new OffsetWriter(self, settings, runtime, groups);
+        _transactions = new GroupTransactions(self, runtime, groups, _offsetWriter, router);
+        Offsets = new GroupOffsets(self, settings, metrics, runtime, groups, _offsetWriter, _transactions);
         Descriptions = new GroupDescriptions(self, runtime, groups, Offsets);
     }
 
@@ -67,13 +71,8 @@ internal sealed class GroupCoordinator : ICoordinator
         {
             count++;
             CoordinatedGroup group = _groups.FindOrAdd(CoordinatorKeys.HeadOf(live.Key)!.Value.Id);
-            if (OffsetRecord.PartitionOf(live.Key) is { } partition)
+            if (TryLoadOffset(group, live))
             {
-                if (OffsetRecord.Read(live.Value) is { } entry)
-                {
-                    group.Offsets[partition] = entry;
-                }
-
                 continue;
             }
 
@@ -123,6 +122,7 @@ internal sealed class GroupCoordinator : ICoordinator
     {
         Members.StartTimers();
         _classic.StartTimers();
+        _transactions.OnServing();
         Offsets.DeleteOffsets(isExpiry: false);
     }
 
@@ -138,16 +138,49 @@ internal sealed class GroupCoordinator : ICoordinator
         }
 
         _classic.FailPending();
+        _transactions.Unload();
+        _offsetWriter.RetryFetches();
         _groups.Clear();
         Descriptions.Publish();
     }
 
     /// <inheritdoc/>
-    public void OnCommitted(CoordinatedEntity entity) => _groups.RemoveIfUnused((CoordinatedGroup)entity);
+    public void OnCommitted(CoordinatedEntity entity)
+    {
+        if (entity is CoordinatedGroup group)
+        {
+            _groups.RemoveIfUnused(group);
+        }
+    }
 
     /// <inheritdoc/>
-    public void CheckTimers(long nowMs) => Members.CheckTimers(nowMs);
+    public void Receive(NodeId from, TransactionMessage message) => _transactions.Receive(from, message);
+
+    /// <inheritdoc/>
+    public void CheckTimers(long nowMs)
+    {
+        Members.CheckTimers(nowMs);
+        _transactions.CheckTimers(nowMs);
+        _offsetWriter.CheckTimers(nowMs);
+    }
 
     /// <inheritdoc/>
     public void Maintain() => Descriptions.Publish();
+
+    /// <summary>Loads a committed or pending offset, and skips an unreadable one. False for other records.</summary>
+    private bool TryLoadOffset(CoordinatedGroup group, LiveRecord live)
+    {
+        TopicPartition? partition = OffsetRecord.PartitionOf(live.Key);
+        bool isPending = GroupRecord.VersionOf(live.Key) == PendingOffset.KeyVersion;
+        if (partition is not null && OffsetRecord.Read(live.Value) is { } entry)
+        {
+            group.Offsets[partition.Value] = entry;
+        }
+        else if (isPending && PendingOffset.Read(live.Key, live.Value) is { } pending)
+        {
+            _transactions.Add(group, pending);
+        }
+
+        return partition is not null || isPending;
+    }
 }

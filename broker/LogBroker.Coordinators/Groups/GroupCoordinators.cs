@@ -19,12 +19,15 @@ internal sealed class GroupCoordinators : IReplicaPlugin
     private GroupTopics _notifiedTopics = GroupTopics.Empty;
     private long _expiredMs;
 
-    public GroupCoordinators(LocalNode self, GroupSettings settings, ClusterMetrics metrics, IBrokerThreads threads, ClusterView cluster)
+    public GroupCoordinators(
+        LocalNode self, GroupSettings settings, ClusterMetrics metrics, IBrokerThreads threads, ClusterView cluster,
+        ITransactionRouter router)
     {
         (_self, _settings, _cluster, _takeovers) = (self, settings, cluster, new TakeoverSummary(self.Log));
         Host = new CoordinatorHost<GroupCoordinator>(
             self, threads, cluster, OffsetsTopic.Kind, settings.WaitingBytesMax,
-            runtime => new GroupCoordinator(self, settings, metrics, runtime, new ServedGroups(settings, cluster, Topics), _takeovers));
+            runtime => new GroupCoordinator(
+                self, settings, metrics, runtime, new ServedGroups(settings, cluster, Topics), _takeovers, router));
     }
 
     public CoordinatorHost<GroupCoordinator> Host { get; }

@@ -126,8 +126,12 @@ internal sealed class GroupLags(
     {
         LogBounds bounds = replica.Log.Bounds;
         Offset from = Offset.Max(next, bounds.LogStart);
+        StableLog stable = replica.Context.Stable;
+        Offset end = stable.LastStableOffset(bounds);
+        bool hasRecords = !stable.MayHaveMarkers || FirstRecord.Exists(replica.Log, from, end, stable.Aborted);
         return new PartitionEnd(
-            bounds.LogStart, bounds.HighWatermark, withAge ? FirstRecord.AppendedMsOf(replica.Log, from, bounds.HighWatermark) : 0);
+            bounds.LogStart, hasRecords ? end : Offset.Min(from, end),
+            withAge ? FirstRecord.AppendedMsOf(replica.Log, from, end, stable.Aborted) : 0);
     }
 
     /// <summary>Responds to another node's coordinator. Serves one request per node at a time and drops others, which are resent.</summary>

@@ -8,91 +8,52 @@ namespace LogBroker.Coordinators;
 /// partition's poll. An offset takes effect when its record is committed.
 /// </summary>
 internal sealed class GroupOffsets(
-    LocalNode self, GroupSettings settings, ClusterMetrics metrics, CoordinatorRuntime runtime, ServedGroups groups)
+    LocalNode self, GroupSettings settings, ClusterMetrics metrics, CoordinatorRuntime runtime, ServedGroups groups, OffsetWriter writer,
+    GroupTransactions transactions)
 {
+    private const int StableWaitMs = 1_000;
+
     /// <summary>Stores the offsets that have no error, and fills in per-partition errors. Any thread; responds in the poll.</summary>
     /// <param name="commit">The commit, with validated fields.</param>
     /// <param name="topics">The topic's id per offset.</param>
     /// <param name="errors">Per offset, why it must not be stored, or null.</param>
     /// <param name="response">Called with null, or with an error for the whole commit.</param>
-    public void Commit(OffsetCommit commit, TopicId[] topics, BrokerError?[] errors, Action<BrokerError?> response) => runtime.Post(() =>
-    {
-        BrokerError? error = runtime.Refusal(commit.Group)
-            ?? runtime.Writer.BusyError(commit.Group)
-            ?? Validate(commit, topics, errors);
-        if (error is not null || errors.All(e => e is not null))
+    public void Commit(OffsetCommit commit, TopicId[] topics, BrokerError?[] errors, Action<BrokerError?> response) =>
+        WhenAdmitted(commit.Group, commit.Transaction, response, admission =>
         {
-            response(error);
-            return;
-        }
+            BrokerError? error = Validate(commit, topics, errors);
+            if (error is not null || errors.All(e => e is not null))
+            {
+                response(error);
+                return;
+            }
 
-        Store(commit.Group, commit.Offsets, topics, errors, response);
-    });
+            Store(commit.Group, admission, EntriesOf(commit.Offsets, topics, errors), response);
+        });
 
     /// <summary>The same for a Kafka client, by Kafka's rules.</summary>
-    public void Commit(ClassicCommit commit, TopicId[] topics, BrokerError?[] errors, Action<KafkaError> response) => runtime.Post(() =>
+    public void Commit(ClassicCommit commit, TopicId[] topics, BrokerError?[] errors, Action<KafkaError> response)
     {
-        KafkaError refused = (runtime.Refusal(commit.Group) ?? runtime.Writer.BusyError(commit.Group)) is { } error
-            ? CoordinatorErrors.OfCommit(error)
-            : groups.Find(commit.Group) is { } group ? group.ValidateCommit(commit, self.RunningMs)
-            : commit.Generation < 0 ? KafkaError.None
-            : KafkaError.GroupIdNotFound;
-        if (refused != KafkaError.None || errors.All(e => e is not null))
+        void Respond(BrokerError? error) => response(CoordinatorErrors.OfCommit(error));
+        WhenAdmitted(commit.Group, commit.Transaction, Respond, admission =>
         {
-            response(refused);
-            return;
-        }
-
-        Store(commit.Group, commit.Offsets, topics, errors, e => response(CoordinatorErrors.OfCommit(e)));
-    });
-
-    private void Store(
-        string id, IReadOnlyList<OffsetToStore> offsets, TopicId[] topics, BrokerError?[] errors, Action<BrokerError?> response)
-    {
-        long nowMs = self.WallClockMs;
-        var entries = new List<(TopicPartition, CommittedEntry?)>(errors.Length);
-        for (int i = 0; i < errors.Length; i++)
-        {
-            if (errors[i] is null)
+            KafkaError refused = groups.Find(commit.Group) is not { } group
+                ? commit.Generation < 0 ? KafkaError.None : KafkaError.GroupIdNotFound
+                : admission is null
+                    ? group.ValidateCommit(commit, self.RunningMs) : group.ValidateTransactionalCommit(commit, self.RunningMs);
+            if (refused != KafkaError.None || errors.All(e => e is not null))
             {
-                OffsetToStore offset = offsets[i];
-                entries.Add((
-                    offset.Partition, new CommittedEntry(offset.Offset, offset.LeaderEpoch, offset.Metadata, nowMs, topics[i])));
+                response(refused);
+                return;
             }
-        }
 
-        Store(groups.FindOrAdd(id), entries, response);
-        metrics.OffsetCommits.Add(entries.Count);
+            Store(commit.Group, admission, EntriesOf(commit.Offsets, topics, errors), Respond);
+        });
     }
 
-    /// <summary>Fetches committed offsets of the given partitions, or of all. Any thread; responds in the poll.</summary>
-    public void Fetch(
-        string id,
-        string member,
-        int memberEpoch,
-        IReadOnlyList<TopicPartition>? partitions,
-        Action<Result<StoredOffset[]>> response) => runtime.Post(() =>
-    {
-        CoordinatedGroup? group = groups.Find(id);
-        bool skipsCheck = member.Length == 0 || group is null or { Classic: not null };
-        BrokerError? notMember = skipsCheck ? null : group!.Machine.ValidateCommit(member, memberEpoch);
-        if ((runtime.Refusal(id) ?? notMember) is { } error)
-        {
-            response(error);
-            return;
-        }
-
-        IEnumerable<TopicPartition> requested = partitions ?? (IEnumerable<TopicPartition>?)group?.Offsets.Keys ?? [];
-        IEnumerable<StoredOffset> stored = requested.Select(p => StoredOf(group, p));
-        if (partitions is null)
-        {
-            stored = stored.Where(s => s.IsCommitted)
-                .OrderBy(s => s.Partition.Topic, StringComparer.Ordinal)
-                .ThenBy(s => s.Partition.Partition);
-        }
-
-        response(stored.ToArray());
-    });
+    /// <summary>Fetches committed offsets. Any thread; responds in the poll.</summary>
+    public void Fetch(OffsetFetch fetch, Action<Result<StoredOffset[]>> response) =>
+        runtime.Post(() => FetchNow(fetch, self.RunningMs + StableWaitMs, response));
 
     /// <summary>Sets or deletes offsets of an empty group, and responds after the commit. Any thread.</summary>
     public void Alter(
@@ -121,7 +82,7 @@ internal sealed class GroupOffsets(
             entries.Add((targets[i].Partition, offset < 0 ? null : new CommittedEntry(offset, -1, "", nowMs, topics[i])));
         }
 
-        Store(groups.FindOrAdd(id), entries, e => response(e is null ? changes : e));
+        writer.Write(groups.FindOrAdd(id), entries, e => response(e is null ? changes : e));
     });
 
     /// <summary>Deletes an empty group, and responds after the commit. Any thread.</summary>
@@ -160,7 +121,7 @@ internal sealed class GroupOffsets(
             return;
         }
 
-        Store(group, tombstones, e => response((CoordinatorErrors.Of(e), e is null ? codes : [])));
+        writer.Write(group, tombstones, e => response((CoordinatorErrors.Of(e), e is null ? codes : [])));
     });
 
     /// <summary>Deletes expired offsets, and groups that have nothing left. Any thread.</summary>
@@ -171,6 +132,86 @@ internal sealed class GroupOffsets(
             DeleteOffsets(isExpiry: true);
         }
     });
+
+    /// <summary>Runs a commit in the poll. One of a transaction runs once it is admitted, so its member is checked last (T23).</summary>
+    private void WhenAdmitted(string group, TransactionalWrite? transaction, Action<BrokerError?> refuse, Action<Admission?> commit) =>
+        runtime.Post(() =>
+        {
+            if ((runtime.Refusal(group) ?? runtime.Writer.BusyError(group)) is { } error)
+            {
+                refuse(error);
+            }
+            else if (transaction is { } write)
+            {
+                transactions.Admit(group, write, refuse, commit);
+            }
+            else
+            {
+                commit(null);
+            }
+        });
+
+    private List<(TopicPartition, CommittedEntry?)> EntriesOf(IReadOnlyList<OffsetToStore> offsets, TopicId[] topics, BrokerError?[] errors)
+    {
+        long nowMs = self.WallClockMs;
+        var entries = new List<(TopicPartition, CommittedEntry?)>(errors.Length);
+        for (int i = 0; i < errors.Length; i++)
+        {
+            if (errors[i] is null)
+            {
+                OffsetToStore offset = offsets[i];
+                entries.Add((offset.Partition, new CommittedEntry(offset.Offset, offset.LeaderEpoch, offset.Metadata, nowMs, topics[i])));
+            }
+        }
+
+        return entries;
+    }
+
+    private void Store(string id, Admission? admission, List<(TopicPartition, CommittedEntry?)> entries, Action<BrokerError?> response)
+    {
+        if (admission is null)
+        {
+            writer.Write(groups.FindOrAdd(id), entries, response);
+        }
+        else
+        {
+            transactions.Store(groups.FindOrAdd(id), admission, entries, response);
+        }
+
+        metrics.OffsetCommits.Add(entries.Count);
+    }
+
+    private void FetchNow(OffsetFetch fetch, long deadlineMs, Action<Result<StoredOffset[]>> response)
+    {
+        CoordinatedGroup? group = groups.Find(fetch.Group);
+        bool skipsCheck = fetch.Member.Length == 0 || group is null or { Classic: not null };
+        BrokerError? notMember = skipsCheck ? null : group!.Machine.ValidateCommit(fetch.Member, fetch.MemberEpoch);
+        if ((runtime.Refusal(fetch.Group) ?? notMember) is { } error)
+        {
+            response(error);
+            return;
+        }
+
+        bool isSettling = group?.PendingOffsets.Removals > 0;
+        IEnumerable<StoredOffset> stored = (fetch.Partitions ?? group?.Offsets.Keys.Union(group.PendingOffsets.Partitions) ?? [])
+            .Select(p => StoredOf(group, p) with { IsUnstable = group?.PendingOffsets.Of(p).Count > 0 });
+        if (fetch.Partitions is null)
+        {
+            stored = stored.Where(s => s.IsCommitted || (s.IsUnstable && fetch.WaitsUntilStable))
+                .OrderBy(s => s.Partition.Topic, StringComparer.Ordinal)
+                .ThenBy(s => s.Partition.Partition);
+        }
+
+        StoredOffset[] offsets = [.. stored];
+        if ((isSettling || (fetch.WaitsUntilStable && Array.Exists(offsets, o => o.IsUnstable))) && self.RunningMs < deadlineMs)
+        {
+            writer.RetryLater(deadlineMs, () => FetchNow(fetch, deadlineMs, response));
+        }
+        else
+        {
+            response(isSettling ? OffsetsTopic.Kind.Loading(fetch.Group, runtime.Replica.Name) : offsets);
+        }
+    }
 
     private void DeleteNow(string id, bool validateOnly, Action<BrokerError?> response)
     {
@@ -209,6 +250,7 @@ internal sealed class GroupOffsets(
         RecordToWrite[] records =
         [
             .. group.Offsets.Keys.Select(p => new RecordToWrite(OffsetRecord.Key(group.Id, p), null)),
+            .. group.PendingOffsets.All.Select(offset => offset.Tombstone(group.Id)),
             .. group.Tombstones(),
         ];
         var change = new CoordinatorWrite(group, records)
@@ -258,41 +300,6 @@ internal sealed class GroupOffsets(
         return null;
     }
 
-    /// <summary>Writes offsets, or tombstones for null entries. They take effect when committed.</summary>
-    private void Store(
-        CoordinatedGroup group, List<(TopicPartition Partition, CommittedEntry? Entry)> entries, Action<BrokerError?>? response)
-    {
-        RecordToWrite[] records =
-        [
-            .. entries.Select(e => new RecordToWrite(
-                OffsetRecord.Key(group.Id, e.Partition), e.Entry is null ? null : OffsetRecord.Value(e.Entry))),
-        ];
-        var change = new CoordinatorWrite(group, records)
-        {
-            Callback = response,
-            DeadlineMs = response is null ? long.MaxValue : self.RunningMs + settings.CommitMsMax,
-            Apply = () =>
-            {
-                foreach ((TopicPartition partition, CommittedEntry? entry) in entries)
-                {
-                    if (entry is null)
-                    {
-                        group.Offsets.Remove(partition);
-                    }
-                    else
-                    {
-                        group.Offsets[partition] = entry;
-                    }
-                }
-            },
-        };
-        if (runtime.Writer.Write(change) is { } error)
-        {
-            change.Complete(error);
-            groups.RemoveIfUnused(group);
-        }
-    }
-
     /// <summary>Returns the committed offset. A topic that was deleted and recreated has none.</summary>
     public StoredOffset StoredOf(CoordinatedGroup? group, TopicPartition partition)
     {
@@ -314,7 +321,7 @@ internal sealed class GroupOffsets(
         long beforeMs = isExpiry ? self.DeletionClockMs - settings.OffsetsRetentionMs : long.MinValue;
         foreach (CoordinatedGroup group in runtime.IsServing ? groups.All.ToArray() : [])
         {
-            if (group.Pending.Count > 0)
+            if (group.Pending.Count > 0 || (isExpiry && !group.PendingOffsets.IsEmpty))
             {
                 continue; // it is in use
             }
@@ -339,7 +346,7 @@ internal sealed class GroupOffsets(
             }
             else if (tombstones.Count > 0)
             {
-                Store(group, tombstones, response: null);
+                writer.Write(group, tombstones, response: null);
             }
         }
     }

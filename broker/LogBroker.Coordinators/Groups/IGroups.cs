@@ -33,12 +33,14 @@ public interface IGroups
     ValueTask<Result<BrokerError?[]>> Commit(OffsetCommit commit, CancellationToken cancellation);
 
     /// <summary>Returns committed offsets of the given partitions, or of all if null. Confirms leadership, so they are current.</summary>
+    /// <returns>CoordinatorLoading while an open transaction may replace that of a given partition.</returns>
     ValueTask<Result<StoredOffset[]>> FetchCommitted(
         string group, IReadOnlyList<TopicPartition>? partitions, CancellationToken cancellation);
 
-    /// <summary>The same for a member, or "". Rejects an unknown member or a wrong epoch, except in a classic group.</summary>
-    ValueTask<Result<StoredOffset[]>> FetchCommitted(
-        string group, string member, int memberEpoch, IReadOnlyList<TopicPartition>? partitions, CancellationToken cancellation);
+    /// <summary>
+    /// The same, marking unstable offsets instead of failing. Rejects an unknown member or a wrong epoch, except in a classic group.
+    /// </summary>
+    ValueTask<Result<StoredOffset[]>> FetchCommitted(OffsetFetch fetch, CancellationToken cancellation);
 
     /// <summary>Groups that this node coordinates, in order of id.</summary>
     ValueTask<IReadOnlyList<GroupListing>> List(CancellationToken cancellation);
@@ -57,19 +59,27 @@ public interface IGroups
     ValueTask<BrokerError?> Delete(string group, bool validateOnly, CancellationToken cancellation);
 }
 
-/// <summary>The location of a group's coordinator.</summary>
-/// <param name="Node">The node.</param>
-/// <param name="Address">HOST:PORT for clients, or "" when it is not known.</param>
-/// <param name="Partition">The partition of <c>__consumer_offsets</c>.</param>
-/// <param name="LeaderEpoch">Its leader's epoch.</param>
-public sealed record CoordinatorLocation(NodeId Node, string Address, int Partition, Epoch LeaderEpoch);
-
 /// <summary>A commit.</summary>
 /// <param name="Group">The group.</param>
 /// <param name="Member">The member, or "" for a commit without membership, which only an empty group accepts.</param>
 /// <param name="MemberEpoch">Its epoch.</param>
 /// <param name="Offsets">At most 10,000.</param>
-public sealed record OffsetCommit(string Group, string Member, int MemberEpoch, IReadOnlyList<OffsetToStore> Offsets);
+public sealed record OffsetCommit(string Group, string Member, int MemberEpoch, IReadOnlyList<OffsetToStore> Offsets)
+{
+    /// <summary>The transaction that the offsets belong to, or null. They count once it commits.</summary>
+    public TransactionalWrite? Transaction { get; init; }
+}
+
+/// <summary>A request for committed offsets.</summary>
+/// <param name="Group">The group.</param>
+/// <param name="Member">The member, or "".</param>
+/// <param name="MemberEpoch">Its epoch.</param>
+/// <param name="Partitions">Null for all.</param>
+public sealed record OffsetFetch(string Group, string Member, int MemberEpoch, IReadOnlyList<TopicPartition>? Partitions)
+{
+    /// <summary>True to wait up to a second for open transactions that have offsets of these partitions (T24).</summary>
+    public bool WaitsUntilStable { get; init; }
+}
 
 /// <summary>A committed offset; -1 when nothing is committed.</summary>
 public readonly record struct StoredOffset(TopicPartition Partition, long Offset, int LeaderEpoch, string Metadata, long CommittedAtMs)
@@ -79,6 +89,9 @@ public readonly record struct StoredOffset(TopicPartition Partition, long Offset
 
     /// <summary>The original offset, if a recovery lost those records and <see cref="Offset"/> was moved back (R50); else 0.</summary>
     public long LostOffset { get; init; }
+
+    /// <summary>True if an open transaction may still replace it.</summary>
+    public bool IsUnstable { get; init; }
 
     /// <summary>False for <see cref="None"/>. Kafka's clients can commit negative offsets (<see cref="LogicalOffset"/>).</summary>
     public bool IsCommitted => Offset != -1 || CommittedAtMs > 0;

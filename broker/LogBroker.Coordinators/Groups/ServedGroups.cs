@@ -44,7 +44,7 @@ internal sealed class ServedGroups(GroupSettings settings, ClusterView cluster, 
     public void RemoveIfUnused(CoordinatedGroup group)
     {
         bool isUnused = group.Pending.Count == 0 && group.Offsets.Count == 0 && group.Streams.Count == 0 && group.Machine.Epoch == 0
-            && group.Classic is null or { IsUnused: true };
+            && group.PendingOffsets.IsEmpty && group.Classic is null or { IsUnused: true };
         if (isUnused && Find(group.Id) == group)
         {
             Remove(group);

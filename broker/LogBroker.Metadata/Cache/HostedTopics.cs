@@ -99,6 +99,10 @@ internal sealed class HostedTopics
     /// <summary>This node's state of a partition; null until it is hosted.</summary>
     public HostedPartition? Find(PartitionInfo partition) => Find(partition.Topic.Name)?.Partitions.ElementAtOrDefault(partition.Index);
 
+    /// <summary>This node's state of a partition; null until it is hosted.</summary>
+    public HostedPartition? Find(PartitionId partition) =>
+        Catalog.Find(partition.Topic) is { } topic ? _byName[topic.Name].Partitions.ElementAtOrDefault(partition.Index) : null;
+
     public BrokerError? Find(TopicPartition name, out HostedPartition partition)
     {
         partition = null!;

@@ -202,6 +202,7 @@ internal sealed class ClusterFeatures(LocalNode self, PeerRouter peers, ClusterV
         ClusterFeature.TopicSettings => "such topic settings",
         ClusterFeature.ClassicGroups => "members of Kafka's classic group protocol",
         ClusterFeature.Recovery => "recoveries from a lost majority",
+        ClusterFeature.Transactions => "transactions",
         _ => $"requests that use {ClusterFeatureName.Of(feature)}",
     };
 

@@ -6,7 +6,8 @@ namespace LogBroker.Replication;
 /// Compacts a node's logs one at a time, starting with the dirtiest that is due. A tick picks a replica, its loop plans, the cleaner thread
 /// reads and writes, and the loop installs the result. Thread-safe.
 /// </summary>
-internal sealed class Cleaning(LocalNode self, LogEnvironment logs, IBrokerThreads threads, Func<IEnumerable<PartitionReplica>> replicas)
+internal sealed class Cleaning(
+    LocalNode self, LogEnvironment logs, IBrokerThreads threads, Func<IEnumerable<PartitionReplica>> replicas, Func<bool> hasWatermarks)
     : IReplicaPlugin
 {
     private readonly CancellationTokenSource _stop = new(); // has no timer or wait handle, so there is nothing to dispose
@@ -16,7 +17,11 @@ internal sealed class Cleaning(LocalNode self, LogEnvironment logs, IBrokerThrea
     private long _checkedMs = long.MinValue / 2;
 
     /// <inheritdoc/>
-    public void Attach(PartitionReplica replica) => replica.Hooks.Add(new ReplicaCompaction(replica, this));
+    public void Attach(PartitionReplica replica)
+    {
+        replica.Hooks.Add(new ReplicaCompaction(replica, this));
+        replica.Hooks.Add(new CompactionWatermark(replica, hasWatermarks));
+    }
 
     /// <summary>Periodically checks for dirty logs, and starts a compaction if one is due and none runs.</summary>
     public void Tick()

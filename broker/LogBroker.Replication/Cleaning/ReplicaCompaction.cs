@@ -57,7 +57,8 @@ internal sealed class ReplicaCompaction(PartitionReplica replica, Cleaning clean
         Offset end = Offset.Min(replica.Log.Bounds.HighWatermark, replica.Log.Bounds.Flushed);
 
         // A view that has not seen a tombstone yet would keep its key forever.
-        return replica.Log.PlanCompaction(replica.Self.DeletionClockMs, replica.Producers.Table.KeptBefore(end), replica.Hooks.Applied);
+        return replica.Log.PlanCompaction(
+            replica.Self.DeletionClockMs, replica.Producers.Table.KeptBefore(end), replica.Hooks.Applied, replica.Context.Stable);
     }
 
     private void Finish(CompactionResult? result)

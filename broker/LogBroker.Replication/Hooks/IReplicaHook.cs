@@ -20,6 +20,9 @@ internal interface IReplicaHook
     /// <summary>Called when more records are known to be committed.</summary>
     void OnCommitted() { }
 
+    /// <summary>Called when the last stable offset has advanced, unless only because the high watermark has.</summary>
+    void OnStable() { }
+
     /// <summary>Called when the replica is known to have all committed records (see <see cref="ReplicaConsistency"/>).</summary>
     void OnCaughtUp() { }
 
@@ -40,6 +43,9 @@ internal interface IReplicaHook
 
     /// <summary>Called at the interval of retention checks.</summary>
     void Maintain() { }
+
+    /// <summary>Called at a clean shutdown, once the log is durable and closed.</summary>
+    void OnClosed() { }
 }
 
 /// <summary>Validates batches on the leader, in queue order and after the producer's sequence. Called by the partition's loop.</summary>

@@ -10,10 +10,15 @@ internal sealed class ReplicaHooks
 
     public ReadOnlySpan<IAppendCheck> Checks => _checks;
 
+    /// <summary>Set before the first poll.</summary>
+    public IAppendGate? Gate { get; set; }
+
     /// <summary>The lowest <see cref="IReplicaHook.Applied"/>, or null.</summary>
     public Offset? Applied => _hooks.Min(hook => hook.Applied);
 
     public bool ReadCommittedRecords => Array.Exists(_hooks, static hook => hook.ReadsCommittedRecords);
+
+    public bool NeedsProducer(ProducerId producer) => producer.IsTransactional && Gate?.IsInTransaction(producer) == true;
 
     public void Add(IReplicaHook hook) => _hooks = [.. _hooks, hook];
 

@@ -35,13 +35,18 @@ public enum ClusterFeature
 
     /// <summary>Peers prove the shared secret on TLS connections too. It stores nothing, so it is never marked as in use.</summary>
     PeerSecretOverTls,
+
+    /// <summary>
+    /// Transactional batches and markers, whose aborted records an older node would serve, and their peer messages (T25).
+    /// </summary>
+    Transactions,
 }
 
 /// <summary>The feature names used in the metadata log and on the wire. They never change.</summary>
 public static class ClusterFeatureName
 {
     private static readonly string[] Names =
-        ["codecs", "classic-groups", "access", "membership", "topic-settings", "recovery", "peer-secret-tls"];
+        ["codecs", "classic-groups", "access", "membership", "topic-settings", "recovery", "peer-secret-tls", "transactions"];
 
     /// <summary>The features that this version supports.</summary>
     public static IReadOnlyList<ClusterFeature> All { get; } = [.. Names.Select((_, at) => (ClusterFeature)at)];

@@ -90,6 +90,9 @@ public sealed record NodeRegistration(NodeRecord Node) : PeerMessage;
 /// <summary>Asks the controller to create the offsets topic if it is missing; repeated until it exists.</summary>
 public sealed record OffsetsTopicRequest : PeerMessage;
 
+/// <summary>The same for the topic of transactions. Sent only once <see cref="ClusterFeature.Transactions"/> is in use.</summary>
+public sealed record TransactionsTopicRequest : PeerMessage;
+
 /// <summary>Asks the controller to mark a feature as in use; repeated until it is. Sent only to nodes known to support it.</summary>
 public sealed record FeatureRequest(ClusterFeature Feature) : PeerMessage;
 

@@ -23,6 +23,9 @@ public sealed class ProducerTable(int producersMax, long expiryMs)
     /// <summary>Number of producers with state. Any thread may read it, and may see a stale value.</summary>
     public int Count => _producers.Count;
 
+    /// <summary>Names the producers that must be neither expired nor evicted. The table may then exceed its limit.</summary>
+    internal Func<ProducerId, bool>? IsPinned { get; init; }
+
     /// <summary>Producers in the order of their last appends, for snapshots.</summary>
     internal IEnumerable<ProducerState> OldestFirst
     {
@@ -112,7 +115,7 @@ public sealed class ProducerTable(int producersMax, long expiryMs)
     /// <summary>Removes producers that have been idle for the expiry time.</summary>
     public void Expire(long nowMs)
     {
-        while (_oldest is { } oldest && nowMs - oldest.LastAppendMs >= expiryMs)
+        while (OldestUnpinned() is { } oldest && nowMs - oldest.LastAppendMs >= expiryMs)
         {
             Remove(oldest);
         }
@@ -191,9 +194,20 @@ public sealed class ProducerTable(int producersMax, long expiryMs)
 
     private static SequenceVerdict Refuse(BrokerError error) => new(error, false, Offset.None, Offset.None, Epoch.None, -1);
 
+    private ProducerState? OldestUnpinned()
+    {
+        ProducerState? state = _oldest;
+        while (state is not null && IsPinned?.Invoke(state.Id) == true)
+        {
+            state = state.Newer;
+        }
+
+        return state;
+    }
+
     private void EvictIfFull()
     {
-        if (_producers.Count >= producersMax && _oldest is { } oldest)
+        if (_producers.Count >= producersMax && OldestUnpinned() is { } oldest)
         {
             Remove(oldest);
         }

@@ -49,7 +49,7 @@ internal sealed class ReplicaProducers(ReplicaContext replica)
                 }
 
                 bytes += batch.TotalBytes;
-                if (batch.ProducerId.IsSome)
+                if (batch.ProducerId.IsSome && !batch.IsControl)
                 {
                     _replicated.Enqueue(new ReplicatedBatch(
                         ProducerBatch.Of(batch), batch.BaseOffset, batch.NextOffset, batch.LeaderEpoch, AppendTimeOf(batch)));
@@ -273,7 +273,10 @@ internal sealed class ReplicaProducers(ReplicaContext replica)
     }
 
     private static ProducerTable NewTable(ReplicaContext replica) =>
-        new(replica.Self.Settings.ProducersPerPartitionMax, replica.Self.Settings.ProducerExpiryMs);
+        new(replica.Self.Settings.ProducersPerPartitionMax, replica.Self.Settings.ProducerExpiryMs)
+        {
+            IsPinned = replica.Hooks.NeedsProducer,
+        };
 
     private static long AppendTimeOf(in RecordBatch batch) =>
         batch.TimestampType == TimestampType.LogAppendTime ? batch.MaxTimestampMs : -1;
@@ -304,7 +307,7 @@ internal sealed class ReplicaProducers(ReplicaContext replica)
             for (ReadOnlySpan<byte> rest = batches.Span; !rest.IsEmpty;)
             {
                 var batch = new RecordBatch(rest[..BatchHeader.Bytes]);
-                if (batch.ProducerId.IsSome)
+                if (batch.ProducerId.IsSome && !batch.IsControl)
                 {
                     _table.Append(
                         ProducerBatch.Of(batch), batch.BaseOffset, batch.NextOffset, batch.LeaderEpoch, AppendTimeOf(batch), nowMs);

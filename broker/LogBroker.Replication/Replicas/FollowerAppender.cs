@@ -105,6 +105,12 @@ internal sealed class FollowerAppender(
     {
         ImmutableArray<EpochRow> before = replica.Log.Epochs.Markers;
         Offset from = replica.Log.Bounds.End;
+        if (replica.Hooks.Gate?.TryBeginReplicating(entries.Span) == false)
+        {
+            replica.Core.EntriesAppended(result, NoMarkers, from, isRefused: true);
+            return;
+        }
+
         ReplicationOutcome outcome = replica.Log.AppendReplicated(
             entries.Memory, replica.Core.Epoch, replica.Self.WallClockMs, appendedMs > 0 ? appendedMs : null, result.HighWatermark);
         ImmutableArray<EpochRow> markers = replica.Log.Epochs.Markers;
@@ -127,7 +133,7 @@ internal sealed class FollowerAppender(
             reads.OnAppended(end, producers.OnReplicated(entries.Span, end));
         }
 
-        if (hasMarker || (end > from && !replica.Core.CommitsBeforeFsync))
+        if (hasMarker || (end > from && replica.NeedsFlush))
         {
             replica.RequestFlush(); // an epoch marker must be durable regardless of the topic's durability (R11)
         }

@@ -98,6 +98,7 @@ internal sealed class Leadership(
         }
 
         replica.HasServed = false;
+        replica.ApplyDurability();
         _isDeletingFirst = false;
         replica.Hooks.EachCheck(static check => check.Forget());
         Progress.Forget();

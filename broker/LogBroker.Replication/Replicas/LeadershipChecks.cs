@@ -9,29 +9,32 @@ internal sealed class LeadershipChecks(ReplicaContext replica)
     /// <summary>How long a reader waits for a check (R29).</summary>
     public static readonly TimeSpan TimeMax = TimeSpan.FromSeconds(1);
 
-    private readonly List<(long Round, TaskCompletionSource<bool> Done)> _waiting = [];
+    private readonly List<(long Round, Action<bool> Done)> _waiting = [];
 
     /// <summary>Returns true once leadership is confirmed, false if this replica is not the leader or steps down.</summary>
     public Task<bool> Request()
     {
         var done = new TaskCompletionSource<bool>(TaskCreationOptions.RunContinuationsAsynchronously);
-        replica.Scheduler.Post(() =>
-        {
-            bool leads = replica.Core.MayServe || (replica.Core.HoldsLeadership && replica.HasServed); // R33: also between epochs
-            if (replica.Life == ReplicaLifecycle.Stopped || !leads)
-            {
-                done.SetResult(false);
-            }
-            else if (replica.Voters.Count == 1)
-            {
-                done.SetResult(true);
-            }
-            else
-            {
-                _waiting.Add((replica.Core.BeginRound(), done));
-            }
-        });
+        replica.Scheduler.Post(() => Request(done.SetResult));
         return done.Task;
+    }
+
+    /// <summary>The same with a callback, which may be called immediately. Loop only.</summary>
+    public void Request(Action<bool> done)
+    {
+        bool leads = replica.Core.MayServe || (replica.Core.HoldsLeadership && replica.HasServed); // R33: also between epochs
+        if (replica.Life == ReplicaLifecycle.Stopped || !leads)
+        {
+            done(false);
+        }
+        else if (replica.Voters.Count == 1)
+        {
+            done(true);
+        }
+        else
+        {
+            _waiting.Add((replica.Core.BeginRound(), done));
+        }
     }
 
     /// <summary>Completes the checks whose result is known.</summary>
@@ -39,11 +42,11 @@ internal sealed class LeadershipChecks(ReplicaContext replica)
     {
         for (int i = 0; i < _waiting.Count; i++)
         {
-            (long round, TaskCompletionSource<bool> done) = _waiting[i];
+            (long round, Action<bool> done) = _waiting[i];
             bool holds = replica.Core.HoldsLeadership && replica.Life != ReplicaLifecycle.Stopped;
             if (!holds || replica.Core.ConfirmedRound >= round)
             {
-                done.SetResult(holds);
+                done(holds);
                 _waiting.RemoveAt(i--);
             }
         }

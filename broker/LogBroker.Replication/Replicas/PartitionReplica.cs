@@ -208,6 +208,9 @@ internal sealed class PartitionReplica
     /// <summary>Returns true once leadership is confirmed, false if this replica is no longer the leader. Any thread.</summary>
     public Task<bool> ConfirmLeadership() => _checks.Request();
 
+    /// <summary>The same with a callback. Loop only.</summary>
+    public void ConfirmLeadership(Action<bool> done) => _checks.Request(done);
+
     /// <summary>
     /// Stops appends, waits up to a timeout for a successor to catch up, and resigns in its favour (R18). With <paramref name="force"/> it
     /// resigns in any case. Returns true if the successor was caught up. Any thread.
@@ -234,14 +237,13 @@ internal sealed class PartitionReplica
         _replica.Topic = topic;
         Log.Config = topic.Config;
         Hooks.Each(static hook => hook.OnConfigured());
-        bool commitsBeforeFsync = topic.Config.Durability == TopicDurability.Memory;
-        if (Core.CommitsBeforeFsync && !commitsBeforeFsync)
+        if (Core.CommitsBeforeFsync && topic.Config.Durability != TopicDurability.Memory)
         {
             _acks.MarkMemoryUntilNow();
             _replica.RequestFlush();
         }
 
-        Core.CommitBeforeFsync(commitsBeforeFsync);
+        _replica.ApplyDurability();
     });
 
     /// <summary>Returns true only to the first caller, which must then heal the damage. Any thread.</summary>
@@ -279,6 +281,7 @@ internal sealed class PartitionReplica
         Stop("the node is stopping");
         Log.Close();
         _producers.StoreAtClose(hasServed);
+        Hooks.Each(static hook => hook.OnClosed());
         Scheduler.Close();
     }
 

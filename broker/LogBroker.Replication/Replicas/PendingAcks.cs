@@ -74,7 +74,7 @@ internal sealed class PendingAcks(ReplicaContext replica)
         }
 
         bool hasOffset = ack.Error is null && reached != ReachedDurability.None;
-        ack.Callback.Completed(ack.CorrelationId, new ProduceOutcome(
+        var outcome = new ProduceOutcome(
             ack.Error,
             hasOffset ? ack.BaseOffset : Offset.None,
             ack.LeaderEpoch,
@@ -83,7 +83,15 @@ internal sealed class PendingAcks(ReplicaContext replica)
             hasOffset ? ack.AppendTimeMs : -1)
         {
             NextLeader = replica.NextLeader,
-        });
+        };
+        if (ack.Relay is { } relay)
+        {
+            relay.Complete(ack.Callback, ack.CorrelationId, outcome);
+        }
+        else
+        {
+            ack.Callback.Completed(ack.CorrelationId, outcome);
+        }
     }
 
     /// <summary>The durability reached, or null if it does not satisfy the requested acks yet.</summary>

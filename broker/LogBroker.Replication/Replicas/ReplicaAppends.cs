@@ -38,6 +38,7 @@ internal sealed class ReplicaAppends(ReplicaContext replica, ReplicaProducers pr
             ExpectedKeyVersion = command.ExpectedKeyVersion,
             DeadlineMs = replica.Self.RunningMs + command.TimeoutMs,
             Producer = ProducerBatch.None,
+            Transactional = command.Transactional,
         };
         BatchRules rules = RulesOf(topic, command);
         entry.Error = Admit(batch, rules, isInternal, out BatchFacts facts);
@@ -81,14 +82,36 @@ internal sealed class ReplicaAppends(ReplicaContext replica, ReplicaProducers pr
         while (true)
         {
             _dequeued.Clear();
-            _queue.DequeueGroup(_dequeued, replica.Self.Settings.GroupAppendBytesMax);
+            replica.Hooks.Gate?.TakeReady(_dequeued);
+            if (_dequeued.Count == 0)
+            {
+                _queue.DequeueGroup(_dequeued, replica.Self.Settings.GroupAppendBytesMax);
+            }
+
             if (_dequeued.Count == 0)
             {
                 return;
             }
 
+            RemoveHeld();
             AppendGroup();
         }
+    }
+
+    /// <summary>Takes the entries that the gate holds back out of the group.</summary>
+    private void RemoveHeld()
+    {
+        Span<ProduceEntry> entries = CollectionsMarshal.AsSpan(_dequeued);
+        int kept = 0;
+        foreach (ref ProduceEntry entry in entries)
+        {
+            if (entry.Transactional is null || !replica.Hooks.Gate!.TryHold(ref entry))
+            {
+                entries[kept++] = entry;
+            }
+        }
+
+        _dequeued.RemoveRange(kept, entries.Length - kept);
     }
 
     /// <summary>Reserves queue capacity before validating, so that an overloaded broker spends no CPU on the batch.</summary>
@@ -210,6 +233,7 @@ internal sealed class ReplicaAppends(ReplicaContext replica, ReplicaProducers pr
             DeadlineMs = entry.DeadlineMs,
             LeaderEpoch = replica.Core.Epoch,
             AppendTimeMs = -1,
+            Relay = entry.Relay,
             Error = entry.IsRefusedForRecords ? RefusalNow(entry, nowMs) : entry.Error ?? RefusalNow(entry, nowMs),
         };
         bool hasProducer = entry.Producer.Id.IsSome;

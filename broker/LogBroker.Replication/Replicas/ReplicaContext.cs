@@ -70,6 +70,25 @@ internal sealed class ReplicaContext(
 
     public ReplicaHooks Hooks { get; } = new();
 
+    /// <summary>What committed readers may see. Any thread may read it.</summary>
+    public StableLog Stable { get => Volatile.Read(ref field); set => Volatile.Write(ref field, value); } = StableLog.WithoutTransactions;
+
+    /// <summary>Any thread.</summary>
+    public Offset LastStableOffset
+    {
+        get
+        {
+            LogBounds bounds = log.Bounds; // before the stable log, see there
+            return Stable.LastStableOffset(bounds);
+        }
+    }
+
+    /// <summary>Records before this offset must be fsynced before they count as committed, even in a memory topic. Loop only.</summary>
+    public Offset FsyncUntil { get; set; } = Offset.Zero;
+
+    /// <summary>True if what was just appended must be flushed. Loop only.</summary>
+    public bool NeedsFlush => !core.CommitsBeforeFsync || core.Durable.Offset < FsyncUntil;
+
     /// <summary>The leader state published to other threads.</summary>
     public ReplicaView View => Volatile.Read(ref _view);
 
@@ -115,6 +134,16 @@ internal sealed class ReplicaContext(
         {
             _voters = AllVoters(core.Lists);
             _voterConfig = core.Lists;
+        }
+    }
+
+    /// <summary>Tells the core whether records count before their fsync, by the topic and <see cref="FsyncUntil"/>.</summary>
+    public void ApplyDurability()
+    {
+        bool isMemory = Topic.Config.Durability == TopicDurability.Memory && !(HasServed && core.HighWatermark < FsyncUntil);
+        if (isMemory != core.CommitsBeforeFsync)
+        {
+            core.CommitBeforeFsync(isMemory);
         }
     }
 

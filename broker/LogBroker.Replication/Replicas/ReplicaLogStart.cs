@@ -6,7 +6,8 @@ namespace LogBroker.Replication;
 /// Manages a replica's log start offset (R26), which retention, delete requests and other replicas advance. Deleted records must stay
 /// deleted under every leader: a deletion is acknowledged once a majority has it, each fetch carries the follower's log start, and a leader
 /// adopts the highest reported one before it serves.
-/// The log start never passes what is committed, locally durable, and covered by a stored producer snapshot.
+/// The log start never passes what is committed, locally durable, and covered by a stored producer snapshot. A leader's own
+/// deletions also wait for open transactions (T20).
 /// <see cref="DeleteRecords"/> may be called on any thread; the rest runs on the partition's loop.
 /// </summary>
 internal sealed class ReplicaLogStart(ReplicaContext replica, ReplicaProducers producers)
@@ -36,16 +37,16 @@ internal sealed class ReplicaLogStart(ReplicaContext replica, ReplicaProducers p
     private Offset OthersStart => Offset.Max(_leadersStart, replica.Core.PeersLogStart);
 
     /// <summary>
-    /// Advances the log start to an offset; -1 means the high watermark. Waits up to 20 seconds for the earlier records to be flushed and
-    /// for a majority to store the new start. A timeout or loss of leadership is an error: an unknown outcome if the local log start has
-    /// already moved, otherwise a definite failure.
+    /// Advances the log start to an offset; -1 means the last stable offset. Waits up to 20 seconds for the earlier records to be flushed
+    /// and for a majority to store the new start. A timeout or loss of leadership is an error: an unknown outcome if the local log start
+    /// has already moved, otherwise a definite failure.
     /// </summary>
     public Task<Result<Offset>> DeleteRecords(Offset before, bool validateOnly)
     {
         var done = new TaskCompletionSource<Result<Offset>>(TaskCreationOptions.RunContinuationsAsynchronously);
         replica.Scheduler.Post(() =>
         {
-            Offset wanted = before == Offset.None ? replica.Core.HighWatermark : before;
+            Offset wanted = before == Offset.None ? replica.LastStableOffset : before;
             BrokerError? error = RefusalOf(wanted, validateOnly);
             if (error is not null || validateOnly)
             {
@@ -101,7 +102,7 @@ internal sealed class ReplicaLogStart(ReplicaContext replica, ReplicaProducers p
     /// <summary>Advances the log start as far as retention requires.</summary>
     public void Retain()
     {
-        Offset start = replica.Log.RetentionStart(replica.Self.DeletionClockMs);
+        Offset start = Offset.Min(replica.Log.RetentionStart(replica.Self.DeletionClockMs), replica.Stable.StableLimit);
         if (start > replica.Core.LogStart)
         {
             _ = TryAdvance(start);
@@ -164,7 +165,7 @@ internal sealed class ReplicaLogStart(ReplicaContext replica, ReplicaProducers p
         for (int i = 0; i < _trims.Count; i++)
         {
             (Offset before, long deadlineMs, TaskCompletionSource<Result<Offset>> done) = _trims[i];
-            bool isAppliedLocally = before <= replica.Core.LogStart || TryAdvance(before);
+            bool isAppliedLocally = before <= replica.Core.LogStart || (before <= replica.Stable.StableLimit && TryAdvance(before));
             if (isAppliedLocally && replica.Core.IsLogStartOnMajority(before))
             {
                 done.SetResult(replica.Core.LogStart);

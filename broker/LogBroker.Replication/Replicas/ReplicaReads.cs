@@ -46,14 +46,19 @@ internal sealed class ReplicaReads(ReplicaContext replica)
                 : PartitionErrors.NotYetServing(replica.Name);
         }
 
-        if (error is not null || item.Offset >= bounds.HighWatermark || bytesMax <= 0)
+        StableLog stable = replica.Stable;
+        Offset stableEnd = stable.ReadableEnd(bounds);
+        Offset end = command.ReadsUncommitted ? bounds.HighWatermark : stableEnd;
+        var fetched = new FetchedItem(error, null!, bounds.LogStart, bounds.HighWatermark, view.Epoch) { StableEnd = stableEnd, End = end };
+        if (error is not null || item.Offset >= end || bytesMax <= 0)
         {
-            return new FetchedItem(error, LogSlice.Empty(item.Offset), bounds.LogStart, bounds.HighWatermark, view.Epoch);
+            return fetched with { Slice = LogSlice.Empty(item.Offset) };
         }
 
         Result<LogSlice> read = command.SkipsEmptied
-            ? replica.Log.ReadRecords(item.Offset, bounds.HighWatermark, bytesMax)
-            : replica.Log.Read(item.Offset, bounds.HighWatermark, bytesMax);
+            ? replica.Log.ReadRecords(item.Offset, end, bytesMax)
+            : replica.Log.Read(item.Offset, end, bytesMax);
+        read = read.IsOk && !command.ReadsUncommitted ? WithoutAborted(read.Value, stable) : read;
         if (!read.IsOk)
         {
             error = read.Error.Code == ErrorCode.OffsetOutOfRange
@@ -62,7 +67,7 @@ internal sealed class ReplicaReads(ReplicaContext replica)
         }
 
         LogSlice slice = read.IsOk ? read.Value : LogSlice.Empty(item.Offset);
-        return new FetchedItem(error, slice, replica.Log.Bounds.LogStart, bounds.HighWatermark, view.Epoch);
+        return fetched with { Error = error, Slice = slice, LogStart = replica.Log.Bounds.LogStart };
     }
 
     /// <summary>Updates the fetch metrics.</summary>
@@ -82,6 +87,11 @@ internal sealed class ReplicaReads(ReplicaContext replica)
         if (replica.RefusalOfLeader(view, query.LeaderEpoch) is { } error)
         {
             return error;
+        }
+
+        if (!query.ReadsUncommitted && replica.Stable.UnindexedFrom < replica.Log.Epochs.Markers[^1].Start)
+        {
+            return PartitionErrors.NotYetServing(replica.Name); // an earlier leader may have reported a later end (T18)
         }
 
         Result<FoundOffset> found = FindOffset(query, view);
@@ -130,6 +140,18 @@ internal sealed class ReplicaReads(ReplicaContext replica)
     /// <summary>Forgets the batches that a truncation to this end removed.</summary>
     public void Truncate(Offset end) => _invisible.Keep(g => g.Next <= end);
 
+    private Result<LogSlice> WithoutAborted(LogSlice slice, StableLog stable)
+    {
+        try
+        {
+            return stable.WithoutAborted(slice);
+        }
+        catch (IOException e)
+        {
+            return PartitionErrors.Named(replica.Name, ErrorCode.Busy, $"partition {replica.Name} cannot be read now: {e.Message}");
+        }
+    }
+
     /// <summary>A consistent leader state and log bounds: no record below the high watermark is from a later epoch.</summary>
     private (ReplicaView View, LogBounds Bounds) ConsistentState()
     {
@@ -174,17 +196,17 @@ internal sealed class ReplicaReads(ReplicaContext replica)
     {
         LogBounds bounds = replica.Log.Bounds;
         Offset start = bounds.LogStart;
-        Offset end = bounds.HighWatermark;
+        Offset end = query.ReadsUncommitted ? bounds.HighWatermark : replica.Stable.LastStableOffset(bounds);
         switch (query.Kind)
         {
             case LogQueryKind.AfterStart when query.Value >= 0:
                 return new FoundOffset(query.Value < end - start ? start + query.Value : end, -1, view.Epoch);
             case LogQueryKind.BeforeEnd when query.Value >= 0:
                 return new FoundOffset(query.Value < end - start ? end - query.Value : start, -1, view.Epoch);
-            case LogQueryKind.Offset when query.Value >= start.Value && query.Value <= end.Value:
+            case LogQueryKind.Offset when query.Value >= start.Value && query.Value <= bounds.HighWatermark.Value:
                 return new FoundOffset(new Offset(query.Value), -1, view.Epoch);
             case LogQueryKind.Offset:
-                return PartitionErrors.OutOfRange(replica.Name, query.Value, start, end);
+                return PartitionErrors.OutOfRange(replica.Name, query.Value, start, bounds.HighWatermark);
             case LogQueryKind.Timestamp:
                 return FindTimestamp(query.Value, end, view);
             case LogQueryKind.LargestTimestamp:

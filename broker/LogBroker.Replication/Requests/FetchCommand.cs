@@ -23,6 +23,9 @@ public sealed record FetchCommand(IReadOnlyList<FetchItem> Items, int BytesMin, 
     /// <summary>Skips batches emptied by compaction. A slice may then start after its offset, and has records if any follow.</summary>
     public bool SkipsEmptied { get; init; }
 
+    /// <summary>True to read up to the high watermark, including open and aborted transactions.</summary>
+    public bool ReadsUncommitted { get; init; }
+
     /// <summary>The item that is served first, so that the same ones are not always starved when the response is full.</summary>
     public int FirstItem { get; init; }
 }
@@ -33,7 +36,14 @@ public readonly record struct FetchedItem(
     LogSlice Slice,
     Offset LogStart,
     Offset HighWatermark,
-    Epoch LeaderEpoch);
+    Epoch LeaderEpoch)
+{
+    /// <summary>Where committed fetches end (T18). Kafka's clients get it as the last stable offset.</summary>
+    public Offset StableEnd { get; init; } = HighWatermark;
+
+    /// <summary>Where this fetch ends at the latest: <see cref="StableEnd"/>, or the high watermark if it reads uncommitted.</summary>
+    public Offset End { get; init; } = HighWatermark;
+}
 
 /// <summary>A fetch response, in request order. Dispose it when its bytes were written.</summary>
 public sealed class FetchedSlices(FetchedItem[] items) : IDisposable

@@ -27,6 +27,9 @@ public readonly record struct LogQuery(LogQueryKind Kind, long Value)
     /// <summary>Also returns how long the record at that offset has been in the partition; costs a read.</summary>
     public bool WithAge { get; init; }
 
+    /// <summary>True if the log ends at the high watermark; otherwise the last stable offset takes its place.</summary>
+    public bool ReadsUncommitted { get; init; }
+
     /// <summary>The epoch that the client expects, or <see cref="Epoch.None"/>.</summary>
     public Epoch LeaderEpoch { get; init; }
 }
@@ -39,6 +42,9 @@ public readonly record struct FoundOffset(Offset Offset, long TimestampMs, Epoch
 {
     /// <summary>If requested, the milliseconds since the first record at or after the offset was appended; 0 if there is none.</summary>
     public long AgeMs { get; init; }
+
+    /// <summary>With <see cref="AgeMs"/>: true if nothing but transaction markers and aborted records follows the offset.</summary>
+    public bool OnlyMarkersFollow { get; init; }
 
     /// <summary>The epoch in which the record at the offset was written; at the end of the log that of the last one.</summary>
     public Epoch RecordEpoch { get; init; }

@@ -58,6 +58,9 @@ public readonly record struct ProduceCommand(
     /// </summary>
     public long? ExpectedKeyVersion { get; init; }
 
+    /// <summary>Required for a transactional batch. The listener has checked the caller's permission on the id.</summary>
+    public TransactionalSender? Transactional { get; init; }
+
     /// <summary>True for a Kafka client, whose batch <see cref="BatchMender"/> validates and normalizes.</summary>
     public bool IsFromKafka { get; init; }
 
@@ -67,6 +70,11 @@ public readonly record struct ProduceCommand(
     /// <summary>True while nodes of the first release must be able to decompress the batch.</summary>
     internal bool IsForFirstRelease { get; init; }
 }
+
+/// <summary>The sender of transactional batches or offsets.</summary>
+/// <param name="Id">Its transactional id.</param>
+/// <param name="AddsPartitions">True if a write adds its partition to the transaction, as in version 2 of Kafka's protocol.</param>
+public sealed record TransactionalSender(string Id, bool AddsPartitions);
 
 /// <summary>The result of producing one batch: an acknowledgement, or an error.</summary>
 /// <param name="Error">Null when it was acknowledged.</param>

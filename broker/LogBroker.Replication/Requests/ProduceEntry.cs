@@ -30,6 +30,12 @@ internal struct ProduceEntry
 
     /// <summary>The batch's producer fields; the id is none if it has no producer.</summary>
     public ProducerBatch Producer;
+
+    /// <summary>Null unless the batch is transactional.</summary>
+    public TransactionalSender? Transactional;
+
+    /// <summary>See <see cref="PendingAck.Relay"/>.</summary>
+    public IAckRelay? Relay;
 }
 
 /// <summary>A pending acknowledgement: the condition it waits for and the result to send.</summary>
@@ -51,4 +57,13 @@ internal struct PendingAck
 
     /// <summary>The leadership check that must succeed before the error is sent (R22); 0 if none is needed.</summary>
     public long Round;
+
+    /// <summary>Gets the result instead of the callback, or null.</summary>
+    public IAckRelay? Relay;
+}
+
+/// <summary>Passes results on to their callbacks, possibly later. Called by the partition's loop.</summary>
+internal interface IAckRelay
+{
+    void Complete(IProduceCallback callback, ulong correlationId, in ProduceOutcome outcome);
 }

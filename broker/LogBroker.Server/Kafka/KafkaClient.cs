@@ -1,3 +1,4 @@
+using LogBroker.Coordinators;
 using LogBroker.Protocol;
 
 namespace LogBroker.Server;
@@ -10,6 +11,9 @@ internal sealed class KafkaClient(ClientConnection connection, TlsPeer? tls, Nam
 {
     /// <summary>The client's address in Kafka's format, with a leading slash.</summary>
     public string Host { get; } = "/" + connection.Host;
+
+    /// <summary>The connection's number, in the order in which connections were accepted.</summary>
+    public long Number { get; } = TransactionCaller.NextConnection();
 
     /// <summary>The authentication state.</summary>
     public KafkaAuthentication Auth { get; } = new(connection, tls);

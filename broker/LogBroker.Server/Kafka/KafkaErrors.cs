@@ -17,6 +17,7 @@ internal static class KafkaErrors
         { Code: ErrorCode.NotAuthorized } => error.Metadata["resource"] switch
         {
             "topic" => KafkaError.TopicAuthorizationFailed,
+            "transactionalid" => KafkaError.TransactionalIdAuthorizationFailed,
             "group" => KafkaError.GroupAuthorizationFailed,
             _ => KafkaError.ClusterAuthorizationFailed,
         },
@@ -50,6 +51,8 @@ internal static class KafkaErrors
         ErrorCode.DuplicateSequence => KafkaError.DuplicateSequenceNumber,
         ErrorCode.ProducerFenced => KafkaError.InvalidProducerEpoch,
         ErrorCode.UnknownProducer => KafkaError.UnknownProducerId,
+        ErrorCode.InvalidTransactionState => KafkaError.InvalidTxnState,
+        ErrorCode.InvalidProducerIdMapping => KafkaError.InvalidProducerIdMapping,
         ErrorCode.Busy => KafkaError.NotEnoughReplicas,
         ErrorCode.DiskFull or ErrorCode.PartitionQuarantined => KafkaError.KafkaStorageError,
         ErrorCode.Timeout or ErrorCode.OutcomeUnknown => KafkaError.RequestTimedOut,
@@ -64,7 +67,6 @@ internal static class KafkaErrors
     private static KafkaError OfBatch(BrokerError error) => error.Code switch
     {
         ErrorCode.CorruptBatch when RefusedBatch.HasWrongChecksum(error) => KafkaError.CorruptMessage,
-        ErrorCode.UnsupportedVersion when !error.Metadata.ContainsKey("magic") => KafkaError.TransactionalIdAuthorizationFailed,
         ErrorCode.InvalidArgument or ErrorCode.UnsupportedVersion => KafkaError.InvalidRecord,
 
         // Too many records: some clients split the batch.

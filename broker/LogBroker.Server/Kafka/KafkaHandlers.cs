@@ -11,6 +11,7 @@ internal static class KafkaHandlers
             .. KafkaAdminHandlers.Of(settings),
             .. KafkaDataHandlers.Of(settings),
             .. KafkaGroupHandlers.Of(settings),
+            .. KafkaTransactionHandlers.Of(settings.Broker),
             new SaslHandshakeHandler(),
             new SaslAuthenticateHandler(),
         ];

@@ -9,13 +9,22 @@ namespace LogBroker.Server;
 /// resource type that the row lacks. In addition, responses omit the topics and groups that the caller may not describe.
 /// </summary>
 internal readonly record struct KafkaPermissions(
-    AccessOperation? Cluster = null, AccessOperation? Group = null, AccessOperation? Topic = null, bool AllowsAnonymous = false)
+    AccessOperation? Cluster = null, AccessOperation? Group = null, AccessOperation? Topic = null, AccessOperation? TransactionalId = null,
+    bool AllowsAnonymous = false)
 {
     /// <summary>The row of an API, as docs/reference/permissions.md lists it. An API without a row is never served.</summary>
     public static KafkaPermissions Of(KafkaApi api) => api switch
     {
-        KafkaApi.Produce => new(Topic: Write),
-        KafkaApi.InitProducerId => new(Cluster: IdempotentWrite),
+        KafkaApi.Produce => new(Topic: Write, TransactionalId: Write),
+        KafkaApi.InitProducerId => new(Cluster: IdempotentWrite, TransactionalId: Write),
+        KafkaApi.AddPartitionsToTxn => new(Topic: Write, TransactionalId: Write),
+        KafkaApi.AddOffsetsToTxn => new(Group: Read, TransactionalId: Write),
+        KafkaApi.TxnOffsetCommit => new(Group: Read, Topic: Read, TransactionalId: Write),
+        KafkaApi.EndTxn => new(TransactionalId: Write),
+        KafkaApi.DescribeTransactions => new(TransactionalId: Describe),
+        KafkaApi.DescribeProducers => new(Topic: Read),
+        KafkaApi.WriteTxnMarkers => new(Cluster: Alter),
+        KafkaApi.ListTransactions => new(), // none: the ids are filtered
         KafkaApi.Fetch => new(Topic: Read),
         KafkaApi.Metadata or KafkaApi.DescribeTopicPartitions => new(Topic: Describe),
         KafkaApi.ListOffsets or KafkaApi.OffsetForLeaderEpoch => new(Topic: Describe),
@@ -24,7 +33,8 @@ internal readonly record struct KafkaPermissions(
         KafkaApi.DeleteTopics or KafkaApi.DeleteRecords => new(Topic: Delete),
         KafkaApi.DescribeConfigs => new(Cluster: DescribeConfigs, Group: DescribeConfigs, Topic: DescribeConfigs),
         KafkaApi.AlterConfigs or KafkaApi.IncrementalAlterConfigs => new(Cluster: AlterConfigs, Group: AlterConfigs, Topic: AlterConfigs),
-        KafkaApi.FindCoordinator or KafkaApi.DescribeGroups or KafkaApi.ConsumerGroupDescribe => new(Group: Describe),
+        KafkaApi.FindCoordinator => new(Group: Describe, TransactionalId: Describe),
+        KafkaApi.DescribeGroups or KafkaApi.ConsumerGroupDescribe => new(Group: Describe),
         KafkaApi.JoinGroup or KafkaApi.SyncGroup or KafkaApi.Heartbeat or KafkaApi.LeaveGroup => new(Group: Read),
         KafkaApi.ConsumerGroupHeartbeat => new(Group: Read, Topic: Describe),
         KafkaApi.OffsetCommit => new(Group: Read, Topic: Read),
@@ -47,6 +57,8 @@ internal readonly record struct KafkaPermissions(
         Cluster == IdempotentWrite ? caller.CheckProducerId() : caller.CheckCluster(Cluster!.Value);
 
     public BrokerError? CheckGroup(Caller caller, string group) => caller.CheckGroup(Group!.Value, group);
+
+    public BrokerError? CheckTransactionalId(Caller caller, string id) => caller.CheckTransactionalId(TransactionalId!.Value, id);
 
     /// <summary>Create on the cluster also satisfies Create on a topic.</summary>
     public BrokerError? CheckTopic(Caller caller, string topic) =>

@@ -113,7 +113,10 @@ internal sealed class GrpcPeerTransport : IPeerTransport
     public void Send(NodeId to, PeerMessage message)
     {
         var frame = PeerFrame.Of(message);
-        if (_connections?.NodeOf(to)?.LinkOf(frame.IsResponse ? LinkSide.Accepted : LinkSide.Dialed) is { } link)
+
+        // Compaction is queried without using a feature, so the peer may just have been downgraded.
+        if (_connections?.NodeOf(to)?.LinkOf(frame.IsResponse ? LinkSide.Accepted : LinkSide.Dialed) is { } link
+            && (message is not CompactionMessage || link.Features.Contains(ClusterFeatureName.Of(ClusterFeature.Transactions))))
         {
             link.Post(frame);
         }

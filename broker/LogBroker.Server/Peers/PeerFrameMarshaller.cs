@@ -90,6 +90,9 @@ internal sealed class PeerFrameMarshaller : Marshaller<PeerFrame>
             PeerFrameKind.LoadsTold => Translate(kind, Parse(Wire.LoadsTold.Parser, member)),
             PeerFrameKind.RecoveryReport => Translate(kind, Parse(Wire.RecoveryReport.Parser, member)),
             PeerFrameKind.RecoveryDecision => Translate(kind, Parse(Wire.RecoveryDecision.Parser, member)),
+            PeerFrameKind.Transaction => Translate(kind, Parse(Wire.TransactionFrame.Parser, member)),
+            PeerFrameKind.TransactionsTopic => Translate(kind, Parse(Wire.TransactionsTopicFrame.Parser, member)),
+            PeerFrameKind.Compaction => Translate(kind, Parse(Wire.CompactionFrame.Parser, member)),
             _ => Translate(kind, Parse(Wire.Registration.Parser, member)),
         };
     }

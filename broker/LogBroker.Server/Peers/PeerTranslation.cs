@@ -49,6 +49,9 @@ internal static class PeerTranslation
         RecoveryReported reported => new PeerFrame(PeerFrameKind.RecoveryReport, message, reported.Report),
         RecoveryDecided decided => new PeerFrame(PeerFrameKind.RecoveryDecision, message, decided.Decision),
         LoadsReport report => new PeerFrame(PeerFrameKind.LoadsTold, message, MoveTranslation.ToWire(report)),
+        TransactionMessage transaction => new PeerFrame(PeerFrameKind.Transaction, message, TransactionTranslation.ToWire(transaction)),
+        TransactionsTopicRequest => new PeerFrame(PeerFrameKind.TransactionsTopic, message, new Wire.TransactionsTopicFrame()),
+        CompactionMessage compaction => new PeerFrame(PeerFrameKind.Compaction, message, TransactionTranslation.ToWire(compaction)),
         _ => throw new ArgumentException($"{message.GetType()} has no form on the wire", nameof(message)),
     };
 
@@ -85,6 +88,9 @@ internal static class PeerTranslation
         Wire.RecoveryReport report when RecoveryMessages.IsValid(report) => new RecoveryReported(report),
         Wire.RecoveryDecision decision when RecoveryMessages.IsValid(decision) => new RecoveryDecided(decision),
         Wire.LoadsTold told => MoveTranslation.ToMessage(told),
+        Wire.TransactionFrame transaction => TransactionTranslation.ToMessage(transaction),
+        Wire.TransactionsTopicFrame => new TransactionsTopicRequest(),
+        Wire.CompactionFrame compaction => TransactionTranslation.ToMessage(compaction),
         _ => throw PeerViolation.Create($"a {body.Descriptor.Name}, which is not a valid peer message"),
     };
 

@@ -69,6 +69,9 @@ internal sealed class Caller(ClientConnection connection, Identity identity)
     /// <summary>True when the caller may describe a group.</summary>
     public bool SeesGroup(string group) => May(AccessOperation.Describe, AccessResource.Group, group);
 
+    /// <summary>True when the caller may describe a transactional id.</summary>
+    public bool SeesTransactionalId(string id) => May(AccessOperation.Describe, AccessResource.TransactionalId, id);
+
     /// <summary>Returns null when the operation is allowed; otherwise audits the denial and returns it.</summary>
     public BrokerError? Check(AccessOperation operation, AccessResource resource, string name) =>
         May(operation, resource, name) ? null : Deny(operation, resource, name);
@@ -92,6 +95,9 @@ internal sealed class Caller(ClientConnection connection, Identity identity)
 
     /// <inheritdoc cref="Check"/>
     public BrokerError? CheckGroup(AccessOperation operation, string group) => Check(operation, AccessResource.Group, group);
+
+    /// <inheritdoc cref="Check"/>
+    public BrokerError? CheckTransactionalId(AccessOperation operation, string id) => Check(operation, AccessResource.TransactionalId, id);
 
     /// <inheritdoc cref="Check"/>
     public BrokerError? CheckCluster(AccessOperation operation) => Check(operation, AccessResource.Cluster, AccessRule.ClusterName);
@@ -145,7 +151,8 @@ internal sealed class Caller(ClientConnection connection, Identity identity)
     {
         name = name[..Math.Min(name.Length, AccessChecks.NameBytesMax)];
         string kind = resource.ToString().ToLowerInvariant();
-        what ??= resource == AccessResource.Cluster ? "the cluster" : $"{kind} {ShownValue.Of(name)}";
+        what ??= resource == AccessResource.Cluster ? "the cluster"
+            : $"{(resource == AccessResource.TransactionalId ? "transactional id" : kind)} {ShownValue.Of(name)}";
         string message = $"{identity.Principal} is not authorised: no permission to {operation} {what}";
         var denied = new BrokerError(ErrorCode.NotAuthorized, message)
         {

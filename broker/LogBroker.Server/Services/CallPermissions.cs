@@ -30,11 +30,18 @@ internal static class CallPermissions
         FindCoordinatorRequest r => caller.CheckGroup(Describe, r.Group),
         JoinOpen r => caller.CheckGroup(Read, r.Group) ?? caller.CheckTopics(Describe, r.Topics),
         LeaveGroupRequest r => caller.CheckGroup(Read, r.Group),
-        CommitOffsetsRequest r => caller.CheckGroup(Read, r.Group) ?? caller.CheckTopics(Read, r.Offsets.Select(o => o.Topic)),
+        CommitOffsetsRequest r => caller.CheckGroup(Read, r.Group) ?? caller.CheckTopics(Read, r.Offsets.Select(o => o.Topic))
+            ?? (r.Transaction is null ? null : caller.CheckTransactionalId(Write, r.Transaction.TransactionalId)),
         AlterOffsetsRequest r => caller.CheckGroup(Read, r.Group) ?? caller.CheckTopics(Read, r.Targets.Select(t => t.Topic)),
         FetchCommittedRequest r => caller.CheckGroup(Describe, r.Group) ?? caller.CheckTopics(Describe, r.Partitions.Select(p => p.Topic)),
         DescribeGroupRequest r => caller.CheckGroup(Describe, r.Group),
         DeleteGroupRequest r => caller.CheckGroup(Delete, r.Group),
+
+        FindTransactionCoordinatorRequest r => caller.CheckTransactionalId(Describe, r.TransactionalId),
+        DescribeTransactionRequest r => caller.CheckTransactionalId(Describe, r.TransactionalId),
+        InitTransactionsRequest r => caller.CheckTransactionalId(Write, r.TransactionalId),
+        EndTransactionRequest r => caller.CheckTransactionalId(Write, r.Producer?.TransactionalId ?? ""),
+        AbortTransactionRequest r => caller.CheckTransactionalId(Write, r.TransactionalId),
 
         ListClusterPartitionsRequest { Topic.Length: > 0 } r => caller.CheckTopic(Describe, r.Topic),
         ListClusterPartitionsRequest or GetStatusRequest or ListNodesRequest => caller.CheckCluster(Describe),
@@ -52,7 +59,7 @@ internal static class CallPermissions
         ListMovesRequest => caller.CheckCluster(Describe),
 
         // The lists leave out what the caller may not see.
-        ListTopicsRequest or ListGroupsRequest or WhoAmIRequest => null,
+        ListTopicsRequest or ListGroupsRequest or ListTransactionsRequest or WhoAmIRequest => null,
         _ => throw new InvalidOperationException($"{request.GetType().Name} has no entry in {nameof(CallPermissions)}"),
     };
 

@@ -50,6 +50,7 @@ internal sealed class ConsumerService(IBroker broker, StreamLimits limits)
         request.MaxWaitMs)
     {
         AllowsFollower = request.AllowFollower,
+        ReadsUncommitted = request.Isolation == Isolation.Uncommitted,
     };
 
     private async Task<FetchOut> Fetch(FetchRequest request, ServerCallContext context)
@@ -101,20 +102,20 @@ internal sealed class ConsumerService(IBroker broker, StreamLimits limits)
         var response = new ListOffsetsResponse();
         foreach (var one in request.Partitions)
         {
-            response.Partitions.Add(await ListOne(one, context));
+            response.Partitions.Add(await ListOne(one, request.Isolation, context));
         }
 
         return response;
     }
 
-    private async ValueTask<ListedOffset> ListOne(ListOffsetsPartition one, ServerCallContext context)
+    private async ValueTask<ListedOffset> ListOne(ListOffsetsPartition one, Isolation isolation, ServerCallContext context)
     {
         var listed = new ListedOffset { Topic = one.Topic, Partition = one.Partition, TimestampMs = -1 };
         var query = QueryOf(one.Position, "position");
         var error = query.Error;
         if (error is null)
         {
-            var requested = query.Value with { WithAge = one.WithAge };
+            var requested = query.Value with { WithAge = one.WithAge, ReadsUncommitted = isolation == Isolation.Uncommitted };
             var found = await broker.FindOffset(new TopicPartition(one.Topic, one.Partition), requested, context.CancellationToken);
             error = found.Error;
             if (error is null)
@@ -125,6 +126,7 @@ internal sealed class ConsumerService(IBroker broker, StreamLimits limits)
                 if (one.WithAge)
                 {
                     listed.AgeMs = found.Value.AgeMs;
+                    listed.OnlyMarkersFollow = found.Value.OnlyMarkersFollow;
                 }
             }
         }

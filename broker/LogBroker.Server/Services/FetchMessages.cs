@@ -23,7 +23,7 @@ internal sealed class FetchOut
             partition.Partition,
             item.Error is null ? null : Addresses.ToStatus(item.Error),
             item.LogStart.Value,
-            item.HighWatermark.Value,
+            item.End.Value,
             item.LeaderEpoch.Value);
         Partitions.Add((head with { Id = id }, item.Slice));
     }

@@ -32,19 +32,7 @@ internal sealed class GroupsService(IBroker broker, NodeFacts facts)
         Wire.FindCoordinatorRequest request, ServerCallContext context)
     {
         var location = GroupChecks.GroupId(request.Group) ?? await broker.Groups.FindCoordinator(request.Group, context.CancellationToken);
-        if (!location.IsOk)
-        {
-            return ErrorMap.Refuse<Wire.FindCoordinatorResponse>(context, location.Error);
-        }
-
-        return new Wire.FindCoordinatorResponse
-        {
-            NodeId = location.Value.Node.Value,
-            GrpcAddress = context.Addresses.Of(
-                location.Value.Node, location.Value.Node == broker.NodeId ? facts.Advertised() : location.Value.Address),
-            Partition = location.Value.Partition,
-            LeaderEpoch = location.Value.LeaderEpoch.Value,
-        };
+        return CoordinatorMessages.ResponseOf(location, broker, facts, context);
     }
 
     private async Task Join(
@@ -87,7 +75,11 @@ internal sealed class GroupsService(IBroker broker, NodeFacts facts)
                 new TopicPartition(o.Topic, o.Partition), o.Offset, o.LeaderEpoch, o.Metadata)),
         ];
         var stored = await broker.Groups.Commit(
-            new OffsetCommit(request.Group, request.MemberId, request.MemberEpoch, offsets), context.CancellationToken);
+            new OffsetCommit(request.Group, request.MemberId, request.MemberEpoch, offsets)
+            {
+                Transaction = TransactionsService.WriteOf(request.Transaction),
+            },
+            context.CancellationToken);
         if (!stored.IsOk)
         {
             return ErrorMap.Refuse<Wire.CommitOffsetsResponse>(context, stored.Error);

@@ -19,6 +19,9 @@ internal sealed class ProduceIn
 
     public int ClientIdBytes { get; init; }
 
+    /// <summary>Cut off after the longest valid id and a byte.</summary>
+    public string TransactionalId { get; init; } = "";
+
     public ProduceHead Head { get; init; }
 
     public BatchBuffer Records { get; init; }
@@ -42,7 +45,14 @@ internal sealed class ProduceInMarshaller : Marshaller<ProduceIn>
         if (view.Kind is ProduceRequestKind.Open)
         {
             var id = view.ClientId.Slice(0, Math.Min(view.ClientId.Length, ClientIdBytesMax));
-            return new ProduceIn { Kind = view.Kind, ClientId = Encoding.UTF8.GetString(id), ClientIdBytes = (int)view.ClientId.Length };
+            return new ProduceIn
+            {
+                Kind = view.Kind,
+                ClientId = Encoding.UTF8.GetString(id),
+                ClientIdBytes = (int)view.ClientId.Length,
+                TransactionalId = Encoding.UTF8.GetString(
+                    view.TransactionalId.Slice(0, Math.Min(view.TransactionalId.Length, short.MaxValue + 1))),
+            };
         }
 
         if (view.Kind is not ProduceRequestKind.Batch)

@@ -45,6 +45,9 @@ internal sealed class ProduceStream : IProduceCallback, IDisposable
             static state => ((ProduceStream)state!).SendHeartbeatIfIdle(), this, limits.HeartbeatInterval, limits.HeartbeatInterval);
     }
 
+    /// <summary>Null unless the stream was opened with a transactional id.</summary>
+    public TransactionalSender? Transactional { get; set; }
+
     /// <summary>Queues a response that is not an ack.</summary>
     public void Send(ProduceResponse response) => Queue(new QueuedResponse(default, response, NoSlot));
 
@@ -66,7 +69,8 @@ internal sealed class ProduceStream : IProduceCallback, IDisposable
         }
 
         _call.Throttle.Charge(QuotaKeys.ProducerByteRate, message.Records.Length);
-        if ((_call.Caller.CheckTopic(AccessOperation.Write, head.Topic) ?? Check(head)) is { } error)
+        BrokerError? denied = Transactional is { } sender ? _call.Caller.CheckTransactionalId(AccessOperation.Write, sender.Id) : null;
+        if ((denied ?? _call.Caller.CheckTopic(AccessOperation.Write, head.Topic) ?? Check(head)) is { } error)
         {
             message.Records.Return();
             Completed((ulong)slot, new ProduceOutcome { Error = error });
@@ -82,6 +86,7 @@ internal sealed class ProduceStream : IProduceCallback, IDisposable
         {
             ExpectedOffset = head.ExpectedOffset,
             ExpectedKeyVersion = head.ExpectedKeyVersion,
+            Transactional = Transactional,
             IsOnlyInFlight = _inFlight.Count == 1,
         };
         await Produce(command, message.Records);

@@ -3,6 +3,7 @@ using LogBroker.Cluster;
 using LogBroker.Metadata;
 using LogBroker.Protocol;
 using LogBroker.Protocol.V1;
+using LogBroker.Replication;
 using LogBroker.Rpc.Server;
 
 namespace LogBroker.Server;
@@ -85,6 +86,8 @@ internal sealed class ProducerService(IBroker broker, StreamLimits limits)
         }
 
         isOpen = true;
+        stream.Transactional = message.TransactionalId.Length == 0
+            ? null : new TransactionalSender(message.TransactionalId, AddsPartitions: true);
         stream.Send(new ProduceResponse
         {
             Opened = new ProduceOpened

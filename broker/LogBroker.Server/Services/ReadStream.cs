@@ -26,6 +26,8 @@ internal sealed class ReadStream(
     private Offset? _until;
     private bool _isCaughtUp;
 
+    private bool ReadsUncommitted => request.Isolation == Isolation.Uncommitted;
+
     /// <summary>Runs until the end position, an error, a client disconnect or node shutdown.</summary>
     public async Task RunAsync()
     {
@@ -108,7 +110,7 @@ internal sealed class ReadStream(
 
         return request.AllowFollower && query.Value.Kind != LogQueryKind.Timestamp
             ? await FindLocally(query.Value)
-            : await broker.FindOffset(_partition, query.Value, context.CancellationToken);
+            : await broker.FindOffset(_partition, query.Value with { ReadsUncommitted = ReadsUncommitted }, context.CancellationToken);
     }
 
     /// <summary>Resolves a position from the local replica's own bounds; the replica may be a follower.</summary>
@@ -130,7 +132,7 @@ internal sealed class ReadStream(
         }
 
         long start = item.LogStart.Value;
-        long end = Math.Max(start, item.HighWatermark.Value);
+        long end = Math.Max(start, item.End.Value);
         long found = query.Kind switch
         {
             LogQueryKind.AfterStart => query.Value < end - start ? start + query.Value : end,
@@ -144,6 +146,7 @@ internal sealed class ReadStream(
         new([new FetchItem(_partition, offset, _frameBytes, Epoch.None)], 1, _frameBytes, waitMs)
         {
             AllowsFollower = request.AllowFollower,
+            ReadsUncommitted = ReadsUncommitted,
         };
 
     private async ValueTask<BrokerError?> StepAsync(CancellationToken cancellationToken)
@@ -175,7 +178,7 @@ internal sealed class ReadStream(
         _throttle.Charge(QuotaKeys.ConsumerByteRate, item.Slice.Length);
         _next = item.Slice.NextOffset;
         _isCaughtUp = false;
-        var head = new ReadFrameHead(item.HighWatermark.Value, item.LeaderEpoch.Value);
+        var head = new ReadFrameHead(item.End.Value, item.LeaderEpoch.Value);
         using (response)
         {
             await responses.WriteAsync(new ReadOut { Head = head, Fetched = response });
@@ -186,7 +189,7 @@ internal sealed class ReadStream(
     {
         var readEvent = _isCaughtUp
             ? new ReadEvent { Heartbeat = new ReadEvent.Types.Heartbeat() }
-            : new ReadEvent { CaughtUp = new ReadEvent.Types.CaughtUp { HighWatermark = item.HighWatermark.Value } };
+            : new ReadEvent { CaughtUp = new ReadEvent.Types.CaughtUp { HighWatermark = item.End.Value } };
         _isCaughtUp = true;
         await SendEvent(readEvent);
         return null;

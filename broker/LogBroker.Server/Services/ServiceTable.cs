@@ -23,6 +23,7 @@ internal sealed class ServiceTable(GrpcServices services, string service)
         ProducerReflection.Descriptor.Services[0],
         TablesReflection.Descriptor.Services[0],
         TopicsReflection.Descriptor.Services[0],
+        TransactionsReflection.Descriptor.Services[0],
     ];
 
     /// <summary>A method of one request and one response.</summary>

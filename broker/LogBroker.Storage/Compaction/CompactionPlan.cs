@@ -50,6 +50,9 @@ public sealed class CompactionPlan
     /// <summary>Tombstones at and after it stay, however old they are.</summary>
     internal Offset TombstonesStayFrom { get; init; } = new(long.MaxValue);
 
+    /// <summary>Null for a log without transactions.</summary>
+    internal ITransactionOutcomes? Transactions { get; init; }
+
     /// <summary>The expiry time for tombstones that are seen for the first time.</summary>
     internal long HorizonMs => Config.DeleteRetentionMs > long.MaxValue - NowMs ? long.MaxValue : NowMs + Config.DeleteRetentionMs;
 

@@ -188,7 +188,8 @@ public sealed class LogCleaner(LogEnvironment env, long mapBytes)
                 order.Check(scanner.Current, scanner.Position);
                 int bytes = (int)(scanner.NextPosition - scanner.Position);
                 _bytesRead += bytes;
-                if (MapKeys(scanner.CurrentMemory, plan.FirstDirty) is { } full)
+                bool supersedes = !scanner.Current.IsControl && plan.Transactions?.IsAborted(scanner.Current) != true;
+                if (supersedes && MapKeys(scanner.CurrentMemory, plan.FirstDirty) is { } full)
                 {
                     return full;
                 }

@@ -59,7 +59,8 @@ internal sealed class LogCompaction(
         return stats with { IsDue = isDue };
     }
 
-    public CompactionPlan? Plan(PartitionLog owner, long nowMs, KeptBatches kept, Offset? tombstonesStayFrom)
+    public CompactionPlan? Plan(
+        PartitionLog owner, long nowMs, KeptBatches kept, Offset? tombstonesStayFrom, ITransactionOutcomes? transactions)
     {
         log.RequireUsable();
         if (log.Damage is not null || !log.Config.IsCompacted || log.Map.Tail is null)
@@ -68,7 +69,7 @@ internal sealed class LogCompaction(
         }
 
         Offset firstDirty = FirstDirty();
-        ImmutableArray<Segment> segments = [.. Cleanable(nowMs)];
+        ImmutableArray<Segment> segments = [.. Cleanable(nowMs).TakeWhile(s => transactions is null || s.Next <= transactions.StableLimit)];
         if (segments.IsEmpty || (segments[^1].Next <= firstDirty && !compacted.MayDropTombstones(nowMs)))
         {
             return null;
@@ -83,6 +84,7 @@ internal sealed class LogCompaction(
         return new CompactionPlan(owner, log.Config, segments, firstDirty, nowMs, kept)
         {
             TombstonesStayFrom = tombstonesStayFrom ?? new Offset(long.MaxValue),
+            Transactions = transactions,
         };
     }
 

@@ -1,3 +1,4 @@
+using System.Buffers;
 using System.Collections.Immutable;
 using LogBroker.Protocol;
 
@@ -173,20 +174,44 @@ internal sealed class SegmentRewrite : IDisposable
             return;
         }
 
+        if (batch.BaseOffset >= _filter.End || (batch.IsControl && _filter.KeepsMarker(batch, _plan.Config.DeleteRetentionMs)))
+        {
+            FlushEmpty();
+            WriteBatch(batch.Bytes);
+            return;
+        }
+
         _filter.BatchHorizonMs = batch.DeleteHorizonMs;
-        RewriteOutcome outcome = batch.BaseOffset >= _filter.End
-            ? RewriteOutcome.Unchanged
+        RewriteOutcome outcome = batch.IsControl || _plan.Transactions?.IsAborted(batch) == true
+            ? RewriteOutcome.Emptied
             : _rewriter.Rewrite(bytes, _filter, _plan.HorizonMs);
         if (outcome == RewriteOutcome.Emptied)
         {
             _hasChanged = true;
-            AddEmptyBatch(batch, _plan.Kept.Keeps(batch));
+            AddEmptyBatch(batch, !batch.IsControl && _plan.Kept.Keeps(batch));
             return;
         }
 
         FlushEmpty();
-        _hasChanged |= outcome == RewriteOutcome.Changed;
-        WriteBatch(outcome == RewriteOutcome.Changed ? _rewriter.Result : batch.Bytes);
+        _hasChanged |= outcome == RewriteOutcome.Changed || batch.IsTransactional;
+        ReadOnlySpan<byte> result = outcome == RewriteOutcome.Changed ? _rewriter.Result : batch.Bytes;
+        if (batch.IsTransactional)
+        {
+            WriteCommitted(result);
+            return;
+        }
+
+        WriteBatch(result);
+    }
+
+    /// <summary>Writes a batch of a committed transaction as a plain one, so that it no longer needs its marker (T21).</summary>
+    private void WriteCommitted(ReadOnlySpan<byte> batch)
+    {
+        byte[] copy = ArrayPool<byte>.Shared.Rent(batch.Length);
+        batch.CopyTo(copy);
+        BatchHeader.StampTransactional(copy.AsSpan(0, batch.Length), isTransactional: false);
+        WriteBatch(copy.AsSpan(0, batch.Length));
+        ArrayPool<byte>.Shared.Return(copy);
     }
 
     /// <summary>Writes a batch without records: unchanged when it must be kept, else as a part of an empty range.</summary>
@@ -278,55 +303,5 @@ internal sealed class SegmentRewrite : IDisposable
 
         _file.Write(_bytes, bytes);
         _bytes += bytes.Length;
-    }
-}
-
-/// <summary>
-/// Which records stay: the newest of each key as far as the map goes, and tombstones until their horizon has passed. A tombstone goes only
-/// where an earlier compaction has been put in place as a whole: what it deletes is gone for good there, whatever a crash leaves of this
-/// compaction.
-/// </summary>
-/// <param name="map">The newest offsets known.</param>
-/// <param name="tombstonesStayFrom">Tombstones from here on stay.</param>
-/// <param name="end">After the last record that the map knows.</param>
-/// <param name="nowMs">The broker's clock.</param>
-/// <param name="newHorizonMs">The expiry time for tombstones that are seen for the first time.</param>
-internal sealed class CompactionFilter(KeyOffsets map, Offset tombstonesStayFrom, Offset end, long nowMs, long newHorizonMs) : IRecordFilter
-{
-    /// <summary>Delay before an expired tombstone that is still needed is checked again.</summary>
-    private const long RecheckMs = 60_000;
-
-    /// <summary>After the last tombstone that expired; 0 without one.</summary>
-    public Offset TombstonesDroppedUpTo { get; private set; } = Offset.Zero;
-
-    /// <summary>When the last tombstone that was kept expires; 0 without one.</summary>
-    public long TombstonesExpireMs { get; private set; }
-
-    /// <summary>After the last record that the map knows.</summary>
-    public Offset End => end;
-
-    /// <summary>The delete horizon of the present batch, or null.</summary>
-    public long? BatchHorizonMs { get; set; }
-
-    public bool Keeps(Offset offset, ReadOnlySpan<byte> key, bool isTombstone)
-    {
-        if (offset >= end)
-        {
-            return true;
-        }
-
-        bool hasExpired = isTombstone && offset < tombstonesStayFrom && BatchHorizonMs is { } horizon && nowMs >= horizon;
-        if (hasExpired)
-        {
-            TombstonesDroppedUpTo = Offset.Max(TombstonesDroppedUpTo, offset + 1);
-        }
-
-        bool isKept = !hasExpired && offset >= map.Find(key);
-        if (isKept && isTombstone)
-        {
-            TombstonesExpireMs = Math.Max(TombstonesExpireMs, Math.Max(BatchHorizonMs ?? newHorizonMs, nowMs + RecheckMs));
-        }
-
-        return isKept;
     }
 }

@@ -39,8 +39,11 @@ public sealed record MetaFile(int FormatVersion, ClusterId ClusterId, NodeId Nod
     /// <summary>The format version of a directory that a recovery has touched or fenced (R45, R49).</summary>
     public const int RecoveryFormatVersion = 3;
 
+    /// <summary>The format version of a directory that may hold transactions (T25).</summary>
+    public const int TransactionsFormatVersion = 4;
+
     /// <summary>The newest format version that this program reads and writes.</summary>
-    public const int CurrentFormatVersion = RecoveryFormatVersion;
+    public const int CurrentFormatVersion = TransactionsFormatVersion;
 
     /// <summary>Name of the file.</summary>
     public const string FileName = "meta.json";

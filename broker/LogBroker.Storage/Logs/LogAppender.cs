@@ -99,7 +99,7 @@ internal sealed class LogAppender(PublishedLog log, TailWriter end, SegmentRolle
     public AppendOutcome AppendStamped(ReadOnlySpan<Memory<byte>> batches, long totalBytes, long nowMs, long sinceMs, bool isBacklog)
     {
         Offset first = log.Bounds.End;
-        if ((!log.MayUseHeadroom && !log.Env.Space.TryReserve(totalBytes)) || !end.TryEraseLeftover())
+        if ((!log.MayUseHeadroom && !log.Env.Space.TryReserve(totalBytes) && !AreMarkers(batches)) || !end.TryEraseLeftover())
         {
             return new AppendOutcome(0, first, RefuseDiskFull());
         }
@@ -217,4 +217,18 @@ internal sealed class LogAppender(PublishedLog log, TailWriter end, SegmentRolle
         MemoryMarshal.CreateReadOnlySpan(
             ref Unsafe.As<Memory<byte>, ReadOnlyMemory<byte>>(ref MemoryMarshal.GetReference(batches)),
             batches.Length);
+
+    /// <summary>Transaction markers may use the disk's headroom: retention, which frees space, waits for them (T12).</summary>
+    private static bool AreMarkers(ReadOnlySpan<Memory<byte>> batches)
+    {
+        foreach (Memory<byte> batch in batches)
+        {
+            if (!TransactionMarker.Is(new RecordBatch(batch.Span)))
+            {
+                return false;
+            }
+        }
+
+        return true;
+    }
 }

@@ -314,9 +314,11 @@ public sealed class PartitionLog : IDisposable
     /// </summary>
     /// <param name="nowMs">The broker's clock.</param>
     /// <param name="kept">The last batches of producers that are alive.</param>
-    /// <param name="tombstonesStayFrom">Tombstones from here on stay, however old; null when none must be kept.</param>
-    public CompactionPlan? PlanCompaction(long nowMs, KeptBatches kept, Offset? tombstonesStayFrom = null) =>
-        _compaction.Plan(this, nowMs, kept, tombstonesStayFrom);
+    /// <param name="tombstonesStayFrom">Tombstones and transaction markers from here on stay; null when none must be kept.</param>
+    /// <param name="transactions">Null for a log without transactions.</param>
+    public CompactionPlan? PlanCompaction(
+        long nowMs, KeptBatches kept, Offset? tombstonesStayFrom = null, ITransactionOutcomes? transactions = null) =>
+        _compaction.Plan(this, nowMs, kept, tombstonesStayFrom, transactions);
 
     /// <summary>
     /// Replaces segments by the files that a compaction made of them; durable when it returns. Segments that were deleted meanwhile are

@@ -116,4 +116,10 @@ public enum StateKind : byte
 
     /// <summary>The recovery from a lost majority that made the replica a voter (R47).</summary>
     Recovery = (byte)'f',
+
+    /// <summary>The open transactions as of an offset. Written by the transaction index.</summary>
+    OpenTransactions = (byte)'T',
+
+    /// <summary>An aborted transaction, by the offset of its marker. Written by the index, in one batch with the open ones.</summary>
+    AbortedTransaction = (byte)'A',
 }

@@ -30,7 +30,7 @@ internal sealed class AppendConditions(PartitionReplica replica, ReplicaTable ta
             tail.Forget(view.Applied);
         }
 
-        tail.Add(entry.Buffer.Memory, ack.BaseOffset, ack.AppendTimeMs);
+        tail.Add(entry.Buffer.Memory, ack.BaseOffset, ack.AppendTimeMs, isUndecided: entry.Transactional is not null);
         _tail = tail.IsFull ? null : tail; // the next condition starts a new tail
     }
 
@@ -42,7 +42,7 @@ internal sealed class AppendConditions(PartitionReplica replica, ReplicaTable ta
 
     /// <summary>
     /// Checks a key version. A key's newest record is unknown until the view reaches the start of the tail, which takes the flush in
-    /// progress or, once, building the view.
+    /// progress or, once, building the view. A key that a transaction has written is unknown until the view has passed it.
     /// </summary>
     private BrokerError? RefusalOfKey(in ProduceEntry entry, long expected, Offset next)
     {
@@ -64,7 +64,8 @@ internal sealed class AppendConditions(PartitionReplica replica, ReplicaTable ta
         TableView view = table.View;
         _checksKeys = true;
         _tail ??= new TailKeys(next);
-        if (!view.IsReady || view.Applied < _tail.From)
+        _tail.Forget(view.Applied);
+        if (!view.IsReady || view.Applied < _tail.From || (_tail.TryFind(key, out TailKey newest) && newest.IsUndecided))
         {
             view.Advance();
             return TableErrors.TableLagging(replica.Name, view);
@@ -85,7 +86,6 @@ internal sealed class AppendConditions(PartitionReplica replica, ReplicaTable ta
     private long VersionOf(TableView view, TailKeys tail, ReadOnlyMemory<byte> key)
     {
         long nowMs = replica.Self.DeletionClockMs;
-        tail.Forget(view.Applied);
         if (tail.TryFind(key, out TailKey newest))
         {
             return !newest.IsTombstone && view.IsVisible(newest.Offset, newest.TimestampMs, nowMs) ? newest.Offset : -1;

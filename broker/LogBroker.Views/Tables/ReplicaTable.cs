@@ -91,6 +91,9 @@ internal sealed class ReplicaTable(PartitionReplica replica, TableHost host) : I
     public void OnCommitted() => ViewIfUsed?.Advance();
 
     /// <inheritdoc/>
+    public void OnStable() => ViewIfUsed?.Advance();
+
+    /// <inheritdoc/>
     public void OnCaughtUp() => ViewIfUsed?.Advance();
 
     /// <inheritdoc/>

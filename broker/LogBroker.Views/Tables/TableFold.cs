@@ -20,7 +20,7 @@ internal sealed class TableFold
     public void Clear() => _newest.Clear();
 
     /// <summary>Resets and folds whole batches; the bytes must stay as they are until <see cref="Clear"/>.</summary>
-    public void Fold(ReadOnlyMemory<byte> batches)
+    public void Fold(ReadOnlyMemory<byte> batches, AbortedTransactions aborted = default)
     {
         _newest.Clear();
         Unreadable = 0;
@@ -30,7 +30,7 @@ internal sealed class TableFold
             var header = new RecordBatch(batches.Span[..BatchHeader.Bytes]);
             int bytes = header.TotalBytes;
             LastEpoch = header.LeaderEpoch;
-            if (!header.IsControl && !header.IsEmpty)
+            if (!header.IsControl && !header.IsEmpty && !aborted.Include(header))
             {
                 Add(batches[..bytes]);
             }

@@ -46,6 +46,8 @@ internal sealed partial class TableView(PartitionReplica replica, TableHost host
 
     private bool IsLogEmpty => replica.Log.Bounds is var bounds && bounds.End <= bounds.LogStart;
 
+    private Offset StableEnd => replica.Context.LastStableOffset;
+
     /// <summary>Why the last update failed, or null.</summary>
     public string? LastError => _lastError;
 
@@ -57,7 +59,7 @@ internal sealed partial class TableView(PartitionReplica replica, TableHost host
         {
             Offset applied = Offset.Max(Applied, Offset.Zero);
             long sinceMs = Volatile.Read(ref _behindSinceMs);
-            Offset highWatermark = replica.Log.Bounds.HighWatermark;
+            Offset highWatermark = StableEnd;
             long behindMs = applied >= highWatermark ? 0 : Math.Max(1, sinceMs == 0 ? 1 : replica.Self.RunningMs - sinceMs);
             return new TableFreshness(applied, highWatermark, Math.Max(behindMs, replica.Lag.BehindMs));
         }
@@ -309,13 +311,15 @@ internal sealed partial class TableView(PartitionReplica replica, TableHost host
             Volatile.Write(ref _applied, applied.Value);
         }
 
-        if (applied >= bounds.HighWatermark)
+        StableLog stable = replica.Context.Stable;
+        Offset end = stable.LastStableOffset(bounds);
+        if (applied >= end)
         {
             CompleteWaiters();
             return false;
         }
 
-        Result<int> bytes = LogReplayer.Step(replica.Log, applied, bounds.HighWatermark, (batches, _, next) =>
+        Result<int> bytes = LogReplayer.Step(replica.Log, applied, end, (batches, _, next) =>
         {
             if (HasJustMissedADeletion(applied))
             {
@@ -329,7 +333,7 @@ internal sealed partial class TableView(PartitionReplica replica, TableHost host
 
             try
             {
-                Apply(store, batches, next);
+                Apply(store, batches, next, stable);
                 return null;
             }
             finally
@@ -341,9 +345,9 @@ internal sealed partial class TableView(PartitionReplica replica, TableHost host
         return bytes.IsOk && (bytes.Value > 0 || replica.Log.Bounds.LogStart > applied);
     }
 
-    private void Apply(ITableStore store, ReadOnlyMemory<byte> batches, Offset next)
+    private void Apply(ITableStore store, ReadOnlyMemory<byte> batches, Offset next, StableLog stable)
     {
-        _fold.Fold(batches);
+        _fold.Fold(batches, stable.Aborted);
         if (_fold.Unreadable > 0)
         {
             TableLog.TableSkipped(replica.Self.Log, replica.Name.ToString(), _fold.Unreadable, next.Value);
@@ -372,7 +376,7 @@ internal sealed partial class TableView(PartitionReplica replica, TableHost host
         _epoch = _fold.LastEpoch;
         Volatile.Write(ref _entries, entries);
         Volatile.Write(ref _applied, next.Value);
-        if (next >= replica.Log.Bounds.HighWatermark || _isReady)
+        if (next >= StableEnd || _isReady)
         {
             CompleteWaiters();
         }
@@ -399,7 +403,7 @@ internal sealed partial class TableView(PartitionReplica replica, TableHost host
             }
         }
 
-        if (Applied >= replica.Log.Bounds.HighWatermark)
+        if (Applied >= StableEnd)
         {
             Volatile.Write(ref _behindSinceMs, 0);
             TrackLag();
@@ -409,7 +413,7 @@ internal sealed partial class TableView(PartitionReplica replica, TableHost host
     /// <summary>Records when the view started lagging.</summary>
     private void TrackLag()
     {
-        if (Applied < replica.Log.Bounds.HighWatermark)
+        if (Applied < StableEnd)
         {
             Interlocked.CompareExchange(ref _behindSinceMs, Math.Max(1, replica.Self.RunningMs), 0);
         }

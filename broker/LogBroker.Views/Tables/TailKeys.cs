@@ -24,7 +24,7 @@ internal sealed class TailKeys(Offset from)
     public bool IsFull => _bytes >= BytesMax;
 
     /// <summary>Adds a batch with its base offset, and its append time unless that is -1.</summary>
-    public void Add(ReadOnlyMemory<byte> batch, Offset baseOffset, long appendTimeMs)
+    public void Add(ReadOnlyMemory<byte> batch, Offset baseOffset, long appendTimeMs, bool isUndecided)
     {
         using var memory = new RecordMemory();
         if (RecordReader.TryOpen(batch, InflationBounds.BytesMax, memory, out RecordReader reader) is not null || reader.IsControl)
@@ -39,7 +39,7 @@ internal sealed class TailKeys(Offset from)
             {
                 long offset = baseOffset.Value + (record.Offset - reader.BaseOffset);
                 byte[] kept = key.ToArray();
-                _newest[kept] = new TailKey(offset, appendTimeMs >= 0 ? appendTimeMs : record.TimestampMs, record.IsTombstone);
+                _newest[kept] = new TailKey(offset, appendTimeMs >= 0 ? appendTimeMs : record.TimestampMs, record.IsTombstone, isUndecided);
                 _order.Enqueue((offset, kept));
                 _bytes += kept.Length + KeyOverheadBytes;
             }
@@ -63,5 +63,5 @@ internal sealed class TailKeys(Offset from)
     public bool TryFind(ReadOnlyMemory<byte> key, out TailKey newest) => _newest.TryGetValue(key, out newest);
 }
 
-/// <summary>The newest record of a key in the tail.</summary>
-internal readonly record struct TailKey(long Offset, long TimestampMs, bool IsTombstone);
+/// <summary>The newest record of a key in the tail. That of a transaction is undecided: it may not count.</summary>
+internal readonly record struct TailKey(long Offset, long TimestampMs, bool IsTombstone, bool IsUndecided);

@@ -34,7 +34,7 @@ internal static class GroupsApi
     public static async Task<object> DescribeAsync(ApiCall call)
     {
         GroupDescription group = await call.Client.Groups.DescribeAsync(call.Required("group"), call.Cancellation);
-        return new { Group = group, Lag = await LagAsync(call, group.Group) };
+        return new { Group = group, Lag = await LagAsync(call, group.Group), Transactions = await BlockersAsync(call, group) };
     }
 
     public static async Task<object> DeleteAsync(ApiCall call)
@@ -59,6 +59,29 @@ internal static class GroupsApi
             .ToDictionary(t => new TopicPartition(t.Topic, t.Partition), t => t.After);
         OffsetPlan plan = await call.Client.Groups.PlanResetAsync(call.Required("group"), offsets, call.Cancellation);
         return await plan.ApplyAsync(cancellationToken: call.Cancellation);
+    }
+
+    /// <summary>
+    /// The transactions that have held up the group's partitions for more than a second, as far as they are known in time.
+    /// </summary>
+    private static async Task<object[]> BlockersAsync(ApiCall call, GroupDescription group)
+    {
+        HashSet<TopicPartition> read = [.. group.Partitions.Select(p => new TopicPartition(p.Topic, p.Partition))];
+        try
+        {
+            return
+            [
+                .. from open in await call.Session.FastClient.Transactions.ListAsync(onlyOpen: true, call.Cancellation)
+                   let age = call.Time.GetUtcNow() - open.Started
+                   let held = open.Partitions.Where(read.Contains).ToArray()
+                   where age > TimeSpan.FromSeconds(1) && held.Length > 0
+                   select new { open.TransactionalId, Age = age, open.Timeout, Partitions = held },
+            ];
+        }
+        catch (LogBrokerException)
+        {
+            return [];
+        }
     }
 
     /// <summary>Returns null when the lag cannot be fetched in time.</summary>

@@ -27,7 +27,7 @@ internal static class RecordApi
         }
 
         throw new LogBrokerException(ErrorCode.OffsetOutOfRange, $"{call.Topic}/{partition[0]} has no record at offset {offset}: "
-            + (offset < end ? "it was compacted away" : $"the partition ends at {end}"));
+            + (offset < end ? "it was compacted away, aborted, or is a transaction marker" : $"the partition ends at {end}"));
     }
 
     /// <summary>The newest record of one key, or of the first keys with a prefix.</summary>

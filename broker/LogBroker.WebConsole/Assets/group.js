@@ -34,6 +34,11 @@ function lagTable(partitions, members) {
     ], partitions);
 }
 
+function blocker({ transactionalId, age, timeout, partitions }) {
+    return notice('warn', h('strong', `Reading waits for the transaction of ${transactionalId}, open for ${duration(age)}`),
+        h('small', `It has written to ${listed(partitions)}, and is aborted after ${duration(timeout)}.`));
+}
+
 function effectOf({ before, after }) {
     if (before < 0) return 'begins here';
     if (after === before) return 'stays';
@@ -96,12 +101,13 @@ export function groupView({ query, signal }) {
     const id = query.get('id');
     if (!id) return null;
     let known = { group: id, members: [], partitions: [] };
-    const view = refreshed(signal, () => ask('GET group', { group: id }, { signal }), ({ group, lag }) => {
+    const view = refreshed(signal, () => ask('GET group', { group: id }, { signal }), ({ group, lag, transactions }) => {
         known = group;
         const partitions = lag?.partitions ?? group.partitions.map(one => ({ ...one, records: one.lag }));
         return [
             h('div', group.waitingFor && notice('warn',
                 h('strong', `The rebalance has waited for ${duration(group.waiting)}`), h('small', `It waits for ${group.waitingFor}.`))),
+            h('div', transactions.map(blocker)),
             stats(['State', stateBadge(group.state)], ['Members', count(group.members.length)],
                 ['Lag in records', count(lag?.records)], ['Lag in time', duration(lag?.time)]),
             section('Partitions', partitions.length ? lagTable(partitions, group.members) : h('p', 'None is assigned or committed.')),

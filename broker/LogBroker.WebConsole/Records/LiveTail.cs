@@ -46,6 +46,7 @@ internal static class LiveTail
     private static async Task SendUntilBusyAsync(ApiCall call, IAsyncEnumerable<ConsumedRecord> tail, Dictionary<int, long> next)
     {
         (long startedAt, int records, long bytes) = (call.Time.GetTimestamp(), 0, 0);
+        var resumed = new HashSet<int>(); // later gaps are markers and aborts, not skipped records
         await foreach (ConsumedRecord record in tail)
         {
             long expected = next.GetValueOrDefault(record.Partition, record.Offset);
@@ -55,7 +56,8 @@ internal static class LiveTail
             }
 
             next[record.Partition] = record.Offset + 1;
-            await call.Exchange.SendAsync(new { Row = RecordRow.Of(record), Skipped = record.Offset - expected }, call.Cancellation);
+            long skipped = resumed.Add(record.Partition) ? record.Offset - expected : 0;
+            await call.Exchange.SendAsync(new { Row = RecordRow.Of(record), Skipped = skipped }, call.Cancellation);
             if (call.Time.GetElapsedTime(startedAt) > Period)
             {
                 (startedAt, records, bytes) = (call.Time.GetTimestamp(), 0, 0);

@@ -34,7 +34,7 @@ internal static class ConsumeCommand
             Options =
             {
                 args.Range.From, args.Range.Until, args.Range.Partitions, args.Count, args.Follow, args.FromFollowers, args.Group,
-                args.SessionTimeout, args.Format, args.Delimiter, args.KeyDelimiter,
+                args.SessionTimeout, args.Format, args.Delimiter, args.KeyDelimiter, args.Isolation,
             },
             Examples =
             [
@@ -70,7 +70,11 @@ internal static class ConsumeCommand
         }
 
         string? from = context.Arguments.GetValue(args.Range.From);
-        var options = new ReadOptions { AllowFollowers = context.Arguments.GetValue(args.FromFollowers) };
+        var options = new ReadOptions
+        {
+            AllowFollowers = context.Arguments.GetValue(args.FromFollowers),
+            Isolation = context.Arguments.GetValue(args.Isolation) == "uncommitted" ? ReadIsolation.Uncommitted : ReadIsolation.Committed,
+        };
         string? session = context.Arguments.GetValue(args.SessionTimeout);
         if (group is null && session is not null)
         {
@@ -156,6 +160,10 @@ internal static class ConsumeCommand
 
         public Option<bool> FromFollowers { get; } = Options.Switch(
             "--from-followers", null, "Read from any replica, not from leaders only: the same records, perhaps a moment later.");
+
+        public Option<string?> Isolation { get; } = Options.Choice(
+            "--isolation", null, "LEVEL", "committed (default), or uncommitted: open and aborted transactions too.", "committed",
+            "uncommitted");
 
         public Option<string?> Group { get; } = Options.Text(
             "--group", "-g", "GROUP", "Read as a member of a group, from its committed offsets, until Ctrl-C or -n.");

@@ -61,7 +61,7 @@ internal static class GroupCommands
                 await using LogBrokerClient client = context.CreateClient();
                 if (!context.Arguments.GetValue(watch))
                 {
-                    context.Output.Single(await DescribeAsync(client, name, ct));
+                    await DescribeAsync(context, client, name, ct);
                     return ExitCode.Ok;
                 }
 
@@ -114,11 +114,14 @@ internal static class GroupCommands
         }
     }
 
-    private static async Task<OutputRecord> DescribeAsync(LogBrokerClient client, string group, CancellationToken ct)
+    private static async Task DescribeAsync(CommandContext context, LogBrokerClient client, string group, CancellationToken ct)
     {
         GroupDescription described = await client.Groups.DescribeAsync(group, ct);
         GroupLag lag = await client.Groups.GetLagAsync(group, withTime: true, ct);
-        return GroupRecords.Details(described, lag, at: null);
+        context.Output.Single(GroupRecords.Details(described, lag, at: null));
+        context.Host.Stdout.Flush();
+        await TransactionCommands.NoteBlockersAsync(
+            context, client, described.Partitions.Select(static p => new TopicPartition(p.Topic, p.Partition)), ct);
     }
 
     private static Task<ExitCode> WatchAsync(CommandContext context, LogBrokerClient client, string group, CancellationToken ct) =>

@@ -61,6 +61,12 @@ internal sealed class ProduceCommand
     private readonly Option<long?> _skip =
         Options.Number("--skip", null, "N", "Skip the first N records of the input, to resume a run.", 0);
 
+    private readonly Option<bool> _atomic = Options.Switch(
+        "--atomic", null, "All or nothing: one transaction, of 15 minutes at most. Readers of its partitions wait until it ends.");
+
+    private readonly Option<string?> _transactionalId = Options.Text(
+        "--transactional-id", null, "ID", "With --atomic: aborts what a killed run with the same id left open. Default: a random id.");
+
     private readonly CsvInputOptions _csv = new();
     private readonly FollowOptions _follow = new();
 
@@ -84,7 +90,8 @@ internal sealed class ProduceCommand
             Options =
             {
                 it._delimiter, it._input, it._keyDelimiter, it._keyRegex, it._keyField, it._key, it._headers, it._partition, it._tombstone,
-                it._partitioner, it._rate, it._acks, it._compression, it._compressionLevel, it._keepPartitions, it._skip,
+                it._partitioner, it._rate, it._acks, it._compression, it._compressionLevel, it._keepPartitions, it._skip, it._atomic,
+                it._transactionalId,
             },
             Examples =
             [
@@ -95,6 +102,7 @@ internal sealed class ProduceCommand
                 ("produce orders -k 42 -H source:web", "key 42, a header, values from the terminal"),
                 ("produce packages Packages -D '\\n\\n' --key-regex '^Package: (.*)$'", "stanzas with an empty line between them"),
                 ("produce orders -i jsonl < orders.jsonl", "what consume -o jsonl has written"),
+                ("produce orders orders.txt --atomic", "all records or none, even after an error or Ctrl-C"),
                 ("produce orders -k 42 --tombstone", "delete key 42"),
             ],
             Details = Help,
@@ -119,6 +127,7 @@ internal sealed class ProduceCommand
         RecordRate? rate = arguments.GetValue(_rate) is { } rateText ? RecordRate.Parse(rateText) : null;
         RecordTemplate template = Template(arguments);
         CheckCombinations(arguments, template);
+        CheckAtomic(arguments);
         string topic = arguments.GetRequiredValue(_topic);
         Func<Stream, IRecordSource> read = Reader(context, template);
         if (_follow.Plan(arguments, topic, arguments.GetValue(_file), arguments.GetValue(_skip)) is { } plan)
@@ -133,8 +142,11 @@ internal sealed class ProduceCommand
         {
             IRecordSource source = input.Stream is { } stream ? read(stream) : new SingleRecordSource(
                 new ProducerRecord(template.Key, null) { Partition = template.Partition, Headers = template.Headers });
-            return await new ProduceRun(context, topic, source, input, arguments.GetValue(_skip) ?? 0)
-                .RunAsync(options, rate, ct);
+            long skipped = arguments.GetValue(_skip) ?? 0;
+            return arguments.GetValue(_atomic)
+                ? await new AtomicProduceRun(context, topic, source, input, skipped)
+                    .RunAsync(arguments.GetValue(_transactionalId), options, rate, ct)
+                : await new ProduceRun(context, topic, source, input, skipped).RunAsync(options, rate, ct);
         }
     }
 
@@ -161,6 +173,19 @@ internal sealed class ProduceCommand
         Partition = (int?)arguments.GetValue(_partition),
         IsTombstone = arguments.GetValue(_tombstone),
     };
+
+    private void CheckAtomic(ParseResult arguments)
+    {
+        if (!arguments.GetValue(_atomic))
+        {
+            Options.Refuse(arguments, [_transactionalId], "needs --atomic");
+            return;
+        }
+
+        Options.Refuse(arguments, _follow.All, "is for input without an end, which --atomic could never commit");
+        Options.Refuse(arguments, arguments.GetValue(_acks) == "quorum" ? [] : [_acks], "is always quorum with --atomic; leave it out");
+        TransactionCommands.CheckedId(arguments.GetValue(_transactionalId) ?? "random");
+    }
 
     private void CheckCombinations(ParseResult arguments, RecordTemplate template)
     {

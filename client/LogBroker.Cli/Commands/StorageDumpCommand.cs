@@ -142,7 +142,7 @@ internal static class StorageDumpCommand
             { "topic", place.Topic },
             { "partition", place.Partition },
             { "position", dumped.Position },
-            { "kind", batch.IsEpochRow ? "epoch" : batch.IsControl ? "control" : batch.IsEmpty ? "empty" : "data" },
+            { "kind", KindOf(batch) },
             { "baseOffset", batch.BaseOffset.Value },
             { "records", batch.RecordsCount },
             { "bytes", batch.TotalBytes },
@@ -159,6 +159,13 @@ internal static class StorageDumpCommand
             { "change", lists?.Change ?? VoterLists.NoChange, lists is null ? "" : null },
         };
     }
+
+    private static string KindOf(RecordBatch batch) =>
+        batch.IsEpochRow ? "epoch"
+        : TransactionMarker.Is(batch) ? (TransactionMarker.Commits(batch) ? "commit" : "abort")
+        : batch.IsControl ? "control"
+        : batch.IsEmpty ? "empty"
+        : "data";
 
     private static int[] Numbers(IReadOnlyList<NodeId>? nodes) => [.. (nodes ?? []).Select(n => n.Value)];
 

@@ -11,11 +11,14 @@ internal sealed class RuleOptions
     private readonly Argument<string?> _user = new("user") { HelpName = "USER", Description = "A user, or '*' for every user." };
     private readonly Option<string[]> _topics = Options.Many("--topic", "-t", "TOPIC", "A topic, or '*' for every topic.");
     private readonly Option<string[]> _groups = Options.Many("--group", "-g", "GROUP", "A group, or '*' for every group.");
+    private readonly Option<string[]> _transactionalIds = Options.Many(
+        "--transactional-id", null, "ID", "A transactional id, or '*' for all.");
     private readonly Option<bool> _cluster = Options.Switch("--cluster", null, "The cluster: its state, users, ACLs and quotas.");
-    private readonly Option<bool> _prefix = Options.Switch("--prefix", null, "All topics and groups whose names start with these.");
+    private readonly Option<bool> _prefix = Options.Switch("--prefix", null, "All resources whose names start with these.");
     private readonly Option<string?> _host = Options.Text("--host", null, "IP", "Only for calls from this address.");
     private readonly Option<string[]> _operations = Options.Many("--operation", null, "NAME,…", $"Some of: {OperationNames}.");
-    private readonly Option<bool> _producer = Options.Switch("--producer", null, "write, describe and create on the topics.");
+    private readonly Option<bool> _producer = Options.Switch(
+        "--producer", null, "write, describe and create on the topics, write on the transactional ids.");
     private readonly Option<bool> _consumer = Options.Switch("--consumer", null, "read and describe on the topics, read on the groups.");
     private readonly Option<string?> _permission =
         Options.Choice("--permission", null, "WHICH", "Only ACLs that allow, or only those that deny.", "allow", "deny");
@@ -31,7 +34,7 @@ internal sealed class RuleOptions
     {
         _user.Arity = isFilter ? ArgumentArity.ZeroOrOne : ArgumentArity.ExactlyOne;
         command.Arguments.Add(_user);
-        Option[] all = [_topics, _groups, _cluster, _prefix, _host, _operations, _producer, _consumer];
+        Option[] all = [_topics, _groups, _transactionalIds, _cluster, _prefix, _host, _operations, _producer, _consumer];
         foreach (Option option in isFilter ? all.Append(_permission) : all)
         {
             command.Options.Add(option);
@@ -70,7 +73,11 @@ internal sealed class RuleOptions
             Host = given.GetValue(_host) is { } host ? NotEmpty(host, _host) : null,
             Pattern = given.GetValue(_prefix) ? AccessPattern.Prefixed : null,
         };
-        List<AccessRuleFilter> resources = [.. Named(_topics, AccessResource.Topic), .. Named(_groups, AccessResource.Group)];
+        List<AccessRuleFilter> resources =
+        [
+            .. Named(_topics, AccessResource.Topic), .. Named(_groups, AccessResource.Group),
+            .. Named(_transactionalIds, AccessResource.TransactionalId),
+        ];
         if (given.GetValue(_cluster))
         {
             resources.Add(whole with { Resource = AccessResource.Cluster, Name = AccessRule.ClusterName, Pattern = pattern });
@@ -114,6 +121,7 @@ internal sealed class RuleOptions
         AccessResource.Topic when isProducer && isConsumer => [Read, Write, Describe, Create],
         AccessResource.Topic when isProducer => [Write, Describe, Create],
         AccessResource.Topic when isConsumer => [Read, Describe],
+        AccessResource.TransactionalId when isProducer => [Write, Describe],
         AccessResource.Group when isConsumer => [Read],
         _ => [],
     };
@@ -122,6 +130,7 @@ internal sealed class RuleOptions
     {
         AccessResource.Topic => [All, Read, Write, Create, Delete, Alter, Describe, DescribeConfigs, AlterConfigs],
         AccessResource.Group => [All, Read, Delete, Describe, DescribeConfigs, AlterConfigs],
+        AccessResource.TransactionalId => [All, Write, Describe],
         AccessResource.Cluster => [All, Create, Alter, Describe, ClusterAction, DescribeConfigs, AlterConfigs, IdempotentWrite],
         _ => Enum.GetValues<AccessOperation>(),
     };

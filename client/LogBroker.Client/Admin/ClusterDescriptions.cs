@@ -131,4 +131,7 @@ public sealed record ListedOffset(string Topic, int Partition, long Offset, Date
 {
     /// <summary>How long the first record there has been in the partition; null when it was not requested or is not known.</summary>
     internal TimeSpan? Age { get; init; }
+
+    /// <summary>With <see cref="Age"/>: true if nothing but transaction markers and aborted records follows.</summary>
+    internal bool OnlyMarkersFollow { get; init; }
 }

@@ -54,15 +54,17 @@ internal sealed partial class GroupsCalls
         using var slots = new SemaphoreSlim(ReadsAtATimeMax);
         using var deadline = new CancellationTokenSource(calls.Options.RequestTimeout, calls.Options.TimeProvider);
         using var either = CancellationTokenSource.CreateLinkedTokenSource(deadline.Token, cancellation);
-        Dictionary<(TopicPartition, Position), TimeSpan> ages =
+        Dictionary<(TopicPartition, Position), ListedOffset> ages =
             withTime ? await AgesOfAsync(measured, either.Token).ConfigureAwait(false) : [];
         PartitionLag[] partitions = await Task.WhenAll(measured.Select(async p =>
         {
-            TimeSpan? time = p.Lag == 0 ? TimeSpan.Zero
-                : p.Lag > 0 && ages.TryGetValue((p.Id, FromOf(p)), out TimeSpan age) ? age
+            ListedOffset? listed = p.Lag > 0 ? ages.GetValueOrDefault((p.Id, FromOf(p))) : null;
+            long? lag = listed is { OnlyMarkersFollow: true } ? 0 : p.Lag;
+            TimeSpan? time = lag == 0 ? TimeSpan.Zero
+                : listed?.Age is { } age ? age
                 : withTime && p.Lag > 0 ? await AgeOfAsync(p, slots, either.Token).ConfigureAwait(false)
                 : null;
-            return new PartitionLag(p.Topic, p.Partition, p.Committed, p.HighWatermark, p.Lag, time, p.MemberId);
+            return new PartitionLag(p.Topic, p.Partition, p.Committed, p.HighWatermark, lag, time, p.MemberId);
         })).ConfigureAwait(false);
         cancellation.ThrowIfCancellationRequested();
         return partitions;
@@ -135,7 +137,7 @@ internal sealed partial class GroupsCalls
         ]);
 
     /// <summary>How long the oldest record that a group has not read has been in its partition, as the leaders report it.</summary>
-    private async Task<Dictionary<(TopicPartition, Position), TimeSpan>> AgesOfAsync(
+    private async Task<Dictionary<(TopicPartition, Position), ListedOffset>> AgesOfAsync(
         IReadOnlyList<GroupPartition> partitions, CancellationToken cancellation)
     {
         (TopicPartition, Position)[] requests =
@@ -144,8 +146,7 @@ internal sealed partial class GroupsCalls
         {
             IReadOnlyList<ListedOffset?> listed = requests.Length == 0 ? [] :
                 await new OffsetLookup(calls, metadata) { WithAge = true }.ListKnownAsync(requests, cancellation).ConfigureAwait(false);
-            return requests.Zip(listed).Where(static l => l.Second?.Age is not null)
-                .ToDictionary(static l => l.First, static l => l.Second!.Age!.Value);
+            return requests.Zip(listed).Where(static l => l.Second is not null).ToDictionary(static l => l.First, static l => l.Second!);
         }
         catch (OperationCanceledException)
         {

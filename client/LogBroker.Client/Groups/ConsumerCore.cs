@@ -98,11 +98,19 @@ internal sealed class ConsumerCore
         }
     }
 
-    /// <summary>Ends the enumeration. Its unprocessed records are redelivered.</summary>
+    /// <summary>True while an open transaction will commit the offsets of all returned records, or rewind to them.</summary>
+    public bool IsInTransaction { get; set; }
+
+    /// <summary>Ends the enumeration. Its unprocessed records are redelivered, unless an open transaction covers them.</summary>
     public void EndEnumeration()
     {
         if (!_stop.IsCancellationRequested)
         {
+            if (IsInTransaction)
+            {
+                Partitions.Current.MarkProcessed();
+            }
+
             _pump.Abandon();
         }
 

@@ -5,8 +5,11 @@ using LogBroker.Rpc;
 
 namespace LogBroker.Client;
 
-/// <summary>Calls the coordinator of one group and follows it when it moves. Any node can locate it. Thread-safe.</summary>
-internal sealed class CoordinatorCalls(BrokerCalls calls, string group)
+/// <summary>
+/// Calls the coordinator of one group or transactional id, and follows it when it moves. Any node can locate it. Thread-safe.
+/// </summary>
+internal sealed class CoordinatorCalls(
+    BrokerCalls calls, string what, Func<CallRules, CancellationToken, Task<(FindCoordinatorResponse Response, string Server)>> find)
 {
     /// <summary>The number of consecutive redirects before a call backs off, because two nodes may redirect to each other.</summary>
     private const int RedirectsMax = 3;
@@ -15,6 +18,13 @@ internal sealed class CoordinatorCalls(BrokerCalls calls, string group)
     public const int OffsetsPerRequestMax = 10_000;
 
     private volatile string? _server;
+
+    /// <summary>Calls the coordinator of a group.</summary>
+    public CoordinatorCalls(BrokerCalls calls, string group)
+        : this(calls, $"group {ShownValue.Of(group)}", (rules, cancellation) => calls.CallAsync(
+            GroupMethods.FindCoordinator, new FindCoordinatorRequest { Group = group }, rules, cancellation))
+    {
+    }
 
     /// <summary>Returns the coordinator's address, and looks it up if it is not cached.</summary>
     /// <exception cref="LogBrokerException">No node knows it, or no node is reachable.</exception>
@@ -26,8 +36,7 @@ internal sealed class CoordinatorCalls(BrokerCalls calls, string group)
         }
 
         var rules = new CallRules(null, IsRepeatable: true, AttemptTimeout: CallRules.WorkTimeout);
-        (FindCoordinatorResponse found, _) = await calls.CallAsync(
-            GroupMethods.FindCoordinator, new FindCoordinatorRequest { Group = group }, rules, cancellation).ConfigureAwait(false);
+        (FindCoordinatorResponse found, _) = await find(rules, cancellation).ConfigureAwait(false);
         if (calls.Servers.AddressOf(found.NodeId) is null)
         {
             // The advertised address may be unreachable from here. Metadata reveals which node is at the address that we already use.
@@ -37,7 +46,7 @@ internal sealed class CoordinatorCalls(BrokerCalls calls, string group)
         string server = AddressOf(found.NodeId, found.GrpcAddress)
             ?? throw new LogBrokerException(
                 ErrorCode.NotCoordinator,
-                $"the coordinator of group {ShownValue.Of(group)} is node {found.NodeId}, whose address is not known");
+                $"the coordinator of {what} is node {found.NodeId}, whose address is not known");
         _server = server;
         return server;
     }

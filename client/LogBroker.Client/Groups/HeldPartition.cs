@@ -42,6 +42,9 @@ internal sealed class HeldPartition(PartitionKey key)
     /// <summary>The group's committed offset; -1 for none.</summary>
     public long Committed { get; set; } = -1;
 
+    /// <summary>Where an aborted transaction continues: the last commit or seek, or else the start position.</summary>
+    public long RewindTo { get; set; } = -1;
+
     /// <summary>Carried over from one cursor to the next; 0 after a seek.</summary>
     public int LastFetchedEpoch { get; set; }
 

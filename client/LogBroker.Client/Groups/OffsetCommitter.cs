@@ -209,7 +209,8 @@ internal sealed class OffsetCommitter(ConsumerCore core)
         }
     }
 
-    private CommitOffsetsRequest Request(Membership? membership, int epoch, PendingCommit[] pending)
+    /// <summary>A request for offsets; the member's epoch must have been read before their ownership was checked.</summary>
+    public CommitOffsetsRequest Request(Membership? membership, int epoch, PendingCommit[] pending)
     {
         var request = new CommitOffsetsRequest
         {

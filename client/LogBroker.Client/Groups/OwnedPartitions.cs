@@ -20,6 +20,8 @@ internal sealed class OwnedPartitions
     /// <summary>Incremented for each Join stream and each lost membership. An assignment is valid only until it changes.</summary>
     private int _stream;
 
+    private bool _hasDroppedUncommitted;
+
     public OwnedPartitions(Fetcher fetcher)
     {
         _fetcher = fetcher;
@@ -166,6 +168,7 @@ internal sealed class OwnedPartitions
                 }
 
                 held.IsRevoked = true;
+                _hasDroppedUncommitted |= held.Position != held.RewindTo;
                 _reading.Stop(held);
             }
         }
@@ -181,6 +184,7 @@ internal sealed class OwnedPartitions
             foreach (HeldPartition held in lost)
             {
                 held.IsLost = true;
+                _hasDroppedUncommitted |= held.Position != held.RewindTo;
                 _reading.Stop(held);
             }
 
@@ -203,6 +207,7 @@ internal sealed class OwnedPartitions
             {
                 held.Position = position;
                 held.Processed = position;
+                held.RewindTo = position;
             }
 
             _reading.Start(held);
@@ -218,10 +223,39 @@ internal sealed class OwnedPartitions
             held.IsStarted = true;
             held.Position = position;
             held.Processed = position;
+            held.RewindTo = position;
             held.ProcessedEpoch = -1;
             _reading.Stop(held);
             held.LastFetchedEpoch = 0;
             _reading.Restart(held);
+        }
+    }
+
+    /// <summary>
+    /// The offsets of all records that the caller has got since the last commit. Null if a partition with such records was revoked or lost
+    /// since the last <see cref="Rewind"/>: its next owner processes them again, so their results must not be committed.
+    /// </summary>
+    public List<PendingCommit>? TakeForTransaction()
+    {
+        lock (_lock)
+        {
+            Current.MarkForCommit();
+            IEnumerable<PendingCommit> moved = _held.Values.Where(static h => !h.IsLost).Select(static h => h.Committable)
+                .Where(static c => c.Offset >= 0 && (c.Offset != c.Held.Committed || c.Offset != c.Held.RewindTo));
+            return _hasDroppedUncommitted || _held.Values.Any(static h => h.IsLost && h.Position != h.RewindTo) ? null : [.. moved];
+        }
+    }
+
+    /// <summary>Delivers all records since the last commit again, because their transaction was aborted.</summary>
+    public void Rewind()
+    {
+        lock (_lock)
+        {
+            _hasDroppedUncommitted = false;
+            foreach (HeldPartition held in _held.Values.Where(static h => h.Position != h.RewindTo))
+            {
+                Seek(held, held.RewindTo);
+            }
         }
     }
 
@@ -320,6 +354,7 @@ internal sealed class OwnedPartitions
         lock (_lock)
         {
             held.Committed = offset;
+            held.RewindTo = offset;
         }
     }
 

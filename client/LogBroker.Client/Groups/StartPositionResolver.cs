@@ -190,7 +190,7 @@ internal sealed class StartPositionResolver(ConsumerCore core)
 
         Position reset = core.Options.AutoOffsetReset == AutoOffsetReset.Latest ? Position.End : Position.Start;
         Position StartOf(TopicPartition id) => committed.TryGetValue(id, out long logical) ? CommittedPositions.OfLogical(logical) : reset;
-        IReadOnlyList<ListedOffset> listed = await new OffsetLookup(core.Calls, core.Metadata)
+        IReadOnlyList<ListedOffset> listed = await new OffsetLookup(core.Calls, core.Metadata) { Isolation = core.Options.Read.Isolation }
             .ListAsync([.. fresh.Select(h => (h.Id, StartOf(h.Id)))], cancellation).ConfigureAwait(false);
         for (int i = 0; i < fresh.Count; i++)
         {

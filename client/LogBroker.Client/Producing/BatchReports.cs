@@ -7,10 +7,14 @@ internal sealed class BatchReports(ProducerCore core)
 {
     private readonly Lock _lock = new();
     private LogBrokerException? _firstFailure;
+    private LogBrokerException? _firstFailureEver;
     private long _failedRecords;
     private int _inFlight;
 
     public bool IsAnythingInFlight => Volatile.Read(ref _inFlight) > 0;
+
+    /// <summary>The first failure of any record, even of one with a delivery callback or task.</summary>
+    public LogBrokerException? FirstFailureEver => Volatile.Read(ref _firstFailureEver);
 
     public void OnFirstSent() => Interlocked.Increment(ref _inFlight);
 
@@ -89,6 +93,7 @@ internal sealed class BatchReports(ProducerCore core)
 
     private void KeepForFlush(LogBrokerException failure, int unobserved)
     {
+        Interlocked.CompareExchange(ref _firstFailureEver, failure, null);
         if (unobserved > 0)
         {
             lock (_lock)

@@ -203,7 +203,7 @@ internal sealed class ProduceStream
 
     private async ValueTask SendOpenAsync(CancellationToken cancellation)
     {
-        var open = new ProduceRequest { Open = new ProduceOpen { ClientId = _core.ClientId } };
+        var open = new ProduceRequest { Open = new() { ClientId = _core.ClientId, TransactionalId = _core.TransactionalId ?? "" } };
         try
         {
             await _call.RequestStream.WriteAsync(new ProduceOut(open, default, default), WriteHint.Flush, cancellation)

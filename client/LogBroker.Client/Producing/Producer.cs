@@ -14,12 +14,12 @@ public sealed class Producer : IProducer, IAsyncDisposable
     private readonly LogBrokerClient _client;
     private readonly ProducerCore _core;
 
-    internal Producer(LogBrokerClient client, ProducerOptions options)
+    internal Producer(LogBrokerClient client, ProducerOptions options, string? transactionalId = null)
     {
         options.Validate();
         Options = options;
         _client = client;
-        _core = new ProducerCore(client, options);
+        _core = new ProducerCore(client, options) { TransactionalId = transactionalId };
     }
 
     /// <summary>The options that the producer was created with.</summary>
@@ -27,6 +27,8 @@ public sealed class Producer : IProducer, IAsyncDisposable
 
     /// <summary>The memory held by records that are not yet acknowledged.</summary>
     public long BufferedBytes => _core.BufferedBytes;
+
+    internal ProducerCore Core => _core;
 
     private bool IsTraced => Telemetry.Source.HasListeners() && Options.PropagateTraceContext;
 

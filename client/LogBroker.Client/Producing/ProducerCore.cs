@@ -47,6 +47,14 @@ internal sealed class ProducerCore : IAsyncDisposable
 
     public ProducerOptions Options { get; }
 
+    /// <summary>Null unless the records belong to transactions.</summary>
+    public string? TransactionalId { get; init; }
+
+    /// <summary>
+    /// With <see cref="TransactionalId"/>, the identity of the current transaction. Changed only while nothing is buffered.
+    /// </summary>
+    public ProducerIdentity TransactionIdentity { get; set; }
+
     public BrokerCalls Calls { get; }
 
     public MetadataCache Metadata { get; }
@@ -217,13 +225,26 @@ internal sealed class ProducerCore : IAsyncDisposable
         }
         finally
         {
-            await Routes.CloseAsync().ConfigureAwait(false);
-
-            // Fail the records that arrived during disposal, because nothing else would complete them.
-            CloseTopics(new LogBrokerException(ErrorCode.ShuttingDown, "the producer is disposed of"));
-            await Sweeper.DisposeAsync().ConfigureAwait(false);
-            Batches.Dispose();
+            await CloseAsync().ConfigureAwait(false);
         }
+    }
+
+    /// <summary>Fails all records instead of flushing them, and closes the streams.</summary>
+    public async Task AbandonAsync(LogBrokerException why)
+    {
+        _isDisposed = true;
+        CloseTopics(why);
+        await CloseAsync().ConfigureAwait(false);
+    }
+
+    private async Task CloseAsync()
+    {
+        await Routes.CloseAsync().ConfigureAwait(false);
+
+        // Fail the records that arrived during disposal, because nothing else would complete them.
+        CloseTopics(new LogBrokerException(ErrorCode.ShuttingDown, "the producer is disposed of"));
+        await Sweeper.DisposeAsync().ConfigureAwait(false);
+        Batches.Dispose();
     }
 
     /// <summary>True when the record was accepted or rejected immediately; false when it must wait in the append queue.</summary>

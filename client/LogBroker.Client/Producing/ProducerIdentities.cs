@@ -16,6 +16,14 @@ internal sealed class ProducerIdentities(ProducerCore core)
     /// <summary>Obtains the identity that a partition needs and reschedules the partition. Never fails.</summary>
     public async Task AcquireAsync(PartitionQueue partition, TakeOutcome need)
     {
+        if (core.TransactionalId is not null)
+        {
+            // Only the end of a transaction brings a new epoch.
+            core.Fence(core.Reports.FirstFailureEver ?? new LogBrokerException(
+                ErrorCode.UnknownProducer, $"{partition.Topic}/{partition.Partition} has lost the sequence numbers of this transaction"));
+            return;
+        }
+
         try
         {
             partition.SetProducerIdentity(need == TakeOutcome.NeedsIdentity

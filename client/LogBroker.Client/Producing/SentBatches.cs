@@ -55,7 +55,15 @@ internal sealed class SentBatches(
     public void DrainIfSenderChanged(NodeSender sender) => _isDraining |= _inFlight.Count > 0 && InFlightSender != sender;
 
     /// <summary>Prepares the sequence for the next batch, or returns the identity that it needs first.</summary>
-    public TakeOutcome PrepareSequence() => sequence.Prepare(_resend);
+    public TakeOutcome PrepareSequence()
+    {
+        if (core.TransactionalId is not null && sequence.Identity != core.TransactionIdentity)
+        {
+            sequence.SetProducerIdentity(core.TransactionIdentity);
+        }
+
+        return sequence.Prepare(_resend);
+    }
 
     /// <summary>Takes out the first batch to be sent again; there must be one.</summary>
     public ProducerBatch DequeueResend()

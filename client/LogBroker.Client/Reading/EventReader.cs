@@ -109,7 +109,7 @@ internal sealed class EventReader : IAsyncDisposable
             }
         }
 
-        var lookup = new OffsetLookup(_calls, _metadata);
+        var lookup = new OffsetLookup(_calls, _metadata) { Isolation = _plan.Options.Isolation };
         IReadOnlyList<ListedOffset> from = await lookup.ListAsync(
             [.. partitions.Select(p => (p, _plan.From))], _token).ConfigureAwait(false);
         IReadOnlyList<ListedOffset>? until = _plan.Until is { } end

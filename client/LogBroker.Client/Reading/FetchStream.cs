@@ -128,6 +128,7 @@ internal sealed class FetchStream(Fetcher fetcher, FetchedPartHandler handler, s
             MaxBytes = Math.Max(_options.FetchMaxBytes / ResponsesInFlight, _options.FetchMinBytes),
             MaxWaitMs = (int)_options.FetchMaxWait.TotalMilliseconds,
             AllowFollower = _options.AllowFollowers,
+            Isolation = (Isolation)_options.Isolation,
         },
     };
 

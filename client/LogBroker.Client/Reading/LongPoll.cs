@@ -95,6 +95,7 @@ internal sealed class LongPoll(Fetcher fetcher, FetchedPartHandler handler, stri
             MaxBytes = _options.FetchMaxBytes,
             MaxWaitMs = (int)_options.FetchMaxWait.TotalMilliseconds,
             AllowFollower = _options.AllowFollowers,
+            Isolation = (Isolation)_options.Isolation,
         };
         request.Partitions.Add(cursors.Select(fetcher.RequestFor));
         return request;

@@ -11,6 +11,8 @@ internal sealed class OffsetLookup(BrokerCalls calls, MetadataCache metadata)
     /// <summary>Also requests how long the first record has been in the partition.</summary>
     public bool WithAge { get; init; }
 
+    public ReadIsolation Isolation { get; init; }
+
     /// <summary>One result per requested partition, in order.</summary>
     /// <exception cref="LogBrokerException">For the first partition that fails permanently.</exception>
     public async Task<IReadOnlyList<ListedOffset>> ListAsync(
@@ -137,7 +139,7 @@ internal sealed class OffsetLookup(BrokerCalls calls, MetadataCache metadata)
         CallInfo callInfo,
         CancellationToken cancellation)
     {
-        var request = new ListOffsetsRequest();
+        var request = new ListOffsetsRequest { Isolation = (Isolation)Isolation };
         request.Partitions.Add(some.Select(i => new ListOffsetsPartition
         {
             Topic = requests[i].Partition.Topic,
@@ -194,6 +196,7 @@ internal sealed class OffsetLookup(BrokerCalls calls, MetadataCache metadata)
             responses[some[i]] = new ListedOffset(response.Topic, response.Partition, response.Offset, timestamp, response.LeaderEpoch)
             {
                 Age = response.HasAgeMs ? TimeSpan.FromMilliseconds(response.AgeMs) : null,
+                OnlyMarkersFollow = response.OnlyMarkersFollow,
             };
         }
 

@@ -46,9 +46,13 @@ public sealed record ReadOptions
     /// </summary>
     public bool AllowFollowers { get; init; }
 
+    /// <summary>Whether records of open and aborted transactions are read. Default: only committed records.</summary>
+    public ReadIsolation Isolation { get; init; }
+
     /// <summary>Throws <see cref="ArgumentException"/> for the first option that is out of its range.</summary>
     internal void Validate()
     {
+        Check.Range((int)Isolation, (int)ReadIsolation.Committed, (int)ReadIsolation.Uncommitted, nameof(Isolation));
         Check.Range(PrefetchBytes, 64 * 1024, 1024 * 1024 * 1024, nameof(PrefetchBytes));
         Check.Range(FetchMaxBytes, 1024, Limits.FetchBytesMax, nameof(FetchMaxBytes));
         Check.Range(PartitionMaxBytes, 1024, Limits.FetchBytesMax, nameof(PartitionMaxBytes));
@@ -60,4 +64,14 @@ public sealed record ReadOptions
             Check.Range(UnreachableTimeout, TimeSpan.Zero, TimeSpan.FromDays(30), nameof(UnreachableTimeout));
         }
     }
+}
+
+/// <summary>Which records of transactions a reader gets. The numbers are those on the wire.</summary>
+public enum ReadIsolation
+{
+    /// <summary>Only committed ones. A partition ends before its oldest open transaction, until that has ended.</summary>
+    Committed = 0,
+
+    /// <summary>All, as soon as they are replicated, including those that are aborted.</summary>
+    Uncommitted = 1,
 }

@@ -152,7 +152,7 @@ public sealed partial class BatchBuilder : IDisposable
 
         Memory<byte> batch = Finished;
         BatchHeader.StampProducer(batch.Span, producerId, producerEpoch, baseSequence);
-        BatchHeader.StampCrc(batch.Span);
+        BatchHeader.StampTransactional(batch.Span, producerId.IsTransactional);
         return batch;
     }
 

@@ -131,6 +131,14 @@ public static class BatchHeader
         BinaryPrimitives.WriteInt32BigEndian(batch[BaseSequenceAt..], baseSequence);
     }
 
+    /// <summary>Sets or clears the transactional bit of exactly one whole batch, and recomputes the CRC.</summary>
+    public static void StampTransactional(Span<byte> batch, bool isTransactional)
+    {
+        int others = BinaryPrimitives.ReadUInt16BigEndian(batch[AttributesAt..]) & ~TransactionalBit;
+        BinaryPrimitives.WriteUInt16BigEndian(batch[AttributesAt..], (ushort)(isTransactional ? others | TransactionalBit : others));
+        StampCrc(batch);
+    }
+
     /// <summary>Computes the CRC over exactly one whole batch and stamps it.</summary>
     public static void StampCrc(Span<byte> batch) =>
         BinaryPrimitives.WriteUInt32BigEndian(batch[CrcAt..], Crc32C.Compute(batch[CrcCoverageAt..]));

@@ -69,14 +69,15 @@ public static class BatchMender
         }
 
         var batch = new RecordBatch(bytes);
-        if (batch.Attributes == (int)facts.Codec
+        int attributes = (int)facts.Codec | (batch.Attributes & BatchHeader.TransactionalBit);
+        if (batch.Attributes == attributes
             && batch.MaxTimestampMs == facts.MaxTimestampMs
             && (batch.ProducerId, batch.ProducerEpoch, batch.BaseSequence) == (facts.ProducerId, facts.ProducerEpoch, facts.BaseSequence))
         {
             return;
         }
 
-        BinaryPrimitives.WriteUInt16BigEndian(bytes[BatchHeader.AttributesAt..], (ushort)facts.Codec);
+        BinaryPrimitives.WriteUInt16BigEndian(bytes[BatchHeader.AttributesAt..], (ushort)attributes);
         BinaryPrimitives.WriteInt64BigEndian(bytes[BatchHeader.MaxTimestampAt..], facts.MaxTimestampMs);
         BatchHeader.StampProducer(bytes, facts.ProducerId, facts.ProducerEpoch, facts.BaseSequence);
         BatchHeader.StampCrc(bytes);

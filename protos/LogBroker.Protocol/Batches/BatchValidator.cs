@@ -154,11 +154,6 @@ public static class BatchValidator
             return BatchErrors.Argument(ErrorCode.InvalidArgument, "attributes", "control batches are not accepted from clients");
         }
 
-        if (batch.IsTransactional)
-        {
-            return BatchErrors.Argument(ErrorCode.UnsupportedVersion, "attributes", "transactions are not supported");
-        }
-
         if (!RecordCodecs.IsSupported(batch.Codec))
         {
             return BatchErrors.Codec((int)batch.Codec);

@@ -3,7 +3,7 @@ using System.Buffers.Binary;
 namespace LogBroker.Protocol;
 
 /// <summary>
-/// A transaction marker: a batch with one record that Kafka's clients process but never return to the application. Epoch markers are
+/// A batch with one record that Kafka's clients process but never return to the application. Epoch markers are
 /// control batches too, without a record. Pure and thread-safe.
 /// <code>
 ///   key    int16 version 0, int16 type: 1 for a commit

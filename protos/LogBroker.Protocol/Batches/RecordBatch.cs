@@ -57,7 +57,10 @@ public readonly ref struct RecordBatch
 
     /// <summary>True when compaction has changed it: its size and checksum are not those that its producer sent.</summary>
     public bool IsCompacted =>
-        !IsControl && (RecordsCount != LastOffsetDelta + 1 || (Attributes & BatchHeader.DeleteHorizonBit) != 0);
+        !IsControl
+        && (RecordsCount != LastOffsetDelta + 1
+            || (Attributes & BatchHeader.DeleteHorizonBit) != 0
+            || (ProducerId.IsTransactional && !IsTransactional));
 
     /// <summary>When a compacted batch's tombstones expire, in milliseconds since 1970-01-01; null before compaction sees them.</summary>
     public long? DeleteHorizonMs => (Attributes & BatchHeader.DeleteHorizonBit) != 0 ? BaseTimestampMs : null;

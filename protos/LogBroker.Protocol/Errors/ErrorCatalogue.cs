@@ -265,6 +265,21 @@ public static class ErrorCatalogue
         new(ErrorCode.NodeHasReplicas, "NODE_HAS_REPLICAS", CanonicalStatus.FailedPrecondition, false, ExitCode.Conflict,
             "The node still has replicas, so it was not removed.",
             "Move its replicas to other nodes, or replace it with a new node."),
+        new(ErrorCode.InvalidTransactionState, "INVALID_TRANSACTION_STATE", CanonicalStatus.FailedPrecondition, false, ExitCode.Conflict,
+            "The request does not fit the state of the transaction; nothing was changed.",
+            "Abort the transaction and begin a new one."),
+        new(ErrorCode.InvalidTransactionTimeout, "INVALID_TRANSACTION_TIMEOUT", CanonicalStatus.InvalidArgument, false, ExitCode.Usage,
+            "A transaction timeout is out of its range.",
+            "Choose a value in the range."),
+        new(ErrorCode.InvalidProducerIdMapping, "INVALID_PRODUCER_ID_MAPPING", CanonicalStatus.FailedPrecondition, false, ExitCode.Conflict,
+            "The transactional id has expired, or has another producer id; nothing was changed.",
+            "Create a new transactional producer."),
+        new(ErrorCode.ConcurrentTransactions, "CONCURRENT_TRANSACTIONS", CanonicalStatus.Unavailable, true, ExitCode.Unavailable,
+            "The previous transaction has not ended in all its partitions yet.",
+            "Retry. If it persists, look for a partition without a leader."),
+        new(ErrorCode.UnknownTransactionalId, "UNKNOWN_TRANSACTIONAL_ID", CanonicalStatus.NotFound, false, ExitCode.NotFound,
+            "There is no such transactional id.",
+            "Check the name. An idle id expires after 7 days."),
     ];
 
     // Not frozen, and by number: the framework has these two precompiled, so the first error of a process does not wait for the compiler.

@@ -179,4 +179,19 @@ public enum ErrorCode
 
     /// <summary>The node still has replicas, so it was not removed.</summary>
     NodeHasReplicas = 100,
+
+    /// <summary>The request does not fit the state of the transaction; nothing was changed.</summary>
+    InvalidTransactionState = 110,
+
+    /// <summary>A transaction timeout is out of its range.</summary>
+    InvalidTransactionTimeout = 111,
+
+    /// <summary>The transactional id has expired, or has another producer id; nothing was changed.</summary>
+    InvalidProducerIdMapping = 112,
+
+    /// <summary>The previous transaction has not ended in all its partitions yet.</summary>
+    ConcurrentTransactions = 113,
+
+    /// <summary>There is no such transactional id.</summary>
+    UnknownTransactionalId = 114,
 }

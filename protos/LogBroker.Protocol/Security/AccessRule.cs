@@ -49,7 +49,7 @@ public enum AccessResource
     /// <summary>The cluster, whose name is <see cref="AccessRule.ClusterName"/>.</summary>
     Cluster = 4,
 
-    /// <summary>A transactional id. Such rules are kept, and no call needs them.</summary>
+    /// <summary>A transactional id.</summary>
     TransactionalId = 5,
 }
 

@@ -85,6 +85,15 @@ public enum PeerFrameKind
 
     /// <summary>The plan with which the survivors continue.</summary>
     RecoveryDecision = 26,
+
+    /// <summary>A message between a transaction coordinator and a partition's leader.</summary>
+    Transaction = 27,
+
+    /// <summary>Asks the controller for the topic of transactions.</summary>
+    TransactionsTopic = 28,
+
+    /// <summary>Asks a replica how far it has compacted, or responds to that.</summary>
+    Compaction = 29,
 }
 
 /// <summary>
@@ -126,7 +135,7 @@ public static class PeerFrameCodec
         }
 
         uint field = tag >> 3;
-        if (field is 0 or > (uint)PeerFrameKind.RecoveryDecision)
+        if (field is 0 or > (uint)PeerFrameKind.Compaction)
         {
             return false;
         }

@@ -40,6 +40,9 @@ public struct ProduceRequestView
     /// <summary>Open: UTF-8, not checked.</summary>
     public ReadOnlySequence<byte> ClientId { get; internal set; }
 
+    /// <summary>Open: UTF-8, not checked; empty without transactions.</summary>
+    public ReadOnlySequence<byte> TransactionalId { get; internal set; }
+
     /// <summary>Batch: chosen by the client.</summary>
     public ulong CorrelationId { get; internal set; }
 
@@ -78,6 +81,7 @@ public static class ProduceCodec
     private const int BatchField = 2;
     private const int HeartbeatField = 3;
     private const int ClientIdField = 1;
+    private const int TransactionalIdField = 2;
     private const int CorrelationIdField = 1;
     private const int TopicField = 2;
     private const int PartitionField = 3;
@@ -200,6 +204,13 @@ public static class ProduceCodec
 
     private static bool TryReadOpenField(uint tag, ref WireReader reader, ref ProduceRequestView request)
     {
+        if (tag == ((TransactionalIdField << 3) | WireFormat.LengthDelimited))
+        {
+            bool hasId = reader.TryReadBytes(out ReadOnlySequence<byte> id);
+            request.TransactionalId = id;
+            return hasId;
+        }
+
         if (tag != ((ClientIdField << 3) | WireFormat.LengthDelimited))
         {
             return reader.TrySkip(tag);

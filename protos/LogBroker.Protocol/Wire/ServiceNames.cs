@@ -24,6 +24,9 @@ public static class ServiceNames
     /// <summary>Look-ups by key.</summary>
     public const string Tables = "logbroker.v1.Tables";
 
+    /// <summary>Transactions.</summary>
+    public const string Transactions = "logbroker.v1.Transactions";
+
     /// <summary>Topics.</summary>
     public const string Topics = "logbroker.v1.Topics";
 }

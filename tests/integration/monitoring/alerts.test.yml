@@ -326,6 +326,21 @@ tests:
               description: >-
                 A member crashes again and again, or misses its session timeout. Read the logs of its consumers.
 
+  - name: TransactionOpen
+    interval: 1m
+    input_series:
+      - { series: 'logbroker_transaction_oldest_seconds{job="logbroker",instance="host1:7080"}', values: '0x9 0+60x10' }
+    alert_rule_test:
+      - { alertname: LogBrokerTransactionOpen, eval_time: 9m }
+      - alertname: LogBrokerTransactionOpen
+        eval_time: 18m
+        exp_alerts:
+          - exp_labels: { severity: warning, job: "logbroker", instance: "host1:7080" }
+            exp_annotations:
+              summary: "A transaction of host1:7080 has held readers up for more than five minutes."
+              description: >-
+                Find it with "logbroker transaction list --open". It ends at its timeout, or with "logbroker transaction abort".
+
   - name: CertificateExpires
     interval: 1m
     input_series:

@@ -17,6 +17,10 @@ namespace LogBroker.Raft.Injected.Tests;
 /// back behind a gap in the epochs.
 /// Of a recovery from a lost majority: 161 a lost directory is not fenced; 162 it forgets its fencing at a restart; 163 the least advanced
 /// replica is continued; 164 a voter campaigns without the recovery's row.
+/// Of transactions, 200 plus the number of the rule in docs/internals/transactions.md: 202 a response leaves before its record is
+/// committed; 203 an appended marker is done; 205 a transaction opens before the markers of the last one; 206 a new producer does not wait
+/// for them; 208 connections are not ordered; 209 an admission outlives its marker; 210 a batch is acknowledged before it is enlisted;
+/// 211 epochs mix; 212 a marker below the floor is appended; 213 a partition that asks gets no response.
 /// </summary>
 public static class InjectedBugs
 {

@@ -19,6 +19,7 @@ public sealed class MethodNamesTests
             ProducerReflection.Descriptor,
             TablesReflection.Descriptor,
             TopicsReflection.Descriptor,
+            TransactionsReflection.Descriptor,
         }
         .SelectMany(file => file.Services)
         .SelectMany(service => service.Methods)

@@ -79,7 +79,7 @@ public sealed class KeyVersionTests
         while (!tail.IsFull)
         {
             Assert.InRange(keys, 0, 200);
-            tail.Add(Keyed.Of(($"{keys} {new string('k', 200_000)}", "v")), new Offset(keys), appendTimeMs: -1);
+            tail.Add(Keyed.Of(($"{keys} {new string('k', 200_000)}", "v")), new Offset(keys), appendTimeMs: -1, isUndecided: false);
             keys++;
         }
 

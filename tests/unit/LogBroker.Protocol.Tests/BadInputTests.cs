@@ -94,7 +94,6 @@ public sealed class BadInputTests
         old[BatchHeader.MagicAt] = 1;
         Expect(ErrorCode.UnsupportedVersion, old, "version (magic) 1 is not supported; supported: 2");
         Assert.Equal(ErrorCode.UnsupportedVersion, Batches.ReadAll(old, [])!.Code);
-        Expect(ErrorCode.UnsupportedVersion, WithAttributes(BatchHeader.TransactionalBit), "transactions are not supported");
         Expect(ErrorCode.InvalidArgument, WithAttributes(BatchHeader.ControlBit), "control batches");
         for (int bit = 6; bit < 16; bit++)
         {

@@ -4,11 +4,12 @@ namespace LogBroker.Tidy.Tests;
 
 /// <summary>
 /// Whoever reads a number in a comment, in a document or in the name of a test finds its text: R, C and S in docs/internals/replication.md,
-/// faults and inputs in docs/internals/faults.md, W in the catalogue of workloads.
+/// T and X in docs/internals/transactions.md, faults and inputs in docs/internals/faults.md, W in the catalogue of workloads.
 /// </summary>
 public sealed partial class CitationTests
 {
     private const string ReplicationPage = "docs/internals/replication.md";
+    private const string TransactionsPage = "docs/internals/transactions.md";
     private const string FaultsPage = "docs/internals/faults.md";
 
     [Fact]
@@ -18,14 +19,16 @@ public sealed partial class CitationTests
         HashSet<string> known =
         [
             .. Rule().Matches(page).Select(m => m.Groups[1].Value),
+            .. Rule().Matches(Repository.Read(TransactionsPage)).Select(m => m.Groups[1].Value),
             .. ScriptRow().Matches(page).Select(m => m.Groups[1].Value),
+            .. ScriptRow().Matches(Repository.Read(TransactionsPage)).Select(m => m.Groups[1].Value),
             .. Workload().Matches(Repository.Read("bench/LogBroker.Bench/Plan/WorkloadCatalogue.cs")).Select(m => m.Groups[1].Value),
         ];
         Assert.Superset(new HashSet<string> { "R1", "R44", "C6", "S54", "W1" }, known);
         Findings.None(Citations()
             .SelectMany(c => Letter().Matches(c.Text).Select(m => (c.Place, Cited: m.Groups[1].Value)))
             .Where(c => !known.Contains(c.Cited))
-            .Select(c => $"{c.Place}: {c.Cited} has no text in {ReplicationPage}; say it in words, or write its text"));
+            .Select(c => $"{c.Place}: {c.Cited} has no text in {ReplicationPage} or {TransactionsPage}; say it in words, or add it"));
     }
 
     [Fact]
@@ -73,10 +76,10 @@ public sealed partial class CitationTests
         }
     }
 
-    [GeneratedRegex(@"^\*\*([RC]\d+)[. ]", RegexOptions.Multiline)]
+    [GeneratedRegex(@"^\*\*([RCT]\d+)[. ]", RegexOptions.Multiline)]
     private static partial Regex Rule();
 
-    [GeneratedRegex(@"^\| `(S\d+)(_\w+)` \|", RegexOptions.Multiline)]
+    [GeneratedRegex(@"^\| `([SX]\d+)(_\w+)` \|", RegexOptions.Multiline)]
     private static partial Regex ScriptRow();
 
     [GeneratedRegex(@"new\(""(W\d+)"",")]

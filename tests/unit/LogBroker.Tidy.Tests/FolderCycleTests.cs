@@ -42,7 +42,7 @@ public sealed class FolderCycleTests
         ("CommandContext and CliHost give commands the terminal, credentials and output, whose code reads their options",
             ["Cli: Invocation, Output", "Cli: Invocation, Security", "Cli: Invocation, Top"]),
         ("LogBrokerClient creates these objects, and they keep the client",
-            ["Client: ., Groups", "Client: ., Handling", "Client: ., Producing", "Client: ., Tables"]),
+            ["Client: ., Groups", "Client: ., Handling", "Client: ., Producing", "Client: ., Tables", "Client: ., Transactions"]),
         ("Calls implements the admin API, with the group and offset lookups of the folders that send through it",
             ["Client: Admin, Calls", "Client: Calls, Groups", "Client: Calls, Reading"]),
         ("connections use TLS files and credentials, and profiles fill in the connection's options",

@@ -77,6 +77,9 @@ internal sealed class KafkaNodeConfigs(IBroker broker, EffectiveConfig config, K
             offsets?.PartitionCount ?? config.Number(ConfigTable.GroupsOffsetsPartitions));
         yield return Number("offsets.topic.replication.factor", $"Replicas of {OffsetsTopic}.", offsets?.ReplicationFactor ?? replicas);
         yield return Number("replica.fetch.max.bytes", "Replicas copy batches of every allowed size.", Limits.BatchBytesMax);
+        yield return Entry("transaction.max.timeout.ms", TopicConfigType.Int32, TransactionKeys.MaxTimeout);
+        yield return Entry("transaction.state.log.num.partitions", TopicConfigType.Int32, TransactionKeys.Partitions);
+        yield return Entry("transactional.id.expiration.ms", TopicConfigType.Int32, TransactionKeys.IdExpiry);
     }
 
     private IEnumerable<KafkaConfigEntry> GroupEntries()

@@ -92,6 +92,7 @@ internal sealed class FetchHandler(KafkaCluster cluster, FetchSessions sessions)
     {
         AllowsFollower = call.Version >= FirstVersionFromFollowers,
         SkipsEmptied = true,
+        ReadsUncommitted = request.IsolationLevel == 0,
         FirstItem = session.FirstItem,
     };
 

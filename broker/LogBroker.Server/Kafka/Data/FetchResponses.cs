@@ -70,7 +70,7 @@ internal sealed class FetchResponses(KafkaCluster cluster, FetchSession session,
         {
             PartitionIndex = requested.Partition.Partition,
             HighWatermark = found.HighWatermark.Value,
-            LastStableOffset = found.HighWatermark.Value,
+            LastStableOffset = found.StableEnd.Value,
             LogStartOffset = found.LogStart.Value,
             AbortedTransactions = request.IsolationLevel == ReadCommitted ? [] : null,
             Records = found.Slice.Length == 0 ? KafkaRecords.Empty

@@ -128,7 +128,9 @@ internal sealed class FetchSession
         // After an error, the partition's offsets are sent again.
         Offset highWatermark = isRefused ? Offset.None : found.HighWatermark;
         ref PartitionEntry state = ref CollectionsMarshal.AsSpan(_states)[at];
-        bool isChanged = hasRecords || isRefused || state.HighWatermark != highWatermark || state.LogStart != found.LogStart;
+        bool isChanged = hasRecords || isRefused || state.HighWatermark != highWatermark || state.LogStart != found.LogStart
+            || state.StableEnd != found.StableEnd;
+        state.StableEnd = found.StableEnd;
         state.HighWatermark = highWatermark;
         state.LogStart = found.LogStart;
         return isChanged;
@@ -206,6 +208,7 @@ internal sealed class FetchSession
         public Guid TopicId;
         public int LastFetchedEpoch;
         public Offset HighWatermark;
+        public Offset StableEnd;
         public Offset LogStart;
     }
 }

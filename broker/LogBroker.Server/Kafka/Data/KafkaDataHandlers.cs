@@ -14,7 +14,6 @@ internal static class KafkaDataHandlers
             new ListOffsetsHandler(settings.Broker),
             new OffsetForLeaderEpochHandler(settings.Broker),
             new DeleteRecordsHandler(settings.Broker),
-            new InitProducerIdHandler(),
         ];
     }
 }

@@ -5,7 +5,7 @@ using LogBroker.Replication;
 
 namespace LogBroker.Server;
 
-/// <summary>ListOffsets: earliest, latest and by-timestamp offsets. Without transactions, every committed offset is stable.</summary>
+/// <summary>ListOffsets: earliest, latest and by-timestamp offsets. For committed readers the log ends at the last stable offset.</summary>
 internal sealed class ListOffsetsHandler(IBroker broker)
     : KafkaHandler<ListOffsetsRequest, ListOffsetsResponse>(
         KafkaApi.ListOffsets, ListOffsetsRequest.VersionMin, ListOffsetsRequest.VersionMax)
@@ -29,7 +29,7 @@ internal sealed class ListOffsetsHandler(IBroker broker)
             var partitions = new ListOffsetsResponse.ListOffsetsPartitionResponse[topic.Partitions.Length];
             for (int j = 0; j < partitions.Length; j++)
             {
-                partitions[j] = await FindAsync(topic.Name, topic.Partitions[j], call);
+                partitions[j] = await FindAsync(topic.Name, topic.Partitions[j], request.IsolationLevel == 0, call);
             }
 
             topics[i] = new ListOffsetsResponse.ListOffsetsTopicResponse { Name = topic.Name, Partitions = partitions };
@@ -39,7 +39,7 @@ internal sealed class ListOffsetsHandler(IBroker broker)
     }
 
     private async ValueTask<ListOffsetsResponse.ListOffsetsPartitionResponse> FindAsync(
-        string topic, ListOffsetsRequest.ListOffsetsPartition requested, KafkaCall call)
+        string topic, ListOffsetsRequest.ListOffsetsPartition requested, bool readsUncommitted, KafkaCall call)
     {
         var response = new ListOffsetsResponse.ListOffsetsPartitionResponse { PartitionIndex = requested.PartitionIndex };
         if (Permissions.CheckTopic(call.Caller, topic) is not null)
@@ -56,7 +56,9 @@ internal sealed class ListOffsetsHandler(IBroker broker)
 
         var partition = new TopicPartition(topic, requested.PartitionIndex);
         Result<FoundOffset> found = await broker.FindOffset(
-            partition, query with { LeaderEpoch = KafkaEpochs.Expected(requested.CurrentLeaderEpoch) }, call.Aborted);
+            partition,
+            query with { LeaderEpoch = KafkaEpochs.Expected(requested.CurrentLeaderEpoch), ReadsUncommitted = readsUncommitted },
+            call.Aborted);
         if (!found.IsOk)
         {
             response.ErrorCode = (short)CodeOf(found.Error, partition, call.Version);

@@ -10,17 +10,9 @@ internal static class ProduceChecks
     private const short FirstVersionWithZstd = 7;
 
     /// <summary>The error that rejects the whole request, or null.</summary>
-    public static BrokerError? Refusal(ProduceRequest request)
-    {
-        if (request.Acks is not (-1 or 0 or 1))
-        {
-            return new BrokerError(ErrorCode.InvalidRequiredAcks, $"acks {request.Acks} is none of -1 (all), 0 and 1");
-        }
-
-        return request.TransactionalId is not null || HasTransactionalBatch(request)
-            ? new BrokerError(ErrorCode.UnsupportedVersion, "transactions are not supported: produce without a transactional id")
-            : null;
-    }
+    public static BrokerError? Refusal(ProduceRequest request) => request.Acks is -1 or 0 or 1
+        ? null
+        : new BrokerError(ErrorCode.InvalidRequiredAcks, $"acks {request.Acks} is none of -1 (all), 0 and 1");
 
     /// <summary>The error that rejects one batch, or null.</summary>
     public static BrokerError? Refusal(in KafkaRecords records, short version)
@@ -38,13 +30,6 @@ internal static class ProduceChecks
             : null;
     }
 
-    /// <summary>
-    /// The Kafka error for a rejected request. A transactional id is reported as unauthorized, because every client shows that error to its
-    /// user immediately instead of retrying.
-    /// </summary>
-    public static KafkaError CodeOfRequest(BrokerError error) =>
-        error.Code == ErrorCode.UnsupportedVersion ? KafkaError.TransactionalIdAuthorizationFailed : KafkaErrors.Of(error);
-
     /// <summary>The invalid records, if the broker identified them. Clients resend the others.</summary>
     public static ProduceResponse.BatchIndexAndErrorMessage[] RecordErrorsOf(BrokerError error) =>
         RefusedRecords.TryRead(error.Metadata, int.MaxValue, out IReadOnlyList<(int First, int Last)>? ranges)
@@ -52,7 +37,7 @@ internal static class ProduceChecks
                 index => new ProduceResponse.BatchIndexAndErrorMessage { BatchIndex = index })]
             : [];
 
-    private static bool HasTransactionalBatch(ProduceRequest request)
+    public static bool HasTransactionalBatch(ProduceRequest request)
     {
         foreach (ProduceRequest.TopicProduceData topic in request.TopicData)
         {

@@ -14,6 +14,8 @@ internal sealed class ProduceHandler(KafkaCluster cluster)
     private const short AdvertisedVersionMin = 0;
 
     private const short FirstVersionWithLeader = 10;
+    private const short FirstVersionWithAbortable = 11;
+    private const short FirstVersionThatAdds = 12;
     private const short FirstVersionWithTopicId = 13;
 
     /// <summary>Some clients use up their three attempts within 300 ms, so batches are delayed during an election.</summary>
@@ -40,11 +42,18 @@ internal sealed class ProduceHandler(KafkaCluster cluster)
 
         TimeSpan delay = call.Throttle.Charge(QuotaKeys.ProducerByteRate, call.Frame?.Length ?? 0);
         BrokerError? refusal = ProduceChecks.Refusal(request);
+        TransactionalSender? sender = null;
+        if (request.TransactionalId is { } id && ProduceChecks.HasTransactionalBatch(request))
+        {
+            refusal ??= Permissions.CheckTransactionalId(call.Caller, id);
+            sender = new TransactionalSender(id, AddsPartitions: call.Version >= FirstVersionThatAdds);
+        }
+
         var outcomes = new ProduceOutcomes(BatchesOf(request));
         if (refusal is null)
         {
             int number = call.Client.Produces.Add(outcomes);
-            await SubmitAsync(request, outcomes, number, call);
+            await SubmitAsync(request, sender, outcomes, number, call);
             call.AllowNext();
             await outcomes.Done;
             call.Client.Produces.Remove(number);
@@ -64,7 +73,8 @@ internal sealed class ProduceHandler(KafkaCluster cluster)
         return batches;
     }
 
-    private async ValueTask SubmitAsync(ProduceRequest request, ProduceOutcomes outcomes, int number, KafkaCall call)
+    private async ValueTask SubmitAsync(
+        ProduceRequest request, TransactionalSender? sender, ProduceOutcomes outcomes, int number, KafkaCall call)
     {
         int at = 0;
         foreach (ProduceRequest.TopicProduceData topic in request.TopicData)
@@ -90,7 +100,7 @@ internal sealed class ProduceHandler(KafkaCluster cluster)
                     request.Acks switch { 0 => RequiredAcks.None, 1 => RequiredAcks.Leader, _ => RequiredAcks.Quorum },
                     TimeoutMsOf(request),
                     Epoch.None)
-                { IsFromKafka = true };
+                { IsFromKafka = true, Transactional = sender };
                 await _broker.Produce(command, call.BatchOf(partition.Records), call.Client.Produces);
             }
         }
@@ -147,7 +157,7 @@ internal sealed class ProduceHandler(KafkaCluster cluster)
                     var partition = new TopicPartition(NameOf(t.Name, t.TopicId, version) ?? "", p.Index);
                     ProduceResponse.PartitionProduceResponse response = refusal is null
                         ? ResultOf(partition, outcomes[at++], version, leaders)
-                        : Refused(partition, ProduceChecks.CodeOfRequest(refusal), refusal);
+                        : Refused(partition, KafkaErrors.Of(refusal), refusal);
 
                     // The log start would show that the topic exists, and the message its name.
                     return response.ErrorCode == 0 || call.Caller.SeesTopic(partition.Topic)
@@ -178,7 +188,9 @@ internal sealed class ProduceHandler(KafkaCluster cluster)
         }
 
         bool isUnknownId = partition.Topic.Length == 0 && error.Code == ErrorCode.UnknownTopicOrPartition;
-        KafkaError code = isUnknownId ? KafkaError.UnknownTopicId : KafkaErrors.Of(error);
+        KafkaError code = isUnknownId ? KafkaError.UnknownTopicId
+            : error.Code == ErrorCode.InvalidTransactionState && version >= FirstVersionWithAbortable ? KafkaError.TransactionAbortable
+            : KafkaErrors.Of(error);
         ProduceResponse.PartitionProduceResponse refused = Refused(partition, code, error);
         if (code == KafkaError.NotLeaderOrFollower && version >= FirstVersionWithLeader)
         {

@@ -4,7 +4,7 @@ using LogBroker.Protocol;
 
 namespace LogBroker.Server;
 
-/// <summary>FindCoordinator: returns the coordinator of each group.</summary>
+/// <summary>FindCoordinator: returns the coordinator of each group or transactional id.</summary>
 internal sealed class FindCoordinatorHandler(KafkaCluster cluster) : KafkaHandler<FindCoordinatorRequest, FindCoordinatorResponse>(
     KafkaApi.FindCoordinator, FindCoordinatorRequest.VersionMin, FindCoordinatorRequest.VersionMax)
 {
@@ -39,26 +39,21 @@ internal sealed class FindCoordinatorHandler(KafkaCluster cluster) : KafkaHandle
 
     private async ValueTask<FindCoordinatorResponse.Coordinator> FindAsync(string key, sbyte keyType, KafkaCall call)
     {
-        switch (keyType)
+        if (keyType is not (Group or Transaction))
         {
-            case Group:
-                break;
-            case Transaction:
-                // The only code on which every client fails with the reason, instead of retrying until it times out.
-                return Refused(
-                    key,
-                    KafkaError.TransactionalIdAuthorizationFailed,
-                    $"transactional.id {ShownValue.Of(key)}: this broker has no transactions; producers work without a transactional.id");
-            default:
-                return Refused(key, KafkaError.InvalidRequest, $"key type {keyType} is not known; 0 is a group");
+            return Refused(key, KafkaError.InvalidRequest, $"key type {keyType} is not known; 0 is a group, 1 a transactional id");
         }
 
-        if (Permissions.CheckGroup(call.Caller, key) is { } denied)
+        if ((keyType == Group
+            ? Permissions.CheckGroup(call.Caller, key) : Permissions.CheckTransactionalId(call.Caller, key)) is { } denied)
         {
-            return Refused(key, KafkaError.GroupAuthorizationFailed, denied.Message);
+            return Refused(key, KafkaErrors.Of(denied), denied.Message);
         }
 
-        Result<CoordinatorLocation> location = await cluster.Broker.Groups.FindCoordinator(key, call.Aborted);
+        // A tool that only looks must not enable transactions, so this node stands in until the first InitProducerId.
+        Result<CoordinatorLocation> location = keyType == Group ? await cluster.Broker.Groups.FindCoordinator(key, call.Aborted)
+            : cluster.Broker.Transactions.IsUnused ? new CoordinatorLocation(cluster.Broker.NodeId, "", 0, Epoch.None)
+            : await cluster.Broker.Transactions.FindCoordinator(key, call.Aborted);
         call.Client.ShouldTryAnotherNode |= (cluster.Broker.NotReady ?? cluster.Broker.Health.Outdated) is not null
             && !(location.IsOk && cluster.Nodes.Any(n => n.Id == location.Value.Node.Value));
         if (!location.IsOk)
@@ -79,7 +74,7 @@ internal sealed class FindCoordinatorHandler(KafkaCluster cluster) : KafkaHandle
             : Refused(
                 key,
                 KafkaError.CoordinatorNotAvailable,
-                $"node {location.Value.Node} coordinates group {ShownValue.Of(key)}, and Kafka clients cannot reach it");
+                $"node {location.Value.Node} coordinates {ShownValue.Of(key)}, and Kafka clients cannot reach it");
     }
 
     private static FindCoordinatorResponse.Coordinator Refused(string key, KafkaError error, string message) =>

@@ -6,7 +6,7 @@ using LogBroker.Protocol;
 
 namespace LogBroker.Server;
 
-/// <summary>OffsetFetch: returns committed offsets. There are no transactions, so every offset is stable.</summary>
+/// <summary>OffsetFetch: returns committed offsets. With RequireStable, one that an open transaction may replace is an error.</summary>
 internal sealed class OffsetFetchHandler(IBroker broker) : KafkaHandler<OffsetFetchRequest, OffsetFetchResponse>(
     KafkaApi.OffsetFetch, OffsetFetchRequest.VersionMin, OffsetFetchRequest.VersionMax)
 {
@@ -28,14 +28,14 @@ internal sealed class OffsetFetchHandler(IBroker broker) : KafkaHandler<OffsetFe
         var groups = new OffsetFetchResponse.OffsetFetchResponseGroup[request.Groups.Length];
         for (int i = 0; i < groups.Length; i++)
         {
-            groups[i] = await FetchGroupAsync(request.Groups[i], call);
+            groups[i] = await FetchGroupAsync(request.Groups[i], request.RequireStable, call);
         }
 
         return new OffsetFetchResponse { Groups = groups };
     }
 
     private async ValueTask<OffsetFetchResponse.OffsetFetchResponseGroup> FetchGroupAsync(
-        OffsetFetchRequest.OffsetFetchRequestGroup requested, KafkaCall call)
+        OffsetFetchRequest.OffsetFetchRequestGroup requested, bool isStable, KafkaCall call)
     {
         TopicCatalog topics = broker.Topics;
         bool hasIds = call.Version >= VersionWithIds;
@@ -45,7 +45,7 @@ internal sealed class OffsetFetchHandler(IBroker broker) : KafkaHandler<OffsetFe
                     call.Caller, hasIds ? topics.Find(new TopicId(t.TopicId))?.Name : t.Name, t.TopicId, t.PartitionIndexes)),
         ];
         Result<StoredOffset[]> stored =
-            await FetchAsync(requested.GroupId, requested.MemberId ?? "", requested.MemberEpoch, partitions, call);
+            await FetchAsync(requested.GroupId, requested.MemberId ?? "", requested.MemberEpoch, partitions, isStable, call);
         if (!stored.IsOk)
         {
             return new() { GroupId = requested.GroupId, ErrorCode = GroupCodes.CodeOf(stored.Error) };
@@ -64,7 +64,7 @@ internal sealed class OffsetFetchHandler(IBroker broker) : KafkaHandler<OffsetFe
                     CommittedOffset = o.Offset,
                     CommittedLeaderEpoch = o.LeaderEpoch,
                     Metadata = o.Metadata,
-                    ErrorCode = (short)t.Topic.Error,
+                    ErrorCode = CodeOf(t.Topic, o),
                 })],
             })],
         };
@@ -74,7 +74,7 @@ internal sealed class OffsetFetchHandler(IBroker broker) : KafkaHandler<OffsetFe
     {
         RequestedTopic[]? partitions =
             request.Topics is null ? null : [.. request.Topics.Select(t => Authorize(call.Caller, t.Name, default, t.PartitionIndexes))];
-        Result<StoredOffset[]> stored = await FetchAsync(request.GroupId, "", -1, partitions, call);
+        Result<StoredOffset[]> stored = await FetchAsync(request.GroupId, "", -1, partitions, request.RequireStable, call);
         short error = GroupCodes.CodeOf(stored.Error);
         if (error != 0 && call.Version >= VersionWithError)
         {
@@ -94,24 +94,38 @@ internal sealed class OffsetFetchHandler(IBroker broker) : KafkaHandler<OffsetFe
                     CommittedOffset = o.Offset,
                     CommittedLeaderEpoch = o.LeaderEpoch,
                     Metadata = o.Metadata,
-                    ErrorCode = error != 0 ? error : (short)t.Topic.Error,
+                    ErrorCode = error != 0 ? error : CodeOf(t.Topic, o),
                 })],
             })],
         };
     }
 
     private async ValueTask<Result<StoredOffset[]>> FetchAsync(
-        string group, string member, int memberEpoch, RequestedTopic[]? partitions, KafkaCall call)
+        string group, string member, int memberEpoch, RequestedTopic[]? partitions, bool isStable, KafkaCall call)
     {
         Result<StoredOffset[]> stored = Permissions.CheckGroup(call.Caller, group) is { } denied
             ? denied
             : await broker.Groups.FetchCommitted(
-                group, member, memberEpoch, partitions is null ? null : [.. Named(partitions)], call.Aborted);
+                new OffsetFetch(group, member, memberEpoch, partitions is null ? null : [.. Named(partitions)])
+                {
+                    WaitsUntilStable = isStable,
+                },
+                call.Aborted);
+        if (stored.IsOk)
+        {
+            stored = Array.ConvertAll(
+                stored.Value,
+                o => o.IsUnstable && isStable ? StoredOffset.None(o.Partition) with { IsUnstable = true } : o with { IsUnstable = false });
+        }
+
         return stored.IsOk && partitions is null ? Array.FindAll(stored.Value, o => call.Caller.SeesTopic(o.Partition.Topic)) : stored;
     }
 
     private RequestedTopic Authorize(Caller caller, string? name, Guid id, int[] partitions) =>
         new(name, id, partitions, name is null ? KafkaError.UnknownTopicId : KafkaErrors.Of(Permissions.CheckTopic(caller, name)));
+
+    private static short CodeOf(RequestedTopic topic, StoredOffset offset) =>
+        (short)(offset.IsUnstable ? KafkaError.UnstableOffsetCommit : topic.Error);
 
     private static IEnumerable<TopicPartition> Named(RequestedTopic[] topics) =>
         topics.Where(t => t.Error == KafkaError.None).SelectMany(t => t.Partitions.Select(p => new TopicPartition(t.Name!, p)));

@@ -78,6 +78,7 @@ internal sealed class StreamedPartitions(StreamFetchOptions options)
         return new FetchCommand(_items, _bytesMin, Math.Min(creditBytes, FetchRequests.BytesMaxOf(options.MaxBytes)), waitMs)
         {
             AllowsFollower = options.AllowFollower,
+            ReadsUncommitted = options.Isolation == Isolation.Uncommitted,
         };
     }
 
@@ -143,7 +144,7 @@ internal sealed class StreamedPartitions(StreamFetchOptions options)
             }
 
             IsReported = true;
-            HasBacklog = mayBeFull && Next.Offset < item.HighWatermark;
+            HasBacklog = mayBeFull && Next.Offset < item.End;
             return item.Error is null && Next.Offset.Value < _until;
         }
     }

@@ -140,7 +140,17 @@ internal sealed class DeadLetterReplay
         Dictionary<int, long> committed = (await _client.Groups.GetCommittedAsync(ReplayGroup, cancellation).ConfigureAwait(false))
             .Where(o => o.Topic == _deadLetterTopic).ToDictionary(static o => o.Partition, static o => o.Offset);
         long Next(long from, int p) => Math.Max(from, Math.Max(starts.ElementAtOrDefault(p), committed.GetValueOrDefault(p)));
-        return range with { From = [.. range.From.Select(Next)] };
+        long[] next = [.. range.From.Select(Next)];
+        foreach (int p in range.Partitions.Where(p => next[p] == range.From[p]))
+        {
+            // The group never commits past the markers and aborted records at the end of a range.
+            bool hasRecords = await _client
+                .ReadAsync(_deadLetterTopic, Position.At(next[p]), Position.At(range.Until[p]), [p], cancellationToken: cancellation)
+                .AnyAsync(cancellation).ConfigureAwait(false);
+            next[p] = hasRecords ? next[p] : range.Until[p];
+        }
+
+        return range with { From = next };
     }
 
     private async Task<long[]> OffsetsAsync(Position at, CancellationToken cancellation) =>

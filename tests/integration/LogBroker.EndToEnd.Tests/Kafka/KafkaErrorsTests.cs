@@ -21,8 +21,6 @@ public sealed class KafkaErrorsTests
         Assert.Equal(KafkaError.InvalidRecord, Of(b => b[BatchHeader.MagicAt] = 1));
         Assert.Equal(KafkaError.InvalidRecord, Of(b => b[BatchHeader.BaseOffsetAt + 7] = 1));
         Assert.Equal(KafkaError.InvalidRecord, Of(b => b[BatchHeader.AttributesAt + 1] = BatchHeader.ControlBit));
-        KafkaError transactional = Of(b => b[BatchHeader.AttributesAt + 1] = BatchHeader.TransactionalBit);
-        Assert.Equal(KafkaError.TransactionalIdAuthorizationFailed, transactional);
         Assert.Equal(KafkaError.UnsupportedCompressionType, Of(b => b[BatchHeader.AttributesAt + 1] = 7));
         Assert.Equal(KafkaError.InvalidRecord, KafkaErrors.Of(BatchValidator.Check(TestBatches.Of(1), Rules, out _)));
     }

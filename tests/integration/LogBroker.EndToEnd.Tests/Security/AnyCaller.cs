@@ -113,6 +113,6 @@ internal sealed partial class AnyCaller : IAsyncDisposable
         _ => string.Concat(value.GetType().GetProperties().Select(field => $" {field.Name}={Show(field.GetValue(value))};")),
     };
 
-    [GeneratedRegex(" ErrorCode=(29|30|31);")]
+    [GeneratedRegex(" (Partition)?ErrorCode=(29|30|31|53);")]
     private static partial Regex Refusal();
 }

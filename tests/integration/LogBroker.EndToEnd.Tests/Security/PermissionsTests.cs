@@ -24,7 +24,7 @@ public sealed class PermissionsTests(SecuredServer secured)
             .SelectMany(service => service.Methods),
     ];
 
-    private static readonly string[] Everything = ["All topic", "All group", "All cluster"];
+    private static readonly string[] Everything = ["All topic", "All group", "All cluster", "All transactionalid"];
 
     [Fact]
     public async Task Every_call_has_a_row_and_every_row_a_call() =>
@@ -109,6 +109,18 @@ public sealed class PermissionsTests(SecuredServer secured)
             Assert.Contains("hidden", (await list(admin)).Text, StringComparison.Ordinal);
             Assert.DoesNotContain("hidden", (await list(caller)).Text, StringComparison.Ordinal);
         });
+    }
+
+    [Fact]
+    public async Task Writing_in_a_transaction_needs_its_id()
+    {
+        await secured.Admin.Access.CreateRulesAsync(new Role("role-plain", Everything, ["Write transactionalid"]).Rules);
+        SampleRequests samples = await CreateAsync("walked-in-a-transaction") with { IsTransactional = true };
+        await using var caller = new AnyCaller(secured, "role-plain");
+        Call[] writes =
+            [.. (await CallsAsync()).Where(c => c.Name is "Produce" or "InitProducerId" or "Producer/Produce" or "Groups/CommitOffsets")];
+        await Assert.AllAsync(
+            writes, async call => Assert.Equal((call.Name, true), (call.Name, (await call.Make(caller, samples)).IsRefused)));
     }
 
     [Fact]

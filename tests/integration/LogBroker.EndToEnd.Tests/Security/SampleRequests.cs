@@ -1,3 +1,4 @@
+using System.Buffers;
 using System.Collections;
 using System.Reflection;
 using Google.Protobuf;
@@ -11,6 +12,9 @@ namespace LogBroker.EndToEnd.Tests;
 /// </summary>
 internal sealed record SampleRequests(string Topic, string Group, Guid TopicId)
 {
+    /// <summary>True to name the group as a transactional id also where a request works without one.</summary>
+    public bool IsTransactional { get; init; }
+
     /// <summary>The messages of a gRPC call: one, or for a produce stream its opening and a batch.</summary>
     public IEnumerable<IMessage> Of(MethodDescriptor method) =>
         Enumerable.Range(0, method.Name == "Produce" ? 2 : 1).Select(choice => Fill(method.InputType, choice));
@@ -26,6 +30,14 @@ internal sealed record SampleRequests(string Topic, string Group, Guid TopicId)
 
     public static Type TypeOf(KafkaApi api, string suffix) => typeof(KafkaApi).Assembly.GetType($"LogBroker.Kafka.{api}{suffix}")!;
 
+    private static KafkaRecords TransactionalBatch()
+    {
+        var header = new byte[Protocol.BatchHeader.Bytes];
+        header[Protocol.BatchHeader.MagicAt] = (byte)Protocol.BatchHeader.Magic;
+        header[Protocol.BatchHeader.AttributesAt + 1] = (byte)Protocol.BatchHeader.TransactionalBit;
+        return new KafkaRecords(new ReadOnlySequence<byte>(header));
+    }
+
     private IMessage Fill(MessageDescriptor type, int choice = 0)
     {
         IMessage message = type.Parser.ParseFrom(ByteString.Empty);
@@ -34,10 +46,11 @@ internal sealed record SampleRequests(string Topic, string Group, Guid TopicId)
             object? value = field switch
             {
                 { IsMap: true } or { Name: "error" or "held" or "filters" } => null,
+                { Name: "transaction" } or { Name: "transactional_id", ContainingType.Name: "ProduceOpen" } when !IsTransactional => null,
                 { RealContainingOneof: { } oneOf } when oneOf.Fields[choice] != field => null,
                 { FieldType: FieldType.Message } => Fill(field.MessageType),
                 { Name: "topic" or "topics" or "name" } => Topic,
-                { Name: "group" } => Group,
+                { Name: "group" or "transactional_id" } => Group,
                 { Name: "validate_only" } => true,
                 _ => null,
             };
@@ -65,6 +78,9 @@ internal sealed record SampleRequests(string Topic, string Group, Guid TopicId)
                 _ when element is { IsNested: true } => Fill(element),
                 "Name" or "Topic" or "TopicName" or "ResourceName" or "SubscribedTopicNames" => Topic,
                 "GroupId" or "GroupIds" or "Groups" or "GroupsNames" or "Key" or "CoordinatorKeys" => Group,
+                "TransactionalId" when !IsTransactional && message is ProduceRequest or InitProducerIdRequest => null,
+                "TransactionalId" or "TransactionalIds" => Group,
+                "Records" when IsTransactional => TransactionalBatch(),
                 "TopicId" => TopicId,
                 "Partitions" or "PartitionIndexes" => 0,
                 "ResourceType" => (sbyte)2,

@@ -42,6 +42,8 @@ internal sealed class StubBroker(int nodeId) : IBroker
 
     public IGroups Groups => throw new NotSupportedException();
 
+    public ITransactions Transactions => throw new NotSupportedException();
+
     public IAccess Access => throw new NotSupportedException();
 
     /// <summary>What changes of nodes and replicas do.</summary>

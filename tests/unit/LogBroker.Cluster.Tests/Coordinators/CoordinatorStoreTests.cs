@@ -41,7 +41,7 @@ public sealed class CoordinatorStoreTests
         await broker.Restart();
         GroupCoordinator coordinator = broker.Broker.Coordinators.ElementAt(CoordinatorKeys.PartitionOf(Group, 2));
         BrokerError? early = null;
-        coordinator.Offsets.Fetch(Group, "", -1, null, stored => early = stored.Error);
+        coordinator.Offsets.Fetch(new OffsetFetch(Group, "", -1, null), stored => early = stored.Error);
         broker.Pump();
         Assert.Equal(ErrorCode.CoordinatorLoading, early?.Code);
         Assert.Equal(5, await broker.Broker.Groups.Committed(Group, "t", 0));

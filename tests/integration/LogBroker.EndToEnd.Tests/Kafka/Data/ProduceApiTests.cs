@@ -49,7 +49,8 @@ public sealed class ProduceApiTests
         }
 
         Assert.Equal(21, (await node.ProduceAsync("orders", good, acks: 2)).ErrorCode);
-        Assert.Equal(53, (await node.ProduceAsync("orders", good, transactionalId: "t")).ErrorCode);
+        byte[] transactional = With(good, b => b[BatchHeader.AttributesAt + 1] |= 0x10);
+        Assert.NotEqual(0, (await node.ProduceAsync("orders", transactional, transactionalId: "t")).ErrorCode); // it has no producer id
         byte[] zstd = With(good, b => b[BatchHeader.AttributesAt + 1] |= 4);
         Assert.Equal(76, (await node.ProduceAsync("orders", zstd, version: 6)).ErrorCode);
         Assert.Equal(0, await node.ProduceOkAsync("orders", good)); // nothing of all this was written
@@ -172,7 +173,7 @@ public sealed class ProduceApiTests
     }
 
     [Fact]
-    public async Task A_producer_gets_an_id_of_its_own_and_a_transactional_one_is_refused_for_good()
+    public async Task A_producer_gets_an_id_of_its_own_unless_its_request_is_invalid()
     {
         await using KafkaNode node = await KafkaNode.StartAsync();
         var ids = new HashSet<long>();
@@ -184,7 +185,7 @@ public sealed class ProduceApiTests
             Assert.True(response.ProducerId > 0 && ids.Add(response.ProducerId));
         }
 
-        (string? Id, long Producer, int Code)[] rows = [("", -1, 42), ("t", -1, 53), (null, 5, 42)];
+        (string? Id, long Producer, int Code)[] rows = [("", -1, 42), ("t", -1, 50), (null, 5, 42)];
         foreach ((string? id, long producer, int code) in rows)
         {
             var request = new InitProducerIdRequest { TransactionalId = id, ProducerId = producer };

@@ -10,10 +10,9 @@ public sealed class ClassicGroupTests(GroupListener listener)
 {
     [Theory]
     [InlineData(0, KafkaError.None)]
-    [InlineData(1, KafkaError.TransactionalIdAuthorizationFailed)]
     [InlineData(2, KafkaError.InvalidRequest)]
     [InlineData(9, KafkaError.InvalidRequest)]
-    public async Task A_coordinator_is_found_for_groups_only(sbyte kind, KafkaError expected)
+    public async Task A_coordinator_is_found_for_groups_and_not_for_unknown_kinds(sbyte kind, KafkaError expected)
     {
         string group = await listener.GroupAsync();
         await using KafkaConnection kafka = await listener.ConnectAsync();

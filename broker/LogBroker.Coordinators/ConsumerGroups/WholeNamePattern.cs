@@ -1,0 +1,11 @@
+using System.Text.RegularExpressions;
+
+namespace LogBroker.Coordinators;
+
+/// <summary>Gives listeners the regular expressions of subscriptions, with their limits, for other names.</summary>
+public static class WholeNamePattern
+{
+    /// <summary>An expression that must match a whole name, in linear time; null if the pattern is invalid or too large.</summary>
+    public static Regex? TryCompile(string pattern) =>
+        GroupSubscription.Compile(pattern) is { IsOk: true } compiled ? compiled.Value : null;
+}

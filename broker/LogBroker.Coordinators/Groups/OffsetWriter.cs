@@ -1,0 +1,96 @@
+using LogBroker.Protocol;
+
+namespace LogBroker.Coordinators;
+
+/// <summary>Writes committed offsets, and lets fetches wait for those that transactions change. Owned by the partition's poll.</summary>
+internal sealed class OffsetWriter(LocalNode self, GroupSettings settings, CoordinatorRuntime runtime, ServedGroups groups)
+{
+    private List<(long DeadlineMs, Action Retry)> _fetches = [];
+
+    /// <summary>Writes offsets, or tombstones for null entries. The later record wins, so they replace all pending offsets (T24).</summary>
+    public void Write(
+        CoordinatedGroup group, List<(TopicPartition Partition, CommittedEntry? Entry)> entries, Action<BrokerError?>? response) =>
+        Write(group, entries, group.PendingOffsets.IsEmpty ? [] : [.. entries.SelectMany(e => group.PendingOffsets.Of(e.Partition))],
+            response);
+
+    /// <summary>Writes offsets and removes pending ones, atomically. The offsets take effect when they are committed.</summary>
+    public void Write(
+        CoordinatedGroup group, List<(TopicPartition Partition, CommittedEntry? Entry)> entries, PendingOffset[] removed,
+        Action<BrokerError?>? response)
+    {
+        RecordToWrite[] records =
+        [
+            .. entries.Select(e => new RecordToWrite(
+                OffsetRecord.Key(group.Id, e.Partition), e.Entry is null ? null : OffsetRecord.Value(e.Entry))),
+            .. removed.Select(offset => offset.Tombstone(group.Id)),
+        ];
+        if (TryWrite(group, records, response, () => Apply(group, entries, removed.Length)))
+        {
+            Array.ForEach(removed, group.PendingOffsets.Remove);
+            group.PendingOffsets.Removals += removed.Length;
+        }
+    }
+
+    /// <summary>Queues a change of a group. Returns false, and responds, if it is too large.</summary>
+    public bool TryWrite(CoordinatedGroup group, RecordToWrite[] records, Action<BrokerError?>? response, Action? apply = null)
+    {
+        var change = new CoordinatorWrite(group, records)
+        {
+            Callback = response,
+            DeadlineMs = response is null ? long.MaxValue : self.RunningMs + settings.CommitMsMax,
+            Apply = apply,
+        };
+        BrokerError? error = runtime.Writer.Write(change);
+        if (error is not null)
+        {
+            change.Complete(error);
+            groups.RemoveIfUnused(group);
+        }
+
+        return error is null;
+    }
+
+    /// <summary>Runs a fetch again once pending offsets were removed, at a deadline, or when the coordinator is unloaded.</summary>
+    public void RetryLater(long deadlineMs, Action retry)
+    {
+        _fetches.Add((deadlineMs, retry));
+        runtime.WakeAt(deadlineMs);
+    }
+
+    public void CheckTimers(long nowMs)
+    {
+        if (_fetches.Exists(fetch => nowMs >= fetch.DeadlineMs))
+        {
+            RetryFetches();
+        }
+
+        _fetches.ForEach(fetch => runtime.WakeAt(fetch.DeadlineMs));
+    }
+
+    public void RetryFetches()
+    {
+        (List<(long, Action Retry)> fetches, _fetches) = (_fetches, []);
+        fetches.ForEach(static fetch => fetch.Retry());
+    }
+
+    private void Apply(CoordinatedGroup group, List<(TopicPartition Partition, CommittedEntry? Entry)> entries, int removed)
+    {
+        foreach ((TopicPartition partition, CommittedEntry? entry) in entries)
+        {
+            if (entry is null)
+            {
+                group.Offsets.Remove(partition);
+            }
+            else
+            {
+                group.Offsets[partition] = entry;
+            }
+        }
+
+        group.PendingOffsets.Removals -= removed;
+        if (removed > 0 && group.PendingOffsets.Removals == 0 && _fetches.Count > 0)
+        {
+            RetryFetches();
+        }
+    }
+}

@@ -1,0 +1,251 @@
+using LogBroker.Protocol;
+
+namespace LogBroker.Coordinators;
+
+/// <summary>
+/// Coordinates the transactional ids of one <c>__transaction_state</c> partition; <see cref="CoordinatorRuntime"/> loads it and writes its
+/// records. The rules are in docs/internals/transactions.md. Owned by the partition's poll, except for <see cref="Open"/>.
+/// </summary>
+internal sealed class TransactionCoordinator : ICoordinator, ITransactionParticipant
+{
+    /// <summary>How long the response to an end waits for its markers to be appended (T4).</summary>
+    private const int AppendedMsMax = 20;
+
+    private readonly LocalNode _self;
+    private readonly TransactionSettings _settings;
+    private readonly ClusterView _cluster;
+    private readonly ITransactionRouter _router;
+    private readonly TransactionStore _store;
+    private readonly TransactionRequests _requests;
+    private long _expireAtMs;
+
+    public TransactionCoordinator(
+        LocalNode self, TransactionSettings settings, CoordinatorRuntime runtime, ClusterView cluster, ITransactionRouter router,
+        TransactionMetrics metrics)
+    {
+        (_self, _settings, Runtime, _cluster, _router) = (self, settings, runtime, cluster, router);
+        _store = new TransactionStore(self, runtime, cluster, router, metrics);
+        _requests = new TransactionRequests(self, settings, runtime, _store, metrics);
+    }
+
+    public CoordinatorRuntime Runtime { get; }
+
+    /// <summary>When each open transaction began, as of about a second ago. Any thread.</summary>
+    public long[] Open { get => Volatile.Read(ref field); private set => Volatile.Write(ref field, value); } = [];
+
+    public void Init(TransactionInit init, Action<Result<ProducerIdentity>> response) => _requests.Run(new TransactionRequest(
+        init.Id,
+        machine => machine.Init(init),
+        (entity, state) =>
+        {
+            // The new epoch fences every late request, so any connection may be used again.
+            entity.Connection = entity.State is { Open.IsEmpty: true, Name.Number: 0 } ? 0 : entity.Connection;
+            _requests.AfterMarkers(entity, error => response(error is null ? state.Identity : error));
+        },
+        error => response(error)));
+
+    public void Add(TransactionCaller caller, IReadOnlyList<PartitionId> partitions, Action<BrokerError?> response) => _requests.Run(
+        new TransactionRequest(caller.Id, machine => machine.Add(caller.Producer, partitions), (_, _) => response(null), response)
+        {
+            Connection = caller.Connection,
+        });
+
+    public void End(TransactionCaller caller, TransactionEnd how, Action<Result<ProducerIdentity>> response) => _requests.Run(
+        new TransactionRequest(
+            caller.Id,
+            machine => machine.End(caller.Producer, how),
+            (entity, state) => AfterAppended(entity, () => response(state.Last!.Successor)),
+            error => response(error))
+        {
+            Connection = caller.Connection,
+        });
+
+    public void Abort(string id, Action<Result<TransactionDescription>> response)
+    {
+        TransactionDescription? before = null;
+        Decision Decide(TransactionMachine machine)
+        {
+            before = _store.Find(id) is { } entity ? Describe(entity) : null;
+            return machine.Abort(EndedBy.Operator);
+        }
+
+        _requests.Run(
+            new TransactionRequest(id, Decide, (entity, _) => AfterAppended(entity, () => response(before!)), error => response(error)));
+    }
+
+    public void Describe(string id, Action<Result<TransactionDescription>> response)
+    {
+        TransactionDescription? found = null;
+        Decision Decide(TransactionMachine _)
+        {
+            TransactionalId? entity = _store.Find(id);
+            found = entity is null ? null : Describe(entity);
+            return entity is null ? TransactionRefusals.Unknown(id) : entity.State;
+        }
+
+        _requests.Run(new TransactionRequest(id, Decide, (_, _) => response(found!), error => response(error)));
+    }
+
+    public Result<TransactionDescription[]> List() => Runtime.Refusal("") is { } error ? error : _store.All.Select(Describe).ToArray();
+
+    /// <inheritdoc/>
+    public void Receive(NodeId from, TransactionMessage message)
+    {
+        switch (Runtime.IsServing ? message : null)
+        {
+            case AdmissionRequest request:
+                Admit(from, request);
+                break;
+            case MarkerResponse response:
+                _store.OnMarkerResponse(response);
+                break;
+            case OutcomeRequest request:
+                _requests.Confirm("", () => ReportOutcome(from, request), Ignore);
+                break;
+            case AbortRequest request when _store.Find(request.Producer) is { } entity:
+                AbortIf(entity, EndedBy.Operator, state => state.Identity == new ProducerIdentity(request.Producer, request.Epoch));
+                break;
+        }
+    }
+
+    /// <inheritdoc/>
+    public BrokerError? Load(IEnumerable<LiveRecord> liveRecords)
+    {
+        long connection = TransactionCaller.NextConnection();
+        foreach (LiveRecord live in liveRecords)
+        {
+            string id = CoordinatorKeys.HeadOf(live.Key)!.Value.Id;
+            if (TransactionRecord.Read(live.Value) is not { } state)
+            {
+                return new BrokerError(ErrorCode.Internal, $"the record of transactional id {ShownValue.Of(id)} cannot be read");
+            }
+
+            _store.Load(id, state, connection);
+        }
+
+        return null;
+    }
+
+    /// <inheritdoc/>
+    public void OnServing() => Runtime.WakeAt(0);
+
+    /// <inheritdoc/>
+    public void OnLoadFailed(BrokerError error) => TransactionLog.Unreadable(_self.Log, Runtime.Replica.Name.ToString(), error.Message);
+
+    /// <inheritdoc/>
+    public void Unload()
+    {
+        _store.Clear();
+        Open = [];
+    }
+
+    /// <inheritdoc/>
+    public void CheckTimers(long nowMs)
+    {
+        foreach (TransactionalId entity in _store.Active.ToArray())
+        {
+            _store.CheckTimers(entity, nowMs);
+            if (nowMs >= entity.TimeoutAtMs && entity.State.AreMarkersDone)
+            {
+                TransactionLog.TimedOut(_self.Log, ShownValue.Of(entity.Id), entity.State.TimeoutMs);
+                AbortIf(entity, EndedBy.Timeout, static _ => true);
+            }
+
+            _store.UpdateTimers(entity);
+        }
+
+        if (nowMs >= _expireAtMs)
+        {
+            _expireAtMs = nowMs + _settings.ExpiryCheckMs;
+            long beforeMs = _self.DeletionClockMs - _settings.IdExpiryMs;
+            _store.All.Where(e => e is { WakeAtMs: long.MaxValue, Pending.Count: 0 } && e.State.UpdatedMs <= beforeMs).ToList()
+                .ForEach(_store.Remove);
+        }
+
+        Runtime.WakeAt(_expireAtMs);
+    }
+
+    /// <inheritdoc/>
+    public void Maintain() => Open = [.. _store.Active.Where(static e => !e.State.Open.IsEmpty).Select(static e => e.State.StartMs)];
+
+    /// <summary>A partition repeats its request, so an error that may pass needs no response.</summary>
+    private static void Ignore(BrokerError error)
+    {
+    }
+
+    private void Admit(NodeId from, AdmissionRequest request)
+    {
+        var producer = new ProducerIdentity(request.Producer, request.Epoch);
+        var response = new AdmissionResponse(request.Producer, request.Partition, request.Id, default);
+        void Refuse(BrokerError error)
+        {
+            if (!ErrorCatalogue.Get(error.Code).IsRetriable && error.Code != ErrorCode.OutcomeUnknown)
+            {
+                _router.Send(from, response with { Error = error });
+            }
+        }
+
+        void AdmitEarly(TransactionState state)
+        {
+            if (state.IsSingle && !request.NeedsLeadershipCheck)
+            {
+                _router.Send(from, response with { Name = state.Name }); // T10
+            }
+        }
+
+        _requests.Run(new TransactionRequest(
+            request.Sender.Id,
+            machine => machine.Admit(producer, request.Partition, request.Sender.AddsPartitions),
+            (_, state) => _router.Send(from, response with { Name = state.Name, IsEnlisted = true }),
+            Refuse)
+        {
+            AcceptsStale = !request.NeedsLeadershipCheck,
+            Early = AdmitEarly,
+        });
+    }
+
+    /// <summary>A partition of a single epoch may have been admitted by a coordinator that then failed. It is enlisted now (T13).</summary>
+    private void ReportOutcome(NodeId from, OutcomeRequest request)
+    {
+        TransactionalId? entity = _store.Find(request.Producer);
+        var producer = new ProducerIdentity(request.Producer, request.Epoch);
+        if (entity is { State.IsSingle: true } && entity.State.Identity == producer && !entity.State.Open.Contains(request.Partition))
+        {
+            _requests.Run(
+                new TransactionRequest(entity.Id, machine => machine.Add(producer, [request.Partition]), static (_, _) => { }, Ignore));
+        }
+
+        OutcomeResponse response = TransactionMachine.Outcome(entity?.Written, request);
+        (entity ?? new CoordinatedEntity("")).AfterCommit(() => _router.Send(from, response));
+    }
+
+    private void AbortIf(TransactionalId entity, EndedBy by, Func<TransactionState, bool> applies) => _requests.Run(new TransactionRequest(
+        entity.Id, machine => applies(entity.State) ? machine.Abort(by) : TransactionRefusals.Unknown(entity.Id), static (_, _) =>
+            { }, Ignore));
+
+    private void AfterAppended(TransactionalId entity, Action then)
+    {
+        if (entity.Unappended.Count == 0 || !Runtime.IsServing)
+        {
+            then();
+            return;
+        }
+
+        entity.UntilAppended.Add(new MarkerWaiter(_self.RunningMs + AppendedMsMax, _ => then()));
+        _store.UpdateTimers(entity);
+    }
+
+    private TransactionDescription Describe(TransactionalId entity)
+    {
+        TransactionState state = entity.State;
+        TopicCatalog topics = _cluster.Hosted.Catalog;
+        IEnumerable<TopicPartition> partitions =
+            from partition in state.Open.IsEmpty ? state.Last?.Unmarked ?? [] : state.Open
+            let topic = topics.Find(partition.Topic)
+            where topic is not null
+            select new TopicPartition(topic.Name, partition.Index);
+        return new TransactionDescription(
+            entity.Id, state.Identity, state.Phase, state.TimeoutMs, state.StartMs,
+            [.. partitions.OrderBy(static p => p.Topic, StringComparer.Ordinal).ThenBy(static p => p.Partition)]);
+    }
+}

@@ -1,0 +1,43 @@
+using System.Diagnostics.Metrics;
+
+namespace LogBroker.Coordinators;
+
+/// <summary>The transaction coordinators of this node, and their gauges. Thread-safe.</summary>
+internal sealed class TransactionCoordinators : IReplicaPlugin
+{
+    private const long WaitingBytesMax = 64L * 1024 * 1024;
+
+    private readonly ClusterView _cluster;
+    private readonly TransactionParticipants _participants;
+
+    public TransactionCoordinators(
+        LocalNode self, TransactionSettings settings, Meter meter, IBrokerThreads threads, ClusterView cluster,
+        TransactionParticipants participants)
+    {
+        (_cluster, _participants) = (cluster, participants);
+        var metrics = new TransactionMetrics(meter);
+        Host = new CoordinatorHost<TransactionCoordinator>(
+            self, threads, cluster, TransactionsTopic.Kind, WaitingBytesMax,
+            runtime => new TransactionCoordinator(self, settings, runtime, cluster, participants.Router, metrics));
+        meter.CreateObservableGauge(
+            "logbroker_transactions_open", () => (long)Host.All.Sum(static c => c.Open.Length), null,
+            "Open transactions that this node coordinates.");
+        meter.CreateObservableGauge(
+            "logbroker_transaction_oldest_seconds",
+            () => Host.All.SelectMany(static c => c.Open).Select(startMs => (self.WallClockMs - startMs) / 1000).Append(0).Max(), "s",
+            "Age of the oldest open transaction that this node coordinates; 0 without one.");
+    }
+
+    public CoordinatorHost<TransactionCoordinator> Host { get; }
+
+    /// <inheritdoc/>
+    public void Attach(PartitionReplica replica) => Host.Attach(replica);
+
+    /// <summary>
+    /// Raises the directory's format once the cluster has transactions. On a full disk, its first transactional batch does.
+    /// </summary>
+    public void OnTopicsKnown() => _ = _cluster.Hosted.Find(TransactionsTopic.Name) is not null && _participants.TryRaiseFormat();
+
+    /// <inheritdoc/>
+    public void Tick() => Host.Tick();
+}

@@ -1,0 +1,47 @@
+using LogBroker.Protocol;
+
+namespace LogBroker.Coordinators;
+
+/// <summary>
+/// Routes transaction messages to the leaders of their partitions, and delivers those that arrive. Stateless; thread-safe.
+/// </summary>
+internal sealed class TransactionRouter(LocalNode self, PeerRouter peers, ClusterView cluster) : ITransactionRouter
+{
+    /// <inheritdoc/>
+    public void Send(TransactionMessage message)
+    {
+        HostedPartition? partition = ReceiverOf(message);
+        NodeId leader = partition?.Replica?.View.Leader ?? partition?.RemoteState?.View.Leader ?? NodeId.None;
+        if (leader != NodeId.None)
+        {
+            Send(leader, message);
+        }
+    }
+
+    /// <inheritdoc/>
+    public void Send(NodeId to, TransactionMessage message)
+    {
+        if (to == self.Id)
+        {
+            Receive(to, message);
+        }
+        else
+        {
+            peers.Send(to, message);
+        }
+    }
+
+    public void Receive(NodeId from, TransactionMessage message)
+    {
+        if (ReceiverOf(message)?.Replica is { IsStopped: false } replica)
+        {
+            ITransactionParticipant? receiver =
+                PartitionTransactions.Of(replica) ?? replica.Hooks.Find<CoordinatorRuntime>()?.Coordinator as ITransactionParticipant;
+            replica.Post(() => receiver?.Receive(from, message));
+        }
+    }
+
+    private HostedPartition? ReceiverOf(TransactionMessage message) => message.IsForCoordinator
+        ? cluster.Hosted.Find(TransactionsTopic.Name)?.Partitions.ElementAtOrDefault(TransactionsTopic.PartitionOf(message.Producer))
+        : cluster.Hosted.Find(message.Partition);
+}

@@ -1,0 +1,69 @@
+using System.Collections.Immutable;
+using LogBroker.Protocol;
+
+namespace LogBroker.Coordinators;
+
+/// <summary>Who ended a transaction. The numbers are stored.</summary>
+internal enum EndedBy
+{
+    Producer = 0,
+    Timeout = 1,
+    NewProducer = 2,
+    Operator = 3,
+}
+
+/// <summary>A transaction whose outcome is decided.</summary>
+/// <param name="Producer">Its producer id.</param>
+/// <param name="Name">Its name.</param>
+/// <param name="Marker">Its outcome.</param>
+/// <param name="By">Who decided it.</param>
+/// <param name="Successor">The identity that followed it.</param>
+/// <param name="Unmarked">The partitions that may lack its marker.</param>
+internal sealed record EndedTransaction(
+    ProducerId Producer, TransactionName Name, Marker Marker, EndedBy By, ProducerIdentity Successor,
+    ImmutableHashSet<PartitionId> Unmarked);
+
+/// <summary>All that is stored of a transactional id: one record of its coordinator's partition. Immutable.</summary>
+/// <param name="Producer">Its producer id.</param>
+/// <param name="Name">The name of the open transaction, or of the next one.</param>
+/// <param name="TimeoutMs">How long a transaction may stay open.</param>
+internal sealed record TransactionState(ProducerId Producer, TransactionName Name, int TimeoutMs)
+{
+    /// <summary>The last epoch that a producer gets. The one after it is only for markers (T7).</summary>
+    public const short EpochMax = short.MaxValue - 1;
+
+    public ProducerIdentity Identity => new(Producer, Name.Epoch);
+
+    /// <summary>True if this epoch holds one transaction at most, so that a partition can tell it from any other by the epoch.</summary>
+    public bool IsSingle { get; init; }
+
+    /// <summary>The partitions of the open transaction; empty if none is open.</summary>
+    public ImmutableHashSet<PartitionId> Open { get; init; } = [];
+
+    /// <summary>When the open or last transaction began, in milliseconds since 1970-01-01; -1 before the first.</summary>
+    public long StartMs { get; init; } = -1;
+
+    public long UpdatedMs { get; init; }
+
+    public EndedTransaction? Last { get; init; }
+
+    /// <summary>The identity before this one, while the same producer may not know that it was replaced (KIP-360).</summary>
+    public ProducerIdentity? Previous { get; init; }
+
+    public bool AreMarkersDone => Last is null || Last.Unmarked.IsEmpty;
+
+    public TransactionPhase Phase => this switch
+    {
+        { Open.IsEmpty: false } => TransactionPhase.Ongoing,
+        { AreMarkersDone: false } => Last!.Marker.Commits ? TransactionPhase.PrepareCommit : TransactionPhase.PrepareAbort,
+        { Last: null } or { StartMs: < 0 } => TransactionPhase.Empty,
+        _ => Last.Marker.Commits ? TransactionPhase.CompleteCommit : TransactionPhase.CompleteAbort,
+    };
+
+    public TransactionState WithMarkerDone(PartitionId partition) =>
+        this with { Last = Last! with { Unmarked = Last.Unmarked.Remove(partition) } };
+
+    public TransactionState WithNextEpoch(Func<ProducerId> newProducerId) => Name.Epoch < EpochMax
+        ? this with { Name = Name.NextEpoch }
+        : this with { Producer = newProducerId(), Name = default };
+}

@@ -1,0 +1,218 @@
+using LogBroker.Protocol;
+
+namespace LogBroker.Coordinators;
+
+/// <summary>
+/// The transactional ids of one coordinator, their records and their markers. A decision's markers are sent once its record is committed,
+/// and repeated until each partition has committed its own (T2, T3). Owned by the partition's poll.
+/// </summary>
+internal sealed class TransactionStore(
+    LocalNode self, CoordinatorRuntime runtime, ClusterView cluster, ITransactionRouter router, TransactionMetrics metrics)
+{
+    private const int CommitMsMax = 5_000;
+    private const int ResendMs = 200;
+    private const int StoreAfterMs = 1_000;
+
+    /// <summary>The least time that a new coordinator leaves an open transaction, so that its producer can find the coordinator.</summary>
+    private const int TakeoverMsMin = 1_000;
+
+    private readonly Dictionary<string, TransactionalId> _byId = new(StringComparer.Ordinal);
+    private readonly Dictionary<ProducerId, TransactionalId> _byProducer = [];
+    private readonly HashSet<TransactionalId> _active = [];
+
+    public IReadOnlyCollection<TransactionalId> All => _byId.Values;
+
+    /// <summary>The ids that may have a timer.</summary>
+    public IReadOnlyCollection<TransactionalId> Active => _active;
+
+    public TransactionalId? Find(string id) => _byId.GetValueOrDefault(id);
+
+    public TransactionalId? Find(ProducerId producer) => _byProducer.GetValueOrDefault(producer);
+
+    public ProducerId NewProducerId()
+    {
+        ProducerId producer;
+        do
+        {
+            producer = TransactionsTopic.ProducerIdOf(runtime.Replica.Index, self.Settings.NewId());
+        }
+        while (_byProducer.ContainsKey(producer));
+        return producer;
+    }
+
+    /// <summary>Adds an id from a committed record. Requests on connections that exist already may be late (T8).</summary>
+    public void Load(string id, TransactionState state, long connection)
+    {
+        var entity = new TransactionalId(id, state) { Connection = connection };
+        Index(entity);
+        if (!state.Open.IsEmpty)
+        {
+            long leftMs = state.StartMs + state.TimeoutMs - self.DeletionClockMs;
+            entity.TimeoutAtMs = self.RunningMs + Math.Min(state.TimeoutMs, Math.Max(leftMs, TakeoverMsMin));
+        }
+
+        if (!state.AreMarkersDone)
+        {
+            (entity.Unappended, entity.ResendAtMs) = ([.. state.Last!.Unmarked], 0);
+        }
+
+        UpdateTimers(entity);
+    }
+
+    /// <summary>Queues an id's next record, or returns an error if it is too large.</summary>
+    public Result<TransactionalId> Write(string id, TransactionState next)
+    {
+        next = next with { UpdatedMs = self.WallClockMs };
+        TransactionalId? known = Find(id);
+        TransactionalId entity = known ?? new TransactionalId(id, next);
+        TransactionState before = entity.State;
+        bool decides = next.Last is { } last && (last.Producer, last.Name) != (before.Last?.Producer, before.Last?.Name);
+        var record = new RecordToWrite(TransactionRecord.Key(id), TransactionRecord.Value(next, cluster.Hosted.Catalog));
+        var change = new CoordinatorWrite(entity, [record])
+        {
+            DeadlineMs = self.RunningMs + CommitMsMax,
+            Apply = decides ? () => OnDecided(entity, next.Last!) : null,
+        };
+        if (runtime.Writer.Write(change) is { } error)
+        {
+            return error;
+        }
+
+        Unindex(entity);
+        (entity.State, entity.Written, entity.StoreAtMs) = (next, next, long.MaxValue);
+        Index(entity);
+        entity.TimeoutAtMs = next.Open.IsEmpty ? long.MaxValue : before.Open.IsEmpty ? self.RunningMs + next.TimeoutMs : entity.TimeoutAtMs;
+        UpdateTimers(entity);
+        return entity;
+    }
+
+    /// <summary>Deletes an idle id.</summary>
+    public void Remove(TransactionalId entity)
+    {
+        Invariant.Require(
+            runtime.Writer.Write(new CoordinatorWrite(entity, [new RecordToWrite(TransactionRecord.Key(entity.Id), null)])) is null);
+        Unindex(entity);
+        _byId.Remove(entity.Id);
+        _active.Remove(entity);
+    }
+
+    public void OnMarkerResponse(MarkerResponse response)
+    {
+        if (Find(response.Producer) is { State.Last: { } last, ResendAtMs: < long.MaxValue } entity
+            && (last.Producer, last.Name) == (response.Producer, response.Name))
+        {
+            OnMarked(entity, response.Partition, response.IsCommitted);
+        }
+    }
+
+    /// <summary>Repeats markers, stores that they are done, and ends waits that have lasted too long.</summary>
+    public void CheckTimers(TransactionalId entity, long nowMs)
+    {
+        if (nowMs >= entity.ResendAtMs)
+        {
+            SendMarkers(entity);
+        }
+
+        if (nowMs >= entity.StoreAtMs)
+        {
+            entity.StoreAtMs = long.MaxValue;
+            Write(entity.Id, entity.State);
+        }
+
+        if (entity.UntilAppended is [var end, ..] && nowMs >= end.DeadlineMs)
+        {
+            ResumeEnds(entity);
+        }
+
+        while (entity.UntilDone is [var waiter, ..] && nowMs >= waiter.DeadlineMs)
+        {
+            entity.UntilDone.RemoveAt(0);
+            waiter.Resume(TransactionRefusals.MarkersPending(entity.Id, entity.State.Last!.Unmarked.Count));
+        }
+    }
+
+    /// <summary>Call after a timer of the id has changed.</summary>
+    public void UpdateTimers(TransactionalId entity)
+    {
+        _ = entity.WakeAtMs == long.MaxValue ? _active.Remove(entity) : _active.Add(entity);
+        runtime.WakeAt(entity.WakeAtMs);
+    }
+
+    /// <summary>Drops all ids. An end that waits was committed, so it succeeds; other requests are redirected.</summary>
+    public void Clear()
+    {
+        foreach (TransactionalId entity in _active)
+        {
+            ResumeEnds(entity);
+            entity.UntilDone.ForEach(waiter => waiter.Resume(runtime.WhyNotServed(entity.Id)));
+        }
+
+        _active.Clear();
+        _byId.Clear();
+        _byProducer.Clear();
+    }
+
+    private static void ResumeEnds(TransactionalId entity)
+    {
+        (List<MarkerWaiter> ends, entity.UntilAppended) = (entity.UntilAppended, []);
+        ends.ForEach(static end => end.Resume(null));
+    }
+
+    private void Index(TransactionalId entity)
+    {
+        _byId[entity.Id] = _byProducer[entity.State.Producer] = entity;
+        _byProducer[entity.State.Last?.Producer ?? entity.State.Producer] = entity;
+    }
+
+    private void Unindex(TransactionalId entity)
+    {
+        _byProducer.Remove(entity.State.Producer);
+        _byProducer.Remove(entity.State.Last?.Producer ?? entity.State.Producer);
+    }
+
+    private void OnDecided(TransactionalId entity, EndedTransaction decided)
+    {
+        metrics.OnEnded(decided);
+        if (!decided.Unmarked.IsEmpty)
+        {
+            entity.Unappended = [.. decided.Unmarked];
+            SendMarkers(entity);
+            UpdateTimers(entity);
+        }
+    }
+
+    private void SendMarkers(TransactionalId entity)
+    {
+        entity.ResendAtMs = self.RunningMs + ResendMs;
+        EndedTransaction last = entity.State.Last!;
+        foreach (PartitionId partition in last.Unmarked)
+        {
+            if (cluster.IsDeleted(partition.Topic))
+            {
+                OnMarked(entity, partition, isCommitted: true);
+            }
+            else
+            {
+                router.Send(new MarkerRequest(last.Producer, partition, last.Name, last.Marker));
+            }
+        }
+    }
+
+    private void OnMarked(TransactionalId entity, PartitionId partition, bool isCommitted)
+    {
+        if (entity.Unappended.Remove(partition) && entity.Unappended.Count == 0)
+        {
+            ResumeEnds(entity);
+        }
+
+        entity.State = isCommitted ? entity.State.WithMarkerDone(partition) : entity.State;
+        if (entity.State.AreMarkersDone)
+        {
+            (entity.ResendAtMs, entity.StoreAtMs) = (long.MaxValue, self.RunningMs + StoreAfterMs);
+            (List<MarkerWaiter> waiters, entity.UntilDone) = (entity.UntilDone, []);
+            waiters.ForEach(static waiter => waiter.Resume(null));
+        }
+
+        UpdateTimers(entity);
+    }
+}

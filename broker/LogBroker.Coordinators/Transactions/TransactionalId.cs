@@ -1,0 +1,45 @@
+using LogBroker.Protocol;
+
+namespace LogBroker.Coordinators;
+
+/// <summary>A request that waits for markers.</summary>
+/// <param name="DeadlineMs">When it stops waiting, in monotonic time.</param>
+/// <param name="Resume">Called with null to continue, or with the reason why it has waited in vain.</param>
+internal readonly record struct MarkerWaiter(long DeadlineMs, Action<BrokerError?> Resume);
+
+/// <summary>A transactional id at its coordinator. All times are monotonic. Owned by the partition's poll.</summary>
+internal sealed class TransactionalId(string id, TransactionState state) : CoordinatedEntity(id)
+{
+    /// <summary>The newest state. It may be uncommitted, and may know of markers that no record knows of yet.</summary>
+    public TransactionState State { get; set; } = state;
+
+    /// <summary>The state of the newest record, which may be uncommitted.</summary>
+    public TransactionState Written { get; set; } = state;
+
+    /// <summary>The greatest connection number on which a request was taken (T8).</summary>
+    public long Connection { get; set; }
+
+    /// <summary>When the open transaction times out.</summary>
+    public long TimeoutAtMs { get; set; } = long.MaxValue;
+
+    /// <summary>When markers are sent again; never while the decision is uncommitted, or after the last marker is done.</summary>
+    public long ResendAtMs { get; set; } = long.MaxValue;
+
+    /// <summary>When a record that says that all markers are done must be written, unless another record says it first.</summary>
+    public long StoreAtMs { get; set; } = long.MaxValue;
+
+    /// <summary>The partitions that have not reported that they appended the marker.</summary>
+    public HashSet<PartitionId> Unappended { get; set; } = [];
+
+    /// <summary>Ends whose response waits until all partitions have appended the marker (T4).</summary>
+    public List<MarkerWaiter> UntilAppended { get; set; } = [];
+
+    /// <summary>Requests that wait until all markers are done (T5).</summary>
+    public List<MarkerWaiter> UntilDone { get; set; } = [];
+
+    /// <summary>The earliest timer; <see cref="long.MaxValue"/> for an idle id.</summary>
+    public long WakeAtMs => Math.Min(
+        Math.Min(TimeoutAtMs, Math.Min(ResendAtMs, StoreAtMs)),
+        Math.Min(UntilAppended is [var end, ..] ? end.DeadlineMs : long.MaxValue,
+            UntilDone is [var next, ..] ? next.DeadlineMs : long.MaxValue));
+}

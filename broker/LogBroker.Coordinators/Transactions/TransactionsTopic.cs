@@ -1,0 +1,25 @@
+using LogBroker.Protocol;
+
+namespace LogBroker.Coordinators;
+
+/// <summary>The topic that holds the state of transactional ids, and the producer ids that name its partitions (T1).</summary>
+internal static class TransactionsTopic
+{
+    /// <summary>The same name as in Kafka.</summary>
+    public const string Name = "__transaction_state";
+
+    /// <summary>A producer id has 13 bits for the partition.</summary>
+    public const int PartitionsMax = 1 << 13;
+
+    private const int RandomBits = 48;
+
+    public static CoordinatorKind Kind { get; } = new("transaction", Name);
+
+    public static CoordinatorTopicPlan Plan(TransactionSettings settings, GroupSettings groups) =>
+        new(Kind, settings.Partitions, groups.OffsetsSegmentBytes, new TransactionsTopicRequest());
+
+    public static ProducerId ProducerIdOf(int partition, Guid random) =>
+        new((1L << 61) | ((long)partition << RandomBits) | (BitConverter.ToInt64(random.ToByteArray(), 8) >>> (64 - RandomBits)));
+
+    public static int PartitionOf(ProducerId producer) => (int)(producer.Value >> RandomBits) % PartitionsMax;
+}

@@ -1,0 +1,86 @@
+using LogBroker.Protocol;
+
+namespace LogBroker.Replication;
+
+/// <summary>
+/// A message of <see cref="CompactionWatermark"/>. Sent only if all nodes support <see cref="ClusterFeature.Transactions"/>.
+/// </summary>
+public abstract record CompactionMessage(PartitionId Partition, long Round) : PeerMessage;
+
+/// <summary>Asks another replica how far it has compacted.</summary>
+public sealed record CompactionQuery(PartitionId Partition, long Round) : CompactionMessage(Partition, Round);
+
+/// <summary>The response to a <see cref="CompactionQuery"/>.</summary>
+public sealed record CompactionReport(PartitionId Partition, long Round, Offset CleanedUpTo) : CompactionMessage(Partition, Round);
+
+/// <summary>
+/// Tracks how far every replica of a partition has compacted. Tombstones and transaction markers stay from there on (T22): a replica that
+/// has the older records and misses them would keep a deleted key, or an open transaction, forever. So a dead replica keeps them in place
+/// until it is replaced.
+/// The watermark is the least offset of two consecutive rounds of queries. One round is not enough: after its report, a replica may lose
+/// its disk and copy the log from one that has not compacted yet. Owned by the partition's loop.
+/// </summary>
+/// <param name="replica">The replica.</param>
+/// <param name="isSupported">False while a node of the cluster cannot respond; only delete.retention.ms applies then.</param>
+internal sealed class CompactionWatermark(PartitionReplica replica, Func<bool> isSupported) : IReplicaHook
+{
+    private readonly Dictionary<NodeId, Offset> _reports = [];
+    private long _round;
+    private Offset _previousRound = Offset.Zero;
+    private Offset _watermark = Offset.Zero;
+
+    /// <inheritdoc/>
+    public Offset? Applied => isSupported() && Others.Any() ? _watermark : null;
+
+    private IEnumerable<NodeId> Others => replica.Voters
+        .Union(replica.Topic.NodesOf(replica.Index))
+        .Union(replica.Topic.TargetOf(replica.Index)?.Nodes ?? [])
+        .Where(node => node != replica.Self.Id);
+
+    /// <inheritdoc/>
+    public void Maintain()
+    {
+        if (replica.Topic.Config.IsCompacted && _watermark < replica.Log.CleanedUpto && isSupported())
+        {
+            Query();
+        }
+    }
+
+    /// <summary>Handles a query or a report. Any thread.</summary>
+    public static void Receive(PartitionReplica? replica, NodeId from, CompactionMessage message)
+    {
+        if (message is CompactionQuery query)
+        {
+            replica?.Context.Env.Peers.Send(from, new CompactionReport(replica.Id, query.Round, replica.Log.CleanedUpto));
+        }
+        else if (message is CompactionReport report)
+        {
+            replica?.Post(() => replica.Hooks.Find<CompactionWatermark>()!.OnReport(from, report));
+        }
+    }
+
+    private void Query()
+    {
+        _round = _round == 0 ? (BitConverter.ToInt64(replica.Self.Settings.NewId().ToByteArray(), 8) >>> 2) + 1 : _round;
+        foreach (NodeId node in Others.Except(_reports.Keys))
+        {
+            replica.Context.Env.Peers.Send(node, new CompactionQuery(replica.Id, _round));
+        }
+    }
+
+    private void OnReport(NodeId from, CompactionReport report)
+    {
+        if (report.Round != _round)
+        {
+            return;
+        }
+
+        _reports[from] = report.CleanedUpTo;
+        if (Others.All(_reports.ContainsKey))
+        {
+            Offset least = Offset.Min(replica.Log.CleanedUpto, _reports.Values.Min());
+            (_watermark, _previousRound, _round) = (Offset.Max(_watermark, Offset.Min(least, _previousRound)), least, 0);
+            _reports.Clear();
+        }
+    }
+}

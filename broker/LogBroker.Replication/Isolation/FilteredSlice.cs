@@ -1,0 +1,81 @@
+using System.Buffers;
+using LogBroker.Protocol;
+using LogBroker.Storage;
+
+namespace LogBroker.Replication;
+
+/// <summary>
+/// A copy of a slice in which each run of aborted batches is one empty batch (T19). Markers stay: librdkafka moves its position only over
+/// those.
+/// </summary>
+internal sealed class FilteredSlice : LogSlice
+{
+    private byte[]? _bytes;
+    private int _length;
+    private bool _hasRecords;
+
+    /// <exception cref="IOException">The disk could not be read.</exception>
+    public FilteredSlice(LogSlice slice, List<AbortedTransaction> aborted)
+    {
+        (BaseOffset, NextOffset) = (slice.BaseOffset, slice.NextOffset);
+        using SliceMemory batches = slice.Open();
+        _bytes = ArrayPool<byte>.Shared.Rent(slice.Length);
+        Copy(batches.Bytes.Span, aborted);
+    }
+
+    public override int Length => _length;
+
+    public override bool HasRecords => _hasRecords;
+
+    public override Offset BaseOffset { get; }
+
+    public override Offset NextOffset { get; }
+
+    public override void CopyTo(int start, Span<byte> destination) => _bytes.AsSpan(start, destination.Length).CopyTo(destination);
+
+    public override void Dispose()
+    {
+        if (Interlocked.Exchange(ref _bytes, null) is { } bytes)
+        {
+            ArrayPool<byte>.Shared.Return(bytes);
+        }
+    }
+
+    private void Copy(ReadOnlySpan<byte> batches, List<AbortedTransaction> aborted)
+    {
+        // A producer's transactions do not overlap, so only its next abort can include a batch.
+        var next = new Dictionary<ProducerId, Stack<AbortedTransaction>>();
+        for (int i = aborted.Count - 1; i >= 0; i--)
+        {
+            next.TryAdd(aborted[i].Producer, []);
+            next[aborted[i].Producer].Push(aborted[i]);
+        }
+
+        Offset? runFrom = null;
+        while (!batches.IsEmpty)
+        {
+            var batch = new RecordBatch(batches);
+            batches = batches[batch.TotalBytes..];
+            if (!next.TryGetValue(batch.ProducerId, out Stack<AbortedTransaction>? own) || !IsAborted(batch, own))
+            {
+                batch.Bytes.CopyTo(_bytes.AsSpan(_length));
+                (_length, _hasRecords, runFrom) = (_length + batch.TotalBytes, _hasRecords || batch.RecordsCount > 0, null);
+                continue;
+            }
+
+            _length += runFrom is null ? EmptyBatch.Bytes : 0;
+            runFrom ??= batch.BaseOffset;
+            EmptyBatch.Write(_bytes.AsSpan(_length - EmptyBatch.Bytes), batch.LeaderEpoch, runFrom.Value, batch.NextOffset);
+        }
+    }
+
+    private static bool IsAborted(RecordBatch batch, Stack<AbortedTransaction> own)
+    {
+        while (own.TryPeek(out AbortedTransaction ended) && ended.MarkerAt < batch.BaseOffset)
+        {
+            own.Pop();
+        }
+
+        return own.TryPeek(out AbortedTransaction transaction) && transaction.Includes(batch);
+    }
+}

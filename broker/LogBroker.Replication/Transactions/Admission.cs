@@ -1,0 +1,60 @@
+using LogBroker.Protocol;
+
+namespace LogBroker.Replication;
+
+/// <summary>
+/// The coordinator's permission for one transaction to write to one partition. It may come before the coordinator's own record is
+/// committed; the results of writes then wait for that, so that every later coordinator knows of an acknowledged write (T10).
+/// Owned by the partition's loop.
+/// </summary>
+internal sealed class Admission(AdmissionRequest request, TransactionName name) : IAckRelay
+{
+    private List<Action<BrokerError?>>? _waiting;
+    private BrokerError? _error;
+
+    public AdmissionRequest Request => request;
+
+    public TransactionName Name => name;
+
+    public bool IsEnlisted { get; private set; }
+
+    /// <summary>Calls back with null once the partition is enlisted, or with an error if that is never confirmed.</summary>
+    public void AfterEnlisted(Action<BrokerError?> then)
+    {
+        if (IsEnlisted || _error is not null)
+        {
+            then(_error);
+        }
+        else
+        {
+            (_waiting ??= []).Add(then);
+        }
+    }
+
+    /// <inheritdoc/>
+    public void Complete(IProduceCallback callback, ulong correlationId, in ProduceOutcome outcome)
+    {
+        ProduceOutcome result = outcome;
+        AfterEnlisted(error => callback.Completed(
+            correlationId, error is null || result.Error is not null ? result : result with { Error = error, BaseOffset = Offset.None }));
+    }
+
+    public void Enlist()
+    {
+        IsEnlisted = true;
+        Release();
+    }
+
+    /// <summary>Fails the results that wait, unless the partition was enlisted.</summary>
+    public void Revoke()
+    {
+        _error = IsEnlisted ? null : TransactionErrors.NotEnlisted(request.Producer);
+        Release();
+    }
+
+    private void Release()
+    {
+        (List<Action<BrokerError?>>? waiting, _waiting) = (_waiting, null);
+        waiting?.ForEach(then => then(_error));
+    }
+}

@@ -1,0 +1,105 @@
+using LogBroker.Protocol;
+
+namespace LogBroker.Replication;
+
+/// <summary>
+/// The transaction markers of one leadership, from the gate's decision until they are committed. The coordinator's decision is committed
+/// before a marker is sent, so readers may pass a transaction as soon as its commit marker is appended (T18).
+/// Owned by the partition's loop.
+/// </summary>
+internal sealed class LeaderMarkers(LocalNode self, Func<long> committedPosition) : IMarkerLog
+{
+    private readonly List<Pending> _unwritten = [];
+    private readonly List<Pending> _uncommitted = [];
+
+    /// <inheritdoc/>
+    public long CommittedPosition => committedPosition();
+
+    public bool IsEmpty => _uncommitted.Count == 0;
+
+    /// <summary>Completes when all that are appended now are committed, or on <see cref="Close"/>.</summary>
+    public Task AllCommitted => _uncommitted is [.., var last] ? last.Committed.Task : Task.CompletedTask;
+
+    /// <inheritdoc/>
+    public void AppendMarker(ProducerId producer, Marker marker, Action<long> appended) =>
+        _unwritten.Add(new Pending(producer, marker, appended));
+
+    /// <summary>Adds the markers that wait to be appended; false if there are none. Nothing waits for their acknowledgements.</summary>
+    public bool TryTake(List<ProduceEntry> into)
+    {
+        foreach (Pending pending in _unwritten)
+        {
+            var buffer = BatchBuffer.Rent(TransactionMarker.Bytes);
+            (bool commits, TransactionName next) = pending.Marker;
+            TransactionMarker.Write(buffer.Span, pending.Producer, next.Epoch, next.Number, commits, self.WallClockMs);
+            into.Add(new ProduceEntry
+            {
+                Callback = pending,
+                Acks = RequiredAcks.None,
+                DeadlineMs = long.MaxValue,
+                Buffer = buffer,
+                Producer = ProducerBatch.None,
+            });
+        }
+
+        _unwritten.Clear();
+        return into.Count > 0;
+    }
+
+    public void OnAppended(Pending marker, Offset next)
+    {
+        marker.Next = next;
+        _uncommitted.Add(marker);
+    }
+
+    /// <summary>Drops the markers that the index covers. Returns what completes their waits, to be called once that is published.</summary>
+    public Action? OnIndexed(Offset covered)
+    {
+        int count = _uncommitted.FindIndex(m => m.Next > covered) is >= 0 and var first ? first : _uncommitted.Count;
+        if (count == 0)
+        {
+            return null;
+        }
+
+        List<Pending> committed = _uncommitted[..count];
+        _uncommitted.RemoveRange(0, count);
+        return () => committed.ForEach(static marker => marker.Committed.SetResult());
+    }
+
+    /// <summary>The first offset of the oldest of these transactions whose commit marker is not appended; null if there is none.</summary>
+    public Offset? FirstUndecided(IEnumerable<OpenTransaction> open)
+    {
+        foreach (OpenTransaction transaction in open)
+        {
+            if (_uncommitted.Find(m => m.Producer == transaction.Producer) is not { Marker.Commits: true })
+            {
+                return transaction.First;
+            }
+        }
+
+        return null;
+    }
+
+    public void Close() => _uncommitted.ForEach(static marker => marker.Committed.SetResult());
+
+    /// <summary>
+    /// One marker. A refused one needs no handling: every cause of that also closes the gate, and the coordinator repeats it.
+    /// </summary>
+    public sealed class Pending(ProducerId producer, Marker marker, Action<long> appended) : IProduceCallback
+    {
+        public ProducerId Producer => producer;
+
+        public Marker Marker => marker;
+
+        public Action<long> Appended => appended;
+
+        public Offset Next { get; set; }
+
+        public TaskCompletionSource Committed { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
+
+        /// <inheritdoc/>
+        public void Completed(ulong correlationId, in ProduceOutcome outcome)
+        {
+        }
+    }
+}

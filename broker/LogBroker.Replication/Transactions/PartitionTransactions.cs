@@ -1,0 +1,277 @@
+using LogBroker.Protocol;
+
+namespace LogBroker.Replication;
+
+/// <summary>
+/// Plugs transactions into one replica. Every replica indexes them and publishes what committed readers may see. While it leads, a
+/// <see cref="TransactionGate"/> decides which batches and markers are appended. Owned by the partition's loop.
+/// </summary>
+internal sealed class PartitionTransactions : IReplicaHook, IAppendCheck, IAppendGate, ITransactionParticipant
+{
+    private readonly PartitionReplica _replica;
+    private readonly TransactionParticipants _node;
+    private readonly ReplicaTransactionIndex _index;
+    private readonly List<ProduceEntry> _resumed = [];
+    private volatile TransactionGate? _gate;
+    private LeaderMarkers? _markers;
+    private Offset _gateFrom = Offset.Zero; // a gate needs an index that covers all that was appended before it
+    private bool _isStoreDue;
+
+    public PartitionTransactions(PartitionReplica replica, TransactionParticipants node)
+    {
+        (_replica, _node) = (replica, node);
+        _index = new ReplicaTransactionIndex(replica.Context, () => node.HasFormat);
+        Publish();
+    }
+
+    /// <summary>Oldest first.</summary>
+    public IReadOnlyCollection<OpenTransaction> Open => _index.Index.Open;
+
+    /// <summary>When a poll is due for the gate's timers. Any thread.</summary>
+    public long WakeAtMs => _gate?.WakeAtMs ?? long.MaxValue;
+
+    /// <summary>Null while the replica does not lead, or its index is behind.</summary>
+    private TransactionGate? Gate => _gate ??= _replica.View.Serves && _index.Index.Covered >= _gateFrom ? OpenGate() : null;
+
+    public static PartitionTransactions? Of(PartitionReplica replica) => replica.Hooks.Find<PartitionTransactions>();
+
+    /// <inheritdoc/>
+    public void Receive(NodeId from, TransactionMessage message) => Gate?.Receive(from, message);
+
+    /// <inheritdoc/>
+    public void OnPoll()
+    {
+        if (_index.Index.Covered < _replica.Log.Bounds.HighWatermark && !_replica.IsStopped)
+        {
+            OnCommitted();
+        }
+
+        if ((_gate ?? (Open.Count > 0 ? Gate : null)) is { } gate && _replica.Self.RunningMs is var nowMs && nowMs >= gate.WakeAtMs)
+        {
+            gate.CheckTimers(nowMs);
+        }
+
+        if (_isStoreDue && !_replica.IsStopped)
+        {
+            Maintain();
+        }
+    }
+
+    /// <inheritdoc/>
+    public void OnCommitted()
+    {
+        if (!_index.Advance())
+        {
+            return;
+        }
+
+        if (_index.IsBehind)
+        {
+            _replica.Schedule();
+        }
+
+        _replica.Context.ApplyDurability();
+        Action? release = _markers?.OnIndexed(_index.Index.Covered);
+        Publish();
+        release?.Invoke();
+        _gate?.OnCommitted();
+    }
+
+    /// <inheritdoc/>
+    public void AfterTruncate(Offset end)
+    {
+        if (end < _index.Index.Covered)
+        {
+            _index.Restart();
+            Publish();
+        }
+    }
+
+    /// <inheritdoc/>
+    public void OnLeaderChanged()
+    {
+        if (!_replica.View.Serves)
+        {
+            Forget();
+        }
+        else if (Open.Count > 0)
+        {
+            _replica.Schedule(); // opens the gate, which asks about them
+        }
+    }
+
+    /// <inheritdoc/>
+    public void Maintain()
+    {
+        if (_node.HasFormat && _replica.Log.Damage is null)
+        {
+            _isStoreDue = !_index.TryStore();
+            Publish();
+        }
+    }
+
+    /// <inheritdoc/>
+    public void OnClosed() => Maintain();
+
+    /// <inheritdoc/>
+    public void Begin() => Forget();
+
+    /// <inheritdoc/>
+    public BrokerError? Validate(in ProduceEntry entry, Offset next) => null;
+
+    /// <inheritdoc/>
+    public void OnAccepted(in ProduceEntry entry, in PendingAck ack)
+    {
+        if (entry.Transactional is not null)
+        {
+            _gate!.OnWritten(entry.Producer.Id, ack.NextOffset.Value);
+            Expect(ack.NextOffset);
+        }
+        else if (entry.Callback is LeaderMarkers.Pending marker)
+        {
+            _markers!.OnAppended(marker, ack.NextOffset);
+            Expect(ack.NextOffset);
+            marker.Appended(ack.NextOffset.Value);
+        }
+    }
+
+    /// <inheritdoc/>
+    public void Forget()
+    {
+        _gateFrom = _replica.Log.Bounds.End;
+        _replica.Context.FsyncUntil = Offset.Min(_replica.Context.FsyncUntil, _gateFrom);
+        _replica.Context.ApplyDurability();
+        if (_gate is { } gate)
+        {
+            LeaderMarkers markers = _markers!;
+            (_gate, _markers) = (null, null);
+            _node.StopTicking(this);
+            gate.Close();
+            Publish();
+            markers.Close();
+        }
+    }
+
+    /// <inheritdoc/>
+    public bool TryHold(ref ProduceEntry entry)
+    {
+        var write = new TransactionalWrite(entry.Producer.Id, entry.Producer.Epoch, entry.Transactional!);
+        if (Gate is not { } gate)
+        {
+            entry.Error = entry is { Error: { } error, IsRefusedForRecords: false } ? error : WhyClosed(write.Producer);
+            return false;
+        }
+
+        // A batch with invalid records needs an admission too: it may be the duplicate of one that was written.
+        if (entry is { Error: not null, IsRefusedForRecords: false } && !gate.IsHolding(write.Producer))
+        {
+            return false;
+        }
+
+        Result<Admission?> admission = gate.Check(write);
+        if (admission is { IsOk: true, Value: null })
+        {
+            Hold(gate, write, entry);
+            return true;
+        }
+
+        entry.Error = admission.Error ?? entry.Error;
+        entry.Relay = admission is { IsOk: true, Value.IsEnlisted: false } ? admission.Value : null;
+        return false;
+    }
+
+    /// <inheritdoc/>
+    public void TakeReady(List<ProduceEntry> into)
+    {
+        if (_markers?.TryTake(into) != true && _resumed.Count > 0)
+        {
+            into.AddRange(_resumed);
+            _resumed.Clear();
+        }
+    }
+
+    /// <inheritdoc/>
+    public bool TryBeginReplicating(ReadOnlySpan<byte> entries)
+    {
+        Offset until = Offset.None;
+        while (RecordBatch.TryParse(entries, Limits.BatchBytesMax, out RecordBatch batch) == BatchFault.None)
+        {
+            until = batch.IsTransactional ? batch.NextOffset : until;
+            entries = entries[batch.TotalBytes..];
+        }
+
+        if (until != Offset.None)
+        {
+            Expect(until);
+        }
+
+        return until == Offset.None || _node.TryRaiseFormat();
+    }
+
+    /// <inheritdoc/>
+    public bool IsInTransaction(ProducerId producer) => _index.Index.IsOpen(producer) || _gate?.IsOpen(producer) == true;
+
+    private TransactionGate? OpenGate()
+    {
+        if (!_node.TryRaiseFormat())
+        {
+            return null;
+        }
+
+        _markers = new LeaderMarkers(_replica.Self, () => _index.Index.Covered.Value);
+        var gate = new TransactionGate(_replica.Self, _replica.Id, _markers, _node.Router);
+        foreach (OpenTransaction transaction in Open)
+        {
+            gate.AddOpen(transaction.Producer, transaction.Epoch);
+        }
+
+        _node.StartTicking(this, _replica);
+        return gate;
+    }
+
+    private BrokerError WhyClosed(ProducerId producer) => _replica.Context.RefusalOfLeader(_replica.View, Epoch.None)
+        ?? TransactionErrors.NotAdmitted(producer, _node.HasFormat ? "the leader is still reading its log" : "the disk is full");
+
+    private void Hold(TransactionGate gate, TransactionalWrite write, ProduceEntry entry) => gate.Hold(new HeldWrite(
+        write,
+        entry.Buffer.Length,
+        error =>
+        {
+            _resumed.Add(entry with { Error = error ?? entry.Error });
+            _replica.Schedule();
+        }));
+
+    /// <summary>Prepares for a transactional batch that ends at this offset: it is fsynced (T15), and hidden until it is indexed.</summary>
+    private void Expect(Offset next)
+    {
+        _index.Expect(next);
+        _replica.Context.FsyncUntil = next;
+        _replica.Context.ApplyDurability();
+        Publish();
+    }
+
+    private void Publish()
+    {
+        Offset unindexed = _index.UnindexedFrom;
+        Offset stable = Open.Count > 0 ? Open.First().First : unindexed;
+        Offset readable = _markers is { IsEmpty: false } markers ? markers.FirstUndecided(Open) ?? unindexed : stable;
+        StableLog before = _replica.Context.Stable;
+        _replica.Context.Stable = new StableLog(stable, readable, _index.Index.Aborted)
+        {
+            UnindexedFrom = unindexed,
+            MayHaveMarkers = _node.HasFormat,
+            MarkersCommitted = _markers?.AllCommitted ?? Task.CompletedTask,
+        };
+
+        Offset highWatermark = _replica.Log.Bounds.HighWatermark;
+        if (Offset.Min(readable, highWatermark) > before.ReadableLimit)
+        {
+            _replica.Reads.Waiters.WakeAll();
+        }
+
+        if (Offset.Min(stable, highWatermark) > before.StableLimit)
+        {
+            _replica.Hooks.Each(static hook => hook.OnStable());
+        }
+    }
+}

@@ -1,0 +1,121 @@
+using LogBroker.Protocol;
+
+namespace LogBroker.Replication;
+
+/// <content>How transactions end.</content>
+internal sealed partial class TransactionGate
+{
+    private readonly List<GateProducer> _unreported = [];
+
+    /// <summary>Reports the markers that are committed now.</summary>
+    public void OnCommitted()
+    {
+        if (_unreported.Count > 0)
+        {
+            _unreported.RemoveAll(TryReportCommit);
+        }
+    }
+
+    private void AskOutcome(GateProducer producer)
+    {
+        bool isUrgent = producer.IsNumberUnknown || producer.Held.Count > 0;
+        producer.AskOutcomeAtMs = WakeAt(self.RunningMs + (isUrgent ? ResendMs : OutcomeIntervalMs));
+        producer.OutcomeRequestId = producer.OutcomeRequestId == 0 ? ++_lastRequestId : producer.OutcomeRequestId;
+        router.Send(new OutcomeRequest(producer.Id, partition, producer.OutcomeRequestId, producer.Floor.Epoch));
+    }
+
+    private void OnOutcome(GateProducer producer, NodeId from, OutcomeResponse response)
+    {
+        if (response.Marker is { } marker)
+        {
+            AppendMarker(producer, marker);
+            ReportWhenCommitted(producer, response.Name, from);
+        }
+        else if (producer.IsNumberUnknown)
+        {
+            (producer.Floor, producer.IsNumberUnknown) = (response.Name, false);
+        }
+    }
+
+    private void OnMarker(GateProducer producer, NodeId from, MarkerRequest request)
+    {
+        if (producer is { IsOpen: true, IsNumberUnknown: true } && producer.Floor.Epoch == request.Name.Epoch)
+        {
+            return; // it may be a late marker of an earlier transaction; the response to the outcome request decides
+        }
+
+        if (!HasEnded(producer, request.Name))
+        {
+            bool endsOlderEpoch = producer.IsOpen && producer.Floor.Epoch < request.Name.Epoch;
+            AppendMarker(producer, request.Marker with { Commits = request.Marker.Commits && !endsOlderEpoch });
+        }
+
+        ReportWhenCommitted(producer, request.Name, from);
+    }
+
+    /// <summary>
+    /// The floor of a producer that has neither written nor had a marker here says nothing about numbers that have wrapped.
+    /// </summary>
+    private static bool HasEnded(GateProducer producer, TransactionName name) =>
+        (producer.IsOpen || producer.FloorPosition > 0 || name.Epoch != producer.Floor.Epoch) && name.IsBefore(producer.Floor);
+
+    private void AppendMarker(GateProducer producer, Marker marker)
+    {
+        (producer.Floor, producer.FloorPosition) = (marker.Next, long.MaxValue);
+        (producer.IsOpen, producer.IsNumberUnknown, producer.OutcomeRequestId) = (false, false, 0);
+        if (producer.Admission is { } admission && admission.Name.IsBefore(marker.Next))
+        {
+            producer.Admission = null;
+            producer.Request = producer.Request == admission.Request ? null : producer.Request;
+            admission.Revoke();
+        }
+
+        log.AppendMarker(producer.Id, marker, position =>
+        {
+            if (producer.Floor == marker.Next)
+            {
+                producer.FloorPosition = position;
+                ReportAppended(producer);
+            }
+        });
+
+        // A held write of the marker's own epoch may belong to the transaction that has ended, so it must not join the next one.
+        bool keepsEpoch = marker.Next.Number > 0;
+        Resume(
+            producer, write => keepsEpoch && write.Epoch == marker.Next.Epoch
+                ? TransactionErrors.NotAdmitted(producer.Id, "it has ended") : null);
+    }
+
+    private void ReportWhenCommitted(GateProducer producer, TransactionName name, NodeId coordinator)
+    {
+        bool isListed = producer.Unreported is not null;
+        producer.Unreported = (name, coordinator);
+        if (!TryReportCommit(producer))
+        {
+            ReportAppended(producer);
+            if (!isListed)
+            {
+                _unreported.Add(producer);
+            }
+        }
+    }
+
+    private void ReportAppended(GateProducer producer)
+    {
+        if (producer.Unreported is var (name, coordinator) && producer.FloorPosition != long.MaxValue)
+        {
+            router.Send(coordinator, new MarkerResponse(producer.Id, partition, name, IsCommitted: false));
+        }
+    }
+
+    private bool TryReportCommit(GateProducer producer)
+    {
+        if (producer.Unreported is var (name, coordinator) && producer.FloorPosition <= log.CommittedPosition)
+        {
+            producer.Unreported = null;
+            router.Send(coordinator, new MarkerResponse(producer.Id, partition, name, IsCommitted: true));
+        }
+
+        return producer.Unreported is null;
+    }
+}

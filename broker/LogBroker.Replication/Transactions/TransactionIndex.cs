@@ -1,0 +1,71 @@
+using LogBroker.Protocol;
+
+namespace LogBroker.Replication;
+
+/// <summary>A transaction that has records in a partition and no committed marker.</summary>
+public readonly record struct OpenTransaction(ProducerId Producer, short Epoch, Offset First);
+
+/// <summary>
+/// The open and aborted transactions of one log, as a function of its committed batches before <see cref="Covered"/> (T17). It can begin at
+/// any log start, because no transaction is open there (T20). Pure; not thread-safe.
+/// </summary>
+internal sealed class TransactionIndex(Offset covered)
+{
+    private readonly Dictionary<ProducerId, OpenTransaction> _byProducer = [];
+    private readonly SortedDictionary<long, OpenTransaction> _byFirst = [];
+
+    public Offset Covered { get; set; } = covered;
+
+    /// <summary>The offset after the last batch that changed the index.</summary>
+    public Offset ChangedUpTo { get; private set; } = Offset.Zero;
+
+    public AbortedTransactions Aborted { get; set; }
+
+    /// <summary>Oldest first.</summary>
+    public IReadOnlyCollection<OpenTransaction> Open => _byFirst.Values;
+
+    public bool IsOpen(ProducerId producer) => _byProducer.ContainsKey(producer);
+
+    public void Add(OpenTransaction transaction)
+    {
+        _byProducer.Add(transaction.Producer, transaction);
+        _byFirst.Add(transaction.First.Value, transaction);
+    }
+
+    /// <summary>Applies whole batches that end at <paramref name="next"/>.</summary>
+    public void Apply(ReadOnlySpan<byte> batches, Offset next)
+    {
+        while (!batches.IsEmpty)
+        {
+            var batch = new RecordBatch(batches);
+            batches = batches[batch.TotalBytes..];
+            if (TransactionMarker.Is(batch))
+            {
+                End(batch);
+            }
+            else if (batch.IsTransactional && !IsOpen(batch.ProducerId))
+            {
+                Add(new OpenTransaction(batch.ProducerId, batch.ProducerEpoch, batch.BaseOffset));
+                ChangedUpTo = batch.NextOffset;
+            }
+        }
+
+        Covered = next;
+    }
+
+    private void End(RecordBatch marker)
+    {
+        if (!_byProducer.Remove(marker.ProducerId, out OpenTransaction ended))
+        {
+            return;
+        }
+
+        _byFirst.Remove(ended.First.Value);
+        ChangedUpTo = marker.NextOffset;
+        if (!TransactionMarker.Commits(marker))
+        {
+            Offset stableAfter = _byFirst.Count > 0 ? Open.First().First : marker.NextOffset;
+            Aborted = Aborted.Add(new AbortedTransaction(ended.Producer, ended.First, marker.BaseOffset, stableAfter));
+        }
+    }
+}

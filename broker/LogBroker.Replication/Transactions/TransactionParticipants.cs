@@ -1,0 +1,114 @@
+using LogBroker.Protocol;
+using LogBroker.Storage;
+
+namespace LogBroker.Replication;
+
+/// <summary>What transactions write to: a partition, or a group coordinator. Called by the partition's loop.</summary>
+internal interface ITransactionParticipant
+{
+    void Receive(NodeId from, TransactionMessage message);
+}
+
+/// <summary>Attaches <see cref="PartitionTransactions"/> to the replicas of user topics, and drives their timers. Thread-safe.</summary>
+internal sealed class TransactionParticipants(
+    LocalNode self, LogEnvironment logs, DataDirectory directory, ITransactionRouter router, Func<IEnumerable<PartitionReplica>> replicas)
+    : IReplicaPlugin
+{
+    private readonly Lock _formatLock = new();
+    private readonly OrderedDictionary<PartitionTransactions, PartitionReplica> _ticking = [];
+
+    public ITransactionRouter Router => router;
+
+    /// <summary>True once the data directory may hold transactions.</summary>
+    public bool HasFormat => directory.Meta.FormatVersion >= MetaFile.TransactionsFormatVersion;
+
+    /// <inheritdoc/>
+    public void Attach(PartitionReplica replica)
+    {
+        if (!replica.Topic.IsInternal)
+        {
+            var transactions = new PartitionTransactions(replica, this);
+            replica.Hooks.Add(transactions);
+            replica.Hooks.AddCheck(transactions);
+            replica.Hooks.Gate = transactions;
+        }
+    }
+
+    /// <inheritdoc/>
+    public void Tick()
+    {
+        long nowMs = self.RunningMs;
+        lock (_ticking)
+        {
+            foreach ((PartitionTransactions transactions, PartitionReplica replica) in _ticking)
+            {
+                if (nowMs >= transactions.WakeAtMs)
+                {
+                    replica.Schedule();
+                }
+            }
+        }
+    }
+
+    public void StartTicking(PartitionTransactions transactions, PartitionReplica replica)
+    {
+        lock (_ticking)
+        {
+            _ticking.Add(transactions, replica);
+        }
+    }
+
+    public void StopTicking(PartitionTransactions transactions)
+    {
+        lock (_ticking)
+        {
+            _ticking.Remove(transactions);
+        }
+    }
+
+    /// <summary>
+    /// Call before anything transactional is stored (T25). The first call also stores an empty index for every log, so that none is read
+    /// after a crash. Returns false if the disk is full.
+    /// </summary>
+    public bool TryRaiseFormat()
+    {
+        if (HasFormat)
+        {
+            return true;
+        }
+
+        lock (_formatLock)
+        {
+            return HasFormat || TryRaiseFormatNow();
+        }
+    }
+
+    private bool TryRaiseFormatNow()
+    {
+        var batch = new StateBatch();
+        foreach (PartitionReplica replica in replicas().Where(static r => !r.Topic.IsInternal && !r.IsStopped))
+        {
+            LogBounds bounds = replica.Log.Bounds;
+            if (Offset.Min(bounds.HighWatermark, bounds.Flushed) is var covered && covered > bounds.LogStart)
+            {
+                StoredTransactionIndex.PutOpen(batch, replica.Id, covered, []);
+            }
+        }
+
+        logs.StoreState(batch, "empty transaction indexes");
+        try
+        {
+            directory.RaiseFormatTo(MetaFile.TransactionsFormatVersion);
+            return true;
+        }
+        catch (DiskException e) when (e is DiskFullException or DiskBusyException)
+        {
+            return false;
+        }
+        catch (DiskException e)
+        {
+            logs.Fatal.Fail("format version of the data directory", e);
+            throw;
+        }
+    }
+}

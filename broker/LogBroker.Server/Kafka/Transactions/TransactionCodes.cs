@@ -1,0 +1,26 @@
+using LogBroker.Coordinators;
+using LogBroker.Kafka;
+using LogBroker.Metadata;
+using LogBroker.Protocol;
+
+namespace LogBroker.Server;
+
+/// <summary>Error codes and conversions shared by the transaction handlers.</summary>
+internal static class TransactionCodes
+{
+    /// <summary>The version of AddPartitionsToTxn, AddOffsetsToTxn and EndTxn from which clients know PRODUCER_FENCED.</summary>
+    public const short FirstVersionWithFenced = 2;
+
+    /// <summary>The code for a coordinator's error, or for none.</summary>
+    /// <exception cref="KafkaFormatException">The request may be late, so its connection must be closed (T8).</exception>
+    public static short Of(BrokerError? error, bool knowsFenced) => (short)(error switch
+    {
+        _ when TransactionCaller.IsLate(error) => throw new KafkaFormatException(error!.Message),
+        { Code: ErrorCode.NotAuthorized } => KafkaErrors.Of(error),
+        { Code: ErrorCode.ProducerFenced } when knowsFenced => KafkaError.ProducerFenced,
+        _ => CoordinatorErrors.Of(error),
+    });
+
+    public static TransactionCaller CallerOf(string id, long producerId, short epoch, long? connection) =>
+        new(id, new ProducerIdentity(new ProducerId(producerId), epoch)) { Connection = connection };
+}

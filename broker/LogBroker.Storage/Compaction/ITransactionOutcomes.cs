@@ -1,0 +1,13 @@
+using LogBroker.Protocol;
+
+namespace LogBroker.Storage;
+
+/// <summary>What compaction must know about the transactions of a log (T21). Immutable.</summary>
+public interface ITransactionOutcomes
+{
+    /// <summary>The outcome of every transaction before this offset is known. Compaction ends here.</summary>
+    Offset StableLimit { get; }
+
+    /// <summary>True if a batch before <see cref="StableLimit"/> belongs to an aborted transaction; needs only the header.</summary>
+    bool IsAborted(RecordBatch batch);
+}

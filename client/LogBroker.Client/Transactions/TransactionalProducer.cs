@@ -1,0 +1,132 @@
+using LogBroker.Protocol;
+using LogBroker.Protocol.V1;
+using WireProducer = LogBroker.Protocol.V1.TransactionalProducer;
+
+namespace LogBroker.Client;
+
+/// <summary>
+/// Writes records in transactions, one at a time; created by <see cref="LogBrokerClient.CreateTransactionalProducer(string)"/>. Readers see
+/// all records of a transaction, or none. Beginning and ending transactions is not thread-safe; writing to one is.
+/// </summary>
+/// <example><code>
+/// await using var producer = client.CreateTransactionalProducer("billing-1");
+/// await using var transaction = await producer.BeginAsync();
+/// await transaction.EnqueueAsync("invoices", invoice);
+/// await transaction.EnqueueAsync("ledger", entry);
+/// await transaction.CommitAsync();
+/// </code></example>
+public sealed class TransactionalProducer : IAsyncDisposable
+{
+    private readonly LogBrokerClient _client;
+    private readonly CoordinatorCalls _coordinator;
+    private Producer? _records;
+    private WireProducer? _identity;
+    private Transaction? _current;
+    private ProducerFencedException? _fence;
+    private bool _isDisposed;
+
+    internal TransactionalProducer(LogBrokerClient client, TransactionOptions options)
+    {
+        options.Validate();
+        (_client, Options) = (client, options);
+        _coordinator = TransactionCalls.CoordinatorOf(client.Calls, options.TransactionalId, onlyExisting: false);
+    }
+
+    /// <summary>The options that the producer was created with.</summary>
+    public TransactionOptions Options { get; }
+
+    /// <summary>
+    /// Begins a transaction. Only the first call waits for the broker: it fences earlier producers of the transactional id, and aborts what
+    /// they left open. A later call also waits if the previous transaction could not be ended.
+    /// </summary>
+    /// <param name="cancellationToken">Ends the wait.</param>
+    /// <exception cref="InvalidOperationException">The previous transaction is still open.</exception>
+    /// <exception cref="ProducerFencedException">This producer cannot be used any more.</exception>
+    /// <exception cref="TransactionAbortedException">The previous commit, whose outcome was unknown, has failed. Begin again.</exception>
+    /// <exception cref="LogBrokerException">The coordinator is unavailable, or rejects the id. The call is safe to repeat.</exception>
+    public ValueTask<Transaction> BeginAsync(CancellationToken cancellationToken = default) => BeginCoreAsync(null, cancellationToken);
+
+    /// <summary>
+    /// Begins a transaction that also commits the offsets of all records that a consumer has returned. If it aborts, the consumer returns
+    /// those records again. Together they process each record exactly once.
+    /// </summary>
+    /// <param name="consumer">A consumer with <see cref="CommitMode.Manual"/>, which commits in no other way.</param>
+    /// <param name="cancellationToken">Ends the wait.</param>
+    /// <exception cref="ArgumentException">The consumer commits automatically.</exception>
+    /// <inheritdoc cref="BeginAsync(CancellationToken)" path="/exception"/>
+    public ValueTask<Transaction> BeginAsync(Consumer consumer, CancellationToken cancellationToken = default)
+    {
+        ArgumentNullException.ThrowIfNull(consumer);
+        return consumer.Options.CommitMode == CommitMode.Manual ? BeginCoreAsync(consumer, cancellationToken) : throw new ArgumentException(
+            $"the consumer has CommitMode {consumer.Options.CommitMode}, so it would commit outside the transaction; use Manual",
+            nameof(consumer));
+    }
+
+    /// <summary>Aborts an open transaction, and closes the streams. Never throws for an unavailable broker.</summary>
+    public async ValueTask DisposeAsync()
+    {
+        _isDisposed = true;
+        if (_current is { } current)
+        {
+            await current.DisposeAsync().ConfigureAwait(false);
+        }
+
+        await DropRecordsAsync().ConfigureAwait(false);
+    }
+
+    /// <summary>Asks the coordinator to end the current transaction. The producer then has the identity of the next one.</summary>
+    /// <param name="commits">False to abort.</param>
+    /// <param name="onAttempt">Called before each attempt.</param>
+    /// <param name="cancellation">Ends the wait.</param>
+    /// <exception cref="ProducerFencedException">It was fenced.</exception>
+    internal async Task EndAsync(bool commits, Action? onAttempt, CancellationToken cancellation)
+    {
+        EndTransactionRequest Request()
+        {
+            onAttempt?.Invoke();
+            return new EndTransactionRequest { Producer = _identity, Commit = commits };
+        }
+
+        try
+        {
+            _identity = await _coordinator.CallAsync(TransactionCalls.End, Request, TimeSpan.MaxValue, cancellation).ConfigureAwait(false);
+        }
+        catch (LogBrokerException e) when (e.Reason is ErrorCode.ProducerFenced or ErrorCode.InvalidProducerIdMapping)
+        {
+            throw _fence = new ProducerFencedException(e.Message, e);
+        }
+    }
+
+    /// <summary>Fails the records that are not acknowledged, and forgets their sequence numbers.</summary>
+    internal async Task DropRecordsAsync()
+    {
+        if (Interlocked.Exchange(ref _records, null) is { } records)
+        {
+            await records.Core.AbandonAsync(new LogBrokerException(ErrorCode.InvalidTransactionState, "the transaction was aborted"))
+                .ConfigureAwait(false);
+        }
+    }
+
+    private async ValueTask<Transaction> BeginCoreAsync(Consumer? consumer, CancellationToken cancellation)
+    {
+        ObjectDisposedException.ThrowIf(_isDisposed, this);
+        if (_fence is { } fence)
+        {
+            throw new ProducerFencedException(fence.Message, fence);
+        }
+
+        if (_current is { } previous)
+        {
+            await previous.SettleAsync(cancellation).ConfigureAwait(false);
+        }
+
+        int timeoutMs = (int)Options.Timeout.TotalMilliseconds;
+        var init = new InitTransactionsRequest { TransactionalId = Options.TransactionalId, TimeoutMs = timeoutMs };
+        _identity ??= await _coordinator.CallAsync(TransactionCalls.Init, () => init, TimeSpan.MaxValue, cancellation)
+            .ConfigureAwait(false);
+        _records ??= new Producer(_client, Options.Producer, Options.TransactionalId);
+        _records.Core.TransactionIdentity = new ProducerIdentity(new ProducerId(_identity.ProducerId), (short)_identity.ProducerEpoch);
+        consumer?.Core.IsInTransaction = true;
+        return _current = new Transaction(this, _records, consumer is null ? null : new TransactionOffsets(consumer.Core, _identity));
+    }
+}

@@ -1,0 +1,118 @@
+using LogBroker.Protocol;
+using LogBroker.Protocol.V1;
+
+namespace LogBroker.Client;
+
+/// <summary>The state of a transactional id. The names and numbers are Kafka's.</summary>
+public enum TransactionState
+{
+    /// <summary>Its producer has not begun a transaction yet.</summary>
+    Empty = 0,
+
+    /// <summary>A transaction is open.</summary>
+    Ongoing = 1,
+
+    /// <summary>The last transaction is committed, but a partition may not know yet.</summary>
+    PrepareCommit = 2,
+
+    /// <summary>The last transaction is aborted, but a partition may not know yet.</summary>
+    PrepareAbort = 3,
+
+    /// <summary>The last transaction is committed.</summary>
+    CompleteCommit = 4,
+
+    /// <summary>The last transaction is aborted.</summary>
+    CompleteAbort = 5,
+}
+
+/// <summary>A transactional id.</summary>
+/// <param name="TransactionalId">The id.</param>
+/// <param name="State">Its state.</param>
+/// <param name="ProducerId">The producer id in its batches.</param>
+/// <param name="ProducerEpoch">Its current epoch.</param>
+/// <param name="Timeout">How long a transaction may stay open.</param>
+/// <param name="Started">When its open or last transaction began; null before the first.</param>
+/// <param name="Partitions">Those of the open transaction; without one, those that may not know of the last one's end.</param>
+public sealed record TransactionDescription(
+    string TransactionalId, TransactionState State, long ProducerId, int ProducerEpoch, TimeSpan Timeout, DateTimeOffset? Started,
+    IReadOnlyList<TopicPartition> Partitions);
+
+/// <summary>
+/// Lists, describes and aborts transactions; from <see cref="LogBrokerClient.Transactions"/>. Thread-safe. All methods throw
+/// <see cref="LogBrokerException"/>.
+/// </summary>
+public sealed class TransactionsAdmin
+{
+    private readonly BrokerCalls _calls;
+
+    internal TransactionsAdmin(BrokerCalls calls) => _calls = calls;
+
+    /// <summary>Lists the transactional ids of all reachable nodes, ordered by id.</summary>
+    /// <param name="onlyOpen">True leaves out ids whose last transaction is complete.</param>
+    /// <param name="cancellationToken">Ends the wait.</param>
+    public async Task<IReadOnlyList<TransactionDescription>> ListAsync(bool onlyOpen = false, CancellationToken cancellationToken = default)
+    {
+        long begin = _calls.Options.TimeProvider.GetTimestamp();
+        for (int attempt = 1; ; attempt++)
+        {
+            ClusterMetadata cluster = await new ClusterCalls(_calls).GetMetadataAsync([], cancellationToken).ConfigureAwait(false);
+            try
+            {
+                List<TransactionDescription>[] lists =
+                    await Task.WhenAll(cluster.Nodes.Select(node => ListAsync(node, onlyOpen, cancellationToken))).ConfigureAwait(false);
+                return [.. lists.SelectMany(static l => l).DistinctBy(static t => t.TransactionalId)
+                    .OrderBy(static t => t.TransactionalId, StringComparer.Ordinal)];
+            }
+            catch (LogBrokerException e)
+            {
+                await OffsetLookup.WaitOrThrowAsync(_calls, e, begin, attempt, cancellationToken).ConfigureAwait(false);
+            }
+        }
+    }
+
+    /// <summary>Describes a transactional id.</summary>
+    /// <exception cref="LogBrokerException">With <see cref="ErrorCode.UnknownTransactionalId"/> if it does not exist.</exception>
+    public async Task<TransactionDescription> DescribeAsync(string transactionalId, CancellationToken cancellationToken = default) => Of(
+        await CoordinatorOf(transactionalId).CallAsync(
+            TransactionCalls.Describe, () => new() { TransactionalId = transactionalId }, TimeSpan.MaxValue, cancellationToken)
+                .ConfigureAwait(false));
+
+    /// <summary>Aborts an id's open transaction in all its partitions, and fences its producer. Changes nothing if none is open.</summary>
+    /// <returns>The id as it was before.</returns>
+    /// <exception cref="LogBrokerException">With <see cref="ErrorCode.UnknownTransactionalId"/> if it does not exist.</exception>
+    public async Task<TransactionDescription> AbortAsync(string transactionalId, CancellationToken cancellationToken = default) => Of(
+        await CoordinatorOf(transactionalId).CallAsync(
+            TransactionCalls.Abort, () => new() { TransactionalId = transactionalId }, TimeSpan.MaxValue, cancellationToken)
+                .ConfigureAwait(false));
+
+    private static TransactionDescription Of(TransactionInfo info) => new(
+        info.Producer.TransactionalId,
+        (TransactionState)info.State,
+        info.Producer.ProducerId,
+        info.Producer.ProducerEpoch,
+        TimeSpan.FromMilliseconds(info.TimeoutMs),
+        info.StartMs < 0 ? null : DateTimeOffset.FromUnixTimeMilliseconds(info.StartMs),
+        [.. info.Partitions.Select(static p => new TopicPartition(p.Topic, p.Partition_))]);
+
+    private CoordinatorCalls CoordinatorOf(string transactionalId)
+    {
+        Check.Text(transactionalId, 1, short.MaxValue, nameof(transactionalId));
+        return TransactionCalls.CoordinatorOf(_calls, transactionalId, onlyExisting: true);
+    }
+
+    private async Task<List<TransactionDescription>> ListAsync(BrokerNode node, bool onlyOpen, CancellationToken cancellation)
+    {
+        string server = _calls.Servers.AddressOf(node.NodeId) ?? node.Address;
+        var request = new ListTransactionsRequest { OnlyOpen = onlyOpen };
+        var transactions = new List<TransactionDescription>();
+        do
+        {
+            ListTransactionsResponse page =
+                await new LeaderCalls(_calls).CallServerAsync(server, TransactionCalls.List, request, cancellation).ConfigureAwait(false);
+            transactions.AddRange(page.Transactions.Select(Of));
+            request.PageToken = page.NextPageToken;
+        }
+        while (request.PageToken.Length > 0);
+        return transactions;
+    }
+}
