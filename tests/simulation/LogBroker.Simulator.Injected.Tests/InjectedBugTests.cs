@@ -33,11 +33,11 @@ public sealed class InjectedBugTests
         { 101, "groups", 3, 10 },
         { 102, "groups", 1, 20 },
         { 103, "groups", 1, 10 },
-        { 104, "tables", 8, 174 },
+        { 104, "tables", 12, 174 },
         { 105, "tables", 3, 80 },
         { 106, "tables", 1, 20 },
         { 107, "tables", 3, 10 },
-        { 108, "tables", 39, 117 },
+        { 108, "tables", 12, 117 },
         { 109, "groups", 1, 20 },
         { 110, "any", 2, 20 },
         { 111, "memory", 4, 135 },
@@ -63,6 +63,16 @@ public sealed class InjectedBugTests
         { 162, "recovery", 1, 20 },
         { 163, "recovery", 1, 40 },
         { 164, "recovery", 7, 200 },
+        { 202, "transactions", 1, 200 },
+        { 203, "transactions", 1, 200 },
+        { 205, "transactions", 6, 200 },
+        { 206, "transactions", 1, 200 },
+        { 208, "transactions", 25, 200 },
+        { 209, "transactions", 1, 200 },
+        { 210, "transactions", 1, 200 },
+        { 211, "transactions", 1, 200 },
+        { 212, "transactions", 1, 200 },
+        { 213, "transactions", 1, 200 },
     };
 
     [Theory]
@@ -102,6 +112,7 @@ public sealed class InjectedBugTests
         "memory" => Swarm.OfMemory(seed),
         "membership" => MembershipMix.Of(seed),
         "recovery" => MajorityLoss.SwarmOf(seed),
+        "transactions" => TransactionMix.Of(seed),
         _ => Swarm.OfLog(seed, nodes: 3),
     };
 }

@@ -26,6 +26,8 @@ internal sealed class Script
 
     public SimCluster Cluster { get; }
 
+    public Clients Clients => _clients;
+
     /// <summary>With LOGBROKER_SIMULATOR_TRACE=1 a scenario prints every step.</summary>
     private static Action<string>? Tracing =>
         Environment.GetEnvironmentVariable("LOGBROKER_SIMULATOR_TRACE") == "1" ? Console.WriteLine : null;

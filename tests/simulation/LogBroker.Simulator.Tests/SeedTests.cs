@@ -43,6 +43,15 @@ public sealed class SeedTests
         Assert.InRange(done.ConditionsRefused, 8 * SeedsPerCase, long.MaxValue);
     }
 
+    /// <summary>Transactions count whole or not at all, copy each input once, and never hang.</summary>
+    [Fact]
+    public void NothingIsBrokenWhereTransactionsCopy()
+    {
+        ClientCounts done = Done(RunAll(1, TransactionMix.Of));
+        Assert.InRange(done.TransactionsCommitted, 10 * SeedsPerCase, long.MaxValue);
+        Assert.InRange(done.TransactionsAborted, 2 * SeedsPerCase, long.MaxValue);
+    }
+
     /// <summary>A lost majority: the survivors serve what they have, old directories are fenced, and all replicas return.</summary>
     [Fact]
     public void NothingIsBrokenWhereTheLastCopyIsRecovered() =>

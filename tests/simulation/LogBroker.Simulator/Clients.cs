@@ -45,6 +45,8 @@ internal sealed class Clients(SimCluster cluster, Swarm swarm, SimRandom random)
     /// <summary>Stops dropping messages and minimizes latency.</summary>
     public void Heal() => _isReliable = true;
 
+    public bool IsHealed => _isReliable;
+
     public void NoteFetched() => Fetched++;
 
     /// <summary>Sends a batch. The callback runs exactly once.</summary>

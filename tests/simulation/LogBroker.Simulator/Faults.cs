@@ -27,7 +27,8 @@ internal sealed class Faults(SimCluster cluster, Swarm swarm, SimRandom random)
     public void Begin()
     {
         cluster.Scheduler.After(BeatTicks, Beat);
-        cluster.Checks.StepOfChange = swarm.Membership is { AimedFaults: > 0 } ? Aim : null;
+        cluster.Checks.StepOfChange = swarm.Membership is { AimedFaults: > 0 and var chance } ? node => Aim(node, chance) : null;
+        cluster.Network.Sending = swarm.Transactions is { AimedFaults: > 0 } ? AimAtTransaction : null;
     }
 
     /// <summary>Ends all faults: the network heals, disks are fast and have free space, and all nodes run.</summary>
@@ -111,10 +112,20 @@ internal sealed class Faults(SimCluster cluster, Swarm swarm, SimRandom random)
         Try(_asleep is null ? swarm.Membership?.SleepsPerSecond ?? 0 : 0, () => Count("sleep", Any(), Sleep));
     }
 
-    /// <summary>After a node takes a step of a voter set change, may crash or isolate it or another node before the next step.</summary>
-    private void Aim(SimNode stepping)
+    private void AimAtTransaction(PeerIdentity from, NodeId to, PeerMessage message)
     {
-        if (_isOver || !random.Chance(swarm.Membership!.AimedFaults))
+        if (message is TransactionMessage)
+        {
+            Aim(cluster.Node(from.Node), swarm.Transactions!.AimedFaults);
+        }
+    }
+
+    /// <summary>
+    /// After a node takes a step of a voter set change or a transaction, may crash or isolate it or another node before the next.
+    /// </summary>
+    private void Aim(SimNode stepping, double chance)
+    {
+        if (_isOver || !random.Chance(chance))
         {
             return;
         }

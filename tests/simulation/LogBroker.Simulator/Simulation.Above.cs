@@ -16,6 +16,10 @@ internal readonly record struct ClientCounts(
     /// <summary>Uses of a feature that older versions lack, in upgrades.</summary>
     public long FeatureUses { get; init; }
 
+    public long TransactionsCommitted { get; init; }
+
+    public long TransactionsAborted { get; init; }
+
     public ClientCounts Plus(ClientCounts other) => new(
         GroupCommits + other.GroupCommits,
         Moves + other.Moves,
@@ -25,21 +29,27 @@ internal readonly record struct ClientCounts(
         ConditionsRefused + other.ConditionsRefused)
     {
         FeatureUses = FeatureUses + other.FeatureUses,
+        TransactionsCommitted = TransactionsCommitted + other.TransactionsCommitted,
+        TransactionsAborted = TransactionsAborted + other.TransactionsAborted,
     };
 
     public override string ToString() =>
         $"groups: {GroupCommits} commits, {Moves} partitions moved, {Fenced} commits fenced; tables: {TableAnswers} answers; "
         + $"conditions: {ConditionsHeld} held, {ConditionsRefused} did not; "
+        + $"transactions: {TransactionsCommitted} committed, {TransactionsAborted} not; "
         + $"upgrades: {FeatureUses} uses of a new feature";
 }
 
-/// <content>The features built on the log: groups, tables, conditional appends.</content>
+/// <content>The features built on the log: groups, tables, conditional appends, transactions.</content>
 internal sealed partial class Simulation
 {
     private readonly List<SimGroup> _groups = [];
     private readonly List<(SimGroup Group, GroupConsumer Consumer)> _members = [];
     private readonly List<TableReader> _tableReaders = [];
     private readonly List<ConditionalClient> _conditionals = [];
+
+    private readonly List<TransactionalCopier> _copiers = [];
+    private TransactionChecks? _transactions;
 
     private bool HasTables => _swarm.TableReaders + _swarm.Conditionals > 0;
 
@@ -74,6 +84,13 @@ internal sealed partial class Simulation
 
         _conditionals.ForEach(c => c.Begin());
         _tableReaders.ForEach(r => r.Begin());
+        if (_swarm.Transactions is { } mix)
+        {
+            _transactions = new TransactionChecks(_cluster);
+            _copiers.AddRange(mix.Protocols.Select((protocol, i) =>
+                new TransactionalCopier(_clients, _transactions, $"copier-{i}", protocol, _changes.Partitions, NewBatch)));
+            _copiers.ForEach(c => c.Begin());
+        }
     }
 
     private TopicPartition AnyTable() => _clients.Random.Pick(
@@ -83,6 +100,7 @@ internal sealed partial class Simulation
     {
         _members.ForEach(m => m.Consumer.End());
         _conditionals.ForEach(c => c.End());
+        _copiers.ForEach(c => c.End());
     }
 
     /// <summary>Requires each partition to have one owner in each group, which has committed the log end offset.</summary>
@@ -91,6 +109,11 @@ internal sealed partial class Simulation
         if (_conditionals.Find(c => !c.IsDone) is { } conditional)
         {
             return conditional.Condition;
+        }
+
+        if (_copiers.Find(c => !c.IsDone) is { } copier)
+        {
+            return copier.Condition;
         }
 
         if (_members.Find(m => !m.Consumer.IsSettled) is { Consumer: { } unsettled })
@@ -119,6 +142,7 @@ internal sealed partial class Simulation
     private void CheckAbove()
     {
         _tableReaders.ForEach(r => r.End());
+        _transactions?.RequireOutcomes();
         foreach (SimGroup group in _groups)
         {
             foreach (TopicPartition partition in _changes.Partitions)
@@ -145,5 +169,9 @@ internal sealed partial class Simulation
         _groups.Sum(g => g.Fenced),
         _tableReaders.Sum(r => r.Answers),
         _conditionals.Sum(c => c.Held),
-        _conditionals.Sum(c => c.Refused));
+        _conditionals.Sum(c => c.Refused))
+    {
+        TransactionsCommitted = _transactions?.All.Count(t => t.IsCommitted == true) ?? 0,
+        TransactionsAborted = _transactions?.All.Count(t => t.IsCommitted != true) ?? 0,
+    };
 }

@@ -152,6 +152,7 @@ internal sealed partial class Simulation
         _idempotent.ForEach(p => p.End());
         _committers.ForEach(c => c.End());
         EndAbove();
+        _transactions?.RequireNothingHangs(() => _copiers.TrueForAll(c => c.HasStopped));
         Converge();
         _changes.TrimWhatIsQuiet();
         Converge();

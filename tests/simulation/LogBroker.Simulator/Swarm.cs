@@ -132,6 +132,9 @@ internal sealed record Swarm
     /// <summary>How nodes and replicas change; null when they stay fixed.</summary>
     public MembershipMix? Membership { get; init; }
 
+    /// <summary>How transactional clients behave; null without them.</summary>
+    public TransactionMix? Transactions { get; init; }
+
     /// <summary>How one node is degraded while clients must make progress; null for no such check.</summary>
     public Sickness? Sickness { get; init; }
 

@@ -105,6 +105,7 @@ internal sealed class SimCluster
         CleanerIntervalMs = 400,
         TopicDefaults = new TopicConfig { SegmentBytesMax = Limits.SegmentBytesMin },
         Groups = new GroupSettings { OffsetsPartitions = 2, TimeoutMsMin = 500, InitialRebalanceDelayMs = 200 },
+        Transactions = new TransactionSettings { Partitions = 2 },
     };
 
     public SimNode Node(NodeId id) => Nodes[id.Value - 1];

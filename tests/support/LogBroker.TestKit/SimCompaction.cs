@@ -4,7 +4,7 @@ namespace LogBroker.TestKit;
 
 /// <summary>
 /// Checks compacted data against the writes to one partition. A surviving record must be byte-identical to the one committed at its offset.
-/// A removed one must be a tombstone or superseded by a newer committed record of its key. Not thread-safe.
+/// A removed one must be a tombstone, a marker, aborted, or superseded by a newer committed record of its key. Not thread-safe.
 /// </summary>
 internal sealed class SimCompaction(TopicPartition name)
 {
@@ -49,7 +49,7 @@ internal sealed class SimCompaction(TopicPartition name)
     }
 
     /// <summary>Checks a batch that compaction has rewritten against the committed batches that it replaces.</summary>
-    public void Check(byte[] compacted, IReadOnlyList<SimLogEntry> items, SimFold fold, string where)
+    public void Check(byte[] compacted, IReadOnlyList<SimLogEntry> items, SimLogBranch line, string where)
     {
         RecordBatch batch = new(compacted);
         Offset next = batch.BaseOffset;
@@ -58,6 +58,12 @@ internal sealed class SimCompaction(TopicPartition name)
         {
             Require(item.BaseOffset == next && item.Position.Epoch == batch.LeaderEpoch, $"{item.BaseOffset} where {next} is due", where);
             next = item.Position.Offset;
+            Require(line.Transactions.Commits(item) is not null, $"the open transaction at {item.BaseOffset} was compacted", where);
+            if (item.Commits is not null || line.Transactions.Commits(item) == false)
+            {
+                continue; // no record of it may be left
+            }
+
             foreach (LogRecord due in RecordsOf(_batches[item.Position]))
             {
                 if (left.Remove(due.Offset, out LogRecord found))
@@ -67,7 +73,7 @@ internal sealed class SimCompaction(TopicPartition name)
                 }
 
                 bool isSuperseded = due.Key is { } key
-                    && (fold.Newest(key.Span)!.Value.Offset > due.Offset || WasSuperseded(key.Span, due.Offset));
+                    && (line.Fold.Newest(key.Span)!.Value.Offset > due.Offset || WasSuperseded(key.Span, due.Offset));
                 Require(isSuperseded || due.IsTombstone, $"the newest record of its key is gone from {due.Offset}", where);
             }
         }

@@ -15,7 +15,7 @@ internal sealed class SimFold
     /// <summary>Every key ever written, in byte order.</summary>
     public IEnumerable<byte[]> Keys => _histories.Keys.Select(Convert.FromHexString);
 
-    /// <summary>Adds a committed record. Call it in offset order.</summary>
+    /// <summary>Adds a committed record. That of a transaction comes with its marker, so it may be older than others.</summary>
     public void Add(in LogRecord record)
     {
         if (record.Key is not { } key)
@@ -29,7 +29,8 @@ internal sealed class SimFold
             _histories[name] = history = [];
         }
 
-        history.Add(new SimVersion(record.Offset, record.Value?.ToArray()));
+        Offset offset = record.Offset;
+        history.Insert(history.FindLastIndex(v => v.Offset < offset) + 1, new SimVersion(offset, record.Value?.ToArray()));
     }
 
     /// <summary>All records of a key, the oldest first.</summary>

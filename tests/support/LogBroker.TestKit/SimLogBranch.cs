@@ -21,7 +21,25 @@ internal sealed class SimLogBranch
     /// <summary>For an abandoned branch, the epoch in which it was replaced.</summary>
     public Epoch LeftIn { get; set; }
 
-    public void Add(SimLogEntry record) => _records.Add(record);
+    public SimTransactions Transactions { get; } = new();
+
+    /// <summary>Adds a batch. Returns those whose records count from now on: itself, or the transaction that it commits.</summary>
+    public IReadOnlyList<SimLogEntry> Add(SimLogEntry record)
+    {
+        _records.Add(record);
+        return Transactions.Add(record);
+    }
+
+    /// <summary>True if a range of offsets holds nothing but aborted batches and abort markers.</summary>
+    public bool IsAborted(Offset from, Offset next)
+    {
+        while (from < next && from < End && RecordBefore(from + 1) is var batch && Transactions.Commits(batch) == false)
+        {
+            from = batch.Position.Offset;
+        }
+
+        return from == next;
+    }
 
     /// <summary>True if exactly this batch was committed at the offset.</summary>
     public bool Has(Offset baseOffset, ulong body) =>

@@ -25,7 +25,11 @@ internal readonly record struct SimLogEntry(
     short ProducerEpoch,
     int Sequence,
     Offset FileBase,
-    int FileEnd);
+    int FileEnd)
+{
+    /// <summary>For a transaction marker, true if it commits; otherwise null.</summary>
+    public bool? Commits { get; init; }
+}
 
 /// <summary>
 /// The model of one replica's log. Entries are read directly from its files as they are appended, dropped on truncation, and reread at each
@@ -218,7 +222,10 @@ internal sealed class SimLogModel(SimDisk disk, string directory, SimPartition p
             batch.ProducerEpoch,
             batch.BaseSequence,
             _fileBase,
-            _fileEnd));
+            _fileEnd)
+        {
+            Commits = TransactionMarker.Is(batch) ? TransactionMarker.Commits(batch) : null,
+        });
         partition.Note(position, chain, directory);
     }
 

@@ -52,6 +52,19 @@ internal sealed class SimNetwork
     /// <summary>Called for every sent message, with its sender and receiver.</summary>
     public Action<PeerIdentity, NodeId, PeerMessage>? Sending { get; set; }
 
+    /// <summary>Keeps back the messages for which it returns true, until <see cref="Release"/>.</summary>
+    public Predicate<PeerMessage>? Withholds { get; set; }
+
+    public List<(SimTransport From, NodeId To, PeerMessage Message)> Withheld { get; } = [];
+
+    /// <summary>Sends the messages that were kept back, and keeps no more.</summary>
+    public void Release()
+    {
+        Withholds = null;
+        Withheld.ForEach(withheld => Send(withheld.From, withheld.To, withheld.Message));
+        Withheld.Clear();
+    }
+
     public SimPath Path(NodeId from, NodeId to) => _paths[from.Value, to.Value];
 
     public SimTransport Attach(SimNode node)
@@ -142,6 +155,12 @@ internal sealed class SimNetwork
 
     internal void Send(SimTransport port, NodeId to, PeerMessage message)
     {
+        if (Withholds?.Invoke(message) == true)
+        {
+            Withheld.Add((port, to, message));
+            return;
+        }
+
         NodeId from = port.Self.Node;
         MessagesSent++;
         Sending?.Invoke(port.Self, to, message);

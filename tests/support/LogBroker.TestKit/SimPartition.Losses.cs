@@ -115,8 +115,10 @@ internal sealed partial class SimPartition
 
     private void AddTo(SimLogBranch line, SimLogEntry item)
     {
-        line.Add(item);
-        Compaction?.Commit(item.Position, line.Fold);
+        foreach (SimLogEntry counted in line.Add(item))
+        {
+            Compaction?.Commit(counted.Position, line.Fold);
+        }
     }
 
     /// <summary>Abandons the current branch where the next one diverges from it.</summary>
@@ -132,7 +134,7 @@ internal sealed partial class SimPartition
         _nextSequence.Clear();
         foreach (SimLogEntry item in next.Records)
         {
-            _bodies.Add(item.Body, item.BaseOffset);
+            _bodies[item.Body] = item.BaseOffset;
             NoteSequence(item);
         }
 

@@ -15,6 +15,7 @@ internal sealed partial class SimPartition(
     private readonly Dictionary<(ProducerId, short), int> _nextSequence = [];
     private readonly HashSet<ulong> _refused = [];
     private readonly SortedDictionary<int, (LogPosition Position, ulong Chain)> _committedIn = [];
+    private readonly Dictionary<Offset, NodeId> _shownOpen = [];
     private SimLogBranch _line = new();
 
     public PartitionId Id => id;
@@ -46,6 +47,9 @@ internal sealed partial class SimPartition(
 
     /// <summary>Offset after the last acknowledged record.</summary>
     public Offset AcknowledgedEnd { get; private set; } = Offset.Zero;
+
+    /// <summary>The first offset of the oldest transaction without a committed marker, or null.</summary>
+    public Offset? FirstOpen => _line.Transactions.FirstOpen;
 
     public int LeadersSeen => _leaders.Count;
 
@@ -211,12 +215,25 @@ internal sealed partial class SimPartition(
         }
 
         items.Reverse();
-        Compaction!.Check(bytes, items, line.Fold, where);
+        Compaction!.Check(bytes, items, line, where);
         return items;
     }
 
-    /// <summary>Checks a batch that a reader received from a compacted topic.</summary>
-    public void ReadCompacted(RecordBatch batch, NodeId node) => _ = Compacted(batch, $"node {node} handed it out");
+    /// <summary>Checks a batch that a reader received in place of aborted or compacted ones.</summary>
+    public void ReadCompacted(RecordBatch batch, NodeId node)
+    {
+        (Offset from, Offset next) = (batch.BaseOffset, batch.NextOffset);
+        if (!batch.IsEmpty || !_lost.Append(_line).Any(line => line.IsAborted(from, next)))
+        {
+            _ = Compaction is null
+                ? throw new SimViolation("IndexIsFold", $"{name}: node {node} left out {from} to {next}, which are not all aborted")
+                : Compacted(batch, $"node {node} handed it out");
+        }
+    }
+
+    /// <summary>True if a batch is in the log and counts, false if it is absent or aborted, null while its transaction is open.</summary>
+    public bool? Commits(ulong body) =>
+        _bodies.TryGetValue(body, out Offset at) ? _line.Transactions.Commits(_line.RecordBefore(at + 1)) : false;
 
     /// <summary>Checks a batch that a reader received.</summary>
     public void Read(Offset baseOffset, ulong body, NodeId node)
@@ -225,6 +242,20 @@ internal sealed partial class SimPartition(
         {
             throw new SimViolation(
                 "ReadIsCommitted", $"{name}: node {node} handed out a batch at {baseOffset} that is not committed there");
+        }
+
+        if (!_line.Has(baseOffset, body) || _line.RecordBefore(baseOffset + 1) is not { Commits: null } batch)
+        {
+            return;
+        }
+
+        if (_line.Transactions.Commits(batch) is not { } commits)
+        {
+            _shownOpen[baseOffset] = node; // its commit marker may be appended and not committed yet
+        }
+        else if (!commits)
+        {
+            throw new SimViolation("IndexIsFold", $"{name}: node {node} handed out the aborted batch at {baseOffset}");
         }
     }
 
@@ -236,7 +267,7 @@ internal sealed partial class SimPartition(
                 "CommittedNeverChanges", $"{name}: node {leader} commits {item.BaseOffset} where {CommittedEnd} is due");
         }
 
-        if (!_bodies.TryAdd(item.Body, item.BaseOffset))
+        if (item.Commits is null && !_bodies.TryAdd(item.Body, item.BaseOffset))
         {
             throw new SimViolation(
                 "WrittenOnce",
@@ -249,13 +280,20 @@ internal sealed partial class SimPartition(
         }
 
         NoteSequence(item);
-        _line.Add(item);
-        Compaction?.Commit(item.Position, _line.Fold);
+        AddTo(_line, item);
+        foreach ((Offset shown, NodeId node) in item.Commits is null ? [] : _shownOpen)
+        {
+            if (_line.Transactions.Commits(_line.RecordBefore(shown + 1)) is { } commits && _shownOpen.Remove(shown) && !commits)
+            {
+                throw new SimViolation(
+                    "ShownStays", $"{name}: node {node} handed out the batch at {shown}, which is aborted at {item.BaseOffset}");
+            }
+        }
     }
 
     private void NoteSequence(SimLogEntry item)
     {
-        if (item.Producer.IsSome)
+        if (item is { Producer.IsSome: true, Commits: null })
         {
             (ProducerId, short) producer = (item.Producer, item.ProducerEpoch);
             int due = _nextSequence.GetValueOrDefault(producer, 0);
