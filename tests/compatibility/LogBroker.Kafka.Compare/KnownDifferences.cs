@@ -19,9 +19,11 @@ internal static class KnownDifferences
     [
         // Versions.
         new(@"^versions .*ApiKeys\[\d+\].* \| -$",
-            "APIs are listed when they work: not transactions, delegation tokens and share groups"),
-        new(@"^versions .*Features\[(?!group|metadata).* \| -$", "these features switch on what is not there, such as new transactions"),
-        new(@"^versions .*SupportedFeatures\[(group|metadata)", "a feature has one level, which cannot be changed"),
+            "APIs are listed when they work: not delegation tokens and share groups"),
+        new(@"^versions .*ApiKeys\[24\]\.MaxVersion: 5 \| 3$", "later versions of AddPartitionsToTxn are only used between Kafka brokers"),
+        new(@"^versions .*Features\[(?!group|metadata|transaction).* \| -$",
+            "these features switch on what is not there, such as share groups"),
+        new(@"^versions .*SupportedFeatures\[(group|metadata|transaction)", "a feature has one level, which cannot be changed"),
 
         // Messages for people.
         new(@"ErrorMessage: - \| some text$", "an error is explained where Kafka gives a bare code"),
@@ -41,7 +43,8 @@ internal static class KnownDifferences
         new(@"Topics\[orders\]\.Partitions\[1\]\.PartitionSize: - \| some$", "a log begins with a mark for its leader's epoch"),
 
         // Writing.
-        new(@"^(produce|bad-batches|rules-of-topics) .*LogStartOffset: - \| 0$", "the start of the log is told with an error too"),
+        new(@"^(produce|bad-batches|rules-of-topics|transactions) .*LogStartOffset: - \| 0$",
+            "the start of the log is told with an error too"),
         new(@"a codec that does not exist: .*Unknown \| UnsupportedCompressionType$", "clients then say what the matter is"),
         new(@"gzip that is none: .*Unknown \| InvalidRecord$", "the fault is the client's"),
         new(@"a few bytes after the batch: ", "Kafka drops them and acknowledges; they may be the beginning of more records"),
@@ -52,14 +55,24 @@ internal static class KnownDifferences
             "some clients send a batch again for ever when it is called corrupt"),
         new(@"^bad-batches .*what was taken: .*attributes 128, .*attributes 0, ", "bits without a meaning are cleared"),
         new(@"^bad-batches .*what was taken: .*-1000 to -1 \| .*-1000 to -998$", "Kafka takes -1 for the largest of timestamps below 0"),
-        new(@"^idempotent-producer .*LogAppendTimeMs: t\+1 \| -$", "a batch that comes again has no time of the broker either"),
+        new(@"^(idempotent-producer|transactions) .*LogAppendTimeMs: t\+1 \| -$",
+            "a batch that comes again has no time of the broker either"),
         new(@"^idempotent-producer .*(an unknown producer does not begin at 0|what was taken)",
             "records may be missing before the first one that arrives: the producer is told, and begins a new epoch"),
-        new(@"a transactional id: .*NotCoordinator \| TransactionalIdAuthorizationFailed$",
-            "there are no transactions; clients stop with this code"),
+        // Transactions.
+        new(@"^transactional-ids .*(a new producer aborts it|after that): .*ProducerEpoch: ",
+            "one record aborts and begins the new epoch (T6)"),
+        new(@"a plain batch of the producer: .*InvalidTxnState \| TransactionAbortable$", "an abort is the way out of both"),
+        new(@"ActiveProducers\[\]\.(LastTimestamp|CoordinatorEpoch|ProducerEpoch|LastSequence): ",
+            "a producer is described by its last batch and the broker's clock; markers have no coordinator epoch"),
+        new(@"^transactions \[(lowest|common)\] .*, attributes 48, .* \| .*, attributes 48, ",
+            "a marker has the number of the next transaction in place of the coordinator epoch"),
+        new(@"after the abort, committed records: .*(AbortedTransactions|Records\[[34]\])", "the broker leaves aborted records out (T19)"),
+        new(@"an operator names an older epoch: .*Unknown \| InvalidProducerEpoch$", "the fault is the client's"),
+        new(@"^transaction-tools .*its producer commits: ", "an operator aborts the whole transaction, and fences its producer (T26)"),
 
         // Reading.
-        new(@"that is not there: .*AbortedTransactions: \[\] \| -$", "without transactions there is no list, as in all other answers"),
+        new(@"that is not there: .*AbortedTransactions: \[\] \| -$", "an error has no list of aborted transactions"),
 
         // Groups.
         new(@"a long regular expression: ", "the limit keeps one member from stalling all groups of its coordinator"),

@@ -119,6 +119,19 @@ internal sealed class Scenario : IAsyncDisposable
         return await AskAsync<T>(what, request, on: on);
     }
 
+    /// <summary>Repeats a request that changes something while its response says so, and keeps the last.</summary>
+    public async Task<T> AskAgainAsync<T>(string what, IKafkaMessage request, Func<T, bool> mustRepeat)
+        where T : class, IKafkaMessage<T>, new()
+    {
+        (int before, T response) = (_steps.Count, new T());
+        await ScenarioStage.TryUntilAsync(async () =>
+        {
+            _steps.RemoveRange(before, _steps.Count - before);
+            return !mustRepeat(response = await AskAsync<T>(what, request));
+        });
+        return response;
+    }
+
     /// <summary>Sends bytes that are no request, or none that is answered, and notes what happens.</summary>
     public async Task SendAsync(string what, byte[] bytes)
     {

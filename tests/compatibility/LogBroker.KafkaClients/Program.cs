@@ -9,6 +9,7 @@ const string Usage = """
       produce SERVERS TOPIC                  writes what comes on standard input, idempotently; ends with 0 when all of it is acknowledged
       consume SERVERS TOPIC GROUP PROTOCOL   prints PARTITION<tab>OFFSET<tab>KEY<tab>VALUE until SIGTERM; PROTOCOL is classic or consumer
       count-words SERVERS FROM TO            writes how often each word of a topic was seen into another one, until SIGTERM
+      copy SERVERS FROM TO                   copies a topic in transactions, until SIGTERM
     """;
 
 using var stop = new CancellationTokenSource();
@@ -34,6 +35,9 @@ switch (args)
         return 0;
     case ["count-words", var servers, var from, var to, "defaults"]:
         await WordCount.RunAsync(servers, from, to, usesDefaults: true, stop.Token);
+        return 0;
+    case ["copy", var servers, var from, var to]:
+        TransactionalCopier.Run(servers, from, to, stop.Token);
         return 0;
     default:
         Console.Error.WriteLine(Usage);

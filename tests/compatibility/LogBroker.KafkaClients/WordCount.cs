@@ -22,9 +22,9 @@ internal static class WordCount
         };
         if (!usesDefaults)
         {
+            config.Guarantee = ProcessingGuarantee.EXACTLY_ONCE;
             config.CommitIntervalMs = CommitIntervalMs;
             config.ReplicationFactor = -1;
-            config.EnableIdempotence = true;
         }
 
         var builder = new StreamBuilder();

@@ -3,6 +3,7 @@
 # Then, with idempotence, each writes numbered records and reads them in a group of
 # two, all at the same time, while two nodes are killed with kill -9. Every record must be in the log once, and must have been read. Then one
 # topic goes through all hands: kafkajs writes it, the SDK and its table read it, it is compacted, and kcat reads what is left.
+# Clients with transactions also copy a topic exactly once, through kills.
 # A client that cannot be installed is left out, and named. KAFKA_HOME names an unpacked distribution of Kafka whose clients and tools join in,
 # and KGO_BENCH the program of that name for franz-go.
 set -euo pipefail
@@ -14,6 +15,8 @@ source "$(dirname "$0")/clients.bash"
 source "$(dirname "$0")/scenes.bash"
 # shellcheck source=tests/compatibility/kafka-clients/defaults.bash
 source "$(dirname "$0")/defaults.bash"
+# shellcheck source=tests/compatibility/kafka-clients/transactions.bash
+source "$(dirname "$0")/transactions.bash"
 count=${RECORDS:-8000}
 cluster=$work/cluster
 end_others() { "$logbroker" dev down --wipe --dir "$cluster" > /dev/null 2>&1 || true; }
@@ -33,6 +36,7 @@ count_words_with_defaults
 compare_partitioners
 write_and_read_through_kills
 count_words_through_a_kill
+copy_through_kills
 pass_one_topic_around
 move_with_kafkas_tool
 "$logbroker" dev down --dir "$cluster" > dev.out 2>&1 || fail "the nodes did not stop: $(cat dev.out)"

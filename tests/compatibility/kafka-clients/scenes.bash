@@ -133,18 +133,18 @@ count_words_through_a_kill() {
   wait_for "the words are counted" has_counted
   kill -TERM "$counter"
   wait "$counter" || fail "the word count ended with $?: $(tail -n 5 words.err)"
-  pass "Streamiz has counted $(wc -l < words.expected) words through a kill"
+  pass "Streamiz has counted $(wc -l < words.expected) words exactly once through a kill"
   if [ -n "$franz_go" ]; then
     wait "$franz_go" || fail "franz-go ended with $?: $(tail -n 5 franz-go.out)"
     pass "franz-go has read all that it wrote through a kill"
   fi
 }
 
-# No word has fewer than it should. A count may be higher: Streamiz counts at least once.
+# Every count is exact.
 has_counted() {
   "$logbroker" consume counts -K '\t' 2> counts.err |
     awk -F '\t' 'NR == FNR { expected[$1] = $2; next } { last[$1] = $2 }
-      END { for (w in expected) if (last[w] < expected[w]) { print w ": " last[w] + 0 " of " expected[w]; exit 1 } }' words.expected - > too-few.err
+      END { for (w in expected) if (last[w] != expected[w]) { print w ": " last[w] + 0 " of " expected[w]; exit 1 } }' words.expected - > too-few.err
 }
 
 pass_one_topic_around() {

@@ -88,8 +88,20 @@ done
 "$logbroker" consume orders | sort | cmp - expected || fail "the topic does not hold each record once"
 pass "$(wc -l < expected) records, none lost, none twice"
 
+# The first transaction needs all nodes upgraded, and ends the way back.
+"$logbroker" topic create payments --partitions 1
+replace_nodes "$logbrokerd" 1 2
+! echo early | "$logbroker" produce payments --atomic --timeout 3s 2> early.err || fail "a transaction began beside a released node"
+replace_nodes "$logbrokerd" 3
+echo first | "$logbroker" produce payments --atomic -q
+! (printf 'key\taborted\n' && sleep 1 && echo "no key") | "$logbroker" produce payments --atomic -K '\t' 2> aborted.err || fail "no abort"
+echo last | "$logbroker" produce payments --atomic -q
+[ "$(timeout 60 "$RELEASED_CLI" consume payments | paste -sd ' ')" = "first last" ] || fail "the released SDK reads other than committed records"
+pass "transactions wait for the last upgrade, and the released SDK reads only what they commit"
+
 "$logbroker" dev down --dir "$cluster" > dev.out 2>&1 || fail "the nodes did not stop: $(cat dev.out)"
 for directory in "$cluster"/node-?; do
   ! compgen -G "$directory/state.damaged-*" || fail "a version could not read the state store of $directory"
+  grep -q '"formatVersion": *4' "$directory/meta.json" || fail "$directory does not have format 4"
   "$logbroker" storage verify "$directory" || fail "damage in $directory"
 done

@@ -113,7 +113,7 @@ internal static class FetchScenarios
         await scenario.AskAsync<FetchResponse>(what, request);
     }
 
-    private static async Task<FetchRequest> OfAsync(Scenario scenario, string topic, long offset) => new()
+    public static async Task<FetchRequest> OfAsync(Scenario scenario, string topic, long offset) => new()
     {
         MaxWaitMs = 10,
         MinBytes = 1,

@@ -110,8 +110,6 @@ internal static class ProduceScenarios
         await FetchScenarios.ReadAsync(scenario, "what was taken", topic, 0);
         await scenario.AskAsync<InitProducerIdResponse>(
             "an empty transactional id", new InitProducerIdRequest { TransactionalId = "", TransactionTimeoutMs = 60_000 });
-        await scenario.AskAsync<InitProducerIdResponse>(
-            "a transactional id", new InitProducerIdRequest { TransactionalId = scenario.Name("payments"), TransactionTimeoutMs = 60_000 });
     }
 
     public static async Task AskAsync(Scenario scenario, string what, string topic, byte[] batch, short acks = -1, int partition = 0) =>
