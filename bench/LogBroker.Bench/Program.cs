@@ -7,6 +7,7 @@ using LogBroker.Bench.Systems.Kafka;
 using LogBroker.Bench.Systems.LogBroker;
 using LogBroker.Bench.Systems.Nats;
 using LogBroker.Bench.Systems.Redis;
+using LogBroker.Bench.Transactions;
 using Spectre.Console;
 
 // The first signal stops everything cleanly; the second exits immediately, and the guard does the rest.
@@ -40,6 +41,7 @@ var host = new BenchHost
     ReadResults = ResultFileJson.Read,
     WriteResults = ResultFileJson.Write,
     Summarize = file => ConsoleSummary.Write(AnsiConsole.Console, file),
-    OtherCommands = [ReportCommand.Create(), LoadCommand.Create(), ConfluentLoad.CreateCommand()],
+    OtherCommands =
+        [ReportCommand.Create(), LoadCommand.Create(), ConfluentLoad.CreateCommand(), TransactionsCommand.Create(), AbortsCommand.Create()],
 };
 return await BenchApp.RunAsync(args, host, interrupted.Token);
