@@ -217,9 +217,9 @@ internal sealed class BrokerGroups(
             : null;
     }
 
-    /// <summary>The high watermark of a partition that this node leads; else -1, because a follower may lag far behind.</summary>
+    /// <summary>The last stable offset of a partition that this node leads; else -1, because a follower may lag far behind.</summary>
     private long KnownEnd(TopicPartition name) =>
         cluster.Hosted.Find(name, out HostedPartition partition) is null && partition.Replica is { View.Serves: true } replica
-            ? replica.Log.Bounds.HighWatermark.Value
+            ? replica.Context.LastStableOffset.Value
             : -1;
 }

@@ -122,7 +122,7 @@ internal static partial class GroupRecords
             { "committed", partition.Committed, partition.Committed < 0 ? "-" : null },
             { "highWatermark", partition.HighWatermark, partition.HighWatermark < 0 ? "?" : null },
         };
-        Lag(record, partition.Lag, lag?.Time);
+        Lag(record, lag is { Records: 0 } ? 0 : partition.Lag, lag?.Time); // only the former knows of markers
         record.Add("memberId", partition.MemberId);
         record.Add("committedAtMs", partition.CommittedAt?.ToUnixTimeMilliseconds(), null, false);
         record.Add("metadata", partition.Metadata, null, false);

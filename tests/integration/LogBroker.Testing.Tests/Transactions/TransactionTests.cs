@@ -191,6 +191,7 @@ public sealed class TransactionTests : IAsyncLifetime
         await using TransactionalProducer producer = _client.CreateTransactionalProducer("billing");
         await using Transaction stuck = await OpenAsync(producer, "stuck");
         await Wait.UntilAsync(async () => (await RunAsync("group", "describe", "group")).Error.Contains("waits for the transaction of"));
+        Assert.Equal(0, Assert.Single((await _client.Groups.DescribeAsync("group")).Partitions).Lag);
         Assert.Contains("billing", (await RunAsync("transaction", "list", "--open")).Output);
         Assert.Contains("does not exist", (await RunAsync("transaction", "describe", "biling")).Error);
         Assert.NotEqual(0, (await RunAsync("transaction", "abort", "billing")).ExitCode); // nobody has confirmed it
