@@ -29,7 +29,7 @@ internal sealed class ConfluentTransactionClient : ITransactionClient
             producer.BeginTransaction();
         }
 
-        // Flush polls every 100 ms in this library, so the last record's acknowledgement is awaited instead.
+        // A partition acknowledges in order, so the last record's acknowledgement covers the others.
         for (int i = 1; i < records; i++)
         {
             producer.Produce(_partition, message);

@@ -48,9 +48,9 @@ public static class TransactionsCommand
 
         for (int pass = 0; readsBack && pass < 3; pass++)
         {
-            double ratio = await ReadSecondsAsync(client, written, onlyCommitted: false) / await ReadSecondsAsync(
-                client, written, onlyCommitted: true);
-            Print("committed / uncommitted read", ratio);
+            double uncommittedSeconds = await ReadSecondsAsync(client, written, onlyCommitted: false);
+            double committedSeconds = await ReadSecondsAsync(client, written, onlyCommitted: true);
+            Print("committed / uncommitted read", uncommittedSeconds / committedSeconds);
         }
     }
 
@@ -78,8 +78,8 @@ public static class TransactionsCommand
     private static async Task<List<(long Start, long End)>> RepeatAsync(ITransactionClient client, int records, bool inTransaction)
     {
         var writes = new List<(long Start, long End)>();
-        for (long first = Stopwatch.GetTimestamp(),
-            start = first; Stopwatch.GetElapsedTime(first, start) < PhaseTime; start = writes[^1].End)
+        long first = Stopwatch.GetTimestamp();
+        for (long start = first; Stopwatch.GetElapsedTime(first, start) < PhaseTime; start = writes[^1].End)
         {
             await client.WriteAsync(records, Value, inTransaction);
             writes.Add((start, Stopwatch.GetTimestamp()));

@@ -9,7 +9,7 @@ internal sealed class PartitionLookup(PeerRouter peers, ClusterView cluster, Tic
     public KnownPartition Find(TopicPartition name)
     {
         _ = cluster.Hosted.Find(name, out HostedPartition? partition);
-        ReplicaView? view = partition?.Replica?.View ?? partition?.RemoteState?.View;
+        ReplicaView? view = partition?.View;
         if (view is null)
         {
             return new KnownPartition(NodeId.None, Epoch.None, Offset.None);

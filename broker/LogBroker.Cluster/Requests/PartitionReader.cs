@@ -115,12 +115,12 @@ internal sealed class PartitionReader(LocalNode self, PeerRouter peers, IBrokerT
     private async ValueTask<Result<FoundOffset>> WithAge(PartitionReplica replica, FoundOffset response)
     {
         (PartitionLog log, Offset end, StableLog stable) = (replica.Log, replica.Context.LastStableOffset, replica.Context.Stable);
-        long ReadOnce() => FirstRecord.AppendedMsOf(log, response.Offset, end, stable.Aborted);
+        FirstRecord ReadOnce() => FirstRecord.Find(log, stable, response.Offset, end, withAge: true);
         ColdReads? cold = log.IsProbablyCold(response.Offset, FirstRecord.LookAheadBytes) ? threads.Cold : null;
-        long appendedMs = cold is null ? ReadOnce() : await cold.Run(ReadOnce);
-        return appendedMs > 0
-            ? response with { AgeMs = Math.Max(0, self.WallClockMs - appendedMs) }
-            : response with { OnlyMarkersFollow = stable.MayHaveMarkers && !FirstRecord.Exists(log, response.Offset, end, stable.Aborted) };
+        FirstRecord first = cold is null ? ReadOnce() : await cold.Run(ReadOnce);
+        return first.AppendedMs > 0
+            ? response with { AgeMs = Math.Max(0, self.WallClockMs - first.AppendedMs) }
+            : response with { OnlyMarkersFollow = first.OnlyMarkersFollow };
     }
 
     private static BrokerError? CheckFetch(FetchCommand command)

@@ -4,29 +4,29 @@ using LogBroker.Storage;
 
 namespace LogBroker.Coordinators;
 
-/// <summary>Finds the append time of a group's first unread record in a partition. Thread-safe.</summary>
-internal static class FirstRecord
+/// <summary>A group's first unread record in a partition. Immutable.</summary>
+/// <param name="AppendedMs">The Unix time, in ms, when it was appended; 0 if none can be read, or the time was not requested.</param>
+/// <param name="OnlyMarkersFollow">True if there is none, because the rest of the log has only markers and aborted records.</param>
+internal readonly record struct FirstRecord(long AppendedMs, bool OnlyMarkersFollow)
 {
     /// <summary>Bytes of one read.</summary>
     public const int LookAheadBytes = 64 * 1024;
     private const int LookAheadReadsMax = 16;
-    private const int ExistsOffsetsMax = 10_000;
 
-    /// <summary>Returns the Unix time, in ms, when the first record in [from, end) was appended; 0 if none can be read.</summary>
-    public static long AppendedMsOf(PartitionLog log, Offset from, Offset end, AbortedTransactions aborted) =>
-        Find(log, from, end, aborted, out _) is var (first, timestampMs) ? log.AppendedMsOf(first, timestampMs) : 0;
+    /// <summary>A longer range is assumed to have records, and is read only for their age.</summary>
+    private const int OnlyMarkersOffsetsMax = 10_000;
 
-    /// <summary>
-    /// False if [from, end) has only markers and aborted records. A long range is assumed to have others, and is not read.
-    /// </summary>
-    public static bool Exists(PartitionLog log, Offset from, Offset end, AbortedTransactions aborted) =>
-        end - from > ExistsOffsetsMax || Find(log, from, end, aborted, out bool isSearched) is not null || !isSearched;
-
-    private static (Offset First, long TimestampMs)? Find(
-        PartitionLog log, Offset from, Offset end, AbortedTransactions aborted, out bool isSearched)
+    /// <summary>Looks for the first record in [from, end).</summary>
+    public static FirstRecord Find(PartitionLog log, StableLog stable, Offset from, Offset end, bool withAge)
     {
+        bool mayHaveOnlyMarkers = stable.MayHaveMarkers && end - from <= OnlyMarkersOffsetsMax;
+        if (!withAge && !mayHaveOnlyMarkers)
+        {
+            return default;
+        }
+
         // Compaction may have left a long run without records.
-        isSearched = false;
+        AbortedTransactions aborted = stable.Aborted;
         Offset next = from;
         for (int i = 0; i < LookAheadReadsMax && next < end; i++)
         {
@@ -34,19 +34,18 @@ internal static class FirstRecord
             using LogSlice? slice = read.IsOk ? read.Value : null;
             if (slice is not { Length: > 0 })
             {
-                return null;
+                return default;
             }
 
             if (TryFind(slice, from, aborted, out Offset first, out long timestampMs))
             {
-                return (first, timestampMs);
+                return new FirstRecord(withAge ? log.AppendedMsOf(first, timestampMs) : 0, OnlyMarkersFollow: false);
             }
 
             next = slice.NextOffset;
         }
 
-        isSearched = next >= end;
-        return null;
+        return new FirstRecord(0, mayHaveOnlyMarkers && next >= end);
     }
 
     /// <summary>False when the batches have no such record.</summary>

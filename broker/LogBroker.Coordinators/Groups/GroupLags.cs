@@ -101,7 +101,7 @@ internal sealed class GroupLags(
     private IEnumerable<RemotePosition> RemotePositions() =>
         from g in Snapshots()
         from at in PositionsOf(g)
-        let leader = at.Partition.Replica?.View.Leader ?? at.Partition.RemoteState?.View.Leader ?? NodeId.None
+        let leader = at.Partition.Leader
         where leader != NodeId.None && leader != self.Id
         select new RemotePosition(leader, g.Group, at.Position);
 
@@ -128,10 +128,8 @@ internal sealed class GroupLags(
         Offset from = Offset.Max(next, bounds.LogStart);
         StableLog stable = replica.Context.Stable;
         Offset end = stable.LastStableOffset(bounds);
-        bool hasRecords = !stable.MayHaveMarkers || FirstRecord.Exists(replica.Log, from, end, stable.Aborted);
-        return new PartitionEnd(
-            bounds.LogStart, hasRecords ? end : Offset.Min(from, end),
-            withAge ? FirstRecord.AppendedMsOf(replica.Log, from, end, stable.Aborted) : 0);
+        FirstRecord first = FirstRecord.Find(replica.Log, stable, from, end, withAge);
+        return new PartitionEnd(bounds.LogStart, first.OnlyMarkersFollow ? Offset.Min(from, end) : end, first.AppendedMs);
     }
 
     /// <summary>Responds to another node's coordinator. Serves one request per node at a time and drops others, which are resent.</summary>

@@ -37,10 +37,12 @@ internal sealed class GroupOffsets(
         void Respond(BrokerError? error) => response(CoordinatorErrors.OfCommit(error));
         WhenAdmitted(commit.Group, commit.Transaction, Respond, admission =>
         {
-            KafkaError refused = groups.Find(commit.Group) is not { } group
-                ? commit.Generation < 0 ? KafkaError.None : KafkaError.GroupIdNotFound
-                : admission is null
-                    ? group.ValidateCommit(commit, self.RunningMs) : group.ValidateTransactionalCommit(commit, self.RunningMs);
+            KafkaError refused = groups.Find(commit.Group) switch
+            {
+                null => commit.Generation < 0 ? KafkaError.None : KafkaError.GroupIdNotFound,
+                var group when admission is null => group.ValidateCommit(commit, self.RunningMs),
+                var group => group.ValidateTransactionalCommit(commit, self.RunningMs),
+            };
             if (refused != KafkaError.None || errors.All(e => e is not null))
             {
                 response(refused);

@@ -28,11 +28,13 @@ internal sealed class BrokerTransactions(
 
     /// <inheritdoc/>
     public async ValueTask<BrokerError?> Add(
-        TransactionCaller caller, IReadOnlyList<PartitionId> partitions, CancellationToken cancellation) =>
-        (await Call<bool>(
-            caller.Id, (coordinator, response) =>
-                coordinator.Add(caller, partitions, error => response(error is null ? true : error)), cancellation))
-        .Error;
+        TransactionCaller caller, IReadOnlyList<PartitionId> partitions, CancellationToken cancellation)
+    {
+        void Request(TransactionCoordinator coordinator, Action<Result<bool>> response) =>
+            coordinator.Add(caller, partitions, error => response(error is null ? true : error));
+
+        return (await Call<bool>(caller.Id, Request, cancellation)).Error;
+    }
 
     /// <inheritdoc/>
     public async ValueTask<BrokerError?> AddGroup(TransactionCaller caller, string group, CancellationToken cancellation)

@@ -10,6 +10,7 @@ internal sealed class TransactionCoordinator : ICoordinator, ITransactionPartici
 {
     /// <summary>How long the response to an end waits for its markers to be appended (T4).</summary>
     private const int AppendedMsMax = 20;
+    private const int ExpiryCheckMs = 10 * 60 * 1000;
 
     private readonly LocalNode _self;
     private readonly TransactionSettings _settings;
@@ -156,7 +157,7 @@ internal sealed class TransactionCoordinator : ICoordinator, ITransactionPartici
 
         if (nowMs >= _expireAtMs)
         {
-            _expireAtMs = nowMs + _settings.ExpiryCheckMs;
+            _expireAtMs = nowMs + ExpiryCheckMs;
             long beforeMs = _self.DeletionClockMs - _settings.IdExpiryMs;
             _store.All.Where(e => e is { WakeAtMs: long.MaxValue, Pending.Count: 0 } && e.State.UpdatedMs <= beforeMs).ToList()
                 .ForEach(_store.Remove);
@@ -220,8 +221,10 @@ internal sealed class TransactionCoordinator : ICoordinator, ITransactionPartici
     }
 
     private void AbortIf(TransactionalId entity, EndedBy by, Func<TransactionState, bool> applies) => _requests.Run(new TransactionRequest(
-        entity.Id, machine => applies(entity.State) ? machine.Abort(by) : TransactionRefusals.Unknown(entity.Id), static (_, _) =>
-            { }, Ignore));
+        entity.Id,
+        machine => applies(entity.State) ? machine.Abort(by) : TransactionRefusals.Unknown(entity.Id),
+        static (_, _) => { },
+        Ignore));
 
     private void AfterAppended(TransactionalId entity, Action then)
     {

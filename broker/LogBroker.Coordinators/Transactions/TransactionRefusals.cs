@@ -14,9 +14,10 @@ internal static class TransactionRefusals
         ? new BrokerError(ErrorCode.InvalidArgument, $"transactional id {ShownValue.Of(id)} has {bytes} bytes, but needs 1 to {IdBytesMax}")
         : null;
 
-    public static BrokerError? CheckTimeout(int timeoutMs, int timeoutMsMax) =>
-        timeoutMs >= 1 && timeoutMs <= timeoutMsMax ? null : new BrokerError(
-        ErrorCode.InvalidTransactionTimeout, $"the transaction timeout of {timeoutMs} ms is outside 1 to {timeoutMsMax} ms");
+    public static BrokerError? CheckTimeout(int timeoutMs, int timeoutMsMax) => timeoutMs >= 1 && timeoutMs <= timeoutMsMax
+        ? null
+        : new BrokerError(
+            ErrorCode.InvalidTransactionTimeout, $"the transaction timeout of {timeoutMs} ms is outside 1 to {timeoutMsMax} ms");
 
     public static BrokerError Unknown(string id) => About(ErrorCode.UnknownTransactionalId, id, "does not exist, or has expired");
 

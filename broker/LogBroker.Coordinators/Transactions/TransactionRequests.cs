@@ -37,16 +37,16 @@ internal sealed class TransactionRequests(
     /// <summary>Continues in a later poll, once a majority has confirmed this leadership; or fails.</summary>
     public void Confirm(string id, Action then, Action<BrokerError> fail) =>
         runtime.Replica.ConfirmLeadership(isConfirmed => runtime.Post(() =>
-    {
-        if ((isConfirmed ? runtime.Refusal(id) : runtime.Redirect(id)) is { } error)
         {
-            fail(error);
-        }
-        else
-        {
-            then();
-        }
-    }));
+            if ((isConfirmed ? runtime.Refusal(id) : runtime.Redirect(id)) is { } error)
+            {
+                fail(error);
+            }
+            else
+            {
+                then();
+            }
+        }));
 
     /// <summary>Calls back once the last transaction has all its markers, or with an error after five seconds (T5).</summary>
     public void AfterMarkers(TransactionalId entity, Action<BrokerError?> resume)

@@ -10,8 +10,7 @@ internal sealed class TransactionRouter(LocalNode self, PeerRouter peers, Cluste
     /// <inheritdoc/>
     public void Send(TransactionMessage message)
     {
-        HostedPartition? partition = ReceiverOf(message);
-        NodeId leader = partition?.Replica?.View.Leader ?? partition?.RemoteState?.View.Leader ?? NodeId.None;
+        NodeId leader = ReceiverOf(message)?.Leader ?? NodeId.None;
         if (leader != NodeId.None)
         {
             Send(leader, message);

@@ -12,9 +12,6 @@ public sealed record TransactionSettings
     /// <summary>How long an idle transactional id is kept, in milliseconds.</summary>
     public long IdExpiryMs { get; init; } = 7L * 24 * 3600 * 1000;
 
-    /// <summary>Interval between checks for expired ids, in milliseconds.</summary>
-    public long ExpiryCheckMs { get; init; } = 10L * 60 * 1000;
-
     /// <summary>Maximum number of transactional ids per partition of the topic. Each has at most one open transaction.</summary>
     public int IdsPerPartitionMax { get; init; } = 200_000;
 }

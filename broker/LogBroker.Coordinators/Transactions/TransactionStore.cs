@@ -34,7 +34,7 @@ internal sealed class TransactionStore(
         ProducerId producer;
         do
         {
-            producer = TransactionsTopic.ProducerIdOf(runtime.Replica.Index, self.Settings.NewId());
+            producer = TransactionsTopic.ProducerIdOf(runtime.Replica.Index, self.Settings.NewRandomNumber());
         }
         while (_byProducer.ContainsKey(producer));
         return producer;

@@ -18,8 +18,8 @@ internal static class TransactionsTopic
     public static CoordinatorTopicPlan Plan(TransactionSettings settings, GroupSettings groups) =>
         new(Kind, settings.Partitions, groups.OffsetsSegmentBytes, new TransactionsTopicRequest());
 
-    public static ProducerId ProducerIdOf(int partition, Guid random) =>
-        new((1L << 61) | ((long)partition << RandomBits) | (BitConverter.ToInt64(random.ToByteArray(), 8) >>> (64 - RandomBits)));
+    public static ProducerId ProducerIdOf(int partition, long random) =>
+        new((1L << 61) | ((long)partition << RandomBits) | (random >>> (64 - RandomBits)));
 
     public static int PartitionOf(ProducerId producer) => (int)(producer.Value >> RandomBits) % PartitionsMax;
 }

@@ -14,6 +14,12 @@ internal sealed record HostedPartition(int Index, PartitionReplica? Replica, Log
     /// <summary>Its location if this node holds no replica of it; otherwise null.</summary>
     public RemotePartition? RemoteState { get; init; }
 
+    /// <summary>Its leadership as this node knows it; null if its replica could not be opened.</summary>
+    public ReplicaView? View => Replica?.View ?? RemoteState?.View;
+
+    /// <summary>Its leader as this node knows it, or none.</summary>
+    public NodeId Leader => View?.Leader ?? NodeId.None;
+
     /// <summary>True if this node should have a replica but could not open it; opening is retried.</summary>
     public bool IsMissing => Replica is null && Damage is null && RemoteState is null;
 

@@ -53,7 +53,7 @@ internal sealed class MoveReports(LocalNode self, PeerRouter peers, ClusterView 
     private PartitionMove MoveOf(ClusterMap map, PartitionInfo partition, LoadResponses round, long sinceMs)
     {
         HostedPartition? hosted = cluster.Hosted.Find(partition);
-        NodeId leader = (hosted?.Replica?.View ?? hosted?.RemoteState?.View)?.Leader ?? NodeId.None;
+        NodeId leader = hosted?.Leader ?? NodeId.None;
         leader = leader != NodeId.None && peers.IsReachable(leader) ? leader : NodeId.None;
         if (partition.Target is not { } target)
         {

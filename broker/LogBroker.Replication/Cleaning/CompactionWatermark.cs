@@ -61,7 +61,7 @@ internal sealed class CompactionWatermark(PartitionReplica replica, Func<bool> i
 
     private void Query()
     {
-        _round = _round == 0 ? (BitConverter.ToInt64(replica.Self.Settings.NewId().ToByteArray(), 8) >>> 2) + 1 : _round;
+        _round = _round == 0 ? (replica.Self.Settings.NewRandomNumber() >>> 2) + 1 : _round;
         foreach (NodeId node in Others.Except(_reports.Keys))
         {
             replica.Context.Env.Peers.Send(node, new CompactionQuery(replica.Id, _round));

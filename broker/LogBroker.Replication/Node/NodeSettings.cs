@@ -9,6 +9,9 @@ public abstract record NodeSettings
     /// <summary>Source of new ids; simulations give their own.</summary>
     public Func<Guid> NewId { get; init; } = Guid.NewGuid;
 
+    /// <summary>The last 64 bits of a new id.</summary>
+    public long NewRandomNumber() => BitConverter.ToInt64(NewId().ToByteArray(), 8);
+
     /// <summary>Default partition count of a new topic.</summary>
     public int PartitionsDefault { get; init; } = 3;
 

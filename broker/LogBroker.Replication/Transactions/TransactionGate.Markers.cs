@@ -82,8 +82,8 @@ internal sealed partial class TransactionGate
         // A held write of the marker's own epoch may belong to the transaction that has ended, so it must not join the next one.
         bool keepsEpoch = marker.Next.Number > 0;
         Resume(
-            producer, write => keepsEpoch && write.Epoch == marker.Next.Epoch
-                ? TransactionErrors.NotAdmitted(producer.Id, "it has ended") : null);
+            producer,
+            write => keepsEpoch && write.Epoch == marker.Next.Epoch ? TransactionErrors.NotAdmitted(producer.Id, "it has ended") : null);
     }
 
     private void ReportWhenCommitted(GateProducer producer, TransactionName name, NodeId coordinator)

@@ -31,7 +31,7 @@ internal sealed partial class TransactionGate(LocalNode self, PartitionId partit
     private const int HeldOverheadBytes = 1024;
 
     private readonly Dictionary<ProducerId, GateProducer> _producers = [];
-    private long _lastRequestId = BitConverter.ToInt64(self.Settings.NewId().ToByteArray(), 8) >>> 2; // unlike any earlier leadership's
+    private long _lastRequestId = self.Settings.NewRandomNumber() >>> 2; // unlike any earlier leadership's
     private long _heldBytes;
 
     /// <summary>When <see cref="CheckTimers"/> is due, in monotonic time. Any thread.</summary>

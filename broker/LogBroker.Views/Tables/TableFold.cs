@@ -20,7 +20,7 @@ internal sealed class TableFold
     public void Clear() => _newest.Clear();
 
     /// <summary>Resets and folds whole batches; the bytes must stay as they are until <see cref="Clear"/>.</summary>
-    public void Fold(ReadOnlyMemory<byte> batches, AbortedTransactions aborted = default)
+    public void Fold(ReadOnlyMemory<byte> batches, AbortedTransactions aborted)
     {
         _newest.Clear();
         Unreadable = 0;

@@ -59,9 +59,9 @@ internal sealed partial class TableView(PartitionReplica replica, TableHost host
         {
             Offset applied = Offset.Max(Applied, Offset.Zero);
             long sinceMs = Volatile.Read(ref _behindSinceMs);
-            Offset highWatermark = StableEnd;
-            long behindMs = applied >= highWatermark ? 0 : Math.Max(1, sinceMs == 0 ? 1 : replica.Self.RunningMs - sinceMs);
-            return new TableFreshness(applied, highWatermark, Math.Max(behindMs, replica.Lag.BehindMs));
+            Offset end = StableEnd;
+            long behindMs = applied >= end ? 0 : Math.Max(1, sinceMs == 0 ? 1 : replica.Self.RunningMs - sinceMs);
+            return new TableFreshness(applied, end, Math.Max(behindMs, replica.Lag.BehindMs));
         }
     }
 

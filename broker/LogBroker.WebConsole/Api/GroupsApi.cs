@@ -64,19 +64,11 @@ internal static class GroupsApi
     /// <summary>
     /// The transactions that have held up the group's partitions for more than a second, as far as they are known in time.
     /// </summary>
-    private static async Task<object[]> BlockersAsync(ApiCall call, GroupDescription group)
+    private static async Task<BlockingTransaction[]> BlockersAsync(ApiCall call, GroupDescription group)
     {
-        HashSet<TopicPartition> read = [.. group.Partitions.Select(p => new TopicPartition(p.Topic, p.Partition))];
         try
         {
-            return
-            [
-                .. from open in await call.Session.FastClient.Transactions.ListAsync(onlyOpen: true, call.Cancellation)
-                   let age = call.Time.GetUtcNow() - open.Started
-                   let held = open.Partitions.Where(read.Contains).ToArray()
-                   where age > TimeSpan.FromSeconds(1) && held.Length > 0
-                   select new { open.TransactionalId, Age = age, open.Timeout, Partitions = held },
-            ];
+            return await BlockingTransaction.ListAsync(call.Session.FastClient, group, call.Time, call.Cancellation);
         }
         catch (LogBrokerException)
         {

@@ -17,24 +17,18 @@ internal static class TransactionCommands
         ? throw CliException.Usage($"the transactional id has {bytes} bytes, but needs 1 to {short.MaxValue}")
         : id;
 
-    /// <summary>Names the transactions that have held up readers of these partitions for more than a second.</summary>
-    public static async Task NoteBlockersAsync(
-        CommandContext context, LogBrokerClient client, IEnumerable<TopicPartition> read, CancellationToken ct)
+    /// <summary>Names the transactions that hold up a group.</summary>
+    public static async Task NoteBlockersAsync(CommandContext context, LogBrokerClient client, GroupDescription group, CancellationToken ct)
     {
-        HashSet<TopicPartition> partitions = [.. read];
         try
         {
             using var limit = CancellationTokenSource.CreateLinkedTokenSource(ct);
             limit.CancelAfter(context.Host.NodeTimeout);
-            foreach (TransactionDescription open in await client.Transactions.ListAsync(onlyOpen: true, limit.Token))
+            foreach (BlockingTransaction open in await BlockingTransaction.ListAsync(client, group, context.Host.Time, limit.Token))
             {
-                if (AgeOf(open, context) is { TotalSeconds: > 1 } age
-                    && open.Partitions.Where(partitions.Contains).ToArray() is [_, ..] held)
-                {
-                    context.Info(
-                        $"reading of {string.Join(", ", held)} waits for the transaction of {ShownValue.Of(open.TransactionalId)}, "
-                        + $"open for {HumanSize.Duration(age)}; it is aborted after {HumanSize.Duration(open.Timeout)}");
-                }
+                context.Info(
+                    $"reading of {string.Join(", ", open.Partitions)} waits for the transaction of {ShownValue.Of(open.TransactionalId)}, "
+                    + $"open for {HumanSize.Duration(open.Age)}; it is aborted after {HumanSize.Duration(open.Timeout)}");
             }
         }
         catch (Exception e) when (e is LogBrokerException || (e is OperationCanceledException && !ct.IsCancellationRequested))

@@ -183,9 +183,12 @@ public sealed class Transaction : IAsyncDisposable
         }
     }
 
-    private void Fail(Exception why) => Interlocked.CompareExchange(
-        ref _failure, why as LogBrokerException
-            ?? new LogBrokerException(ErrorCode.InvalidArgument, $"a record was not written: {why.Message}", why), null);
+    private void Fail(Exception why)
+    {
+        LogBrokerException failure = why as LogBrokerException
+            ?? new LogBrokerException(ErrorCode.InvalidArgument, $"a record was not written: {why.Message}", why);
+        Interlocked.CompareExchange(ref _failure, failure, null);
+    }
 
     /// <summary>Waits until all writes are acknowledged. Returns the first failure, or null.</summary>
     private async Task<LogBrokerException?> TryPrepareAsync(CancellationToken cancellation)

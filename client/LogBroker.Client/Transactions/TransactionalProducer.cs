@@ -120,13 +120,14 @@ public sealed class TransactionalProducer : IAsyncDisposable
             await previous.SettleAsync(cancellation).ConfigureAwait(false);
         }
 
-        int timeoutMs = (int)Options.Timeout.TotalMilliseconds;
-        var init = new InitTransactionsRequest { TransactionalId = Options.TransactionalId, TimeoutMs = timeoutMs };
-        _identity ??= await _coordinator.CallAsync(TransactionCalls.Init, () => init, TimeSpan.MaxValue, cancellation)
+        _identity ??= await _coordinator.CallAsync(TransactionCalls.Init, InitRequest, TimeSpan.MaxValue, cancellation)
             .ConfigureAwait(false);
         _records ??= new Producer(_client, Options.Producer, Options.TransactionalId);
         _records.Core.TransactionIdentity = new ProducerIdentity(new ProducerId(_identity.ProducerId), (short)_identity.ProducerEpoch);
         consumer?.Core.IsInTransaction = true;
         return _current = new Transaction(this, _records, consumer is null ? null : new TransactionOffsets(consumer.Core, _identity));
     }
+
+    private InitTransactionsRequest InitRequest() =>
+        new() { TransactionalId = Options.TransactionalId, TimeoutMs = (int)Options.Timeout.TotalMilliseconds };
 }

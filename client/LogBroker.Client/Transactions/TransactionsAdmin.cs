@@ -47,7 +47,7 @@ public sealed class TransactionsAdmin
 
     internal TransactionsAdmin(BrokerCalls calls) => _calls = calls;
 
-    /// <summary>Lists the transactional ids of all reachable nodes, ordered by id.</summary>
+    /// <summary>Lists the transactional ids of all nodes in the cluster's metadata, ordered by id. Retries until each responds.</summary>
     /// <param name="onlyOpen">True leaves out ids whose last transaction is complete.</param>
     /// <param name="cancellationToken">Ends the wait.</param>
     public async Task<IReadOnlyList<TransactionDescription>> ListAsync(bool onlyOpen = false, CancellationToken cancellationToken = default)

@@ -2,8 +2,8 @@ namespace LogBroker.Client;
 
 /// <summary>Runs the transactions of <see cref="LogBrokerClient.TransformAsync"/>, through outages. One caller at a time.</summary>
 internal sealed class TransformRun(
-    BrokerCalls calls, Consumer consumer, TransactionalProducer producer, Func<ConsumedRecord, Transaction, CancellationToken,
-    ValueTask> handler)
+    BrokerCalls calls, Consumer consumer, TransactionalProducer producer,
+    Func<ConsumedRecord, Transaction, CancellationToken, ValueTask> handler)
 {
     private int _failures;
 

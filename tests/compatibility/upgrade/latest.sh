@@ -39,6 +39,16 @@ until_received() {
   done
 }
 
+# Prints a record, and once it is in the log, a line without a key.
+good_then_bad_line() {
+  local deadline=$((SECONDS + 60))
+  printf 'key\taborted\n'
+  until [[ "$("$logbroker" consume payments --isolation uncommitted)" == *aborted* ]] || [ "$SECONDS" -ge "$deadline" ]; do
+    sleep 0.1
+  done
+  echo "no key"
+}
+
 check_clients() {
   local nodes=$1 version got
   for version in old new; do
@@ -94,7 +104,8 @@ replace_nodes "$logbrokerd" 1 2
 ! echo early | "$logbroker" produce payments --atomic --timeout 3s 2> early.err || fail "a transaction began beside a released node"
 replace_nodes "$logbrokerd" 3
 echo first | "$logbroker" produce payments --atomic -q
-! (printf 'key\taborted\n' && sleep 1 && echo "no key") | "$logbroker" produce payments --atomic -K '\t' 2> aborted.err || fail "no abort"
+! good_then_bad_line | "$logbroker" produce payments --atomic -K '\t' 2> aborted.err || fail "no abort"
+[[ "$("$logbroker" consume payments --isolation uncommitted)" == *aborted* ]] || fail "the aborted record is not in the log"
 echo last | "$logbroker" produce payments --atomic -q
 [ "$(timeout 60 "$RELEASED_CLI" consume payments | paste -sd ' ')" = "first last" ] || fail "the released SDK reads other than committed records"
 pass "transactions wait for the last upgrade, and the released SDK reads only what they commit"

@@ -13,8 +13,8 @@ internal sealed class ApiVersionsHandler(IReadOnlyList<IKafkaHandler> others) : 
     private const short VersionWithNames = 3;
 
     /// <summary>The protocols of groups and transactions, and the level of Kafka 4.3, from which tools derive the version.</summary>
-    private static readonly (
-        string Name, short Level)[] Features = [("group.version", 1), ("metadata.version", 30), ("transaction.version", 2)];
+    private static readonly (string Name, short Level)[] Features =
+        [("group.version", 1), ("metadata.version", 30), ("transaction.version", 2)];
 
     private readonly ApiVersionsResponse.ApiVersion[] _advertised =
     [

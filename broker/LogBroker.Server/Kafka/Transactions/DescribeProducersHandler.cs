@@ -37,7 +37,7 @@ internal sealed class DescribeProducersHandler(IBroker broker) : KafkaHandler<De
         return new DescribeProducersResponse { Topics = [.. topics] };
     }
 
-    /// <summary>Coordinators have no epochs here: a committed decision never changes, whoever sends it.</summary>
+    /// <summary>The coordinator epoch is always -1. A committed decision never changes, so markers need no fencing.</summary>
     private static DescribeProducersResponse.ProducerState StateOf(ProducerDescription producer) => new()
     {
         ProducerId = producer.Producer.Id.Value,

@@ -210,8 +210,7 @@ public sealed class TransactionTests : IAsyncLifetime
         return transaction;
     }
 
-    private async Task<List<string>> ValuesAsync(string topic) =>
-        await _client.ReadAsync(topic, Position.Start, Position.End).Select(TextOf).ToListAsync();
+    private Task<List<string>> ValuesAsync(string topic) => ServerTests.ReadAsync(_client, topic);
 
     private Task<CliRun> RunAsync(params string[] args) => CliRun.Of([.. args, "-s", _broker.Servers]);
 }

@@ -53,9 +53,11 @@ internal sealed class TransactionChecks
     }
 
     /// <summary>A refused commit proves an abort, unless a later transaction has replaced the coordinator's memory of this one.</summary>
-    public void OnEnded(SimTransaction transaction, bool isOk) => transaction.IsCommitted =
-        isOk ? transaction.AskedToCommit : All.Exists(t => t.Id == transaction.Id && t.Producer.Epoch > transaction.Producer.Epoch)
-            ? null : false;
+    public void OnEnded(SimTransaction transaction, bool isOk)
+    {
+        bool IsLater(SimTransaction other) => other.Id == transaction.Id && other.Producer.Epoch > transaction.Producer.Epoch;
+        transaction.IsCommitted = isOk ? transaction.AskedToCommit : All.Exists(IsLater) ? null : false;
+    }
 
     /// <summary>Returns the check for when InitProducerId has succeeded.</summary>
     public Action BeforeInit(string id)

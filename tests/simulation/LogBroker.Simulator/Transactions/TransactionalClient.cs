@@ -29,8 +29,6 @@ internal sealed class TransactionalClient(Clients clients, string id, Transactio
     private readonly Dictionary<(ProducerIdentity, TopicPartition), int> _sequences = [];
     private readonly Dictionary<object, NodeId> _nodes = [];
 
-    public string Id => id;
-
     public ProducerIdentity Identity { get; set; }
 
     /// <summary>The number of its connection to the coordinator.</summary>

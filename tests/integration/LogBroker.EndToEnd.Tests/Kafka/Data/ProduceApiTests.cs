@@ -50,7 +50,7 @@ public sealed class ProduceApiTests
 
         Assert.Equal(21, (await node.ProduceAsync("orders", good, acks: 2)).ErrorCode);
         byte[] transactional = With(good, b => b[BatchHeader.AttributesAt + 1] |= 0x10);
-        Assert.NotEqual(0, (await node.ProduceAsync("orders", transactional, transactionalId: "t")).ErrorCode); // it has no producer id
+        Assert.Equal(49, (await node.ProduceAsync("orders", transactional, transactionalId: "t")).ErrorCode); // it has no producer id
         byte[] zstd = With(good, b => b[BatchHeader.AttributesAt + 1] |= 4);
         Assert.Equal(76, (await node.ProduceAsync("orders", zstd, version: 6)).ErrorCode);
         Assert.Equal(0, await node.ProduceOkAsync("orders", good)); // nothing of all this was written
