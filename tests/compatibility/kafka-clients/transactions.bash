@@ -5,10 +5,14 @@ sdk_copier=$root/docs/examples/ExactlyOnce/bin/$configuration/net10.0/ExactlyOnc
 copy_confluent() { exec "$net_clients" copy "$kafka" "$1" "$2"; }
 copy_kafkajs() { exec node kafkajs/copy.js "$kafka" "$1" "$2"; }
 copy_sdk() { exec "$sdk_copier" "$LOGBROKER_SERVERS" "$1" "$2"; }
+
+# Java's copier ends once it has copied what the topic held at its start, so it runs in a loop. It dies with that loop.
 copy_java() {
-  KAFKA_HEAP_OPTS=-Xmx128m LOG_DIR=$work/java exec "$KAFKA_HOME/bin/kafka-run-class.sh" org.apache.kafka.tools.TransactionalMessageCopier \
-    --broker-list "$kafka" --input-topic "$1" --input-partition 0 --output-topic "$2" --consumer-group "$2" --transactional-id "$2" \
-    --transaction-size 50 --group-mode --use-group-metadata --enable-random-aborts
+  while KAFKA_HEAP_OPTS=-Xmx128m LOG_DIR=$work/java setpriv --pdeathsig KILL "$KAFKA_HOME/bin/kafka-run-class.sh" \
+    org.apache.kafka.tools.TransactionalMessageCopier --broker-list "$kafka" --input-topic "$1" --input-partition 0 --output-topic "$2" \
+    --consumer-group "$2" --transactional-id "$2" --transaction-size 50 --group-mode --use-group-metadata --enable-random-aborts; do
+    :
+  done
 }
 
 start_copiers() {
