@@ -47,6 +47,7 @@ internal static class SettingsBinding
         [nameof(HandlerOptions.Concurrency)] = static (ref o, e) => o = o with { Concurrency = SettingValue.Number<int>(e) },
         [nameof(HandlerOptions.Order)] = static (ref o, e) => o = o with { Order = SettingValue.Choice<HandlingOrder>(e) },
         [nameof(HandlerOptions.SkipTombstones)] = static (ref o, e) => o = o with { SkipTombstones = SettingValue.Bool(e) },
+        [nameof(HandlerOptions.ExactlyOnce)] = static (ref o, e) => o = o with { ExactlyOnce = SettingValue.Bool(e) },
         [nameof(HandlerOptions.Attempts)] = static (ref o, e) => o = o with { Attempts = SettingValue.Number<int>(e) },
         [nameof(HandlerOptions.RetryBackoff)] = static (ref o, e) => o = o with { RetryBackoff = SettingValue.Time(e) },
         [nameof(HandlerOptions.RetryBackoffMax)] = static (ref o, e) => o = o with { RetryBackoffMax = SettingValue.Time(e) },

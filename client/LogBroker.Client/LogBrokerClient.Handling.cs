@@ -3,10 +3,20 @@ namespace LogBroker.Client;
 /// <summary>Runs record handlers and replays dead letters.</summary>
 public sealed partial class LogBrokerClient
 {
+    private AsyncLocal<HandlerResults?>? _handlerResults;
+
+    /// <summary>The results of the exactly-once handler that is calling, or null. Free until such a handler has run.</summary>
+    internal HandlerResults? HandlerResults
+    {
+        get => _handlerResults?.Value;
+        set => LazyInitializer.EnsureInitialized(ref _handlerResults, static () => new()).Value = value;
+    }
+
     /// <summary>
     /// Joins a group and calls a handler for each record until it is cancelled. Different keys are handled in parallel, and the records of
     /// one key in order. A record whose handler throws is retried and finally written to a dead-letter topic. An offset is committed only
-    /// when all earlier records are handled or acknowledged as dead letters, so delivery is at least once.
+    /// when all earlier records are handled or acknowledged as dead letters, so delivery is at least once. With
+    /// <see cref="HandlerOptions.ExactlyOnce"/>, the records that the handler writes count once.
     /// </summary>
     /// <remarks>Slow handlers and long retries do not count against <see cref="ConsumerOptions.MaxPollInterval"/>.</remarks>
     /// <param name="consumer">The group and its topics.</param>
@@ -22,7 +32,7 @@ public sealed partial class LogBrokerClient
     /// </param>
     /// <exception cref="ArgumentException">An option is out of its range.</exception>
     /// <exception cref="NotSupportedException">A deserializer is missing and there is no default for its type.</exception>
-    /// <exception cref="LogBrokerException">Reading failed permanently, or the group rejects the member.</exception>
+    /// <exception cref="LogBrokerException">Reading or a transaction failed permanently, or the group rejects the member.</exception>
     public Task HandleAsync<TKey, TValue>(
         ConsumerOptions consumer,
         Func<Record<TKey, TValue>, CancellationToken, Task> handler,

@@ -11,6 +11,9 @@ internal sealed class OffsetCommitter(ConsumerCore core)
 
     private readonly SemaphoreSlim _commitLock = new(1, 1);
 
+    /// <summary>Set before the first request of an exactly-once handler, whose transactions replace the plain commits.</summary>
+    public HandlerTransactions? Transactions { get; set; }
+
     /// <summary>Commits the processed offsets periodically until it is stopped. Failures are logged and retried on the next tick.</summary>
     public async Task RunAsync(CancellationToken stop)
     {
@@ -60,6 +63,14 @@ internal sealed class OffsetCommitter(ConsumerCore core)
         await AcquireLockAsync(limit, cancellation).ConfigureAwait(false);
         try
         {
+            TimeSpan left = limit - core.Calls.Options.TimeProvider.GetElapsedTime(begin);
+            left = left > LimitMin ? left : LimitMin;
+            if (Transactions is not null)
+            {
+                await Transactions.CommitAsync(core, getOffsets, left, cancellation).ConfigureAwait(false);
+                return;
+            }
+
             List<PendingCommit> pending = getOffsets();
             if (pending.Count == 0)
             {
@@ -69,8 +80,7 @@ internal sealed class OffsetCommitter(ConsumerCore core)
             using var span = CommitSpan.Start(core.Calls, core.Options.GroupId, pending.Count);
             try
             {
-                TimeSpan left = limit - core.Calls.Options.TimeProvider.GetElapsedTime(begin);
-                await CommitLockedAsync(pending, left > LimitMin ? left : LimitMin, cancellation).ConfigureAwait(false);
+                await CommitLockedAsync(pending, left, cancellation).ConfigureAwait(false);
             }
             catch (LogBrokerException e)
             {

@@ -38,6 +38,13 @@ public sealed record HandlerOptions
     /// <summary>True counts a record without a value as done, without calling the handler. Default false: the handler gets null.</summary>
     public bool SkipTombstones { get; init; }
 
+    /// <summary>
+    /// True commits the records that the handler writes, and its dead letters, in one transaction with the offsets, so committed readers
+    /// see them once. That covers all producers and tables of the same client. Their calls return before the record is written, with offset
+    /// -1. The handler may still be called again for a record, so it should have no other effects. Default false.
+    /// </summary>
+    public bool ExactlyOnce { get; init; }
+
     /// <summary>How often the handler is called for a record, the first time included. Default 5; at least 1.</summary>
     public int Attempts { get; init; } = 5;
 
@@ -74,7 +81,7 @@ public sealed record HandlerOptions
     /// <summary>Reading pauses while this many records are pending. Default 1,000; 1 to 1,000,000.</summary>
     public int PendingRecordsMax { get; init; } = 1_000;
 
-    /// <summary>Reading pauses while the pending records hold this many bytes. Default 32 MiB; at least 1.</summary>
+    /// <summary>Reading pauses while pending records and uncommitted results hold this many bytes. Default 32 MiB; at least 1.</summary>
     public long PendingBytesMax { get; init; } = 32 * 1024 * 1024;
 
     /// <summary>Checks all ranges.</summary>
@@ -109,6 +116,11 @@ public sealed record HandlerOptions
         if (consumer.CommitMode != CommitMode.Auto)
         {
             throw new ArgumentException($"CommitMode is {consumer.CommitMode}; handlers commit automatically, so leave it at Auto");
+        }
+
+        if (ExactlyOnce && consumer.Read.Isolation != ReadIsolation.Committed)
+        {
+            throw new ArgumentException($"Read.Isolation is {consumer.Read.Isolation}, but ExactlyOnce needs Committed; change one of them");
         }
 
         if (OnFailure == FailurePolicy.DeadLetter)

@@ -17,7 +17,7 @@ internal sealed class HandlerRun
     private readonly Lock _lock = new();
     private readonly HashSet<PartitionWork> _partitions = [];
 
-    /// <summary>Fires when a chain's task has failed. Not disposed of, because such a task may outlive the run.</summary>
+    /// <summary>Fires when a chain's task or a transaction has failed. Not disposed of, because such a task may outlive the run.</summary>
     private readonly CancellationTokenSource _failed = new();
     private Exception? _fault;
 
@@ -26,12 +26,16 @@ internal sealed class HandlerRun
         _options = options;
         _budget = new PendingBudget(options);
         _deadLetters = new DeadLetterWriter(client);
-        _attempts = new RecordAttempts(client.Calls, consumer.GroupId, options, call, _deadLetters);
+        _attempts = new RecordAttempts(client, consumer.GroupId, options, call, _deadLetters);
         _consumer = client.CreateConsumer(consumer with
         {
             OnRevoking = CloseBefore(consumer.OnRevoking, options.DrainTimeout),
             OnLost = CloseBefore(consumer.OnLost, TimeSpan.Zero),
+            CommitInterval = options.ExactlyOnce && consumer.CommitInterval > HandlerTransactions.CommitIntervalMax
+                ? HandlerTransactions.CommitIntervalMax
+                : consumer.CommitInterval,
         });
+        Core.Committer.Transactions = options.ExactlyOnce ? new HandlerTransactions(client, consumer.GroupId, Fail) : null;
     }
 
     /// <summary>The dead letters to handle when this is a replay; else null.</summary>
@@ -68,6 +72,7 @@ internal sealed class HandlerRun
             await onStop.DisposeAsync().ConfigureAwait(false);
             await Task.WhenAll(closing, CloseAllAsync()).ConfigureAwait(false);
             await Task.WhenAll(_consumer.DisposeAsync().AsTask(), _deadLetters.DisposeAsync().AsTask()).ConfigureAwait(false);
+            await (Core.Committer.Transactions?.DisposeAsync() ?? default).ConfigureAwait(false);
         }
     }
 
@@ -155,9 +160,15 @@ internal sealed class HandlerRun
         catch (Exception e)
         {
             work.SetCutoffBefore(pending);
-            Interlocked.CompareExchange(ref _fault, e, null);
-            await _failed.CancelAsync().ConfigureAwait(false);
+            Fail(e);
         }
+    }
+
+    /// <summary>Ends the run with an exception.</summary>
+    private void Fail(Exception why)
+    {
+        Interlocked.CompareExchange(ref _fault, why, null);
+        _ = _failed.CancelAsync();
     }
 
     private RebalanceCallback CloseBefore(RebalanceCallback? callback, TimeSpan drainTimeout) =>

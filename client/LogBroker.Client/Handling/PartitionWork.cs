@@ -32,6 +32,9 @@ internal sealed class PartitionWork(HeldPartition held, PendingBudget budget)
 
     public HeldPartition Held => held;
 
+    /// <summary>The results of the done records, if the handler is exactly-once.</summary>
+    public UncommittedResults Results { get; } = new(budget);
+
     /// <summary>The offset of the first record that is not done; <see cref="long.MaxValue"/> when all are.</summary>
     public long FirstPending => Volatile.Read(ref _firstPending);
 
@@ -93,8 +96,11 @@ internal sealed class PartitionWork(HeldPartition held, PendingBudget budget)
         }
     }
 
-    /// <summary>Ends an attempt. A finished record is removed, and its <see cref="PendingRecord.Next"/> no longer changes.</summary>
-    public void EndAttempt(PendingRecord record, bool isDone)
+    /// <summary>
+    /// Ends an attempt. A finished record is removed, and its <see cref="PendingRecord.Next"/> no longer changes. Its results are stored
+    /// before <see cref="FirstPending"/> passes it.
+    /// </summary>
+    public void EndAttempt(PendingRecord record, bool isDone, HandlerResult[]? results)
     {
         lock (_lock)
         {
@@ -103,6 +109,11 @@ internal sealed class PartitionWork(HeldPartition held, PendingBudget budget)
             // A dropped record is not done, even if its handler swallowed the cancellation.
             if (isDone && record.Node.List is not null)
             {
+                if (results is { Length: > 0 })
+                {
+                    Results.Add(record.Offset, results);
+                }
+
                 _pending.Remove(record.Node);
                 budget.Release(record.Bytes);
                 if (record is { Next: null, OrderingKey: { } key })
@@ -161,6 +172,7 @@ internal sealed class PartitionWork(HeldPartition held, PendingBudget budget)
 
             _pending.Clear();
             _lastByKey.Clear();
+            Results.Close();
             UpdateProgress();
         }
     }

@@ -21,6 +21,9 @@ internal sealed class PendingBudget(HandlerOptions options)
         _bytes.Add(bytes);
     }
 
+    /// <summary>Counts the results that wait for their transaction; negative when they leave.</summary>
+    public void ChangeResults(long bytes) => _bytes.Remove(-bytes);
+
     public void Release(long bytes)
     {
         _bytes.Remove(bytes);

@@ -7,7 +7,7 @@ namespace LogBroker.Client;
 /// <see cref="HandlerOptions.Concurrency"/> slots, so other keys continue. Thread-safe.
 /// </summary>
 internal sealed class RecordAttempts(
-    BrokerCalls calls, string group, HandlerOptions options, IHandlerCall call, DeadLetterWriter deadLetters)
+    LogBrokerClient client, string group, HandlerOptions options, IHandlerCall call, DeadLetterWriter deadLetters)
 {
     private readonly SemaphoreSlim _slots = new(options.Concurrency);
     private readonly RetryPolicy _retry = new(options.RetryBackoff, options.RetryBackoffMax, Random.Shared.NextDouble);
@@ -35,9 +35,10 @@ internal sealed class RecordAttempts(
                     return false;
                 }
 
+                HandlerResults? results = CollectResults();
                 failure = await call.TryAsync(pending, attempt, work.Aborted).ConfigureAwait(false);
                 Interlocked.Add(ref _handled, failure is null ? 1 : 0);
-                work.EndAttempt(pending, isDone: failure is null);
+                work.EndAttempt(pending, isDone: failure is null, results?.Close());
             }
             finally
             {
@@ -59,10 +60,13 @@ internal sealed class RecordAttempts(
             }
 
             TimeSpan wait = _retry.Wait(attempt);
-            LogEvents.AttemptFailed(calls.Log, failure.Error, group, attempt, work.Held.Id, pending.Offset, wait.TotalSeconds);
-            await Task.Delay(wait, calls.Options.TimeProvider, work.Closing).ConfigureAwait(false);
+            LogEvents.AttemptFailed(client.Calls.Log, failure.Error, group, attempt, work.Held.Id, pending.Offset, wait.TotalSeconds);
+            await Task.Delay(wait, client.Options.TimeProvider, work.Closing).ConfigureAwait(false);
         }
     }
+
+    /// <summary>In an exactly-once handler, collects what the calling async method writes from here on.</summary>
+    private HandlerResults? CollectResults() => options.ExactlyOnce ? client.HandlerResults = new HandlerResults() : null;
 
     private bool IsFinal(AttemptFailure failure, int attempt) =>
         failure.IsUnreadable || attempt >= options.Attempts || options.IsRetriable?.Invoke(failure.Error) == false;
@@ -74,6 +78,7 @@ internal sealed class RecordAttempts(
         {
             bool isWritten = false;
             TimeSpan wait = _retry.Wait(attempt);
+            HandlerResults? results = CollectResults();
             try
             {
                 await deadLetters.WriteAsync(topic, pending.Record, letter, work.Aborted).ConfigureAwait(false);
@@ -84,14 +89,14 @@ internal sealed class RecordAttempts(
             }
             catch (LogBrokerException e)
             {
-                LogEvents.DeadLetterFailed(calls.Log, group, work.Held.Id, pending.Offset, topic, wait.TotalSeconds, e.Message);
+                LogEvents.DeadLetterFailed(client.Calls.Log, group, work.Held.Id, pending.Offset, topic, wait.TotalSeconds, e.Message);
             }
             finally
             {
-                work.EndAttempt(pending, isWritten);
+                work.EndAttempt(pending, isWritten, results?.Close());
             }
 
-            await Task.Delay(wait, calls.Options.TimeProvider, work.Closing).ConfigureAwait(false);
+            await Task.Delay(wait, client.Options.TimeProvider, work.Closing).ConfigureAwait(false);
         }
 
         return false;
@@ -99,8 +104,8 @@ internal sealed class RecordAttempts(
 
     private void Report(TopicPartition partition, long offset, string topic, DeadLetter letter, Exception error)
     {
-        LogEvents.DeadLetterWritten(calls.Log, error, group, partition, offset, topic, letter.Attempts);
-        Telemetry.Report(calls.Log, letter, static l => Telemetry.DeadLetters.Add(
+        LogEvents.DeadLetterWritten(client.Calls.Log, error, group, partition, offset, topic, letter.Attempts);
+        Telemetry.Report(client.Calls.Log, letter, static l => Telemetry.DeadLetters.Add(
             1, Telemetry.GroupTags("process", "process", l.Group, l.Topic, l.Partition, null, l.ErrorType)));
     }
 }

@@ -8,6 +8,20 @@ internal static class OversizedRecords
     /// <summary>Every release reads gzip. Zstandard compresses best. LZ4 never exceeds the readers' decompression ratio limit.</summary>
     private static readonly Compression[] Fallbacks = [Compression.Gzip, Compression.Zstd, Compression.Lz4];
 
+    /// <summary>True if the record fits in a batch of its own, compressed if need be.</summary>
+    public static bool CanSend(ProducerOptions options, in ProducerRecord record, int bytesMax)
+    {
+        const int lengthsBytesMax = 32; // of the record, and of each header
+        if (BatchHeader.Bytes + record.Bytes + (lengthsBytesMax * (1 + (record.Headers?.Count ?? 0))) <= bytesMax)
+        {
+            return true;
+        }
+
+        RecordHeader[] headers = [.. record.Headers ?? []];
+        return Fits(options with { Compression = Compression.None, CompressionLevel = null }, record, headers, bytesMax)
+            || Fit(options, record, headers, bytesMax) is not null;
+    }
+
     /// <summary>The options for the record's batch; null when it fits with none.</summary>
     public static ProducerOptions? Fit(ProducerOptions options, in ProducerRecord record, ReadOnlySpan<RecordHeader> headers, int bytesMax)
     {

@@ -32,6 +32,9 @@ public sealed class Producer : IProducer, IAsyncDisposable
 
     private bool IsTraced => Telemetry.Source.HasListeners() && Options.PropagateTraceContext;
 
+    /// <summary>Takes this producer's records while an exactly-once handler calls it. A transaction's own producer has none.</summary>
+    private HandlerResults? Results => _client.HandlerResults is { IsOpen: true } results && _core.TransactionalId is null ? results : null;
+
     /// <summary>
     /// Returns a typed view that writes to one topic. Views share this producer's buffer and connections, are cheap, and need not be
     /// disposed of. A null serializer selects the default of <see cref="Serde"/>.
@@ -67,9 +70,7 @@ public sealed class Producer : IProducer, IAsyncDisposable
     /// <exception cref="OutcomeUnknownException">It may have been written.</exception>
     /// <exception cref="ObjectDisposedException">The producer was disposed of.</exception>
     public ValueTask<ProduceReceipt> ProduceAsync(string topic, ProducerRecord record, CancellationToken cancellationToken = default) =>
-        IsTraced
-            ? _core.ProduceAsync(topic, TraceHeaders.AddTo(record), cancellationToken)
-            : _core.ProduceAsync(topic, record, cancellationToken);
+        IsTraced ? Produce(topic, TraceHeaders.AddTo(record), cancellationToken) : Produce(topic, record, cancellationToken);
 
     /// <summary>
     /// Buffers a record, waiting only for buffer space and, on the first record of a topic, for its metadata. If the record fails later,
@@ -79,8 +80,8 @@ public sealed class Producer : IProducer, IAsyncDisposable
     /// <exception cref="ObjectDisposedException">The producer was disposed of.</exception>
     public ValueTask EnqueueAsync(string topic, ProducerRecord record, CancellationToken cancellationToken = default) =>
         IsTraced
-            ? _core.EnqueueAsync(topic, TraceHeaders.AddTo(record), null, null, cancellationToken)
-            : _core.EnqueueAsync(topic, record, null, null, cancellationToken);
+            ? Enqueue(topic, TraceHeaders.AddTo(record), null, null, cancellationToken)
+            : Enqueue(topic, record, null, null, cancellationToken);
 
     /// <summary>Buffers a record and reports its result to a callback. <see cref="FlushAsync"/> does not throw for this record.</summary>
     public ValueTask EnqueueAsync(
@@ -92,8 +93,8 @@ public sealed class Producer : IProducer, IAsyncDisposable
     {
         ArgumentNullException.ThrowIfNull(onDelivered);
         return IsTraced
-            ? _core.EnqueueAsync(topic, TraceHeaders.AddTo(record), onDelivered, state, cancellationToken)
-            : _core.EnqueueAsync(topic, record, onDelivered, state, cancellationToken);
+            ? Enqueue(topic, TraceHeaders.AddTo(record), onDelivered, state, cancellationToken)
+            : Enqueue(topic, record, onDelivered, state, cancellationToken);
     }
 
     /// <summary>Sends everything now and waits until every buffered record is acknowledged or has failed.</summary>
@@ -106,4 +107,12 @@ public sealed class Producer : IProducer, IAsyncDisposable
     /// <see cref="FlushAsync"/>.
     /// </summary>
     public ValueTask DisposeAsync() => _core.DisposeAsync();
+
+    private ValueTask<ProduceReceipt> Produce(string topic, in ProducerRecord record, CancellationToken cancel) =>
+        Results is { } results ? results.AddAsync(_core, topic, record, cancel) : _core.ProduceAsync(topic, record, cancel);
+
+    private ValueTask Enqueue(string topic, in ProducerRecord record, DeliveryCallback? callback, object? state, CancellationToken cancel) =>
+        Results is { } results
+            ? results.EnqueueAsync(_core, topic, record, callback, state, cancel)
+            : _core.EnqueueAsync(topic, record, callback, state, cancel);
 }

@@ -168,6 +168,10 @@ internal sealed class ProducerCore : IAsyncDisposable
         return new ValueTask(_waiting.AppendAsync(GetTopic(topic), record, delivery, cancellation));
     }
 
+    /// <summary>The partition that a record would be written to. Fails as a write would if the topic does not take the record.</summary>
+    public ValueTask<int> PlaceAsync(string topic, in ProducerRecord record, CancellationToken cancellation) =>
+        _waiting.PlaceAsync(GetTopic(topic), record, cancellation);
+
     public async Task FlushAsync(CancellationToken cancellation)
     {
         foreach (TopicQueue topic in Topics)

@@ -76,6 +76,21 @@ internal sealed class WaitingAppends(ProducerCore core)
         }
     }
 
+    /// <summary>Chooses a record's partition and checks its size, without appending it.</summary>
+    public async ValueTask<int> PlaceAsync(TopicQueue topic, ProducerRecord record, CancellationToken cancellation)
+    {
+        PartitionQueue partition = await ChooseAsync(topic, record, core.Now(), cancellation).ConfigureAwait(false);
+        while (!OversizedRecords.CanSend(core.Options, record, topic.MessageBytesMax))
+        {
+            if (!await HasNewLimitAsync(topic, cancellation).ConfigureAwait(false))
+            {
+                throw RecordChecks.TooLarge(partition, record.Bytes + BatchHeader.Bytes, topic.MessageBytesMax);
+            }
+        }
+
+        return partition.Partition;
+    }
+
     /// <summary>Completes when all records that wait now have been appended or rejected.</summary>
     public static async ValueTask DrainAsync(TopicQueue topic, CancellationToken cancellation)
     {

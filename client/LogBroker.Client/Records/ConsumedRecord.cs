@@ -49,7 +49,7 @@ public readonly struct ConsumedRecord
         Headers is { Count: > 0 } all ? [.. all.Select(h => h with { Value = OwnBytes(h.Value) })] : [];
 
     // A bare `null` would become empty memory: arrays convert to memory, and so does a null one.
-    private static ReadOnlyMemory<byte>? OwnBytes(ReadOnlyMemory<byte>? bytes) =>
+    internal static ReadOnlyMemory<byte>? OwnBytes(ReadOnlyMemory<byte>? bytes) =>
         bytes is { } some ? some.ToArray() : default(ReadOnlyMemory<byte>?);
 }
 

@@ -1,3 +1,4 @@
+using System.Text;
 using LogBroker.Protocol;
 
 namespace LogBroker.Client;
@@ -66,4 +67,16 @@ public readonly record struct ProducerRecord
     public long? ExpectedKeyVersion { get; init; }
 
     internal bool IsConditional => ExpectedOffset is not null || ExpectedKeyVersion is not null;
+
+    /// <summary>The bytes of its key, value and headers.</summary>
+    internal long Bytes => (long)(Key?.Length ?? 0) + (Value?.Length ?? 0)
+        + (Headers?.Sum(static h => (long)Encoding.UTF8.GetByteCount(h.Key) + (h.Value?.Length ?? 0)) ?? 0);
+
+    /// <summary>Returns a copy that owns its memory.</summary>
+    internal ProducerRecord Copy() => this with
+    {
+        Key = ConsumedRecord.OwnBytes(Key),
+        Value = ConsumedRecord.OwnBytes(Value),
+        Headers = Headers is null ? null : [.. Headers.Select(static h => h with { Value = ConsumedRecord.OwnBytes(h.Value) })],
+    };
 }

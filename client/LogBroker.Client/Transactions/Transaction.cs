@@ -147,9 +147,6 @@ public sealed class Transaction : IAsyncDisposable
         }
     }
 
-    /// <summary>True if this is the failure of one of its own writes, after which it cannot commit.</summary>
-    internal bool HasFailedWith(LogBrokerException failure) => ReferenceEquals(_failure, failure);
-
     /// <summary>Completes an end that the coordinator has not confirmed, before the next transaction begins.</summary>
     internal Task SettleAsync(CancellationToken cancellation) => _stage switch
     {
@@ -195,9 +192,9 @@ public sealed class Transaction : IAsyncDisposable
     {
         try
         {
-            await Task.WhenAll(
-                FlushAsync(cancellation), _failure is null && _offsets is not null ? _offsets.SendAsync(cancellation) : Task.CompletedTask)
-                .ConfigureAwait(false);
+            Task records = FlushAsync(cancellation);
+            Task? offsets = _failure is null ? _offsets?.SendAsync(_owner.Identity, cancellation) : null;
+            await Task.WhenAll(records, offsets ?? Task.CompletedTask).ConfigureAwait(false);
             _stage = HasWritten ? Stage.Committing : Stage.Committed;
             return null;
         }

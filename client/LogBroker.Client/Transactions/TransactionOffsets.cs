@@ -4,23 +4,24 @@ using WireProducer = LogBroker.Protocol.V1.TransactionalProducer;
 
 namespace LogBroker.Client;
 
-/// <summary>A consumer's part in one transaction: its offsets are sent with it, and its position follows the outcome.</summary>
-internal sealed class TransactionOffsets(ConsumerCore consumer, WireProducer producer)
+/// <summary>A consumer's part in one transaction: its offsets are sent with it, and count if it commits.</summary>
+internal abstract class TransactionOffsets(ConsumerCore consumer)
 {
     private PendingCommit[] _sent = [];
+
+    protected ConsumerCore Consumer => consumer;
 
     /// <summary>True once a request may have added the group to the transaction.</summary>
     public bool HasSent { get; private set; }
 
     /// <exception cref="LogBrokerException">An offset was not stored.</exception>
-    public async Task SendAsync(CancellationToken cancellation)
+    public async Task SendAsync(WireProducer producer, CancellationToken cancellation)
     {
-        consumer.IsInTransaction = false;
-        _sent = [.. consumer.Partitions.TakeForTransaction() ?? throw Revoked()];
+        _sent = [.. Take() ?? throw Revoked()];
         foreach (PendingCommit[] some in _sent.Chunk(CoordinatorCalls.OffsetsPerRequestMax))
         {
             CommitOffsetsResponse response = await consumer.Coordinator
-                .CallAsync(GroupMethods.CommitOffsets, () => Request(some), TimeSpan.MaxValue, cancellation).ConfigureAwait(false);
+                .CallAsync(GroupMethods.CommitOffsets, () => Request(producer, some), TimeSpan.MaxValue, cancellation).ConfigureAwait(false);
             if (response.Offsets.FirstOrDefault(static o => o.Error is { Code: not 0 }) is { } failed)
             {
                 throw CallErrors.ToException(failed.Error, new CallInfo(Topic: failed.Topic, Partition: failed.Partition));
@@ -28,15 +29,14 @@ internal sealed class TransactionOffsets(ConsumerCore consumer, WireProducer pro
         }
     }
 
-    public void OnCommitted() => Array.ForEach(_sent, commit => consumer.Partitions.SetCommitted(commit.Held, commit.Offset));
+    public virtual void OnCommitted() => Array.ForEach(_sent, commit => consumer.Partitions.SetCommitted(commit.Held, commit.Offset));
 
-    public void OnAborted()
-    {
-        consumer.IsInTransaction = false;
-        consumer.Partitions.Rewind();
-    }
+    public abstract void OnAborted();
 
-    private CommitOffsetsRequest Request(PendingCommit[] commits)
+    /// <summary>The offsets to commit; null if the transaction has results of a partition that the member has lost.</summary>
+    protected abstract IReadOnlyList<PendingCommit>? Take();
+
+    private CommitOffsetsRequest Request(WireProducer producer, PendingCommit[] commits)
     {
         Membership? membership = consumer.Membership;
         int epoch = membership?.Epoch ?? 0;
@@ -49,4 +49,20 @@ internal sealed class TransactionOffsets(ConsumerCore consumer, WireProducer pro
 
     private LogBrokerException Revoked() => new(
         ErrorCode.NotAssigned, $"group {ShownValue.Of(consumer.Options.GroupId)} has moved a partition whose records were being processed");
+}
+
+/// <summary>The offsets of all records that a consumer has returned. After an abort it returns them again.</summary>
+internal sealed class ReturnedOffsets(ConsumerCore consumer) : TransactionOffsets(consumer)
+{
+    public override void OnAborted()
+    {
+        Consumer.IsInTransaction = false;
+        Consumer.Partitions.Rewind();
+    }
+
+    protected override IReadOnlyList<PendingCommit>? Take()
+    {
+        Consumer.IsInTransaction = false;
+        return Consumer.Partitions.TakeForTransaction();
+    }
 }

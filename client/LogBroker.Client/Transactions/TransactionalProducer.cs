@@ -35,6 +35,9 @@ public sealed class TransactionalProducer : IAsyncDisposable
     /// <summary>The options that the producer was created with.</summary>
     public TransactionOptions Options { get; }
 
+    /// <summary>The producer id and epoch of the current transaction.</summary>
+    internal WireProducer Identity => _identity!;
+
     /// <summary>
     /// Begins a transaction. Only the first call waits for the broker: it fences earlier producers of the transactional id, and aborts what
     /// they left open. A later call also waits if the previous transaction could not be ended.
@@ -44,7 +47,7 @@ public sealed class TransactionalProducer : IAsyncDisposable
     /// <exception cref="ProducerFencedException">This producer cannot be used any more.</exception>
     /// <exception cref="TransactionAbortedException">The previous commit, whose outcome was unknown, has failed. Begin again.</exception>
     /// <exception cref="LogBrokerException">The coordinator is unavailable, or rejects the id. The call is safe to repeat.</exception>
-    public ValueTask<Transaction> BeginAsync(CancellationToken cancellationToken = default) => BeginCoreAsync(null, cancellationToken);
+    public ValueTask<Transaction> BeginAsync(CancellationToken cancellationToken = default) => BeginAsync(null, null, cancellationToken);
 
     /// <summary>
     /// Begins a transaction that also commits the offsets of all records that a consumer has returned. If it aborts, the consumer returns
@@ -57,7 +60,7 @@ public sealed class TransactionalProducer : IAsyncDisposable
     public ValueTask<Transaction> BeginAsync(Consumer consumer, CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(consumer);
-        return consumer.Options.CommitMode == CommitMode.Manual ? BeginCoreAsync(consumer, cancellationToken) : throw new ArgumentException(
+        return consumer.Options.CommitMode == CommitMode.Manual ? BeginForAsync(consumer, cancellationToken) : throw new ArgumentException(
             $"the consumer has CommitMode {consumer.Options.CommitMode}, so it would commit outside the transaction; use Manual",
             nameof(consumer));
     }
@@ -107,7 +110,8 @@ public sealed class TransactionalProducer : IAsyncDisposable
         }
     }
 
-    private async ValueTask<Transaction> BeginCoreAsync(Consumer? consumer, CancellationToken cancellation)
+    /// <summary>Completes the previous transaction's end, and gets a producer id if there is none yet.</summary>
+    internal async ValueTask SettleAsync(CancellationToken cancellation)
     {
         ObjectDisposedException.ThrowIf(_isDisposed, this);
         if (_fence is { } fence)
@@ -122,10 +126,29 @@ public sealed class TransactionalProducer : IAsyncDisposable
 
         _identity ??= await _coordinator.CallAsync(TransactionCalls.Init, InitRequest, TimeSpan.MaxValue, cancellation)
             .ConfigureAwait(false);
-        _records ??= new Producer(_client, Options.Producer, Options.TransactionalId);
-        _records.Core.TransactionIdentity = new ProducerIdentity(new ProducerId(_identity.ProducerId), (short)_identity.ProducerEpoch);
-        consumer?.Core.IsInTransaction = true;
-        return _current = new Transaction(this, _records, consumer is null ? null : new TransactionOffsets(consumer.Core, _identity));
+    }
+
+    /// <param name="offsets">The offsets that it also commits; null for none.</param>
+    /// <param name="options">Replaces the options of its records; null keeps them.</param>
+    /// <param name="cancellation">Ends the wait.</param>
+    internal async ValueTask<Transaction> BeginAsync(TransactionOffsets? offsets, ProducerOptions? options, CancellationToken cancellation)
+    {
+        await SettleAsync(cancellation).ConfigureAwait(false);
+        if (options is not null && options != _records?.Options)
+        {
+            await DropRecordsAsync().ConfigureAwait(false);
+        }
+
+        _records ??= new Producer(_client, options ?? Options.Producer, Options.TransactionalId);
+        _records.Core.TransactionIdentity = new ProducerIdentity(new ProducerId(Identity.ProducerId), (short)Identity.ProducerEpoch);
+        return _current = new Transaction(this, _records, offsets);
+    }
+
+    private async ValueTask<Transaction> BeginForAsync(Consumer consumer, CancellationToken cancellation)
+    {
+        Transaction transaction = await BeginAsync(new ReturnedOffsets(consumer.Core), null, cancellation).ConfigureAwait(false);
+        consumer.Core.IsInTransaction = true;
+        return transaction;
     }
 
     private InitTransactionsRequest InitRequest() =>

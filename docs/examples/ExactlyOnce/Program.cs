@@ -7,8 +7,10 @@ if (args is not [string servers, string from, string to])
 }
 
 await using var client = new LogBrokerClient(servers);
-await client.TransformAsync(
+await using Producer producer = client.CreateProducer();
+Producer<byte[], byte[]> copies = producer.For<byte[], byte[]>(to);
+await client.HandleAsync<byte[], byte[]>(
     new ConsumerOptions { GroupId = to, Topics = [from] },
-    new TransactionOptions { TransactionalId = to },
-    (record, transaction, cancellation) => transaction.EnqueueAsync(to, new ProducerRecord(record.Key, record.Value), cancellation));
+    async (record, stop) => await copies.ProduceAsync(record.Key, record.Value, cancellationToken: stop),
+    new HandlerOptions { ExactlyOnce = true });
 return 0;

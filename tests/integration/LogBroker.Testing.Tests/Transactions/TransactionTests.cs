@@ -86,29 +86,6 @@ public sealed class TransactionTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_transformation_that_fails_and_restarts_has_each_result_once()
-    {
-        string[] inputs = [.. Enumerable.Range(0, 2_500).Select(i => $"{i}")];
-        (await CliRun.With(["produce", "a", "--atomic", "-s", _broker.Servers], string.Join('\n', inputs))).MustSucceed();
-        Task Transform(string failsAt, CancellationToken stop) => _client.TransformAsync(
-            new ConsumerOptions { GroupId = "group", Topics = ["a"] },
-            new TransactionOptions { TransactionalId = "id" },
-            (record, transaction, _) => TextOf(record) == failsAt
-                ? throw new FormatException()
-                : transaction.EnqueueAsync("b", new ProducerRecord(record.Key, record.Value)),
-            stop);
-
-        await Assert.ThrowsAsync<FormatException>(() => Transform("1500", default));
-        using var stop = new CancellationTokenSource();
-        Task second = Transform("", stop.Token);
-        await Wait.UntilAsync(async () => second.IsCompleted || (await ValuesAsync("b")).Count >= inputs.Length);
-        await stop.CancelAsync();
-        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => second);
-        Assert.Equal(inputs, await ValuesAsync("b"));
-        await Wait.UntilAsync(async () => (await _client.Groups.GetLagAsync("group")).Partitions is [{ Records: 0 }]); // a marker follows
-    }
-
-    [Fact]
     public async Task An_abort_makes_its_consumer_return_the_records_again()
     {
         (await CliRun.With(["produce", "a", "-s", _broker.Servers], "1\n2\n")).MustSucceed();

@@ -1,0 +1,80 @@
+namespace LogBroker.Client;
+
+/// <summary>A record that an exactly-once handler has written, with memory of its own.</summary>
+/// <param name="Topic">Its topic.</param>
+/// <param name="Record">The record.</param>
+/// <param name="Options">The options of the producer that the handler called.</param>
+internal sealed record HandlerResult(string Topic, ProducerRecord Record, ProducerOptions Options)
+{
+    public ProducerRecord Record { get; set; } = Record;
+}
+
+/// <summary>
+/// Collects the records that one attempt of an exactly-once handler writes. They reach the broker only if the attempt succeeds, so a
+/// transaction never stays open while a handler runs. Thread-safe.
+/// </summary>
+internal sealed class HandlerResults
+{
+    private readonly Lock _lock = new();
+    private readonly List<HandlerResult> _results = [];
+    private volatile bool _isClosed;
+
+    /// <summary>False after the attempt. A task that the handler has left running then writes outside the transaction.</summary>
+    public bool IsOpen => !_isClosed;
+
+    /// <summary>Checks a record as its producer would, so that the handler gets the error and not the transaction.</summary>
+    /// <exception cref="LogBrokerException">The record is too large, or its topic or partition does not exist.</exception>
+    /// <exception cref="InvalidOperationException">The record has a condition.</exception>
+    public async ValueTask<ProduceReceipt> AddAsync(ProducerCore producer, string topic, ProducerRecord record, CancellationToken cancel)
+    {
+        RecordChecks.Check(record);
+        if (record.IsConditional)
+        {
+            throw new InvalidOperationException(
+                $"a record for {topic} has {nameof(record.ExpectedOffset)} or {nameof(record.ExpectedKeyVersion)}, but transactions take "
+                + $"no conditions; remove it, or switch {nameof(HandlerOptions.ExactlyOnce)} off");
+        }
+
+        // Added before the first wait, so that records keep the order of the calls.
+        var result = new HandlerResult(topic, record.Copy() with { TimestampMs = producer.TimestampMs(record) }, producer.Options);
+        lock (_lock)
+        {
+            _results.Add(_isClosed ? throw new InvalidOperationException("the handler has returned; await its writes") : result);
+        }
+
+        try
+        {
+            int partition = await producer.PlaceAsync(topic, result.Record, cancel).ConfigureAwait(false);
+            result.Record = record.Key is null ? result.Record : result.Record with { Partition = partition };
+            DateTimeOffset time = RecordTime.Of(result.Record.TimestampMs!.Value);
+            return new ProduceReceipt(topic, result.Record.Partition ?? -1, -1, time, -1, Durability.None, IsDuplicate: false);
+        }
+        catch
+        {
+            lock (_lock)
+            {
+                _results.RemoveAll(other => ReferenceEquals(other, result));
+            }
+
+            throw;
+        }
+    }
+
+    /// <summary>Like <see cref="AddAsync"/>, and reports the receipt to a callback, if there is one.</summary>
+    public async ValueTask EnqueueAsync(
+        ProducerCore producer, string topic, ProducerRecord record, DeliveryCallback? onDelivered, object? state, CancellationToken cancel)
+    {
+        ProduceReceipt receipt = await AddAsync(producer, topic, record, cancel).ConfigureAwait(false);
+        onDelivered?.Invoke(state, receipt, null);
+    }
+
+    /// <summary>Ends the attempt, and returns its records in the order of the calls.</summary>
+    public HandlerResult[] Close()
+    {
+        lock (_lock)
+        {
+            _isClosed = true;
+            return [.. _results];
+        }
+    }
+}
