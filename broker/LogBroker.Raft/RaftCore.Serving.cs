@@ -2,7 +2,10 @@ using LogBroker.Protocol;
 
 namespace LogBroker.Raft;
 
-/// <summary>The leader's side of fetching: validation (R14, R15), leadership checks (R22), readmission (R24, R37).</summary>
+/// <summary>
+/// The leader's side of fetching: validation (R14, R15), leadership checks (R22), and readmission, which grants voting rights to a new
+/// replica or one that lost its data (R24, R37). The rules are in docs/internals/replication.md.
+/// </summary>
 public sealed partial class RaftCore
 {
     /// <summary>The other voters in order of preference, then learners. Empty on a replica that does not lead.</summary>
@@ -13,7 +16,8 @@ public sealed partial class RaftCore
 
     /// <summary>
     /// Starts a leadership check (Raft's ReadIndex). Once <see cref="ConfirmedRound"/> reaches it, this replica was still the leader after
-    /// the call (R22). Call only while leading or renewing; check numbers continue when a leader renews its epoch (R33).
+    /// the call (R22). Call only on a leader, which may be campaigning for its next epoch to change the voters (R33). Check numbers
+    /// continue into that epoch.
     /// </summary>
     public long BeginRound()
     {
@@ -22,8 +26,8 @@ public sealed partial class RaftCore
     }
 
     /// <summary>
-    /// R38: true for a learner that may join a voter set. It has a vote, was created for this reassignment or a later one, and lags by at
-    /// most this many ticks. A lag above one election timeout never qualifies.
+    /// R38: true for a learner that may join a voter set. It has voting rights, was created for this reassignment or a later one, and lags
+    /// by at most this many ticks. A lag above one election timeout never qualifies.
     /// </summary>
     public bool IsReady(NodeId node, long change, int ticksMax) =>
         FindPeer(node) is { IsReadmitted: true, IsParked: true, IsKeepingUp: true } learner
@@ -73,9 +77,9 @@ public sealed partial class RaftCore
         MayServe && peer.IsParked && !peer.IsInFlight && !peer.IsReadmissionSent && IsReadmissionDue(peer);
 
     /// <summary>
-    /// Builds the response header for the peer's position. A response with entries consumes the fetch; without, the fetch stays parked, and
-    /// later entries at the same position are accepted too (R16). If the log start has passed the position, the response is a reset and
-    /// must carry no entries.
+    /// Builds the response header for the peer's position. A response with entries consumes the fetch. After one without entries, the
+    /// fetch stays parked, and the follower still accepts entries sent later for that position (R16). If the log start has passed the
+    /// position, the response is a reset (the follower deletes its log and restarts at the log start) and must carry no entries.
     /// </summary>
     public FetchResult Respond(Progress peer, bool withEntries, bool mayReadmit = true)
     {
@@ -135,7 +139,8 @@ public sealed partial class RaftCore
 
     private void ValidateFetch(Progress peer)
     {
-        bool mayValidate = peer.IsVoter || IsMarkerCommitted; // R36, S37: a learner must not have the longest log
+        // R36: a learner served before this epoch's marker is committed could hold the longest log, and deny every candidate its vote.
+        bool mayValidate = peer.IsVoter || IsMarkerCommitted;
         if (!MayServe || !mayValidate || peer.Unvalidated is not { } fetch)
         {
             return;
@@ -150,7 +155,7 @@ public sealed partial class RaftCore
             return;
         }
 
-        // R11: a durable marker of this epoch implies that the whole log matches.
+        // R11: a follower that has this epoch's marker (Raft's no-op entry) on disk cannot diverge, so this is a protocol violation.
         Violations += outcome == FetchOutcome.Diverging && fetch.Durable.Epoch == Epoch ? 1 : 0;
         peer.Unpark();
         Send(peer.Voter, Result(outcome, fetch.Appended, peer.Directory, target, readmit: false));

@@ -4,9 +4,10 @@ using LogBroker.Protocol;
 namespace LogBroker.Coordinators;
 
 /// <summary>
-/// Serves classic members of a consumer-protocol group. The group machine sees each as a stream that carries one message, the join
-/// response. That assignment holds until the member rejoins, which a heartbeat response triggers when it changes. An eager client (which
-/// revokes everything before it joins) needs one join; a cooperative one needs two. Owned by the partition's poll.
+/// Serves classic members of a consumer-protocol group. Each JoinGroup reaches <see cref="GroupMachine"/> as a member stream whose only
+/// message becomes the join response. The member keeps the assignment from that join until it rejoins. When its assignment must change, a
+/// heartbeat returns REBALANCE_IN_PROGRESS. An eager client (which revokes everything before it joins) needs one join; a cooperative one
+/// needs two. Not thread-safe: used only from the partition's loop.
 /// </summary>
 internal sealed class AdoptedMembers(CoordinatorRuntime runtime, ServedGroups groups, GroupMembers members)
 {

@@ -7,7 +7,7 @@ namespace LogBroker.Metadata;
 public sealed record ScramCredential(byte[] Salt, int Iterations, byte[] StoredKey, byte[] ServerKey);
 
 /// <summary>SCRAM with one hash function. Passwords count as their UTF-8 bytes, as in Kafka. Immutable.</summary>
-/// <param name="Number">Kafka's number for it; stored.</param>
+/// <param name="Number">Kafka's id of the mechanism. It is written to the metadata log.</param>
 /// <param name="Name">Its name in SASL.</param>
 /// <param name="Algorithm">The hash function.</param>
 public sealed record ScramMechanism(sbyte Number, string Name, HashAlgorithmName Algorithm)

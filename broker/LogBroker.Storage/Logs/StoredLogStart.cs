@@ -4,11 +4,11 @@ using LogBroker.Protocol;
 namespace LogBroker.Storage;
 
 /// <summary>
-/// The log start in the state store. It is stored as a repeated epoch marker, so a log without files still has its epoch and voters (R31).
-/// Numbers are big-endian.
+/// The log start in the state store. It includes the leader epoch and voter sets in force at that offset, so a log without segment files
+/// still has them (R31). Each line shows a key's <see cref="StateKind"/> and its value, with big-endian numbers:
 /// <code>
-///   l  int32 epoch, int64 offset, then the <see cref="VoterLists"/> of that epoch if it has any
-///   r  int8 version 1; there while a reset is under way: all segment files are from before it
+///   LogStart    int32 epoch, int64 offset, then the <see cref="VoterLists"/> of that epoch if it has any
+///   ResetBegun  int8 version 1; present only during a reset, and marks all existing segment files as obsolete
 /// </code>
 /// </summary>
 internal static class StoredLogStart
@@ -32,7 +32,7 @@ internal static class StoredLogStart
     public static bool IsResetBegun(IStateStore state, PartitionId partition) =>
         state.Get(StateKey.Of(partition, StateKind.ResetBegun)) is not null;
 
-    /// <summary>Adds what ends a reset, once its files are durably gone.</summary>
+    /// <summary>Adds the deletions that complete a reset. Call it once the old segment files are durably deleted.</summary>
     public static void EndReset(StateBatch batch, PartitionId partition) => batch
         .Delete(StateKey.Of(partition, StateKind.ResetBegun))
         .Delete(StateKey.Of(partition, StateKind.SupersededUpto));

@@ -17,7 +17,7 @@ internal static class ConsumeCommand
         Positions (--from, --until):
           start (earliest), end (latest), 47 (an offset), +10 (10 after the start), -10 (10 before the end), @-1h (ago: ms s m h d w),
           2026-02-14, '2026-02-14 08:30' (UTC), 2026-02-14T08:30+02:00, @1771027200000 (milliseconds). A range A:B in --from sets both;
-          --until is exclusive, and a time there reads every record whose own time is before it.
+          --until is exclusive; with a time, it reads every record with an earlier timestamp.
           PARTITION=OFFSET pairs, such as 0=120,1=98, give a position for each partition.
         Format (-f):
           %t topic, %p partition, %o offset, %k key, %v value, %s size of the value, %h headers, %d date, %T date in milliseconds,

@@ -10,11 +10,11 @@ internal sealed class ProduceCommand
 {
     private const string Help =
         """
-        One record per line, or per piece between the delimiters of -D; an empty line is a record with an empty value. The last
+        Sends one record per line, or splits the input at the -D delimiter; an empty line is a record with an empty value. The last
         delimiter of the input may be missing. A delimiter may have the escapes \n \r \t \0 \\ \xHH.
         With -i jsonl each line is an object as consume -o jsonl writes it: key, value (or keyBase64, valueBase64), headers,
         timestampMs; topic and offset are ignored, and so is partition without --keep-partitions.
-        With -i csv each row below the header becomes a JSON object of strings. The separator, a title and UTF-16 are recognised.
+        With -i csv each row below the header becomes a JSON object of strings. The separator, title rows and UTF-16 are detected.
         Lost connections and broker restarts are retried for 2 minutes, or for --timeout, without losing, duplicating or
         reordering records. The number of acknowledged records goes to stderr; -o jsonl writes a receipt per record.
         """;

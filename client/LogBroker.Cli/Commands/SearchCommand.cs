@@ -15,7 +15,7 @@ internal static class SearchCommand
         Conditions (--where); 'and' joins several:
           FIELD = X, FIELD != X, FIELD contains X, FIELD !contains X, FIELD < N (also <=, >, >=), FIELD exists, FIELD missing
           FIELD is key, value, header.NAME, or a JSON field: value.customer.name, value.items[0].sku, key.id, value."a name".
-          An array stands for any of its elements. X is a word, "text in quotes", or bytes such as hex:00ff.
+          An array matches if any of its elements does. X is a word, "text in quotes", or bytes such as hex:00ff.
 
         """;
 
