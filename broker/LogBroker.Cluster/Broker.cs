@@ -40,7 +40,7 @@ public sealed class Broker : IBroker, IAsyncDisposable
         (LocalNode self, LogEnvironment logs, IBrokerThreads threads, PeerRouter peers, ClusterMetrics metrics) = env;
         (_env, _cluster, _directory, _ownedState) = (env, cluster, directory, ownedState);
 
-        // Features that follow replicas.
+        // Plugins, which attach hooks to each replica.
         var router = new TransactionRouter(self, peers, cluster);
         var participants = new TransactionParticipants(self, logs, directory, router, () => cluster.Hosted.Replicas);
         var transactions = new TransactionCoordinators(self, settings.Transactions, metrics.Meter, threads, cluster, participants);
@@ -196,7 +196,7 @@ public sealed class Broker : IBroker, IAsyncDisposable
                 new PeerIdentity(_env.Self.Id, _env.Self.Directory, _env.Peers.Boot), isMember ? ClusterId : null, _messages);
         }
 
-        bool isRecovering = _env.Peers.Nodes?.Recovery.Request is not null; // it opens its replicas when that is done
+        bool isRecovering = _env.Peers.Nodes?.Recovery.Request is not null; // replicas then open after the recovery
         if (isMember && !isRecovering && await _metadata.Start(progress, cancellation) is { } error)
         {
             return error;

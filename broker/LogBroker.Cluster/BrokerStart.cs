@@ -17,7 +17,7 @@ internal sealed record BrokerDependencies(
     /// <summary>Stores materialized tables, and is closed with the broker; null for the default that matches the state store.</summary>
     public ITableStore? Tables { get; init; }
 
-    /// <summary>Receives the broker before it starts, because a caller that pumps its threads must also pump during startup.</summary>
+    /// <summary>Receives the broker before it starts, so that a simulation, which steps it by hand, can also step its startup.</summary>
     public Action<Broker>? OnCreated { get; init; }
 }
 
@@ -28,7 +28,9 @@ internal sealed class BrokerStart
 
     private readonly Stack<IDisposable> _owned = new();
 
-    /// <summary>Opens a broker. If the disk is full, a broker with its own threads waits for free space.</summary>
+    /// <summary>
+    /// Opens a broker, and waits for space on a full disk. A pumped broker (no threads; the caller steps it) does not wait.
+    /// </summary>
     public static async Task<Result<Broker>> Open(
         BrokerDependencies deps, bool isPumped, IProgress<RecoveryProgress>? progress, CancellationToken cancellation)
     {

@@ -11,10 +11,10 @@ public interface IBroker
     /// <summary>This node.</summary>
     NodeId NodeId { get; }
 
-    /// <summary>The cluster it belongs to; zeros before it is formed.</summary>
+    /// <summary>The id of this node's cluster; all zeros until the cluster is bootstrapped.</summary>
     ClusterId ClusterId { get; }
 
-    /// <summary>False while the node waits for its cluster to be formed.</summary>
+    /// <summary>False while the node waits for the cluster bootstrap.</summary>
     bool IsFormed { get; }
 
     /// <summary>An error until the node has caught up with the metadata and can tell whether a topic exists; then null.</summary>
@@ -43,7 +43,7 @@ public interface IBroker
     /// <summary>Long poll: waits for the minimum bytes, a partition error, or the timeout. The caller disposes the response.</summary>
     ValueTask<Result<FetchedSlices>> Fetch(FetchCommand command, CancellationToken cancellation);
 
-    /// <summary>Translates a position of a partition to an offset.</summary>
+    /// <summary>Looks up an offset by timestamp, or relative to the start or end of a partition (Kafka's ListOffsets).</summary>
     ValueTask<Result<FoundOffset>> FindOffset(TopicPartition partition, LogQuery query, CancellationToken cancellation);
 
     /// <summary>Finds the end offset of a leader epoch in the partition leader's log.</summary>
@@ -97,7 +97,7 @@ public interface IBroker
     /// <summary>Users, ACLs and quotas.</summary>
     IAccess Access { get; }
 
-    /// <summary>Changes of the nodes, and of the replicas of partitions.</summary>
+    /// <summary>Cluster membership changes and partition reassignments.</summary>
     IMoves Moves { get; }
 
     /// <summary>Forwards requests between the listeners of different nodes.</summary>
@@ -112,7 +112,9 @@ public interface IBroker
     /// </summary>
     ValueTask<Result<NodeId>> TransferLeader(TopicPartition partition, NodeId to, CancellationToken cancellation);
 
-    /// <summary>Drains a node of its leaderships, or undrains it. Commits to the metadata log, so only the controller can.</summary>
+    /// <summary>
+    /// Starts or stops draining a node of its leaderships. Only the controller can, because it writes to the metadata log.
+    /// </summary>
     ValueTask<BrokerError?> SetDraining(NodeId node, bool isDraining, CancellationToken cancellation);
 
     /// <summary>The currently reachable nodes, this one included, in order of id.</summary>

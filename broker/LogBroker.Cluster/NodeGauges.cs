@@ -9,7 +9,9 @@ internal sealed class NodeGauges(
     LocalNode self, LogEnvironment logs, PeerRouter peers, ClusterMetrics metrics, ProduceBudget budget, IBrokerThreads threads,
     ClusterView cluster, ClusterDescriber describer, PartitionReader reader, GroupLags groupLags)
 {
-    /// <summary>Adds all gauges to the meter of the broker, which holds them, and what they read, until it is disposed.</summary>
+    /// <summary>
+    /// Adds all gauges to the broker's meter. The meter keeps them, and the objects that they read, alive until it is disposed.
+    /// </summary>
     public void Observe()
     {
         groupLags.Observe();
@@ -68,15 +70,15 @@ internal sealed class NodeGauges(
             "logbroker_peer_heard", null, "1 while the peer is reachable in both directions.", n => peers.IsReachable(n) ? 1 : 0);
         PeerGauge(
             "logbroker_replication_lag_records", null, "Records of partitions led here that the peer has not reported as durable.",
-            n => Lags(n).Sum(l => l.LagRecords));
+            n => ProgressOfPeer(n).Sum(l => l.LagRecords));
         PeerGauge(
             "logbroker_replication_lag_seconds", "s", "Longest time for which the peer has missed records of a partition led here.",
-            n => Lags(n).Select(l => l.LagMs).DefaultIfEmpty(0).Max() / 1000);
+            n => ProgressOfPeer(n).Select(l => l.LagMs).DefaultIfEmpty(0).Max() / 1000);
     }
 
     private IEnumerable<DirtyStats> DirtyParts() => cluster.Hosted.Replicas.Select(r => ReplicaCompaction.Of(r).Dirt);
 
-    private IEnumerable<ReplicaProgress> Lags(NodeId node) =>
+    private IEnumerable<ReplicaProgress> ProgressOfPeer(NodeId node) =>
         peers.All().SelectMany(r => r.Progress).Where(p => p.Node == node);
 
     private void PeerGauge(string name, string? unit, string description, Func<NodeId, long> value)

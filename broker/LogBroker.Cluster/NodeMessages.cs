@@ -63,8 +63,8 @@ internal sealed class NodeMessages(
             case ForwardedRequest request:
                 calls.Handle(from.Node, request);
                 break;
-            case ForwardedResponse completed:
-                calls.Handle(completed);
+            case ForwardedResponse response:
+                calls.Handle(response);
                 break;
             case LoadsQuery request:
                 loads.Respond(from.Node, request);

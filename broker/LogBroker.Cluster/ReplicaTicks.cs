@@ -14,7 +14,7 @@ internal sealed class ReplicaTicks(
     private const int RefreshTicks = 64;
     private const int ProgressTicks = 20;
 
-    /// <summary>Ticks between two sweeps over all replicas, asleep or not.</summary>
+    /// <summary>Ticks between two sweeps over all replicas, including idle ones that get no ticks.</summary>
     private const int SweepTicks = 8;
 
     private readonly AwakeReplicas _awake = new();
@@ -45,7 +45,7 @@ internal sealed class ReplicaTicks(
         }
     }
 
-    /// <summary>Periodically has all logs check retention and the age of their segments.</summary>
+    /// <summary>Periodically schedules a check of retention and segment age on every replica.</summary>
     public void Maintain()
     {
         DropExpiredMappings();

@@ -3,11 +3,12 @@ using LogBroker.Protocol;
 namespace LogBroker.Raft;
 
 /// <summary>
-/// Tallies the votes of one election or pre-vote, and decides the voter sets of the winner's epoch marker. It is dropped with its epoch,
-/// and so is its plan (R33, S34). Owned by one <see cref="RaftCore"/>.
+/// Tallies the votes of one election or pre-vote, and decides the voter sets of the winner's epoch marker (Raft's no-op entry). A ballot
+/// and its <see cref="Plan"/> apply to one epoch only (R33, S34). Owned by one <see cref="RaftCore"/>.
+/// Rule numbers refer to docs/internals/replication.md.
 /// </summary>
 /// <param name="self">The candidate.</param>
-/// <param name="lists">The voter sets of its last epoch marker.</param>
+/// <param name="lists">The voter sets of the candidate's last epoch marker.</param>
 /// <param name="mayRollBack">True when the old voter set alone can elect it (R34).</param>
 internal sealed class Ballot(NodeId self, VoterLists lists, bool mayRollBack)
 {
@@ -41,5 +42,5 @@ internal sealed class Ballot(NodeId self, VoterLists lists, bool mayRollBack)
     /// <summary>The voter sets of the winner's epoch marker, given those of the previous marker (R33, R34).</summary>
     public VoterLists? MarkerVoters(VoterLists? last) => IsWon ? Plan ?? last : lists with { Next = [] };
 
-    private bool HasMajorityOf(IReadOnlyList<NodeId> list) => _grants.Contains(self) && VoterSets.HasMajority(list, _grants.Contains);
+    private bool HasMajorityOf(IReadOnlyList<NodeId> voters) => _grants.Contains(self) && VoterSets.HasMajority(voters, _grants.Contains);
 }

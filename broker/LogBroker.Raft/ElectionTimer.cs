@@ -20,7 +20,7 @@ internal sealed class ElectionTimer
         _ticksMax = ticksMax;
     }
 
-    /// <summary>True while it counts. A stopped timer draws a new timeout at its next tick.</summary>
+    /// <summary>True while the timer runs. A stopped timer draws a new timeout at its next tick.</summary>
     public bool IsRunning => _ticksLeft > 0;
 
     /// <summary>Stops counting, because the leader is reachable.</summary>

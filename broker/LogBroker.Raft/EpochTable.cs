@@ -3,9 +3,10 @@ using LogBroker.Protocol;
 namespace LogBroker.Raft;
 
 /// <summary>
-/// The ordered index of a log's epoch markers. A record's epoch is that of the last marker that starts at or before it. The first marker is
-/// the one that the files begin with: the repeated marker (R9), or (0, 0) if they begin at offset 0. Owned by one <see cref="RaftCore"/>;
-/// not thread-safe.
+/// The ordered index of a log's epoch markers, the entries that start each leader epoch. A record's epoch is that of the last marker that
+/// starts at or before it. The first marker is the one that the files begin with: the repeated marker, which restates the current epoch at
+/// the start of a segment (R9), or (0, 0) if they begin at offset 0. Owned by one <see cref="RaftCore"/>; not thread-safe.
+/// Rule numbers refer to docs/internals/replication.md.
 /// </summary>
 public sealed class EpochTable
 {
@@ -52,7 +53,7 @@ public sealed class EpochTable
         return _markers[LastWithStartAtMost(offset)].Epoch;
     }
 
-    /// <summary>The position of a log start: the epoch of the record before it, and itself (R26).</summary>
+    /// <summary>The position of a log start: that offset, with the epoch of the record before it (R26).</summary>
     public LogPosition StartPosition(Offset start) =>
         start <= First.Start ? new LogPosition(First.Epoch, First.Start) : new LogPosition(EpochOf(start - 1), start);
 
@@ -164,8 +165,8 @@ public sealed class EpochTable
     }
 
     /// <summary>
-    /// R15: compares a follower's position with the log. A batch may span the log start: it is served whole, and a reset goes to its
-    /// base offset, which is <paramref name="batchStart"/> (R26 assumes batches of one record).
+    /// R15: compares a follower's position with the log. A batch may span the log start: that batch is served whole, and a follower that
+    /// must discard its log restarts at the batch's base offset, <paramref name="batchStart"/> (R26 assumes batches of one record).
     /// </summary>
     public FetchOutcome Validate(LogPosition position, Offset batchStart, Offset logEnd, out LogPosition target)
     {

@@ -3,8 +3,10 @@ using LogBroker.Protocol;
 namespace LogBroker.Raft;
 
 /// <summary>
-/// A leader's view of the replicas in one epoch, and its quorum calculations. A joint configuration needs a majority of each set (R32).
+/// Tracks the replicas' progress for the leader of one epoch, and computes quorums. A "round" is the number of a leadership check (Raft's
+/// ReadIndex). To "readmit" a new or wiped replica is to grant it voting rights. A joint configuration needs a majority of each set (R32).
 /// Match offsets are reset at each election (R8, S15). Counting does not allocate. Owned by one <see cref="RaftCore"/>.
+/// Rule numbers refer to docs/internals/replication.md.
 /// </summary>
 internal sealed class Followers
 {
@@ -24,7 +26,7 @@ internal sealed class Followers
         _next = [.. lists.Next.Select(v => Find(v) ?? Self)];
     }
 
-    /// <summary>The leader as a voter.</summary>
+    /// <summary>The leader's own progress.</summary>
     public Progress Self { get; }
 
     /// <summary>The other voters, the old voter set first; then learners.</summary>
@@ -70,8 +72,9 @@ internal sealed class Followers
     }
 
     /// <summary>
-    /// Continues from the same leader's previous epoch (R33). Check numbers continue too, so an echo in this epoch confirms a leadership
-    /// check from that one. Earlier followers that are not voters now become learners, so that they are notified of the new epoch.
+    /// Continues from the same leader's previous epoch (R33). Check numbers continue too, so a follower's echo in this epoch also confirms
+    /// a leadership check that began in the previous epoch. Earlier followers that are not voters now become learners, so that they are
+    /// notified of the new epoch.
     /// </summary>
     public void ContinueFrom(Followers previous)
     {
@@ -236,7 +239,7 @@ internal sealed class Followers
 
     /// <summary>
     /// R37: a majority has echoed a leadership check that began after the learner appeared (S41), and the learner has what was committed
-    /// then. Later commits counted neither on it nor on an earlier data directory of its node.
+    /// then. Later commits relied neither on the learner nor on an earlier data directory of its node.
     /// </summary>
     private bool MayAdmitLearner(Progress learner, Offset replicated)
     {
@@ -247,5 +250,5 @@ internal sealed class Followers
     private bool HasMajorities(Func<Progress, bool> has) =>
         _old.Count(has) >= Quorum.Majority(_old.Length) && (_next.Length == 0 || _next.Count(has) >= Quorum.Majority(_next.Length));
 
-    private long ConfirmedBy(Progress[] list) => Quorum.MajorityRound(list, Array.IndexOf(list, Self), Round);
+    private long ConfirmedBy(Progress[] voters) => Quorum.MajorityRound(voters, Array.IndexOf(voters, Self), Round);
 }

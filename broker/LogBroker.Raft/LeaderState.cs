@@ -11,20 +11,20 @@ internal enum LeaderAction
     /// <summary>Resign, because it has lost its majority (R7).</summary>
     Resign,
 
-    /// <summary>Roll a change back, because the old voter set is available and the new one is not (R34).</summary>
+    /// <summary>Roll back a change of voters, because the old voter set is available and the new one is not (R34).</summary>
     RollBack,
 
     /// <summary>Raise the epoch, because a non-voter is in a higher epoch (R41).</summary>
     BumpEpoch,
 }
 
-/// <summary>A leader's per-epoch state and timeouts. Owned by one <see cref="RaftCore"/>.</summary>
+/// <summary>A leader's per-epoch state and timeouts. Owned by one <see cref="RaftCore"/>. Rules: docs/internals/replication.md.</summary>
 internal sealed class LeaderState(RaftConfig config)
 {
     /// <summary>Ticks between two <see cref="BeginEpoch"/> to a voter that has not fetched.</summary>
     private const int BeginEpochTicks = 4;
 
-    /// <summary>Election timeouts that a joint configuration may last. A reachable node may still store nothing, on a full disk.</summary>
+    /// <summary>Election timeouts that a joint configuration may last. Limited, because a reachable node may have a full disk.</summary>
     private const int JointTimeoutsMax = 5;
 
     private int _noQuorumTicks;
@@ -36,13 +36,13 @@ internal sealed class LeaderState(RaftConfig config)
     /// <summary>R30, R40: the leader is or was the only voter, so it serves nothing before its epoch marker is durable.</summary>
     public bool MustFlushFirst { get; init; }
 
-    /// <summary>R33: it knew the high watermark in the previous epoch, and no other leader has committed since.</summary>
+    /// <summary>R33: this leader knew the high watermark in the previous epoch, and no other leader has committed since.</summary>
     public bool KnewHighWatermark { get; set; }
 
     /// <summary>The highest epoch that a non-voter has reported, if it is above the leader's (R41).</summary>
     public Epoch HigherEpoch { get; private set; }
 
-    /// <summary>True while a tick counts something.</summary>
+    /// <summary>True while a timeout is running or an epoch bump is pending.</summary>
     public bool NeedsTick => _noQuorumTicks > 0 || _bumpWaitTicks > 0 || HigherEpoch != Epoch.None;
 
     /// <summary>Continues from the same leader's previous epoch (R33).</summary>

@@ -5,10 +5,11 @@ namespace LogBroker.Raft;
 /// <summary>
 /// Measures a learner's lag in ticks (R38). The leader marks its log end and counts ticks. When the learner reaches the mark, it has
 /// everything that the leader had that many ticks ago, and the next mark is set. Owned by one <see cref="Progress"/>.
+/// Rule numbers refer to docs/internals/replication.md.
 /// </summary>
 internal sealed class LearnerLag
 {
-    /// <summary>A lag beyond the counting limit.</summary>
+    /// <summary>The value of <see cref="Ticks"/> when the lag is too large to be counted.</summary>
     public const int TooFar = int.MaxValue;
 
     private LogPosition _replicated;
@@ -18,7 +19,7 @@ internal sealed class LearnerLag
     /// <summary>The learner has everything that the leader had this many ticks ago, or <see cref="TooFar"/>.</summary>
     public int Ticks { get; private set; } = TooFar;
 
-    /// <summary>False when ticks change nothing: it has everything, or it is far behind already.</summary>
+    /// <summary>False when ticks change nothing: the learner is caught up, or already too far behind.</summary>
     public bool NeedsTick(LogPosition appended) => _replicated < appended && _markTicks != TooFar;
 
     /// <summary>Records the learner's position, while the leader's log ends at <paramref name="appended"/>.</summary>

@@ -5,13 +5,14 @@ namespace LogBroker.Raft;
 /// <summary>
 /// Queues outgoing messages. A message that reveals a hard state waits until that state, or a later one, is durable (R2). Messages may
 /// be lost, so waiting ones are dropped on a newer epoch or when there are too many. Owned by one <see cref="RaftCore"/>.
+/// Rule numbers refer to docs/internals/replication.md.
 /// </summary>
 internal sealed class Outbox
 {
     private const int PendingMax = 256;
-    private readonly List<(RaftEnvelope Envelope, HardState Shown)> _pending = [];
+    private readonly List<(RaftEnvelope Envelope, HardState Revealed)> _pending = [];
 
-    /// <summary>Adds a message made while <paramref name="revealed"/> was the hard state.</summary>
+    /// <summary>Adds a message that was created while <paramref name="revealed"/> was the hard state.</summary>
     public void Add(NodeId to, RaftMessage message, HardState revealed)
     {
         if (_pending.Count == PendingMax)
@@ -23,7 +24,7 @@ internal sealed class Outbox
     }
 
     /// <summary>Drops the messages that the durable state does not cover: their epoch is over.</summary>
-    public void DropUncovered(HardState persisted) => _pending.RemoveAll(h => !persisted.Covers(h.Shown));
+    public void DropUncovered(HardState persisted) => _pending.RemoveAll(h => !persisted.Covers(h.Revealed));
 
     /// <summary>Dequeues all messages that may be sent, in order.</summary>
     public IReadOnlyList<RaftEnvelope> DequeueSendable(HardState persisted)
@@ -37,7 +38,7 @@ internal sealed class Outbox
         int kept = 0;
         for (int i = 0; i < _pending.Count; i++)
         {
-            if (persisted.Covers(_pending[i].Shown))
+            if (persisted.Covers(_pending[i].Revealed))
             {
                 (sendable ??= []).Add(_pending[i].Envelope);
             }

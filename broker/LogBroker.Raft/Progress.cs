@@ -3,8 +3,9 @@ using LogBroker.Protocol;
 namespace LogBroker.Raft;
 
 /// <summary>
-/// A leader's state for one voter or learner, created at each election (R8). Owned by the <see cref="RaftCore"/>; the driver reads it
-/// between calls.
+/// The leader's record of one peer (voter or learner), created at each election (R8). A peer's fetch is "parked" while the leader holds it
+/// and has nothing to send. Owned by the <see cref="RaftCore"/>; the core's caller reads it between calls.
+/// Rule numbers refer to docs/internals/replication.md.
 /// </summary>
 public sealed class Progress(NodeId voter)
 {
@@ -22,13 +23,13 @@ public sealed class Progress(NodeId voter)
     /// <summary>The directory id that it last reported (R24).</summary>
     public DirectoryId Directory { get; private set; }
 
-    /// <summary>Whether it reports that it was readmitted, under this directory id (R23).</summary>
+    /// <summary>True if the peer reports that it has voting rights under this directory id (R23).</summary>
     public bool IsReadmitted { get; private set; }
 
     /// <summary>The voter has all records before this offset; null until it is known to have the leader's marker (R11, R12).</summary>
     public Offset? MatchOffset { get; private set; }
 
-    /// <summary>Its appended position when it last matched (R15 e). What is sent next follows it.</summary>
+    /// <summary>The peer's log end in its last fetch that matched the leader's log (R15 e). The next entries start here.</summary>
     public LogPosition Position { get; private set; }
 
     /// <summary>True if a fetch for log entries is parked, and no entries for its position are in flight.</summary>
@@ -40,10 +41,10 @@ public sealed class Progress(NodeId voter)
     /// <summary>The log start that it knows, or will know when the responses in flight arrive.</summary>
     public Offset SentLogStart { get; private set; }
 
-    /// <summary>Its log start, as it last reported it under this directory id while its log matched.</summary>
+    /// <summary>The log start that the peer last reported in a matching fetch under this directory id.</summary>
     public Offset LogStart { get; private set; }
 
-    /// <summary>The latest leadership check that it has echoed (R22).</summary>
+    /// <summary>The number of the latest leadership check (Raft's ReadIndex) that the peer has echoed (R22).</summary>
     public long EchoedRound { get; private set; }
 
     /// <summary>The id of the reassignment that the replica reports it was created for (R38).</summary>
@@ -52,7 +53,7 @@ public sealed class Progress(NodeId voter)
     /// <summary>True for a learner that has all that the leader had one election timeout ago (R38).</summary>
     public bool IsKeepingUp => Lag.Ticks != LearnerLag.TooFar;
 
-    /// <summary>It has fetched in this epoch: it knows its leader.</summary>
+    /// <summary>True once the peer has fetched in this epoch, and so knows its leader.</summary>
     public bool HasFetched { get; private set; }
 
     internal LearnerLag Lag { get; private set; } = new();
@@ -69,16 +70,16 @@ public sealed class Progress(NodeId voter)
     /// <summary>True while a matching fetch waits for something to return.</summary>
     internal bool IsParked { get; private set; }
 
-    /// <summary>Entries after <see cref="Position"/> are in flight. It ignores other responses for that position (R16).</summary>
+    /// <summary>Entries after <see cref="Position"/> are in flight. The peer ignores other responses for it (R16).</summary>
     internal bool IsInFlight { get; private set; }
 
     /// <summary>The durable position of its last matching fetch.</summary>
     internal LogPosition Durable { get; private set; }
 
-    /// <summary>The leadership check that all others must have echoed before it is readmitted (R24 a).</summary>
+    /// <summary>The leadership check that all others must have echoed before the peer regains voting rights (R24 a).</summary>
     internal long ReadmissionRound { get; private set; }
 
-    /// <summary>It was notified of its readmission since its last fetch.</summary>
+    /// <summary>True if the peer was sent its voting rights since its last fetch.</summary>
     internal bool IsReadmissionSent { get; private set; }
 
     /// <summary>Raises <see cref="MatchOffset"/>; it never falls within an epoch and a directory id.</summary>
@@ -90,11 +91,11 @@ public sealed class Progress(NodeId voter)
         }
     }
 
-    /// <summary>True when this directory id was given up for another in this epoch (R24).</summary>
+    /// <summary>True when this directory id was replaced by another in this epoch (R24).</summary>
     internal bool IsFormer(DirectoryId directory) => _formerDirectories?.Contains(directory) ?? false;
 
     /// <summary>Replaces its directory id and discards the old one's progress. False after too many replacements.</summary>
-    /// <remarks>A learner is never counted, so its last directory id holds, whichever that is.</remarks>
+    /// <remarks>A learner is never counted, so its former directory ids need not be remembered.</remarks>
     internal bool TryReplaceDirectory(DirectoryId directory)
     {
         if (HasFetched && IsVoter)

@@ -2,7 +2,7 @@ using LogBroker.Protocol;
 
 namespace LogBroker.Raft;
 
-/// <summary>The arithmetic of majorities. Pure and thread-safe.</summary>
+/// <summary>The arithmetic of majorities. Pure and thread-safe. Rules: docs/internals/replication.md.</summary>
 public static class Quorum
 {
     /// <summary>The size of a majority of <paramref name="voters"/>: n/2 + 1. Any two majorities have a voter in common.</summary>
@@ -13,8 +13,8 @@ public static class Quorum
     }
 
     /// <summary>
-    /// The offset that a majority of voters has reached, which is the majority-th largest count (R12). Null while fewer than a majority are
-    /// counted at all. Quadratic, for the few voters of a partition; allocates nothing.
+    /// The offset that a majority of voters has reached, which is the n-th largest match offset for a majority of n (R12). Null while fewer
+    /// than n voters have a match offset. Quadratic, for the few voters of a partition; allocates nothing.
     /// </summary>
     public static Offset? MajorityOffset(IReadOnlyList<Progress> voters)
     {

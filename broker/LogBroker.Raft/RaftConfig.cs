@@ -2,12 +2,12 @@ using LogBroker.Protocol;
 
 namespace LogBroker.Raft;
 
-/// <summary>The identity of this replica, and the initial voters. Immutable.</summary>
+/// <summary>The identity of this replica, and the initial voters. Immutable. Rules: docs/internals/replication.md.</summary>
 /// <param name="Self">This node; a learner while it is in no voter set (R25).</param>
 /// <param name="SelfDirectory">The directory id of this node's data directory.</param>
 /// <param name="Voters">The voters until a marker has voter sets (R31): distinct, at most <see cref="VotersMax"/>, preferred leader
 /// first.</param>
-/// <param name="IsReadmitted">False for a wiped or new replica until a leader gives it a vote (R23, R37).</param>
+/// <param name="IsReadmitted">False for a wiped or new replica until a leader grants it voting rights (R23, R37).</param>
 public sealed record RaftConfig(NodeId Self, DirectoryId SelfDirectory, IReadOnlyList<NodeId> Voters, bool IsReadmitted)
 {
     /// <summary>Maximum size of a voter set.</summary>
@@ -31,6 +31,6 @@ public sealed record RaftConfig(NodeId Self, DirectoryId SelfDirectory, IReadOnl
     /// <summary>The id of the reassignment that this replica was created for (R37).</summary>
     public long MadeFor { get; init; } = VoterLists.NoChange;
 
-    /// <summary>The epoch of the recovery that made this replica a voter. It campaigns only once its log has that marker (R47).</summary>
+    /// <summary>The epoch of the recovery that made this replica a voter. It campaigns only once its log has that epoch (R47).</summary>
     public Epoch RecoveryEpoch { get; init; }
 }

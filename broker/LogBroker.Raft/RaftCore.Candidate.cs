@@ -3,6 +3,7 @@ using LogBroker.Protocol;
 namespace LogBroker.Raft;
 
 /// <summary>The candidate role: runs a pre-vote, durably votes for itself, and becomes leader with a majority.</summary>
+/// <remarks>Rule numbers refer to docs/internals/replication.md.</remarks>
 public sealed partial class RaftCore
 {
     /// <summary>Ticks after which a pre-vote is repeated: the first may come before the others know that the leader is gone.</summary>
@@ -18,12 +19,12 @@ public sealed partial class RaftCore
     /// <summary>R34: true when the configuration is joint, and the old voter set alone may elect a leader for the next epoch.</summary>
     public bool MayRollBack => Lists.IsJoint && (CommittedEpoch == Table.LastEpoch || Table.MayRollBack(HighWatermark));
 
-    // R4, R23, R35, R47: it has a vote, and its log is not being changed and does not predate a recovery
+    // R4, R23, R35, R47: this voter has voting rights, and its log is neither being changed nor older than a recovery
     private bool MayCampaign => IsVoter && IsReadmitted && !IsLogChanging && Table.LastEpoch >= _config.RecoveryEpoch;
 
     /// <summary>
-    /// R33: a leader whose epoch marker is committed campaigns for the next epoch, to start it with different voter sets, which must
-    /// include it. It loses its leadership only if it does not win exactly that epoch.
+    /// R33: a leader whose epoch marker (Raft's no-op entry) is committed campaigns for the next epoch, to start that epoch with different
+    /// voter sets. They must include the leader. It keeps leading unless it fails to win exactly that epoch.
     /// </summary>
     public void Renew(VoterLists lists)
     {

@@ -3,6 +3,7 @@ using LogBroker.Protocol;
 namespace LogBroker.Raft;
 
 /// <summary>The follower role, in which every replica starts: fetches, applies responses and truncates its log.</summary>
+/// <remarks>Rule numbers refer to docs/internals/replication.md.</remarks>
 public sealed partial class RaftCore
 {
     private const int DroppedRetryTicks = 2;
@@ -14,7 +15,7 @@ public sealed partial class RaftCore
     private (int Ticks, LogPosition? At) _retry; // fetches again after this many ticks; with a position, only if the log still ends there
     private bool _isAppendRefused;
     private bool _isFetchPaused;
-    private long _madeFor;
+    private long _reassignmentId;
     private bool _isAppending;
     private LogPosition? _truncation;
     private EpochRow? _reset;
@@ -29,7 +30,7 @@ public sealed partial class RaftCore
     public bool IsPatient { get; set; }
 
     /// <summary>
-    /// True while the driver changes the log. Until it has reported, responses are ignored, and the position is not sent.
+    /// True while the driver (the core's caller) changes the log. Until it reports completion, responses are ignored and no fetch is sent.
     /// </summary>
     private bool IsLogChanging => _isAppending || _truncation is not null || _reset is not null || _isAbandoned;
 
@@ -83,7 +84,7 @@ public sealed partial class RaftCore
 
     /// <summary>Reports that the log entries of a fetch response were appended.</summary>
     /// <param name="result">The result that <see cref="Receive(in RaftSender, FetchResult)"/> accepted.</param>
-    /// <param name="markers">The epoch markers appended, in order, without repeated ones (R9 c).</param>
+    /// <param name="markers">The epoch markers appended, in order, without the copies that start a segment (R9 c).</param>
     /// <param name="end">The end of the log now.</param>
     /// <param name="isRefused">The log could not append all entries; the rest is requested after a delay.</param>
     public void EntriesAppended(FetchResult result, IReadOnlyList<EpochRow> markers, Offset end, bool isRefused)
@@ -152,15 +153,15 @@ public sealed partial class RaftCore
     }
 
     /// <summary>
-    /// Reports that a later reassignment durably keeps this replica (R39). Notifies the leader, which waits for it (R38).
+    /// Reports that the replica has stored the id of a later reassignment that includes it (R39). The leader waits for that id (R38).
     /// </summary>
-    public void OnKeptByReassignment(long change)
+    public void OnKeptByReassignment(long reassignmentId)
     {
-        _madeFor = change;
+        _reassignmentId = reassignmentId;
         _fetchDue = true;
     }
 
-    /// <summary>While it is held back, a replica reports its position and requests no more log entries.</summary>
+    /// <summary>Pauses or resumes fetching. A paused replica still reports its position, but requests no log entries.</summary>
     public void PauseFetching(bool isPaused)
     {
         _fetchDue |= _isFetchPaused && !isPaused;
@@ -255,7 +256,7 @@ public sealed partial class RaftCore
         _abandonNext = true;
     }
 
-    /// <summary>The supposed leader responds that it does not lead. By R6 it never will in this epoch.</summary>
+    /// <summary>Handles a "not leader" response from the presumed leader. By R6 that node will never lead this epoch again.</summary>
     private void ReceiveNotLeader(NodeId from, FetchResult result)
     {
         if (result.Epoch != Epoch)
@@ -361,7 +362,7 @@ public sealed partial class RaftCore
         Offset known = _requestsWatermark ? LogStart : HighWatermark; // the leader sends only a high watermark above this
         Send(Leader, new FetchRequest(Epoch, AppendedPosition, Durable, known, _seenRound, IsReadmitted, wantsItems, LogStart)
         {
-            MadeFor = _madeFor,
+            MadeFor = _reassignmentId,
             IsPatient = IsPatient,
         });
     }

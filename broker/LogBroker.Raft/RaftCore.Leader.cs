@@ -2,7 +2,8 @@ using LogBroker.Protocol;
 
 namespace LogBroker.Raft;
 
-/// <summary>The leader role: starts its epoch with a marker, appends, tracks replicas, and advances the high watermark.</summary>
+/// <summary>The leader role: starts its epoch with a marker (Raft's no-op entry), appends, and advances the high watermark.</summary>
+/// <remarks>Rule numbers refer to docs/internals/replication.md.</remarks>
 public sealed partial class RaftCore
 {
     private Followers _followers; // of the last epoch that it led
@@ -28,7 +29,8 @@ public sealed partial class RaftCore
 
     /// <summary>
     /// True when the high watermark has reached the start of the leader's epoch. Before that it may be below what an earlier leader showed,
-    /// so requests for "latest" and for offsets beyond it are not served (R29). A leader that renews its epoch knows it at once (R33).
+    /// so requests for "latest" and for offsets beyond it are not served (R29). A leader that moves straight to its own next epoch still
+    /// knows the high watermark (R33).
     /// </summary>
     public bool KnowsHighWatermark => MayServe && (HighWatermark >= Table.LastStart || _leader.KnewHighWatermark);
 
@@ -91,8 +93,8 @@ public sealed partial class RaftCore
     }
 
     /// <summary>
-    /// R12: the leader counts itself by its durable offset, never by its end, and only once the marker of this epoch is durable. Topics
-    /// with durability=memory count the end, but need the durable marker too.
+    /// R12: the leader counts toward the quorum with its durable offset, never with its log end, and only once the marker of this epoch is
+    /// durable. Topics with durability=memory count the end, but need the durable marker too.
     /// </summary>
     private void CountSelf()
     {
@@ -136,7 +138,7 @@ public sealed partial class RaftCore
         if (CommittedEpoch != Epoch)
         {
             CommittedEpoch = Epoch;
-            ValidateWaiting(); // R36: the learners
+            ValidateWaiting(); // R36: learners are served only once the marker is committed
         }
     }
 }

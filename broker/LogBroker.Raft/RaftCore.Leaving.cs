@@ -3,19 +3,21 @@ using LogBroker.Protocol;
 namespace LogBroker.Raft;
 
 /// <summary>Giving up leadership: at a shutdown, for a leadership transfer, or without a majority (R18).</summary>
+/// <remarks>Rule numbers refer to docs/internals/replication.md.</remarks>
 public sealed partial class RaftCore
 {
     private EndEpoch? _resignation;
 
-    /// <summary>A readmitted voter that has all of this leader's log durably, so that it can take over at once (R18); or none.</summary>
+    /// <summary>A voter with voting rights that has this leader's whole log on disk, and so can take over at once (R18); or none.</summary>
     public NodeId CaughtUpPeer => Peers.FirstOrDefault(IsCaughtUp)?.Voter ?? NodeId.None;
 
-    /// <summary>True when this voter has all of this leader's log durably (R18).</summary>
+    /// <summary>True when this voter has this leader's whole log on disk (R18).</summary>
     public bool IsCaughtUp(NodeId node) => FindPeer(node) is { } peer && IsCaughtUp(peer);
 
     /// <summary>
     /// Gives up the leadership. Appends stop, waiting producers get an unknown outcome, and the voters receive a list of successors. This
-    /// replica leads again only in a higher epoch (R6, R18). Does nothing unless it is leading or renewing its epoch.
+    /// replica leads again only in a higher epoch (R6, R18). Does nothing unless it is leading, or is a leader campaigning for its next
+    /// epoch.
     /// </summary>
     public void Resign() => Resign(NodeId.None);
 

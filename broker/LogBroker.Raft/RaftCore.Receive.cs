@@ -2,10 +2,10 @@ using LogBroker.Protocol;
 
 namespace LogBroker.Raft;
 
-/// <summary>Receives messages, and follows the epochs that they show (R1).</summary>
+/// <summary>Dispatches incoming messages, after checking their epochs (R1). Rules: docs/internals/replication.md.</summary>
 public sealed partial class RaftCore
 {
-    /// <summary>A message whose epoch is further ahead than this is ignored: so many elections take years.</summary>
+    /// <summary>A message whose epoch is further ahead than this is ignored: that many elections would take years.</summary>
     private const int EpochJumpMax = 1_000_000;
 
     /// <summary>Handles a message other than a <see cref="FetchResult"/>. It may be late, repeated or out of order.</summary>

@@ -34,7 +34,7 @@ public sealed partial class RaftCore
         && learner.MadeFor >= change
         && learner.Lag.Ticks <= ticksMax;
 
-    /// <summary>What this leader knows of a replica, or null.</summary>
+    /// <summary>The progress of a peer; null if it is unknown, or this replica does not lead.</summary>
     public Progress? FindPeer(NodeId node) => IsLeader ? _followers.Find(node) : null;
 
     /// <summary>

@@ -2,15 +2,15 @@ using LogBroker.Protocol;
 
 namespace LogBroker.Raft;
 
-/// <summary>Ticks, and what is known about which nodes are alive (R28).</summary>
+/// <summary>Handles ticks, and reports about which nodes are alive (R28). Rules: docs/internals/replication.md.</summary>
 public sealed partial class RaftCore
 {
     /// <summary>Ticks between the campaigns of a partition's candidates after its leader died, to avoid a split vote.</summary>
     private const int StaggerTicks = 6;
 
     private bool _isLeaderReachable;
-    private Epoch _endedEpoch = new(-1); // its leader resigned
-    private NodeId _goneLeader; // of the current epoch; other replicas may still name it as leader
+    private Epoch _endedEpoch = new(-1); // the last epoch whose leader resigned
+    private NodeId _goneLeader; // the current epoch's leader, if it is gone; other replicas may still name it as leader
 
     /// <summary>False when a tick would change nothing while the leader and all voters are reachable, so it may be skipped.</summary>
     public bool NeedsTick
@@ -147,8 +147,8 @@ public sealed partial class RaftCore
     /// <summary>Campaigns after a number of ticks that depends on this replica's place in the order.</summary>
     private void CampaignStaggered(IEnumerable<NodeId> order, NodeId except)
     {
-        int before = order.TakeWhile(node => node != _config.Self).Count(node => node != except);
+        int candidatesAhead = order.TakeWhile(node => node != _config.Self).Count(node => node != except);
         _mayRetrySoon = true;
-        _timer.Set(1 + (before * StaggerTicks));
+        _timer.Set(1 + (candidatesAhead * StaggerTicks));
     }
 }

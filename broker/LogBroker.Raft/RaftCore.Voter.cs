@@ -3,6 +3,7 @@ using LogBroker.Protocol;
 namespace LogBroker.Raft;
 
 /// <summary>The voter: votes once per epoch, for a candidate whose log has everything that its own log has.</summary>
+/// <remarks>Rule numbers refer to docs/internals/replication.md.</remarks>
 public sealed partial class RaftCore
 {
     private void ReceiveVoteRequest(in RaftSender from, VoteRequest request)

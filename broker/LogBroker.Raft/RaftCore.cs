@@ -4,13 +4,15 @@ namespace LogBroker.Raft;
 
 /// <summary>
 /// The consensus of one replica of one partition, as a pure state machine: events go in, effects come out of <see cref="TakeReady"/>. It
-/// reads no clock, does no I/O and never sees records. It owns hard state, epoch markers, positions and role. Rules are cited by
-/// their numbers in docs/internals/replication.md. There is a partial file for each role, and for time, messages, serving and leaving.
+/// reads no clock, does no I/O and never sees records. Its caller, the "driver", does the I/O. The core owns the hard state, the epoch
+/// markers (Raft's no-op entries), the log positions and the role. Rules are cited by their numbers in docs/internals/replication.md. There
+/// is a partial file for each role, and for time, messages, serving and leaving.
 /// <para>
 /// Failure policy: an event that contradicts the state is a bug of the driver and breaks an invariant. There are no expected failures here,
 /// because a failed write or flush ends the process before it is reported (R10). Messages are untrusted: a stale one is fenced or
 /// dropped, an impossible one is counted and ignored. One message is fatal: this epoch's leader ordering the truncation of committed
-/// records (R17, R26). With memory durability it is not, because the other replicas may have lost them in a power failure.
+/// records (R17, R26). With memory durability that message is not fatal, because the other replicas may have lost those records in a power
+/// failure.
 /// </para>
 /// Ownership: one driver, one thread at a time.
 /// </summary>
@@ -38,7 +40,7 @@ public sealed partial class RaftCore
         _config = config;
         IsReadmitted = config.IsReadmitted;
         _timer = new ElectionTimer(config.Seed, config.ElectionTicksMin, config.ElectionTicksMax);
-        _madeFor = config.MadeFor;
+        _reassignmentId = config.MadeFor;
         Table = new EpochTable(recovered.Markers);
         Lists = Table.LastVoters ?? VoterLists.Of(config.Voters);
         _ballot = new Ballot(config.Self, Lists, mayRollBack: false);
@@ -94,8 +96,8 @@ public sealed partial class RaftCore
     public Offset HighWatermark { get; private set; }
 
     /// <summary>
-    /// True when the last result showed that this follower's high watermark is its leader's, and that the leader knows all that was ever
-    /// committed (R29).
+    /// True when the last fetch response showed that this follower's high watermark is its leader's, and that the leader knows all that was
+    /// ever committed (R29).
     /// </summary>
     public bool HasAllCommitted { get; private set; }
 
@@ -105,7 +107,9 @@ public sealed partial class RaftCore
     /// </summary>
     public bool CommitsBeforeFsync { get; private set; }
 
-    /// <summary>False for a wiped or new replica until its leader has given it a vote and that is stored (R23, R24, R37).</summary>
+    /// <summary>
+    /// False for a wiped or new replica until its leader has granted it voting rights, and they are stored (R23, R24, R37).
+    /// </summary>
     public bool IsReadmitted { get; private set; }
 
     /// <summary>Messages that were ignored because their epoch is implausibly far ahead: their sender is faulty.</summary>
@@ -165,11 +169,11 @@ public sealed partial class RaftCore
         if (position > Durable)
         {
             Invariant.Require(Table.IsPrefix(position, End)); // the driver does not report a flush that a truncation overtook
-            bool served = MayServe;
+            bool couldServe = MayServe;
             Durable = position;
             _fetchDue |= Role == RaftRole.Follower; // report it to the leader
             CountSelf();
-            if (!served)
+            if (!couldServe)
             {
                 StartServing(); // R30: it waited until its marker was durable
             }

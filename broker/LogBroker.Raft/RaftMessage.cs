@@ -7,7 +7,7 @@ public readonly record struct RaftSender(NodeId Node, DirectoryId Directory);
 
 /// <summary>
 /// One message between two replicas of a partition; records are not part of it. The transport adds cluster, partition and sender. It may
-/// lose, repeat, delay and reorder messages. Immutable.
+/// lose, repeat, delay and reorder messages. Immutable. Rules: docs/internals/replication.md.
 /// </summary>
 /// <param name="Epoch">The epoch of the sender; in a pre-vote the epoch in which it would campaign.</param>
 public abstract record RaftMessage(Epoch Epoch);
@@ -15,8 +15,8 @@ public abstract record RaftMessage(Epoch Epoch);
 /// <summary>Asks for a vote (R3, R4), or whether it would be given (R5).</summary>
 /// <param name="Epoch">The epoch to lead.</param>
 /// <param name="Appended">The candidate's appended position.</param>
-/// <param name="IsPreVote">True when nothing is to change.</param>
-/// <param name="IsReadmitted">Whether the candidate is readmitted; a vote requires it (R3).</param>
+/// <param name="IsPreVote">True for a pre-vote, which changes no epoch and no vote.</param>
+/// <param name="IsReadmitted">True if the candidate has voting rights; otherwise it gets no vote (R3).</param>
 public sealed record VoteRequest(Epoch Epoch, LogPosition Appended, bool IsPreVote, bool IsReadmitted) : RaftMessage(Epoch);
 
 /// <summary>The response to a <see cref="VoteRequest"/>.</summary>
@@ -35,10 +35,10 @@ public sealed record BeginEpoch(Epoch Epoch) : RaftMessage(Epoch);
 /// <summary>Reports the position of a follower or learner, and requests the log entries after it.</summary>
 /// <param name="Epoch">The follower's epoch.</param>
 /// <param name="Appended">Its appended position.</param>
-/// <param name="Durable">Its durable position, a prefix of the other.</param>
+/// <param name="Durable">The position up to which its log is on disk; at most the appended position.</param>
 /// <param name="HighWatermark">The high watermark it knows.</param>
-/// <param name="SeenRound">The latest leadership check it has seen in this epoch (R22).</param>
-/// <param name="IsReadmitted">False while it is a wiped replica (R23).</param>
+/// <param name="SeenRound">The latest leadership check (Raft's ReadIndex) that it has seen in this epoch (R22).</param>
+/// <param name="IsReadmitted">False while it has no voting rights, because it is new or lost its data (R23).</param>
 /// <param name="WantsItems">False for a report only: entries for this position are in flight, or cannot be appended now.</param>
 /// <param name="LogStart">First offset it keeps; 0 also if not sent.</param>
 public sealed record FetchRequest(
@@ -67,7 +67,7 @@ public enum FetchOutcome
     /// <summary>The logs diverge at <see cref="FetchResult.Target"/> (R15 b, c).</summary>
     Diverging = 1,
 
-    /// <summary>The leader's log starts after the position: the follower resets to <see cref="FetchResult.Target"/> (R15 a, d).</summary>
+    /// <summary>The leader's log starts after the position: the follower restarts at <see cref="FetchResult.Target"/> (R15 a, d).</summary>
     Reset = 2,
 
     /// <summary>The fetch was of a lower epoch, or the receiver does not lead; epoch and leader redirect the fetch (R14).</summary>
@@ -83,7 +83,7 @@ public enum FetchOutcome
 /// <param name="Round">The leader's current leadership check (R22).</param>
 /// <param name="HighWatermark">The leader's high watermark.</param>
 /// <param name="LogStart">First offset the leader keeps.</param>
-/// <param name="Readmit">True when the requester is readmitted (R24).</param>
+/// <param name="Readmit">True to grant the requester voting rights (R24).</param>
 /// <param name="Leader">The leader as the sender knows it.</param>
 public sealed record FetchResult(
     Epoch Epoch,

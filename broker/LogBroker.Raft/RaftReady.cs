@@ -3,8 +3,9 @@ using LogBroker.Protocol;
 namespace LogBroker.Raft;
 
 /// <summary>
-/// The effects that the driver has to carry out, taken by <see cref="RaftCore.TakeReady"/>. They are independent of each other except where
-/// a field says otherwise. Where one step must follow another, the core returns the second only after the first was reported.
+/// The effects that the driver (the caller of the Raft core) must carry out, taken by <see cref="RaftCore.TakeReady"/>. They are
+/// independent of each other except where a field says otherwise. Where one step must follow another, the core returns the second only
+/// after the first was reported. Rules: docs/internals/replication.md.
 /// </summary>
 public readonly record struct RaftReady
 {
@@ -12,7 +13,7 @@ public readonly record struct RaftReady
 
     /// <summary>
     /// Store this in one synced batch, then report <see cref="RaftCore.HardStatePersisted"/>. The sync may be shared with other replicas of
-    /// the node, and other events may come in between. States are stored in the order given. No message that shows the state is returned
+    /// the node, and other events may come in between. States are stored in the order given. No message that reveals the state is returned
     /// before the report (R2).
     /// </summary>
     public HardState? Persist { get; init; }
@@ -51,7 +52,9 @@ public readonly record struct RaftReady
     /// </summary>
     public LogPosition? Reset { get; init; }
 
-    /// <summary>With <see cref="Reset"/>: the voter sets of the repeated marker that the log begins with, if it has any (R31).</summary>
+    /// <summary>
+    /// With <see cref="Reset"/>: the voter sets of the epoch marker that the emptied log begins with, if it has any (R31).
+    /// </summary>
     public VoterLists? ResetVoters { get; init; }
 
     /// <summary>
@@ -61,7 +64,7 @@ public readonly record struct RaftReady
     /// </summary>
     public bool AbandonLog { get; init; }
 
-    /// <summary>Store, synced, that this replica is readmitted, then report <see cref="RaftCore.ReadmissionStored"/> (R24).</summary>
+    /// <summary>Store, synced, that this replica has voting rights, then report <see cref="RaftCore.ReadmissionStored"/> (R24).</summary>
     public bool StoreReadmitted { get; init; }
 
     /// <summary>Role, leader or epoch changed: publish the new leader state.</summary>

@@ -2,7 +2,7 @@ using LogBroker.Protocol;
 
 namespace LogBroker.Raft;
 
-/// <summary>Set operations on voters. Pure and thread-safe.</summary>
+/// <summary>Set operations on voters. Pure and thread-safe. Rules: docs/internals/replication.md.</summary>
 public static class VoterSets
 {
     /// <summary>True for a single voter set that holds only this node (R40).</summary>

@@ -2,7 +2,7 @@ namespace LogBroker.Cluster;
 
 /// <summary>
 /// Derives the condition of this node from its stalls and its free space. Each relapse doubles the recovery time and the tolerated
-/// stall, so that leadership does not flap when every node is slow. Pure; one thread.
+/// stall, so that leadership does not flap when every node is slow. No I/O; not thread-safe.
 /// </summary>
 internal sealed class ConditionTracker
 {

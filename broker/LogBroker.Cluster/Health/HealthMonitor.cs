@@ -5,8 +5,8 @@ using LogBroker.Storage;
 namespace LogBroker.Cluster;
 
 /// <summary>
-/// Watches this node's disk, its partition loops and its contact with the controller. Reports to peers by heartbeats, and to listeners and
-/// probes by <see cref="ClusterView.Health"/>. Owned by the tick thread, which never waits for an fsync.
+/// Watches this node's disk, its partition loops and its contact with the controller. Reports to peers through heartbeats, and to listeners
+/// and probes through <see cref="ClusterView.Health"/>. Used only from the tick thread, which never waits for an fsync.
 /// </summary>
 internal sealed class HealthMonitor(LocalNode self, LogEnvironment logs, PeerRouter peers, IBrokerThreads threads, ClusterView cluster)
 {
@@ -17,7 +17,7 @@ internal sealed class HealthMonitor(LocalNode self, LogEnvironment logs, PeerRou
     /// <summary>Time for peers to learn that this node's disk is full, and to report whether theirs are too.</summary>
     private const int PeersReportMs = 1_000;
 
-    /// <summary>Longer than an election takes.</summary>
+    /// <summary>How long a leader or controller may be unreachable before that is reported; longer than an election.</summary>
     private const int UnreachableMs = 3_000;
 
     private readonly StallTimer _loops = new(threads.Loops);

@@ -6,7 +6,7 @@ namespace LogBroker.Cluster;
 /// <summary>
 /// Moves leaderships off this node while it is unhealthy, for partitions whose other voters are a healthy majority. A stuck loop cannot
 /// resign, so a stalled node also stops naming these partitions in its heartbeats, and their followers elect another leader (R28).
-/// Owned by the tick thread.
+/// Used only from the tick thread. Rules: docs/internals/replication.md.
 /// </summary>
 internal sealed class LeaderEvacuation(LocalNode self, PeerRouter peers, ClusterView cluster)
 {
@@ -29,7 +29,7 @@ internal sealed class LeaderEvacuation(LocalNode self, PeerRouter peers, Cluster
         {
             ReplicaView view = replica.View;
 
-            // A replica that was elected, and has no space for its epoch marker, shows no leader.
+            // An elected replica that has no disk space for its epoch marker (Raft's no-op entry) reports no leader.
             bool resigns = isUnhealthy && (view.Leader == self.Id || view.Leader == NodeId.None) && CanBeReplaced(replica);
             if (resigns && _transfers.GetValueOrDefault(replica) is not { IsCompleted: false })
             {
@@ -59,10 +59,10 @@ internal sealed class LeaderEvacuation(LocalNode self, PeerRouter peers, Cluster
 
     private bool CanBeReplaced(PartitionReplica replica)
     {
-        bool IsEnough(IReadOnlyList<NodeId> voters) => Quorum.Majority(voters.Count)
+        bool HasMajorityOfHealthyPeers(IReadOnlyList<NodeId> voters) => Quorum.Majority(voters.Count)
             <= voters.Count(v => IsHealthyPeer(v) && !replica.Progress.Any(p => p.Node == v && !p.IsReadmitted));
         VoterLists config = replica.VoterConfig;
-        return IsEnough(config.Voters) && (!config.IsJoint || IsEnough(config.Next));
+        return HasMajorityOfHealthyPeers(config.Voters) && (!config.IsJoint || HasMajorityOfHealthyPeers(config.Next));
     }
 
     /// <summary>Spreads the partitions over the successors, by each partition's order of preference.</summary>

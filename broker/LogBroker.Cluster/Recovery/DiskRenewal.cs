@@ -5,8 +5,9 @@ namespace LogBroker.Cluster;
 
 /// <summary>
 /// Reopens replicas under a new directory id, without a restart: one whose log is damaged, or all of them when a peer reports the data
-/// directory as stale. Ticks run on the tick thread, everything else under <see cref="ChangeLock"/>.
-/// Invariant: such a replica has lost votes and acknowledged records, so it neither votes nor counts until it is readmitted (R21 to R24).
+/// directory as stale (restored from an old copy). Ticks run on the tick thread, everything else under <see cref="ChangeLock"/>. Invariant:
+/// such a replica has lost votes and acknowledged records, so it neither votes nor counts until its leader readmits it, that is, restores
+/// its voting rights (R21 to R24). Rules: docs/internals/replication.md.
 /// </summary>
 internal sealed class DiskRenewal(
     LocalNode self, LogEnvironment logs, PeerRouter peers, IBrokerThreads threads, DataDirectory directory, ChangeLock changes,
@@ -20,7 +21,7 @@ internal sealed class DiskRenewal(
     {
         if (peers.Nodes!.IsRemoved)
         {
-            return; // it has no peers any more, and must not mistake that for their confirmation
+            return; // a removed node has no peers, and must not mistake that for all peers having confirmed its directory
         }
 
         OwnDisk disk = peers.Disks!.Own;
@@ -75,7 +76,7 @@ internal sealed class DiskRenewal(
         disk.Renew(self.Disk);
     });
 
-    /// <summary>Reopens a damaged replica under a new directory id and without its vote, to be rebuilt from its peers (R21).</summary>
+    /// <summary>Reopens a damaged replica under a new directory id and without voting rights, to be rebuilt from peers (R21).</summary>
     public Task Heal(PartitionReplica damaged) => changes.Run(async () =>
     {
         HostedTopic? topic = cluster.Hosted.Find(damaged.Topic.Name);
@@ -88,11 +89,11 @@ internal sealed class DiskRenewal(
     });
 
     /// <summary>Closes a replica and opens it again under a new identity.</summary>
-    private async Task Reopen(HostedTopic topic, PartitionReplica closed, string why, LogDamage? damage)
+    private async Task Reopen(HostedTopic topic, PartitionReplica current, string why, LogDamage? damage)
     {
-        peers.Remove(closed);
-        await threads.Until(closed.Retire(why));
-        HostedPartition opened = opener.Open(topic.Info, closed.Index, out _, damage);
+        peers.Remove(current);
+        await threads.Until(current.Retire(why));
+        HostedPartition opened = opener.Open(topic.Info, current.Index, out _, damage);
         if (opened.Replica is { } replica)
         {
             await opener.StartElections([replica]);
@@ -102,7 +103,7 @@ internal sealed class DiskRenewal(
             }
         }
 
-        HostedPartition[] partitions = [.. topic.Partitions.Select(p => p.Index == closed.Index ? opened : p)];
+        HostedPartition[] partitions = [.. topic.Partitions.Select(p => p.Index == current.Index ? opened : p)];
         cluster.Hosted = cluster.Hosted.With([topic with { Partitions = partitions }]);
     }
 }

@@ -5,10 +5,11 @@ using RecoveryRequest = LogBroker.Protocol.Peer.V1.RecoveryRequest;
 namespace LogBroker.Cluster;
 
 /// <summary>
-/// The operator's side of a recovery, on the directory of a stopped survivor. It needs no state store: it reads the metadata log and the
-/// end of every other log, and writes a request that the next start carries out (R45).
+/// The operator's side of a recovery from a lost majority. It works on the data directory of a stopped surviving node. It needs no state
+/// store: it reads the metadata log and the end of every other log, and writes a request that the next start carries out (R45).
+/// Rule numbers refer to docs/internals/replication.md.
 /// </summary>
-/// <param name="disk">Where the files are.</param>
+/// <param name="disk">The file system.</param>
 /// <param name="path">The data directory.</param>
 public sealed class OfflineRecovery(IDisk disk, string path)
 {
@@ -39,7 +40,7 @@ public sealed class OfflineRecovery(IDisk disk, string path)
 
         NodeId[] members = [.. (MembersFile.Read(disk, path, meta, out _)?.Members ?? metadata.Members.Members).Select(m => m.Node)];
         NodeId[] staying = [.. (survivors ?? members.Except(lost)).Distinct().OrderBy(node => node.Value)];
-        if (Check(meta.NodeId, lost, staying, survivors is null ? members : null) is { } refusal)
+        if (ValidateNodes(meta.NodeId, lost, staying, survivors is null ? members : null) is { } refusal)
         {
             return refusal;
         }
@@ -90,7 +91,7 @@ public sealed class OfflineRecovery(IDisk disk, string path)
         return null;
     }
 
-    private static BrokerError? Check(NodeId self, IReadOnlyList<NodeId> lost, NodeId[] survivors, NodeId[]? members) =>
+    private static BrokerError? ValidateNodes(NodeId self, IReadOnlyList<NodeId> lost, NodeId[] survivors, NodeId[]? members) =>
         lost.Contains(self) || !survivors.Contains(self)
             ? Invalid($"the directory belongs to node {self}, which is not among the survivors: use the directory of a survivor")
         : lost.Intersect(survivors).ToArray() is [var both, ..]
@@ -118,7 +119,7 @@ public sealed class OfflineRecovery(IDisk disk, string path)
     private Result<MetaFile> ReadMeta() =>
         MetaFile.TryRead(disk, path) ?? Invalid($"{path} is not a data directory: it has no {MetaFile.FileName}");
 
-    /// <summary>Applies the intact beginning of the metadata log.</summary>
+    /// <summary>Applies the metadata log up to its first gap or damage.</summary>
     private BrokerError? Replay(MetadataState metadata, string? directory)
     {
         Offset next = Offset.Zero;

@@ -4,7 +4,8 @@ using RecoveryDecision = LogBroker.Protocol.Peer.V1.RecoveryDecision;
 
 namespace LogBroker.Cluster;
 
-/// <summary>The records with which a recovery continues the metadata log (R48). The same decision gives the same records. Pure.</summary>
+/// <summary>Builds the records that a recovery from a lost majority appends to the metadata log (R48). Deterministic.</summary>
+/// <remarks>Rule numbers refer to docs/internals/replication.md.</remarks>
 internal static class RecoveredMetadata
 {
     /// <summary>More producer ids than a lost log tail can have allocated.</summary>
@@ -12,7 +13,9 @@ internal static class RecoveredMetadata
 
     private const int ClusterRecordCount = 3;
 
-    /// <summary>The offset up to which a node must apply the metadata log to know all of the recovery; only moves follow.</summary>
+    /// <summary>
+    /// The offset up to which a node must apply the metadata log to know the recovery's result; only reassignments follow.
+    /// </summary>
     public static long EndOf(RecoveryDecision decision) =>
         decision.Change() + ClusterRecordCount + decision.Survivors.Count + decision.Partitions.Count;
 

@@ -5,7 +5,8 @@ using Replica = LogBroker.Protocol.Peer.V1.RecoveryReport.Types.Replica;
 
 namespace LogBroker.Cluster;
 
-/// <summary>Chooses each partition's source log and voters from the reports of all survivors (R46). Pure.</summary>
+/// <summary>Plans a recovery from a lost majority: picks each partition's log and voters from the survivors' reports (R46).</summary>
+/// <remarks>Rule numbers refer to docs/internals/replication.md.</remarks>
 internal static class RecoveryPlanner
 {
     /// <summary>More elections than the lost nodes can have held without any survivor noticing.</summary>
@@ -45,7 +46,7 @@ internal static class RecoveryPlanner
         };
     }
 
-    /// <summary>True if these nodes are a majority of each voter set, so that one of them has all that was committed.</summary>
+    /// <summary>True if these nodes are a majority of each voter set, so that one of them has every committed record.</summary>
     public static bool AreMajority<T>(IReadOnlyCollection<T> nodes, IReadOnlyCollection<T> voters, IReadOnlyCollection<T> nextVoters) =>
         2 * voters.Count(nodes.Contains) > voters.Count
         && (nextVoters.Count == 0 || 2 * nextVoters.Count(nodes.Contains) > nextVoters.Count);

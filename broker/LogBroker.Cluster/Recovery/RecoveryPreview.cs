@@ -14,7 +14,7 @@ public enum RecoveryOutlook
     /// <summary>No survivor has a replica: it continues empty.</summary>
     Empty,
 
-    /// <summary>The metadata here does not know the files. They are kept.</summary>
+    /// <summary>The partition has files here, but is not in this node's metadata. The files are kept.</summary>
     Unknown,
 }
 
@@ -28,7 +28,7 @@ public sealed record PartitionPreview(
     TopicPartition Name, IReadOnlyList<NodeId> Voters, LogPosition? End, long LastTimestampMs, RecoveryOutlook Outlook);
 
 /// <summary>The plan that <c>logbroker storage recover</c> shows.</summary>
-/// <param name="Node">The node of the directory.</param>
+/// <param name="Node">The node that owns the data directory.</param>
 /// <param name="Survivors">The nodes that take part, in order of id.</param>
 /// <param name="Partitions">The metadata partition first, then by name.</param>
 public sealed record RecoveryPreview(NodeId Node, IReadOnlyList<NodeId> Survivors, IReadOnlyList<PartitionPreview> Partitions);

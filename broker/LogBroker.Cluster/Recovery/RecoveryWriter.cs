@@ -5,11 +5,12 @@ using RecoveryDecision = LogBroker.Protocol.Peer.V1.RecoveryDecision;
 
 namespace LogBroker.Cluster;
 
-/// <summary>Applies a decision on one survivor (R47, R48), before any replica runs. Idempotent: repeated after a crash.</summary>
+/// <summary>Applies the recovery decision on one surviving node before any replica runs (R47, R48). Safe to repeat after a crash.</summary>
+/// <remarks>Rule numbers refer to docs/internals/replication.md.</remarks>
 internal sealed class RecoveryWriter(
     LocalNode self, LogEnvironment logs, DataDirectory directory, SurvivingLogs surviving, RecoveryDecision decision)
 {
-    /// <summary>Few enough for the smallest segments of the metadata log, whatever the size of their voter sets.</summary>
+    /// <summary>Records per batch: few enough to fit the smallest metadata segment, even with the largest voter sets.</summary>
     private const int BatchRecordsMax = 200;
 
     private readonly RecoveryMark _mark = new(new Epoch(decision.Epoch), decision.Id.ToId());
@@ -22,7 +23,7 @@ internal sealed class RecoveryWriter(
         RecoveryDecision.Types.Partition[] continued = [.. decision.Partitions.Where(p => p.Source == self.Id.Value)];
         foreach (RecoveryDecision.Types.Partition empty in continued.Where(p => p.End == 0))
         {
-            // A log whose files were removed loses its vote when it is first opened, so that must happen before it gets one.
+            // Opening a log whose files were removed revokes its voting rights, so open it before StoreVotes grants them.
             surviving.WithLog(empty.Partition(), (_, _) => { });
         }
 
@@ -45,7 +46,7 @@ internal sealed class RecoveryWriter(
         return members;
     }
 
-    /// <summary>Left in place, a partition that the metadata does not know would be mixed up with one that is added later.</summary>
+    /// <summary>Moves aside partitions that the metadata does not know, or they would be mistaken for partitions added later.</summary>
     private void SetOrphansAside()
     {
         HashSet<PartitionId> recovered = [.. decision.Partitions.Select(p => p.Partition())];
@@ -58,7 +59,9 @@ internal sealed class RecoveryWriter(
         }
     }
 
-    /// <summary>Gives each replica a new identity, with a vote if the decision says so. Stores the epoch before its marker (R2).</summary>
+    /// <summary>
+    /// Gives each replica a new directory id, and the chosen ones voting rights. Stores the epoch before its marker (R2).
+    /// </summary>
     private void StoreVotes()
     {
         var batch = new StateBatch();

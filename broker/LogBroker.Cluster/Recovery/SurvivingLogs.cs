@@ -5,10 +5,10 @@ using RecoveryRequest = LogBroker.Protocol.Peer.V1.RecoveryRequest;
 
 namespace LogBroker.Cluster;
 
-/// <summary>A recovery cannot continue now; the message says why. It is tried again.</summary>
+/// <summary>A recovery from a lost majority cannot continue yet, and will be retried. The message says why.</summary>
 internal sealed class RecoveryException(string message) : Exception(message);
 
-/// <summary>The logs on a survivor's disk while no replica is open. Each is opened for one use, and closed cleanly.</summary>
+/// <summary>Reads and writes a node's logs during a recovery, while no replica is open. Opens a log for each use, then closes it.</summary>
 internal sealed class SurvivingLogs
 {
     private readonly LocalNode _self;
@@ -25,7 +25,7 @@ internal sealed class SurvivingLogs
             self.Settings.TopicDefaults, MetadataPartition.TopicWith(self.Settings.MetadataSegmentBytes, directory.Meta.FormedWith));
         WithLog(MetadataPartition.PartitionId, (log, _) =>
         {
-            log.RaiseHighWatermark(log.Bounds.End); // only lets it be read; it is not stored
+            log.RaiseHighWatermark(log.Bounds.End); // only to make the whole log readable; not stored
             Offset from = log.Bounds.LogStart;
             ThrowIfError(MetadataReplay.Apply(Metadata, log, ref from, Offset.Min(metadataLimit, log.Bounds.End), ClusterFeatureName.All));
         });
@@ -46,7 +46,7 @@ internal sealed class SurvivingLogs
 
     public MetadataState Metadata { get; }
 
-    /// <summary>All directories of partitions, each with its id if that can be found.</summary>
+    /// <summary>All partition directories, each with its partition's id if that is known.</summary>
     public List<(PartitionDirectory Directory, PartitionId? Id)> Directories { get; } = [];
 
     public static void ThrowIfError(BrokerError? error)
@@ -74,15 +74,15 @@ internal sealed class SurvivingLogs
                 WithLog(id, (log, identity) => entry.Replica = ReplicaOf(log, identity));
             }
 
-            int seen = Math.Max(entry.Replica?.Epoch ?? 0, HardStateStore.Load(_logs.State, id)?.Epoch.Value ?? 0);
-            report.Epoch = Math.Max(report.Epoch, seen);
+            int greatestEpoch = Math.Max(entry.Replica?.Epoch ?? 0, HardStateStore.Load(_logs.State, id)?.Epoch.Value ?? 0);
+            report.Epoch = Math.Max(report.Epoch, greatestEpoch);
             report.Partitions.Add(entry);
         }
 
         return report;
     }
 
-    /// <summary>Opens a log, or makes an empty one. What <paramref name="use"/> appends is durable afterwards.</summary>
+    /// <summary>Opens a log, or creates an empty one. Anything that <paramref name="use"/> appends is durable on return.</summary>
     public void WithLog(PartitionId id, Action<PartitionLog, ReplicaIdentity> use)
     {
         TopicInfo? topic = Metadata.Topic(id.Topic);

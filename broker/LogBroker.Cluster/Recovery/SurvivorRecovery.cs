@@ -7,8 +7,9 @@ using RecoveryRequest = LogBroker.Protocol.Peer.V1.RecoveryRequest;
 namespace LogBroker.Cluster;
 
 /// <summary>
-/// Takes a survivor from a recovery request to an ordinary start (R45): it reports what it has, gets the decision, stores it, carries it
-/// out, and only then opens its replicas. The survivor with the lowest id decides. All work runs under <see cref="ChangeLock"/>.
+/// Runs a recovery from a lost majority on one surviving node (R45). The node reports its logs to the other survivors, stores and applies
+/// the decision on which logs continue, and only then opens its replicas. The survivor with the lowest id decides. All work runs under
+/// <see cref="ChangeLock"/>. Rules: docs/internals/replication.md.
 /// </summary>
 internal sealed class SurvivorRecovery(
     LocalNode self, LogEnvironment logs, PeerRouter peers, IBrokerThreads threads, DataDirectory directory, ChangeLock changes,
@@ -52,7 +53,7 @@ internal sealed class SurvivorRecovery(
         }
     }
 
-    /// <summary>Any thread.</summary>
+    /// <summary>Keeps a peer's decision if it is for this node's pending request. Any thread.</summary>
     public void Receive(RecoveryDecision decision)
     {
         if (Nodes.Recovery.Request is { } request && decision.IsFor(request.Id))
@@ -143,7 +144,7 @@ internal sealed class SurvivorRecovery(
 
     private void Apply(RecoveryDecision decision)
     {
-        // The source of the metadata may have continued its log before a crash.
+        // The node whose metadata log continues may have appended to it before a crash, so it reads only up to the old end.
         var limit = new Offset(decision.Partitions[0].Source == self.Id.Value ? decision.Change() : long.MaxValue);
         var surviving = new SurvivingLogs(self, logs, directory, opener, limit);
         ClusterMembers members = new RecoveryWriter(self, logs, directory, surviving, decision).Write(Nodes.StoredMembers!);

@@ -40,7 +40,7 @@ internal sealed class PartitionLookup(PeerRouter peers, ClusterView cluster, Tic
     }
 }
 
-/// <summary>A partition as a node knows it.</summary>
+/// <summary>A partition's leader and log start, as far as this node knows them.</summary>
 /// <param name="Leader">Its leader, if reachable, or none.</param>
 /// <param name="LeaderEpoch">The epoch of the last leader that is known.</param>
 /// <param name="LogStart">The first offset kept; <see cref="Offset.None"/> on a node without a replica.</param>

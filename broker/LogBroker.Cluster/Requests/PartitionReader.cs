@@ -4,9 +4,9 @@ using LogBroker.Storage;
 namespace LogBroker.Cluster;
 
 /// <summary>
-/// Serves consumer reads: long polls over several partitions, and offset lookups. Its only state is the number of parked fetches. Runs on
-/// the caller's thread, or on <see cref="ColdReads"/> if it would block on the disk; never on a partition's loop. Every slice is either
-/// returned to the caller or disposed here.
+/// Serves consumer reads: long polls over several partitions, and offset lookups. Its only state is the number of parked (waiting) fetches.
+/// Runs on the caller's thread, or on <see cref="ColdReads"/> if it would block on the disk; never on a partition's loop. Every log slice
+/// is either returned to the caller or disposed here. Rules: docs/internals/replication.md and docs/internals/transactions.md.
 /// </summary>
 internal sealed class PartitionReader(LocalNode self, PeerRouter peers, IBrokerThreads threads, ChangeLock changes, ClusterView cluster)
 {
@@ -57,7 +57,7 @@ internal sealed class PartitionReader(LocalNode self, PeerRouter peers, IBrokerT
         if (UnconfirmedLeaders(command, attempt.Response) is { } unconfirmed)
         {
             attempt.Response.Dispose();
-            attempt = await Confirm(command, unconfirmed);
+            attempt = await FetchAfterLeadershipCheck(command, unconfirmed);
         }
 
         RecordMetrics(command, attempt.Response);
@@ -82,7 +82,7 @@ internal sealed class PartitionReader(LocalNode self, PeerRouter peers, IBrokerT
     }
 
     /// <summary>Reads again after a leadership check that started after the first read (R29).</summary>
-    private async Task<FetchAttempt> Confirm(FetchCommand command, List<PartitionReplica> leaders)
+    private async Task<FetchAttempt> FetchAfterLeadershipCheck(FetchCommand command, List<PartitionReplica> leaders)
     {
         Task<bool[]> confirmed = Waiting.All([.. leaders.Select(l => l.ConfirmLeadership())]);
         bool isConfirmed = await Waiting.InTime(confirmed, LeadershipChecks.TimeMax, self.Time) && confirmed.Result.All(c => c);
@@ -99,7 +99,7 @@ internal sealed class PartitionReader(LocalNode self, PeerRouter peers, IBrokerT
     }
 
     /// <summary>
-    /// A transaction's end is acknowledged once its markers are appended, so a lookup that follows it waits for them (T18).
+    /// A transaction's end is acknowledged once its markers are appended, so a later lookup waits until they are committed (T18).
     /// </summary>
     private async ValueTask<Result<FoundOffset>> FindAfter(Task markers, PartitionReplica replica, LogQuery query) =>
         await Waiting.InTime(markers, LeadershipChecks.TimeMax, self.Time)
@@ -211,14 +211,14 @@ internal sealed class PartitionReader(LocalNode self, PeerRouter peers, IBrokerT
         var items = new FetchedItem[command.Items.Count];
         long bytes = 0;
         bool isFinal = false;
-        int at = (int)((uint)command.FirstItem % (uint)items.Length);
+        int index = (int)((uint)command.FirstItem % (uint)items.Length);
         try
         {
             for (int i = 0; i < items.Length; i++)
             {
-                items[at] = FetchOne(hosted, command, at, command.BytesMax - bytes, isFirst: bytes == 0, isConfirmed, ref isFinal);
-                bytes += items[at].Slice.Length;
-                at = at + 1 < items.Length ? at + 1 : 0;
+                items[index] = FetchOne(hosted, command, index, command.BytesMax - bytes, isFirst: bytes == 0, isConfirmed, ref isFinal);
+                bytes += items[index].Slice.Length;
+                index = index + 1 < items.Length ? index + 1 : 0;
             }
         }
         catch
@@ -231,9 +231,9 @@ internal sealed class PartitionReader(LocalNode self, PeerRouter peers, IBrokerT
     }
 
     private FetchedItem FetchOne(
-        HostedTopics hosted, FetchCommand command, int at, long bytesLeft, bool isFirst, bool isConfirmed, ref bool isFinal)
+        HostedTopics hosted, FetchCommand command, int index, long bytesLeft, bool isFirst, bool isConfirmed, ref bool isFinal)
     {
-        FetchItem request = command.Items[at];
+        FetchItem request = command.Items[index];
         if ((cluster.Find(hosted, request.Partition, out HostedPartition partition)
             ?? RedirectAtEnd(partition.Replica!, request)) is { } error)
         {
@@ -306,7 +306,7 @@ internal sealed class PartitionReader(LocalNode self, PeerRouter peers, IBrokerT
     }
 
     /// <param name="Response">The data that is available.</param>
-    /// <param name="Bytes">Its bytes.</param>
+    /// <param name="Bytes">Its size in bytes.</param>
     /// <param name="IsFinal">True when waiting would not bring more.</param>
     private readonly record struct FetchAttempt(FetchedSlices Response, long Bytes, bool IsFinal);
 

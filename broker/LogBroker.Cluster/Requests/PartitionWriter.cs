@@ -27,19 +27,19 @@ internal sealed class PartitionWriter(EarlierRefusals refusals, ChangeLock chang
         ? null
         : new BrokerError(ErrorCode.Busy, "this node knows of no transactional id yet; nothing was written");
 
-    private ValueTask Route(in ProduceCommand command, BatchBuffer batch, IProduceCallback callback, BrokerError? invalid)
+    private ValueTask Route(in ProduceCommand command, BatchBuffer batch, IProduceCallback callback, BrokerError? validationError)
     {
-        BrokerError? error = Check(command, out HostedPartition partition) ?? invalid;
+        BrokerError? error = Check(command, out HostedPartition partition) ?? validationError;
         CompressionCodec codec = batch.Length < BatchHeader.Bytes ? CompressionCodec.None : new RecordBatch(batch.Span).Codec;
         if (error is null && codec is CompressionCodec.Snappy or CompressionCodec.Lz4 or CompressionCodec.Zstd)
         {
-            ValueTask<BrokerError?> use = features.Use(ClusterFeature.Codecs, CancellationToken.None);
-            if (!use.IsCompletedSuccessfully)
+            ValueTask<BrokerError?> enabling = features.Use(ClusterFeature.Codecs, CancellationToken.None);
+            if (!enabling.IsCompletedSuccessfully)
             {
-                return ProduceWhenEnabled(use, command, partition, batch, callback);
+                return ProduceWhenEnabled(enabling, command, partition, batch, callback);
             }
 
-            error = use.Result;
+            error = enabling.Result;
         }
 
         if (error is not null)
@@ -55,9 +55,9 @@ internal sealed class PartitionWriter(EarlierRefusals refusals, ChangeLock chang
     }
 
     private async ValueTask ProduceWhenEnabled(
-        ValueTask<BrokerError?> use, ProduceCommand command, HostedPartition partition, BatchBuffer batch, IProduceCallback callback)
+        ValueTask<BrokerError?> enabling, ProduceCommand command, HostedPartition partition, BatchBuffer batch, IProduceCallback callback)
     {
-        if (await use is { } error)
+        if (await enabling is { } error)
         {
             Refuse(error, command, batch, callback);
             return;

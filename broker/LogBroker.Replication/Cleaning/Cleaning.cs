@@ -52,7 +52,7 @@ internal sealed class Cleaning(
     /// <summary>Signals that a log is due. Without this signal, ticks do not search for the dirtiest log.</summary>
     public void MarkDue() => Volatile.Write(ref _mayBeDue, 1);
 
-    /// <summary>Runs a plan on the cleaner thread; <paramref name="done"/> gets the result, or null.</summary>
+    /// <summary>Runs a compaction plan on the cleaner thread; <paramref name="done"/> gets the result, or null.</summary>
     public void Run(CompactionPlan plan, Action<CompactionResult?> done)
     {
         void Work() => done(_cleaner.Run(plan, new CleanerThrottle(logs.Time, self.Settings.CleanerBytesPerSecond, _stop.Token)));

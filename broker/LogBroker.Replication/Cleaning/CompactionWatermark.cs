@@ -14,11 +14,11 @@ public sealed record CompactionQuery(PartitionId Partition, long Round) : Compac
 public sealed record CompactionReport(PartitionId Partition, long Round, Offset CleanedUpTo) : CompactionMessage(Partition, Round);
 
 /// <summary>
-/// Tracks how far every replica of a partition has compacted. Tombstones and transaction markers stay from there on (T22): a replica that
-/// has the older records and misses them would keep a deleted key, or an open transaction, forever. So a dead replica keeps them in place
-/// until it is replaced.
-/// The watermark is the least offset of two consecutive rounds of queries. One round is not enough: after its report, a replica may lose
-/// its disk and copy the log from one that has not compacted yet. Owned by the partition's loop.
+/// Tracks how far every replica of a partition has compacted. Tombstones and transaction markers after that offset are kept (T22): a
+/// replica that has the older records but never sees them would keep a deleted key, or an open transaction, forever. So a dead replica
+/// blocks their removal until it is replaced. The watermark is the least offset of two consecutive rounds of queries. One round is not
+/// enough: after its report, a replica may lose its disk and copy the log from one that has not compacted yet. Used only from the
+/// partition's loop. Rules: docs/internals/transactions.md.
 /// </summary>
 /// <param name="replica">The replica.</param>
 /// <param name="isSupported">False while a node of the cluster cannot respond; only delete.retention.ms applies then.</param>
@@ -26,13 +26,13 @@ internal sealed class CompactionWatermark(PartitionReplica replica, Func<bool> i
 {
     private readonly Dictionary<NodeId, Offset> _reports = [];
     private long _round;
-    private Offset _previousRound = Offset.Zero;
+    private Offset _previousRoundMin = Offset.Zero;
     private Offset _watermark = Offset.Zero;
 
     /// <inheritdoc/>
-    public Offset? Applied => isSupported() && Others.Any() ? _watermark : null;
+    public Offset? Applied => isSupported() && OtherReplicas.Any() ? _watermark : null;
 
-    private IEnumerable<NodeId> Others => replica.Voters
+    private IEnumerable<NodeId> OtherReplicas => replica.Voters
         .Union(replica.Topic.NodesOf(replica.Index))
         .Union(replica.Topic.TargetOf(replica.Index)?.Nodes ?? [])
         .Where(node => node != replica.Self.Id);
@@ -62,7 +62,7 @@ internal sealed class CompactionWatermark(PartitionReplica replica, Func<bool> i
     private void Query()
     {
         _round = _round == 0 ? (replica.Self.Settings.NewRandomNumber() >>> 2) + 1 : _round;
-        foreach (NodeId node in Others.Except(_reports.Keys))
+        foreach (NodeId node in OtherReplicas.Except(_reports.Keys))
         {
             replica.Context.Env.Peers.Send(node, new CompactionQuery(replica.Id, _round));
         }
@@ -76,10 +76,10 @@ internal sealed class CompactionWatermark(PartitionReplica replica, Func<bool> i
         }
 
         _reports[from] = report.CleanedUpTo;
-        if (Others.All(_reports.ContainsKey))
+        if (OtherReplicas.All(_reports.ContainsKey))
         {
             Offset least = Offset.Min(replica.Log.CleanedUpto, _reports.Values.Min());
-            (_watermark, _previousRound, _round) = (Offset.Max(_watermark, Offset.Min(least, _previousRound)), least, 0);
+            (_watermark, _previousRoundMin, _round) = (Offset.Max(_watermark, Offset.Min(least, _previousRoundMin)), least, 0);
             _reports.Clear();
         }
     }

@@ -14,24 +14,24 @@ internal sealed class ReplicaCompaction(PartitionReplica replica, Cleaning clean
 
     private const int PauseMsMax = 16 * PauseMsMin;
 
-    private PublishedDirt _dirt = new(default);
+    private PublishedDirtyStats _dirtyStats = new(default);
     private int _pauseMs;
     private long _retryAtMs; // monotonic time
 
-    private sealed record PublishedDirt(DirtyStats Dirt);
+    private sealed record PublishedDirtyStats(DirtyStats Dirt);
 
     /// <summary>The uncompacted part of the log as of the last check.</summary>
-    public DirtyStats Dirt => Volatile.Read(ref _dirt).Dirt;
+    public DirtyStats Dirt => Volatile.Read(ref _dirtyStats).Dirt;
 
     public static ReplicaCompaction Of(PartitionReplica replica) => replica.Hooks.Find<ReplicaCompaction>()!;
 
     /// <summary>Schedules a check of the uncompacted part, and notifies the cleaner if compaction is due.</summary>
-    public void Check() => replica.Post(PublishDirt);
+    public void Check() => replica.Post(PublishDirtyStats);
 
     /// <summary>Compacts the log, and notifies the cleaner when it has finished.</summary>
     public void Begin() => replica.Post(() =>
     {
-        Volatile.Write(ref _dirt, new PublishedDirt(default)); // anything left over is checked again at the next interval
+        Volatile.Write(ref _dirtyStats, new PublishedDirtyStats(default)); // anything left over is checked again at the next interval
         if (Plan() is not { } plan)
         {
             cleaning.OnFinished();
@@ -45,18 +45,18 @@ internal sealed class ReplicaCompaction(PartitionReplica replica, Cleaning clean
         }));
     });
 
-    private bool IsPossible => replica.Context.Life == ReplicaLifecycle.Running && replica.Log.Damage is null;
+    private bool CanCompact => replica.Context.Life == ReplicaLifecycle.Running && replica.Log.Damage is null;
 
     private CompactionPlan? Plan()
     {
-        if (!IsPossible || !replica.Producers.TryRecover())
+        if (!CanCompact || !replica.Producers.TryRecover())
         {
             return null;
         }
 
         Offset end = Offset.Min(replica.Log.Bounds.HighWatermark, replica.Log.Bounds.Flushed);
 
-        // A view that has not seen a tombstone yet would keep its key forever.
+        // Hooks.Applied protects tombstones that a materialized table has not read; without them it would keep their keys forever.
         return replica.Log.PlanCompaction(
             replica.Self.DeletionClockMs, replica.Producers.Table.KeptBefore(end), replica.Hooks.Applied, replica.Context.Stable);
     }
@@ -65,7 +65,7 @@ internal sealed class ReplicaCompaction(PartitionReplica replica, Cleaning clean
     {
         if (result is null)
         {
-            Pause();
+            BackOff();
             return;
         }
 
@@ -79,13 +79,13 @@ internal sealed class ReplicaCompaction(PartitionReplica replica, Cleaning clean
         ReplicationLog.Compacted(
             replica.Self.Log, replica.Name.ToString(),
             result.CleanedUpto.Value, result.BytesBefore, result.BytesAfter, result.RecordsAfter);
-        PublishDirt();
+        PublishDirtyStats();
     }
 
     /// <summary>Backs off, because each failed attempt (on a full disk, for example) wastes a lot of I/O.</summary>
-    private void Pause()
+    private void BackOff()
     {
-        if (!IsPossible)
+        if (!CanCompact)
         {
             return;
         }
@@ -95,22 +95,22 @@ internal sealed class ReplicaCompaction(PartitionReplica replica, Cleaning clean
         ReplicationLog.CompactionAborted(replica.Self.Log, replica.Name.ToString(), _pauseMs / 1000);
     }
 
-    private void PublishDirt()
+    private void PublishDirtyStats()
     {
-        if (!IsPossible)
+        if (!CanCompact)
         {
             return;
         }
 
         int segments = replica.Log.SegmentCount;
-        DirtyStats dirt = replica.Log.MeasureDirty(replica.Self.WallClockMs);
+        DirtyStats stats = replica.Log.MeasureDirty(replica.Self.WallClockMs);
         if (replica.Log.SegmentCount > segments)
         {
             replica.Context.RequestFlush(); // a closed segment must be flushed before compaction, and an idle log requests no flush
         }
 
         bool isPaused = replica.Self.RunningMs < _retryAtMs;
-        Volatile.Write(ref _dirt, new PublishedDirt(dirt with { IsDue = dirt.IsDue && !isPaused }));
+        Volatile.Write(ref _dirtyStats, new PublishedDirtyStats(stats with { IsDue = stats.IsDue && !isPaused }));
         if (Dirt.IsDue)
         {
             cleaning.MarkDue();

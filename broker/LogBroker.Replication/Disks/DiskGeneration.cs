@@ -30,26 +30,26 @@ public readonly record struct DiskGeneration(DirectoryId Directory, long Generat
     internal static byte[] Key { get; } = StateKey.OfNode("disk-age"u8);
 
     /// <summary>Loads the stored generation; the default if there is none, as in directories of earlier versions.</summary>
-    internal static DiskGeneration Load(IStateStore state, out long birth)
+    internal static DiskGeneration Load(IStateStore state, out long creationTime)
     {
         if (state.Get(Key) is not { Length: ValueBytes } value || value[0] != Version)
         {
-            birth = 0;
+            creationTime = 0;
             return default;
         }
 
-        birth = BinaryPrimitives.ReadInt64BigEndian(value.AsSpan(25));
+        creationTime = BinaryPrimitives.ReadInt64BigEndian(value.AsSpan(25));
         return new DiskGeneration(
             new DirectoryId(new Guid(value.AsSpan(1, 16), bigEndian: true)), BinaryPrimitives.ReadInt64BigEndian(value.AsSpan(17)));
     }
 
-    internal byte[] ToValue(long birth)
+    internal byte[] ToValue(long creationTime)
     {
         var value = new byte[ValueBytes];
         value[0] = Version;
         Directory.Value.TryWriteBytes(value.AsSpan(1), bigEndian: true, out _);
         BinaryPrimitives.WriteInt64BigEndian(value.AsSpan(17), Generation);
-        BinaryPrimitives.WriteInt64BigEndian(value.AsSpan(25), birth);
+        BinaryPrimitives.WriteInt64BigEndian(value.AsSpan(25), creationTime);
         return value;
     }
 }

@@ -5,7 +5,7 @@ using LogBroker.Storage;
 namespace LogBroker.Replication;
 
 /// <summary>
-/// Records the peers' data directories and their generations in the state store, so that they survive a restart:
+/// Stores each peer's data directory and its generation, a counter that exposes a directory restored from an old copy. In the state store:
 /// <code>ndisk-of/ID  u8 version = 1 | i32 node | 16 bytes boot id | i64 generation | u8 1 if another directory replaced it</code>
 /// One entry for each directory that a node ever had. Failure policy: a malformed value is treated as missing.
 /// Thread-safe: one lock; writes go through the hard state queue.
@@ -18,8 +18,8 @@ internal sealed class KnownDisks
 
     private readonly HardStateQueue _store;
     private readonly Lock _lock = new();
-    private readonly Dictionary<DirectoryId, Known> _disks = [];
-    private readonly Dictionary<NodeId, (BootId Boot, DirectoryId Disk, bool IsOldCopy)> _last = [];
+    private readonly Dictionary<DirectoryId, KnownDirectory> _disks = [];
+    private readonly Dictionary<NodeId, (BootId Boot, DirectoryId Disk, bool IsStale)> _lastReported = [];
 
     public KnownDisks(IStateStore state, HardStateQueue store)
     {
@@ -57,9 +57,9 @@ internal sealed class KnownDisks
 
         lock (_lock)
         {
-            Known? known = _disks.GetValueOrDefault(disk.Directory);
+            KnownDirectory? known = _disks.GetValueOrDefault(disk.Directory);
             bool isStale = known is not null && (known.IsReplaced || (known.Boot != from.Boot && disk.Generation <= known.Generation));
-            _last[from.Node] = (from.Boot, disk.Directory, isStale);
+            _lastReported[from.Node] = (from.Boot, disk.Directory, isStale);
             if (isStale || (known is not null && known.Boot == from.Boot && disk.Generation <= known.Generation))
             {
                 return;
@@ -68,7 +68,7 @@ internal sealed class KnownDisks
             if (known is null)
             {
                 MarkOthersReplaced(from.Node);
-                _disks.Add(disk.Directory, known = new Known());
+                _disks.Add(disk.Directory, known = new KnownDirectory());
             }
 
             known.Stored = known.Boot == from.Boot ? known.Stored : 0;
@@ -82,8 +82,8 @@ internal sealed class KnownDisks
     {
         lock (_lock)
         {
-            return _last.TryGetValue(peer, out (BootId Boot, DirectoryId Disk, bool IsOldCopy) last) && last.Boot == boot
-                ? new StoredGeneration(new DiskGeneration(last.Disk, last.IsOldCopy ? 0 : _disks[last.Disk].Stored), last.IsOldCopy)
+            return _lastReported.TryGetValue(peer, out (BootId Boot, DirectoryId Disk, bool IsStale) last) && last.Boot == boot
+                ? new StoredGeneration(new DiskGeneration(last.Disk, last.IsStale ? 0 : _disks[last.Disk].Stored), last.IsStale)
                 : default;
         }
     }
@@ -91,7 +91,7 @@ internal sealed class KnownDisks
     /// <summary>A node has one data directory at a time, so any earlier one is stale if it comes back.</summary>
     private void MarkOthersReplaced(NodeId node)
     {
-        foreach ((DirectoryId directory, Known other) in _disks)
+        foreach ((DirectoryId directory, KnownDirectory other) in _disks)
         {
             if (other.Node == node && !other.IsReplaced)
             {
@@ -101,7 +101,7 @@ internal sealed class KnownDisks
         }
     }
 
-    private void Store(DirectoryId directory, Known known)
+    private void Store(DirectoryId directory, KnownDirectory known)
     {
         (BootId boot, long generation) = (known.Boot, known.Generation);
         _store.Request(KeyOf(directory), ValueOf(known), () =>
@@ -115,7 +115,7 @@ internal sealed class KnownDisks
 
     private static byte[] KeyOf(DirectoryId directory) => [.. Prefix, .. directory.Value.ToByteArray(bigEndian: true)];
 
-    private static byte[] ValueOf(Known known)
+    private static byte[] ValueOf(KnownDirectory known)
     {
         var value = new byte[ValueBytes];
         value[0] = Version;
@@ -126,7 +126,7 @@ internal sealed class KnownDisks
         return value;
     }
 
-    private static Known? Read(byte[] value) => value.Length != ValueBytes || value[0] != Version ? null : new Known
+    private static KnownDirectory? Read(byte[] value) => value.Length != ValueBytes || value[0] != Version ? null : new KnownDirectory
     {
         Node = new NodeId(BinaryPrimitives.ReadInt32BigEndian(value.AsSpan(1))),
         Boot = new BootId(new Guid(value.AsSpan(5, 16), bigEndian: true)),
@@ -135,7 +135,7 @@ internal sealed class KnownDisks
         Stored = BinaryPrimitives.ReadInt64BigEndian(value.AsSpan(21)),
     };
 
-    private sealed class Known
+    private sealed class KnownDirectory
     {
         public NodeId Node { get; set; }
 

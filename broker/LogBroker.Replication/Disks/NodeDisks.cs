@@ -3,7 +3,7 @@ using LogBroker.Storage;
 
 namespace LogBroker.Replication;
 
-/// <summary>The data directory state that heartbeats exchange: this node's and its peers'. Thread-safe.</summary>
+/// <summary>The ids and generations of all data directories, which heartbeats exchange to detect outdated copies. Thread-safe.</summary>
 internal sealed record NodeDisks(OwnDisk Own, KnownDisks Others)
 {
     /// <summary>Call at startup, before contacting any peer.</summary>

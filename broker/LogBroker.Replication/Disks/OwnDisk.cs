@@ -4,12 +4,13 @@ using LogBroker.Storage;
 namespace LogBroker.Replication;
 
 /// <summary>
-/// Tracks this node's directory generation, and whether a peer knows the directory to be stale. Until the peers have responded, the node
-/// neither sends nor accepts partition messages: a stale copy has lost votes that it gave and records that it acknowledged, and a majority
-/// that includes it could elect a leader without those records.
-/// It waits for all peers, with a timeout. Once enough have responded (<see cref="ConfirmingPeers"/>), peers count as down if they stay
-/// unreachable for <see cref="TimeoutTicks"/>, or if they are alive but do not confirm for five times as long (their disk hangs). If the
-/// files were copied since the last start, there is no timeout. Thread-safe: one lock; writes go through the hard state queue.
+/// Tracks the generation of this node's data directory (a counter that rises with starts and writes), and whether a peer has seen a later
+/// one, which makes the directory a stale copy. Until the peers have responded, the node neither sends nor accepts partition messages: a
+/// stale copy has lost votes that it gave and records that it acknowledged, and a majority that includes it could elect a leader without
+/// those records. It waits for all peers, with a timeout. Once enough have responded (<see cref="ConfirmingPeers"/>), peers count as down
+/// if they stay unreachable for <see cref="TimeoutTicks"/>, or if they are alive but do not confirm for five times as long (their disk
+/// hangs). If the files were copied since the last start, there is no timeout. Thread-safe: one lock; writes go through the hard state
+/// queue.
 /// </summary>
 internal sealed class OwnDisk
 {
@@ -21,13 +22,13 @@ internal sealed class OwnDisk
 
     private readonly HardStateQueue _store;
     private readonly BootId _boot;
-    private readonly long _birth;
+    private readonly long _creationTime;
     private readonly Lock _lock = new();
     private readonly HashSet<NodeId> _responded = [];
     private readonly HashSet<NodeId> _confirmed = [];
     private DiskGeneration _generation;
     private long _startGeneration;
-    private long _knownBirth;
+    private long _knownCreationTime;
     private long _ticks;
     private long _written;
     private bool _isAdvancing;
@@ -41,15 +42,15 @@ internal sealed class OwnDisk
         _store = store;
         _boot = boot;
         _isNew = isNew;
-        _birth = directory.CreationTime;
+        _creationTime = directory.CreationTime;
         DirectoryId id = directory.Meta.DirectoryId;
-        DiskGeneration before = DiskGeneration.Load(state, out long birth);
+        DiskGeneration before = DiskGeneration.Load(state, out long storedCreationTime);
         bool isKnown = before.Directory == id;
-        _knownBirth = isKnown && birth != 0 ? birth : _birth;
+        _knownCreationTime = isKnown && storedCreationTime != 0 ? storedCreationTime : _creationTime;
         _generation = (isKnown ? before : new DiskGeneration(id, 0)).AfterStart;
         _startGeneration = _generation.Generation;
         _mayParticipate = isNew || !hasPeers;
-        state.Write(new StateBatch().Put(DiskGeneration.Key, _generation.ToValue(_knownBirth)), sync: true);
+        state.Write(new StateBatch().Put(DiskGeneration.Key, _generation.ToValue(_knownCreationTime)), sync: true);
     }
 
     /// <summary>The directory and its durable generation.</summary>
@@ -79,7 +80,7 @@ internal sealed class OwnDisk
         }
     }
 
-    private bool IsCopied => _birth != 0 && _birth != _knownBirth;
+    private bool IsCopied => _creationTime != 0 && _creationTime != _knownCreationTime;
 
     /// <summary>Handles a peer's heartbeat, which may confirm this directory or report it as stale.</summary>
     public void OnHeartbeat(NodeId from, Heartbeat heartbeat)
@@ -105,11 +106,11 @@ internal sealed class OwnDisk
     public void Renew(DirectoryId directory)
     {
         var generation = new DiskGeneration(directory, 1);
-        _store.Request(DiskGeneration.Key, generation.ToValue(_birth), () =>
+        _store.Request(DiskGeneration.Key, generation.ToValue(_creationTime), () =>
         {
             lock (_lock)
             {
-                (_generation, _startGeneration, _knownBirth) = (generation, generation.Generation, _birth);
+                (_generation, _startGeneration, _knownCreationTime) = (generation, generation.Generation, _creationTime);
                 _staleReporter = NodeId.None;
                 _isNew = true;
             }
@@ -117,7 +118,7 @@ internal sealed class OwnDisk
     }
 
     /// <summary>Advances one tick.</summary>
-    /// <param name="written">Rises with everything that is made durable.</param>
+    /// <param name="written">A counter that rises with every durable write.</param>
     /// <param name="mayStore">False while the disk is full.</param>
     /// <param name="confirming">The peers whose responses count.</param>
     public DiskTickResult Tick(long written, bool mayStore, in ConfirmingPeers confirming)
@@ -160,7 +161,7 @@ internal sealed class OwnDisk
     {
         if (IsCopied)
         {
-            _knownBirth = _birth;
+            _knownCreationTime = _creationTime;
             AdvanceGeneration();
         }
     }
@@ -169,7 +170,7 @@ internal sealed class OwnDisk
     {
         _isAdvancing = true;
         DiskGeneration next = _generation.AfterSecond;
-        _store.Request(DiskGeneration.Key, next.ToValue(_knownBirth), () =>
+        _store.Request(DiskGeneration.Key, next.ToValue(_knownCreationTime), () =>
         {
             lock (_lock)
             {

@@ -8,8 +8,8 @@ using RecoveryRequest = LogBroker.Protocol.Peer.V1.RecoveryRequest;
 namespace LogBroker.Replication;
 
 /// <summary>
-/// The request and the decision of a recovery in a data directory: each a uint32 CRC-32C and a message of <c>recovery.proto</c>. A crash
-/// leaves the old file or the new one.
+/// Stores the request and the decision of a recovery from a lost majority. Each file is a uint32 CRC-32C and a message of
+/// <c>recovery.proto</c>. A crash leaves the old file or the new one.
 /// </summary>
 internal sealed class RecoveryFiles(IDisk disk, string directory)
 {

@@ -4,17 +4,18 @@ using LogBroker.Storage;
 
 namespace LogBroker.Replication;
 
-/// <summary>Names one recovery from a lost majority; the default value for none. A later recovery has a greater epoch (R49).</summary>
+/// <summary>Identifies one recovery from a lost majority; the default value for none. A later recovery has a greater epoch (R49).</summary>
+/// <remarks>Rule numbers refer to docs/internals/replication.md.</remarks>
 /// <param name="Epoch">The epoch with which all partitions continued.</param>
 /// <param name="Id">Distinguishes recoveries that different survivors made without knowing of each other.</param>
 public readonly record struct RecoveryMark(Epoch Epoch, Guid Id)
 {
     private const int ValueBytes = sizeof(int) + 16;
 
-    /// <summary>The node's own key in the state store: a copy, so that a damaged <c>nodes.json</c> does not get the node fenced.</summary>
+    /// <summary>State store key of a copy of the node's mark, so that a damaged <c>nodes.json</c> does not get the node fenced.</summary>
     internal static byte[] NodeKey { get; } = StateKey.OfNode("recovery"u8);
 
-    /// <summary>The key of a replica that a recovery made a voter (R47).</summary>
+    /// <summary>State store key of the mark of a replica that a recovery made a voter (R47).</summary>
     internal static byte[] KeyOf(PartitionId partition) => StateKey.Of(partition, StateKind.Recovery);
 
     internal static RecoveryMark Load(IStateStore state, byte[] key) => state.Get(key) is { Length: ValueBytes } value

@@ -3,12 +3,12 @@ using LogBroker.Protocol;
 namespace LogBroker.Replication;
 
 /// <summary>
-/// Sees transactional batches before they are appended. On the leader it may delay them without delaying other producers. Called by the
-/// partition's loop.
+/// Intercepts transactional batches before they are appended. On the leader it may hold them back without delaying other producers. Called
+/// by the partition's loop. Rules: docs/internals/transactions.md.
 /// </summary>
 internal interface IAppendGate
 {
-    /// <summary>Returns true to take over an entry. Otherwise the entry is validated next, with any changes made to it here.</summary>
+    /// <summary>Returns true to hold an entry back. Otherwise the entry is validated next, with any changes made to it here.</summary>
     bool TryHold(ref ProduceEntry entry);
 
     /// <summary>Adds entries that must be appended before those in the queue, as one group.</summary>

@@ -3,24 +3,26 @@ using LogBroker.Protocol;
 namespace LogBroker.Replication;
 
 /// <summary>
-/// Follows a replica's log and leadership, as a coordinator or a materialized view does. The partition's loop calls it, so it needs no
-/// lock and must not block.
+/// Observes a replica's log and leadership, as a coordinator or a materialized view does. The partition's loop calls it, so it needs no
+/// lock and must not block. Rules: docs/internals/replication.md.
 /// </summary>
 internal interface IReplicaHook
 {
-    /// <summary>The offset that it has applied, if it must see every tombstone: compaction keeps those from here on.</summary>
+    /// <summary>The offset that the hook has applied, if it must see every tombstone. Compaction keeps the tombstones after it.</summary>
     Offset? Applied => null;
 
     /// <summary>True if it reads committed records on a follower, which must then learn of each new high watermark promptly.</summary>
     bool ReadsCommittedRecords => false;
 
-    /// <summary>Called in every poll, after posted commands and before appends, so that the same poll writes what it submits.</summary>
+    /// <summary>
+    /// Called in every poll (one pass of the loop over the replica) after posted commands, and before batches are appended.
+    /// </summary>
     void OnPoll() { }
 
     /// <summary>Called when more records are known to be committed.</summary>
     void OnCommitted() { }
 
-    /// <summary>Called when the last stable offset has advanced, unless only because the high watermark has.</summary>
+    /// <summary>Called when the last stable offset has advanced for a reason other than a rise of the high watermark.</summary>
     void OnStable() { }
 
     /// <summary>Called when the replica is known to have all committed records (see <see cref="ReplicaConsistency"/>).</summary>
@@ -32,10 +34,10 @@ internal interface IReplicaHook
     /// </summary>
     void BeforeTruncate(Offset end) { }
 
-    /// <summary>Called once they are removed. Not called if that fails: the replica is then damaged, and is reopened.</summary>
+    /// <summary>Called once those records are removed. Not called if that fails: the replica is then damaged, and is reopened.</summary>
     void AfterTruncate(Offset end) { }
 
-    /// <summary>Called when the replica has published another leader state.</summary>
+    /// <summary>Called when the replica has published a change of leader, epoch or serving state.</summary>
     void OnLeaderChanged() { }
 
     /// <summary>Called when the topic's configuration may have changed.</summary>

@@ -12,7 +12,7 @@ internal static class LogReplayer
     /// <summary>Bytes of log that one step reads, unless one batch is larger.</summary>
     public const int StepBytesMax = 1024 * 1024;
 
-    /// <summary>Applies whole batches, whose first may begin before <paramref name="from"/>. They are valid only during the call.</summary>
+    /// <summary>Applies whole batches; the first may begin before <paramref name="from"/>. They are valid only during the call.</summary>
     public delegate BrokerError? Apply(ReadOnlyMemory<byte> batches, Offset from, Offset next);
 
     /// <summary>Applies the next slice, skipping deleted records. Returns its size, or 0 at the limit or if the log is closed.</summary>
@@ -82,7 +82,7 @@ internal static class LogReplayer
     }
 
     /// <summary>
-    /// False if a stored position is not in this log, because it was truncated or reset since. The state must be rebuilt.
+    /// False if a stored position is not in this log, because the log was truncated or emptied since. The state must be rebuilt.
     /// </summary>
     public static bool CanResume(PartitionLog log, LogBounds bounds, LogPosition applied) =>
         applied.Offset >= bounds.LogStart && applied.Offset <= bounds.End

@@ -5,7 +5,7 @@ namespace LogBroker.Replication;
 /// <summary>An aborted transaction that has records in a partition.</summary>
 /// <param name="Producer">Its producer.</param>
 /// <param name="First">The offset of its first record.</param>
-/// <param name="MarkerAt">The offset of its marker.</param>
+/// <param name="MarkerAt">The offset of its abort marker.</param>
 /// <param name="StableAfter">The last stable offset after the marker: no transaction that ends later begins before it.</param>
 internal readonly record struct AbortedTransaction(ProducerId Producer, Offset First, Offset MarkerAt, Offset StableAfter)
 {
@@ -15,8 +15,8 @@ internal readonly record struct AbortedTransaction(ProducerId Producer, Offset F
 }
 
 /// <summary>
-/// The aborted transactions of a partition, in the order of their markers. A value never changes, so any thread may read it. Values share
-/// one array: only the newest may be extended.
+/// The aborted transactions of a partition, in the order of their markers. A value never changes, so any thread may read it. Copies share
+/// one array, so call <see cref="Add"/> only on the newest.
 /// </summary>
 internal readonly struct AbortedTransactions
 {
@@ -39,7 +39,7 @@ internal readonly struct AbortedTransactions
         return new AbortedTransactions(items, _count + 1);
     }
 
-    /// <summary>Those whose marker is at or after an offset.</summary>
+    /// <summary>The transactions whose marker is at or after an offset.</summary>
     public ReadOnlySpan<AbortedTransaction> From(Offset offset)
     {
         ReadOnlySpan<AbortedTransaction> all = All;
@@ -56,7 +56,7 @@ internal readonly struct AbortedTransactions
     public AbortedTransactions WithoutThoseBefore(Offset offset) =>
         From(offset) is var kept && kept.Length < _count ? new AbortedTransactions(kept.ToArray(), kept.Length) : this;
 
-    /// <summary>Those that overlap a range of offsets, in the order of their markers; null if there are none.</summary>
+    /// <summary>The transactions that overlap a range of offsets, in the order of their markers; null if there are none.</summary>
     public List<AbortedTransaction>? Overlapping(Offset from, Offset next)
     {
         List<AbortedTransaction>? found = null;
@@ -76,7 +76,7 @@ internal readonly struct AbortedTransactions
         return found;
     }
 
-    /// <summary>True if a batch belongs to one of them; needs only the header.</summary>
+    /// <summary>True if a batch belongs to an aborted transaction; needs only the header.</summary>
     public bool Include(RecordBatch batch)
     {
         foreach (AbortedTransaction transaction in batch.IsTransactional ? From(batch.BaseOffset) : [])

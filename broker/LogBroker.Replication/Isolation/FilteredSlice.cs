@@ -5,8 +5,8 @@ using LogBroker.Storage;
 namespace LogBroker.Replication;
 
 /// <summary>
-/// A copy of a slice in which each run of aborted batches is one empty batch (T19). Markers stay: librdkafka moves its position only over
-/// those.
+/// A copy of a log slice in which each run of aborted batches is replaced by one empty batch (T19). Transaction markers are kept, because
+/// librdkafka advances its position only over markers. Rules: docs/internals/transactions.md.
 /// </summary>
 internal sealed class FilteredSlice : LogSlice
 {
@@ -44,11 +44,11 @@ internal sealed class FilteredSlice : LogSlice
     private void Copy(ReadOnlySpan<byte> batches, List<AbortedTransaction> aborted)
     {
         // A producer's transactions do not overlap, so only its next abort can include a batch.
-        var next = new Dictionary<ProducerId, Stack<AbortedTransaction>>();
+        var abortsByProducer = new Dictionary<ProducerId, Stack<AbortedTransaction>>();
         for (int i = aborted.Count - 1; i >= 0; i--)
         {
-            next.TryAdd(aborted[i].Producer, []);
-            next[aborted[i].Producer].Push(aborted[i]);
+            abortsByProducer.TryAdd(aborted[i].Producer, []);
+            abortsByProducer[aborted[i].Producer].Push(aborted[i]);
         }
 
         Offset? runFrom = null;
@@ -56,7 +56,7 @@ internal sealed class FilteredSlice : LogSlice
         {
             var batch = new RecordBatch(batches);
             batches = batches[batch.TotalBytes..];
-            if (!next.TryGetValue(batch.ProducerId, out Stack<AbortedTransaction>? own) || !IsAborted(batch, own))
+            if (!abortsByProducer.TryGetValue(batch.ProducerId, out Stack<AbortedTransaction>? aborts) || !IsAborted(batch, aborts))
             {
                 batch.Bytes.CopyTo(_bytes.AsSpan(_length));
                 (_length, _hasRecords, runFrom) = (_length + batch.TotalBytes, _hasRecords || batch.RecordsCount > 0, null);
@@ -69,13 +69,13 @@ internal sealed class FilteredSlice : LogSlice
         }
     }
 
-    private static bool IsAborted(RecordBatch batch, Stack<AbortedTransaction> own)
+    private static bool IsAborted(RecordBatch batch, Stack<AbortedTransaction> aborts)
     {
-        while (own.TryPeek(out AbortedTransaction ended) && ended.MarkerAt < batch.BaseOffset)
+        while (aborts.TryPeek(out AbortedTransaction ended) && ended.MarkerAt < batch.BaseOffset)
         {
-            own.Pop();
+            aborts.Pop();
         }
 
-        return own.TryPeek(out AbortedTransaction transaction) && transaction.Includes(batch);
+        return aborts.TryPeek(out AbortedTransaction transaction) && transaction.Includes(batch);
     }
 }

@@ -4,11 +4,12 @@ using LogBroker.Storage;
 namespace LogBroker.Replication;
 
 /// <summary>
-/// The part of a log that committed readers may see (T18, T19). Immutable. A reader takes the high watermark first, then this, and reads
-/// the log last: a transaction is published here before it is appended, and an abort is dropped only after its records are gone.
+/// The part of a log that read_committed consumers may see (T18, T19). Immutable. A reader takes the high watermark first, then this, and
+/// reads the log last: a transaction is published here before it is appended, and an abort is dropped only after its records are gone.
+/// Rule numbers refer to docs/internals/transactions.md.
 /// </summary>
 /// <param name="StableLimit">The first offset of an open transaction, or of what is not indexed yet; unlimited if there is neither.</param>
-/// <param name="ReadableLimit">The same, without the transactions whose commit marker the leader has appended.</param>
+/// <param name="ReadableLimit">Like the stable limit, but ignoring transactions whose commit marker the leader has appended.</param>
 /// <param name="Aborted">The aborted transactions whose records may still be in the log.</param>
 internal sealed record StableLog(Offset StableLimit, Offset ReadableLimit, AbortedTransactions Aborted) : ITransactionOutcomes
 {
@@ -17,7 +18,7 @@ internal sealed record StableLog(Offset StableLimit, Offset ReadableLimit, Abort
     public static StableLog WithoutTransactions { get; } = new(Unlimited, Unlimited, default);
 
     /// <summary>
-    /// Where the index ends, if transactions may follow. After a restart it can be far before the true last stable offset.
+    /// The end of the transaction index, if transactions may follow. After a restart it can be far before the true last stable offset.
     /// </summary>
     public Offset UnindexedFrom { get; init; } = Unlimited;
 
@@ -29,7 +30,7 @@ internal sealed record StableLog(Offset StableLimit, Offset ReadableLimit, Abort
 
     public Offset LastStableOffset(LogBounds bounds) => Offset.Max(bounds.LogStart, Offset.Min(bounds.HighWatermark, StableLimit));
 
-    /// <summary>Where committed fetches end: between the last stable offset and the high watermark.</summary>
+    /// <summary>Where read_committed fetches end: between the last stable offset and the high watermark.</summary>
     public Offset ReadableEnd(LogBounds bounds) => Offset.Max(bounds.LogStart, Offset.Min(bounds.HighWatermark, ReadableLimit));
 
     /// <inheritdoc/>

@@ -1,8 +1,8 @@
 namespace LogBroker.Replication;
 
 /// <summary>The recent growth rate of a byte counter, smoothed over a few seconds. Not thread-safe.</summary>
-/// <param name="bytes">The count at the beginning.</param>
-/// <param name="sinceMs">When that was.</param>
+/// <param name="bytes">The counter's initial value.</param>
+/// <param name="sinceMs">The time of that value.</param>
 internal sealed class ByteRate(long bytes, long sinceMs)
 {
     private const int SampleMsMin = 250;

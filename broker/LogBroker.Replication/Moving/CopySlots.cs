@@ -1,8 +1,8 @@
 namespace LogBroker.Replication;
 
 /// <summary>
-/// Grants copy slots to the partitions that a node leads: the few with the lowest reassignment ids are copied to learners. A later request
-/// with a lower id preempts another, which resumes afterwards. Thread-safe.
+/// Limits how many of the partitions that a node leads are copied to learners at once. The slots go to the lowest reassignment ids; a
+/// request with a lower id preempts a running copy, which resumes afterwards. Thread-safe.
 /// </summary>
 internal sealed class CopySlots
 {
@@ -30,14 +30,14 @@ internal sealed class CopySlots
         lock (_lock)
         {
             _ = isWanted ? _requests.Add(slot) : _requests.Remove(slot);
-            CopySlot[] first = [.. _requests.Take(CopiesMax)];
-            woken = [.. first.Where(t => !t.IsGranted)];
+            CopySlot[] granted = [.. _requests.Take(CopiesMax)];
+            woken = [.. granted.Where(t => !t.IsGranted)];
             foreach (CopySlot other in _granted.Concat(woken))
             {
-                other.IsGranted = first.Contains(other);
+                other.IsGranted = granted.Contains(other);
             }
 
-            Volatile.Write(ref _granted, first);
+            Volatile.Write(ref _granted, granted);
         }
 
         foreach (CopySlot other in woken)

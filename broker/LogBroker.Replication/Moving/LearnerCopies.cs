@@ -4,8 +4,9 @@ using LogBroker.Raft;
 namespace LogBroker.Replication;
 
 /// <summary>
-/// Limits what a leader sends to learners: those far behind get entries only while the partition has a copy slot, and all are subject to
-/// the node's throttle. Voters and metadata partition learners are never limited. Owned by the partition's loop.
+/// Limits what a leader sends to learners: those far behind get entries only while the partition holds one of the node's
+/// <see cref="CopySlots"/>, and all are subject to the node's throttle. Voters and metadata partition learners are never limited. Used only
+/// from the partition's loop.
 /// </summary>
 internal sealed class LearnerCopies(ReplicaContext replica)
 {
@@ -15,8 +16,8 @@ internal sealed class LearnerCopies(ReplicaContext replica)
     /// <summary>A learner that makes no progress for this long stops blocking other partitions.</summary>
     private const int StalledMs = 10_000;
 
-    private readonly Dictionary<NodeId, Copy> _copies = [];
-    private IReadOnlyList<NodeId> _wanted = [];
+    private readonly Dictionary<NodeId, LearnerCopy> _copies = [];
+    private IReadOnlyList<NodeId> _targetLearners = [];
     private CopySlot? _slot;
     private (ByteRate Sent, ByteRate Written)? _rates; // while it has a copy slot
     private long _sentBytes;
@@ -31,7 +32,7 @@ internal sealed class LearnerCopies(ReplicaContext replica)
     public long SentBytesPerSecond => _rates?.Sent.PerSecond ?? 0;
 
     /// <summary>Recent produce rate, counted once per learner.</summary>
-    public long WrittenBytesPerSecond => (_rates?.Written.PerSecond ?? 0) * _wanted.Count;
+    public long WrittenBytesPerSecond => (_rates?.Written.PerSecond ?? 0) * _targetLearners.Count;
 
     /// <summary>Estimated total bytes that the target learners lack: the missing fraction of offsets times the log size.</summary>
     public long BytesLeft
@@ -40,37 +41,37 @@ internal sealed class LearnerCopies(ReplicaContext replica)
         {
             RaftCore core = replica.Core;
             long records = core.End - core.LogStart;
-            long lacking = _wanted.Sum(n => Math.Clamp(core.End - (core.FindPeer(n)?.Position.Offset ?? Offset.Zero), 0, records));
+            long lacking = _targetLearners.Sum(n => Math.Clamp(core.End - (core.FindPeer(n)?.Position.Offset ?? Offset.Zero), 0, records));
             return records == 0 ? 0 : (long)((double)lacking / records * replica.Log.SizeBytes);
         }
     }
 
     /// <summary>True if a learner has made no progress for a long time, although nothing held it back.</summary>
-    public bool IsStalled(NodeId node) => _copies.TryGetValue(node, out Copy? copy) && copy.IsStalled;
+    public bool IsStalled(NodeId node) => _copies.TryGetValue(node, out LearnerCopy? copy) && copy.IsStalled;
 
     /// <summary>Requests a copy slot while a target learner is reachable and far behind, and releases it otherwise.</summary>
-    public void Update(IReadOnlyList<NodeId> wanted, long change, long nowMs)
+    public void Update(IReadOnlyList<NodeId> targetLearners, long reassignmentId, long nowMs)
     {
-        _wanted = wanted;
+        _targetLearners = targetLearners;
         bool wantsSlot = false;
-        for (int i = 0; i < wanted.Count; i++)
+        for (int i = 0; i < targetLearners.Count; i++)
         {
-            if (replica.Core.FindPeer(wanted[i]) is { HasFetched: true } learner && replica.Env.Peers.IsReachable(learner.Voter))
+            if (replica.Core.FindPeer(targetLearners[i]) is { HasFetched: true } learner && replica.Env.Peers.IsReachable(learner.Voter))
             {
-                Copy copy = CopyOf(learner.Voter);
-                copy.Observe(learner, isServed: _rates is not null && !OwesThrottle(copy, nowMs), nowMs);
+                LearnerCopy copy = CopyOf(learner.Voter);
+                copy.Observe(learner, isServed: _rates is not null && !IsWaitingForThrottle(copy, nowMs), nowMs);
                 wantsSlot |= !learner.IsKeepingUp && !copy.IsStalled;
             }
         }
 
-        if (!wantsSlot || _slot?.Change != change)
+        if (!wantsSlot || _slot?.Change != reassignmentId)
         {
             ReleaseSlot();
         }
 
         if (wantsSlot && _slot is null && !replica.IsMetadata)
         {
-            _slot = new CopySlot(change, replica.Number, replica.Scheduler.Schedule);
+            _slot = new CopySlot(reassignmentId, replica.Number, replica.Scheduler.Schedule);
             replica.Env.Learners.Slots.Add(_slot);
         }
 
@@ -82,7 +83,7 @@ internal sealed class LearnerCopies(ReplicaContext replica)
     {
         ReleaseSlot();
         _copies.Clear();
-        _wanted = [];
+        _targetLearners = [];
         _rates = null;
     }
 
@@ -95,7 +96,7 @@ internal sealed class LearnerCopies(ReplicaContext replica)
         }
 
         // A learner outside the target is left over from a reassignment, or belongs to one that this node has not read yet.
-        bool isServed = _wanted.Contains(peer.Voter)
+        bool isServed = _targetLearners.Contains(peer.Voter)
             ? HasSlot || peer.IsKeepingUp || IsStalled(peer.Voter)
             : peer.MadeFor <= replica.Core.Lists.Change;
         long rate = replica.Env.MoveBytesPerSecond();
@@ -106,7 +107,7 @@ internal sealed class LearnerCopies(ReplicaContext replica)
 
         MoveThrottle throttle = replica.Env.Learners.Sent;
         long nowMs = replica.Self.RunningMs;
-        Copy copy = CopyOf(peer.Voter);
+        LearnerCopy copy = CopyOf(peer.Voter);
         copy.Ticket ??= throttle.Charge(0, rate, nowMs);
         if (throttle.IsPaid(copy.Ticket.Value, rate, nowMs))
         {
@@ -134,7 +135,7 @@ internal sealed class LearnerCopies(ReplicaContext replica)
     }
 
     /// <summary>Batches are sent whole, so one response can use a minute of a low throttle. The learner does not fetch meanwhile.</summary>
-    private bool OwesThrottle(Copy copy, long nowMs) =>
+    private bool IsWaitingForThrottle(LearnerCopy copy, long nowMs) =>
         copy.Ticket is { } ticket && !replica.Env.Learners.Sent.IsPaid(ticket, replica.Env.MoveBytesPerSecond(), nowMs);
 
     private void Measure(bool isCopying, long nowMs)
@@ -157,18 +158,18 @@ internal sealed class LearnerCopies(ReplicaContext replica)
         }
     }
 
-    private Copy CopyOf(NodeId node)
+    private LearnerCopy CopyOf(NodeId node)
     {
-        if (!_copies.TryGetValue(node, out Copy? copy))
+        if (!_copies.TryGetValue(node, out LearnerCopy? copy))
         {
-            _copies.Add(node, copy = new Copy { ProgressAtMs = replica.Self.RunningMs });
+            _copies.Add(node, copy = new LearnerCopy { ProgressAtMs = replica.Self.RunningMs });
         }
 
         return copy;
     }
 
     /// <summary>The state of the copy to one learner.</summary>
-    private sealed class Copy
+    private sealed class LearnerCopy
     {
         private LogPosition _position;
 

@@ -3,8 +3,8 @@ using LogBroker.Raft;
 namespace LogBroker.Replication;
 
 /// <summary>
-/// The learner's side of the throttle: after receiving entries it pauses fetching until its node's throttle allows more. Several leaders
-/// may send to one node, so their throttles are not enough. Owned by the partition's loop.
+/// The learner's side of the reassignment throttle: after receiving entries it pauses fetching until its node's throttle allows more.
+/// Several leaders may send to one node, so their throttles are not enough. Used only from the partition's loop.
 /// </summary>
 internal sealed class LearnerPace(ReplicaContext replica)
 {
@@ -36,7 +36,7 @@ internal sealed class LearnerPace(ReplicaContext replica)
 
     /// <summary>
     /// The rate limit for this replica; 0 for a voter. A partly copied log does not show the current voters, so the metadata is consulted.
-    /// A readmitted learner that lacks the current epoch's marker may be a voter according to that marker, and producers would wait for it.
+    /// A learner with voting rights may already be a voter in an epoch that its log has not reached, and producers would wait for it.
     /// </summary>
     private long Rate()
     {

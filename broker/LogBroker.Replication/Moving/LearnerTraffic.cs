@@ -1,6 +1,6 @@
 namespace LogBroker.Replication;
 
-/// <summary>Limits shared by the moves of one node. The metadata partition is exempt. Thread-safe.</summary>
+/// <summary>Limits shared by all partition reassignments on one node. The metadata partition is exempt. Thread-safe.</summary>
 internal sealed class LearnerTraffic
 {
     /// <summary>Throttles what this node's leaders send to learners.</summary>

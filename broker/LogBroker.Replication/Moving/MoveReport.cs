@@ -3,7 +3,7 @@ using LogBroker.Protocol;
 
 namespace LogBroker.Replication;
 
-/// <summary>The step that a move is in, or the condition that it waits for.</summary>
+/// <summary>The step that a move (a partition reassignment) is in, or the condition that it waits for.</summary>
 internal enum MoveCause
 {
     /// <summary>The leader's epoch marker is not committed, or its voters are unreachable.</summary>
@@ -14,7 +14,7 @@ internal enum MoveCause
     NoCopySlot,
     Copying,
 
-    /// <summary>A learner has the log, but not yet its vote, the latest target assignment or the last records.</summary>
+    /// <summary>A learner has the log, but still lacks voting rights, the latest target assignment or the last records.</summary>
     LearnerNotReady,
 
     /// <summary>The target nodes have no majority without a current voter that is unreachable or out of sync.</summary>
@@ -33,7 +33,7 @@ internal sealed class MoveReport(ReplicaContext replica, LearnerCopies copies)
     private const int PublishIntervalMs = 250;
 
     private volatile PublishedProgress? _published;
-    private (MoveCause Cause, NodeId Node, long Change) _about;
+    private (MoveCause Cause, NodeId Node, long Change) _publishedFor;
     private long _publishedMs;
 
     private sealed record PublishedProgress(MoveProgress Progress, long SinceMs);
@@ -57,7 +57,7 @@ internal sealed class MoveReport(ReplicaContext replica, LearnerCopies copies)
     public void Publish(MoveCause cause, NodeId node, ReplicaAssignment target, long nowMs)
     {
         PublishedProgress? before = _published;
-        if (before is not null && _about == (cause, node, target.Change) && nowMs - _publishedMs < PublishIntervalMs)
+        if (before is not null && _publishedFor == (cause, node, target.Change) && nowMs - _publishedMs < PublishIntervalMs)
         {
             return;
         }
@@ -70,29 +70,29 @@ internal sealed class MoveReport(ReplicaContext replica, LearnerCopies copies)
         };
         long bytesLeft = state == MoveState.Changing ? 0 : copies.BytesLeft;
         long rate = state == MoveState.Copying ? SustainedRate : 0;
-        long gain = ThrottleTooLow() is null ? rate - copies.WrittenBytesPerSecond : 0;
-        long timeLeftMs = state == MoveState.Changing ? 0 : gain > 0 ? (long)(bytesLeft * 1000.0 / gain) : -1;
-        bool isSame = before?.Progress.State == state && _about.Change == target.Change;
+        long netBytesPerSecond = ThrottleTooLow() is null ? rate - copies.WrittenBytesPerSecond : 0;
+        long timeLeftMs = state == MoveState.Changing ? 0 : netBytesPerSecond > 0 ? (long)(bytesLeft * 1000.0 / netBytesPerSecond) : -1;
+        bool isSameState = before?.Progress.State == state && _publishedFor.Change == target.Change;
         var progress = new MoveProgress(state, ReasonOf(cause, node, target), 0, bytesLeft, rate, timeLeftMs);
-        _published = new PublishedProgress(progress, isSame ? before!.SinceMs : nowMs);
-        (_about, _publishedMs) = ((cause, node, target.Change), nowMs);
+        _published = new PublishedProgress(progress, isSameState ? before!.SinceMs : nowMs);
+        (_publishedFor, _publishedMs) = ((cause, node, target.Change), nowMs);
     }
 
     private string ReasonOf(MoveCause cause, NodeId node, ReplicaAssignment target) => cause switch
     {
-        MoveCause.NoMajority => $"the leader has no majority of the voters {Listed(replica.Voters)} yet",
+        MoveCause.NoMajority => $"the leader has no majority of the voters {FormatNodes(replica.Voters)} yet",
         MoveCause.LearnerUnreachable => $"node {node} is unreachable; start it, or cancel the move",
         MoveCause.LearnerMissing => $"node {node} has not started copying",
         MoveCause.LearnerStalled => $"node {node} has stopped accepting records; its disk may be full"
             + (Throttle > 0 ? ", or other moves use up its throttle" : ""),
         MoveCause.NoCopySlot => $"node {replica.Self.Id} copies {CopySlots.CopiesMax} other partitions first",
-        MoveCause.Copying => ThrottleTooLow() ?? $"the log is being copied to {Learners(target)}{Throttled()}",
+        MoveCause.Copying => ThrottleTooLow() ?? $"the log is being copied to {Learners(target)}{ThrottleSuffix()}",
         MoveCause.LearnerNotReady => $"node {node} has the log, and is about to get its vote and the last records",
-        MoveCause.VoterOutOfSync => $"the nodes {Listed(target.Nodes)} have no majority without node {node}, which is "
+        MoveCause.VoterOutOfSync => $"the nodes {FormatNodes(target.Nodes)} have no majority without node {node}, which is "
             + (replica.Env.Peers.IsReachable(node) ? "not in sync" : "unreachable"),
         MoveCause.Transferring => $"leadership is being transferred to node {node}",
-        MoveCause.Changing => $"the voters are being changed to {Listed(target.Nodes)}",
-        _ => $"the voters are {Listed(target.Nodes)}; the controller is being notified",
+        MoveCause.Changing => $"the voters are being changed to {FormatNodes(target.Nodes)}",
+        _ => $"the voters are {FormatNodes(target.Nodes)}; the controller is being notified",
     };
 
     /// <summary>A message with both rates if the throttle is too low, else null. All partitions that this node copies share it.</summary>
@@ -105,15 +105,15 @@ internal sealed class MoveReport(ReplicaContext replica, LearnerCopies copies)
                 + "so the copy never ends; raise it with: logbroker cluster throttle RATE";
     }
 
-    private string Throttled() => Throttle is > 0 and var rate ? $", within the throttle of {Rate(rate)}" : "";
+    private string ThrottleSuffix() => Throttle is > 0 and var rate ? $", within the throttle of {Rate(rate)}" : "";
 
     private string Learners(ReplicaAssignment target)
     {
         NodeId[] learners = [.. target.Nodes.Except(replica.Voters)];
-        return learners.Length == 1 ? $"node {learners[0]}" : $"the nodes {Listed(learners)}";
+        return learners.Length == 1 ? $"node {learners[0]}" : $"the nodes {FormatNodes(learners)}";
     }
 
-    private static string Listed(IReadOnlyList<NodeId> nodes) => string.Join(", ", nodes);
+    private static string FormatNodes(IReadOnlyList<NodeId> nodes) => string.Join(", ", nodes);
 
     private static string Rate(long bytesPerSecond) => bytesPerSecond switch
     {

@@ -2,7 +2,7 @@ using LogBroker.Protocol;
 
 namespace LogBroker.Replication;
 
-/// <summary>Predicts the next leader when a move removes the current one, so that producers can connect to it in advance.</summary>
+/// <summary>Predicts the next leader when a reassignment removes the current one, so that producers can connect in advance.</summary>
 internal static class NextLeader
 {
     /// <summary>The first reachable target node, voters first, as in <see cref="VoterChange"/>. None if the leader stays.</summary>

@@ -4,8 +4,9 @@ using LogBroker.Raft;
 namespace LogBroker.Replication;
 
 /// <summary>
-/// Delays the last step of a reassignment until a new leader has acknowledged its producers (R42). They have just waited for its election;
-/// without an acknowledgement in between, they would wait for the next election too. Owned by the partition's loop.
+/// Delays the last step of a reassignment until a new leader has acknowledged a produced batch (R42). Producers have just waited for its
+/// election; without an acknowledgement in between, they would wait for the next election too. Used only from the partition's loop.
+/// Rule numbers refer to docs/internals/replication.md.
 /// </summary>
 internal sealed class ProducersFirst(ReplicaContext replica)
 {
@@ -23,8 +24,8 @@ internal sealed class ProducersFirst(ReplicaContext replica)
         RaftCore core = replica.Core;
         if (_wait.Epoch != core.Epoch)
         {
-            bool areExpected = replica.View.ServesSince == core.Epoch && WasWrittenRecently();
-            _wait = (core.Epoch, areExpected ? nowMs + WaitMsMax : nowMs);
+            bool areProducersExpected = replica.View.ServesSince == core.Epoch && WasWrittenRecently();
+            _wait = (core.Epoch, areProducersExpected ? nowMs + WaitMsMax : nowMs);
         }
 
         return nowMs < _wait.UntilMs && core.HighWatermark <= core.Table.LastStart;

@@ -1,6 +1,6 @@
 namespace LogBroker.Replication;
 
-/// <summary>The components of one replica that take part in a move, as leader or learner. Owned by the partition's loop.</summary>
+/// <summary>The components of one replica that take part in a reassignment. Used only from the partition's loop.</summary>
 internal sealed class ReplicaMove
 {
     public ReplicaMove(ReplicaContext replica, LeadershipTransfer transfer)

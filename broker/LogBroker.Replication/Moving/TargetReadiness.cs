@@ -4,12 +4,12 @@ using LogBroker.Raft;
 namespace LogBroker.Replication;
 
 /// <summary>
-/// Decides whether the change from a single voter set to a target assignment may start (R38). From its first epoch marker on, producers
-/// wait for a majority of the target nodes, so all new nodes must be ready, and must form a majority with the remaining voters. Owned by
-/// the partition's loop.
+/// Decides whether the change from a single voter set to a target assignment may start (R38). Once the change starts, producers
+/// wait for a majority of the target nodes, so all new nodes must have caught up, and must form a majority with the voters that stay. Used
+/// only from the partition's loop. Rules: docs/internals/replication.md.
 /// </summary>
 /// <param name="replica">The leader.</param>
-/// <param name="copies">What it sends to learners.</param>
+/// <param name="copies">The leader's copies to its learners.</param>
 /// <param name="voterSets">The current voter set.</param>
 /// <param name="target">The target assignment.</param>
 internal sealed class TargetReadiness(ReplicaContext replica, LearnerCopies copies, VoterLists voterSets, ReplicaAssignment target)
@@ -17,7 +17,7 @@ internal sealed class TargetReadiness(ReplicaContext replica, LearnerCopies copi
     /// <summary>How long a change waits for its learners to be almost fully caught up, because producers wait for the remainder.</summary>
     private const int CatchUpWaitMs = 1_000;
 
-    /// <summary>A remaining voter is in sync if it has reached a high watermark sampled at most this long ago.</summary>
+    /// <summary>A voter that stays is in sync if it has reached a high watermark sampled at most this long ago.</summary>
     private const int SampleIntervalMs = 500;
 
     private readonly NodeId[] _learners = [.. target.Nodes.Except(voterSets.Voters)];
@@ -36,8 +36,8 @@ internal sealed class TargetReadiness(ReplicaContext replica, LearnerCopies copi
         (MoveCause Cause, NodeId Node)? obstacle = null;
         foreach (NodeId learner in _learners)
         {
-            // The causes are in order: the first is the one that lasts longest.
-            if (CauseAt(learner) is { } cause && (obstacle is null || cause < obstacle.Value.Cause))
+            // MoveCause lists the longest-lasting causes first, so report the lowest.
+            if (ObstacleOfLearner(learner) is { } cause && (obstacle is null || cause < obstacle.Value.Cause))
             {
                 obstacle = (cause, learner);
             }
@@ -46,7 +46,7 @@ internal sealed class TargetReadiness(ReplicaContext replica, LearnerCopies copi
         return obstacle ?? ObstacleOfVoters(nowMs) ?? ObstacleOfLag(nowMs);
     }
 
-    /// <summary>True for a voter that is reachable, has its vote and is in sync.</summary>
+    /// <summary>True for a voter that is reachable, has voting rights and is in sync.</summary>
     public bool IsInSync(NodeId voter) => voter == replica.Self.Id
         || (replica.Env.Peers.IsReachable(voter) && replica.Core.FindPeer(voter) is { IsReadmitted: true } peer
             && peer.MatchOffset >= _sampledWatermark);
@@ -55,7 +55,7 @@ internal sealed class TargetReadiness(ReplicaContext replica, LearnerCopies copi
     private bool IsReady(NodeId learner, int ticksMax) =>
         replica.Core.IsReady(learner, replica.IsMetadata ? VoterLists.NoChange : target.Change, ticksMax);
 
-    private MoveCause? CauseAt(NodeId learner)
+    private MoveCause? ObstacleOfLearner(NodeId learner)
     {
         if (!replica.Env.Peers.IsReachable(learner))
         {

@@ -4,10 +4,11 @@ using LogBroker.Raft;
 namespace LogBroker.Replication;
 
 /// <summary>
-/// Moves a partition to its target assignment while this replica leads (R42). It compares the voter sets of the leader's epoch marker with
-/// the latest target and takes one step: wait for learners, transfer leadership, or start an epoch with new voter sets. It keeps no state
-/// that another leader would need. It runs in every poll, so each step immediately follows the commit of the previous one, except for
-/// <see cref="ProducersFirst"/>. Owned by the partition's loop, except where noted.
+/// Moves a partition to its target assignment while this replica leads (R42). It compares the voter sets in the leader's epoch marker
+/// (Raft's no-op entry) with the latest target and takes one step: wait for learners, transfer leadership, or start an epoch with new voter
+/// sets. It keeps no state that another leader would need. It runs whenever the replica does, so each step immediately follows the commit
+/// of the previous one, except for <see cref="ProducersFirst"/>. Used only from the partition's loop, except where noted.
+/// Rule numbers refer to docs/internals/replication.md.
 /// </summary>
 internal sealed class VoterChange
 {
@@ -63,11 +64,11 @@ internal sealed class VoterChange
         if (target is null)
         {
             Reset();
-            _settled = SettledAs(topic.Assignments.GetValueOrDefault(_replica.Index)?.Current);
+            _settled = SettledVotersIfReached(topic.Assignments.GetValueOrDefault(_replica.Index)?.Current);
             return false;
         }
 
-        _settled = SettledAs(target);
+        _settled = SettledVotersIfReached(target);
         _replica.NextLeader = NextLeader.Of(_replica, target);
         long nowMs = _replica.Self.RunningMs;
         bool wasLeader = core.IsLeader;
@@ -103,10 +104,10 @@ internal sealed class VoterChange
 
     /// <summary>
     /// The epoch marker must carry the target's reassignment id, even if the nodes stay the same. Otherwise a later leader that has not
-    /// read this target could pursue an earlier one, whose learners are deleted when this one is reported. A marker that rolled a
-    /// reassignment back has its id but other nodes.
+    /// read this target could pursue an earlier one, whose learners are deleted when this target is reported. A marker that rolled a
+    /// reassignment back has that reassignment's id but other nodes.
     /// </summary>
-    private SettledVoters? SettledAs(ReplicaAssignment? target)
+    private SettledVoters? SettledVotersIfReached(ReplicaAssignment? target)
     {
         RaftCore core = _replica.Core;
         VoterLists sets = core.Lists;
@@ -184,7 +185,7 @@ internal sealed class VoterChange
             return (MoveCause.Changing, NodeId.None);
         }
 
-        // A new node was ready a moment ago, even if it lacks the marker so far. A remaining voter may be far behind.
+        // A new node was ready a moment ago, even if it lacks the marker so far. A voter that stays may be far behind.
         NodeId successor = next.Voters
             .Where(n => MayLead(n) && (_replica.Core.FindPeer(n)?.MatchOffset is not null || !sets.Voters.Contains(n)))
             .OrderBy(n => hasFailed && n == _lastTransfer.To)

@@ -3,18 +3,19 @@ namespace LogBroker.Replication;
 /// <summary>
 /// Features that version 0.1.0 cannot read. Data that needs a feature is written only when every configured node supports it.
 /// The first use is recorded in the metadata, and from then on nodes without the feature are rejected.
+/// Rule numbers refer to docs/internals/replication.md and docs/internals/transactions.md.
 /// </summary>
 public enum ClusterFeature
 {
     /// <summary>
-    /// Batches that are compressed by snappy, lz4 or zstd. A node of 0.1.0 would copy and serve them, and refuse them from producers; it
-    /// would leave their keys out of tables, and their records in compacted partitions for ever.
+    /// Batches that are compressed by snappy, lz4 or zstd. A node of 0.1.0 would replicate and serve them, but reject them from producers,
+    /// omit their keys from tables, and never compact their records.
     /// </summary>
     Codecs,
 
     /// <summary>
     /// Records of groups with members of the classic protocol, key version 2 in <c>__consumer_offsets</c>. A node of 0.1.0 that leads a
-    /// partition with one of them would serve none of the partition's groups.
+    /// partition with such a record would serve none of the partition's groups.
     /// </summary>
     ClassicGroups,
 
@@ -33,7 +34,9 @@ public enum ClusterFeature
     /// <summary>A recovery from a lost majority: metadata records of kind 18, and the fencing of lost directories (R49).</summary>
     Recovery,
 
-    /// <summary>Peers prove the shared secret on TLS connections too. It stores nothing, so it is never marked as in use.</summary>
+    /// <summary>
+    /// Peers authenticate with the shared secret on TLS connections too. Stores no data, so it is never marked as in use.
+    /// </summary>
     PeerSecretOverTls,
 
     /// <summary>

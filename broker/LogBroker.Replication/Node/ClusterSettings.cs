@@ -7,7 +7,7 @@ namespace LogBroker.Replication;
 /// <param name="PeerAddress">HOST:PORT of its peer API.</param>
 public readonly record struct ClusterNode(NodeId Node, string PeerAddress);
 
-/// <summary>How a node takes part in a cluster. Immutable.</summary>
+/// <summary>How a node takes part in a cluster. Immutable. Rules: docs/internals/replication.md.</summary>
 public sealed record ClusterSettings
 {
     /// <summary>
@@ -16,10 +16,10 @@ public sealed record ClusterSettings
     /// </summary>
     public required IReadOnlyList<ClusterNode> Nodes { get; init; }
 
-    /// <summary>Peer addresses of members through which this node joins their cluster. A node with any never forms a cluster.</summary>
+    /// <summary>Peer addresses of members through which this node joins their cluster. If set, it never bootstraps one.</summary>
     public IReadOnlyList<string> Join { get; init; } = [];
 
-    /// <summary>Most voters of the metadata log after a node was added, removed or replaced (R43).</summary>
+    /// <summary>Maximum number of metadata log voters, applied when a node is added, removed or replaced (R43).</summary>
     public int MetadataVoters { get; init; } = 5;
 
     /// <summary>Lets the controller balance replicas and leaders automatically, one move at a time and only while healthy.</summary>
@@ -49,7 +49,7 @@ public sealed record ClusterSettings
     /// <summary>The features this node supports and advertises; a subset only to simulate an older version.</summary>
     public IReadOnlyList<ClusterFeature> Reads { get; init; } = ClusterFeatureName.All;
 
-    /// <summary>Milliseconds between two ticks: of elections, liveness and refreshes.</summary>
+    /// <summary>Milliseconds per tick, the time unit of elections, heartbeats and fetch retries.</summary>
     public int TickMs { get; init; } = 50;
 
     /// <summary>Ticks between two heartbeats to each peer.</summary>

@@ -1,7 +1,7 @@
 namespace LogBroker.Replication;
 
 /// <summary>The advertised addresses of a node's named listeners, as encoded in <see cref="NodeRecord.About"/>.</summary>
-/// <param name="Words">For each listener a space and <c>API.NAME=HOST:PORT</c>. Other words are ignored.</param>
+/// <param name="Words">One <c>API.NAME=HOST:PORT</c> per listener, each preceded by a space. Other text is ignored.</param>
 public readonly record struct ListenerAddresses(string? Words)
 {
     /// <summary>Adds the address of a listener.</summary>

@@ -20,7 +20,9 @@ internal sealed class LocalNode(TimeProvider time)
     /// <summary>The directory id used in peer handshakes and in the metadata.</summary>
     public required DirectoryId Directory { get; init; }
 
-    /// <summary>The directory id that replicas use: <see cref="Directory"/>, unless that turned out to be stale.</summary>
+    /// <summary>
+    /// The directory id that replicas use: <see cref="Directory"/>, or a new id if the directory proved to be an old copy.
+    /// </summary>
     public required DirectoryId Disk { get; set; }
 
     public required ILogger Log { get; init; }

@@ -6,7 +6,7 @@ namespace LogBroker.Replication;
 /// <summary>The settings of a node that its replicas and its metadata need. Immutable.</summary>
 public abstract record NodeSettings
 {
-    /// <summary>Source of new ids; simulations give their own.</summary>
+    /// <summary>Source of new ids; simulations supply a deterministic one.</summary>
     public Func<Guid> NewId { get; init; } = Guid.NewGuid;
 
     /// <summary>The last 64 bits of a new id.</summary>
@@ -21,16 +21,16 @@ public abstract record NodeSettings
     /// <summary>Size of a segment of the metadata log in bytes.</summary>
     public int MetadataSegmentBytes { get; init; } = 16 * 1024 * 1024;
 
-    /// <summary>Bytes of batches that may wait in the queue of one partition; more is <see cref="ErrorCode.Busy"/>.</summary>
+    /// <summary>Bytes of batches that may wait in the queue of one partition; the excess gets <see cref="ErrorCode.Busy"/>.</summary>
     public long ProduceQueueBytesMax { get; init; } = 64L * 1024 * 1024;
 
     /// <summary>Batches that may wait in the queue of one partition; more is <see cref="ErrorCode.Busy"/>.</summary>
     public int ProduceQueueBatchesMax { get; init; } = 16 * 1024;
 
-    /// <summary>Bytes of batches that may wait in all queues; more is <see cref="ErrorCode.Busy"/>.</summary>
+    /// <summary>Bytes of batches that may wait in all queues; the excess gets <see cref="ErrorCode.Busy"/>.</summary>
     public long ProduceBytesMax { get; init; } = 256L * 1024 * 1024;
 
-    /// <summary>Parked fetches; more are <see cref="ErrorCode.Busy"/>.</summary>
+    /// <summary>Maximum number of fetches that wait for data; further ones get <see cref="ErrorCode.Busy"/>.</summary>
     public int FetchWaitersMax { get; init; } = 100_000;
 
     /// <summary>Maximum bytes in one log write.</summary>

@@ -6,7 +6,7 @@ namespace LogBroker.Replication;
 /// </summary>
 internal static class Waiting
 {
-    /// <summary>Completes when all have; the failure of an earlier one hides those of later ones.</summary>
+    /// <summary>Awaits the tasks in order. The first failure hides any later ones.</summary>
     public static async Task All(IReadOnlyList<Task> tasks)
     {
         foreach (Task task in tasks)

@@ -3,8 +3,8 @@ using System.Collections.Concurrent;
 namespace LogBroker.Replication;
 
 /// <summary>
-/// The replicas that need ticks. The others sleep and cost a tick nothing: a replica's needs change only during a poll, and a poll wakes
-/// it. Owned by the tick thread.
+/// The replicas that need ticks. The others sleep and are skipped: a replica's needs change only when its partition's loop polls it, and
+/// that poll wakes it. Used only from the tick thread.
 /// </summary>
 internal sealed class AwakeReplicas
 {

@@ -5,9 +5,10 @@ namespace LogBroker.Replication;
 /// <summary>
 /// The cluster's member list at one offset of the committed metadata log. Nodes store it and exchange it in handshakes, so a node knows
 /// its peers before it has read that far, and can reach a leader or candidate that its own log does not name. Immutable.
+/// Rule numbers refer to docs/internals/replication.md.
 /// </summary>
 /// <param name="Cluster">The cluster.</param>
-/// <param name="FormedWith">The bootstrap nodes, with the directories that they had then (R27).</param>
+/// <param name="FormedWith">The nodes that bootstrapped the cluster, with their directory ids at that time (R27).</param>
 /// <param name="Members">The nodes that belong to it, in order of id. An address is "" while it is not known.</param>
 /// <param name="Removed">The nodes that were removed. One that was added again is among the members too.</param>
 /// <param name="Version">
@@ -25,8 +26,8 @@ public sealed record ClusterMembers(
     public const int NodesMax = 4_096;
 
     /// <summary>
-    /// How often the whole cluster was restored from backups; null while that is not known here. Each restore begins another history, so
-    /// versions can be compared only where this is the same.
+    /// How often the whole cluster was restored from backups; null while that is not known here. Each restore starts a new history, so
+    /// versions are comparable only between lists with the same count.
     /// </summary>
     public int? Restores { get; init; }
 
@@ -45,7 +46,7 @@ public sealed record ClusterMembers(
     /// <summary>HOST:PORT of a member's peer API; "" when it is not known.</summary>
     public string AddressOf(NodeId node) => Members.FirstOrDefault(m => m.Node == node).PeerAddress ?? "";
 
-    /// <summary>True for a node that was removed and not added again, and for the directory that it had then in any case.</summary>
+    /// <summary>True if the node was removed and not added again, or if this is the directory that it had when it was removed.</summary>
     public bool IsRemoved(NodeId node, DirectoryId directory) =>
         Removed.Any(r => r.Node == node && (r.Directory == directory || !Has(node)));
 
@@ -84,7 +85,7 @@ public sealed record ClusterMembers(
     public ClusterMembers ForNonMember(NodeId node) =>
         this with { FormedWith = [], Members = [], Removed = [.. Removed.Where(r => r.Node == node)] };
 
-    /// <summary>True when both name the same nodes at the same addresses, after as many restores.</summary>
+    /// <summary>True when both lists have the same nodes and addresses, and the same history of restores and recoveries.</summary>
     public bool HasSameNodes(ClusterMembers other) => HasDynamicMembership == other.HasDynamicMembership
         && (Restores, Recovery, FencedAt) == (other.Restores, other.Recovery, other.FencedAt)
         && Members.SequenceEqual(other.Members)

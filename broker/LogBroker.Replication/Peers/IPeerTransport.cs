@@ -27,7 +27,7 @@ public interface IPeerTransport : IAsyncDisposable
     /// </summary>
     void Probe(string address);
 
-    /// <summary>The node belongs to a cluster from now on.</summary>
+    /// <summary>Reports that this node has joined or bootstrapped a cluster.</summary>
     void Joined(ClusterId cluster);
 
     /// <summary>Requires a feature from now on: peers that lack it are rejected, with the reason.</summary>
@@ -47,7 +47,7 @@ public interface IPeerReceiver
     HandshakeData Card => HandshakeData.Blank;
 
     /// <summary>
-    /// Called on both nodes in each handshake with an authenticated node that is not from another cluster, even if that node rejects it.
+    /// Called on both nodes in each handshake with an authenticated node that is not from another cluster, even if one rejects the other.
     /// The dialing node is called first, and sends its own data afterwards. They connect if neither rejects the other and each is in
     /// the other's peer list by then.
     /// </summary>

@@ -7,6 +7,7 @@ namespace LogBroker.Replication;
 /// without a cluster uses its configured nodes as peers until it receives a member list that includes it. Address precedence: the local
 /// configuration, then the address that the node announces, then the member list.
 /// Thread-safe. Changes take one lock, which is held while the watcher is notified; reads take no lock.
+/// Rule numbers refer to docs/internals/replication.md.
 /// </summary>
 internal sealed class KnownNodes
 {
@@ -16,9 +17,9 @@ internal sealed class KnownNodes
     private readonly Lock _lock = new();
     private readonly Dictionary<NodeId, string> _announced = [];
     private Action<PeerList>? _watcher;
-    private ClusterMembers? _ofFounders; // received by a bootstrap node that has not joined yet
+    private ClusterMembers? _bootstrapMembers; // received by a bootstrap node that has not joined yet
     private volatile ClusterMembers? _members;
-    private volatile ClusterMembers? _excluding;
+    private volatile ClusterMembers? _clusterWithoutThisNode;
     private volatile PeerList _peers;
     private volatile bool _isRemoved;
     private volatile RecoveryState _recovery = RecoveryState.None;
@@ -37,7 +38,7 @@ internal sealed class KnownNodes
     public ClusterMembers? StoredMembers => _members;
 
     /// <summary>The member list of a running cluster that does not include this empty node, or null.</summary>
-    public ClusterMembers? ClusterWithoutThisNode => _excluding;
+    public ClusterMembers? ClusterWithoutThisNode => _clusterWithoutThisNode;
 
     /// <summary>The peers to stay connected to; a new object after each change.</summary>
     public PeerList Peers => _peers;
@@ -136,7 +137,7 @@ internal sealed class KnownNodes
     {
         lock (_lock)
         {
-            if (!_isRemoved && members.Version >= _members!.Version && IsAboutThisNode(members))
+            if (!_isRemoved && members.Version >= _members!.Version && MentionsThisNode(members))
             {
                 Set(members with { Restores = _members.Restores, Recovery = _members.Recovery });
             }
@@ -148,17 +149,17 @@ internal sealed class KnownNodes
     {
         lock (_lock)
         {
-            if (_members is not null || _excluding is not null)
+            if (_members is not null || _clusterWithoutThisNode is not null)
             {
                 return false;
             }
 
-            Set(_ofFounders?.Cluster == members.Cluster ? members with { Restores = _ofFounders.Restores } : members);
+            Set(_bootstrapMembers?.Cluster == members.Cluster ? members with { Restores = _bootstrapMembers.Restores } : members);
             return true;
         }
     }
 
-    /// <summary>This survivor has applied its recovery and stored this member list.</summary>
+    /// <summary>Reports that this node has applied a recovery from a lost majority, and stored this member list.</summary>
     public void Recovered(ClusterMembers members)
     {
         lock (_lock)
@@ -173,8 +174,8 @@ internal sealed class KnownNodes
     {
         if (_members is not { } own)
         {
-            // An empty node joins when the recovery is over, and forms no cluster meanwhile.
-            _excluding ??= handshake.RecoveryRequest is null ? null : handshake.Roster;
+            // An empty node joins when the recovery is over, and bootstraps no cluster meanwhile.
+            _clusterWithoutThisNode ??= handshake.RecoveryRequest is null ? null : handshake.Roster;
             return handshake.RecoveryRequest is null ? null : RecoveryState.WaitingMessage(peer);
         }
 
@@ -197,11 +198,11 @@ internal sealed class KnownNodes
         // While the membership is unchanged, bootstrap nodes join by R27, which compares their configurations.
         if (!offered.HasDynamicMembership && _settings.Join.Count == 0)
         {
-            _ofFounders = offered.Restores is null ? _ofFounders : offered;
+            _bootstrapMembers = offered.Restores is null ? _bootstrapMembers : offered;
             return;
         }
 
-        if (_excluding is { } known && known.IsComparableTo(offered) && known.Version > offered.Version)
+        if (_clusterWithoutThisNode is { } known && known.IsComparableTo(offered) && known.Version > offered.Version)
         {
             return;
         }
@@ -210,7 +211,7 @@ internal sealed class KnownNodes
         {
             if (offered.Recovery != default)
             {
-                // While it was empty it may have connected to a node from before the recovery, so reconnect to all other peers.
+                // While empty, this node may have connected to a node from before the recovery, so reconnect to all other peers.
                 _peers = _peers with { Others = [.. _peers.Others.Where(other => other.Node == from)] };
                 _watcher?.Invoke(_peers);
             }
@@ -220,7 +221,7 @@ internal sealed class KnownNodes
         }
         else
         {
-            _excluding = offered;
+            _clusterWithoutThisNode = offered;
         }
     }
 
@@ -232,7 +233,7 @@ internal sealed class KnownNodes
         }
 
         int? restores = own.Restores ?? offered.Restores;
-        bool isNewer = offered.Version > own.Version && IsAboutThisNode(offered);
+        bool isNewer = offered.Version > own.Version && MentionsThisNode(offered);
         if (isNewer || restores != own.Restores)
         {
             Set((isNewer ? offered : own) with { Restores = restores, FencedAt = own.FencedAt });
@@ -240,7 +241,7 @@ internal sealed class KnownNodes
     }
 
     /// <summary>False for a member list from before this node was added.</summary>
-    private bool IsAboutThisNode(ClusterMembers members) => members.Has(_self) || members.IsRemoved(_self, _directory);
+    private bool MentionsThisNode(ClusterMembers members) => members.Has(_self) || members.IsRemoved(_self, _directory);
 
     private void Set(ClusterMembers members)
     {

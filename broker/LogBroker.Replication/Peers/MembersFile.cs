@@ -24,7 +24,7 @@ internal static class MembersFile
     public static ClusterMembers? Read(IDisk disk, DataDirectory directory, out bool isDamaged) =>
         Read(disk, directory.Path, directory.Meta, out isDamaged);
 
-    /// <summary>The same for a directory that is not open.</summary>
+    /// <summary>Reads the member list of a data directory that is not open.</summary>
     public static ClusterMembers? Read(IDisk disk, string directory, MetaFile meta, out bool isDamaged)
     {
         string path = directory + "/" + FileName;
@@ -44,7 +44,7 @@ internal static class MembersFile
     }
 
     /// <summary>Replaces a directory's member list; durable when it returns.</summary>
-    /// <exception cref="DiskException">The file system refused; the file is as it was, or the new one.</exception>
+    /// <exception cref="DiskException">The write failed; the file has either its old or its new content.</exception>
     public static void Write(IDisk disk, DataDirectory directory, ClusterMembers members)
     {
         if (members.Recovery != default || members.FencedAt != Epoch.None)
@@ -61,32 +61,32 @@ internal static class MembersFile
     private static string ChecksumOf(ClusterMembers members) =>
         Crc32C.Compute(Encode(members, checksum: null)).ToString("x8", CultureInfo.InvariantCulture);
 
-    private static byte[] Encode(ClusterMembers roster, string? checksum)
+    private static byte[] Encode(ClusterMembers members, string? checksum)
     {
         using var stream = new MemoryStream();
         using (var json = new Utf8JsonWriter(stream, new JsonWriterOptions { Indented = true, NewLine = "\n" }))
         {
             json.WriteStartObject();
-            json.WriteString("clusterId", roster.Cluster.ToString());
-            json.WriteNumber("version", roster.Version);
-            if (roster.Restores is { } restores)
+            json.WriteString("clusterId", members.Cluster.ToString());
+            json.WriteNumber("version", members.Version);
+            if (members.Restores is { } restores)
             {
                 json.WriteNumber("restores", restores);
             }
 
-            if (roster.Recovery != default)
+            if (members.Recovery != default)
             {
-                json.WriteNumber("recoveryEpoch", roster.Recovery.Epoch.Value);
-                json.WriteString("recoveryId", roster.Recovery.Id.ToString("N"));
+                json.WriteNumber("recoveryEpoch", members.Recovery.Epoch.Value);
+                json.WriteString("recoveryId", members.Recovery.Id.ToString("N"));
             }
 
-            if (roster.FencedAt != Epoch.None)
+            if (members.FencedAt != Epoch.None)
             {
-                json.WriteNumber("fencedAt", roster.FencedAt.Value);
+                json.WriteNumber("fencedAt", members.FencedAt.Value);
             }
 
-            WriteNodes(json, "members", "address", roster.Members.Select(m => (m.Node, m.PeerAddress)));
-            WriteNodes(json, "removed", "directoryId", roster.Removed.Select(r => (r.Node, r.Directory.ToString())));
+            WriteNodes(json, "members", "address", members.Members.Select(m => (m.Node, m.PeerAddress)));
+            WriteNodes(json, "removed", "directoryId", members.Removed.Select(r => (r.Node, r.Directory.ToString())));
             if (checksum is not null)
             {
                 json.WriteString("checksum", checksum);
@@ -122,7 +122,7 @@ internal static class MembersFile
         {
             using JsonDocument document = JsonDocument.Parse(text);
             JsonElement root = document.RootElement;
-            var roster = new ClusterMembers(
+            var members = new ClusterMembers(
                 new ClusterId(IdOf(root, "clusterId")),
                 formedWith,
                 [.. root.GetProperty("members").EnumerateArray().Select(m => new ClusterNode(NodeOf(m), TextOf(m, "address")))],
@@ -138,7 +138,7 @@ internal static class MembersFile
                     : default,
                 FencedAt = root.TryGetProperty("fencedAt", out JsonElement fencedAt) ? new Epoch(fencedAt.GetInt32()) : Epoch.None,
             };
-            return TextOf(root, "checksum") == ChecksumOf(roster) ? roster : null;
+            return TextOf(root, "checksum") == ChecksumOf(members) ? members : null;
         }
         catch (Exception e) when (e is JsonException or KeyNotFoundException or FormatException or InvalidOperationException)
         {

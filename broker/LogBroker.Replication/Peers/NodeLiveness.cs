@@ -7,6 +7,7 @@ namespace LogBroker.Replication;
 /// The failure detector, based on heartbeats between each pair of nodes (R28). A peer is reachable while its heartbeats arrive and echo
 /// recent ones of ours, which proves both directions. Also tracks the partitions that each peer reports it leads. Counts ticks and reads no
 /// clock. Lost data is resent with the next heartbeat. Thread-safe: one lock, with no outgoing calls under it.
+/// Rule numbers refer to docs/internals/replication.md.
 /// </summary>
 internal sealed class NodeLiveness
 {
@@ -18,7 +19,7 @@ internal sealed class NodeLiveness
     private readonly SortedDictionary<int, Peer> _peers = [];
     private long _tick;
     private long _nowMs;
-    private long _sent;
+    private long _heartbeatRounds;
     private bool _isLeaving;
     private volatile NodeCondition _condition;
 
@@ -59,8 +60,8 @@ internal sealed class NodeLiveness
             Array.ForEach(dropped, n => _peers.Remove(n.Value));
             foreach (NodeId node in wanted)
             {
-                // Above every sequence of an earlier peer with this id, whose process may still echo it.
-                _peers.TryAdd(node.Value, new Peer(node) { Sequence = _sent });
+                // Start above every sequence sent to an earlier peer with this id, because its process may still echo one.
+                _peers.TryAdd(node.Value, new Peer(node) { Sequence = _heartbeatRounds });
             }
 
             UpdateReachable();
@@ -147,10 +148,10 @@ internal sealed class NodeLiveness
             }
 
             UpdateReachable();
-            bool isKnown = heartbeat.LedDigest == peer.LedDigest
+            bool isLedListCurrent = heartbeat.LedDigest == peer.LedDigest
                 && heartbeat.LedCount == peer.Led.Count
                 && heartbeat.LaggingDigest == peer.LaggingDigest;
-            bool isListDue = !isKnown && peer.ListRequestedTick < _tick;
+            bool isListDue = !isLedListCurrent && peer.ListRequestedTick < _tick;
             if (isListDue)
             {
                 peer.ListRequestedTick = _tick;
@@ -271,13 +272,13 @@ internal sealed class NodeLiveness
             for (int i = 0; i < voters.Count; i++)
             {
                 long candidate = EchoedSendMs(voters[i], nowMs);
-                int having = 0;
+                int votersInContact = 0;
                 for (int j = 0; j < voters.Count; j++)
                 {
-                    having += EchoedSendMs(voters[j], nowMs) >= candidate ? 1 : 0;
+                    votersInContact += EchoedSendMs(voters[j], nowMs) >= candidate ? 1 : 0;
                 }
 
-                latest = having >= Quorum.Majority(voters.Count) ? Math.Max(latest, candidate) : latest;
+                latest = votersInContact >= Quorum.Majority(voters.Count) ? Math.Max(latest, candidate) : latest;
             }
 
             long ageMs = nowMs - latest;
@@ -317,7 +318,7 @@ internal sealed class NodeLiveness
     private List<(NodeId To, Heartbeat Heartbeat)> BuildHeartbeats()
     {
         var due = new List<(NodeId, Heartbeat)>(_peers.Count);
-        _sent++;
+        _heartbeatRounds++;
         NodeCondition condition = _isLeaving ? NodeCondition.Healthy : _condition;
         bool isLeaving = _isLeaving || condition != NodeCondition.Healthy;
         foreach (Peer peer in _peers.Values)

@@ -7,10 +7,11 @@ namespace LogBroker.Replication;
 /// <summary>The identity of a peer, authenticated when the connection was established.</summary>
 /// <param name="Node">The node.</param>
 /// <param name="Directory">Its data directory.</param>
-/// <param name="Boot">The run of its process.</param>
+/// <param name="Boot">Identifies the current run of its process.</param>
 public sealed record PeerIdentity(NodeId Node, DirectoryId Directory, BootId Boot);
 
 /// <summary>A message between two nodes. May be lost, duplicated, delayed or reordered, even within a stream. Immutable.</summary>
+/// <remarks>Rule numbers refer to docs/internals/replication.md.</remarks>
 public abstract record PeerMessage;
 
 /// <summary>A message between two replicas of one partition.</summary>
@@ -20,8 +21,9 @@ public abstract record PeerMessage;
 public sealed record PartitionMessage(PartitionId Partition, DirectoryId Directory, RaftMessage Message) : PeerMessage
 {
     /// <summary>
-    /// The log entries sent with a <see cref="FetchResult"/>: a slice of the sender's log, or null. A reset or a readmission carries the
-    /// stored producer state instead. The transport disposes it after writing or dropping the message.
+    /// The log entries sent with a <see cref="FetchResult"/>: a slice of the sender's log, or null. A response that restarts the follower's
+    /// log or grants it voting rights carries the producer snapshot instead. The transport disposes it after writing or dropping the
+    /// message.
     /// </summary>
     public LogSlice? Items { get; init; }
 
@@ -36,10 +38,10 @@ public sealed record PartitionMessage(PartitionId Partition, DirectoryId Directo
 
 /// <summary>Reports that a node is alive, and which partitions it leads (R28). Sent to every peer at each heartbeat interval.</summary>
 /// <param name="Sequence">Rises by one per heartbeat of this run of the process to this peer.</param>
-/// <param name="EchoBoot">The run of the peer whose heartbeat was received last.</param>
+/// <param name="EchoBoot">The boot id in the last heartbeat received from the peer.</param>
 /// <param name="EchoSequence">The sequence of that heartbeat, 0 for none: proves that the other direction works.</param>
 /// <param name="LedDigest">A digest over all (partition, epoch) that the sender leads, independent of their order.</param>
-/// <param name="LedCount">How many these are.</param>
+/// <param name="LedCount">The number of partitions that the sender leads.</param>
 /// <param name="IsLeaving">The sender is about to stop: do not transfer leadership to it.</param>
 public sealed record Heartbeat(
     long Sequence, BootId EchoBoot, long EchoSequence, ulong LedDigest, int LedCount, bool IsLeaving) : PeerMessage
@@ -47,13 +49,13 @@ public sealed record Heartbeat(
     /// <summary>The sender's data directory and its generation. Older versions send no generation.</summary>
     public DiskGeneration Disk { get; init; }
 
-    /// <summary>The sender's stored record of the data directory of the run <see cref="EchoBoot"/>.</summary>
+    /// <summary>The generation that the sender has stored for the receiver's data directory, in the run <see cref="EchoBoot"/>.</summary>
     public StoredGeneration EchoDisk { get; init; }
 
     /// <summary>A digest over <see cref="LedPartition.Lagging"/> of all that the sender leads; 0 when all replicas are in sync.</summary>
     public ulong LaggingDigest { get; init; }
 
-    /// <summary>The sender's condition. Unless it is healthy, <see cref="IsLeaving"/> is set only for older versions.</summary>
+    /// <summary>The sender's condition. If it is not healthy, <see cref="IsLeaving"/> is set too, only for older receivers.</summary>
     public NodeCondition Condition { get; init; }
 }
 
@@ -90,7 +92,9 @@ public sealed record NodeRegistration(NodeRecord Node) : PeerMessage;
 /// <summary>Asks the controller to create the offsets topic if it is missing; repeated until it exists.</summary>
 public sealed record OffsetsTopicRequest : PeerMessage;
 
-/// <summary>The same for the topic of transactions. Sent only once <see cref="ClusterFeature.Transactions"/> is in use.</summary>
+/// <summary>
+/// Asks the controller to create the transactions topic. Sent only once <see cref="ClusterFeature.Transactions"/> is in use.
+/// </summary>
 public sealed record TransactionsTopicRequest : PeerMessage;
 
 /// <summary>Asks the controller to mark a feature as in use; repeated until it is. Sent only to nodes known to support it.</summary>

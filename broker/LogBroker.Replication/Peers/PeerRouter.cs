@@ -7,11 +7,11 @@ namespace LogBroker.Replication;
 /// <summary>
 /// Routes incoming peer messages to their replica or to the node, sends outgoing ones, and tracks which peers are reachable. A single-node
 /// cluster has a router too, without peers. Messages without a recipient are dropped; senders repeat what matters. Slices and buffers are
-/// released on every path. Thread-safe; calls replicas only to enqueue work.
+/// released on every path. Thread-safe; calls replicas only to enqueue work. Rules: docs/internals/replication.md.
 /// </summary>
 internal sealed class PeerRouter : IPeerReceiver
 {
-    private const int EarlyMax = 4096;
+    private const int EarlyMessagesMax = 4096;
 
     /// <summary>Ticks between checks for leaders that no longer report their leadership.</summary>
     private const int SuspectTicks = 8;
@@ -21,12 +21,12 @@ internal sealed class PeerRouter : IPeerReceiver
     private readonly ClusterSettings? _settings;
     private readonly IPeerTransport _transport;
     private readonly ConcurrentDictionary<PartitionId, PartitionReplica> _replicas = new();
-    private readonly ConcurrentDictionary<PartitionId, (PeerIdentity From, PartitionMessage Message)> _early = new();
+    private readonly ConcurrentDictionary<PartitionId, (PeerIdentity From, PartitionMessage Message)> _earlyMessages = new();
     private readonly Dictionary<NodeId, List<ReplicaScheduler>> _waitingToSend = [];
-    private readonly Dictionary<PartitionId, (LedBy Leader, int Looks)> _suspects = [];
+    private readonly Dictionary<PartitionId, (LedBy Leader, int Checks)> _suspects = [];
     private INodeMessages? _node;
     private PartitionReplica[]? _all;
-    private long _viewVersion = 1;
+    private long _leaderStateVersion = 1;
     private long _ledVersion;
     private LedPartitions _led = new([]);
     private ulong _ledDigest;
@@ -101,7 +101,7 @@ internal sealed class PeerRouter : IPeerReceiver
         }
 
         OnLeaderStateChanged();
-        if (_early.TryRemove(replica.Id, out (PeerIdentity From, PartitionMessage Message) early))
+        if (_earlyMessages.TryRemove(replica.Id, out (PeerIdentity From, PartitionMessage Message) early))
         {
             replica.Inbox.Deliver(early.From, early.Message);
         }
@@ -121,7 +121,7 @@ internal sealed class PeerRouter : IPeerReceiver
     }
 
     /// <summary>Call when a replica gains or loses leadership, or when its partition's in-sync replicas change.</summary>
-    public void OnLeaderStateChanged() => Interlocked.Increment(ref _viewVersion);
+    public void OnLeaderStateChanged() => Interlocked.Increment(ref _leaderStateVersion);
 
     public void Send(NodeId to, PeerMessage message)
     {
@@ -205,7 +205,7 @@ internal sealed class PeerRouter : IPeerReceiver
                 Received(from, heartbeat);
                 break;
             case LedPartitionsQuery:
-                RefreshLed();
+                RefreshLedPartitions();
                 _transport.Send(from.Node, Volatile.Read(ref _led));
                 break;
             case LedPartitions led:
@@ -288,16 +288,16 @@ internal sealed class PeerRouter : IPeerReceiver
 
     private void Send(List<(NodeId To, Heartbeat Heartbeat)> due)
     {
-        RefreshLed();
+        RefreshLedPartitions();
         foreach ((NodeId to, Heartbeat heartbeat) in due)
         {
-            Heartbeat whole = heartbeat with
+            Heartbeat filled = heartbeat with
             {
                 LedDigest = _ledDigest,
                 LedCount = _led.Partitions.Count,
                 LaggingDigest = _laggingDigest,
             };
-            _transport.Send(to, Disks?.AddDiskFields(to, whole) ?? whole);
+            _transport.Send(to, Disks?.AddDiskFields(to, filled) ?? filled);
         }
     }
 
@@ -317,10 +317,10 @@ internal sealed class PeerRouter : IPeerReceiver
 
         // Keep a vote request for a partition that is about to be created here; otherwise the next election is a second away.
         message.Received?.Return();
-        if (message.Message is VoteRequest or BeginEpoch && _early.Count < EarlyMax)
+        if (message.Message is VoteRequest or BeginEpoch && _earlyMessages.Count < EarlyMessagesMax)
         {
-            _early[message.Partition] = (from, message);
-            if (_replicas.TryGetValue(message.Partition, out replica) && _early.TryRemove(message.Partition, out var early))
+            _earlyMessages[message.Partition] = (from, message);
+            if (_replicas.TryGetValue(message.Partition, out replica) && _earlyMessages.TryRemove(message.Partition, out var early))
             {
                 replica.Inbox.Deliver(early.From, early.Message);
             }
@@ -380,7 +380,8 @@ internal sealed class PeerRouter : IPeerReceiver
 
     /// <summary>
     /// Passes the known leader to a replica that may have missed its announcement: a leader does not repeat it to replicas that have
-    /// fetched, and a replica without a vote does not ask. A learner in a higher epoch than its leader responds with that epoch (R41).
+    /// fetched, and a replica without voting rights does not ask. A learner in a higher epoch than its leader responds with that epoch
+    /// (R41).
     /// </summary>
     private void NotifyOfLeader(PartitionReplica replica, ReplicaView view)
     {
@@ -415,8 +416,8 @@ internal sealed class PeerRouter : IPeerReceiver
             }
 
             var leader = new LedBy(view.Leader, view.Epoch);
-            bool isKnown = _suspects.TryGetValue(replica.Id, out (LedBy Leader, int Looks) before) && before.Leader == leader;
-            int checks = isKnown ? before.Looks + 1 : 1;
+            bool isKnown = _suspects.TryGetValue(replica.Id, out (LedBy Leader, int Checks) before) && before.Leader == leader;
+            int checks = isKnown ? before.Checks + 1 : 1;
             _suspects[replica.Id] = (leader, checks);
             if (checks > SuspectChecks)
             {
@@ -426,9 +427,9 @@ internal sealed class PeerRouter : IPeerReceiver
         }
     }
 
-    private void RefreshLed()
+    private void RefreshLedPartitions()
     {
-        long version = Volatile.Read(ref _viewVersion);
+        long version = Volatile.Read(ref _leaderStateVersion);
         if (version == Volatile.Read(ref _ledVersion))
         {
             return;

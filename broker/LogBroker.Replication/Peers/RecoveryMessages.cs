@@ -5,13 +5,13 @@ using RecoveryReport = LogBroker.Protocol.Peer.V1.RecoveryReport;
 
 namespace LogBroker.Replication;
 
-/// <summary>From each survivor to the others, repeated until it has the decision (R45).</summary>
+/// <summary>In a recovery from a lost majority, a survivor's report of its logs; resent until it has the decision (R45).</summary>
 public sealed record RecoveryReported(RecoveryReport Report) : PeerMessage;
 
-/// <summary>The response, from any survivor that has stored the decision.</summary>
+/// <summary>The response to a report, from any survivor that has stored the decision.</summary>
 public sealed record RecoveryDecided(RecoveryDecision Decision) : PeerMessage;
 
-/// <summary>Checks the messages of <c>recovery.proto</c>, and reads their ids. Pure.</summary>
+/// <summary>Checks the messages of <c>recovery.proto</c>, and reads their ids. Pure. Rules: docs/internals/replication.md.</summary>
 public static class RecoveryMessages
 {
     private const int IdBytes = 16;

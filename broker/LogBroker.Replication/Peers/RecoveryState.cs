@@ -5,7 +5,8 @@ using RecoveryRequest = LogBroker.Protocol.Peer.V1.RecoveryRequest;
 
 namespace LogBroker.Replication;
 
-/// <summary>This node's progress in a recovery, and which peers it may therefore connect to (R49). Immutable.</summary>
+/// <summary>This node's progress in a recovery from a lost majority, which decides the peers that it may connect to (R49).</summary>
+/// <remarks>Rule numbers refer to docs/internals/replication.md.</remarks>
 /// <param name="Request">The pending request, or null.</param>
 /// <param name="Decision">The last decision that was stored here, or null. It stays, because another survivor may still need it.</param>
 internal sealed record RecoveryState(RecoveryRequest? Request, RecoveryDecision? Decision)
@@ -39,7 +40,7 @@ internal sealed record RecoveryState(RecoveryRequest? Request, RecoveryDecision?
 
         if (loaded != None)
         {
-            disk.SyncDirectory(directory.Path); // a killed process may have written or deleted one of them in the page cache only
+            disk.SyncDirectory(directory.Path); // a killed process may have written or deleted a recovery file in the page cache only
         }
 
         if (loaded.Request is not null)
@@ -63,21 +64,21 @@ internal sealed record RecoveryState(RecoveryRequest? Request, RecoveryDecision?
         Request is null && peer is { RecoveryRequest: null, Roster: { } theirs } && theirs.Recovery.Epoch > own.Recovery.Epoch;
 
     /// <summary>The error and remedy for a rejected peer; null if no recovery separates the two nodes.</summary>
-    public string? RefusalOf(NodeId self, ClusterMembers own, NodeId peer, HandshakeData card)
+    public string? RefusalOf(NodeId self, ClusterMembers own, NodeId peer, HandshakeData handshake)
     {
         if (Request is not null)
         {
             return !Request.Survivors.Contains(peer.Value) ? WaitingMessage(self)
-                : card.RecoveryRequest is not null || card.Roster?.Recovery.Epoch > own.Recovery.Epoch ? null
+                : handshake.RecoveryRequest is not null || handshake.Roster?.Recovery.Epoch > own.Recovery.Epoch ? null
                 : NotRequested(self, peer);
         }
 
-        if (card.RecoveryRequest is { } request)
+        if (handshake.RecoveryRequest is { } request)
         {
             return Decision?.IsFor(request.ToBytes()) == true ? null : NotRequested(peer, self);
         }
 
-        return card.Roster is not { } theirs || theirs.Recovery == own.Recovery ? null
+        return handshake.Roster is not { } theirs || theirs.Recovery == own.Recovery ? null
             : theirs.Recovery.Epoch != own.Recovery.Epoch ? FencedMessage(theirs.Recovery.Epoch < own.Recovery.Epoch ? peer : self)
             : $"nodes {self} and {peer} were recovered without each other: keep one, and start the other with an empty data directory";
     }

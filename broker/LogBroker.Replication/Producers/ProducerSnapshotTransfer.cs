@@ -5,17 +5,17 @@ using LogBroker.Storage;
 namespace LogBroker.Replication;
 
 /// <summary>
-/// Transfers producer snapshots between replicas. Deleted records cannot be replayed, so a replica that is reset to a log start, or
-/// readmitted after losing its state store, gets the snapshot that the leader stored before its own log start moved. Without it, the
-/// replica would append a resent batch twice once it leads.
-/// The snapshot replaces the entries in fetch responses that carry none, and holds only committed state. Owned by the partition's loop.
+/// Transfers producer snapshots between replicas. Deleted records cannot be replayed, so a replica that discards its log to restart at the
+/// leader's log start (a reset), or regains its voting rights after losing its state store (a readmission), gets the snapshot that the
+/// leader stored before its own log start moved. Without it, the replica would append a resent batch twice once it leads. Those fetch
+/// responses carry the snapshot instead of log entries. It holds only committed state. Used only from the partition's loop.
 /// </summary>
 internal sealed class ProducerSnapshotTransfer(ReplicaContext replica, ReplicaProducers producers)
 {
     /// <summary>Size limit of a sent snapshot; beyond it the longest-idle producers are dropped.</summary>
     private const int SentBytesMax = 4 * 1024 * 1024;
 
-    private byte[]? _received; // came with a result that may be taken in this poll
+    private byte[]? _received; // from a fetch response; kept until the current poll ends
 
     /// <summary>True for responses that carry a snapshot instead of entries.</summary>
     public static bool AreCarriedBy(FetchResult result) => result.Outcome == FetchOutcome.Reset || result.Readmit;
@@ -26,7 +26,7 @@ internal sealed class ProducerSnapshotTransfer(ReplicaContext replica, ReplicaPr
     /// </summary>
     public bool MayReadmit() => producers.EnsureSnapshotCovers(replica.Core.Table.LastStart);
 
-    /// <summary>The message, with the snapshot if it is one that carries it.</summary>
+    /// <summary>Attaches the snapshot if the message is a reset or a readmission.</summary>
     public PartitionMessage With(PartitionMessage message)
     {
         bool carries = message is { Items: null, Message: FetchResult result } && AreCarriedBy(result);
@@ -39,7 +39,7 @@ internal sealed class ProducerSnapshotTransfer(ReplicaContext replica, ReplicaPr
         return sent.Length == 0 ? message : message with { Items = new SnapshotSlice(sent) };
     }
 
-    /// <summary>Keeps the snapshot that came with a result, if one did.</summary>
+    /// <summary>Keeps the snapshot that came with a fetch response, if any.</summary>
     public void Receive(FetchResult result, BatchBuffer? received)
     {
         if (AreCarriedBy(result) && received is { Length: > 0 } bytes)

@@ -36,10 +36,10 @@ internal sealed class ProducerState(ProducerId id)
     /// <summary>Monotonic time of the last append, in milliseconds.</summary>
     public long LastAppendMs { get; set; }
 
-    /// <summary>Neighbours in the order of last appends.</summary>
+    /// <summary>The previous producer in the order of last appends.</summary>
     public ProducerState? Older { get; set; }
 
-    /// <summary>Neighbours in the order of last appends.</summary>
+    /// <summary>The next producer in the order of last appends.</summary>
     public ProducerState? Newer { get; set; }
 
     /// <summary>The sequence that the next batch must begin with; only with <see cref="Count"/> above 0.</summary>

@@ -23,7 +23,7 @@ public sealed class ProducerTable(int producersMax, long expiryMs)
     /// <summary>Number of producers with state. Any thread may read it, and may see a stale value.</summary>
     public int Count => _producers.Count;
 
-    /// <summary>Names the producers that must be neither expired nor evicted. The table may then exceed its limit.</summary>
+    /// <summary>Returns true for producers that must be neither expired nor evicted. The table may then exceed its limit.</summary>
     internal Func<ProducerId, bool>? IsPinned { get; init; }
 
     /// <summary>Producers in the order of their last appends, for snapshots.</summary>
@@ -131,14 +131,14 @@ public sealed class ProducerTable(int producersMax, long expiryMs)
         var producers = new HashSet<ProducerId>();
         foreach (ProducerState state in OldestFirst)
         {
-            bool hasOne = false;
+            bool hasBatchBeforeEnd = false;
             for (int i = 0; i < state.Count; i++)
             {
-                hasOne |= state[i].NextOffset <= end;
+                hasBatchBeforeEnd |= state[i].NextOffset <= end;
                 offsets.Add(state[i].BaseOffset);
             }
 
-            if (!hasOne)
+            if (!hasBatchBeforeEnd)
             {
                 producers.Add(state.Id);
             }
@@ -162,8 +162,8 @@ public sealed class ProducerTable(int producersMax, long expiryMs)
 
     private static SequenceVerdict CheckWindow(in ProducerBatch batch, ProducerState state, int expected)
     {
-        long first = Relative(batch.BaseSequence, expected);
-        long last = Relative(batch.LastSequence, expected);
+        long first = DistanceFromExpected(batch.BaseSequence, expected);
+        long last = DistanceFromExpected(batch.LastSequence, expected);
         for (int i = 0; i < state.Count; i++)
         {
             ref ProducerSlot slot = ref state[i];
@@ -176,7 +176,7 @@ public sealed class ProducerTable(int producersMax, long expiryMs)
                     : Refuse(SequenceErrors.Reuse(batch));
             }
 
-            if (first <= Relative(slot.LastSequence, expected) && last >= Relative(slot.BaseSequence, expected))
+            if (first <= DistanceFromExpected(slot.LastSequence, expected) && last >= DistanceFromExpected(slot.BaseSequence, expected))
             {
                 return Refuse(SequenceErrors.Reuse(batch));
             }
@@ -186,7 +186,7 @@ public sealed class ProducerTable(int producersMax, long expiryMs)
     }
 
     /// <summary>Distance from the expected sequence, below 0 for the past; sequences wrap at 2^31.</summary>
-    private static long Relative(int sequence, int expected)
+    private static long DistanceFromExpected(int sequence, int expected)
     {
         long ahead = ((long)sequence - expected) & int.MaxValue;
         return ahead < 1L << 30 ? ahead : ahead - (1L << 31);

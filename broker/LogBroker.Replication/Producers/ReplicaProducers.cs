@@ -9,7 +9,7 @@ namespace LogBroker.Replication;
 /// table. A leader that steps down may have added batches that will be truncated; it then drops the table and rebuilds it on demand from
 /// the last snapshot.
 /// Records may be deleted only once a stored snapshot covers them (<see cref="EnsureSnapshotCovers"/>), because a resent batch must be
-/// recognized after a restart too. Owned by the partition's loop.
+/// recognized after a restart too. Used only from the partition's loop.
 /// </summary>
 internal sealed class ReplicaProducers(ReplicaContext replica)
 {
@@ -18,10 +18,10 @@ internal sealed class ReplicaProducers(ReplicaContext replica)
     private readonly Queue<ReplicatedBatch> _replicated = new();
 
     private ProducerTable _table = NewTable(replica);
-    private Offset? _upTo; // what the table covers; null when it must be rebuilt
+    private Offset? _upTo; // the table covers the log up to here; null when it must be rebuilt
     private Offset _replicatedFrom = replica.Log.Bounds.End; // batches after it are in the table or in the queue
     private long _bytesSinceSnapshot;
-    private byte[]? _snapshot; // waits until the log is committed and durable up to there
+    private byte[]? _snapshot; // not stored until the log is committed and durable up to _snapshotUpTo
     private Offset _snapshotUpTo;
     private Offset _storedUpTo = Offset.None;
 
@@ -184,7 +184,7 @@ internal sealed class ReplicaProducers(ReplicaContext replica)
 
             if (_snapshot is not null && replica.Core.Durable.Offset < _snapshotUpTo)
             {
-                replica.RequestFlush(); // what a memory topic appends is not flushed automatically
+                replica.RequestFlush(); // a topic with durability=memory is not flushed automatically
             }
         }
 
@@ -231,7 +231,7 @@ internal sealed class ReplicaProducers(ReplicaContext replica)
     public bool TryRecover() => Recover() is null && _upTo is not null;
 
     /// <summary>Rebuilds the table to the high watermark, if needed, from the snapshot and the log. Returns any read error.</summary>
-    /// <param name="storesWhatItRead">False to leave the next snapshot to its usual time.</param>
+    /// <param name="storesWhatItRead">False to store no snapshot of the rebuilt table until one is due.</param>
     public BrokerError? Recover(bool storesWhatItRead = true)
     {
         if (_upTo is not null || replica.Core.HighWatermark < _replicatedFrom)
@@ -248,7 +248,7 @@ internal sealed class ReplicaProducers(ReplicaContext replica)
 
         if (!replica.Core.IsReadmitted && MissesDeleted(snapshot))
         {
-            return null; // the snapshot comes with the readmission, and until then this replica does not lead
+            return null; // the leader sends a snapshot when it grants voting rights; until then this replica cannot lead
         }
 
         long nowMs = replica.Self.RunningMs;

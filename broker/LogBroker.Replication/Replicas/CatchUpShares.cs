@@ -16,7 +16,7 @@ internal sealed class CatchUpShares
     private const int PeriodMs = 1_000;
 
     private readonly Lock _lock = new();
-    private readonly Dictionary<NodeId, Sharers> _byNode = [];
+    private readonly Dictionary<NodeId, CatchUpPartitions> _byNode = [];
 
     /// <summary>Maximum bytes of log entries in a partition's next response to a node; at least the normal fetch size.</summary>
     public int BytesMax(NodeId to, PartitionId partition, ClusterSettings settings, long nowMs)
@@ -24,35 +24,35 @@ internal sealed class CatchUpShares
         int count;
         lock (_lock)
         {
-            if (!_byNode.TryGetValue(to, out Sharers? sharers))
+            if (!_byNode.TryGetValue(to, out CatchUpPartitions? partitions))
             {
-                _byNode.Add(to, sharers = new Sharers());
+                _byNode.Add(to, partitions = new CatchUpPartitions());
             }
 
-            count = sharers.Count(partition, nowMs / PeriodMs);
+            count = partitions.Count(partition, nowMs / PeriodMs);
         }
 
         return (int)Math.Clamp(settings.PeerBytesMax / count, settings.FetchBytesMax, (long)SizeFactorMax * settings.FetchBytesMax);
     }
 
     /// <summary>The partitions that send to one node in the current or the previous period.</summary>
-    private sealed class Sharers
+    private sealed class CatchUpPartitions
     {
-        private readonly HashSet<PartitionId> _present = [];
+        private readonly HashSet<PartitionId> _current = [];
         private long _period;
-        private int _before;
+        private int _previousCount;
 
         public int Count(PartitionId partition, long period)
         {
             if (period > _period)
             {
-                _before = period == _period + 1 ? _present.Count : 0;
+                _previousCount = period == _period + 1 ? _current.Count : 0;
                 _period = period;
-                _present.Clear();
+                _current.Clear();
             }
 
-            _present.Add(partition);
-            return Math.Max(_before, _present.Count);
+            _current.Add(partition);
+            return Math.Max(_previousCount, _current.Count);
         }
     }
 }

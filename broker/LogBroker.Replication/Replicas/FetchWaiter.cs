@@ -1,8 +1,9 @@
 namespace LogBroker.Replication;
 
 /// <summary>
-/// One parked fetch. Completes when enough bytes become visible in its partitions, when a partition fails, at its deadline, or on
-/// cancellation. It never polls: high watermark advances wake it, and the timer is only for the deadline. Thread-safe.
+/// One parked fetch (a long poll that waits for data). Completes when enough bytes become visible in its partitions, when a partition
+/// fails, at its deadline, or on cancellation. It never polls: high watermark advances wake it, and the timer is only for the deadline.
+/// Thread-safe.
 /// </summary>
 internal sealed class FetchWaiter : IDisposable
 {

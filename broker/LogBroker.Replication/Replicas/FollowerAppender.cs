@@ -6,8 +6,9 @@ using LogBroker.Storage;
 namespace LogBroker.Replication;
 
 /// <summary>
-/// Applies the leader's log to a follower: appends entries (R16), and removes what the leader lacks by truncation (R17) or by a reset to
-/// the leader's log start (R26). Propagates each change to producer state, delayed fetches and the hooks. Owned by the partition's loop.
+/// Applies the leader's log to a follower: appends entries (R16), and removes what the leader lacks by truncation (R17) or by a reset,
+/// which discards the log and restarts it at the leader's log start (R26). Propagates each change to producer state, delayed fetches and
+/// the hooks. Used only from the partition's loop. Rules: docs/internals/replication.md.
 /// </summary>
 internal sealed class FollowerAppender(
     ReplicaContext replica,
@@ -92,8 +93,8 @@ internal sealed class FollowerAppender(
 
     /// <summary>
     /// Called when other replicas have lost records that were committed but not fsynced. This replica reopens without its high watermark
-    /// hint, so a normal truncation removes those records and it keeps its vote. If that would leave the log incomplete, it discards the
-    /// log and copies the leader's.
+    /// hint, so a normal truncation removes those records and it keeps its voting rights. If that would leave the log incomplete, it
+    /// discards the log and copies the leader's.
     /// </summary>
     public void ReopenAfterDataLoss(bool isWhole)
     {

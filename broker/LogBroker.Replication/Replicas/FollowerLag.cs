@@ -4,13 +4,13 @@ namespace LogBroker.Replication;
 
 /// <summary>
 /// Tracks how far a replica lags its leader in time, for readers that report staleness or must know that they miss nothing. Written by the
-/// partition's loop, read by any thread.
+/// partition's loop, read by any thread. Rules: docs/internals/replication.md.
 /// </summary>
 internal sealed class FollowerLag(ReplicaContext replica)
 {
     private bool _hasReachedEnd;
     private bool _isAtEnd;
-    private long _atEndMs;
+    private long _lastAtEndMs;
     private long _firstCommittedEnd = -1;
 
     /// <summary>The high watermark when this replica first had everything that was ever committed (R29); null until then.</summary>
@@ -26,7 +26,7 @@ internal sealed class FollowerLag(ReplicaContext replica)
     public long BehindMs => replica.View.Leader == replica.Self.Id
         ? MajorityContactAgeMs(replica.VoterConfig, replica.Self.RunningMs)
         : Volatile.Read(ref _isAtEnd) && replica.HasLeader ? 0
-        : Math.Max(1, replica.Self.RunningMs - Volatile.Read(ref _atEndMs));
+        : Math.Max(1, replica.Self.RunningMs - Volatile.Read(ref _lastAtEndMs));
 
     /// <summary>Records the high watermark of a fetch response.</summary>
     public void OnResponse(Offset highWatermark)
@@ -41,7 +41,7 @@ internal sealed class FollowerLag(ReplicaContext replica)
         if (isAtEnd)
         {
             Volatile.Write(ref _hasReachedEnd, true);
-            Volatile.Write(ref _atEndMs, replica.Self.RunningMs);
+            Volatile.Write(ref _lastAtEndMs, replica.Self.RunningMs);
         }
     }
 
@@ -59,7 +59,7 @@ internal sealed class FollowerLag(ReplicaContext replica)
     {
         if (_isAtEnd && replica.HasLeader)
         {
-            Volatile.Write(ref _atEndMs, replica.Self.RunningMs);
+            Volatile.Write(ref _lastAtEndMs, replica.Self.RunningMs);
         }
     }
 
@@ -68,7 +68,7 @@ internal sealed class FollowerLag(ReplicaContext replica)
     {
         Volatile.Write(ref _isAtEnd, false);
         Volatile.Write(ref _hasReachedEnd, true);
-        Volatile.Write(ref _atEndMs, replica.Self.RunningMs);
+        Volatile.Write(ref _lastAtEndMs, replica.Self.RunningMs);
     }
 
     /// <summary>Called after the log was reset.</summary>

@@ -34,7 +34,7 @@ internal static class HardStateStore
             new DirectoryId(new Guid(value.AsSpan(9), bigEndian: true)));
     }
 
-    /// <summary>Adds to a batch that has to be written synced (R2).</summary>
+    /// <summary>Adds to a batch that has to be written synced (R2 in docs/internals/replication.md).</summary>
     public static void Put(StateBatch batch, PartitionId partition, HardState state) =>
         batch.Put(StateKey.Of(partition, StateKind.HardState), ValueOf(state));
 

@@ -4,10 +4,11 @@ using LogBroker.Raft;
 namespace LogBroker.Replication;
 
 /// <summary>
-/// Runs a replica's leadership from election to step-down. It appends the epoch marker and starts serving once a majority has it, because
-/// only then is the high watermark known. After a step-down another leader may truncate its appends, so dependent state is dropped and
-/// pending requests are completed. A leader that renews its epoch keeps serving; only new batches wait until the next marker is in the log
-/// (R33). Owned by the partition's loop.
+/// Runs a replica's leadership from election to step-down. It appends the epoch marker (Raft's no-op entry) and starts serving once a
+/// majority has it, because only then is the high watermark known. After a step-down another leader may truncate its appends, so dependent
+/// state is dropped and pending requests are completed. A leader that renews its epoch (is re-elected in the next one, to change the
+/// voters) keeps serving; only new batches wait until the next marker is in the log (R33). Used only from the partition's loop.
+/// Rule numbers refer to docs/internals/replication.md.
 /// </summary>
 internal sealed class Leadership(
     ReplicaContext replica,
@@ -20,7 +21,7 @@ internal sealed class Leadership(
 {
     private readonly TaskCompletionSource _served = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private EpochRow? _pendingMarker; // waits while the disk is full
-    private bool _isDeletingFirst; // serves once it has deleted what a majority has deleted
+    private bool _mustAdvanceLogStart; // must delete the records that a majority has deleted before it serves
 
     /// <summary>Completes when the replica first serves, or has published why it cannot.</summary>
     public Task Served => _served.Task;
@@ -29,7 +30,7 @@ internal sealed class Leadership(
 
     public ProgressWatch Progress { get; } = new(replica);
 
-    public bool NeedsTick => Transfer.HasDeadline || _isDeletingFirst;
+    public bool NeedsTick => Transfer.HasDeadline || _mustAdvanceLogStart;
 
     /// <summary>True while batches must wait in the queue, for a successor or for this leader's next epoch.</summary>
     public bool IsHolding() => Transfer.IsHolding()
@@ -99,7 +100,7 @@ internal sealed class Leadership(
 
         replica.HasServed = false;
         replica.ApplyDurability();
-        _isDeletingFirst = false;
+        _mustAdvanceLogStart = false;
         replica.Hooks.EachCheck(static check => check.Forget());
         Progress.Forget();
         acks.FailAll("leadership was lost");
@@ -140,8 +141,8 @@ internal sealed class Leadership(
         }
 
         logStart.Follow();
-        _isDeletingFirst = logStart.IsBehindOthers;
-        if (_isDeletingFirst)
+        _mustAdvanceLogStart = logStart.IsBehindOthers;
+        if (_mustAdvanceLogStart)
         {
             return; // never serve records that a majority has deleted; deleting them may need a flush, so each poll retries
         }

@@ -1,8 +1,9 @@
 namespace LogBroker.Replication;
 
 /// <summary>
-/// Leadership checks (Raft's ReadIndex). Each check is a round that starts after the request; once a majority has echoed it, no other
-/// leader had been elected by then (R22). Requests may come from any thread; the rest runs on the partition's loop.
+/// Leadership checks (Raft's ReadIndex). Each check has a number, its round, and starts after the request. Once a majority has echoed that
+/// number, no other leader had been elected by then (R22). Requests may come from any thread; the rest runs on the partition's loop.
+/// Rule numbers refer to docs/internals/replication.md.
 /// </summary>
 internal sealed class LeadershipChecks(ReplicaContext replica)
 {
@@ -19,7 +20,7 @@ internal sealed class LeadershipChecks(ReplicaContext replica)
         return done.Task;
     }
 
-    /// <summary>The same with a callback, which may be called immediately. Loop only.</summary>
+    /// <summary>Starts a check and reports its result to a callback, which may be called immediately. Partition loop only.</summary>
     public void Request(Action<bool> done)
     {
         bool leads = replica.Core.MayServe || (replica.Core.HoldsLeadership && replica.HasServed); // R33: also between epochs
@@ -43,10 +44,10 @@ internal sealed class LeadershipChecks(ReplicaContext replica)
         for (int i = 0; i < _waiting.Count; i++)
         {
             (long round, Action<bool> done) = _waiting[i];
-            bool holds = replica.Core.HoldsLeadership && replica.Life != ReplicaLifecycle.Stopped;
-            if (!holds || replica.Core.ConfirmedRound >= round)
+            bool isStillLeader = replica.Core.HoldsLeadership && replica.Life != ReplicaLifecycle.Stopped;
+            if (!isStillLeader || replica.Core.ConfirmedRound >= round)
             {
-                done(holds);
+                done(isStillLeader);
                 _waiting.RemoveAt(i--);
             }
         }

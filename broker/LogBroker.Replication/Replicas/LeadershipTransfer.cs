@@ -6,7 +6,7 @@ namespace LogBroker.Replication;
 /// Leadership transfer (R18): appends stop, a successor gets time to catch up, and the leader resigns in its favour. Meanwhile batches wait
 /// in the produce queue: at the old leader until the new leader is known or it resumes, at the new leader until it serves. Producers lose
 /// milliseconds instead of having to search for the leader. <see cref="Begin"/> may be called on any thread; the rest runs on the
-/// partition's loop.
+/// partition's loop. Rules: docs/internals/replication.md.
 /// </summary>
 internal sealed class LeadershipTransfer(ReplicaContext replica)
 {
@@ -19,9 +19,9 @@ internal sealed class LeadershipTransfer(ReplicaContext replica)
     /// <summary>A pending leadership transfer.</summary>
     /// <param name="To">The successor, or none for any caught-up replica.</param>
     /// <param name="UntilMs">When to give up, or to resign anyway.</param>
-    /// <param name="Must">True when this replica resigns in any case.</param>
-    /// <param name="Done">True when it resigned to a caught-up successor.</param>
-    private sealed record Request(NodeId To, long UntilMs, bool Must, TaskCompletionSource<bool>? Done);
+    /// <param name="Force">True when this replica resigns in any case.</param>
+    /// <param name="Done">Completes with true when it resigned in favour of a caught-up successor.</param>
+    private sealed record Request(NodeId To, long UntilMs, bool Force, TaskCompletionSource<bool>? Done);
 
     public bool IsInProgress => _pending is not null;
 
@@ -50,7 +50,7 @@ internal sealed class LeadershipTransfer(ReplicaContext replica)
     }
 
     /// <summary>Like <see cref="Begin"/>, for a serving leader, on its loop. It stays leader if the successor is too slow.</summary>
-    public void BeginNow(NodeId to, int waitMs) => Start(new Request(to, replica.Self.RunningMs + waitMs, Must: false, Done: null));
+    public void BeginNow(NodeId to, int waitMs) => Start(new Request(to, replica.Self.RunningMs + waitMs, Force: false, Done: null));
 
     /// <summary>Holds incoming batches for a short time, because this replica was elected but does not serve yet.</summary>
     public void HoldUntilServing() => _holdUntilMs = replica.Self.RunningMs + HoldMsMax;
@@ -63,8 +63,8 @@ internal sealed class LeadershipTransfer(ReplicaContext replica)
             return false;
         }
 
-        bool isBeginning = replica.Core.IsLeader && !replica.HasServed;
-        bool isSettled = _pending is null && replica.Core.Leader != NodeId.None && !isBeginning;
+        bool isNewLeaderNotServing = replica.Core.IsLeader && !replica.HasServed;
+        bool isSettled = _pending is null && replica.Core.Leader != NodeId.None && !isNewLeaderNotServing;
         if (isSettled || replica.Self.RunningMs >= untilMs || replica.Life != ReplicaLifecycle.Running)
         {
             _holdUntilMs = null;
@@ -85,24 +85,24 @@ internal sealed class LeadershipTransfer(ReplicaContext replica)
             return false;
         }
 
-        bool hasAll = false;
+        bool isSuccessorCaughtUp = false;
         if (replica.Core.HoldsLeadership)
         {
             NodeId to = transfer.To != NodeId.None ? transfer.To : replica.Core.CaughtUpPeer;
-            hasAll = to != NodeId.None && replica.Core.IsCaughtUp(to) && replica.Core.HighWatermark == replica.Core.End;
-            if (!hasAll && replica.Self.RunningMs < transfer.UntilMs)
+            isSuccessorCaughtUp = to != NodeId.None && replica.Core.IsCaughtUp(to) && replica.Core.HighWatermark == replica.Core.End;
+            if (!isSuccessorCaughtUp && replica.Self.RunningMs < transfer.UntilMs)
             {
                 return false;
             }
 
-            if (hasAll || transfer.Must)
+            if (isSuccessorCaughtUp || transfer.Force)
             {
-                replica.Core.Resign(hasAll ? to : NodeId.None);
+                replica.Core.Resign(isSuccessorCaughtUp ? to : NodeId.None);
                 applyReady();
             }
         }
 
-        Complete(hasAll);
+        Complete(isSuccessorCaughtUp);
         return true;
     }
 

@@ -4,8 +4,9 @@ using LogBroker.Raft;
 namespace LogBroker.Replication;
 
 /// <summary>
-/// Enforces a min.insync.replicas above a majority (R19); up to a majority the high watermark does. The number is capped at the size of
-/// the voter set, and a joint configuration must reach it in both sets. Runs on the partition's loop, and allocates nothing.
+/// Enforces a min.insync.replicas above a majority (R19); up to a majority, the high watermark enforces it. The number is capped at the
+/// size of the voter set, and a joint configuration must reach it in both sets. Runs on the partition's loop, and allocates nothing.
+/// Rule numbers refer to docs/internals/replication.md.
 /// </summary>
 internal static class MinInSyncReplicas
 {

@@ -7,11 +7,11 @@ namespace LogBroker.Replication;
 /// <summary>
 /// One replica of one partition. Each of its components owns part of the state; this class drives them, applies the decisions of
 /// <see cref="RaftCore"/>, and manages the replica's lifecycle.
-/// The order in <see cref="ApplyReady"/> is part of the protocol: a hard state before what reveals it, a truncation before later appends.
-/// Owns no thread: a poll does all pending work and returns, and any thread with new work schedules the next poll
+/// The order in <see cref="ApplyReady"/> is part of the protocol: a hard state is stored before messages reveal it, and a truncation
+/// precedes later appends. Owns no thread: a poll does all pending work and returns, and any thread with new work schedules the next poll
 /// (<see cref="ReplicaScheduler"/>). Private methods run in a poll, or after the partition's loop has stopped.
 /// Failure policy: a full disk is reported to producers; any other failed write or sync terminates the process, and nothing is acknowledged
-/// after it. Damage quarantines only this replica.
+/// after it. Damage quarantines only this replica. Rules: docs/internals/replication.md.
 /// </summary>
 internal sealed class PartitionReplica
 {
@@ -95,10 +95,12 @@ internal sealed class PartitionReplica
     /// </summary>
     public IReadOnlyList<NodeId> Voters => _replica.Voters;
 
-    /// <summary>The assignment to report (R39): set while it leads and has committed a marker of the target. Any thread.</summary>
+    /// <summary>
+    /// The completed assignment to report (R39); set while this replica leads and has committed the target voters. Any thread.
+    /// </summary>
     public SettledVoters? Settled => _move.Change.Settled;
 
-    /// <summary>Progress of the move, while this replica leads and a reassignment is pending. Any thread.</summary>
+    /// <summary>Progress of the pending reassignment, while this replica leads. Any thread.</summary>
     public MoveProgress? Move => _move.Change.Progress;
 
     /// <summary>True when <see cref="Move"/> is not null. Any thread.</summary>
@@ -147,16 +149,16 @@ internal sealed class PartitionReplica
     /// <summary>For deletions of records. Any thread.</summary>
     public ReplicaLogStart LogStart { get; }
 
-    /// <summary>The state of idempotent producers. Loop only.</summary>
+    /// <summary>The state of idempotent producers. Partition loop only.</summary>
     public ReplicaProducers Producers => _producers;
 
-    /// <summary>Sends messages to other replicas. Loop only.</summary>
+    /// <summary>Sends messages to other replicas. Partition loop only.</summary>
     public ReplicaOutbox Outbox { get; }
 
-    /// <summary>Counts and logs invalid messages from other replicas. Loop only.</summary>
+    /// <summary>Counts and logs invalid messages from other replicas. Partition loop only.</summary>
     public PeerFaults Faults { get; }
 
-    /// <summary>Everything that follows this replica's log and leadership.</summary>
+    /// <summary>The hooks that observe this replica's log and leadership.</summary>
     public ReplicaHooks Hooks => _replica.Hooks;
 
     /// <summary>The state that the replica shares with its components and hooks.</summary>
@@ -208,7 +210,7 @@ internal sealed class PartitionReplica
     /// <summary>Returns true once leadership is confirmed, false if this replica is no longer the leader. Any thread.</summary>
     public Task<bool> ConfirmLeadership() => _checks.Request();
 
-    /// <summary>The same with a callback. Loop only.</summary>
+    /// <summary>Confirms leadership, and reports the result to a callback. Partition loop only.</summary>
     public void ConfirmLeadership(Action<bool> done) => _checks.Request(done);
 
     /// <summary>
@@ -246,7 +248,7 @@ internal sealed class PartitionReplica
         _replica.ApplyDurability();
     });
 
-    /// <summary>Returns true only to the first caller, which must then heal the damage. Any thread.</summary>
+    /// <summary>Returns true only to the first caller, which must then rebuild the damaged replica. Any thread.</summary>
     public bool TryBeginHealing() => Interlocked.Exchange(ref _isHealing, 1) == 0;
 
     /// <summary>Rejects new batches; completes when all pending ones have a result. Any thread.</summary>

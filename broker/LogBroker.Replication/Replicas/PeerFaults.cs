@@ -3,19 +3,19 @@ using LogBroker.Raft;
 
 namespace LogBroker.Replication;
 
-/// <summary>Counts invalid messages from other replicas, and logs them with a rate limit. Owned by the partition's loop.</summary>
+/// <summary>Counts invalid messages from other replicas, and logs them with a rate limit. Used only from the partition's loop.</summary>
 internal sealed class PeerFaults(ReplicaContext replica)
 {
-    private const int ViolationQuietMs = 10_000;
+    private const int ViolationLogIntervalMs = 10_000;
 
     /// <summary>A replica that cannot append entries refetches them every half second; this is logged once per interval.</summary>
-    private const int RefusalQuietMs = 60_000;
+    private const int RefusalLogIntervalMs = 60_000;
 
     private long _implausibleEpochs;
     private long _violations;
-    private long _violationQuietUntilMs;
+    private long _nextViolationLogMs;
     private (NodeId Leader, ErrorCode Code) _refusal;
-    private long _refusalQuietUntilMs;
+    private long _nextRefusalLogMs;
     private long _refusalsUnlogged;
 
     /// <summary>Total number of times that entries from the leader could not be appended.</summary>
@@ -33,12 +33,12 @@ internal sealed class PeerFaults(ReplicaContext replica)
         bool isImplausible = core.ImplausibleEpochs != _implausibleEpochs;
         (_implausibleEpochs, _violations) = (core.ImplausibleEpochs, core.Violations);
         replica.Env.Metrics.PeerViolations.Add(1);
-        if (replica.Self.RunningMs < _violationQuietUntilMs)
+        if (replica.Self.RunningMs < _nextViolationLogMs)
         {
             return;
         }
 
-        _violationQuietUntilMs = replica.Self.RunningMs + ViolationQuietMs;
+        _nextViolationLogMs = replica.Self.RunningMs + ViolationLogIntervalMs;
         if (isImplausible)
         {
             ReplicationLog.ImplausibleEpoch(replica.Self.Log, from.Value, replica.Name.ToString());
@@ -53,14 +53,14 @@ internal sealed class PeerFaults(ReplicaContext replica)
     public void OnEntriesRefused(NodeId leader, BrokerError error)
     {
         EntriesRefused++;
-        if (_refusal == (leader, error.Code) && replica.Self.RunningMs < _refusalQuietUntilMs)
+        if (_refusal == (leader, error.Code) && replica.Self.RunningMs < _nextRefusalLogMs)
         {
             _refusalsUnlogged++;
             return;
         }
 
         _refusal = (leader, error.Code);
-        _refusalQuietUntilMs = replica.Self.RunningMs + RefusalQuietMs;
+        _nextRefusalLogMs = replica.Self.RunningMs + RefusalLogIntervalMs;
         ReplicationLog.EntriesRefused(replica.Self.Log, replica.Name.ToString(), leader.Value, error.Message, _refusalsUnlogged);
         _refusalsUnlogged = 0;
     }

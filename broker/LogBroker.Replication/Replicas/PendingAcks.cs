@@ -4,7 +4,7 @@ namespace LogBroker.Replication;
 
 /// <summary>
 /// A replica's pending produce acknowledgements. They are sent in arrival order, each once its requested acks level is reached (R19), so
-/// one that waits delays all later ones. Owned by the partition's loop.
+/// one that waits delays all later ones. Used only from the partition's loop. Rules: docs/internals/replication.md.
 /// </summary>
 internal sealed class PendingAcks(ReplicaContext replica)
 {
@@ -19,13 +19,13 @@ internal sealed class PendingAcks(ReplicaContext replica)
     /// <summary>Marks the current records as possibly committed only in memory, even though the topic now requires fsync.</summary>
     public void MarkMemoryUntilNow() => _memoryUntil = replica.Core.End;
 
-    /// <summary>Completes acknowledgements from the head of the queue until one is undecided.</summary>
+    /// <summary>Completes acknowledgements from the head of the queue until one must still wait.</summary>
     public void CompleteReady()
     {
         long nowMs = -1;
         while (_pending.TryPeek(out PendingAck ack))
         {
-            ReachedDurability? reached = ack.Error is null ? ReachedFor(ack) : null;
+            ReachedDurability? reached = ack.Error is null ? DurabilityReachedFor(ack) : null;
             if (ack.Error is null ? reached is null : !IsConfirmed(ack))
             {
                 nowMs = nowMs < 0 ? replica.Self.RunningMs : nowMs;
@@ -39,7 +39,7 @@ internal sealed class PendingAcks(ReplicaContext replica)
                 string why = isStopped ? "the node stopped"
                     : lacksReplicas ? "too few replicas are available for min.insync.replicas"
                     : "not acknowledged in time";
-                ack.Error = ack.Error is null ? PartitionErrors.OutcomeUnknown(replica.Name, why) : NotConfirmed();
+                ack.Error = ack.Error is null ? PartitionErrors.OutcomeUnknown(replica.Name, why) : LeadershipNotConfirmedError();
             }
 
             _pending.Dequeue();
@@ -52,14 +52,14 @@ internal sealed class PendingAcks(ReplicaContext replica)
     {
         while (_pending.TryDequeue(out PendingAck ack))
         {
-            ReachedDurability? reached = ack.Error is null ? ReachedFor(ack) : null;
+            ReachedDurability? reached = ack.Error is null ? DurabilityReachedFor(ack) : null;
             if (ack.Error is null && reached is null)
             {
                 ack.Error = PartitionErrors.OutcomeUnknown(replica.Name, why);
             }
             else if (ack.Error is not null && !IsConfirmed(ack))
             {
-                ack.Error = NotConfirmed();
+                ack.Error = LeadershipNotConfirmedError();
             }
 
             Complete(ack, reached);
@@ -95,7 +95,7 @@ internal sealed class PendingAcks(ReplicaContext replica)
     }
 
     /// <summary>The durability reached, or null if it does not satisfy the requested acks yet.</summary>
-    private ReachedDurability? ReachedFor(in PendingAck ack)
+    private ReachedDurability? DurabilityReachedFor(in PendingAck ack)
     {
         bool isDurable = replica.Core.Durable.Offset >= ack.NextOffset;
         switch (ack.Acks)
@@ -126,6 +126,6 @@ internal sealed class PendingAcks(ReplicaContext replica)
     /// <summary>True if the error may be sent. A sequence error needs a leadership check that started after the validation (R22).</summary>
     private bool IsConfirmed(in PendingAck ack) => ack.Round == 0 || replica.Core.ConfirmedRound >= ack.Round;
 
-    private BrokerError NotConfirmed() => PartitionErrors.NotLeader(
+    private BrokerError LeadershipNotConfirmedError() => PartitionErrors.NotLeader(
         replica.Name, replica.View with { Detail = "its leader could not confirm its leadership; nothing was written" });
 }

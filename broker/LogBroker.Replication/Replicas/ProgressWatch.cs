@@ -5,8 +5,8 @@ namespace LogBroker.Replication;
 
 /// <summary>
 /// Tracks the replication progress of a partition, for operators, metrics and the choice of a successor. The leader updates it
-/// periodically, not per message, and not while all replicas are in sync and idle. Owned by the partition's loop; any thread may read the
-/// result.
+/// periodically, not per message, and not while all replicas are in sync and idle. Used only from the partition's loop; any thread may read
+/// the result.
 /// </summary>
 internal sealed class ProgressWatch(ReplicaContext replica)
 {
@@ -68,7 +68,7 @@ internal sealed class ProgressWatch(ReplicaContext replica)
         var progress = new List<ReplicaProgress>(replica.Voters.Count) { new(self, true, 0, 0, core.IsReadmitted) };
         foreach (Progress peer in core.Peers.Where(p => p.IsVoter))
         {
-            progress.Add(Of(peer, nowMs));
+            progress.Add(ProgressOf(peer, nowMs));
         }
 
         _replicas = progress;
@@ -99,7 +99,7 @@ internal sealed class ProgressWatch(ReplicaContext replica)
         return true;
     }
 
-    private ReplicaProgress Of(Progress peer, long nowMs)
+    private ReplicaProgress ProgressOf(Progress peer, long nowMs)
     {
         RaftCore core = replica.Core;
 
@@ -132,8 +132,8 @@ internal sealed class ProgressWatch(ReplicaContext replica)
 
 /// <summary>A replica's progress, as its leader sees it.</summary>
 /// <param name="Node">The replica.</param>
-/// <param name="IsInSync">True when it is reachable, has a vote, and lags by at most 10,000 records or less than two seconds.</param>
+/// <param name="IsInSync">True when it is reachable, may vote, and lags by at most 10,000 records or less than two seconds.</param>
 /// <param name="LagRecords">Records of the leader that it has not reported as durable.</param>
 /// <param name="LagMs">Milliseconds since it was last caught up with the leader; 0 when it is caught up.</param>
-/// <param name="IsReadmitted">False while it is a wiped replica without a vote.</param>
+/// <param name="IsReadmitted">False while it has no voting rights because it lost its data.</param>
 public sealed record ReplicaProgress(NodeId Node, bool IsInSync, long LagRecords, long LagMs, bool IsReadmitted);

@@ -8,8 +8,8 @@ namespace LogBroker.Replication;
 internal static class Recompression
 {
     /// <summary>
-    /// Replaces a valid batch by one with the topic's codec. A batch that would exceed a limit stays as it is: a refusal could hit the
-    /// retry of a batch that was written before the setting changed. Any thread.
+    /// Replaces a valid batch by one with the topic's codec. A batch that would exceed a limit stays as it is: it may be the retry of a
+    /// batch that was written before the setting changed, and must not be rejected. Any thread.
     /// </summary>
     public static bool TryApply(TopicInfo topic, ref BatchBuffer batch)
     {
@@ -32,8 +32,8 @@ internal static class Recompression
     }
 
     /// <summary>
-    /// True when a batch is a retry although its size or checksum differs from the stored batch with the same sequences. Followers learn
-    /// both from the log, so after a failover they are those of the recompressed batch. On the partition's loop.
+    /// True when a batch is a retry although its size or checksum differs from the stored batch with the same sequences. Followers take
+    /// size and checksum from the log, so a new leader knows only those of the recompressed batch. On the partition's loop.
     /// </summary>
     public static bool ExplainsMismatch(ReplicaContext replica, BatchBuffer sent, in SequenceVerdict stored)
     {

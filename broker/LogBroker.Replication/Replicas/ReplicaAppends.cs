@@ -8,7 +8,7 @@ namespace LogBroker.Replication;
 /// <summary>
 /// The produce path of one replica. Batches arrive on any thread and are queued. The partition's loop takes a group at a time, validates
 /// each batch, appends the accepted ones in one write, and queues an acknowledgement for each, in order. Nothing is allocated per batch:
-/// lists and buffers are reused between polls.
+/// lists and buffers are reused between polls. Rules: docs/internals/replication.md.
 /// </summary>
 internal sealed class ReplicaAppends(ReplicaContext replica, ReplicaProducers producers, ReplicaReads reads, PendingAcks acks)
 {
@@ -18,10 +18,10 @@ internal sealed class ReplicaAppends(ReplicaContext replica, ReplicaProducers pr
     private readonly ProduceQueue _queue = new(
         replica.Self.Settings.ProduceQueueBytesMax, replica.Self.Settings.ProduceQueueBatchesMax, replica.Env.Budget);
 
-    // The group that is being appended, owned by the loop.
+    // The group that is being appended, used only from the loop.
     private readonly List<ProduceEntry> _dequeued = [];
     private readonly List<PendingAck> _group = [];
-    private long _groupRound; // leadership check for this group's rejections, 0 for none
+    private long _groupLeadershipCheck; // leadership check for this group's rejections, 0 for none
     private Memory<byte>[] _batches = new Memory<byte>[16];
 
     /// <summary>Validates a batch in place and queues it. Any thread; the result goes to the callback.</summary>
@@ -41,12 +41,12 @@ internal sealed class ReplicaAppends(ReplicaContext replica, ReplicaProducers pr
             Transactional = command.Transactional,
         };
         BatchRules rules = RulesOf(topic, command);
-        entry.Error = Admit(batch, rules, isInternal, out BatchFacts facts);
+        entry.Error = ReserveAndValidate(batch, rules, isInternal, out BatchFacts facts);
         if (entry.Error is { Code: ErrorCode.CorruptBatch } && rules.IsFromKafka && BatchMender.Rebuild(batch.Span) is { } rebuilt)
         {
             batch.Return();
             batch = BatchBuffer.CopyOf(new ReadOnlySequence<byte>(rebuilt));
-            entry.Error = Admit(batch, rules, isInternal, out facts);
+            entry.Error = ReserveAndValidate(batch, rules, isInternal, out facts);
         }
 
         entry.Error ??= Recompress(topic, ref batch);
@@ -98,7 +98,7 @@ internal sealed class ReplicaAppends(ReplicaContext replica, ReplicaProducers pr
         }
     }
 
-    /// <summary>Takes the entries that the gate holds back out of the group.</summary>
+    /// <summary>Removes from the group the transactional batches that <see cref="IAppendGate"/> holds back.</summary>
     private void RemoveHeld()
     {
         Span<ProduceEntry> entries = CollectionsMarshal.AsSpan(_dequeued);
@@ -115,7 +115,7 @@ internal sealed class ReplicaAppends(ReplicaContext replica, ReplicaProducers pr
     }
 
     /// <summary>Reserves queue capacity before validating, so that an overloaded broker spends no CPU on the batch.</summary>
-    private BrokerError? Admit(BatchBuffer batch, in BatchRules rules, bool isInternal, out BatchFacts facts)
+    private BrokerError? ReserveAndValidate(BatchBuffer batch, in BatchRules rules, bool isInternal, out BatchFacts facts)
     {
         facts = default;
         bool needsCapacity = batch.Length <= rules.BatchBytesMax;
@@ -173,7 +173,7 @@ internal sealed class ReplicaAppends(ReplicaContext replica, ReplicaProducers pr
     private void AppendGroup()
     {
         _group.Clear();
-        _groupRound = 0;
+        _groupLeadershipCheck = 0;
         int batches = 0;
         int bytes = 0;
         int records = 0;
@@ -234,7 +234,7 @@ internal sealed class ReplicaAppends(ReplicaContext replica, ReplicaProducers pr
             LeaderEpoch = replica.Core.Epoch,
             AppendTimeMs = -1,
             Relay = entry.Relay,
-            Error = entry.IsRefusedForRecords ? RefusalNow(entry, nowMs) : entry.Error ?? RefusalNow(entry, nowMs),
+            Error = entry.IsRefusedForRecords ? CheckReplicaState(entry, nowMs) : entry.Error ?? CheckReplicaState(entry, nowMs),
         };
         bool hasProducer = entry.Producer.Id.IsSome;
         if (ack.Error is null && hasProducer)
@@ -279,7 +279,7 @@ internal sealed class ReplicaAppends(ReplicaContext replica, ReplicaProducers pr
         return ack;
     }
 
-    private BrokerError? RefusalNow(in ProduceEntry entry, long nowMs)
+    private BrokerError? CheckReplicaState(in ProduceEntry entry, long nowMs)
     {
         if (replica.Life != ReplicaLifecycle.Running)
         {
@@ -379,8 +379,8 @@ internal sealed class ReplicaAppends(ReplicaContext replica, ReplicaProducers pr
     {
         if (replica.Voters.Count > 1)
         {
-            _groupRound = _groupRound > 0 ? _groupRound : replica.Core.BeginRound();
-            ack.Round = _groupRound;
+            _groupLeadershipCheck = _groupLeadershipCheck > 0 ? _groupLeadershipCheck : replica.Core.BeginRound();
+            ack.Round = _groupLeadershipCheck;
         }
     }
 
@@ -395,7 +395,7 @@ internal sealed class ReplicaAppends(ReplicaContext replica, ReplicaProducers pr
         }
 
         Offset end = replica.Log.Bounds.End;
-        producers.Table.Commit(SettleGroup(end, outcome.Error));
+        producers.Table.Commit(ReconcileGroup(end, outcome.Error));
         if (outcome.Count == 0)
         {
             return;
@@ -417,7 +417,7 @@ internal sealed class ReplicaAppends(ReplicaContext replica, ReplicaProducers pr
     }
 
     /// <summary>Reconciles the group with the actual log end; returns the number of idempotent batches that were written.</summary>
-    private int SettleGroup(Offset end, BrokerError? error)
+    private int ReconcileGroup(Offset end, BrokerError? error)
     {
         int producersInLog = 0;
         for (int i = 0; i < _group.Count; i++)

@@ -5,15 +5,15 @@ namespace LogBroker.Replication;
 /// <summary>
 /// Tracks from which offset a replica of a compacted topic is consistent. While it catches up, it may lack a key's older record, which the
 /// leader has compacted away, before the newer one has arrived.
-/// Any thread, except <see cref="OnEntries"/> and <see cref="OnCaughtUp"/>, which belong to the partition's loop.
+/// Thread-safe, except <see cref="OnEntries"/> and <see cref="OnCaughtUp"/>, which run on the partition's loop.
 /// </summary>
 internal sealed class ReplicaConsistency(ReplicaContext replica)
 {
     private long _consistentFrom = long.MaxValue;
 
     /// <summary>
-    /// The offset from which a view is consistent. Before it, compaction may have removed records in favor of a newer one that this replica
-    /// lacks or does not know to be committed. Greater than any offset until the replica has all committed records.
+    /// The offset from which a materialized table is consistent. Before it, compaction may have removed records in favor of a newer one
+    /// that this replica lacks or does not know to be committed. Greater than any offset until the replica has all committed records.
     /// </summary>
     public Offset From => Offset.Max(
         new Offset(Volatile.Read(ref _consistentFrom)), Offset.Min(replica.Log.SupersededUpto, replica.Log.Bounds.End));
@@ -35,7 +35,7 @@ internal sealed class ReplicaConsistency(ReplicaContext replica)
             return;
         }
 
-        if (HasCompacted(entries))
+        if (HasCompactedBatch(entries))
         {
             Volatile.Write(ref _consistentFrom, long.MaxValue);
         }
@@ -53,7 +53,7 @@ internal sealed class ReplicaConsistency(ReplicaContext replica)
         replica.Hooks.Each(static hook => hook.OnCaughtUp());
     }
 
-    private static bool HasCompacted(ReadOnlySpan<byte> entries)
+    private static bool HasCompactedBatch(ReadOnlySpan<byte> entries)
     {
         while (!entries.IsEmpty && RecordBatch.TryParse(entries, Limits.BatchBytesMax, out RecordBatch batch) == BatchFault.None)
         {

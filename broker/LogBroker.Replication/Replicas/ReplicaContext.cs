@@ -7,7 +7,7 @@ namespace LogBroker.Replication;
 /// <summary>
 /// State shared by the components of one replica: its log, Raft core, topic and published leader state. Each component owns the rest.
 /// Ownership: <see cref="Core"/> and all mutations belong to the partition's loop. Any thread may read the topic, the leader state, the
-/// voters, the lifecycle stage and what the log publishes, and may use <see cref="Scheduler"/>.
+/// voters, the lifecycle stage and what the log publishes, and may use <see cref="Scheduler"/>. Rules: docs/internals/replication.md.
 /// </summary>
 internal sealed class ReplicaContext(
     ReplicaEnvironment env, ReplicaScheduler scheduler, PartitionLog log, RaftCore core, ReplicaIdentity identity)
@@ -41,13 +41,13 @@ internal sealed class ReplicaContext(
 
     public PartitionId Id => log.Id;
 
-    /// <summary>True for the replica of the metadata partition, whose learners never wait (R43).</summary>
+    /// <summary>True for the replica of the metadata partition, whose learners are never throttled or queued (R43).</summary>
     public bool IsMetadata => log.Id.Topic == MetadataPartition.TopicId;
 
-    /// <summary>Bytes that producers have appended since the replica was opened. Loop only.</summary>
+    /// <summary>Bytes that producers have appended since the replica was opened. Partition loop only.</summary>
     public long AppendedBytes { get; set; }
 
-    /// <summary>The expected next leader, sent in acknowledgements while a move removes this leader. Loop only.</summary>
+    /// <summary>The expected next leader, sent in acknowledgements while a reassignment removes this one. Partition loop only.</summary>
     public NodeId NextLeader { get; set; }
 
     /// <summary>The partition's index in its topic.</summary>
@@ -70,7 +70,7 @@ internal sealed class ReplicaContext(
 
     public ReplicaHooks Hooks { get; } = new();
 
-    /// <summary>What committed readers may see. Any thread may read it.</summary>
+    /// <summary>The part of the log that read_committed consumers may see. Any thread may read it.</summary>
     public StableLog Stable { get => Volatile.Read(ref field); set => Volatile.Write(ref field, value); } = StableLog.WithoutTransactions;
 
     /// <summary>Any thread.</summary>
@@ -78,7 +78,7 @@ internal sealed class ReplicaContext(
     {
         get
         {
-            LogBounds bounds = log.Bounds; // before the stable log, see there
+            LogBounds bounds = log.Bounds; // must be read before Stable; StableLog explains why
             return Stable.LastStableOffset(bounds);
         }
     }
@@ -86,7 +86,7 @@ internal sealed class ReplicaContext(
     /// <summary>Records before this offset must be fsynced before they count as committed, even in a memory topic. Loop only.</summary>
     public Offset FsyncUntil { get; set; } = Offset.Zero;
 
-    /// <summary>True if what was just appended must be flushed. Loop only.</summary>
+    /// <summary>True if what was just appended must be flushed. Partition loop only.</summary>
     public bool NeedsFlush => !core.CommitsBeforeFsync || core.Durable.Offset < FsyncUntil;
 
     /// <summary>The leader state published to other threads.</summary>
@@ -137,7 +137,9 @@ internal sealed class ReplicaContext(
         }
     }
 
-    /// <summary>Tells the core whether records count before their fsync, by the topic and <see cref="FsyncUntil"/>.</summary>
+    /// <summary>
+    /// Sets whether the core commits records before their fsync, from the topic's durability and <see cref="FsyncUntil"/>.
+    /// </summary>
     public void ApplyDurability()
     {
         bool isMemory = Topic.Config.Durability == TopicDurability.Memory && !(HasServed && core.HighWatermark < FsyncUntil);

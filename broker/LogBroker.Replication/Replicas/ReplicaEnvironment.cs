@@ -13,7 +13,7 @@ internal sealed record ReplicaEnvironment(
     /// <summary>Maximum bytes per second that this node sends to learners, and that its own learners fetch; 0 for no limit.</summary>
     public required Func<long> MoveBytesPerSecond { get; init; }
 
-    /// <summary>The throttles and copy slots shared by this node's moves.</summary>
+    /// <summary>The throttles and copy slots shared by this node's reassignments.</summary>
     public LearnerTraffic Learners { get; } = new();
 
     /// <summary>Limits the size of fetch responses to replicas that are catching up.</summary>

@@ -6,19 +6,21 @@ namespace LogBroker.Replication;
 
 /// <summary>A replica's directory id, and whether it may vote with it (R22 to R25).</summary>
 /// <param name="Directory">The directory id.</param>
-/// <param name="IsReadmitted">True when it has a vote.</param>
-/// <param name="MadeFor">The id of the reassignment that created it, or that kept it (R37, R39).</param>
+/// <param name="IsReadmitted">True when it has voting rights.</param>
+/// <param name="MadeFor">The id of the reassignment that created the replica, or of a later one that includes it (R37, R39).</param>
 internal readonly record struct ReplicaIdentity(DirectoryId Directory, bool IsReadmitted, long MadeFor = VoterLists.NoChange);
 
 /// <summary>
-/// A replica's identity in the state store, written only if it differs from the partition's initial voters: after a readmission, after
-/// damage gave this replica a new directory id (R21), and when it was created for a reassignment or deleted (R37, R39).
+/// A replica's identity in the state store, written only if it differs from the partition's initial voters: after a readmission (the leader
+/// granted voting rights), after damage gave this replica a new directory id (R21), and when it was created for a reassignment or deleted
+/// (R37, R39).
 /// <code>
 ///   d  u8 version = 1 | 16 bytes directory id | u8 1 when readmitted
 ///   d  u8 version = 2 | the same | i64 id of the reassignment that created it; only if there is one, and in a directory of format 2
 /// </code>
-/// No value means that the initial vote applies, so a deleted replica's value is kept as long as its topic exists.
-/// Failure policy: a value of another version or length is treated as lost; the replica then has no vote.
+/// No value means that the initial voting rights apply, so a deleted replica's value is kept as long as its topic exists.
+/// Failure policy: a value of another version or length is treated as lost; the replica then has no voting rights.
+/// Rule numbers refer to docs/internals/replication.md.
 /// </summary>
 internal static class ReplicaIdentityStore
 {
@@ -46,12 +48,12 @@ internal static class ReplicaIdentityStore
     /// <summary>Serializes in the oldest version that can represent the identity.</summary>
     private static byte[] ValueOf(ReplicaIdentity identity)
     {
-        bool hasMoveId = identity.MadeFor != VoterLists.NoChange;
-        var value = new byte[hasMoveId ? Version2Bytes : Version1Bytes];
-        value[0] = hasMoveId ? (byte)2 : (byte)1;
+        bool hasReassignmentId = identity.MadeFor != VoterLists.NoChange;
+        var value = new byte[hasReassignmentId ? Version2Bytes : Version1Bytes];
+        value[0] = hasReassignmentId ? (byte)2 : (byte)1;
         identity.Directory.Value.TryWriteBytes(value.AsSpan(1), bigEndian: true, out _);
         value[17] = identity.IsReadmitted ? (byte)1 : (byte)0;
-        if (hasMoveId)
+        if (hasReassignmentId)
         {
             BinaryPrimitives.WriteInt64BigEndian(value.AsSpan(Version1Bytes), identity.MadeFor);
         }
@@ -66,7 +68,7 @@ internal static class ReplicaIdentityStore
             return null;
         }
 
-        long madeFor = value![0] == 1 ? VoterLists.NoChange : BinaryPrimitives.ReadInt64BigEndian(value.AsSpan(Version1Bytes));
-        return new ReplicaIdentity(new DirectoryId(new Guid(value.AsSpan(1, 16), bigEndian: true)), value[17] != 0, madeFor);
+        long reassignmentId = value![0] == 1 ? VoterLists.NoChange : BinaryPrimitives.ReadInt64BigEndian(value.AsSpan(Version1Bytes));
+        return new ReplicaIdentity(new DirectoryId(new Guid(value.AsSpan(1, 16), bigEndian: true)), value[17] != 0, reassignmentId);
     }
 }

@@ -36,7 +36,7 @@ internal sealed class ReplicaInbox(ReplicaContext replica) : IFlushListener
         replica.Scheduler.ScheduleSubmitted();
     }
 
-    /// <summary>A hard state of this replica is durable. On the thread that wrote it.</summary>
+    /// <summary>Reports that a hard state of this replica is durable. Called on the thread that wrote it.</summary>
     public void HardStateWritten(HardState state)
     {
         _written.Enqueue(state);

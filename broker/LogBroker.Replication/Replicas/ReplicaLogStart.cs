@@ -9,32 +9,33 @@ namespace LogBroker.Replication;
 /// The log start never passes what is committed, locally durable, and covered by a stored producer snapshot. A leader's own
 /// deletions also wait for open transactions (T20).
 /// <see cref="DeleteRecords"/> may be called on any thread; the rest runs on the partition's loop.
+/// Rule numbers refer to docs/internals/replication.md and docs/internals/transactions.md.
 /// </summary>
 internal sealed class ReplicaLogStart(ReplicaContext replica, ReplicaProducers producers)
 {
     /// <summary>Deletions that may wait for a flush and a majority; more are refused as busy.</summary>
-    private const int TrimsMax = 1_000;
+    private const int DeletionsMax = 1_000;
 
     /// <summary>How long a deletion waits for a flush and a majority: less than the client's timeout.</summary>
-    private const int TrimMsMax = 20_000;
+    private const int DeletionTimeoutMs = 20_000;
 
-    private readonly List<TrimRequest> _trims = [];
+    private readonly List<PendingDeletion> _deletions = [];
     private Offset _leadersStart = Offset.Zero; // the highest that a leader has reported
 
     /// <summary>A pending deletion.</summary>
     /// <param name="Before">The log start wanted.</param>
     /// <param name="DeadlineMs">When it times out, in monotonic time.</param>
     /// <param name="Done">Completes when a majority has it.</param>
-    private sealed record TrimRequest(Offset Before, long DeadlineMs, TaskCompletionSource<Result<Offset>> Done);
+    private sealed record PendingDeletion(Offset Before, long DeadlineMs, TaskCompletionSource<Result<Offset>> Done);
 
     /// <summary>Number of pending deletions. Any thread; may be slightly stale.</summary>
-    public int TrimsCount => _trims.Count;
+    public int TrimsCount => _deletions.Count;
 
     /// <summary>True while this replica still exposes committed records that other replicas have deleted.</summary>
-    public bool IsBehindOthers => replica.Core.LogStart < Offset.Min(OthersStart, replica.Core.HighWatermark);
+    public bool IsBehindOthers => replica.Core.LogStart < Offset.Min(HighestReportedStart, replica.Core.HighWatermark);
 
     /// <summary>The highest log start that other replicas have reported.</summary>
-    private Offset OthersStart => Offset.Max(_leadersStart, replica.Core.PeersLogStart);
+    private Offset HighestReportedStart => Offset.Max(_leadersStart, replica.Core.PeersLogStart);
 
     /// <summary>
     /// Advances the log start to an offset; -1 means the last stable offset. Waits up to 20 seconds for the earlier records to be flushed
@@ -54,7 +55,7 @@ internal sealed class ReplicaLogStart(ReplicaContext replica, ReplicaProducers p
                 return;
             }
 
-            _trims.Add(new TrimRequest(wanted, replica.Self.RunningMs + TrimMsMax, done));
+            _deletions.Add(new PendingDeletion(wanted, replica.Self.RunningMs + DeletionTimeoutMs, done));
             if (wanted > replica.Core.Durable.Offset)
             {
                 replica.RequestFlush();
@@ -71,7 +72,7 @@ internal sealed class ReplicaLogStart(ReplicaContext replica, ReplicaProducers p
     {
         Offset start = replica.Core.LogStart;
         Follow();
-        Trim();
+        ApplyDeletions();
         return replica.Core.LogStart > start;
     }
 
@@ -81,7 +82,7 @@ internal sealed class ReplicaLogStart(ReplicaContext replica, ReplicaProducers p
     /// </summary>
     public void Follow()
     {
-        Offset reported = OthersStart;
+        Offset reported = HighestReportedStart;
         if (reported <= replica.Core.LogStart || replica.Log.Damage is not null)
         {
             return;
@@ -109,7 +110,9 @@ internal sealed class ReplicaLogStart(ReplicaContext replica, ReplicaProducers p
         }
     }
 
-    /// <summary>Updates the core's log start and its batch start. After a compaction that batch may be a larger, empty one.</summary>
+    /// <summary>
+    /// Passes the log start, and the base offset of its batch, to the core. Compaction may merge that batch into a larger one.
+    /// </summary>
     public void SyncLogStart()
     {
         LogPosition start = replica.Log.Bounds.Start;
@@ -120,25 +123,25 @@ internal sealed class ReplicaLogStart(ReplicaContext replica, ReplicaProducers p
     public void OnLeadershipLost()
     {
         var view = new ReplicaView(replica.Core.Leader, replica.Core.Epoch, false, "leadership was lost");
-        foreach ((Offset before, _, TaskCompletionSource<Result<Offset>> done) in _trims)
+        foreach ((Offset before, _, TaskCompletionSource<Result<Offset>> done) in _deletions)
         {
             done.TrySetResult(before > replica.Core.LogStart
                 ? replica.NotLeader(view)
                 : PartitionErrors.TrimUnknown(replica.Name, before, "leadership was lost before a majority had it"));
         }
 
-        _trims.Clear();
+        _deletions.Clear();
     }
 
     /// <summary>Fails the pending deletions, because the replica is stopping.</summary>
     public void Stop()
     {
-        foreach (TrimRequest trim in _trims)
+        foreach (PendingDeletion deletion in _deletions)
         {
-            trim.Done.TrySetResult(PartitionErrors.ShuttingDown(replica.Name));
+            deletion.Done.TrySetResult(PartitionErrors.ShuttingDown(replica.Name));
         }
 
-        _trims.Clear();
+        _deletions.Clear();
     }
 
     private BrokerError? RefusalOf(Offset wanted, bool validateOnly)
@@ -156,15 +159,15 @@ internal sealed class ReplicaLogStart(ReplicaContext replica, ReplicaProducers p
             return PartitionErrors.OutOfRange(replica.Name, wanted.Value, replica.Core.LogStart, replica.Core.HighWatermark);
         }
 
-        return !validateOnly && _trims.Count >= TrimsMax ? PartitionErrors.BusyTrims(replica.Name, TrimsMax) : null;
+        return !validateOnly && _deletions.Count >= DeletionsMax ? PartitionErrors.BusyTrims(replica.Name, DeletionsMax) : null;
     }
 
     /// <summary>Applies pending deletions as far as the log is durable, and completes those that a majority has stored.</summary>
-    private void Trim()
+    private void ApplyDeletions()
     {
-        for (int i = 0; i < _trims.Count; i++)
+        for (int i = 0; i < _deletions.Count; i++)
         {
-            (Offset before, long deadlineMs, TaskCompletionSource<Result<Offset>> done) = _trims[i];
+            (Offset before, long deadlineMs, TaskCompletionSource<Result<Offset>> done) = _deletions[i];
             bool isAppliedLocally = before <= replica.Core.LogStart || (before <= replica.Stable.StableLimit && TryAdvance(before));
             if (isAppliedLocally && replica.Core.IsLogStartOnMajority(before))
             {
@@ -181,7 +184,7 @@ internal sealed class ReplicaLogStart(ReplicaContext replica, ReplicaProducers p
                 continue;
             }
 
-            _trims.RemoveAt(i--);
+            _deletions.RemoveAt(i--);
         }
     }
 

@@ -2,7 +2,7 @@ using LogBroker.Storage;
 
 namespace LogBroker.Replication;
 
-/// <summary>A replica's periodic maintenance: retention, expiry, snapshots and hints. Owned by the partition's loop.</summary>
+/// <summary>A replica's periodic maintenance: retention, expiry, snapshots and hints. Used only from the partition's loop.</summary>
 internal sealed class ReplicaMaintenance(ReplicaContext replica, ReplicaProducers producers, ReplicaLogStart logStart)
 {
     public void Maintain()

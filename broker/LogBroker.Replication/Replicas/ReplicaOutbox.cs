@@ -7,15 +7,15 @@ namespace LogBroker.Replication;
 /// <summary>
 /// Sends a replica's messages: those of the core and, as leader, the log entries that each follower waits for. For a follower that is
 /// catching up, entries are read on threads that may block on the disk, one read per partition at a time, in larger pieces
-/// (<see cref="CatchUpShares"/>), and yield to traffic at the log tail. Learners get what <see cref="LearnerCopies"/> allows. Owned by the
-/// partition's loop.
+/// (<see cref="CatchUpShares"/>), and yield to traffic at the log tail. Learners get what <see cref="LearnerCopies"/> allows. Used only
+/// from the partition's loop.
 /// </summary>
-internal sealed class ReplicaOutbox(ReplicaContext replica, ProducerSnapshotTransfer producers, LearnerCopies copies)
+internal sealed class ReplicaOutbox(ReplicaContext replica, ProducerSnapshotTransfer snapshotTransfer, LearnerCopies copies)
 {
     /// <summary>A follower that lags by more records than this is in catch-up mode.</summary>
     private const long CatchUpRecords = 50_000;
 
-    /// <summary>So is one that lags by more bytes than this, estimated from the size of the records sent last.</summary>
+    /// <summary>A follower that lags by more bytes than this is in catch-up mode too. Estimated from the records sent last.</summary>
     private const long CatchUpBytes = 16 * 1024 * 1024;
 
     private bool _isColdReading;
@@ -47,7 +47,7 @@ internal sealed class ReplicaOutbox(ReplicaContext replica, ProducerSnapshotTran
         IReadOnlyList<Progress> peers = replica.Core.Peers;
         for (int i = 0; i < peers.Count; i++)
         {
-            if (replica.Core.MustSendReadmission(peers[i]) && producers.MayReadmit())
+            if (replica.Core.MustSendReadmission(peers[i]) && snapshotTransfer.MayReadmit())
             {
                 Respond(peers[i], null, readmits: true); // sent separately: its payload is not log entries
             }
@@ -85,8 +85,8 @@ internal sealed class ReplicaOutbox(ReplicaContext replica, ProducerSnapshotTran
             return;
         }
 
-        long lacking = replica.Core.End - peer.Position.Offset;
-        bool isCatchUp = lacking > CatchUpRecords || lacking * _recordBytes > CatchUpBytes;
+        long lagRecords = replica.Core.End - peer.Position.Offset;
+        bool isCatchUp = lagRecords > CatchUpRecords || lagRecords * _recordBytes > CatchUpBytes;
         ClusterSettings settings = replica.Self.Settings.Cluster!;
         int bytesMax = copies.BytesAllowed(peer, settings.FetchBytesMax);
         if (bytesMax == 0)
@@ -186,5 +186,5 @@ internal sealed class ReplicaOutbox(ReplicaContext replica, ProducerSnapshotTran
         });
     }
 
-    private void Send(NodeId to, PartitionMessage message) => replica.Env.Peers.Send(to, producers.With(message));
+    private void Send(NodeId to, PartitionMessage message) => replica.Env.Peers.Send(to, snapshotTransfer.With(message));
 }

@@ -4,14 +4,14 @@ using LogBroker.Storage;
 namespace LogBroker.Replication;
 
 /// <summary>
-/// Serves consumer requests to one replica (R29), and holds its parked fetches. Requests may come from any thread and use the state that
-/// the log and the replica publish. <see cref="OnAppended"/>, <see cref="OnHighWatermark"/> and <see cref="Truncate"/> run on the
-/// partition's loop.
+/// Serves consumer requests to one replica (R29), and holds its parked (waiting) fetches. Requests may come from any thread and use the
+/// state that the log and the replica publish. <see cref="OnAppended"/>, <see cref="OnHighWatermark"/> and <see cref="Truncate"/> run on
+/// the partition's loop. Rules: docs/internals/replication.md and docs/internals/transactions.md.
 /// </summary>
 internal sealed class ReplicaReads(ReplicaContext replica)
 {
     /// <summary>Groups of batches above the high watermark, in log order: where each ends, and its bytes.</summary>
-    private readonly Queue<(Offset Next, int Bytes)> _invisible = new();
+    private readonly Queue<(Offset Next, int Bytes)> _uncommitted = new();
     private volatile bool _hasServedAsFollower;
 
     /// <summary>True once a consumer has read here while another node led. Any thread.</summary>
@@ -80,7 +80,7 @@ internal sealed class ReplicaReads(ReplicaContext replica)
         }
     }
 
-    /// <summary>Resolves a position in this partition to an offset.</summary>
+    /// <summary>Looks up an offset by timestamp, or relative to the start or end of the log.</summary>
     public Result<FoundOffset> FindOffset(LogQuery query)
     {
         ReplicaView view = replica.View;
@@ -113,21 +113,21 @@ internal sealed class ReplicaReads(ReplicaContext replica)
             EpochEnd end = EndOf(epoch, epochs, replica.Log.Bounds.End);
             if (replica.View == view)
             {
-                return end; // read under one leadership; a client would take an end that is too low for a truncation
+                return end; // read under one leadership, because a client would mistake too low an end for a truncation
             }
         }
     }
 
     /// <summary>Records bytes appended up to an offset.</summary>
-    public void OnAppended(Offset next, int bytes) => _invisible.Enqueue((next, bytes));
+    public void OnAppended(Offset next, int bytes) => _uncommitted.Enqueue((next, bytes));
 
     /// <summary>Reports to parked fetches how many bytes the high watermark passed.</summary>
     public void OnHighWatermark(Offset highWatermark)
     {
         long bytes = 0;
-        while (_invisible.TryPeek(out (Offset Next, int Bytes) group) && group.Next <= highWatermark)
+        while (_uncommitted.TryPeek(out (Offset Next, int Bytes) group) && group.Next <= highWatermark)
         {
-            _invisible.Dequeue();
+            _uncommitted.Dequeue();
             bytes += group.Bytes;
         }
 
@@ -138,7 +138,7 @@ internal sealed class ReplicaReads(ReplicaContext replica)
     }
 
     /// <summary>Forgets the batches that a truncation to this end removed.</summary>
-    public void Truncate(Offset end) => _invisible.Keep(g => g.Next <= end);
+    public void Truncate(Offset end) => _uncommitted.Keep(g => g.Next <= end);
 
     private Result<LogSlice> WithoutAborted(LogSlice slice, StableLog stable)
     {
@@ -166,7 +166,9 @@ internal sealed class ReplicaReads(ReplicaContext replica)
         }
     }
 
-    /// <summary>R50: refuses a reader whose offset lies after the start of an epoch that began since it read.</summary>
+    /// <summary>
+    /// R50: rejects a fetch whose offset is past the end of the epoch in which the client last read: those records were lost.
+    /// </summary>
     private BrokerError? LostTail(in FetchItem item)
     {
         LogEpochs epochs = replica.Log.Epochs;
@@ -232,7 +234,7 @@ internal sealed class ReplicaReads(ReplicaContext replica)
             return new FoundOffset(hit.Offset, hit.TimestampMs, view.Epoch);
         }
 
-        // A log that was closed meanwhile has nothing either.
+        // A log that was closed meanwhile also finds nothing, so check that this replica still serves.
         return replica.RefusalOfLeader(replica.View, Epoch.None) is { } error ? error : new FoundOffset(end, -1, view.Epoch);
     }
 }

@@ -5,12 +5,12 @@ using LogBroker.Storage;
 
 namespace LogBroker.Replication;
 
-/// <summary>Starts a replica's Raft core from the recovered log and the state store (R20).</summary>
+/// <summary>Starts a replica's Raft core from the recovered log and the state store (R20). Rules: docs/internals/replication.md.</summary>
 internal static class ReplicaRecovery
 {
     /// <summary>
-    /// R40: a sole voter that lost its state store has no leader to readmit it, so it durably restores its own vote. A partly copied log
-    /// may end at a marker from a time when this node was the only voter, so the metadata must show no later assignment.
+    /// R40: a sole voter that lost its state store has no leader to restore its voting rights, so it durably restores them itself. A partly
+    /// copied log may end in an epoch in which this node was the only voter, so the metadata must show no later assignment.
     /// </summary>
     public static ReplicaIdentity IdentityOf(
         ReplicaEnvironment env, PartitionLog log, ReplicaIdentity identity, IReadOnlyList<NodeId> voters, TopicInfo topic)

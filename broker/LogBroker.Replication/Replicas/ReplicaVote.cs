@@ -3,15 +3,18 @@ using LogBroker.Storage;
 namespace LogBroker.Replication;
 
 /// <summary>
-/// Updates the stored identity of a running replica when it gets its vote (R24, R37) or a later reassignment keeps it (R39). The core is
-/// notified only once the change is durable. Owned by the partition's loop, except where noted.
+/// Updates the stored identity of a running replica when it is granted voting rights (R24, R37) or a later reassignment includes it (R39).
+/// The core is notified only once the change is durable. Used only from the partition's loop, except where noted.
+/// Rule numbers refer to docs/internals/replication.md.
 /// </summary>
 internal sealed class ReplicaVote(ReplicaContext replica, ReplicaProducers producers, ProducerSnapshotTransfer snapshotTransfer)
 {
     private ReplicaIdentity _written = replica.Identity;
-    private long _madeFor = replica.Identity.MadeFor; // as far as it is durable
+    private long _durableReassignmentId = replica.Identity.MadeFor; // _written may already hold a newer one
 
-    /// <summary>Stores the vote that the leader granted, together with any producer state that the local log cannot provide.</summary>
+    /// <summary>
+    /// Stores the voting rights that the leader granted, together with any producer state that the local log cannot provide.
+    /// </summary>
     public void StoreReadmission()
     {
         var batch = new StateBatch();
@@ -31,29 +34,29 @@ internal sealed class ReplicaVote(ReplicaContext replica, ReplicaProducers produ
     /// Stores a higher reassignment id. One reassignment may cover thousands of replicas, so they share an fsync. Completes when it is
     /// durable, or immediately if the replica has stopped. Any thread.
     /// </summary>
-    public Task KeepFor(long change)
+    public Task KeepFor(long reassignmentId)
     {
         var done = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         replica.Scheduler.Post(() =>
         {
-            if (replica.Life == ReplicaLifecycle.Stopped || change <= _madeFor)
+            if (replica.Life == ReplicaLifecycle.Stopped || reassignmentId <= _durableReassignmentId)
             {
                 done.SetResult();
                 return;
             }
 
-            Write(Math.Max(change, _written.MadeFor));
+            Write(Math.Max(reassignmentId, _written.MadeFor));
             replica.Env.Threads.HardStates.RequestSync(() => replica.Scheduler.Post(() =>
             {
-                _madeFor = Math.Max(change, _madeFor);
-                replica.Core.OnKeptByReassignment(_madeFor);
+                _durableReassignmentId = Math.Max(reassignmentId, _durableReassignmentId);
+                replica.Core.OnKeptByReassignment(_durableReassignmentId);
                 done.SetResult();
             }));
         });
         return done.Task;
     }
 
-    private void Write(long madeFor)
+    private void Write(long reassignmentId)
     {
         if (replica.Env.Logs.RaiseFormat is { } raise)
         {
@@ -61,7 +64,7 @@ internal sealed class ReplicaVote(ReplicaContext replica, ReplicaProducers produ
         }
 
         var batch = new StateBatch();
-        _written = _written with { MadeFor = madeFor };
+        _written = _written with { MadeFor = reassignmentId };
         ReplicaIdentityStore.Put(batch, replica.Id, _written);
         replica.WriteState(batch, sync: false);
     }

@@ -10,13 +10,13 @@ public readonly struct BatchBuffer
 {
     private readonly byte[] _array;
     private readonly int _start;
-    private readonly SharedBuffer? _whole;
+    private readonly SharedBuffer? _shared;
 
     private BatchBuffer(byte[] array, int start, int length, SharedBuffer? whole)
     {
         _array = array;
         _start = start;
-        _whole = whole;
+        _shared = whole;
         Length = length;
     }
 
@@ -42,9 +42,9 @@ public readonly struct BatchBuffer
     /// <summary>Returns the buffer to the pool; it must not be used afterwards. Does nothing for a default value.</summary>
     public void Return()
     {
-        if (_whole is not null)
+        if (_shared is not null)
         {
-            _whole.Release();
+            _shared.Release();
         }
         else if (_array is not null)
         {

@@ -10,10 +10,10 @@ public readonly record struct FetchItem(TopicPartition Partition, Offset Offset,
     public Epoch LastFetchedEpoch { get; init; }
 }
 
-/// <summary>A long poll.</summary>
+/// <summary>A long poll. Rules: docs/internals/replication.md and docs/internals/transactions.md.</summary>
 /// <param name="Items">At most <see cref="Limits.PartitionsPerNodeMax"/>.</param>
 /// <param name="BytesMin">Respond as soon as this many bytes are available, at least 1.</param>
-/// <param name="BytesMax">In sum; the first partition with data may exceed it by one batch.</param>
+/// <param name="BytesMax">The limit for the whole response; the first partition with data may exceed it by one batch.</param>
 /// <param name="WaitMsMax">0 responds immediately.</param>
 public sealed record FetchCommand(IReadOnlyList<FetchItem> Items, int BytesMin, int BytesMax, int WaitMsMax)
 {
@@ -38,7 +38,7 @@ public readonly record struct FetchedItem(
     Offset HighWatermark,
     Epoch LeaderEpoch)
 {
-    /// <summary>Where committed fetches end (T18). Kafka's clients get it as the last stable offset.</summary>
+    /// <summary>Where read_committed fetches end (T18). Kafka's clients get it as the last stable offset.</summary>
     public Offset StableEnd { get; init; } = HighWatermark;
 
     /// <summary>Where this fetch ends at the latest: <see cref="StableEnd"/>, or the high watermark if it reads uncommitted.</summary>

@@ -27,7 +27,7 @@ public readonly record struct LogQuery(LogQueryKind Kind, long Value)
     /// <summary>Also returns how long the record at that offset has been in the partition; costs a read.</summary>
     public bool WithAge { get; init; }
 
-    /// <summary>True if the log ends at the high watermark; otherwise the last stable offset takes its place.</summary>
+    /// <summary>True to treat the high watermark as the log end; false for the last stable offset.</summary>
     public bool ReadsUncommitted { get; init; }
 
     /// <summary>The epoch that the client expects, or <see cref="Epoch.None"/>.</summary>
@@ -46,7 +46,7 @@ public readonly record struct FoundOffset(Offset Offset, long TimestampMs, Epoch
     /// <summary>With <see cref="AgeMs"/>: true if nothing but transaction markers and aborted records follows the offset.</summary>
     public bool OnlyMarkersFollow { get; init; }
 
-    /// <summary>The epoch in which the record at the offset was written; at the end of the log that of the last one.</summary>
+    /// <summary>The epoch in which the record at the offset was written; at the log end, the last epoch.</summary>
     public Epoch RecordEpoch { get; init; }
 }
 

@@ -4,7 +4,7 @@ using LogBroker.Storage;
 
 namespace LogBroker.Replication;
 
-/// <summary>Errors of the produce and fetch paths that name a partition.</summary>
+/// <summary>Errors of the produce and fetch paths that name a partition. Rules: docs/internals/replication.md.</summary>
 internal static class PartitionErrors
 {
     public static BrokerError NotLeader(TopicPartition partition, ReplicaView view) => Named(
@@ -70,7 +70,9 @@ internal static class PartitionErrors
     public static BrokerError Busy(TopicPartition partition, int bytes) => Named(
         partition, ErrorCode.Busy, $"the queue of partition {partition} has no capacity for {bytes} bytes; nothing was written");
 
-    /// <summary>Busy, because every released SDK retries that code, and Kafka's clients get it as NOT_ENOUGH_REPLICAS.</summary>
+    /// <summary>
+    /// Uses the code Busy, because every released SDK retries that code, and Kafka's clients get it as NOT_ENOUGH_REPLICAS.
+    /// </summary>
     public static BrokerError NotEnoughReplicas(TopicPartition partition, int inSyncMin) => Named(
         partition,
         ErrorCode.Busy,

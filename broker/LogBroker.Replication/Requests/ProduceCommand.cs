@@ -5,10 +5,10 @@ namespace LogBroker.Replication;
 /// <summary>The acknowledgement level that a producer requests. The numbers are wire values.</summary>
 public enum RequiredAcks
 {
-    /// <summary>A majority has it, as durably as the topic says.</summary>
+    /// <summary>A majority has the batch: on disk, or in memory if the topic's durability allows that.</summary>
     Quorum = 1,
 
-    /// <summary>The leader has appended it, as durably as the topic says.</summary>
+    /// <summary>The leader has the batch: on disk, or in memory if the topic's durability allows that.</summary>
     Leader = 2,
 
     /// <summary>The leader has accepted it.</summary>
@@ -48,13 +48,13 @@ public readonly record struct ProduceCommand(
     Epoch LeaderEpoch)
 {
     /// <summary>
-    /// The offset that the first record must get, 0 or more, or null: else <see cref="ErrorCode.OffsetMismatch"/> and nothing is written.
+    /// If set, the offset that the first record must get. Otherwise the batch fails with <see cref="ErrorCode.OffsetMismatch"/>.
     /// </summary>
     public long? ExpectedOffset { get; init; }
 
     /// <summary>
-    /// The offset of the newest record of the key of the batch's only record, -1 for none, or null: else
-    /// <see cref="ErrorCode.KeyVersionMismatch"/> and nothing is written. Compacted topics only.
+    /// If set, the batch must have one record, and its key's newest record must be at this offset (-1: the key must not exist). Otherwise
+    /// the batch fails with <see cref="ErrorCode.KeyVersionMismatch"/>. Compacted topics only.
     /// </summary>
     public long? ExpectedKeyVersion { get; init; }
 
@@ -67,7 +67,7 @@ public readonly record struct ProduceCommand(
     /// <summary>True if the caller has no other batch in flight and holds no lock, so the batch may be written on its thread.</summary>
     public bool IsOnlyInFlight { get; init; }
 
-    /// <summary>True while nodes of the first release must be able to decompress the batch.</summary>
+    /// <summary>True while nodes of version 0.1.0 must be able to decompress the batch.</summary>
     internal bool IsForFirstRelease { get; init; }
 }
 
@@ -91,13 +91,13 @@ public readonly record struct ProduceOutcome(
     bool IsDuplicate,
     long AppendTimeMs)
 {
-    /// <summary>The node that a move will probably make the leader, or none.</summary>
+    /// <summary>The node that a reassignment will probably make the leader, or none.</summary>
     public NodeId NextLeader { get; init; }
 }
 
 /// <summary>The callback for produce results. Called on the broker's own threads: hand off and return, never block or throw.</summary>
 public interface IProduceCallback
 {
-    /// <summary>One batch is done.</summary>
+    /// <summary>Reports the result of one batch.</summary>
     void Completed(ulong correlationId, in ProduceOutcome outcome);
 }

@@ -3,6 +3,7 @@ using LogBroker.Protocol;
 namespace LogBroker.Replication;
 
 /// <summary>A batch, or a rejection that keeps its place in the order, queued for the partition's loop.</summary>
+/// <remarks>Rule numbers refer to docs/internals/replication.md.</remarks>
 internal struct ProduceEntry
 {
     public IProduceCallback Callback;

@@ -13,10 +13,10 @@ internal interface IBrokerThreads
 
     HardStateQueue HardStates { get; }
 
-    /// <summary>Everything that polls partitions.</summary>
+    /// <summary>The workers that run partitions.</summary>
     IReadOnlyList<IWorker> Loops { get; }
 
-    /// <summary>Starts background work off the caller's thread. When pumped, work starts in call order.</summary>
+    /// <summary>Starts background work off the caller's thread. With <see cref="PumpedThreads"/>, work starts in call order.</summary>
     void Start(Func<Task> work);
 
     /// <summary>Queues a compaction on the cleaner thread; false if that thread has stopped.</summary>
@@ -25,7 +25,7 @@ internal interface IBrokerThreads
     /// <summary>Waits for the running compaction; later ones do not start.</summary>
     void StopCleaning();
 
-    /// <summary>Calls an action at each interval. When pumped, uses the clock's timers.</summary>
+    /// <summary>Calls an action at each interval. <see cref="PumpedThreads"/> uses the clock's timers.</summary>
     IDisposable StartTicks(TimeProvider time, TimeSpan interval, Action tick);
 
     /// <summary>The threads for reads that block on the disk; null to keep those reads on the caller's thread.</summary>
@@ -166,7 +166,9 @@ internal sealed class PumpedThreads(LogEnvironment env, bool isOneOfSeveral) : I
     public IDisposable StartTicks(TimeProvider time, TimeSpan interval, Action tick) =>
         time.CreateTimer(static t => ((Action)t!)(), tick, interval, interval);
 
-    /// <summary>One of several brokers cannot progress alone, so it returns the task for their driver to complete.</summary>
+    /// <summary>
+    /// Steps until the task completes. With <see cref="IsDriven"/> it returns the task at once, for the driver to complete.
+    /// </summary>
     public Task Until(Task task)
     {
         if (IsDriven)
@@ -222,7 +224,7 @@ internal sealed class PumpedThreads(LogEnvironment env, bool isOneOfSeveral) : I
             return false;
         }
 
-        _ = Guarded(work);
+        _ = RunOrFail(work);
         return true;
     }
 
@@ -231,7 +233,7 @@ internal sealed class PumpedThreads(LogEnvironment env, bool isOneOfSeveral) : I
     /// <summary>Runs a group commit; false if none was requested.</summary>
     public bool Flush() => Flushes.RunFlush() > 0;
 
-    private async Task Guarded(Func<Task> work)
+    private async Task RunOrFail(Func<Task> work)
     {
         try
         {

@@ -8,6 +8,7 @@ namespace LogBroker.Replication;
 /// of partitions share an fsync. Each replica is notified of its states in request order. <see cref="KnownDisks"/> is written the same way.
 /// Failure policy: a failed write terminates the process, and no notification follows it.
 /// Ownership: requests may come from any thread. Commits run on a dedicated thread or, without one, in <see cref="RunCommit"/>'s caller.
+/// Rule numbers refer to docs/internals/replication.md.
 /// </summary>
 internal sealed class HardStateQueue : IWorker, IDisposable
 {

@@ -3,9 +3,9 @@ using LogBroker.Storage;
 namespace LogBroker.Replication;
 
 /// <summary>
-/// Lets a caller poll an idle replica inline, on its own thread. For one small batch, switching to the loop and back costs more than the
-/// append. A poll may block on the disk, so only one inline poll runs at a time and the other pool threads keep serving heartbeats. An
-/// exception from a partition terminates the process, as on a loop. Thread-safe.
+/// Lets a caller poll an idle replica (do its pending work) inline, on its own thread. For one small batch, switching to the loop and back
+/// costs more than the append. A poll may block on the disk, so only one inline poll runs at a time and the other pool threads keep serving
+/// heartbeats. An exception from a partition terminates the process, as on a loop. Thread-safe.
 /// </summary>
 internal sealed class InlinePolls(IFatalFailure fatal) : IWorker
 {

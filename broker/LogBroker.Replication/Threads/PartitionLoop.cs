@@ -2,7 +2,7 @@ using LogBroker.Storage;
 
 namespace LogBroker.Replication;
 
-/// <summary>Schedules polls of partitions that have work. Thread-safe.</summary>
+/// <summary>Schedules polls of partitions. A poll does all of a replica's pending work. Thread-safe.</summary>
 internal interface IPartitionScheduler
 {
     /// <summary>Schedules a call of <see cref="ReplicaScheduler.Poll"/>, after those scheduled earlier.</summary>

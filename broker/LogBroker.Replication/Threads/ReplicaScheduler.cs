@@ -13,9 +13,9 @@ namespace LogBroker.Replication;
 internal sealed class ReplicaScheduler(IPartitionScheduler scheduler, Action work)
 {
     private readonly ConcurrentQueue<Action> _posted = new();
-    private Action? _polled;
+    private Action? _afterPoll;
     private int _isScheduled;
-    private int _polls;
+    private int _pollRequests;
     private volatile bool _isClosed;
 
     public void Schedule() => scheduler.Schedule(this);
@@ -43,7 +43,7 @@ internal sealed class ReplicaScheduler(IPartitionScheduler scheduler, Action wor
         ScheduleSubmitted();
     }
 
-    /// <summary>Runs what was posted. For the poll only.</summary>
+    /// <summary>Runs the posted actions. Call only from a poll.</summary>
     public void RunPosted()
     {
         while (_posted.TryDequeue(out Action? action))
@@ -56,7 +56,7 @@ internal sealed class ReplicaScheduler(IPartitionScheduler scheduler, Action wor
     /// Registers a one-time callback for the end of the current or next poll, replacing any pending one. A full fence: the caller either
     /// sees what a poll has published, or is called back for that poll.
     /// </summary>
-    public void AfterNextPoll(Action polled) => Interlocked.Exchange(ref _polled, polled);
+    public void AfterNextPoll(Action polled) => Interlocked.Exchange(ref _afterPoll, polled);
 
     /// <summary>For the scheduler: returns false if the replica is already scheduled.</summary>
     public bool TryMarkScheduled() => Interlocked.Exchange(ref _isScheduled, 1) == 0;
@@ -67,7 +67,7 @@ internal sealed class ReplicaScheduler(IPartitionScheduler scheduler, Action wor
     /// <summary>Does all pending work. Only the loop calls it, until the loop has stopped.</summary>
     public void Poll()
     {
-        if (Interlocked.Increment(ref _polls) != 1)
+        if (Interlocked.Increment(ref _pollRequests) != 1)
         {
             return;
         }
@@ -75,10 +75,10 @@ internal sealed class ReplicaScheduler(IPartitionScheduler scheduler, Action wor
         int seen;
         do
         {
-            seen = Volatile.Read(ref _polls);
+            seen = Volatile.Read(ref _pollRequests);
             work();
         }
-        while (Interlocked.Add(ref _polls, -seen) != 0);
+        while (Interlocked.Add(ref _pollRequests, -seen) != 0);
 
         NotifyPolled();
     }
@@ -86,13 +86,13 @@ internal sealed class ReplicaScheduler(IPartitionScheduler scheduler, Action wor
     /// <summary>Polls once, unless a poll is scheduled or running. Work submitted meanwhile is left to the loop.</summary>
     public bool TryPollOnce()
     {
-        if (Volatile.Read(ref _isScheduled) != 0 || Interlocked.CompareExchange(ref _polls, 1, 0) != 0)
+        if (Volatile.Read(ref _isScheduled) != 0 || Interlocked.CompareExchange(ref _pollRequests, 1, 0) != 0)
         {
             return false;
         }
 
         work();
-        if (Interlocked.Exchange(ref _polls, 0) != 1)
+        if (Interlocked.Exchange(ref _pollRequests, 0) != 1)
         {
             ScheduleSubmitted();
         }
@@ -111,14 +111,14 @@ internal sealed class ReplicaScheduler(IPartitionScheduler scheduler, Action wor
         }
     }
 
-    /// <summary>The loop is not needed any more.</summary>
+    /// <summary>Marks the replica as closed: from now on, a thread that submits work polls inline.</summary>
     public void Close() => _isClosed = true;
 
     private void NotifyPolled()
     {
-        if (Volatile.Read(ref _polled) is not null)
+        if (Volatile.Read(ref _afterPoll) is not null)
         {
-            Interlocked.Exchange(ref _polled, null)?.Invoke();
+            Interlocked.Exchange(ref _afterPoll, null)?.Invoke();
         }
     }
 }

@@ -15,16 +15,16 @@ internal static class MetadataPartition
     /// <summary>Its only partition.</summary>
     public static PartitionId PartitionId => new(TopicId, 0);
 
-    /// <summary>The metadata topic: unlimited retention, small segments, durable, initially placed on the founders.</summary>
-    public static TopicInfo TopicWith(int segmentBytesMax, IReadOnlyList<FormedVoter> founders) => new(
+    /// <summary>The metadata topic: unlimited retention, small segments, durable, initially placed on the bootstrap nodes.</summary>
+    public static TopicInfo TopicWith(int segmentBytesMax, IReadOnlyList<FormedVoter> bootstrapNodes) => new(
         TopicName,
         TopicId,
         1,
-        founders.Count,
+        bootstrapNodes.Count,
         new Dictionary<string, string>(),
         new TopicConfig { RetentionMs = -1, SegmentBytesMax = segmentBytesMax, SegmentAgeMsMax = long.MaxValue },
         "")
     {
-        Placements = [new PartitionPlacement(founders)],
+        Placements = [new PartitionPlacement(bootstrapNodes)],
     };
 }

@@ -21,7 +21,7 @@ public enum MoveState
     Cancelled = 4,
 }
 
-/// <summary>The progress of a partition's reassignment, as its leader sees it. Immutable.</summary>
+/// <summary>The progress of a partition's reassignment, as its leader sees it. Immutable. Rules: docs/internals/replication.md.</summary>
 /// <param name="State">Its state.</param>
 /// <param name="Reason">What it waits for or does, in one sentence; never empty.</param>
 /// <param name="StateMs">Milliseconds since it entered this state.</param>

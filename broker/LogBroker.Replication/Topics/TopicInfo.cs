@@ -4,7 +4,7 @@ using LogBroker.Storage;
 
 namespace LogBroker.Replication;
 
-/// <summary>A topic as recorded in the metadata log.</summary>
+/// <summary>A topic as recorded in the metadata log. Rules: docs/internals/replication.md.</summary>
 /// <param name="Name">Its name.</param>
 /// <param name="Id">Its id.</param>
 /// <param name="PartitionCount">Partitions 0 to this minus 1 exist.</param>

@@ -3,9 +3,9 @@ using LogBroker.Protocol;
 namespace LogBroker.Replication;
 
 /// <summary>
-/// The coordinator's permission for one transaction to write to one partition. It may come before the coordinator's own record is
-/// committed; the results of writes then wait for that, so that every later coordinator knows of an acknowledged write (T10).
-/// Owned by the partition's loop.
+/// The coordinator's permission for one transaction to write to one partition. It may arrive before the partition is enlisted, that is,
+/// before the coordinator has committed the record that adds it. Acknowledgements then wait for that commit, so that every later
+/// coordinator knows of an acknowledged write (T10). Used only from the partition's loop. Rules: docs/internals/transactions.md.
 /// </summary>
 internal sealed class Admission(AdmissionRequest request, TransactionName name) : IAckRelay
 {

@@ -5,7 +5,7 @@ namespace LogBroker.Replication;
 /// <summary>A transactional write of records or offsets.</summary>
 public readonly record struct TransactionalWrite(ProducerId Producer, short Epoch, TransactionalSender Sender);
 
-/// <summary>A write that waits at the gate.</summary>
+/// <summary>A transactional write that the <see cref="TransactionGate"/> holds back, for example until its coordinator admits it.</summary>
 /// <param name="Write">The write.</param>
 /// <param name="Bytes">The memory that it holds.</param>
 /// <param name="Resume">Called with an error, or with null to make the owner check the write again.</param>
@@ -16,7 +16,7 @@ internal sealed class GateProducer(ProducerId id)
 {
     public ProducerId Id => id;
 
-    /// <summary>All transactions before this one have ended in the partition. It only rises.</summary>
+    /// <summary>The producer's oldest transaction that may still write here; all earlier ones have ended. It never decreases.</summary>
     public TransactionName Floor { get; set; }
 
     /// <summary>
@@ -24,18 +24,20 @@ internal sealed class GateProducer(ProducerId id)
     /// </summary>
     public long FloorPosition { get; set; }
 
-    /// <summary>True if the transaction named by <see cref="Floor"/> has written and has no marker.</summary>
+    /// <summary>True if the <see cref="Floor"/> transaction has written here and has no commit or abort marker yet.</summary>
     public bool IsOpen { get; set; }
 
     /// <summary>True while only the epoch of the open transaction is known, because an earlier leader began it.</summary>
     public bool IsNumberUnknown { get; set; }
 
-    /// <summary>True once a confirmed coordinator has admitted it. Every later marker passes this gate, and raises the floor.</summary>
+    /// <summary>
+    /// True once a coordinator with confirmed leadership has admitted the producer. Every later marker then updates the floor.
+    /// </summary>
     public bool HasCurrentFloor { get; set; }
 
     public Admission? Admission { get; set; }
 
-    /// <summary>The request that is repeated until the partition is enlisted, or null.</summary>
+    /// <summary>The request that is repeated until the coordinator has durably added the partition, or null.</summary>
     public AdmissionRequest? Request { get; set; }
 
     public long ResendAtMs { get; set; }

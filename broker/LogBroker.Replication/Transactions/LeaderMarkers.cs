@@ -3,9 +3,9 @@ using LogBroker.Protocol;
 namespace LogBroker.Replication;
 
 /// <summary>
-/// The transaction markers of one leadership, from the gate's decision until they are committed. The coordinator's decision is committed
-/// before a marker is sent, so readers may pass a transaction as soon as its commit marker is appended (T18).
-/// Owned by the partition's loop.
+/// Tracks a leader's commit and abort markers from when <see cref="TransactionGate"/> queues them until they are committed. The
+/// coordinator's decision is committed before a marker is sent, so readers may pass a transaction as soon as its commit marker is appended
+/// (T18). Used only from the partition's loop. Rules: docs/internals/transactions.md.
 /// </summary>
 internal sealed class LeaderMarkers(LocalNode self, Func<long> committedPosition) : IMarkerLog
 {
@@ -17,7 +17,7 @@ internal sealed class LeaderMarkers(LocalNode self, Func<long> committedPosition
 
     public bool IsEmpty => _uncommitted.Count == 0;
 
-    /// <summary>Completes when all that are appended now are committed, or on <see cref="Close"/>.</summary>
+    /// <summary>Completes when all markers appended so far are committed, or on <see cref="Close"/>.</summary>
     public Task AllCommitted => _uncommitted is [.., var last] ? last.Committed.Task : Task.CompletedTask;
 
     /// <inheritdoc/>
@@ -52,7 +52,9 @@ internal sealed class LeaderMarkers(LocalNode self, Func<long> committedPosition
         _uncommitted.Add(marker);
     }
 
-    /// <summary>Drops the markers that the index covers. Returns what completes their waits, to be called once that is published.</summary>
+    /// <summary>
+    /// Drops the markers that the transaction index covers. Returns an action that wakes their waiters; call it after publishing.
+    /// </summary>
     public Action? OnIndexed(Offset covered)
     {
         int count = _uncommitted.FindIndex(m => m.Next > covered) is >= 0 and var first ? first : _uncommitted.Count;
@@ -83,7 +85,7 @@ internal sealed class LeaderMarkers(LocalNode self, Func<long> committedPosition
     public void Close() => _uncommitted.ForEach(static marker => marker.Committed.SetResult());
 
     /// <summary>
-    /// One marker. A refused one needs no handling: every cause of that also closes the gate, and the coordinator repeats it.
+    /// One queued marker. A rejected append needs no handling: whatever caused it also closes the gate, and the coordinator resends it.
     /// </summary>
     public sealed class Pending(ProducerId producer, Marker marker, Action<long> appended) : IProduceCallback
     {

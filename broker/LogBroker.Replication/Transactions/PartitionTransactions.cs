@@ -3,13 +3,14 @@ using LogBroker.Protocol;
 namespace LogBroker.Replication;
 
 /// <summary>
-/// Plugs transactions into one replica. Every replica indexes them and publishes what committed readers may see. While it leads, a
-/// <see cref="TransactionGate"/> decides which batches and markers are appended. Owned by the partition's loop.
+/// Plugs transactions into one replica. Every replica indexes them and publishes what read_committed consumers may see. While it leads, a
+/// <see cref="TransactionGate"/> decides which batches and markers are appended. Used only from the partition's loop.
+/// Rule numbers refer to docs/internals/transactions.md.
 /// </summary>
 internal sealed class PartitionTransactions : IReplicaHook, IAppendCheck, IAppendGate, ITransactionParticipant
 {
     private readonly PartitionReplica _replica;
-    private readonly TransactionParticipants _node;
+    private readonly TransactionParticipants _participants;
     private readonly ReplicaTransactionIndex _index;
     private readonly List<ProduceEntry> _resumed = [];
     private volatile TransactionGate? _gate;
@@ -17,17 +18,17 @@ internal sealed class PartitionTransactions : IReplicaHook, IAppendCheck, IAppen
     private Offset _gateFrom = Offset.Zero; // a gate needs an index that covers all that was appended before it
     private bool _isStoreDue;
 
-    public PartitionTransactions(PartitionReplica replica, TransactionParticipants node)
+    public PartitionTransactions(PartitionReplica replica, TransactionParticipants participants)
     {
-        (_replica, _node) = (replica, node);
-        _index = new ReplicaTransactionIndex(replica.Context, () => node.HasFormat);
+        (_replica, _participants) = (replica, participants);
+        _index = new ReplicaTransactionIndex(replica.Context, () => participants.HasFormat);
         Publish();
     }
 
     /// <summary>Oldest first.</summary>
     public IReadOnlyCollection<OpenTransaction> Open => _index.Index.Open;
 
-    /// <summary>When a poll is due for the gate's timers. Any thread.</summary>
+    /// <summary>The monotonic time at which the gate's timers must next be checked. Any thread.</summary>
     public long WakeAtMs => _gate?.WakeAtMs ?? long.MaxValue;
 
     /// <summary>Null while the replica does not lead, or its index is behind.</summary>
@@ -96,14 +97,14 @@ internal sealed class PartitionTransactions : IReplicaHook, IAppendCheck, IAppen
         }
         else if (Open.Count > 0)
         {
-            _replica.Schedule(); // opens the gate, which asks about them
+            _replica.Schedule(); // creates the gate, which asks the coordinators about the open transactions
         }
     }
 
     /// <inheritdoc/>
     public void Maintain()
     {
-        if (_node.HasFormat && _replica.Log.Damage is null)
+        if (_participants.HasFormat && _replica.Log.Damage is null)
         {
             _isStoreDue = !_index.TryStore();
             Publish();
@@ -145,7 +146,7 @@ internal sealed class PartitionTransactions : IReplicaHook, IAppendCheck, IAppen
         {
             LeaderMarkers markers = _markers!;
             (_gate, _markers) = (null, null);
-            _node.StopTicking(this);
+            _participants.StopTicking(this);
             gate.Close();
             Publish();
             markers.Close();
@@ -158,11 +159,11 @@ internal sealed class PartitionTransactions : IReplicaHook, IAppendCheck, IAppen
         var write = new TransactionalWrite(entry.Producer.Id, entry.Producer.Epoch, entry.Transactional!);
         if (Gate is not { } gate)
         {
-            entry.Error = entry is { Error: { } error, IsRefusedForRecords: false } ? error : WhyClosed(write.Producer);
+            entry.Error = entry is { Error: { } error, IsRefusedForRecords: false } ? error : NoGateError(write.Producer);
             return false;
         }
 
-        // A batch with invalid records needs an admission too: it may be the duplicate of one that was written.
+        // A batch with invalid records needs the coordinator's admission too: it may be the duplicate of one that was written.
         if (entry is { Error: not null, IsRefusedForRecords: false } && !gate.IsHolding(write.Producer))
         {
             return false;
@@ -205,7 +206,7 @@ internal sealed class PartitionTransactions : IReplicaHook, IAppendCheck, IAppen
             Expect(until);
         }
 
-        return until == Offset.None || _node.TryRaiseFormat();
+        return until == Offset.None || _participants.TryRaiseFormat();
     }
 
     /// <inheritdoc/>
@@ -213,24 +214,24 @@ internal sealed class PartitionTransactions : IReplicaHook, IAppendCheck, IAppen
 
     private TransactionGate? OpenGate()
     {
-        if (!_node.TryRaiseFormat())
+        if (!_participants.TryRaiseFormat())
         {
             return null;
         }
 
         _markers = new LeaderMarkers(_replica.Self, () => _index.Index.Covered.Value);
-        var gate = new TransactionGate(_replica.Self, _replica.Id, _markers, _node.Router);
+        var gate = new TransactionGate(_replica.Self, _replica.Id, _markers, _participants.Router);
         foreach (OpenTransaction transaction in Open)
         {
             gate.AddOpen(transaction.Producer, transaction.Epoch);
         }
 
-        _node.StartTicking(this, _replica);
+        _participants.StartTicking(this, _replica);
         return gate;
     }
 
-    private BrokerError WhyClosed(ProducerId producer) => _replica.Context.RefusalOfLeader(_replica.View, Epoch.None)
-        ?? TransactionErrors.NotAdmitted(producer, _node.HasFormat ? "the leader is still reading its log" : "the disk is full");
+    private BrokerError NoGateError(ProducerId producer) => _replica.Context.RefusalOfLeader(_replica.View, Epoch.None)
+        ?? TransactionErrors.NotAdmitted(producer, _participants.HasFormat ? "the leader is still reading its log" : "the disk is full");
 
     private void Hold(TransactionGate gate, TransactionalWrite write, ProduceEntry entry) => gate.Hold(new HeldWrite(
         write,
@@ -259,7 +260,7 @@ internal sealed class PartitionTransactions : IReplicaHook, IAppendCheck, IAppen
         _replica.Context.Stable = new StableLog(stable, readable, _index.Index.Aborted)
         {
             UnindexedFrom = unindexed,
-            MayHaveMarkers = _node.HasFormat,
+            MayHaveMarkers = _participants.HasFormat,
             MarkersCommitted = _markers?.AllCommitted ?? Task.CompletedTask,
         };
 

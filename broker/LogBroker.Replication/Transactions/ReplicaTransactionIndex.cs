@@ -5,12 +5,13 @@ namespace LogBroker.Replication;
 
 /// <summary>
 /// Keeps one replica's <see cref="TransactionIndex"/> up to date with its committed log, and stores it (T17). It reads the log only where
-/// transactional batches may be, so other partitions pay nothing. Owned by the partition's loop.
+/// transactional batches may be, so other partitions pay nothing. Used only from the partition's loop.
+/// Rule numbers refer to docs/internals/transactions.md.
 /// </summary>
 internal sealed class ReplicaTransactionIndex
 {
     private readonly ReplicaContext _replica;
-    private readonly Func<bool> _hasFormat;
+    private readonly Func<bool> _formatHasTransactions;
     private Offset _readUntil; // no transactional batch is at or after it
     private Offset _storedUpTo;
 
@@ -20,7 +21,7 @@ internal sealed class ReplicaTransactionIndex
     {
         bool mayHaveTransactions = hasFormat();
         LogBounds bounds = replica.Log.Bounds;
-        (_replica, _hasFormat, _readUntil) = (replica, hasFormat, mayHaveTransactions ? bounds.End : Offset.Zero);
+        (_replica, _formatHasTransactions, _readUntil) = (replica, hasFormat, mayHaveTransactions ? bounds.End : Offset.Zero);
         TransactionIndex? stored = mayHaveTransactions ? StoredTransactionIndex.Load(replica.Env.Logs.State, replica.Id) : null;
         Index = stored ?? new TransactionIndex(mayHaveTransactions ? bounds.LogStart : bounds.HighWatermark);
         _storedUpTo = stored?.Covered ?? Offset.None;
@@ -67,7 +68,7 @@ internal sealed class ReplicaTransactionIndex
     /// <summary>Forgets everything and reads again from the log start, because the log has lost records that the index covers.</summary>
     public void Restart()
     {
-        if (_hasFormat())
+        if (_formatHasTransactions())
         {
             var batch = new StateBatch().Delete(StateKey.Of(_replica.Id, StateKind.OpenTransactions));
             StoredTransactionIndex.DeleteAborted(batch, _replica.Id, Index.Aborted.All);

@@ -33,10 +33,10 @@ internal static class StoredTransactionIndex
                 ProducerAt(value, at), BinaryPrimitives.ReadInt16BigEndian(value.AsSpan(at + 8)), OffsetAt(value, at + 10)));
         }
 
-        foreach ((byte[] key, byte[] row) in state.Scan(StateKey.Of(partition, StateKind.AbortedTransaction)))
+        foreach ((byte[] key, byte[] entry) in state.Scan(StateKey.Of(partition, StateKind.AbortedTransaction)))
         {
             index.Aborted = index.Aborted.Add(
-                new AbortedTransaction(ProducerAt(row, 1), OffsetAt(row, 9), OffsetAt(key, key.Length - 8), OffsetAt(row, 17)));
+                new AbortedTransaction(ProducerAt(entry, 1), OffsetAt(entry, 9), OffsetAt(key, key.Length - 8), OffsetAt(entry, 17)));
         }
 
         return index;
@@ -63,12 +63,12 @@ internal static class StoredTransactionIndex
     {
         foreach (AbortedTransaction transaction in aborted)
         {
-            var row = new byte[AbortedBytes];
-            row[0] = Version;
-            BinaryPrimitives.WriteInt64BigEndian(row.AsSpan(1), transaction.Producer.Value);
-            BinaryPrimitives.WriteInt64BigEndian(row.AsSpan(9), transaction.First.Value);
-            BinaryPrimitives.WriteInt64BigEndian(row.AsSpan(17), transaction.StableAfter.Value);
-            batch.Put(KeyOf(partition, transaction), row);
+            var entry = new byte[AbortedBytes];
+            entry[0] = Version;
+            BinaryPrimitives.WriteInt64BigEndian(entry.AsSpan(1), transaction.Producer.Value);
+            BinaryPrimitives.WriteInt64BigEndian(entry.AsSpan(9), transaction.First.Value);
+            BinaryPrimitives.WriteInt64BigEndian(entry.AsSpan(17), transaction.StableAfter.Value);
+            batch.Put(KeyOf(partition, transaction), entry);
         }
     }
 

@@ -2,7 +2,7 @@ using LogBroker.Protocol;
 
 namespace LogBroker.Replication;
 
-/// <summary>The errors of transactional writes that a partition detects by itself.</summary>
+/// <summary>The errors of transactional writes that a partition detects by itself. Rules: docs/internals/transactions.md.</summary>
 internal static class TransactionErrors
 {
     /// <summary>Returns an error unless a batch, its producer id and its sender agree on whether it is transactional (T1).</summary>

@@ -2,7 +2,7 @@ using LogBroker.Protocol;
 
 namespace LogBroker.Replication;
 
-/// <content>How transactions end.</content>
+/// <content>Ends transactions: requests their outcomes from the coordinator, appends their markers, and reports the commits.</content>
 internal sealed partial class TransactionGate
 {
     private readonly List<GateProducer> _unreported = [];
@@ -54,7 +54,8 @@ internal sealed partial class TransactionGate
     }
 
     /// <summary>
-    /// The floor of a producer that has neither written nor had a marker here says nothing about numbers that have wrapped.
+    /// True if the transaction is before the producer's floor (its oldest transaction that may still write here). Transaction numbers wrap,
+    /// so within one epoch the floor counts only once the producer has a write or a marker here.
     /// </summary>
     private static bool HasEnded(GateProducer producer, TransactionName name) =>
         (producer.IsOpen || producer.FloorPosition > 0 || name.Epoch != producer.Floor.Epoch) && name.IsBefore(producer.Floor);

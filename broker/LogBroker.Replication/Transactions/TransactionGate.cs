@@ -15,9 +15,10 @@ internal interface IMarkerLog
 }
 
 /// <summary>
-/// A partition's side of transactions, for one leadership. It lets a write pass only when the coordinator has admitted it (T9 to T11), and
-/// appends each marker only to the transaction that it names (T12). It asks about open transactions, so that none hangs (T13).
-/// It stores nothing: a new leader starts from the transactions that are open in its log. Owned by the partition's loop.
+/// A partition's side of transactions, for as long as this replica leads. It lets a write pass only when the coordinator has admitted it
+/// (T9 to T11), and appends each marker only to the transaction that it names (T12). It asks the coordinator about open transactions, so
+/// that none hangs (T13). It stores nothing: a new leader starts from the transactions that are open in its log. Used only from the
+/// partition's loop. Rules: docs/internals/transactions.md.
 /// </summary>
 internal sealed partial class TransactionGate(LocalNode self, PartitionId partition, IMarkerLog log, ITransactionRouter router)
 {
@@ -31,7 +32,7 @@ internal sealed partial class TransactionGate(LocalNode self, PartitionId partit
     private const int HeldOverheadBytes = 1024;
 
     private readonly Dictionary<ProducerId, GateProducer> _producers = [];
-    private long _lastRequestId = self.Settings.NewRandomNumber() >>> 2; // unlike any earlier leadership's
+    private long _lastRequestId = self.Settings.NewRandomNumber() >>> 2; // random, to differ from earlier leaders' ids
     private long _heldBytes;
 
     /// <summary>When <see cref="CheckTimers"/> is due, in monotonic time. Any thread.</summary>
@@ -40,7 +41,7 @@ internal sealed partial class TransactionGate(LocalNode self, PartitionId partit
     /// <summary>Adds a transaction that is open in the committed log when the leadership begins.</summary>
     public void AddOpen(ProducerId id, short epoch)
     {
-        GateProducer producer = Find(id);
+        GateProducer producer = GetOrAddProducer(id);
         (producer.Floor, producer.IsOpen, producer.IsNumberUnknown) = (new TransactionName(epoch, 0), true, true);
         AskOutcome(producer);
     }
@@ -52,13 +53,13 @@ internal sealed partial class TransactionGate(LocalNode self, PartitionId partit
     /// <summary>Returns the admission if a write may be appended now, an error if it never may, and null if it must be held.</summary>
     public Result<Admission?> Check(in TransactionalWrite write)
     {
-        GateProducer producer = Find(write.Producer);
+        GateProducer producer = GetOrAddProducer(write.Producer);
         if (producer.Held.Count > 0)
         {
             return (Admission?)null;
         }
 
-        if (write.Epoch < producer.Floor.Epoch) // also a negative one
+        if (write.Epoch < producer.Floor.Epoch) // includes a negative epoch
         {
             return TransactionErrors.Fenced(write.Producer, write.Epoch, producer.Floor.Epoch);
         }
@@ -67,10 +68,10 @@ internal sealed partial class TransactionGate(LocalNode self, PartitionId partit
         return IsAdmitted(producer, write) && !mixesEpochs ? producer.Admission : null;
     }
 
-    /// <summary>Keeps a write, after the producer's other held writes, for a second at most (T14).</summary>
+    /// <summary>Holds a write back, after the producer's other held writes, for at most a second (T14).</summary>
     public void Hold(HeldWrite held)
     {
-        GateProducer producer = Find(held.Write.Producer);
+        GateProducer producer = GetOrAddProducer(held.Write.Producer);
         producer.Held.Add(held);
         _heldBytes += held.Bytes + HeldOverheadBytes;
         if (_heldBytes > HeldBytesMax)
@@ -113,7 +114,7 @@ internal sealed partial class TransactionGate(LocalNode self, PartitionId partit
 
     public void Receive(NodeId from, TransactionMessage message)
     {
-        GateProducer producer = Find(message.Producer);
+        GateProducer producer = GetOrAddProducer(message.Producer);
         switch (message)
         {
             case AdmissionResponse response when response.Id == producer.Request?.Id:
@@ -151,7 +152,7 @@ internal sealed partial class TransactionGate(LocalNode self, PartitionId partit
     }
 
     /// <summary>
-    /// Fails all that waits, because the leadership has ended or a write has failed. The gate must not be used afterwards.
+    /// Fails all waiting writes, because the leadership has ended or a write has failed. The gate must not be used afterwards.
     /// </summary>
     public void Close()
     {
@@ -166,7 +167,7 @@ internal sealed partial class TransactionGate(LocalNode self, PartitionId partit
     private static bool IsAdmitted(GateProducer producer, in TransactionalWrite write) =>
         producer.Admission is { } admission && admission.Name.Epoch == write.Epoch && admission.Request.Sender.Id == write.Sender.Id;
 
-    private GateProducer Find(ProducerId id)
+    private GateProducer GetOrAddProducer(ProducerId id)
     {
         long nowMs = self.RunningMs;
         if (!_producers.TryGetValue(id, out GateProducer? producer))
@@ -234,7 +235,9 @@ internal sealed partial class TransactionGate(LocalNode self, PartitionId partit
         Resume(producer, static _ => null);
     }
 
-    /// <summary>Fails the held writes, and those that wait to be enlisted, with an error after which clients retry.</summary>
+    /// <summary>
+    /// Fails the held writes, and those that wait for the coordinator to durably add the partition, with a retriable error.
+    /// </summary>
     private void Refuse(GateProducer producer, string why)
     {
         DropRequest(producer);

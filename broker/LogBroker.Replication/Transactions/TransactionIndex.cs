@@ -7,7 +7,7 @@ public readonly record struct OpenTransaction(ProducerId Producer, short Epoch, 
 
 /// <summary>
 /// The open and aborted transactions of one log, as a function of its committed batches before <see cref="Covered"/> (T17). It can begin at
-/// any log start, because no transaction is open there (T20). Pure; not thread-safe.
+/// any log start, because no transaction is open there (T20). Pure; not thread-safe. Rules: docs/internals/transactions.md.
 /// </summary>
 internal sealed class TransactionIndex(Offset covered)
 {

@@ -4,6 +4,7 @@ namespace LogBroker.Replication;
 
 /// <summary>
 /// A message between a transaction coordinator and a partition's leader. Requests are repeated until they have a response.
+/// Rule numbers refer to docs/internals/transactions.md.
 /// </summary>
 public abstract record TransactionMessage(ProducerId Producer, PartitionId Partition) : PeerMessage
 {
@@ -19,22 +20,22 @@ public sealed record AdmissionRequest(ProducerId Producer, PartitionId Partition
     public bool NeedsLeadershipCheck { get; init; }
 }
 
-/// <summary>Admits a producer's writes to the named transaction, unless it has an error.</summary>
+/// <summary>Allows a producer to write in the given transaction, unless <see cref="Error"/> is set.</summary>
 public sealed record AdmissionResponse(ProducerId Producer, PartitionId Partition, long Id, TransactionName Name)
     : TransactionMessage(Producer, Partition)
 {
-    /// <summary>False until a committed record has the partition in the transaction; a second response then follows (T10).</summary>
+    /// <summary>False until the coordinator has durably added the partition; it then sends a second response (T10).</summary>
     public bool IsEnlisted { get; init; }
 
     /// <summary>Why the producer may not write, or null.</summary>
     public BrokerError? Error { get; init; }
 }
 
-/// <summary>Asks what has become of the transaction of this epoch that is open in a partition (T13).</summary>
+/// <summary>Asks the coordinator for the outcome of a producer epoch's transaction that is open in a partition (T13).</summary>
 public sealed record OutcomeRequest(ProducerId Producer, PartitionId Partition, long Id, short Epoch)
     : TransactionMessage(Producer, Partition);
 
-/// <summary>Names the open transaction. If it has ended, <paramref name="Marker"/> says how.</summary>
+/// <summary>Identifies the open transaction. If it has ended, <paramref name="Marker"/> says how.</summary>
 public sealed record OutcomeResponse(ProducerId Producer, PartitionId Partition, long Id, TransactionName Name, Marker? Marker)
     : TransactionMessage(Producer, Partition);
 
@@ -51,7 +52,7 @@ public sealed record AbortRequest(ProducerId Producer, PartitionId Partition, sh
 
 /// <summary>How a transaction ends.</summary>
 /// <param name="Commits">False for an abort.</param>
-/// <param name="Next">The name of the transaction after it.</param>
+/// <param name="Next">The producer's next transaction.</param>
 public readonly record struct Marker(bool Commits, TransactionName Next);
 
 /// <summary>Delivers transaction messages, on this node too. It may lose them, and never calls back during a send. Thread-safe.</summary>

@@ -3,13 +3,14 @@ using LogBroker.Storage;
 
 namespace LogBroker.Replication;
 
-/// <summary>What transactions write to: a partition, or a group coordinator. Called by the partition's loop.</summary>
+/// <summary>A target of transactional writes: a partition, or a group coordinator. Called by the partition's loop.</summary>
 internal interface ITransactionParticipant
 {
     void Receive(NodeId from, TransactionMessage message);
 }
 
 /// <summary>Attaches <see cref="PartitionTransactions"/> to the replicas of user topics, and drives their timers. Thread-safe.</summary>
+/// <remarks>Rule numbers refer to docs/internals/transactions.md.</remarks>
 internal sealed class TransactionParticipants(
     LocalNode self, LogEnvironment logs, DataDirectory directory, ITransactionRouter router, Func<IEnumerable<PartitionReplica>> replicas)
     : IReplicaPlugin
@@ -67,8 +68,8 @@ internal sealed class TransactionParticipants(
     }
 
     /// <summary>
-    /// Call before anything transactional is stored (T25). The first call also stores an empty index for every log, so that none is read
-    /// after a crash. Returns false if the disk is full.
+    /// Call before anything transactional is stored (T25). The first call also stores an empty index for every log, so that no log must be
+    /// scanned after a crash. Returns false if the disk is full.
     /// </summary>
     public bool TryRaiseFormat()
     {

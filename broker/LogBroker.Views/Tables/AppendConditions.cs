@@ -4,18 +4,18 @@ using LogBroker.Storage;
 namespace LogBroker.Views;
 
 /// <summary>
-/// Validates appends that expect a key version. The leader checks them after the producer's sequence, so a retry of a batch that succeeded
-/// is recognized as a duplicate. A key's newest record is in the tail (keys appended since the first condition), or else in the table view.
-/// Owned by the partition's loop.
+/// Validates appends that expect a key version (the offset of the key's newest record). The leader checks them after the producer's
+/// sequence, so a retry of a batch that succeeded is recognized as a duplicate. A key's newest record is in the tail (keys appended since
+/// the first condition), or else in the materialized table (the view). Used only from the partition's loop.
 /// </summary>
 internal sealed class AppendConditions(PartitionReplica replica, ReplicaTable table, TableHost host) : IAppendCheck
 {
-    private TailKeys? _tail; // of this leadership, since the first condition on a key
+    private TailKeys? _tail; // the keys that this leader has appended since the first key condition
     private bool _checksKeys;
 
     /// <inheritdoc/>
     public BrokerError? Validate(in ProduceEntry entry, Offset next) =>
-        entry.ExpectedKeyVersion is { } version ? RefusalOfKey(entry, version, next) : null;
+        entry.ExpectedKeyVersion is { } version ? CheckKeyVersion(entry, version, next) : null;
 
     /// <summary>Tracks an accepted batch, so that later conditions in the same append group see it.</summary>
     public void OnAccepted(in ProduceEntry entry, in PendingAck ack)
@@ -41,10 +41,11 @@ internal sealed class AppendConditions(PartitionReplica replica, ReplicaTable ta
     public void Forget() => _tail = null;
 
     /// <summary>
-    /// Checks a key version. A key's newest record is unknown until the view reaches the start of the tail, which takes the flush in
-    /// progress or, once, building the view. A key that a transaction has written is unknown until the view has passed it.
+    /// Checks a key version. A key's newest record is unknown until the view reaches the start of the tail, which takes until the current
+    /// flush ends or, the first time, until the view is built. A key that a transaction has written is unknown until the view has passed
+    /// it.
     /// </summary>
-    private BrokerError? RefusalOfKey(in ProduceEntry entry, long expected, Offset next)
+    private BrokerError? CheckKeyVersion(in ProduceEntry entry, long expected, Offset next)
     {
         if (!replica.Topic.Config.IsCompacted)
         {
@@ -82,7 +83,9 @@ internal sealed class AppendConditions(PartitionReplica replica, ReplicaTable ta
         }
     }
 
-    /// <summary>Uses the deletion clock, so a forward clock jump expires no key: a write allowed by that would be permanent.</summary>
+    /// <summary>
+    /// Uses the deletion clock, so a forward clock jump expires no key: a write that such an expiry allowed could not be undone.
+    /// </summary>
     private long VersionOf(TableView view, TailKeys tail, ReadOnlyMemory<byte> key)
     {
         long nowMs = replica.Self.DeletionClockMs;

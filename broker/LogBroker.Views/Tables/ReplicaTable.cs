@@ -4,7 +4,7 @@ namespace LogBroker.Views;
 
 /// <summary>
 /// Serves one compacted partition as a table: creates its materialized view on the first read by key, and decides whether this replica may
-/// serve reads from it. Any thread, except for the hook's methods.
+/// serve reads from it. Any thread, except for the hook's methods. Rules: docs/internals/replication.md.
 /// </summary>
 internal sealed class ReplicaTable(PartitionReplica replica, TableHost host) : IReplicaHook
 {
@@ -30,14 +30,14 @@ internal sealed class ReplicaTable(PartitionReplica replica, TableHost host) : I
                 return view;
             }
 
-            var made = new TableView(replica, host);
-            TableView? other = Interlocked.CompareExchange(ref _view, made, null);
+            var created = new TableView(replica, host);
+            TableView? other = Interlocked.CompareExchange(ref _view, created, null);
             if (other is null)
             {
-                made.Advance();
+                created.Advance();
             }
 
-            return other ?? made;
+            return other ?? created;
         }
     }
 

@@ -3,7 +3,7 @@ using LogBroker.Storage;
 
 namespace LogBroker.Views;
 
-/// <summary>Attaches a table to each replica, holds their store, opened on first use, and schedules their work. Thread-safe.</summary>
+/// <summary>Attaches a table to each replica, opens the tables' shared store on first use, and schedules their work. Thread-safe.</summary>
 internal sealed class TableHost(Func<ITableStore> open, IBrokerThreads threads, ClusterView cluster, ClusterMetrics metrics)
     : IReplicaPlugin, IDisposable
 {

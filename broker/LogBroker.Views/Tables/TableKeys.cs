@@ -20,7 +20,7 @@ internal static class TableKeys
 
     public static byte[] Checkpoint(PartitionId partition) => Of((byte)'m', partition, []);
 
-    /// <summary>The prefix of all entries of a partition that begin with some bytes.</summary>
+    /// <summary>The prefix of a partition's entries whose record keys begin with these bytes.</summary>
     public static byte[] Entry(PartitionId partition, ReadOnlySpan<byte> key) => Of((byte)'e', partition, key);
 
     /// <summary>Extracts the record key from an entry key.</summary>
@@ -91,9 +91,9 @@ internal static class TableKeys
 
 /// <summary>A table view's checkpoint.</summary>
 /// <param name="Applied">The position after the last applied entry. (epoch, offset) identifies the same entries on every replica.</param>
-/// <param name="Entries">The key count, including expired or deleted keys that are not swept yet.</param>
+/// <param name="Entries">The key count, including expired or deleted keys that are not removed yet.</param>
 /// <param name="WrittenAtMs">When it was written, by the broker's clock.</param>
-/// <param name="ClearedBelowMs">No record of this time or later was swept by TTL; long.MinValue if none was swept.</param>
+/// <param name="ClearedBelowMs">No record with this timestamp or a later one was removed by TTL; long.MinValue if none was.</param>
 /// <param name="Replica">The directory id of a replica created by a reassignment, else none. The node may have hosted the partition before,
 /// and the copied log may lack tombstones that the old view never saw.</param>
 internal readonly record struct TableCheckpoint(

@@ -34,8 +34,8 @@ public sealed record TableScan(TopicPartition Partition, ReadOnlyMemory<byte> Pr
 /// <param name="Key">The key.</param>
 /// <param name="IsFound">False for a key that was never written, was deleted, or is older than <c>table.ttl.ms</c>.</param>
 /// <param name="Value">Its value.</param>
-/// <param name="Offset">Of the record; -1 when there is none.</param>
-/// <param name="TimestampMs">Of the record; -1 when there is none.</param>
+/// <param name="Offset">The record's offset; -1 when there is none.</param>
+/// <param name="TimestampMs">The record's timestamp; -1 when there is none.</param>
 public readonly record struct TableRecord(
     ReadOnlyMemory<byte> Key, bool IsFound, ReadOnlyMemory<byte> Value, long Offset, long TimestampMs)
 {
@@ -43,7 +43,7 @@ public readonly record struct TableRecord(
     public static TableRecord None(ReadOnlyMemory<byte> key) => new(key, false, default, -1, -1);
 }
 
-/// <summary>Reports how stale a view may be.</summary>
+/// <summary>Reports how stale a materialized table may be.</summary>
 /// <param name="Applied">It holds everything before this offset.</param>
 /// <param name="HighWatermark">End of what this replica knows to be committed.</param>
 /// <param name="BehindMs">Milliseconds since it was last known to hold all that the leader knew to be committed; 0 when it does.</param>

@@ -4,7 +4,7 @@ using LogBroker.Storage;
 namespace LogBroker.Views;
 
 /// <summary>
-/// Reads compacted topics by key from the views of this node's replicas. Stateless; runs on the caller's thread. Waits at most
+/// Reads compacted topics by key from the materialized views of this node's replicas. Stateless; runs on the caller's thread. Waits at most
 /// <see cref="CatchUpMax"/> for a view to become ready or for a leadership check.
 /// </summary>
 internal sealed class TableReader(LocalNode self, TableHost host, ChangeLock changes, ClusterView cluster)

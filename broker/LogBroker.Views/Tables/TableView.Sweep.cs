@@ -4,16 +4,16 @@ using LogBroker.Storage;
 namespace LogBroker.Views;
 
 /// <summary>
-/// Sweeps entries that readers no longer see out of the store. A pass starts when the log start has moved or a TTL is set, scans one page
-/// between log slices, and then pauses for twenty times its duration. A longer TTL revives records that are still in the log, so the
-/// checkpoint stores the timestamp swept up to, and the view is rebuilt if the TTL reaches back before it.
+/// Sweeps the store: removes entries that have expired or are before the log start. A pass starts when the log start has moved or a TTL is
+/// set, scans one page between log slices, and then pauses for twenty times its duration. A longer TTL revives records that are still in
+/// the log, so the checkpoint stores the timestamp swept up to, and the view is rebuilt if the TTL reaches back before it.
 /// </summary>
 internal sealed partial class TableView
 {
     private const long SweepPauseMsMin = 60_000;
     private const long SweepPauseFactor = 20;
 
-    /// <summary>No record of this time or later was swept by TTL.</summary>
+    /// <summary>No record with this timestamp or a later one was swept by TTL.</summary>
     private long _clearedBelowMs = long.MinValue;
 
     /// <summary>The <c>table.ttl.ms</c> that the view was last checked against.</summary>

@@ -8,8 +8,8 @@ namespace LogBroker.Views;
 /// It holds only committed records, so log truncation never rolls it back.
 /// It is created on this node's first read by key, on a leader or follower, and kept current until the process exits. A compacted topic
 /// that is never read by key costs nothing, and a new leader continues from its view or builds it once.
-/// It is rebuilt if the stored position does not match the log (another data directory, a lost tail, a reset), or if it is so old that
-/// compaction may have dropped tombstones after it.
+/// It is rebuilt if the stored position does not match the log (another data directory, a lost tail, or a log restarted at the leader's log
+/// start), or if it is so old that compaction may have dropped tombstones after it.
 /// Ownership: one run at a time updates it (<see cref="Advance"/>), on any thread; readers use the store and the published fields.
 /// Failure policy: after a disk error the view stays where it is, and the next trigger retries.
 /// </summary>
@@ -102,10 +102,10 @@ internal sealed partial class TableView(PartitionReplica replica, TableHost host
             }
 
             Advance();
-            int known = _waiters.FindIndex(w => w.At == at);
-            if (known >= 0)
+            int index = _waiters.FindIndex(w => w.At == at);
+            if (index >= 0)
             {
-                return _waiters[known].Reached.Task;
+                return _waiters[index].Reached.Task;
             }
 
             var reached = new TaskCompletionSource<bool>(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -278,8 +278,8 @@ internal sealed partial class TableView(PartitionReplica replica, TableHost host
     }
 
     private DirectoryId CheckpointReplica =>
-        replica.Context.Identity is { MadeFor: not VoterLists.NoChange } made && made.Directory != replica.Self.Disk
-            ? made.Directory : default;
+        replica.Context.Identity is { MadeFor: not VoterLists.NoChange } identity && identity.Directory != replica.Self.Disk
+            ? identity.Directory : default;
 
     /// <summary>
     /// Compaction drops a tombstone <c>delete.retention.ms</c> after first seeing it, so a view that was offline longer would keep the key.
@@ -358,13 +358,13 @@ internal sealed partial class TableView(PartitionReplica replica, TableHost host
         foreach ((ReadOnlyMemory<byte> key, LogRecord record) in _fold.Newest)
         {
             byte[] entryKey = TableKeys.Entry(replica.Id, key.Span);
-            bool isThere = store.Has(entryKey);
+            bool exists = store.Has(entryKey);
             if (record.Value is { } value)
             {
                 changes.Put(entryKey, TableKeys.EntryValue(record.Offset.Value, record.TimestampMs, value.Span));
-                entries += isThere ? 0 : 1;
+                entries += exists ? 0 : 1;
             }
-            else if (isThere)
+            else if (exists)
             {
                 changes.Delete(entryKey);
                 entries--;

@@ -3,8 +3,8 @@ using LogBroker.Protocol;
 namespace LogBroker.Views;
 
 /// <summary>
-/// Tracks the keys that a leader has appended but its table view does not hold yet. Together they give each key's newest record at the log
-/// end, committed or not. Owned by the loop; discarded when any of it may be truncated.
+/// Tracks the keys that a leader has appended but its table view does not hold yet. These keys and the view together give each key's newest
+/// record at the log end, committed or not. Used only from the partition's loop; discarded when any of it may be truncated.
 /// </summary>
 internal sealed class TailKeys(Offset from)
 {
@@ -18,7 +18,7 @@ internal sealed class TailKeys(Offset from)
     private readonly Queue<(long Offset, ReadOnlyMemory<byte> Key)> _order = new();
     private long _bytes;
 
-    /// <summary>Holds all keys from here on.</summary>
+    /// <summary>The offset from which all keys are tracked.</summary>
     public Offset From => from;
 
     public bool IsFull => _bytes >= BytesMax;
@@ -63,5 +63,5 @@ internal sealed class TailKeys(Offset from)
     public bool TryFind(ReadOnlyMemory<byte> key, out TailKey newest) => _newest.TryGetValue(key, out newest);
 }
 
-/// <summary>The newest record of a key in the tail. That of a transaction is undecided: it may not count.</summary>
+/// <summary>The newest record of a key in the tail. A transactional record is undecided, because it may be aborted.</summary>
 internal readonly record struct TailKey(long Offset, long TimestampMs, bool IsTombstone, bool IsUndecided);
