@@ -4,7 +4,8 @@ namespace LogBroker.Storage;
 
 /// <summary>
 /// Validates the fields that a batch's checksum does not cover, base offset and leader epoch, across the batches and epoch markers of a
-/// segment. With a wrong offset, compaction would remove the newest record. Not thread-safe.
+/// segment. Every segment but the first begins by repeating the previous epoch marker. With a wrong offset, compaction would remove the
+/// newest record. Not thread-safe.
 /// </summary>
 internal sealed class BatchOrder(Segment segment)
 {
@@ -15,10 +16,10 @@ internal sealed class BatchOrder(Segment segment)
     /// <exception cref="LogDamageException">Its offset or epoch is out of sequence.</exception>
     public void Check(RecordBatch entry, long position)
     {
-        bool isRepeated = position == 0 && segment.Base > Offset.Zero;
+        bool isRepeatedMarker = position == 0 && segment.Base > Offset.Zero;
         bool isInOrder = entry.BaseOffset == _next && (entry.IsEpochRow
-            ? isRepeated || entry.LeaderEpoch > _epoch
-            : !isRepeated && entry.LeaderEpoch == _epoch);
+            ? isRepeatedMarker || entry.LeaderEpoch > _epoch
+            : !isRepeatedMarker && entry.LeaderEpoch == _epoch);
         if (!isInOrder)
         {
             string reason = $"offset {entry.BaseOffset} of epoch {entry.LeaderEpoch} after offset {_next} of epoch {_epoch}";

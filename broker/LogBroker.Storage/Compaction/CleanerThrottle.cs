@@ -3,7 +3,7 @@ namespace LogBroker.Storage;
 /// <summary>Throttles and cancels the reads and writes of a compaction. Single-threaded; any thread may cancel the token.</summary>
 /// <param name="time">The clock that the rate is measured by.</param>
 /// <param name="bytesPerSecond">The rate; 0 is unlimited.</param>
-/// <param name="stop">Ends the waiting, and the compaction.</param>
+/// <param name="stop">Cancels the compaction, including a throttling wait.</param>
 public sealed class CleanerThrottle(TimeProvider time, long bytesPerSecond, CancellationToken stop)
 {
     private readonly long _started = time.GetTimestamp();
@@ -25,9 +25,9 @@ public sealed class CleanerThrottle(TimeProvider time, long bytesPerSecond, Canc
 
         _bytes += bytes;
         double dueSeconds = (double)_bytes / bytesPerSecond;
-        while (!IsStopped && dueSeconds - time.GetElapsedTime(_started).TotalSeconds is > 0.001 and double left)
+        while (!IsStopped && dueSeconds - time.GetElapsedTime(_started).TotalSeconds is > 0.001 and double secondsLeft)
         {
-            _ = stop.WaitHandle.WaitOne(TimeSpan.FromSeconds(Math.Min(left, 1)));
+            _ = stop.WaitHandle.WaitOne(TimeSpan.FromSeconds(Math.Min(secondsLeft, 1)));
         }
     }
 }

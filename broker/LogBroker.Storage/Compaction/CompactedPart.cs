@@ -2,10 +2,10 @@ using LogBroker.Protocol;
 
 namespace LogBroker.Storage;
 
-/// <summary>How far a log is compacted, and what compaction took out of it. Owner: the writer; any thread reads the offsets.</summary>
+/// <summary>Tracks how far a log is compacted and what was removed. Only the log's writer changes it; any thread may read.</summary>
 internal sealed class CompactedPart
 {
-    /// <summary>An unknown expiry time counts as long past.</summary>
+    /// <summary>Stands for an unknown tombstone expiry time, which is treated as long past.</summary>
     private const long TombstonesEndUnknownMs = 1;
 
     private readonly PublishedLog _log;
@@ -73,7 +73,7 @@ internal sealed class CompactedPart
         }
     }
 
-    /// <summary>Clears the state when the log is reset. The offset up to which tombstones were dropped is kept.</summary>
+    /// <summary>Clears the state when the log is emptied. <see cref="TombstonesDroppedUpTo"/> is kept.</summary>
     public void Reset()
     {
         Volatile.Write(ref _cleanedUpto, 0);

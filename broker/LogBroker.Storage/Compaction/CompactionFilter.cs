@@ -3,13 +3,13 @@ using LogBroker.Protocol;
 namespace LogBroker.Storage;
 
 /// <summary>
-/// Which records stay: the newest of each key as far as the map goes, and tombstones until their horizon has passed. A tombstone goes only
-/// where an earlier compaction has been put in place as a whole: what it deletes is gone for good there, whatever a crash leaves of this
-/// compaction.
+/// Decides which records compaction keeps: the newest of each key in the offset map, and tombstones until their delete horizon. A tombstone
+/// is removed only from the part that an earlier compaction has completed. The records that it deletes are already gone there, so a crash
+/// during this compaction cannot bring them back.
 /// </summary>
-/// <param name="map">The newest offsets known.</param>
-/// <param name="tombstonesStayFrom">Tombstones from here on stay.</param>
-/// <param name="end">After the last record that the map knows.</param>
+/// <param name="map">The newest offset of each key.</param>
+/// <param name="tombstonesStayFrom">Tombstones at or after this offset are always kept.</param>
+/// <param name="end">The offset after the last record in the map.</param>
 /// <param name="nowMs">The broker's clock.</param>
 /// <param name="newHorizonMs">The expiry time for tombstones that are seen for the first time.</param>
 internal sealed class CompactionFilter(KeyOffsets map, Offset tombstonesStayFrom, Offset end, long nowMs, long newHorizonMs) : IRecordFilter
@@ -17,16 +17,16 @@ internal sealed class CompactionFilter(KeyOffsets map, Offset tombstonesStayFrom
     /// <summary>Delay before an expired tombstone that is still needed is checked again.</summary>
     private const long RecheckMs = 60_000;
 
-    /// <summary>After the last tombstone that expired; 0 without one.</summary>
+    /// <summary>The offset after the last expired tombstone; 0 if there was none.</summary>
     public Offset TombstonesDroppedUpTo { get; private set; } = Offset.Zero;
 
     /// <summary>When the last tombstone that was kept expires; 0 without one.</summary>
     public long TombstonesExpireMs { get; private set; }
 
-    /// <summary>After the last record that the map knows.</summary>
+    /// <summary>The offset after the last record in the map.</summary>
     public Offset End => end;
 
-    /// <summary>The delete horizon of the present batch, or null.</summary>
+    /// <summary>The delete horizon of the current batch, or null.</summary>
     public long? BatchHorizonMs { get; set; }
 
     public bool Keeps(Offset offset, ReadOnlySpan<byte> key, bool isTombstone)
@@ -51,7 +51,7 @@ internal sealed class CompactionFilter(KeyOffsets map, Offset tombstonesStayFrom
         return isKept;
     }
 
-    /// <summary>A transaction marker goes where a tombstone may, once it is older than delete.retention.ms (T22).</summary>
+    /// <summary>Keeps a transaction marker like a tombstone, for delete.retention.ms (T22 in docs/internals/transactions.md).</summary>
     public bool KeepsMarker(RecordBatch marker, long retentionMs) =>
         marker.BaseOffset >= tombstonesStayFrom || nowMs - marker.MaxTimestampMs < retentionMs;
 }

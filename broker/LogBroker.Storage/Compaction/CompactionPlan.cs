@@ -15,8 +15,8 @@ public readonly record struct DirtyStats(long CleanBytes, long DirtyBytes, long 
 }
 
 /// <summary>
-/// A compaction that was planned: its segments, which are held open, and the state of the log at that moment. The log's owner makes it and
-/// hands it to <see cref="LogCleaner.Run"/> on any thread, which releases the segments.
+/// A compaction that was planned: its segments, which are held open, and the state of the log at that moment. The log's writer creates it.
+/// Any thread may pass it to <see cref="LogCleaner.Run"/>, which releases the segments.
 /// </summary>
 public sealed class CompactionPlan
 {
@@ -34,7 +34,7 @@ public sealed class CompactionPlan
     /// <summary>The log.</summary>
     public PartitionLog Log { get; }
 
-    /// <summary>After the last offset that may be compacted.</summary>
+    /// <summary>The offset after the last record that may be compacted.</summary>
     public Offset End => Segments[^1].Next;
 
     internal TopicConfig Config { get; }
@@ -47,7 +47,7 @@ public sealed class CompactionPlan
 
     internal KeptBatches Kept { get; }
 
-    /// <summary>Tombstones at and after it stay, however old they are.</summary>
+    /// <summary>Tombstones at or after this offset are kept, however old they are.</summary>
     internal Offset TombstonesStayFrom { get; init; } = new(long.MaxValue);
 
     /// <summary>Null for a log without transactions.</summary>
@@ -84,23 +84,24 @@ public sealed class CompactionResult
     /// <summary>Before this offset, each key occurs once.</summary>
     public Offset CleanedUpto { get; }
 
-    /// <summary>Bytes read, of both passes.</summary>
+    /// <summary>Bytes read by both passes: building the offset map, and rewriting.</summary>
     public long BytesRead { get; init; }
 
     /// <summary>Bytes of the segments that were examined.</summary>
     public long BytesBefore { get; init; }
 
-    /// <summary>Bytes that are left of them.</summary>
+    /// <summary>Bytes of the examined segments after compaction.</summary>
     public long BytesAfter { get; init; }
 
-    /// <summary>Records of these segments.</summary>
+    /// <summary>Records in the examined segments before compaction.</summary>
     public long RecordsBefore { get; init; }
 
-    /// <summary>Records that are left of them.</summary>
+    /// <summary>Records in the examined segments after compaction.</summary>
     public long RecordsAfter { get; init; }
 
     /// <summary>
-    /// The offset after the last record that replaced older ones of its key. When the disk was full, the compacted part ends earlier.
+    /// The offset after the last record that replaced older ones of its key. If the disk filled up during the run,
+    /// <see cref="CleanedUpto"/> is lower.
     /// </summary>
     public Offset SupersededUpto { get; init; } = Offset.Zero;
 

@@ -2,7 +2,7 @@ using LogBroker.Protocol;
 
 namespace LogBroker.Storage;
 
-/// <summary>What compaction must know about the transactions of a log (T21). Immutable.</summary>
+/// <summary>The outcomes of a log's transactions, for compaction (T21 in docs/internals/transactions.md). Immutable.</summary>
 public interface ITransactionOutcomes
 {
     /// <summary>The outcome of every transaction before this offset is known. Compaction ends here.</summary>

@@ -14,7 +14,7 @@ internal sealed class KeyOffsets
     private readonly Entry[] _entries;
     private readonly int _countMax;
 
-    /// <summary>A map that takes this many bytes, at least 16 entries.</summary>
+    /// <summary>Creates a map of this many bytes, but with at least 16 entries.</summary>
     public KeyOffsets(long bytes, KeyHash hash)
     {
         _hash = hash;
@@ -49,16 +49,16 @@ internal sealed class KeyOffsets
     private ref Entry Find(ReadOnlySpan<byte> key, out (ulong Low, ulong High) hash)
     {
         hash = _hash.Of(key);
-        int at = (int)(hash.Low % (ulong)_entries.Length);
+        int slot = (int)(hash.Low % (ulong)_entries.Length);
         while (true)
         {
-            ref Entry entry = ref _entries[at];
+            ref Entry entry = ref _entries[slot];
             if (entry.OffsetPlusOne == 0 || (entry.Low == hash.Low && entry.High == hash.High))
             {
                 return ref entry;
             }
 
-            at = at + 1 == _entries.Length ? 0 : at + 1;
+            slot = slot + 1 == _entries.Length ? 0 : slot + 1;
         }
     }
 

@@ -9,11 +9,11 @@ namespace LogBroker.Storage;
 /// </summary>
 /// <remarks>
 /// Memory is bounded: the map, a buffer of 512 KiB, one batch and its decompressed records. When the map is full, only the part before the
-/// first record that did not fit is compacted. Owner: one thread at a time; the log continues meanwhile.
+/// first record that did not fit is compacted. Used by one thread at a time; the log stays in use meanwhile.
 /// <para>
-/// Failure policy: when only the disk's headroom is left, the finished part is kept and frees space for the next run. When the log was
-/// closed or its segments were removed, nothing has changed. Damage quarantines the partition. Any other failed write or sync ends the
-/// process.
+/// Failure policy: when only the disk's headroom (its reserve of free space) is left, the finished part is kept and frees space for the
+/// next run. When the log was closed or its segments were removed, nothing has changed. Damage quarantines the partition. Any other failed
+/// write or sync ends the process.
 /// </para>
 /// </remarks>
 public sealed class LogCleaner(LogEnvironment env, long mapBytes)
@@ -40,7 +40,7 @@ public sealed class LogCleaner(LogEnvironment env, long mapBytes)
     }
 
     /// <summary>
-    /// Carries out a plan up to the temporary files, and releases its segments. Null when there is no result. Otherwise call
+    /// Writes a plan's temporary files, and releases its segments. Returns null if the compaction was stopped or failed. Otherwise call
     /// <see cref="PartitionLog.FinishCompaction"/> next, on the log's thread.
     /// </summary>
     public CompactionResult? Run(CompactionPlan plan, CleanerThrottle throttle)
@@ -85,7 +85,7 @@ public sealed class LogCleaner(LogEnvironment env, long mapBytes)
         return null;
     }
 
-    /// <summary>Removes files that are not to be used.</summary>
+    /// <summary>Deletes the temporary files of replacements that will not be installed.</summary>
     internal static void Discard(PartitionLog log, IReadOnlyList<Replacement> replacements)
     {
         foreach (Replacement replacement in replacements)
@@ -113,8 +113,8 @@ public sealed class LogCleaner(LogEnvironment env, long mapBytes)
         long bytesAfter = 0;
         long recordsBefore = 0;
         long recordsAfter = 0;
-        Offset upto = end;
-        foreach (ImmutableArray<Segment> group in Group(plan, end))
+        Offset cleanedUpto = end;
+        foreach (ImmutableArray<Segment> group in GroupSegments(plan, end))
         {
             try
             {
@@ -138,12 +138,12 @@ public sealed class LogCleaner(LogEnvironment env, long mapBytes)
             }
             catch (DiskException e) when (e is DiskFullException or DiskBusyException && replacements.Count > 0)
             {
-                upto = group[0].Base; // the finished part frees space for the rest
+                cleanedUpto = group[0].Base; // the finished part frees space for the rest
                 break;
             }
         }
 
-        return new CompactionResult(plan, upto, replacements)
+        return new CompactionResult(plan, cleanedUpto, replacements)
         {
             BytesRead = _bytesRead,
             BytesBefore = bytesBefore,
@@ -189,9 +189,9 @@ public sealed class LogCleaner(LogEnvironment env, long mapBytes)
                 int bytes = (int)(scanner.NextPosition - scanner.Position);
                 _bytesRead += bytes;
                 bool supersedes = !scanner.Current.IsControl && plan.Transactions?.IsAborted(scanner.Current) != true;
-                if (supersedes && MapKeys(scanner.CurrentMemory, plan.FirstDirty) is { } full)
+                if (supersedes && MapKeys(scanner.CurrentMemory, plan.FirstDirty) is { } firstUnmapped)
                 {
-                    return full;
+                    return firstUnmapped;
                 }
 
                 throttle.Throttle(bytes); // waits only between batches, when no mapped bytes are in use
@@ -226,10 +226,10 @@ public sealed class LogCleaner(LogEnvironment env, long mapBytes)
     }
 
     /// <summary>
-    /// Groups of neighbours that become one file each: as many as fit segment.bytes, the offsets that an index can hold, and its entries.
-    /// Segments after the end, in which nothing can have changed, are in no group.
+    /// Groups adjacent segments that will be merged into one file. A group fits segment.bytes, and the offset range and entry limit of an
+    /// index. Segments from <paramref name="end"/> on are left out, because compaction changes nothing in them.
     /// </summary>
-    private static IEnumerable<ImmutableArray<Segment>> Group(CompactionPlan plan, Offset end)
+    private static IEnumerable<ImmutableArray<Segment>> GroupSegments(CompactionPlan plan, Offset end)
     {
         var group = ImmutableArray.CreateBuilder<Segment>();
         long bytes = 0;

@@ -5,7 +5,7 @@ namespace LogBroker.Storage;
 
 /// <summary>
 /// Decides when a log is due for compaction, plans it, and swaps in the new files. Idle logs are compacted too, because no new record would
-/// trigger their next compaction. Owner: the writer.
+/// trigger their next compaction. Used only by the log's single writer.
 /// </summary>
 internal sealed class LogCompaction(
     PublishedLog log, SegmentRoller roller, LogFlush flush, LogCheckpoint checkpoint, CompactedPart compacted)
@@ -17,7 +17,7 @@ internal sealed class LogCompaction(
 
     private int _compactions;
 
-    /// <summary>How often segments were replaced. Any thread.</summary>
+    /// <summary>The number of compactions that replaced segments. Any thread.</summary>
     public int Compactions => Volatile.Read(ref _compactions);
 
     public DirtyStats Measure(long nowMs)
@@ -90,8 +90,9 @@ internal sealed class LogCompaction(
 
     /// <summary>
     /// Puts the files of a compaction in place. A crash at any point is safe. First the state store forgets the old segments, so recovery
-    /// reads what it finds. Then a rename replaces the first file of a group by the new one, and only when that is durable do the other
-    /// files of the group go. So there is always the old file or the new one, and a file that lies inside another is a leftover of a group.
+    /// scans whichever files exist. Then each new file is renamed over the first of the segments that it replaces. The other replaced files
+    /// are deleted only when the rename is durable. So either the old file or the new one always exists, and a file whose offsets lie
+    /// inside another file's range is a leftover of a merge.
     /// </summary>
     public bool Finish(CompactionResult result)
     {
@@ -156,7 +157,7 @@ internal sealed class LogCompaction(
             Segment segment = map.Segments[i];
             bool isYoung = log.Config.CompactionLagMsMin > 0 && nowMs - segment.LastAppendMs < log.Config.CompactionLagMsMin;
 
-            // After the last flush mark the stored checkpoint may still name the segment.
+            // The stored checkpoint may still point into the segment of the last flush, or into a later one.
             if (!segment.IsClosed || segment.Next > limit || segment.Base >= flush.LastMark.TailBase || isYoung)
             {
                 yield break;
@@ -167,9 +168,8 @@ internal sealed class LogCompaction(
     }
 
     /// <summary>
-    /// Prepares the state store for the replacement: it forgets the lengths of the old segments and stores a flush after them, so that
-    /// recovery takes the files as they are, old or new. It also stores which tombstones, and which older records, may be gone. Durable
-    /// when it returns.
+    /// Stores a checkpoint that lies after the old segments and omits their lengths, so that recovery accepts either the old or the new
+    /// files. Also stores up to which offsets tombstones and superseded records may be gone. Durable when it returns.
     /// </summary>
     private void CheckpointBeforeSwap(Replacement[] replacements, CompactionResult result)
     {

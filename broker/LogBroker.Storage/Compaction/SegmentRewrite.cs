@@ -7,13 +7,14 @@ namespace LogBroker.Storage;
 /// <summary>
 /// Writes the remaining records of neighbouring segments to one temporary file. Offsets stay without gaps: a batch without remaining
 /// records becomes an empty one, and neighbouring empty batches of one leader epoch are merged. For one thread, used once. Failure policy:
-/// disk exceptions go to the caller, which removes the file. Only the broker's own partitions may use the headroom of the disk.
+/// disk exceptions go to the caller, which removes the file. Only the broker's own partitions may use the disk's headroom (its reserve of
+/// free space).
 /// </summary>
 internal sealed class SegmentRewrite : IDisposable
 {
     private const int BufferBytes = 512 * 1024;
 
-    /// <summary>The largest file. Beyond it positions might not fit an index, since a tombstone that gets a horizon may grow.</summary>
+    /// <summary>The size limit of the new file, so that positions fit an index. Batches may grow when they get a delete horizon.</summary>
     private const long BytesMax = int.MaxValue - BatchScanner.BatchBytesMax - (1024 * 1024);
 
     private readonly IDisk _disk;
@@ -30,7 +31,7 @@ internal sealed class SegmentRewrite : IDisposable
     private Offset _next;
     private bool _endsWithRecord;
     private bool _hasChanged;
-    private bool _isKept;
+    private bool _isFileKept;
 
     // The pending empty range, which following empty batches may extend; none when both offsets are equal.
     private Epoch _emptyEpoch;
@@ -101,14 +102,14 @@ internal sealed class SegmentRewrite : IDisposable
         Segment.LastAppendMs = _group.Max(s => s.LastAppendMs);
         Segment.Index.SaveTemporary(_disk);
         Segment.MarkClosed();
-        _isKept = true;
+        _isFileKept = true;
         return new Replacement(_group, Segment, Path);
     }
 
-    /// <summary>Removes the file unless it is to be used.</summary>
+    /// <summary>Deletes the temporary file, unless <see cref="Run"/> returned it as a replacement.</summary>
     public void Dispose()
     {
-        if (!_isKept)
+        if (!_isFileKept)
         {
             _ = Segment.Retire();
             if (!_plan.Log.IsClosed)
@@ -138,8 +139,8 @@ internal sealed class SegmentRewrite : IDisposable
             int bytes = (int)(scanner.NextPosition - scanner.Position);
             BytesRead += bytes;
             long written = _bytes;
-            bool isRepeated = scanner.Position == 0 && segment.Base > Offset.Zero;
-            if (!isRepeated || isFirst)
+            bool isRepeatedMarker = scanner.Position == 0 && segment.Base > Offset.Zero;
+            if (!isRepeatedMarker || isFirst)
             {
                 RewriteEntry(scanner.CurrentMemory);
             }
@@ -204,7 +205,7 @@ internal sealed class SegmentRewrite : IDisposable
         WriteBatch(result);
     }
 
-    /// <summary>Writes a batch of a committed transaction as a plain one, so that it no longer needs its marker (T21).</summary>
+    /// <summary>Writes a committed batch as non-transactional, so it needs no marker (T21 in docs/internals/transactions.md).</summary>
     private void WriteCommitted(ReadOnlySpan<byte> batch)
     {
         byte[] copy = ArrayPool<byte>.Shared.Rent(batch.Length);
@@ -231,10 +232,10 @@ internal sealed class SegmentRewrite : IDisposable
             return;
         }
 
-        bool isNeighbour = _emptyNext > _emptyFrom
+        bool extendsEmptyRange = _emptyNext > _emptyFrom
             && _emptyEpoch == batch.LeaderEpoch
             && batch.NextOffset - _emptyFrom <= EmptyBatch.SpanMax;
-        if (!isNeighbour)
+        if (!extendsEmptyRange)
         {
             FlushEmpty();
             (_emptyEpoch, _emptyFrom) = (batch.LeaderEpoch, batch.BaseOffset);

@@ -26,13 +26,13 @@ public sealed partial class DataDirectory
 
         disk.SyncDirectory(path);
         SyncAncestors(disk, path);
-        var fresh = new MetaFile(
+        var newMeta = new MetaFile(
             MetaFile.FirstFormatVersion,
             options.ClusterId ?? (options.IsStandalone ? new ClusterId(options.NewId()) : default),
             options.NodeId,
             new DirectoryId(options.NewId()),
             IsSingleNode: options.IsStandalone);
-        return new DataDirectory(disk, path, fileLock, fresh, options, isNew: true, wasClean: true);
+        return new DataDirectory(disk, path, fileLock, newMeta, options, isNew: true, wasClean: true);
     }
 
     /// <summary>Reads the directory's identity, if any, and returns why this node may not use it, or null. Changes nothing.</summary>
@@ -123,8 +123,8 @@ public sealed partial class DataDirectory
     }
 
     /// <summary>
-    /// Makes the names above a new directory durable, whoever created them and when. Directories that may not be opened are not ours, and
-    /// a file system that cannot be written to, or has no names to sync (squashfs, autofs, a network's), holds none that could be lost.
+    /// Syncs all ancestors of a new directory, because they may be new too. It stops at one that cannot be opened, which is not ours. It
+    /// skips file systems that are read-only or cannot sync directories (squashfs, autofs, network mounts): they have nothing to lose.
     /// </summary>
     private static void SyncAncestors(IDisk disk, string path)
     {

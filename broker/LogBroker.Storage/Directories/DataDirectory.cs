@@ -3,7 +3,7 @@ using LogBroker.Protocol;
 namespace LogBroker.Storage;
 
 /// <summary>Identifies the node that opens a data directory.</summary>
-/// <param name="NodeId">The node; it must be the directory's.</param>
+/// <param name="NodeId">The node's id. An existing directory must have the same one.</param>
 /// <param name="ClusterId">The cluster, if the caller knows it; a new directory gets this one, or a new one.</param>
 public sealed record DataDirectoryOptions(NodeId NodeId, ClusterId? ClusterId = null)
 {
@@ -13,7 +13,7 @@ public sealed record DataDirectoryOptions(NodeId NodeId, ClusterId? ClusterId = 
     /// <summary>The configured nodes in order; empty for a standalone node. They may differ from those at bootstrap.</summary>
     public IReadOnlyList<NodeId> Voters { get; init; } = [];
 
-    /// <summary>True for a node that is to join a running cluster, or has done so: it never forms one.</summary>
+    /// <summary>True for a node that is to join a running cluster, or has done so: it never bootstraps one.</summary>
     public bool Joins { get; init; }
 
     internal bool IsStandalone => Voters.Count == 0 && !Joins;
@@ -27,10 +27,10 @@ public enum StateCondition
     /// <summary>The directory is new.</summary>
     New,
 
-    /// <summary>The store is the one that was written here.</summary>
+    /// <summary>The store belongs to this data directory.</summary>
     Intact,
 
-    /// <summary>The store is empty or another one: votes, log starts and checkpoints are gone, topic data is not (R23, R30).</summary>
+    /// <summary>The store is empty or foreign: votes, log starts and checkpoints are lost, topic data is not (R23, R30).</summary>
     Lost,
 }
 
@@ -45,7 +45,7 @@ public sealed record MovedStateStore(string Path, string Reason);
 /// <param name="Path">The directory.</param>
 public sealed record PartitionDirectory(string TopicDirectory, int Index, string Path)
 {
-    /// <summary>The digits of the topic's id that its directory has.</summary>
+    /// <summary>The 8 digits of the topic id in the directory's name.</summary>
     public string ShortTopicId => TopicDirectory[(TopicDirectory.LastIndexOf('~') + 1)..];
 }
 
@@ -63,8 +63,8 @@ public sealed record PartitionDirectory(string TopicDirectory, int Index, string
 /// </code>
 /// </summary>
 /// <remarks>
-/// Owner: one per process. <see cref="Meta"/>, its changes, and creating and deleting partitions are for any thread; all else for one
-/// thread at a time.
+/// One instance per process. <see cref="Meta"/>, its changes, and creating and deleting partitions are thread-safe; the rest is not.
+/// R-numbers in this file refer to docs/internals/replication.md.
 /// Failure policy: a directory that is foreign, newer, in use or unreadable is refused with a reason and left as it is. Entries
 /// that a volume has in its root, such as <c>lost+found</c> (<see cref="VolumeEntry"/>), are ignored. Nothing is ever deleted
 /// because something else is missing.
@@ -206,14 +206,14 @@ public sealed partial class DataDirectory : IDisposable
     /// </summary>
     public StateCondition Attach(IStateStore state)
     {
-        byte[] own = Meta.DirectoryId.Value.ToByteArray(bigEndian: true);
-        bool isIntact = state.Get(DirectoryIdKey) is { } stored && stored.AsSpan().SequenceEqual(own);
+        byte[] directoryIdBytes = Meta.DirectoryId.Value.ToByteArray(bigEndian: true);
+        bool isIntact = state.Get(DirectoryIdKey) is { } stored && stored.AsSpan().SequenceEqual(directoryIdBytes);
         var batch = new StateBatch();
         if (!isIntact && !IsNew && !Meta.IsSingleNode)
         {
             // R23: the votes are lost, so the directory needs a new id. The id changes first, so a crash in between is detected again.
             AssignNewDirectoryId();
-            own = Meta.DirectoryId.Value.ToByteArray(bigEndian: true);
+            directoryIdBytes = Meta.DirectoryId.Value.ToByteArray(bigEndian: true);
             ForgetReplicaIdentities(state, batch);
         }
 
@@ -225,7 +225,7 @@ public sealed partial class DataDirectory : IDisposable
 
         // Synced even when nothing changes: a killed process may have left votes and log starts that only the page cache knows,
         // and this start acts on what it reads.
-        state.Write(batch.Put(DirectoryIdKey, own), sync: true);
+        state.Write(batch.Put(DirectoryIdKey, directoryIdBytes), sync: true);
         _disk.CreateDirectory(TopicsPath);
         _disk.SyncDirectory(Path);
         if (IsNew)
@@ -248,14 +248,14 @@ public sealed partial class DataDirectory : IDisposable
         return isIntact ? StateCondition.Intact : StateCondition.Lost;
     }
 
-    /// <summary>The node belongs to a cluster from now on (R27); durable when it returns.</summary>
+    /// <summary>Makes the node a member of a cluster (R27); durable when it returns.</summary>
     public void Join(ClusterId cluster, IReadOnlyList<FormedVoter> formedWith)
     {
         Invariant.Require(!Meta.IsFormed && !Meta.IsSingleNode && !IsNew);
         ChangeMeta(meta => meta with { ClusterId = cluster, FormedWith = [.. formedWith] });
     }
 
-    /// <summary>Raises the format version to that of changed voters (R44).</summary>
+    /// <summary>Raises the format version to the one that supports changes of the voter set (R44).</summary>
     /// <exception cref="DiskException">A file operation failed; after a full disk it can be tried again.</exception>
     public void RaiseFormat() => RaiseFormatTo(MetaFile.MembershipFormatVersion);
 
@@ -302,7 +302,7 @@ public sealed partial class DataDirectory : IDisposable
 
     /// <summary>
     /// Removes the replica of a partition that has moved away (R39): its state except its identity, then its name, then its files. Its log
-    /// must be closed, and its identity must have no vote. Durable when it returns, and safe to repeat.
+    /// must be closed, and its stored identity must have no voting rights. Durable when it returns, and safe to repeat.
     /// </summary>
     /// <remarks>
     /// A crash leaves the whole replica, or all its files without state as after a lost state store, or nothing. So no state is ever

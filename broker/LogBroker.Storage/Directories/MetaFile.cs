@@ -10,14 +10,15 @@ namespace LogBroker.Storage;
 /// <code>
 /// { "formatVersion": 1, "clusterId": "32 hex", "nodeId": 1, "directoryId": "32 hex", "loneVoter": true }
 /// </code>
-/// A node of several has <c>"loneVoter": false</c> and, once the cluster is formed, <c>"formedWith": [{ "nodeId", "directoryId" }, …]</c>;
-/// until then its cluster id is all zeros. Last comes <c>"checksum": "8 hex"</c>, the CRC-32C of the text that this program writes for
-/// the rest, however a person laid it out; older directories have none.
+/// A cluster member has <c>"loneVoter": false</c> and, once the cluster is formed, <c>"formedWith": [{ "nodeId", "directoryId" }, …]</c>;
+/// until then its cluster id is all zeros. The last field is <c>"checksum": "8 hex"</c>, the CRC-32C of the other fields as this program
+/// formats them, so reformatting the file does not invalidate it. Older directories have none. R-numbers refer to
+/// docs/internals/replication.md.
 /// </summary>
 /// <param name="FormatVersion">Version of the formats in the directory.</param>
 /// <param name="ClusterId">The cluster.</param>
 /// <param name="NodeId">The node.</param>
-/// <param name="DirectoryId">This directory: a wiped node has another one.</param>
+/// <param name="DirectoryId">The id of this directory; a wiped node gets a new one.</param>
 /// <param name="IsSingleNode">True while this node alone is the voter set, so that it may rebuild lost state from its log (R30).</param>
 public sealed record MetaFile(int FormatVersion, ClusterId ClusterId, NodeId NodeId, DirectoryId DirectoryId, bool IsSingleNode)
 {
@@ -36,10 +37,10 @@ public sealed record MetaFile(int FormatVersion, ClusterId ClusterId, NodeId Nod
     /// <summary>The format version of a directory whose voters have changed (R44).</summary>
     public const int MembershipFormatVersion = 2;
 
-    /// <summary>The format version of a directory that a recovery has touched or fenced (R45, R49).</summary>
+    /// <summary>The format version of a directory that a recovery from a lost majority has changed or fenced (R45, R49).</summary>
     public const int RecoveryFormatVersion = 3;
 
-    /// <summary>The format version of a directory that may hold transactions (T25).</summary>
+    /// <summary>The format version of a directory that may hold transactions (T25 in docs/internals/transactions.md).</summary>
     public const int TransactionsFormatVersion = 4;
 
     /// <summary>The newest format version that this program reads and writes.</summary>

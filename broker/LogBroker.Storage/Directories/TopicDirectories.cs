@@ -56,7 +56,7 @@ internal sealed class TopicDirectories(IDisk disk, string root)
         string path = PathOf(topic, id, partition);
         if (disk.DirectoryExists(path))
         {
-            string deleted = DirectoryTree.UnusedName(disk, path + ".", DeletedSuffix); // the volume may keep that of an earlier replica
+            string deleted = DirectoryTree.UnusedName(disk, path + ".", DeletedSuffix); // an earlier replica's directory may remain
             disk.Rename(path, deleted);
             disk.SyncDirectory(PathOf(topic, id));
             DirectoryTree.Delete(disk, deleted);
@@ -86,7 +86,7 @@ internal sealed class TopicDirectories(IDisk disk, string root)
         return found;
     }
 
-    /// <summary>At a start: finishes the removals that a crash interrupted, and syncs names that only the page cache may know.</summary>
+    /// <summary>At startup, finishes removals that a crash interrupted, and syncs directory entries that may not be durable yet.</summary>
     public void CleanUpAtStart(bool wasCleanShutdown)
     {
         foreach (DiskEntry entry in disk.List(root))
@@ -122,7 +122,7 @@ internal sealed class TopicDirectories(IDisk disk, string root)
         }
     }
 
-    /// <summary>True for <c>NAME~ID8</c>. Volumes and storage boxes put directories of their own beside them.</summary>
+    /// <summary>True for <c>NAME~ID8</c>. File systems and NAS devices may put their own directories beside the topics.</summary>
     private static bool IsTopicDirectory(DiskEntry entry) =>
         entry.IsDirectory && entry.Name.Length > 9 && entry.Name[^9] == '~' && !entry.Name.AsSpan()[^8..].ContainsAnyExcept(IdDigits);
 

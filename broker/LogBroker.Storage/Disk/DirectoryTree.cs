@@ -5,7 +5,7 @@ namespace LogBroker.Storage;
 /// <summary>Moves directories aside and deletes them recursively. Stateless; any thread.</summary>
 internal static class DirectoryTree
 {
-    /// <summary>The first path of prefix, number and suffix that no directory has.</summary>
+    /// <summary>Returns prefix + number + suffix, with the lowest number for which no directory exists.</summary>
     public static string UnusedName(IDisk disk, string prefix, string suffix) => Enumerable.Range(1, int.MaxValue - 1)
         .Select(number => string.Create(CultureInfo.InvariantCulture, $"{prefix}{number}{suffix}"))
         .First(path => !disk.DirectoryExists(path));

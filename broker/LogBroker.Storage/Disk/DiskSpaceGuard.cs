@@ -1,9 +1,9 @@
 namespace LogBroker.Storage;
 
 /// <summary>
-/// Keeps headroom on the data disk for epoch markers, state, retention and recovery by refusing producers early. It queries the file system
-/// only after a share of the last known free space was appended, and on every call while the disk is full, so that service resumes
-/// automatically. Thread-safe.
+/// Keeps headroom (a reserve of free space) on the data disk for epoch markers, state, retention and recovery by refusing producers early.
+/// It queries the file system only after a share of the last known free space was appended, and on every call while the disk is full, so
+/// that service resumes automatically. Thread-safe.
 /// </summary>
 public sealed class DiskSpaceGuard
 {
@@ -88,7 +88,7 @@ public sealed class DiskSpaceGuard
     }
 
     /// <summary>Runs a mandatory change, retrying for as long as the disk is full.</summary>
-    /// <param name="change">When it throws <see cref="DiskFullException"/> it has changed nothing, or can be repeated.</param>
+    /// <param name="change">Must be safe to repeat after it has thrown <see cref="DiskFullException"/>.</param>
     public void RetryWhileFull(Action change)
     {
         while (true)

@@ -11,7 +11,7 @@ public static class HostSystem
     /// <summary>The value of the setting <c>Storage:Disk</c> that chooses the calls of .NET.</summary>
     public const string Portable = "portable";
 
-    /// <summary>That setting in the environment. It counts also in tests and the command line, which read no configuration.</summary>
+    /// <summary>The environment variable for <c>Storage:Disk</c>. Applies also to tests and the CLI, which read no configuration.</summary>
     private const string Variable = "LOGBROKER__Storage__Disk";
 
     private static volatile bool _isPortable =
@@ -21,7 +21,7 @@ public static class HostSystem
     [SupportedOSPlatformGuard("linux")]
     public static bool UsesLinuxCalls => OperatingSystem.IsLinux() && !_isPortable;
 
-    /// <summary>The files of this machine.</summary>
+    /// <summary>The disk implementation for this machine.</summary>
     public static IDisk Disk => UsesLinuxCalls ? new OsDisk() : new PortableDisk();
 
     /// <summary>Overrides the environment's setting. Call before any file is opened.</summary>

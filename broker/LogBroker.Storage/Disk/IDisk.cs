@@ -88,7 +88,7 @@ public interface IDiskFile : IDisposable
     /// <summary>Its length now.</summary>
     long Length { get; }
 
-    /// <summary>True when it uses one of the last descriptors. .NET needs those, so the owner should close other files.</summary>
+    /// <summary>True when the process is near its descriptor limit. .NET needs the rest, so the caller should close other files.</summary>
     bool TookLastDescriptors => false;
 
     /// <summary>Reads until <paramref name="destination"/> is full or the file ends; returns the number of bytes.</summary>
@@ -96,8 +96,8 @@ public interface IDiskFile : IDisposable
     int Read(long at, Span<byte> destination);
 
     /// <summary>
-    /// Sends a range to a socket, straight from the page cache, for as long as the socket takes it. Returns how many bytes it took: 0 also
-    /// where the system cannot do that. What is left has to be read and sent.
+    /// Sends a range to a socket, straight from the page cache, for as long as the socket takes it. Returns the number of bytes sent, or 0
+    /// if the system does not support this. The caller must read and send the rest.
     /// </summary>
     /// <exception cref="DiskReadException">The disk could not be read.</exception>
     /// <exception cref="ObjectDisposedException">The socket is closed.</exception>

@@ -4,8 +4,8 @@ using System.Runtime.Versioning;
 namespace LogBroker.Storage;
 
 /// <summary>
-/// Files by the system calls of Linux. Errors of writes and syncs are read from errno at the call and become exceptions; nothing is
-/// retried but calls that a signal interrupted before they did anything. Stateless and thread-safe.
+/// File access through Linux system calls. Failed writes and syncs become exceptions with their errno. Only calls that a signal interrupted
+/// before they did anything are retried. Stateless and thread-safe.
 /// </summary>
 [SupportedOSPlatform("linux")]
 public sealed class OsDisk : IDisk

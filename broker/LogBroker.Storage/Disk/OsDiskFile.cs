@@ -220,21 +220,21 @@ internal sealed unsafe class OsDiskFile(string path, int handle) : IDiskFile
 
     private void WriteCopied(long at, ReadOnlySpan<ReadOnlyMemory<byte>> parts, int total)
     {
-        byte[] together = ArrayPool<byte>.Shared.Rent(total);
+        byte[] combined = ArrayPool<byte>.Shared.Rent(total);
         int filled = 0;
         foreach (ReadOnlyMemory<byte> part in parts)
         {
-            part.Span.CopyTo(together.AsSpan(filled));
+            part.Span.CopyTo(combined.AsSpan(filled));
             filled += part.Length;
         }
 
         try
         {
-            Write(at, together.AsSpan(0, total));
+            Write(at, combined.AsSpan(0, total));
         }
         finally
         {
-            ArrayPool<byte>.Shared.Return(together);
+            ArrayPool<byte>.Shared.Return(combined);
         }
     }
 
@@ -255,8 +255,8 @@ internal sealed unsafe class OsDiskFile(string path, int handle) : IDiskFile
             long position = 0;
             foreach (ReadOnlyMemory<byte> part in parts)
             {
-                long already = Math.Clamp(written - position, 0, part.Length);
-                Write(at + position + already, part.Span[(int)already..]);
+                long partBytesWritten = Math.Clamp(written - position, 0, part.Length);
+                Write(at + position + partBytesWritten, part.Span[(int)partBytesWritten..]);
                 position += part.Length;
             }
 
@@ -272,8 +272,8 @@ internal sealed unsafe class OsDiskFile(string path, int handle) : IDiskFile
     }
 
     /// <summary>
-    /// An older kernel, another file system or a filter of system calls refuses an uncached write before it writes anything. A plain one
-    /// takes its place.
+    /// Writes the vectors. Falls back to a plain write if an old kernel, the file system or a system call filter refuses an uncached one;
+    /// such a refusal writes nothing.
     /// </summary>
     private nint WriteVectors(long at, Posix.IoVector* vectors, int count, bool isUncached)
     {

@@ -5,7 +5,7 @@ using LogBroker.Protocol;
 
 namespace LogBroker.Storage;
 
-/// <summary>A mapping made by mmap. Memory that was taken from it throws after the disposal, instead of pointing at nothing.</summary>
+/// <summary>A mapping made by mmap. After disposal, accessing its slices throws instead of touching unmapped memory.</summary>
 [SupportedOSPlatform("linux")]
 internal sealed unsafe class OsMapping : MemoryManager<byte>, IDiskMapping
 {

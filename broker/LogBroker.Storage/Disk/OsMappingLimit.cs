@@ -32,7 +32,7 @@ internal static class OsMappingLimit
             : OfMaxMapCount(ReadMaxMapCount());
     }
 
-    /// <summary>Takes half of what the runtime's share leaves.</summary>
+    /// <summary>Allows half of vm.max_map_count, after subtracting the mappings that are reserved for .NET.</summary>
     public static MappingLimit OfMaxMapCount(long maxMapCount)
     {
         int count = (int)Math.Clamp((maxMapCount - KeptForRuntime) / 2, 0, CountMax);

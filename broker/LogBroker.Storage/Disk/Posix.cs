@@ -19,7 +19,7 @@ internal static unsafe partial class Posix
     public const int SeekEnd = 2;
     public const int SeekData = 3;
 
-    /// <summary>For <see cref="PReadV2"/>: what is not in memory is not read (RWF_NOWAIT).</summary>
+    /// <summary>For <see cref="PReadV2"/>: fails instead of waiting for the disk (RWF_NOWAIT).</summary>
     public const int ReadNoWait = 8;
 
     /// <summary>For <see cref="PWriteV2"/>: writeback starts immediately, and new pages are dropped after it (RWF_DONTCACHE).</summary>

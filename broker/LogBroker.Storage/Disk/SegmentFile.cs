@@ -15,7 +15,7 @@ internal sealed class SegmentFile : IDiskFile
     private readonly Lock _gate = new(); // held while it is opened or closed
 
     // The number of calls in flight, or NotOpen. _file does not change during a call or while the gate is held.
-    private int _users;
+    private int _callsInFlight;
     private IDiskFile? _file;
 
     private volatile bool _wasUsed = true;
@@ -49,7 +49,7 @@ internal sealed class SegmentFile : IDiskFile
     }
 
     /// <summary>False when the next call has to open it first.</summary>
-    public bool IsOpen => Volatile.Read(ref _users) != NotOpen;
+    public bool IsOpen => Volatile.Read(ref _callsInFlight) != NotOpen;
 
     /// <summary>True when something was written since the last sync.</summary>
     public bool IsUnsynced => _isUnsynced;
@@ -188,12 +188,12 @@ internal sealed class SegmentFile : IDiskFile
         bool isOpened = false;
         lock (_gate)
         {
-            if (isNeeded && !_isPinned && _users == NotOpen)
+            if (isNeeded && !_isPinned && _callsInFlight == NotOpen)
             {
                 try
                 {
                     _file = _files.OpenNow(Path, DiskAccess.ReadWrite);
-                    Volatile.Write(ref _users, 0);
+                    Volatile.Write(ref _callsInFlight, 0);
                     isOpened = true;
                 }
                 catch (DiskException)
@@ -211,16 +211,16 @@ internal sealed class SegmentFile : IDiskFile
         }
     }
 
-    /// <summary>Closes it for good, synced or not.</summary>
+    /// <summary>Closes the file permanently, without syncing it.</summary>
     public void Dispose()
     {
         IDiskFile? open;
         lock (_gate)
         {
-            Invariant.Require(_users <= 0);
+            Invariant.Require(_callsInFlight <= 0);
             _isPinned = true;
             (open, _file) = (_file, null);
-            Volatile.Write(ref _users, NotOpen);
+            Volatile.Write(ref _callsInFlight, NotOpen);
         }
 
         if (open is not null)
@@ -248,7 +248,7 @@ internal sealed class SegmentFile : IDiskFile
 
         try
         {
-            if (_isPinned || (_isUnsynced && !evenUnsynced) || Interlocked.CompareExchange(ref _users, NotOpen, 0) != 0)
+            if (_isPinned || (_isUnsynced && !evenUnsynced) || Interlocked.CompareExchange(ref _callsInFlight, NotOpen, 0) != 0)
             {
                 return false;
             }
@@ -257,7 +257,7 @@ internal sealed class SegmentFile : IDiskFile
             {
                 if (!evenUnsynced)
                 {
-                    Volatile.Write(ref _users, 0); // written between the two checks
+                    Volatile.Write(ref _callsInFlight, 0); // written between the two checks
                     return false;
                 }
 
@@ -267,7 +267,7 @@ internal sealed class SegmentFile : IDiskFile
                 }
                 catch
                 {
-                    Volatile.Write(ref _users, 0); // it stays open
+                    Volatile.Write(ref _callsInFlight, 0); // it stays open
                     throw;
                 }
 
@@ -284,20 +284,20 @@ internal sealed class SegmentFile : IDiskFile
         }
     }
 
-    /// <summary>The open file, which stays open until <see cref="Exit"/>.</summary>
+    /// <summary>Returns the file, reopening it if needed. It stays open until <see cref="Exit"/>.</summary>
     private IDiskFile Enter(bool toChange = false)
     {
-        int users = Volatile.Read(ref _users);
-        while (users != NotOpen)
+        int calls = Volatile.Read(ref _callsInFlight);
+        while (calls != NotOpen)
         {
-            int seen = Interlocked.CompareExchange(ref _users, users + 1, users);
-            if (seen == users)
+            int seen = Interlocked.CompareExchange(ref _callsInFlight, calls + 1, calls);
+            if (seen == calls)
             {
                 _wasUsed = true;
                 return _file!;
             }
 
-            users = seen;
+            calls = seen;
         }
 
         return Reopen(toChange);
@@ -308,9 +308,9 @@ internal sealed class SegmentFile : IDiskFile
         IDiskFile file;
         lock (_gate)
         {
-            if (_users != NotOpen)
+            if (_callsInFlight != NotOpen)
             {
-                Interlocked.Increment(ref _users); // another thread opened it first, and the gate keeps it open
+                Interlocked.Increment(ref _callsInFlight); // another thread opened it first, and the gate keeps it open
                 return _file!;
             }
 
@@ -329,14 +329,14 @@ internal sealed class SegmentFile : IDiskFile
             }
 
             _wasUsed = true;
-            Volatile.Write(ref _users, 1);
+            Volatile.Write(ref _callsInFlight, 1);
         }
 
         _files.Add(this);
         return file;
     }
 
-    private void Exit() => Interlocked.Decrement(ref _users);
+    private void Exit() => Interlocked.Decrement(ref _callsInFlight);
 
     private void ExitWritten()
     {

@@ -16,7 +16,7 @@ internal static class SegmentName
     /// <summary>The output of a compaction, before it is renamed to the first segment it replaces; removed at startup.</summary>
     public const string Cleaned = ".cleaned" + Temporary;
 
-    /// <summary>A file being made; removed at start.</summary>
+    /// <summary>A file that is still being written; removed at start.</summary>
     public const string Temporary = ".tmp";
 
     private const int Digits = 20;

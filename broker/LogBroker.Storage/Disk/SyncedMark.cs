@@ -40,8 +40,8 @@ internal sealed class SyncedMark : IDisposable
     /// <summary>The content of the file.</summary>
     /// <param name="Batch">Number of the last synced batch.</param>
     /// <param name="Manifest">Number in the name of the MANIFEST.</param>
-    /// <param name="ManifestBytes">Bytes of it that were durable.</param>
-    /// <param name="ManifestCrc">Their checksum.</param>
+    /// <param name="ManifestBytes">The durable length of the MANIFEST.</param>
+    /// <param name="ManifestCrc">The checksum of that part of the MANIFEST.</param>
     internal readonly record struct Content(long Batch, long Manifest, long ManifestBytes, uint ManifestCrc);
 
     /// <summary>The content of the file in a directory; null when there is none, or it is damaged.</summary>
@@ -81,7 +81,7 @@ internal sealed class SyncedMark : IDisposable
 
         if (number > expected.Manifest)
         {
-            return null; // a start that was killed before it could update this file
+            return null; // a previous process was killed during startup, before it could update this file
         }
 
         string path = PathOf(directory, number);
@@ -101,7 +101,7 @@ internal sealed class SyncedMark : IDisposable
             : $"the first {expected.ManifestBytes} bytes of {path} are not the ones that were synced";
     }
 
-    /// <summary>Starts the file for an open store that has a batch of this number; durable when it returns.</summary>
+    /// <summary>Creates the file for an open store whose last synced batch has this number; durable when it returns.</summary>
     public static SyncedMark Begin(string directory, long batch)
     {
         IDisk disk = HostSystem.Disk;
@@ -160,7 +160,7 @@ internal sealed class SyncedMark : IDisposable
         _written = next;
     }
 
-    /// <summary>Follows what RocksDB appended to its MANIFEST, or the new MANIFEST that it began.</summary>
+    /// <summary>Updates length and checksum after RocksDB has appended to its MANIFEST or started a new one.</summary>
     private void FollowManifest(ref Content next)
     {
         if (_manifest is null || !_disk.FileExists(_manifest.Path))

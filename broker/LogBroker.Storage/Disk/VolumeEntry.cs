@@ -10,10 +10,10 @@ internal static class VolumeEntry
     private static readonly string[] Names =
         ["lost+found", "aquota.user", "aquota.group", "quota.user", "quota.group", "System Volume Information", "$RECYCLE.BIN"];
 
-    /// <summary>True when a directory with this name in it may still be an empty one.</summary>
+    /// <summary>True for such a name. A directory that holds only these counts as empty.</summary>
     /// <remarks>
     /// A leading dot hides snapshots (<c>.snapshot</c>, <c>.zfs</c>), bins (<c>.Trash-1000</c>), deleted files that are still open
-    /// (<c>.nfs…</c>), Kubernetes' <c>..data</c> and the settings of a home directory. Storage boxes have <c>@eaDir</c>, <c>#recycle</c>
+    /// (<c>.nfs…</c>), Kubernetes' <c>..data</c> and the settings of a home directory. NAS devices add <c>@eaDir</c>, <c>#recycle</c>
     /// and the like.
     /// </remarks>
     public static bool IsKnown(string name) =>

@@ -5,7 +5,7 @@ namespace LogBroker.Storage;
 /// listeners. Requests that arrive meanwhile form the next one. A disk runs one at a time.
 /// </summary>
 /// <remarks>
-/// Owner: any thread may call <see cref="Request"/>. Group commits run on the queue's thread or, without one (simulation), on the caller of
+/// Any thread may call <see cref="Request"/>. Group commits run on the queue's thread or, without one (simulation), on the caller of
 /// <see cref="RunFlush"/>. Failure policy: a failed sync or state write ends the process and is never retried. No listener is notified of
 /// that group commit or a later one.
 /// </remarks>
@@ -131,13 +131,13 @@ public sealed class FlushQueue : IWorker, IDisposable
 
         Volatile.Write(ref _flushes, _flushes + 1);
         _env.Metrics.GroupCommitSeconds.Record(_env.Time.GetElapsedTime(started).TotalSeconds);
-        int served = 0;
+        int flushedCount = 0;
         for (int i = 0; i < _group.Count; i++)
         {
             if (_marks[i] is { } mark)
             {
                 _group[i].FlushListener?.Flushed(_group[i], mark);
-                served++;
+                flushedCount++;
             }
             else
             {
@@ -145,14 +145,14 @@ public sealed class FlushQueue : IWorker, IDisposable
             }
         }
 
-        bool mustWait = served < _group.Count && _thread is not null;
+        bool mustWait = flushedCount < _group.Count && _thread is not null;
         _group.Clear();
         if (mustWait)
         {
             _ = _pause.WaitOne(BusyPauseMs);
         }
 
-        return served;
+        return flushedCount;
     }
 
     /// <summary>Serves pending requests, then ends the thread.</summary>
@@ -175,8 +175,8 @@ public sealed class FlushQueue : IWorker, IDisposable
     }
 
     /// <summary>
-    /// Syncs the logs and stores their checkpoints. Each log's gate is held from the sync to the end of the state write; otherwise the
-    /// lower checkpoint of a truncation in between would be overwritten.
+    /// Syncs the logs and stores their checkpoints. Each log's flush lock is held from the sync to the end of the state write; otherwise
+    /// the lower checkpoint of a truncation in between would be overwritten.
     /// </summary>
     private void SyncAll()
     {
@@ -221,7 +221,7 @@ public sealed class FlushQueue : IWorker, IDisposable
         }
     }
 
-    /// <summary>Syncs one log. If it hits a system limit before syncing anything, it gets no mark and is retried.</summary>
+    /// <summary>Syncs one log. At a system limit, such as open files, the log gets no flush mark and is retried later.</summary>
     private void SyncOne(int at)
     {
         try

@@ -4,7 +4,7 @@ using LogBroker.Protocol;
 
 namespace LogBroker.Storage;
 
-/// <summary>The result of appending a group.</summary>
+/// <summary>The result of appending a group of batches.</summary>
 /// <param name="Count">
 /// How many batches were appended, from the first of the group on. The others were not written and never will be.
 /// </param>
@@ -12,8 +12,9 @@ namespace LogBroker.Storage;
 /// <param name="Error">Why some batches were not appended, or null.</param>
 public readonly record struct AppendOutcome(int Count, Offset BaseOffset, BrokerError? Error);
 
-/// <summary>Appends to the end of a log, and refuses appends when the disk is full. Owner: the writer.</summary>
-internal sealed class LogAppender(PublishedLog log, TailWriter end, SegmentRoller roller, LogCheckpoint checkpoint, AppendTimes appendTimes)
+/// <summary>Appends to the end of a log, and refuses appends when the disk is full. Used only by the log's single writer.</summary>
+internal sealed class LogAppender(
+    PublishedLog log, TailWriter tailWriter, SegmentRoller roller, LogCheckpoint checkpoint, AppendTimes appendTimes)
 {
     private bool _isRefusing;
 
@@ -63,7 +64,7 @@ internal sealed class LogAppender(PublishedLog log, TailWriter end, SegmentRolle
     /// <summary>Appends an epoch marker unchanged.</summary>
     public BrokerError? AppendMarker(EpochRow marker, ReadOnlySpan<byte> bytes)
     {
-        if (!end.TryEraseLeftover())
+        if (!tailWriter.TryEraseLeftover())
         {
             return RefuseDiskFull();
         }
@@ -76,8 +77,8 @@ internal sealed class LogAppender(PublishedLog log, TailWriter end, SegmentRolle
                 log.RaiseFormat();
             }
 
-            tail = log.Map.Tail is not { } present ? roller.Begin() : present.IsClosed ? roller.Roll() : present;
-            end.Write(tail, bytes);
+            tail = log.Map.Tail is not { } active ? roller.Begin() : active.IsClosed ? roller.Roll() : active;
+            tailWriter.Write(tail, bytes);
         }
         catch (DiskFullException)
         {
@@ -95,11 +96,12 @@ internal sealed class LogAppender(PublishedLog log, TailWriter end, SegmentRolle
         return null;
     }
 
-    /// <summary>Appends batches whose headers have their offsets and epoch. The leader's log got the first of them at sinceMs.</summary>
+    /// <summary>Appends batches that already have offsets and epoch. sinceMs is when the leader appended the first of them.</summary>
     public AppendOutcome AppendStamped(ReadOnlySpan<Memory<byte>> batches, long totalBytes, long nowMs, long sinceMs, bool isBacklog)
     {
         Offset first = log.Bounds.End;
-        if ((!log.MayUseHeadroom && !log.Env.Space.TryReserve(totalBytes) && !AreMarkers(batches)) || !end.TryEraseLeftover())
+        if ((!log.MayUseHeadroom && !log.Env.Space.TryReserve(totalBytes) && !AreTransactionMarkers(batches))
+            || !tailWriter.TryEraseLeftover())
         {
             return new AppendOutcome(0, first, RefuseDiskFull());
         }
@@ -110,16 +112,17 @@ internal sealed class LogAppender(PublishedLog log, TailWriter end, SegmentRolle
             while (done < batches.Length)
             {
                 Segment tail = SegmentFor(batches[done].Span, nowMs);
-                int run = RunThatFits(tail, batches[done..]);
-                end.Write(tail, AsReadOnly(batches.Slice(done, run)), isBacklog);
-                OnAppended(tail, batches.Slice(done, run), nowMs);
-                done += run;
+                int count = CountBatchesThatFit(tail, batches[done..]);
+                tailWriter.Write(tail, AsReadOnly(batches.Slice(done, count)), isBacklog);
+                OnAppended(tail, batches.Slice(done, count), nowMs);
+                done += count;
             }
         }
         catch (DiskFullException)
         {
             BrokerError refusal = RefuseDiskFull();
-            return new AppendOutcome(done, first, end.HasLeftover && !log.MayUseHeadroom ? LogErrors.NotErased(log.Directory) : refusal);
+            return new AppendOutcome(
+                done, first, tailWriter.HasLeftover && !log.MayUseHeadroom ? LogErrors.NotErased(log.Directory) : refusal);
         }
         catch (DiskBusyException e)
         {
@@ -161,19 +164,19 @@ internal sealed class LogAppender(PublishedLog log, TailWriter end, SegmentRolle
     }
 
     /// <summary>How many batches go into the segment in one write; at least one.</summary>
-    private int RunThatFits(Segment tail, ReadOnlySpan<Memory<byte>> batches)
+    private int CountBatchesThatFit(Segment tail, ReadOnlySpan<Memory<byte>> batches)
     {
         long bytes = tail.Bytes + batches[0].Length;
-        int run = 1;
-        while (run < batches.Length
-            && bytes + batches[run].Length <= log.SegmentBytesLimit
-            && new RecordBatch(batches[run].Span).LastOffset - tail.Base <= int.MaxValue)
+        int count = 1;
+        while (count < batches.Length
+            && bytes + batches[count].Length <= log.SegmentBytesLimit
+            && new RecordBatch(batches[count].Span).LastOffset - tail.Base <= int.MaxValue)
         {
-            bytes += batches[run].Length;
-            run++;
+            bytes += batches[count].Length;
+            count++;
         }
 
-        return run;
+        return count;
     }
 
     private void OnAppended(Segment tail, ReadOnlySpan<Memory<byte>> batches, long nowMs)
@@ -218,8 +221,11 @@ internal sealed class LogAppender(PublishedLog log, TailWriter end, SegmentRolle
             ref Unsafe.As<Memory<byte>, ReadOnlyMemory<byte>>(ref MemoryMarshal.GetReference(batches)),
             batches.Length);
 
-    /// <summary>Transaction markers may use the disk's headroom: retention, which frees space, waits for them (T12).</summary>
-    private static bool AreMarkers(ReadOnlySpan<Memory<byte>> batches)
+    /// <summary>
+    /// Transaction markers may use the disk's reserve of free space, because retention, which frees space, waits for them
+    /// (T12 in docs/internals/transactions.md).
+    /// </summary>
+    private static bool AreTransactionMarkers(ReadOnlySpan<Memory<byte>> batches)
     {
         foreach (Memory<byte> batch in batches)
         {

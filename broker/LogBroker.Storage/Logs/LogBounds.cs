@@ -3,8 +3,8 @@ using LogBroker.Protocol;
 namespace LogBroker.Storage;
 
 /// <summary>
-/// The bounds of a partition's log at one moment. Immutable: the owner of the log publishes a new one for each change, and readers take the
-/// latest without entering the owner's thread. The constructor checks the order: <c>LogStart ≤ HighWatermark ≤ End</c> and <c>LogStart ≤
+/// The bounds of a partition's log at one moment. Immutable: the log's writer publishes a new one for each change, and readers take the
+/// latest without involving the writer. The constructor checks the order: <c>LogStart ≤ HighWatermark ≤ End</c> and <c>LogStart ≤
 /// Flushed ≤ End</c>, positions likewise. The high watermark may be above the replica's own flushed offset, when a majority of others is
 /// ahead.
 /// </summary>
@@ -53,7 +53,7 @@ public sealed class LogBounds
     /// <summary>Base offset of the segment that is appended to; <see cref="Offset.None"/> without segments.</summary>
     internal Offset TailBase { get; }
 
-    /// <summary>Its appended bytes.</summary>
+    /// <summary>The appended bytes of that segment.</summary>
     internal long TailBytes { get; }
 
     internal LogBounds With(

@@ -3,8 +3,8 @@ using LogBroker.Protocol;
 namespace LogBroker.Storage;
 
 /// <summary>
-/// Keeps a log's <see cref="RecoveryCheckpoint"/> in the state store, writing only what changed. Call under the flush gate, unless a member
-/// states otherwise.
+/// Keeps a log's <see cref="RecoveryCheckpoint"/> in the state store, writing only what changed. Call while holding
+/// <see cref="PublishedLog.FlushGate"/>, unless a member states otherwise.
 /// </summary>
 internal sealed class LogCheckpoint(PublishedLog log, AppendTimes appendTimes)
 {
@@ -43,11 +43,11 @@ internal sealed class LogCheckpoint(PublishedLog log, AppendTimes appendTimes)
         appendTimes.Store(batch, log.Id, log.Bounds.End, isLast: false);
     }
 
-    /// <summary>Adds only the mark. Does not need the gate.</summary>
+    /// <summary>Adds only the flushed position. Does not need the gate.</summary>
     public void AddMark(StateBatch batch, FlushMark mark) =>
         RecoveryCheckpoint.StoreMark(batch, log.Id, new RecoveryCheckpoint(mark.Position, mark.TailBase, mark.TailBytes));
 
-    /// <summary>Adds what is known of the segments.</summary>
+    /// <summary>Adds the lengths and times of the segments.</summary>
     public void AddSegments(StateBatch batch, FlushMark mark) =>
         RecoveryCheckpoint.StoreSegments(batch, log.Id, DescribeSegments(mark.TailBase));
 
@@ -55,14 +55,14 @@ internal sealed class LogCheckpoint(PublishedLog log, AppendTimes appendTimes)
     public void AddWithout(HashSet<Offset> omitted, StateBatch batch, FlushMark mark)
     {
         AddMark(batch, mark);
-        _storedEpochs = log.Epochs.TruncateTo(mark.Position); // an unreported flush may have stored more epoch markers
+        _storedEpochs = log.Epochs.TruncateTo(mark.Position); // a newer flush may have stored more epoch markers
         StoredEpochs.Put(batch, log.Id, _storedEpochs);
         RecoveryCheckpoint.StoreSegments(batch, log.Id, [.. DescribeSegments(mark.TailBase).Where(f => !omitted.Contains(f.Base))]);
     }
 
     /// <summary>
     /// Durably stores a lower checkpoint, together with the batch, before a truncation; otherwise recovery would report it as damage. The
-    /// stored checkpoint may be above the known durable position if the owner has not seen the latest flush yet.
+    /// stored checkpoint may be above the known durable position if the log's writer has not seen the latest flush yet.
     /// </summary>
     public void Lower(StateBatch batch, LogPosition newEnd, LogEpochs epochs, Offset fileBase, long fileBytes)
     {

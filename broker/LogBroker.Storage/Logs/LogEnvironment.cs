@@ -54,13 +54,16 @@ public sealed class LogEnvironment
     /// <summary>The segments that are mapped.</summary>
     public MappingCache Mappings { get; }
 
-    /// <summary>Deleted files that slices still hold.</summary>
+    /// <summary>Deleted segment files that readers still hold open.</summary>
     public DeletedSegments DeletedSegments { get; }
 
     /// <summary>The progress of recoveries.</summary>
     public ScanProgress Scans { get; } = new();
 
-    /// <summary>Runs <see cref="DataDirectory.RaiseFormat"/> before voter sets are stored (R44). Null outside a data directory.</summary>
+    /// <summary>
+    /// Runs <see cref="DataDirectory.RaiseFormat"/> before voter sets are stored (R44 in docs/internals/replication.md). Null outside a
+    /// data directory.
+    /// </summary>
     public Action? RaiseFormat { get; init; }
 
     /// <summary>Where recovery and damage are reported.</summary>

@@ -4,8 +4,9 @@ using LogBroker.Protocol;
 namespace LogBroker.Storage;
 
 /// <summary>
-/// An in-memory index of one log's epoch markers, built from the files. When earlier files are gone, it begins with the repeated marker of
-/// the first remaining file, whose start is later than the epoch's true start. Immutable, thread-safe.
+/// An in-memory index of one log's epoch markers, the entries that start a leader epoch. Every segment but the first begins with a repeated
+/// marker: a copy of the marker in force there. After older segments are deleted, the index begins with such a copy, whose start is later
+/// than the epoch's true start. R-numbers refer to docs/internals/replication.md. Immutable, thread-safe.
 /// </summary>
 public sealed class LogEpochs
 {

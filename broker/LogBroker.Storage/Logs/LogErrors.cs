@@ -56,12 +56,12 @@ public sealed record LogDamage(string File, long Position, string Reason)
     /// <summary>True when no damage is known: recovery ran out of disk space or file descriptors, and a retry may succeed.</summary>
     public bool IsTransient { get; init; }
 
-    /// <summary>True when nothing is damaged, but this log was abandoned: see <see cref="PartitionLog.Abandon"/>.</summary>
+    /// <summary>True when nothing is damaged, but the whole log must be discarded: see <see cref="PartitionLog.Abandon"/>.</summary>
     public bool IsAbandoned { get; init; }
 
     /// <summary>
-    /// True when nothing is damaged, but this log's newest entries were abandoned, starting with the high watermark that marks them
-    /// committed: see <see cref="PartitionLog.Abandon"/>.
+    /// True when nothing is damaged, but the other replicas lost this log's newest entries. The log must reopen without its stored high
+    /// watermark, so that they can be truncated: see <see cref="PartitionLog.Abandon"/>.
     /// </summary>
     public bool IsTailAbandoned { get; init; }
 

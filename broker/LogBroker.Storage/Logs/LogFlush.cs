@@ -3,13 +3,13 @@ using LogBroker.Protocol;
 namespace LogBroker.Storage;
 
 /// <summary>
-/// Syncs a log's files and tracks the durable position. The flush thread syncs under the flush gate; the writer completes the marks that it
-/// receives, and discards those that a truncation has voided.
+/// Syncs a log's files and tracks the durable position. The flush thread syncs while it holds <see cref="PublishedLog.FlushGate"/>; the
+/// log's writer then publishes the flushed position, unless the log was truncated meanwhile. R9 is in docs/internals/replication.md.
 /// </summary>
 internal sealed class LogFlush(PublishedLog log)
 {
     private int _isRequested;
-    private int _truncations; // of the writer; read by the flush thread under the gate
+    private int _truncations; // changed by the writer; read by the flush thread under the gate
 
     /// <summary>The durable position as known to the writer, with its file position.</summary>
     public FlushMark LastMark { get; private set; } =
@@ -40,13 +40,13 @@ internal sealed class LogFlush(PublishedLog log)
         LogBounds bounds = log.Bounds;
         SegmentMap map = log.Map;
         var mark = new FlushMark(bounds.Appended, _truncations, bounds.TailBase, bounds.TailBytes);
-        bool namesUnsynced = false;
+        bool isDirectoryUnsynced = false;
         foreach (Segment segment in map.Segments)
         {
-            namesUnsynced |= segment.TryClearNameUnsynced();
+            isDirectoryUnsynced |= segment.TryClearNameUnsynced();
         }
 
-        if (namesUnsynced)
+        if (isDirectoryUnsynced)
         {
             SyncDirectoryEntries(map);
         }

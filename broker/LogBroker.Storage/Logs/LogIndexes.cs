@@ -3,7 +3,7 @@ namespace LogBroker.Storage;
 /// <summary>Maps offsets to file positions, using segment indexes (rebuilt when unusable) and read cursors. Any thread.</summary>
 internal sealed class LogIndexes(PublishedLog log)
 {
-    /// <summary>Where reads ended.</summary>
+    /// <summary>The file positions at which recent reads ended.</summary>
     public ReadCursors Cursors { get; } = new();
 
     public LogEpochs Epochs => log.Epochs;

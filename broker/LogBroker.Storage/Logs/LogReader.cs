@@ -104,7 +104,7 @@ internal sealed class LogReader(PublishedLog log, LogIndexes indexes)
             return offset;
         }
 
-        // Committed or not: at a start the high watermark is not known yet.
+        // Reads up to the log end, because at startup the high watermark is not known yet.
         var position = new LogPosition(Epoch.None, offset);
         if (TrySlice(log.Map.Segments[at], position, log.Bounds.End, bytesMax: 1) is not { IsOk: true } read)
         {
@@ -152,7 +152,7 @@ internal sealed class LogReader(PublishedLog log, LogIndexes indexes)
         }
     }
 
-    /// <summary>Slices batches below a limit or, without one, entries after a position. Null if the segment was removed: retry.</summary>
+    /// <summary>Reads batches up to a limit, or without a limit all kinds of entries. Null if the segment was removed: retry.</summary>
     private Result<LogSlice>? TrySlice(Segment segment, LogPosition from, Offset? limit, int bytesMax)
     {
         var slice = new SegmentSlice(segment, log.Env.Time.GetTimestamp());

@@ -2,7 +2,8 @@ using LogBroker.Protocol;
 
 namespace LogBroker.Storage;
 
-/// <summary>Advances the log start durably, then deletes the segments before it (R26). Owner: the writer.</summary>
+/// <summary>Advances the log start durably, then deletes the segments before it (R26). Used only by the log's single writer.</summary>
+/// <remarks>R26 is in docs/internals/replication.md.</remarks>
 internal sealed class LogRetention(PublishedLog log, SegmentRoller roller, LogFlush flush, LogCheckpoint checkpoint)
 {
     private EpochRow? _pendingStartBackup;
@@ -75,10 +76,10 @@ internal sealed class LogRetention(PublishedLog log, SegmentRoller roller, LogFl
         SegmentMap map = log.Map;
         Offset limit = Offset.Min(log.Bounds.HighWatermark, log.Bounds.Flushed);
         long totalBytes = map.Bytes;
-        int drop = 0;
-        while (drop < map.Segments.Length - 1)
+        int dropCount = 0;
+        while (dropCount < map.Segments.Length - 1)
         {
-            Segment segment = map.Segments[drop];
+            Segment segment = map.Segments[dropCount];
             bool isBeyondSize = log.Config.RetentionBytes >= 0 && totalBytes - segment.Bytes >= log.Config.RetentionBytes;
             if (segment.Next > limit || !(isBeyondSize || segment.HasExpired(log.Config.RetentionMs, nowMs)))
             {
@@ -86,10 +87,10 @@ internal sealed class LogRetention(PublishedLog log, SegmentRoller roller, LogFl
             }
 
             totalBytes -= segment.Bytes;
-            drop++;
+            dropCount++;
         }
 
-        return drop > 0 ? Offset.Max(log.Bounds.LogStart, map.Segments[drop].Base) : log.Bounds.LogStart;
+        return dropCount > 0 ? Offset.Max(log.Bounds.LogStart, map.Segments[dropCount].Base) : log.Bounds.LogStart;
     }
 
     /// <summary>Writes a mid-segment log start to its backup file. Deferred on a full disk: the deletion may free space.</summary>
@@ -114,21 +115,21 @@ internal sealed class LogRetention(PublishedLog log, SegmentRoller roller, LogFl
     private void DeleteSegmentsBefore(Offset start)
     {
         SegmentMap old = log.Map;
-        int drop = 0;
-        while (drop + 1 < old.Segments.Length && old.Segments[drop + 1].Base <= start)
+        int dropCount = 0;
+        while (dropCount + 1 < old.Segments.Length && old.Segments[dropCount + 1].Base <= start)
         {
-            drop++;
+            dropCount++;
         }
 
-        if (drop == 0)
+        if (dropCount == 0)
         {
             return;
         }
 
-        Offset first = old.Segments[drop].Base;
+        Offset first = old.Segments[dropCount].Base;
         log.Publish(log.Epochs.StartingWith(log.Epochs.RepeatedMarkerAt(first)));
-        log.Publish(old.From(drop));
-        for (int i = 0; i < drop; i++)
+        log.Publish(old.From(dropCount));
+        for (int i = 0; i < dropCount; i++)
         {
             log.Delete(old.Segments[i]);
         }

@@ -3,7 +3,8 @@ using LogBroker.Protocol;
 namespace LogBroker.Storage;
 
 /// <summary>
-/// Truncates or resets a log that diverges from the leader's. Waits for a running flush; durable when a call returns. Owner: the writer.
+/// Truncates a log that diverges from the leader's, or resets it: empties it and restarts it at the leader's log start. Waits for a running
+/// flush; durable when a call returns. Used only by the log's single writer.
 /// </summary>
 internal sealed class LogTruncator(
     PublishedLog log,
@@ -68,9 +69,9 @@ internal sealed class LogTruncator(
     }
 
     /// <summary>
-    /// Empties the log and restarts it at a repeated epoch marker. If the marker has voter sets, the new start is stored first, with a flag
-    /// that voids the files. Otherwise a crash could leave an empty log at the old start with outdated voters, which could elect a second
-    /// leader together with other replicas that missed the change.
+    /// Empties the log and restarts it at the position of the given epoch marker. If the marker has voter sets, the new start is stored
+    /// first, with a flag that marks the old files as obsolete. Otherwise a crash could leave an empty log at the old start with outdated
+    /// voters, which could elect a second leader together with other replicas that missed the change.
     /// </summary>
     public void Reset(EpochRow repeated)
     {
@@ -146,8 +147,8 @@ internal sealed class LogTruncator(
             while (position < target.Bytes)
             {
                 RecordBatch batch = reader.Header(ref window, position);
-                bool isRepeated = position == 0 && target.Base > Offset.Zero;
-                if (!isRepeated && (batch.IsEpochRow ? batch.LeaderEpoch > epoch : batch.NextOffset > end))
+                bool isRepeatedMarker = position == 0 && target.Base > Offset.Zero;
+                if (!isRepeatedMarker && (batch.IsEpochRow ? batch.LeaderEpoch > epoch : batch.NextOffset > end))
                 {
                     break;
                 }
@@ -165,7 +166,7 @@ internal sealed class LogTruncator(
         return new LogPosition(last, next);
     }
 
-    /// <summary>Unlinks all files after one, highest base first, durably.</summary>
+    /// <summary>Durably deletes all segments after the one at this index, newest first.</summary>
     private void RemoveAfter(int kept)
     {
         SegmentMap map = log.Map;
@@ -191,9 +192,9 @@ internal sealed class LogTruncator(
         string path = old.Path;
         bool isHeld = old.TryHold();
         Invariant.Require(isHeld);
-        bool isFree = !old.Retire() && old.IsHeldOnce;
+        bool hasNoReaders = !old.Retire() && old.IsHeldOnce;
         SegmentFile file;
-        if (isFree)
+        if (hasNoReaders)
         {
             file = log.Env.Files.Open(path, DiskAccess.ReadWrite);
             log.Env.Space.RetryWhileFull(() => file.SetLength(position));

@@ -3,11 +3,11 @@ using LogBroker.Protocol;
 namespace LogBroker.Storage;
 
 /// <summary>
-/// The log of one partition: record batches and epoch markers, in segment files. Implements rules R9, R10, R17, R20 and R26 of
-/// docs/internals/replication.md.
+/// The log of one partition: record batches and epoch markers (Raft's no-op entries, which take no offset), in segment files. Implements
+/// rules R9, R10, R17, R20 and R26; all R- and C-numbers refer to docs/internals/replication.md.
 /// </summary>
 /// <remarks>
-/// Owner: one thread at a time, the writer. Any thread may use <see cref="Bounds"/>, <see cref="Epochs"/>, <see cref="Read"/>,
+/// Used by one thread at a time, the writer. Any thread may use <see cref="Bounds"/>, <see cref="Epochs"/>, <see cref="Read"/>,
 /// <see cref="FindTimestamp"/>, <see cref="Damage"/>, <see cref="SizeBytes"/> and the flush thread's members. Readers work on published
 /// snapshots and never involve the writer.
 /// Failure policy: a full disk or a system limit is returned as an error and leaves the log unchanged. Any other failed write, and any
@@ -20,9 +20,9 @@ public sealed class PartitionLog : IDisposable
     private readonly PublishedLog _log;
     private readonly AppendTimes _appendTimes;
     private readonly LogAppender _appender;
-    private readonly ReplicatedAppender _replicated;
+    private readonly ReplicatedAppender _replicatedAppender;
     private readonly LogReader _reader;
-    private readonly TimestampSearch _times;
+    private readonly TimestampSearch _timestampSearch;
     private readonly LogTruncator _truncator;
     private readonly LogRetention _retention;
     private readonly CompactedPart _compacted;
@@ -39,11 +39,11 @@ public sealed class PartitionLog : IDisposable
         var end = new TailWriter(_log);
         var roller = new SegmentRoller(_log, end, Flush, Checkpoint);
         _appender = new LogAppender(_log, end, roller, Checkpoint, _appendTimes);
-        _replicated = new ReplicatedAppender(_log, _appender);
+        _replicatedAppender = new ReplicatedAppender(_log, _appender);
 
         var indexes = new LogIndexes(_log);
         _reader = new LogReader(_log, indexes);
-        _times = new TimestampSearch(_log, indexes);
+        _timestampSearch = new TimestampSearch(_log, indexes);
 
         _truncator = new LogTruncator(_log, indexes, Flush, Checkpoint, _compacted, _appendTimes);
         _retention = new LogRetention(_log, roller, Flush, Checkpoint);
@@ -84,7 +84,7 @@ public sealed class PartitionLog : IDisposable
         set => _log.Config = value;
     }
 
-    /// <summary>True for the broker's own partitions: they may use the headroom of the disk.</summary>
+    /// <summary>True for the broker's own partitions: they may use the disk's headroom (its reserve of free space).</summary>
     public bool MayUseHeadroom
     {
         get => _log.MayUseHeadroom;
@@ -94,7 +94,7 @@ public sealed class PartitionLog : IDisposable
     /// <summary>Called on the flush thread after each group commit.</summary>
     public IFlushListener? FlushListener { get; set; }
 
-    /// <summary>Before this offset the log has each key once, as far as this replica knows. Any thread.</summary>
+    /// <summary>The log is compacted up to this offset: each key occurs once before it, as far as this replica knows. Any thread.</summary>
     public Offset CleanedUpto => _compacted.CleanedUpto;
 
     /// <summary>
@@ -104,12 +104,13 @@ public sealed class PartitionLog : IDisposable
     public Offset TombstonesDroppedUpTo => _compacted.TombstonesDroppedUpTo;
 
     /// <summary>
-    /// The offset after the newest record that replaced older ones of its key. A log truncated before it would lack both, and so would a
-    /// reader that has not reached it. Published before the segments are replaced. Any thread.
+    /// The offset after the newest record that replaced older ones of its key. A log that is truncated before this offset would have
+    /// neither the old nor the new record, and neither would a reader that has not reached it. Published before the segments are replaced.
+    /// Any thread.
     /// </summary>
     public Offset SupersededUpto => _compacted.SupersededUpto;
 
-    /// <summary>How often segments were replaced since the log was opened. Any thread.</summary>
+    /// <summary>The number of compactions that replaced segments since the log was opened. Any thread.</summary>
     public int Compactions => _compaction.Compactions;
 
     internal LogEnvironment Env => _log.Env;
@@ -131,9 +132,9 @@ public sealed class PartitionLog : IDisposable
     }
 
     /// <summary>
-    /// Opens a log whose <see cref="Open"/> reported damage, for a replica that has durably given up its vote (R21). It keeps the intact
-    /// prefix and truncates the rest; when valid batches follow the damage, the bytes are saved in <c>.cut</c> files. The log starts empty
-    /// if it has no intact prefix or was abandoned.
+    /// Opens a log whose <see cref="Open"/> reported damage, for a replica that has durably given up its voting rights (R21). It keeps the
+    /// intact prefix and truncates the rest; when valid batches follow the damage, the bytes are saved in <c>.cut</c> files. The log starts
+    /// empty if it has no intact prefix or was abandoned.
     /// </summary>
     public static LogOpening OpenDamaged(
         LogEnvironment env, PartitionId id, string directory, TopicConfig config, LogOpenOptions options, bool wasAbandoned = false)
@@ -148,7 +149,9 @@ public sealed class PartitionLog : IDisposable
         return Open(env, id, directory, config, options);
     }
 
-    /// <summary>Makes the next <see cref="Open"/> read the whole log, and accept a shorter one. The replica must have no vote.</summary>
+    /// <summary>
+    /// Makes the next <see cref="Open"/> scan the log and accept a shorter one. The replica must have no voting rights.
+    /// </summary>
     public static void ForgetCheckpoint(LogEnvironment env, PartitionId id)
     {
         var batch = new StateBatch();
@@ -176,8 +179,8 @@ public sealed class PartitionLog : IDisposable
     /// <summary>
     /// Appends entries from the leader byte for byte: record batches and epoch markers in log order (R10). A batch must start at the log
     /// end and have the last marker's epoch. A marker must start at the log end and have a higher epoch, at most
-    /// <paramref name="epochMax"/>; a repeated marker is skipped (R9 c). When the log ends inside an empty batch, the rest of that batch is
-    /// appended (C3). Every CRC is checked. Not durable before the next flush.
+    /// <paramref name="epochMax"/>; the copy of a marker that begins a segment is skipped (R9 c). When the log ends inside a batch that
+    /// compaction has emptied, the rest of that batch is appended (C3). Every CRC is checked. Not durable before the next flush.
     /// </summary>
     /// <param name="entries">Complete entries.</param>
     /// <param name="epochMax">The stored epoch of the partition.</param>
@@ -186,9 +189,9 @@ public sealed class PartitionLog : IDisposable
     /// <param name="committed">The leader's high watermark. Entries far below it are not kept in the page cache.</param>
     public ReplicationOutcome AppendReplicated(
         Memory<byte> entries, Epoch epochMax, long nowMs, long? sinceMs = null, Offset committed = default) =>
-        _replicated.Append(entries, epochMax, nowMs, sinceMs, committed);
+        _replicatedAppender.Append(entries, epochMax, nowMs, sinceMs, committed);
 
-    /// <summary>Advances the durable position to a flush mark. Owner only. False if the log was truncated meanwhile.</summary>
+    /// <summary>Advances the durable position to a flush mark. Writer only. False if the log was truncated meanwhile.</summary>
     public bool CompleteFlush(FlushMark mark) => Flush.Complete(mark);
 
     /// <summary>Raises the high watermark, at most to the end; a lower value is ignored.</summary>
@@ -228,8 +231,8 @@ public sealed class PartitionLog : IDisposable
     public Result<LogSlice> ReadEntries(LogPosition position, int bytesMax) => _reader.ReadEntries(position, bytesMax);
 
     /// <summary>
-    /// The base offset of the batch that holds an offset, where a replica without that batch can begin. At the end of the log, and where it
-    /// cannot be read, the offset itself. Only for the writer.
+    /// Returns the base offset of the batch that holds an offset, so that a replica can start copying there. Returns the offset itself at
+    /// the log end, or if the batch cannot be read. Only for the writer.
     /// </summary>
     public Offset EntryStartOf(Offset offset) => _reader.EntryStartOf(offset);
 
@@ -244,30 +247,30 @@ public sealed class PartitionLog : IDisposable
     /// <paramref name="timestampMs"/>; null when there is none. Also null for a closed log. Any thread.
     /// </summary>
     /// <returns>PartitionQuarantined when damage is met.</returns>
-    public Result<TimestampHit?> FindTimestamp(long timestampMs, Offset limit) => _times.Find(timestampMs, limit);
+    public Result<TimestampHit?> FindTimestamp(long timestampMs, Offset limit) => _timestampSearch.Find(timestampMs, limit);
 
     /// <summary>
     /// The first record with the largest timestamp below <paramref name="limit"/> and the high watermark; null when there is none with a
     /// timestamp. Any thread.
     /// </summary>
     /// <returns>PartitionQuarantined when damage is met.</returns>
-    public Result<TimestampHit?> FindLargestTimestamp(Offset limit) => _times.FindLargest(limit);
+    public Result<TimestampHit?> FindLargestTimestamp(Offset limit) => _timestampSearch.FindLargest(limit);
 
     /// <summary>
-    /// When a record was appended, by the brokers' clocks, in milliseconds since 1970-01-01: here, or at the leader that it came from.
-    /// Where only bounds of that are known, the record's own time counts as far as it lies within them. Any thread.
+    /// When this replica, or the leader that it copied from, appended a record, in milliseconds since 1970-01-01. If only a time range is
+    /// known, the record's own timestamp is used if it lies in that range. Any thread.
     /// </summary>
     public long AppendedMsOf(Offset offset, long timestampMs) => _appendTimes.Find(offset, timestampMs) ?? Math.Max(0, timestampMs);
 
     /// <summary>
-    /// Truncates the log after a leader's response <em>diverging (d, o)</em> (R17): keeps the longest prefix with no marker of an epoch
-    /// above d and no record at or after o. Waits for a running flush; durable when it returns.
+    /// Truncates the log where the leader reported that it diverges (R17): keeps the longest prefix with no marker above
+    /// <paramref name="epoch"/> and no record at or after <paramref name="offset"/>. Waits for a running flush; durable when it returns.
     /// </summary>
     /// <returns>False when the part to keep is damaged or the log was abandoned: nothing was truncated, and it is unusable.</returns>
     public bool Truncate(Epoch epoch, Offset offset) => _truncator.Truncate(epoch, offset);
 
     /// <summary>Empties the log and begins it at a leader's log start (R26, <em>reset</em>). Durable when it returns.</summary>
-    /// <param name="start">Where it begins.</param>
+    /// <param name="start">The new log start.</param>
     /// <param name="lists">The voter sets of the epoch of <paramref name="start"/>, if it has any (R31).</param>
     public void Reset(LogPosition start, VoterLists? lists = null) =>
         _truncator.Reset(new EpochRow(start.Epoch, start.Offset) { Lists = lists });
@@ -297,7 +300,7 @@ public sealed class PartitionLog : IDisposable
     public int ApplyRetention(long nowMs) => _retention.Apply(nowMs);
 
     /// <summary>
-    /// The log start by retention.bytes and retention.ms, the latter by append time; the present one when nothing is to be deleted. First
+    /// Returns the log start that retention.bytes and retention.ms (by append time) call for; the current one if nothing is due. First
     /// rolls the active segment when it is older than segment.ms or all of it has expired. The result is never above what is committed and
     /// durable, and an append time in the future never counts as old.
     /// </summary>
@@ -310,7 +313,7 @@ public sealed class PartitionLog : IDisposable
 
     /// <summary>
     /// Plans a compaction of everything that may be compacted: closed segments that are committed, durable and older than
-    /// min.compaction.lag.ms. Null when nothing is dirty and no tombstone has to go. A plan must be run, because it holds its segments.
+    /// min.compaction.lag.ms. Null when nothing is dirty and no tombstone has expired. A plan must be run, because it holds its segments.
     /// </summary>
     /// <param name="nowMs">The broker's clock.</param>
     /// <param name="kept">The last batches of producers that are alive.</param>

@@ -4,12 +4,12 @@ namespace LogBroker.Storage;
 
 /// <summary>The state that the components of <see cref="PartitionLog"/> share: bounds, epochs, segments and usability.</summary>
 /// <remarks>
-/// Owner: the writer, which publishes new snapshots; any thread reads them. <see cref="FlushGate"/> serializes truncation with the flush
+/// The log's single writer publishes new snapshots; any thread reads them. <see cref="FlushGate"/> serializes truncation with the flush
 /// thread.
 /// </remarks>
 internal sealed class PublishedLog(LogEnvironment env, PartitionId id, string directory, TopicConfig config, RecoveredLog recovered)
 {
-    /// <summary>Slack above segment.bytes for epoch markers and one group, so that positions never overflow an int32.</summary>
+    /// <summary>Slack above segment.bytes for epoch markers and one write, so that positions never overflow an int32.</summary>
     private const int PositionSlackBytes = 64 * 1024 * 1024;
 
     private LogBounds _bounds = recovered.Bounds;
@@ -27,7 +27,7 @@ internal sealed class PublishedLog(LogEnvironment env, PartitionId id, string di
 
     public TopicConfig Config { get; set; } = config;
 
-    /// <summary>True for the broker's own partitions: they may use the headroom of the disk.</summary>
+    /// <summary>True for the broker's own partitions: they may use the disk's headroom (its reserve of free space).</summary>
     public bool MayUseHeadroom { get; set; }
 
     /// <summary>Held during a group commit, and while segments are truncated, replaced or closed.</summary>
@@ -70,7 +70,7 @@ internal sealed class PublishedLog(LogEnvironment env, PartitionId id, string di
         Invariant.Require(!_hasFailed);
     }
 
-    /// <summary>Runs disk changes whose failure ends the process. So does a full disk, unless the caller can retry later.</summary>
+    /// <summary>Runs disk changes, and ends the process if they fail. With mayLackSpace, a full disk only throws.</summary>
     public void RunOrExit(string what, Action change, bool mayLackSpace = false)
     {
         try
@@ -83,7 +83,9 @@ internal sealed class PublishedLog(LogEnvironment env, PartitionId id, string di
         }
     }
 
-    /// <summary>Makes sure that older programs refuse the data directory, before voter sets are stored (R44).</summary>
+    /// <summary>
+    /// Makes older programs refuse the data directory, before voter sets are stored (R44 in docs/internals/replication.md).
+    /// </summary>
     /// <exception cref="DiskFullException">The disk is full; the call can be retried.</exception>
     /// <exception cref="DiskBusyException">The process is at a limit; it can be tried again.</exception>
     public void RaiseFormat()
@@ -131,7 +133,7 @@ internal sealed class PublishedLog(LogEnvironment env, PartitionId id, string di
     /// <summary>Deletes a segment's files. Their space is freed when the last slice is disposed.</summary>
     public void Delete(Segment segment)
     {
-        bool isHeld = !segment.Retire(); // first: current holders keep the file open
+        bool isHeld = !segment.Retire(); // before the deletion, so that current readers keep the file open
         segment.DeleteFiles();
         if (isHeld)
         {

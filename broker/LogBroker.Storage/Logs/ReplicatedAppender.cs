@@ -8,7 +8,7 @@ namespace LogBroker.Storage;
 /// <param name="Error">Why an entry was refused, or null.</param>
 public readonly record struct ReplicationOutcome(LogPosition Position, BrokerError? Error);
 
-/// <summary>Implements <see cref="PartitionLog.AppendReplicated"/>. Owner: the writer.</summary>
+/// <summary>Implements <see cref="PartitionLog.AppendReplicated"/>. Used only by the log's single writer.</summary>
 internal sealed class ReplicatedAppender(PublishedLog log, LogAppender appender)
 {
     /// <summary>The newest bytes of a partition that stay in the page cache while a replica catches up, for consumers.</summary>
@@ -22,7 +22,7 @@ internal sealed class ReplicatedAppender(PublishedLog log, LogAppender appender)
             return new ReplicationOutcome(log.Bounds.Appended, LogErrors.Quarantined(damage));
         }
 
-        var run = new List<Memory<byte>>();
+        var pendingBatches = new List<Memory<byte>>();
         BrokerError? error = null;
         Offset next = log.Bounds.End;
         while (!entries.IsEmpty && error is null)
@@ -47,13 +47,13 @@ internal sealed class ReplicatedAppender(PublishedLog log, LogAppender appender)
                 error = CheckOrder(batch, next);
                 if (error is null)
                 {
-                    run.Add(entries[..batch.TotalBytes]);
+                    pendingBatches.Add(entries[..batch.TotalBytes]);
                     next = batch.NextOffset;
                 }
             }
             else if (batch.LeaderEpoch != log.Epochs.Last)
             {
-                error = AppendRun(run, nowMs, sinceMs ?? nowMs, committed) ?? AppendMarker(batch, epochMax);
+                error = AppendPending(pendingBatches, nowMs, sinceMs ?? nowMs, committed) ?? AppendMarker(batch, epochMax);
             }
 
             if (error is null)
@@ -62,7 +62,7 @@ internal sealed class ReplicatedAppender(PublishedLog log, LogAppender appender)
             }
         }
 
-        BrokerError? last = AppendRun(run, nowMs, sinceMs ?? nowMs, committed);
+        BrokerError? last = AppendPending(pendingBatches, nowMs, sinceMs ?? nowMs, committed);
         return new ReplicationOutcome(log.Bounds.Appended, error ?? last);
     }
 
@@ -96,23 +96,23 @@ internal sealed class ReplicatedAppender(PublishedLog log, LogAppender appender)
             : appender.AppendMarker(marker, batch.Bytes);
     }
 
-    private BrokerError? AppendRun(List<Memory<byte>> run, long nowMs, long sinceMs, Offset committed)
+    private BrokerError? AppendPending(List<Memory<byte>> pendingBatches, long nowMs, long sinceMs, Offset committed)
     {
-        if (run.Count == 0)
+        if (pendingBatches.Count == 0)
         {
             return null;
         }
 
-        long bytes = run.Sum(b => (long)b.Length);
-        bool isBacklog = IsBacklog(bytes, new RecordBatch(run[^1].Span).NextOffset, committed);
-        AppendOutcome outcome = appender.AppendStamped(CollectionsMarshal.AsSpan(run), bytes, nowMs, sinceMs, isBacklog);
-        run.Clear();
+        long bytes = pendingBatches.Sum(b => (long)b.Length);
+        bool isBacklog = IsBacklog(bytes, new RecordBatch(pendingBatches[^1].Span).NextOffset, committed);
+        AppendOutcome outcome = appender.AppendStamped(CollectionsMarshal.AsSpan(pendingBatches), bytes, nowMs, sinceMs, isBacklog);
+        pendingBatches.Clear();
         return outcome.Error;
     }
 
     /// <summary>
     /// True when a large backlog follows these bytes, assuming records of similar size. Caching it would evict the newest records of all
-    /// partitions. Compacted logs are exempt, because their table and the cleaner reread them immediately.
+    /// partitions. Compacted logs are exempt, because their materialized table and the cleaner reread them immediately.
     /// </summary>
     private bool IsBacklog(long bytes, Offset next, Offset committed) =>
         !log.Config.IsCompacted && (double)bytes * (committed - next) / (next - log.Bounds.End) > CachedBytes;

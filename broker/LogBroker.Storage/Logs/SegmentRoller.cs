@@ -2,23 +2,24 @@ using LogBroker.Protocol;
 
 namespace LogBroker.Storage;
 
-/// <summary>Closes a log's active segment and starts the next one. Owner: the writer.</summary>
-internal sealed class SegmentRoller(PublishedLog log, TailWriter end, LogFlush flush, LogCheckpoint checkpoint)
+/// <summary>Closes a log's active segment and starts the next one. Used only by the log's single writer.</summary>
+/// <remarks>Each new segment begins by repeating the last epoch marker. R-numbers refer to docs/internals/replication.md.</remarks>
+internal sealed class SegmentRoller(PublishedLog log, TailWriter tailWriter, LogFlush flush, LogCheckpoint checkpoint)
 {
     /// <summary>Rolls the active segment. Allowed only after a record (R9 b).</summary>
     public Segment Roll()
     {
-        Segment full = log.Map.Tail!;
-        Invariant.Require(full.EndsWithRecord);
+        Segment previous = log.Map.Tail!;
+        Invariant.Require(previous.EndsWithRecord);
         if (flush.LastMark.TailBase == Offset.None && log.Map.Segments.Length == 1)
         {
             SyncFirstSegmentName();
         }
 
         Segment created = Begin();
-        if (!full.IsClosed)
+        if (!previous.IsClosed)
         {
-            log.RunOrExit("closing of a segment", full.Close);
+            log.RunOrExit("closing of a segment", previous.Close);
         }
 
         log.Env.Metrics.SegmentsRolled.Add(1);
@@ -38,13 +39,13 @@ internal sealed class SegmentRoller(PublishedLog log, TailWriter end, LogFlush f
     }
 
     /// <summary>
-    /// Rolls an idle active segment, so that it can be deleted or compacted. False when it has no records, or is blocked by a slice, a
+    /// Rolls an idle active segment, so that it can be deleted or compacted. False when it has no records, or is blocked by a reader, a
     /// flush or a full disk.
     /// </summary>
     public bool TryRollIdle()
     {
         Segment tail = log.Map.Tail!;
-        if (tail.IsClosed || tail.Next == tail.Base || !end.TryEraseLeftover())
+        if (tail.IsClosed || tail.Next == tail.Base || !tailWriter.TryEraseLeftover())
         {
             return false;
         }
@@ -89,26 +90,27 @@ internal sealed class SegmentRoller(PublishedLog log, TailWriter end, LogFlush f
     /// A crash at any point is safe. The new file gets its name when it is complete and durable. From then on the bytes after the records
     /// of the old one are not part of the log (R17), whatever a crash leaves of them.
     /// </remarks>
-    private bool TryRollAfterMarkers(Segment full)
+    private bool TryRollAfterMarkers(Segment previous)
     {
         lock (log.FlushGate)
         {
-            if (!full.TryReserve())
+            if (!previous.TryReserve())
             {
                 return false;
             }
 
             try
             {
-                Offset next = full.Next;
+                Offset next = previous.Next;
                 EpochRow[] markers = [.. log.Epochs.Markers.Where(r => r.Start == next)];
                 Segment created = CreateAtomically(next, [log.Epochs.RepeatedMarkerAt(next), .. markers]);
-                log.RunOrExit("roll after epoch markers", () => MoveMarkers(full, full.Bytes - markers.Sum(r => r.Length), created));
+                log.RunOrExit(
+                    "roll after epoch markers", () => MoveMarkers(previous, previous.Bytes - markers.Sum(r => r.Length), created));
                 return true;
             }
             finally
             {
-                full.EndReserve();
+                previous.EndReserve();
             }
         }
     }
@@ -129,9 +131,9 @@ internal sealed class SegmentRoller(PublishedLog log, TailWriter end, LogFlush f
         }
     }
 
-    private void MoveMarkers(Segment full, long recordsEnd, Segment created)
+    private void MoveMarkers(Segment previous, long recordsEnd, Segment created)
     {
-        full.EndAfterRecords(recordsEnd);
+        previous.EndAfterRecords(recordsEnd);
         flush.BeginTruncation(); // a pending flush mark still refers to the old end
         checkpoint.OnSegmentsChanged();
         log.Publish(log.Map.Add(created));
@@ -140,7 +142,7 @@ internal sealed class SegmentRoller(PublishedLog log, TailWriter end, LogFlush f
         var batch = new StateBatch();
         checkpoint.Add(batch, flush.LastMark);
         log.Env.State.Write(batch, sync: false);
-        full.Close();
+        previous.Close();
         log.Env.Metrics.SegmentsRolled.Add(1);
     }
 

@@ -17,7 +17,9 @@ internal static class StoredEpochs
     private const byte VotersVersion = 1;
     private const int MarkerBytes = 4 + 8;
 
-    /// <summary>Loads the stored markers. Null if they or their voter sets are unreadable; recovery then reads the files.</summary>
+    /// <summary>
+    /// Loads the stored markers. Null if they are unreadable, empty if their voter sets are. Recovery then reads the files.
+    /// </summary>
     public static LogEpochs? Load(IStateStore state, PartitionId partition)
     {
         byte[]? value = state.Get(StateKey.Of(partition, StateKind.EpochRows));

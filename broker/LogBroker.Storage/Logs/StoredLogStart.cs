@@ -5,7 +5,8 @@ namespace LogBroker.Storage;
 
 /// <summary>
 /// The log start in the state store. It includes the leader epoch and voter sets in force at that offset, so a log without segment files
-/// still has them (R31). Each line shows a key's <see cref="StateKind"/> and its value, with big-endian numbers:
+/// still has them (R31 in docs/internals/replication.md). A reset empties the log and restarts it at the leader's log start. Each line
+/// shows a key's <see cref="StateKind"/> and its value, with big-endian numbers:
 /// <code>
 ///   LogStart    int32 epoch, int64 offset, then the <see cref="VoterLists"/> of that epoch if it has any
 ///   ResetBegun  int8 version 1; present only during a reset, and marks all existing segment files as obsolete
@@ -22,7 +23,7 @@ internal static class StoredLogStart
     public static void Put(StateBatch batch, PartitionId partition, EpochRow start) =>
         batch.Put(StateKey.Of(partition, StateKind.LogStart), Encode(start));
 
-    /// <summary>Adds the new log start of a reset, and a flag that voids the current files.</summary>
+    /// <summary>Adds the new log start of a reset, and a flag that marks the current files as obsolete.</summary>
     public static void BeginReset(StateBatch batch, PartitionId partition, EpochRow start)
     {
         Put(batch, partition, start);

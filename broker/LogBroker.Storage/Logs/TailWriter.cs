@@ -2,13 +2,13 @@ namespace LogBroker.Storage;
 
 /// <summary>
 /// Writes at the end of a log. A write that hits a full disk is rolled back durably before the error is returned; otherwise recovery could
-/// find complete batches that were reported as not written. Owner: the writer.
+/// find complete batches that were reported as not written. Used only by the log's single writer.
 /// </summary>
 internal sealed class TailWriter(PublishedLog log)
 {
     /// <summary>
-    /// True while part of a refused group remains after the end, because the disk was too full to remove it. Until it is gone, nothing is
-    /// appended and no segment is rolled.
+    /// True while part of a refused write remains after the log end, because the disk was too full to remove it. Until it is gone, nothing
+    /// is appended and no segment is rolled.
     /// </summary>
     public bool HasLeftover { get; private set; }
 
@@ -88,7 +88,7 @@ internal sealed class TailWriter(PublishedLog log)
         }
         catch (DiskFullException)
         {
-            // It grows as it is written.
+            // The file stays shorter, and grows with each append.
         }
 
         return true;

@@ -45,7 +45,7 @@ internal sealed class TimestampSearch(PublishedLog log, LogIndexes indexes)
             return found;
         }
 
-        // The newest one was deleted, or is not committed yet. A binary search finds the largest of the others.
+        // The record with the largest timestamp was deleted, or is not committed yet. A binary search finds the largest of the others.
         found = Find(0, limit);
         Result<TimestampHit?> largest = found;
         while (found.IsOk && largest.Value is { } hit && hit.TimestampMs + 1 < upperBoundMs)
@@ -65,15 +65,15 @@ internal sealed class TimestampSearch(PublishedLog log, LogIndexes indexes)
         return found.IsOk ? largest : found;
     }
 
-    /// <summary>Null when other segments replaced one that was to be read: try again.</summary>
+    /// <summary>Searches once. Returns null if a segment was replaced meanwhile, so that the caller must retry.</summary>
     private Result<TimestampHit?>? TryFind(long timestampMs, Offset limit)
     {
         LogBounds bounds = log.Bounds;
         limit = Offset.Min(limit, bounds.HighWatermark);
         foreach (Segment segment in log.Map.Segments)
         {
-            bool mayHave = segment.Index.MaxTimestampMs >= timestampMs && segment.Next > bounds.LogStart && segment.Base < limit;
-            if (!mayHave)
+            bool mayContainMatch = segment.Index.MaxTimestampMs >= timestampMs && segment.Next > bounds.LogStart && segment.Base < limit;
+            if (!mayContainMatch)
             {
                 continue;
             }
@@ -133,7 +133,7 @@ internal sealed class TimestampSearch(PublishedLog log, LogIndexes indexes)
         var window = new SegmentWindow(segment);
         try
         {
-            if (EarlierThan(timestampMs, segment, reader, ref window) is { } earlier)
+            if (FindTimeEntryBefore(timestampMs, segment, reader, ref window) is { } earlier)
             {
                 from = Offset.Max(from, segment.Base + earlier.RelativeOffset + 1);
             }
@@ -168,7 +168,7 @@ internal sealed class TimestampSearch(PublishedLog log, LogIndexes indexes)
     }
 
     /// <summary>The last entry of the time index before a time. If its batch does not have that time, the index is rebuilt once.</summary>
-    private TimeEntry? EarlierThan(long timestampMs, Segment segment, SegmentReader reader, ref SegmentWindow window)
+    private TimeEntry? FindTimeEntryBefore(long timestampMs, Segment segment, SegmentReader reader, ref SegmentWindow window)
     {
         TimeEntry? earlier = indexes.EntriesOf(segment).FloorByTime(timestampMs - 1);
         if (earlier is not { } entry || segment.Index.IsOpen)

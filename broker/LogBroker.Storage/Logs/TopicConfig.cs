@@ -128,8 +128,8 @@ public sealed record TopicConfig
     };
 
     /// <summary>
-    /// Values as they were set, by key, where no property shows them: Kafka's keys that have no effect, values beyond one of the broker's
-    /// limits, and other spellings.
+    /// The original text of settings that no property reflects, by key: Kafka's keys that have no effect, values beyond a broker limit, and
+    /// values in another spelling.
     /// </summary>
     public ImmutableSortedDictionary<string, string> Kept { get; init; } = ImmutableSortedDictionary<string, string>.Empty;
 }

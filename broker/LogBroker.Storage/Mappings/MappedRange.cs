@@ -4,13 +4,14 @@ using LogBroker.Protocol;
 namespace LogBroker.Storage;
 
 /// <summary>
-/// One reader's reference to the mapping of a held segment, and the range of it that this reader has populated. All access to mapped bytes
-/// goes through here. After one failure to map or populate it stays unmapped: the reader continues with pread, which either works or
-/// names the error. A mutable struct for one thread at a time; release it once.
+/// One reader's reference to the mapping of a held segment, and the range of it that this reader has populated (loaded into memory, so that
+/// touching it cannot crash the process). All access to mapped bytes goes through here. After one failure to map or populate it stays
+/// unmapped: the reader continues with pread, which either works or names the error. A mutable struct for one thread at a time; release it
+/// once.
 /// </summary>
 internal struct MappedRange(Segment segment)
 {
-    /// <summary>Populating does not pin pages, so it counts only for this long.</summary>
+    /// <summary>Populating does not pin pages, so a range is trusted only for this long.</summary>
     public static readonly TimeSpan PopulatedTimeMax = TimeSpan.FromMilliseconds(50);
 
     private Segment? _segment = segment; // null once it stays unmapped
@@ -27,8 +28,8 @@ internal struct MappedRange(Segment segment)
     /// </summary>
     public bool TryPopulate(long at, int bytes, int aheadBytes = 0)
     {
-        bool continues = _mapping is not null && at >= _start && at <= _end;
-        if (continues && at + bytes <= _end)
+        bool extendsRange = _mapping is not null && at >= _start && at <= _end;
+        if (extendsRange && at + bytes <= _end)
         {
             return true;
         }
@@ -38,23 +39,23 @@ internal struct MappedRange(Segment segment)
             return false;
         }
 
-        // Never into the preallocated rest: a roll truncates it, and on tmpfs a populated hole takes space.
+        // Never populate the preallocated rest of the file: a roll truncates it, and on tmpfs a populated hole takes space.
         long end = Math.Max(at + bytes, Math.Min(at + bytes + aheadBytes, _segment.Bytes));
         if (_mapping is null || _mapping.Pages.Length < end)
         {
             ReleaseMapping();
             _mapping = _segment.Env.Mappings.Acquire(_segment, end);
-            continues = false;
+            extendsRange = false;
         }
 
-        long from = continues ? _end : at;
+        long from = extendsRange ? _end : at;
         if (_mapping is null || !_mapping.Pages.TryPopulate(from, (int)(end - from)))
         {
             Release();
             return false;
         }
 
-        if (!continues)
+        if (!extendsRange)
         {
             (_start, _populatedAt) = (at, _segment.Env.Time.GetTimestamp());
         }

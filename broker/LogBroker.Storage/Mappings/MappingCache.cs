@@ -227,7 +227,7 @@ public sealed class MappingCache
         return mapping;
     }
 
-    /// <summary>Under _gate.</summary>
+    /// <summary>Call while holding _gate.</summary>
     private void Remove(SegmentMapping mapping)
     {
         _oldestFirst.Remove(mapping.Node!);

@@ -12,7 +12,7 @@ internal sealed class SegmentMapping(MappingCache cache, Segment segment, IDiskM
 
     public IDiskMapping Pages => pages;
 
-    /// <summary>A timestamp of the time provider.</summary>
+    /// <summary>When it was created, as a <see cref="TimeProvider"/> timestamp.</summary>
     public long CreatedAt => createdAt;
 
     /// <summary>Its entry in the cache's list, guarded by the cache's lock.</summary>

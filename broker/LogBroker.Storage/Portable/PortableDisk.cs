@@ -122,7 +122,7 @@ public sealed class PortableDisk : IDisk
         : 0;
 
     /// <inheritdoc/>
-    /// <remarks>The holder owns the directory of the file, so this is where renames that a crash interrupted are repaired.</remarks>
+    /// <remarks>Also repairs renames that a crash interrupted, because the lock gives exclusive use of the directory.</remarks>
     public IDisposable? TryLock(string path) => Change("flock", path, at =>
     {
         SafeFileHandle held;

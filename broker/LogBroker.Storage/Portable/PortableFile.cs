@@ -42,7 +42,7 @@ internal sealed class PortableFile(string path, SafeFileHandle handle) : IDiskFi
     public static void Flush(SafeFileHandle file)
     {
         Marshal.SetLastPInvokeError(0);
-#pragma warning disable RS0030 // the failure that it hides is read below
+#pragma warning disable RS0030 // this call hides failures, so errno is checked below
         RandomAccess.FlushToDisk(file);
 #pragma warning restore RS0030
 

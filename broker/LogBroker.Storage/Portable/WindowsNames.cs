@@ -14,7 +14,7 @@ internal sealed class WindowsNames(Action<string, string> move)
     /// <summary>Prefix of a file that was moved aside: a dot, 32 digits and a dot.</summary>
     private const int PrefixChars = 34;
 
-    /// <summary>The waits for another program double up to this one: two seconds in all.</summary>
+    /// <summary>The longest wait for a file that another program holds. Waits double from 1 ms, so they total two seconds.</summary>
     private const int WaitMsMax = 1024;
 
     /// <summary>True for the name of a file that was moved aside.</summary>
@@ -24,8 +24,8 @@ internal sealed class WindowsNames(Action<string, string> move)
         && Path.GetExtension(name) is ReplacedSuffix or DeletedSuffix;
 
     /// <summary>
-    /// A full path in the form that Windows takes as it stands: a topic may be named as a device is (<c>con.orders</c>, <c>aux.1</c>), and
-    /// the path may be longer than 260 characters. Other paths stay as they are.
+    /// Adds the prefix that makes Windows take a full path literally, because a topic may be named like a device (<c>con.orders</c>,
+    /// <c>aux.1</c>), and the path may be longer than 260 characters. Other paths stay as they are.
     /// </summary>
     public static string Literal(string path)
     {
@@ -39,7 +39,7 @@ internal sealed class WindowsNames(Action<string, string> move)
         {
             move(from, to);
         }
-        catch (Exception e) when (IsHeld(e))
+        catch (Exception e) when (IsInUse(e))
         {
             if (Directory.Exists(from))
             {
@@ -77,7 +77,7 @@ internal sealed class WindowsNames(Action<string, string> move)
         }
     }
 
-    private static bool IsHeld(Exception e) =>
+    private static bool IsInUse(Exception e) =>
         PortableErrors.IsDiskError(e) && PortableErrors.ErrnoOf(e) is LinuxErrno.Eacces or LinuxErrno.Eagain;
 
     private static void Retry(Action change)
@@ -89,7 +89,7 @@ internal sealed class WindowsNames(Action<string, string> move)
                 change();
                 return;
             }
-            catch (Exception e) when (IsHeld(e) && waitMs <= WaitMsMax)
+            catch (Exception e) when (IsInUse(e) && waitMs <= WaitMsMax)
             {
                 Thread.Sleep(waitMs);
             }
@@ -102,7 +102,7 @@ internal sealed class WindowsNames(Action<string, string> move)
         {
             File.Delete(aside);
         }
-        catch (Exception e) when (IsHeld(e))
+        catch (Exception e) when (IsInUse(e))
         {
             // The file is hidden, and the next start removes it.
         }
@@ -128,7 +128,7 @@ internal sealed class WindowsNames(Action<string, string> move)
         Discard(deleted);
     }
 
-    /// <summary>Not atomic. Only a deleted topic has open files when it is renamed, and a start removes both halves of it.</summary>
+    /// <summary>Moves a directory entry by entry. Not atomic, but only deleted topics need it, and startup removes both halves.</summary>
     private void MoveEntries(string from, string to)
     {
         Directory.CreateDirectory(to);
@@ -141,9 +141,9 @@ internal sealed class WindowsNames(Action<string, string> move)
         {
             Directory.Delete(from);
         }
-        catch (Exception e) when (IsHeld(e) || PortableErrors.ErrnoOf(e) == LinuxErrno.Enotempty)
+        catch (Exception e) when (IsInUse(e) || PortableErrors.ErrnoOf(e) == LinuxErrno.Enotempty)
         {
-            // A deleted file that is still open keeps it, or a shell whose working directory it is.
+            // The directory is held by a deleted file that is still open, or is a shell's working directory.
         }
     }
 

@@ -3,11 +3,11 @@ using LogBroker.Protocol;
 namespace LogBroker.Storage;
 
 /// <summary>The inputs of recovery besides the files.</summary>
-/// <param name="NowMs">The broker's clock; append times that are not known become this.</param>
+/// <param name="NowMs">The broker's clock; used for segments whose append times are unknown.</param>
 /// <param name="EpochMax">The stored epoch of the partition: no marker may be above it. Null when it is not known.</param>
 public sealed record LogOpenOptions(long NowMs, Epoch? EpochMax = null);
 
-/// <summary>An opened log, or why its partition is quarantined; nothing was changed on the disk then.</summary>
+/// <summary>An opened log, or the damage that quarantines its partition. With damage, nothing was changed on disk.</summary>
 /// <param name="Log">The log, or null.</param>
 /// <param name="Damage">The damage, or null.</param>
 /// <param name="Report">What recovery did.</param>
@@ -25,7 +25,7 @@ public sealed record RecoveryReport
     /// <summary>Where the log was truncated and why, or null.</summary>
     public LogDamage? Truncation { get; init; }
 
-    /// <summary>Files that keep truncated bytes. Valid batches followed the corrupt one, so it may not have been a torn tail.</summary>
+    /// <summary>Files that preserve the truncated bytes, written when valid batches followed the corrupt one.</summary>
     public IReadOnlyList<string> CutFiles { get; init; } = [];
 
     /// <summary>True when the log has segments but no entry in the state store.</summary>

@@ -4,7 +4,7 @@ namespace LogBroker.Storage;
 
 /// <summary>Recovers the log of one partition after a start: rules R20 and R21 of docs/internals/replication.md.</summary>
 /// <remarks>
-/// Owner: created and run once by the thread that opens the log. Running it again after a crash at any point gives the same log. Failure
+/// Created and run once by the thread that opens the log. Running it again after a crash at any point gives the same log. Failure
 /// policy:
 /// <list type="bullet">
 /// <item>An inconsistency below the checkpoint is damage: nothing on the disk is changed, and the partition is quarantined.</item>
@@ -93,15 +93,15 @@ internal sealed class LogRecovery
     {
         _log.Checkpoint = RecoveryCheckpoint.Load(_log.Env.State, _log.Id);
         EpochRow? storedStart = StoredLogStart.Load(_log.Env.State, _log.Id);
-        List<Offset> bases = ListBases();
-        FinishReset(bases);
-        _stateWasLost = _log.Checkpoint is null && storedStart is null && bases.Count > 0;
-        _log.StartMarker = FindStart(storedStart, bases);
+        List<Offset> baseOffsets = ListBases();
+        FinishReset(baseOffsets);
+        _stateWasLost = _log.Checkpoint is null && storedStart is null && baseOffsets.Count > 0;
+        _log.StartMarker = FindStart(storedStart, baseOffsets);
         _log.End = _log.Start.Offset;
-        RemoveBelowStart(bases);
-        CheckPresence(bases);
-        int first = _trusted.Accept(bases);
-        _scan.ScanFrom(bases, first);
+        RemoveBelowStart(baseOffsets);
+        CheckRequiredSegmentsExist(baseOffsets);
+        int first = _trusted.Accept(baseOffsets);
+        _scan.ScanFrom(baseOffsets, first);
         RemoveAllIfBelowStart();
         _tail.Rewrite();
         _tail.Open(_trusted.HasTail);
@@ -110,20 +110,20 @@ internal sealed class LogRecovery
         return Assemble();
     }
 
-    /// <summary>Removes the files that a reset had declared void when the process died.</summary>
-    private void FinishReset(List<Offset> bases)
+    /// <summary>Completes a reset (emptying the log to restart at the leader's log start) that a crash interrupted.</summary>
+    private void FinishReset(List<Offset> baseOffsets)
     {
         if (!StoredLogStart.IsResetBegun(_log.Env.State, _log.Id))
         {
             return;
         }
 
-        for (int i = bases.Count - 1; i >= 0; i--)
+        for (int i = baseOffsets.Count - 1; i >= 0; i--)
         {
-            _log.DeleteFiles(bases[i]);
+            _log.DeleteFiles(baseOffsets[i]);
         }
 
-        bases.Clear();
+        baseOffsets.Clear();
         _log.Env.Disk.SyncDirectory(_log.Directory);
         var batch = new StateBatch();
         StoredLogStart.EndReset(batch, _log.Id);
@@ -131,10 +131,10 @@ internal sealed class LogRecovery
     }
 
     /// <summary>
-    /// The greater of the two stored log starts. Without the state store the first file may be further: a log start at which a segment
-    /// begins is not written to <see cref="LogStartFile"/>.
+    /// The greater of the two stored log starts. Without the state store, the first segment's base offset may be greater still, because a
+    /// log start at a segment boundary is not written to <see cref="LogStartFile"/>.
     /// </summary>
-    private EpochRow FindStart(EpochRow? stored, List<Offset> bases)
+    private EpochRow FindStart(EpochRow? stored, List<Offset> baseOffsets)
     {
         EpochRow? backup = LogStartFile.Load(_log.Env.Disk, _log.Directory);
         if (stored is { } known)
@@ -143,10 +143,10 @@ internal sealed class LogRecovery
         }
 
         EpochRow start = backup ?? default;
-        return bases.Count > 0 && bases[0] > start.Start ? _log.RepeatedMarkerOf(bases[0]) : start;
+        return baseOffsets.Count > 0 && baseOffsets[0] > start.Start ? _log.RepeatedMarkerOf(baseOffsets[0]) : start;
     }
 
-    /// <summary>Raises the offset up to which older records may have been replaced. Without the state store it may be the end.</summary>
+    /// <summary>After a lost state store, assumes that compaction may have removed superseded records up to the log end.</summary>
     private void RaiseSupersededUpto()
     {
         if (_stateWasLost && _log.Config.IsCompacted)
@@ -168,7 +168,7 @@ internal sealed class LogRecovery
         }
     }
 
-    /// <summary>Removes all files when none has an entry at or after the log start (R20 3).</summary>
+    /// <summary>Removes all files when none has an entry at or after the log start (R20, step 3).</summary>
     private void RemoveAllIfBelowStart()
     {
         if (_log.Segments.Count > 0 && _log.End >= _log.Start.Offset)
@@ -216,12 +216,12 @@ internal sealed class LogRecovery
 
     private List<Offset> ListBases()
     {
-        var bases = new List<Offset>();
+        var baseOffsets = new List<Offset>();
         foreach (DiskEntry entry in _log.Env.Disk.List(_log.Directory))
         {
             if (SegmentName.TryParse(entry.Name, SegmentName.Log) is { } baseOffset)
             {
-                bases.Add(baseOffset);
+                baseOffsets.Add(baseOffset);
             }
             else if (entry.Name.EndsWith(SegmentName.Temporary, StringComparison.Ordinal))
             {
@@ -229,28 +229,28 @@ internal sealed class LogRecovery
             }
         }
 
-        return bases;
+        return baseOffsets;
     }
 
-    private void RemoveBelowStart(List<Offset> bases)
+    private void RemoveBelowStart(List<Offset> baseOffsets)
     {
         int below = 0;
-        while (below + 1 < bases.Count && bases[below + 1] <= _log.Start.Offset)
+        while (below + 1 < baseOffsets.Count && baseOffsets[below + 1] <= _log.Start.Offset)
         {
-            _log.DeleteFiles(bases[below]);
+            _log.DeleteFiles(baseOffsets[below]);
             below++;
         }
 
         if (below > 0)
         {
             _log.Env.Disk.SyncDirectory(_log.Directory);
-            bases.RemoveRange(0, below);
+            baseOffsets.RemoveRange(0, below);
         }
     }
 
-    private void CheckPresence(List<Offset> bases)
+    private void CheckRequiredSegmentsExist(List<Offset> baseOffsets)
     {
-        if (bases.Count > 0 && bases[0] > _log.Start.Offset)
+        if (baseOffsets.Count > 0 && baseOffsets[0] > _log.Start.Offset)
         {
             throw RecoveringLog.Damaged(_log.Directory, 0, $"the segment that holds the log start {_log.Start.Offset} is missing");
         }
@@ -260,13 +260,13 @@ internal sealed class LogRecovery
             return;
         }
 
-        if (bases.Count > 0 && _log.Checkpoint.FileBase < bases[0])
+        if (baseOffsets.Count > 0 && _log.Checkpoint.FileBase < baseOffsets[0])
         {
             _log.Checkpoint = null;
             return;
         }
 
-        if (bases.Contains(_log.Checkpoint.FileBase))
+        if (baseOffsets.Contains(_log.Checkpoint.FileBase))
         {
             return;
         }

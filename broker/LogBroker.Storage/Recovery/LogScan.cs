@@ -4,7 +4,8 @@ namespace LogBroker.Storage;
 
 /// <summary>
 /// Verifies every entry of the segments that recovery does not trust, and truncates the log at the first corrupt one above the checkpoint.
-/// Damage below the checkpoint throws, and nothing is changed.
+/// Damage below the checkpoint throws, and nothing is changed. A repeated marker is the copy of the last epoch marker that begins a
+/// segment.
 /// </summary>
 internal sealed class LogScan(RecoveringLog log, TailTruncation truncation, LogOpenOptions options)
 {
@@ -43,7 +44,7 @@ internal sealed class LogScan(RecoveringLog log, TailTruncation truncation, LogO
         }
     }
 
-    /// <summary>Reads all entries of a file. Returns what is wrong after them, or null.</summary>
+    /// <summary>Reads all entries of a file. Returns the first fault, or null.</summary>
     private LogDamage? Scan(Segment segment, List<Offset> bases, int at)
     {
         if (segment.Base != log.End)
@@ -122,8 +123,8 @@ internal sealed class LogScan(RecoveringLog log, TailTruncation truncation, LogO
         log.FindRepeatedMarker(baseOffset) is { } marker && marker.Epoch == before.Last && marker.Lists == before.LastVoters;
 
     /// <summary>
-    /// Removes files inside the range of the present one. Compaction merged them into it, and their removal was not durable. It does so
-    /// only if the present file ends exactly before another one: otherwise they are something else.
+    /// Deletes the files whose offsets lie inside the current segment: compaction merged them into it, and a crash undid their deletion.
+    /// That is certain only if the current segment ends exactly where another file begins; otherwise nothing is deleted.
     /// </summary>
     private void RemoveMerged(List<Offset> bases, int at)
     {
@@ -258,9 +259,9 @@ internal sealed class LogScan(RecoveringLog log, TailTruncation truncation, LogO
             return;
         }
 
-        SegmentInfo? facts = log.Checkpoint?.InfoOf(segment.Base);
-        segment.FirstAppendMs = facts is { FirstAppendMs: >= 0 } known ? known.FirstAppendMs : options.NowMs;
-        bool isAllKnown = facts is { LastAppendMs: >= 0 } last && last.Bytes == segment.Bytes;
-        segment.LastAppendMs = isAllKnown ? facts!.Value.LastAppendMs : options.NowMs;
+        SegmentInfo? stored = log.Checkpoint?.InfoOf(segment.Base);
+        segment.FirstAppendMs = stored is { FirstAppendMs: >= 0 } known ? known.FirstAppendMs : options.NowMs;
+        bool isAllKnown = stored is { LastAppendMs: >= 0 } last && last.Bytes == segment.Bytes;
+        segment.LastAppendMs = isAllKnown ? stored!.Value.LastAppendMs : options.NowMs;
     }
 }

@@ -3,6 +3,7 @@ using LogBroker.Protocol;
 namespace LogBroker.Storage;
 
 /// <summary>Makes the end of a recovered log durable, and ready to be appended to.</summary>
+/// <remarks>R-numbers refer to docs/internals/replication.md.</remarks>
 internal sealed class RecoveredTail(RecoveringLog log)
 {
     private const int CopyBytes = 256 * 1024;
@@ -11,8 +12,8 @@ internal sealed class RecoveredTail(RecoveringLog log)
     public long RewrittenBytes { get; private set; }
 
     /// <summary>
-    /// Writes everything above the checkpoint again and syncs it (R20 4). It may be only in the page cache, and after a failed sync in
-    /// pages that are marked clean, which another sync would not write.
+    /// Writes everything above the checkpoint again and syncs it (R20, step 4). It may be only in the page cache, and after a failed sync
+    /// in pages that are marked clean, which another sync would not write.
     /// </summary>
     public void Rewrite()
     {

@@ -25,13 +25,13 @@ internal sealed class RecoveringLog(LogEnvironment env, PartitionId id, string d
     /// <summary>The segments so far.</summary>
     public List<Segment> Segments { get; } = [];
 
-    /// <summary>Their epoch markers.</summary>
+    /// <summary>The epoch markers of the segments so far.</summary>
     public LogEpochs Epochs { get; set; } = LogEpochs.None;
 
-    /// <summary>The offset after their last record.</summary>
+    /// <summary>The offset after the last record so far.</summary>
     public Offset End { get; set; }
 
-    /// <summary>The repeated epoch marker of a file that must have one.</summary>
+    /// <summary>Reads the copy of the last epoch marker that begins every segment but the first. Throws if it is missing.</summary>
     public EpochRow RepeatedMarkerOf(Offset baseOffset) =>
         FindRepeatedMarker(baseOffset) ?? throw Damaged(PathOf(baseOffset), 0, "the first segment lacks a leading repeated epoch marker");
 

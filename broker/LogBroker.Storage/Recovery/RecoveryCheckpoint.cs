@@ -29,7 +29,7 @@ internal sealed record RecoveryCheckpoint(LogPosition Position, Offset FileBase,
     {
         byte[]? mark = state.Get(StateKey.Of(partition, StateKind.Checkpoint));
         byte[]? segments = state.Get(StateKey.Of(partition, StateKind.Segments));
-        if (mark is not { Length: MarkBytes } || mark[0] != Version || !IsList(segments, SegmentBytes)
+        if (mark is not { Length: MarkBytes } || mark[0] != Version || !IsValidList(segments, SegmentBytes)
             || StoredEpochs.Load(state, partition) is not { } markers)
         {
             return null;
@@ -71,7 +71,7 @@ internal sealed record RecoveryCheckpoint(LogPosition Position, Offset FileBase,
         batch.Put(StateKey.Of(partition, StateKind.Segments), value);
     }
 
-    /// <summary>Deletes it: recovery will then scan all files.</summary>
+    /// <summary>Deletes the checkpoint: recovery will then scan all files.</summary>
     public static void Clear(StateBatch batch, PartitionId partition) => batch
         .Delete(StateKey.Of(partition, StateKind.Checkpoint))
         .Delete(StateKey.Of(partition, StateKind.EpochRows))
@@ -96,7 +96,7 @@ internal sealed record RecoveryCheckpoint(LogPosition Position, Offset FileBase,
 
     /// <summary>
     /// When the last tombstone before an offset expires, in milliseconds since 1970-01-01, 0 without one; null when that is not known.
-    /// It holds only while the log is compacted up to that very offset.
+    /// The time is valid only while the log is compacted up to exactly the returned offset.
     /// </summary>
     public static (Offset CleanedUpto, long EndMs)? LoadTombstonesEnd(IStateStore state, PartitionId partition) =>
         state.Get(StateKey.Of(partition, StateKind.TombstonesEnd)) is { Length: 1 + 8 + 8 } value && value[0] == Version
@@ -153,7 +153,7 @@ internal sealed record RecoveryCheckpoint(LogPosition Position, Offset FileBase,
         batch.Put(StateKey.Of(partition, kind), value);
     }
 
-    private static bool IsList([System.Diagnostics.CodeAnalysis.NotNullWhen(true)] byte[]? value, int entryBytes) =>
+    private static bool IsValidList([System.Diagnostics.CodeAnalysis.NotNullWhen(true)] byte[]? value, int entryBytes) =>
         value is { Length: >= 1 } && value[0] == Version && (value.Length - 1) % entryBytes == 0;
 
     private static List<SegmentInfo> DecodeSegments(byte[] value)

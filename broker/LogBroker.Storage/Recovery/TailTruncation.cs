@@ -5,7 +5,7 @@ namespace LogBroker.Storage;
 
 /// <summary>
 /// Truncates a log at the first corrupt entry above the checkpoint. If a valid batch follows, it is damage rather than a torn tail, and the
-/// bytes are first saved in <c>.cut</c> files.
+/// bytes are first saved in <c>.cut</c> files. R-numbers refer to docs/internals/replication.md.
 /// </summary>
 internal sealed class TailTruncation(RecoveringLog log)
 {
@@ -19,7 +19,7 @@ internal sealed class TailTruncation(RecoveringLog log)
     /// <summary>Files that keep truncated bytes.</summary>
     public IReadOnlyList<string> Files => _files;
 
-    /// <summary>Durably truncates a segment after its valid entries and removes later files, before any append (R17, R20 2).</summary>
+    /// <summary>Durably truncates a segment after its valid entries and removes later files, before any append (R17, R20).</summary>
     public void Truncate(Segment segment, LogDamage fault, List<Offset> laterBases)
     {
         long position = segment.Bytes;

@@ -2,7 +2,7 @@ using LogBroker.Protocol;
 
 namespace LogBroker.Storage;
 
-/// <summary>Accepts segments as the checkpoint describes them, unread: the closed ones below it, and a cleanly closed tail.</summary>
+/// <summary>Accepts segments without scanning them: the closed ones below the recovery checkpoint, and a cleanly closed last one.</summary>
 internal sealed class TrustedSegments(RecoveringLog log)
 {
     /// <summary>True when the whole log was accepted, including its tail.</summary>

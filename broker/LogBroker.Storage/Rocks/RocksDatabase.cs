@@ -5,12 +5,12 @@ using RocksDbSharp;
 namespace LogBroker.Storage;
 
 /// <summary>
-/// An open RocksDB database. Thread-safe, its disposal too: it closes when the calls in flight have ended and its iterators are disposed.
+/// An open RocksDB database. Thread-safe, including disposal: it closes when the calls in flight have ended and its iterators are disposed.
 /// <see cref="RocksDb"/> alone would free its memory while they use it. After a write that failed it refuses further ones.
 /// </summary>
 /// <remarks>
-/// RocksDB 7.8, which earlier releases of the broker used, can open what this one writes. The defaults of later versions could not be
-/// read by it, or take more memory; those that matter are set here to what they were.
+/// The files must stay readable by RocksDB 7.8, which earlier releases of the broker used. Newer RocksDB defaults would break that or use
+/// more memory, so the options that matter are set to their 7.8 values.
 /// </remarks>
 internal sealed class RocksDatabase : SafeHandleZeroOrMinusOneIsInvalid
 {
@@ -43,7 +43,7 @@ internal sealed class RocksDatabase : SafeHandleZeroOrMinusOneIsInvalid
     /// <summary>Opens or creates a database.</summary>
     /// <param name="directory">Where it is; its parent exists.</param>
     /// <param name="walBytesMax">Bytes of write-ahead logs before they are flushed; 0 leaves it to RocksDB.</param>
-    /// <param name="walRecovery">What a damaged write-ahead log means.</param>
+    /// <param name="walRecovery">How a damaged write-ahead log is handled.</param>
     /// <param name="servesLookups">True spends memory on reads by key: Bloom filters, and a cache that fills as keys are read.</param>
     /// <exception cref="RocksDbException">It is damaged, open elsewhere, or the file system refused.</exception>
     /// <exception cref="DllNotFoundException">The library is missing or does not fit this system.</exception>

@@ -21,14 +21,14 @@ internal sealed class RocksIterator(RocksDatabase.Reference database, Iterator i
     public void Seek(ReadOnlySpan<byte> key)
     {
         _ = key.IsEmpty ? iterator.SeekToFirst() : iterator.Seek(key);
-        Moved();
+        UpdateValid();
     }
 
     /// <summary>Moves from a key to the next one.</summary>
     public void Next()
     {
         iterator.Next();
-        Moved();
+        UpdateValid();
     }
 
     public void Dispose()
@@ -37,7 +37,7 @@ internal sealed class RocksIterator(RocksDatabase.Reference database, Iterator i
         database.Dispose();
     }
 
-    private void Moved()
+    private void UpdateValid()
     {
         Valid = iterator.Valid();
         if (!Valid)

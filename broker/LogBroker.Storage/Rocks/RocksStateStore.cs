@@ -9,9 +9,9 @@ namespace LogBroker.Storage;
 /// </summary>
 /// <remarks>
 /// After a power failure, unsynced batches may have holes; opening drops everything from the first hole on
-/// (<see cref="Recovery.PointInTime"/>). In a damaged log that would drop synced batches too, so these are numbered and
+/// (<see cref="Recovery.PointInTime"/>). In a damaged log that would drop synced batches too, so synced batches are numbered and
 /// <see cref="SyncedMark"/> records the last. Without that file, only an incomplete record at the end of a log is dropped. RocksDB does not
-/// recover from a write to a full disk, and ends the process on a second one, so it is closed and reopened.
+/// recover from a write to a full disk, and ends the process on a second one, so the store is closed and reopened after the first.
 /// </remarks>
 public sealed class RocksStateStore : IStateStore
 {
@@ -64,16 +64,16 @@ public sealed class RocksStateStore : IStateStore
         long number = 0;
         lock (_gate)
         {
-            KeyValuePair<byte[], byte[]>? numbered = null;
+            KeyValuePair<byte[], byte[]>? batchNumberEntry = null;
             if (sync)
             {
                 number = ++_written;
                 var value = new byte[8];
                 BinaryPrimitives.WriteInt64BigEndian(value, number);
-                numbered = new(BatchKey, value);
+                batchNumberEntry = new(BatchKey, value);
             }
 
-            WriteRetryingWhileFull(batch, numbered);
+            WriteRetryingWhileFull(batch, batchNumberEntry);
         }
 
         if (!sync)
@@ -100,10 +100,10 @@ public sealed class RocksStateStore : IStateStore
         try
         {
             var found = new List<KeyValuePair<byte[], byte[]>>();
-            using RocksIterator at = _open.Store.Database.NewIterator();
-            for (at.Seek(prefix); at.Valid && at.Key.StartsWith(prefix); at.Next())
+            using RocksIterator iterator = _open.Store.Database.NewIterator();
+            for (iterator.Seek(prefix); iterator.Valid && iterator.Key.StartsWith(prefix); iterator.Next())
             {
-                found.Add(new(at.Key.ToArray(), at.Value.ToArray()));
+                found.Add(new(iterator.Key.ToArray(), iterator.Value.ToArray()));
             }
 
             return found;
@@ -125,18 +125,18 @@ public sealed class RocksStateStore : IStateStore
         _inUse.Dispose();
     }
 
-    private void WriteRetryingWhileFull(StateBatch batch, KeyValuePair<byte[], byte[]>? numbered)
+    private void WriteRetryingWhileFull(StateBatch batch, KeyValuePair<byte[], byte[]>? batchNumberEntry)
     {
         while (true)
         {
             try
             {
-                _open.Store.Write(batch, isLogged: true, numbered);
+                _open.Store.Write(batch, isLogged: true, batchNumberEntry);
                 return;
             }
             catch (DiskFullException)
             {
-                Reopen(numbered is null ? _written : _written - 1);
+                Reopen(batchNumberEntry is null ? _written : _written - 1);
             }
         }
     }

@@ -5,7 +5,7 @@ namespace LogBroker.Storage;
 /// <summary>RocksDB with disk exceptions, for <see cref="RocksStateStore"/> and <see cref="RocksTableStore"/>. Thread-safe.</summary>
 internal sealed class RocksStore : IDisposable
 {
-    /// <summary>A marker file that records detected damage, which would otherwise be hit again.</summary>
+    /// <summary>A file that records detected damage, so that the next open reports it instead of failing on it again later.</summary>
     private const string DamagedName = "DAMAGED";
 
     private readonly string _directory;
@@ -21,7 +21,7 @@ internal sealed class RocksStore : IDisposable
     /// <summary>Opens or creates the store.</summary>
     /// <param name="directory">Where it is.</param>
     /// <param name="walBytesMax">Bytes of write-ahead logs before they are flushed; 0 leaves it to RocksDB.</param>
-    /// <param name="walRecovery">What a damaged write-ahead log means.</param>
+    /// <param name="walRecovery">How a damaged write-ahead log is handled.</param>
     /// <param name="servesLookups">See <see cref="RocksDatabase.Open"/>.</param>
     /// <exception cref="StateStoreDamagedException">It exists but is corrupt.</exception>
     /// <exception cref="DiskFailedException">A file operation failed.</exception>
@@ -62,7 +62,7 @@ internal sealed class RocksStore : IDisposable
     /// <summary>Applies a batch atomically.</summary>
     /// <param name="batch">The changes.</param>
     /// <param name="isLogged">Whether they go to the write-ahead log.</param>
-    /// <param name="more">A value that is set with them.</param>
+    /// <param name="more">An additional key and value to write in the same batch.</param>
     public void Write(StateBatch batch, bool isLogged, KeyValuePair<byte[], byte[]>? more = null)
     {
         try

@@ -24,14 +24,14 @@ internal sealed class AppendTimes
     // Changed by the writer under the lock.
     private readonly List<Mark> _marks = [];
 
-    /// <summary>No record was appended later.</summary>
+    /// <summary>The time of the latest append.</summary>
     private long _lastMs;
     private long _storedMs = long.MinValue;
 
     /// <summary>Entries from this offset on were appended at this time or later.</summary>
     private readonly record struct Mark(long Offset, long Ms);
 
-    /// <summary>Loads what is known of a log that ends at an offset.</summary>
+    /// <summary>Loads the stored marks of a log, up to its end offset.</summary>
     public static AppendTimes Load(IStateStore state, PartitionId partition, SegmentMap map, Offset end)
     {
         var times = new AppendTimes();
@@ -62,8 +62,8 @@ internal sealed class AppendTimes
     }
 
     /// <summary>Records an append. Only for the writer; cheap, except once a second.</summary>
-    /// <param name="first">Offset of the first.</param>
-    /// <param name="sinceMs">When that was appended first, here or at the leader that it comes from.</param>
+    /// <param name="first">The offset of the first appended record.</param>
+    /// <param name="sinceMs">When that record was originally appended, here or at the leader.</param>
     /// <param name="nowMs">The broker's clock.</param>
     public void OnAppended(Offset first, long sinceMs, long nowMs)
     {
@@ -105,11 +105,11 @@ internal sealed class AppendTimes
         }
     }
 
-    /// <summary>Adds the marks to a batch if enough of them are new. One thread at a time.</summary>
+    /// <summary>Adds the marks to a state batch, at most once in ten seconds. One thread at a time.</summary>
     /// <param name="batch">The batch.</param>
     /// <param name="partition">The partition.</param>
     /// <param name="end">The end of the log.</param>
-    /// <param name="isLast">The log is about to close: whatever is new counts.</param>
+    /// <param name="isLast">True when the log is about to close, so that any change is stored now.</param>
     public void Store(StateBatch batch, PartitionId partition, Offset end, bool isLast)
     {
         long lastMs = Volatile.Read(ref _lastMs);
@@ -170,25 +170,25 @@ internal sealed class AppendTimes
             _marks.Add(mark);
             if (_marks.Count > MarksMax)
             {
-                Thin(mark.Ms);
+                RemoveLeastUsefulMark(mark.Ms);
             }
         }
     }
 
     /// <summary>Removes the mark whose neighbours are closest together in relation to their age.</summary>
-    private void Thin(long nowMs)
+    private void RemoveLeastUsefulMark(long nowMs)
     {
-        int least = 1;
-        double leastPart = double.MaxValue;
+        int bestIndex = 1;
+        double smallestRatio = double.MaxValue;
         for (int i = 1; i < _marks.Count - 1; i++)
         {
-            double part = (_marks[i + 1].Ms - _marks[i - 1].Ms) / (double)(nowMs - _marks[i - 1].Ms + StepMs);
-            if (part < leastPart)
+            double ratio = (_marks[i + 1].Ms - _marks[i - 1].Ms) / (double)(nowMs - _marks[i - 1].Ms + StepMs);
+            if (ratio < smallestRatio)
             {
-                (least, leastPart) = (i, part);
+                (bestIndex, smallestRatio) = (i, ratio);
             }
         }
 
-        _marks.RemoveAt(least);
+        _marks.RemoveAt(bestIndex);
     }
 }

@@ -43,19 +43,19 @@ internal sealed class BatchScanner(IDiskFile file, long from) : IDisposable
         _mapped = new MappedRange(segment);
     }
 
-    /// <summary>Where the present batch begins; after <see cref="ScanStep.Blank"/> or <see cref="ScanStep.Bad"/>, where it would.</summary>
+    /// <summary>The file position of the current batch, or of the blank or bad bytes.</summary>
     public long Position { get; private set; } = from;
 
-    /// <summary>After the present batch.</summary>
+    /// <summary>The file position after the current batch.</summary>
     public long NextPosition => Position + _batchBytes;
 
     /// <summary>The reason for <see cref="ScanStep.Bad"/>.</summary>
     public string Fault { get; private set; } = "";
 
-    /// <summary>The present batch, valid until the next step.</summary>
+    /// <summary>The current batch, valid until the next step.</summary>
     public RecordBatch Current => new(CurrentMemory.Span);
 
-    /// <summary>The bytes of the present batch, valid until the next step.</summary>
+    /// <summary>The bytes of the current batch, valid until the next step.</summary>
     public ReadOnlyMemory<byte> CurrentMemory => _current[.._batchBytes];
 
     /// <summary>Goes to the next batch.</summary>
@@ -65,7 +65,7 @@ internal sealed class BatchScanner(IDiskFile file, long from) : IDisposable
         Position += _batchBytes;
         _batchBytes = 0;
         _mapped.Expire();
-        ReadOnlySpan<byte> header = Bytes(BatchHeader.Bytes);
+        ReadOnlySpan<byte> header = PeekBytes(BatchHeader.Bytes);
         if (header.IndexOfAnyExcept((byte)0) < 0)
         {
             return ScanStep.Blank;
@@ -88,7 +88,7 @@ internal sealed class BatchScanner(IDiskFile file, long from) : IDisposable
             return Bad(Describe(fault));
         }
 
-        ReadOnlySpan<byte> whole = Bytes((int)totalBytes);
+        ReadOnlySpan<byte> whole = PeekBytes((int)totalBytes);
         if (whole.Length < totalBytes)
         {
             return Bad("the file ends inside a batch");
@@ -135,7 +135,7 @@ internal sealed class BatchScanner(IDiskFile file, long from) : IDisposable
     }
 
     /// <summary>Up to <paramref name="count"/> bytes at the position; fewer at the end of the file.</summary>
-    private ReadOnlySpan<byte> Bytes(int count)
+    private ReadOnlySpan<byte> PeekBytes(int count)
     {
         if (Position + count <= _fileBytes && _mapped.TryPopulate(Position, count, aheadBytes: ReadBytes))
         {

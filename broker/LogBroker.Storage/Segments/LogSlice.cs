@@ -30,14 +30,14 @@ public abstract class LogSlice : IDisposable
     public abstract void CopyTo(int start, Span<byte> destination);
 
     /// <summary>
-    /// Sends bytes from <paramref name="start"/> on to a socket without copying them, for as long as it takes them. Returns how many it
-    /// took; 0 also where that cannot be done. What is left has to be copied.
+    /// Sends bytes from <paramref name="start"/> on to a socket without copying them, until the socket is full. Returns the number of bytes
+    /// sent, or 0 if this is not supported. The caller must copy the rest.
     /// </summary>
     /// <exception cref="IOException">The disk could not be read.</exception>
     /// <exception cref="ObjectDisposedException">The socket is closed.</exception>
     public virtual int Send(SafeHandle socket, int start, int bytes) => 0;
 
-    /// <summary>Gives access to all bytes for a computation that does not wait: in place if the slice is mapped, else in a copy.</summary>
+    /// <summary>Gives access to all bytes for a short, non-blocking use: in place if the slice is mapped, else in a copy.</summary>
     /// <exception cref="IOException">The disk could not be read.</exception>
     public virtual SliceMemory Open()
     {

@@ -19,7 +19,6 @@ internal sealed class ReadCursors
         return cursor is not null && cursor.Segment == segment && cursor.Offset == offset ? cursor.Position : null;
     }
 
-    /// <summary>Remembers it.</summary>
     public void Remember(Segment segment, Offset offset, long position) =>
         Volatile.Write(ref _slots[SlotOf(offset)], new Cursor(segment, offset, position));
 

@@ -3,8 +3,9 @@ using LogBroker.Protocol;
 namespace LogBroker.Storage;
 
 /// <summary>
-/// One segment file with its indexes and slices. Owner: the log's writer appends, closes and removes. Readers take slices and the flush
-/// thread syncs; both hold the segment meanwhile. The file is closed when the log and the last holder have released it.
+/// One segment file with its indexes and slices. Only its owner, the log's writer, appends to it, closes it and removes it. Readers take
+/// slices (ranges of batches) and the flush thread syncs; both hold the segment meanwhile. The file is closed when the log and the last
+/// holder have released it.
 /// Failure policy: disk exceptions go to the caller, which ends the process on failed writes and syncs.
 /// </summary>
 internal sealed class Segment
@@ -80,7 +81,7 @@ internal sealed class Segment
     /// <summary>Append time of the last record. Owner only.</summary>
     public long LastAppendMs { get; set; } = -1;
 
-    /// <summary>True when all records were appended longer ago than that; -1 is for ever. Owner only.</summary>
+    /// <summary>True when all records were appended more than retentionMs ago; never with -1. Owner only.</summary>
     public bool HasExpired(long retentionMs, long nowMs) =>
         retentionMs >= 0 && LastAppendMs >= 0 && LastAppendMs <= nowMs && nowMs - LastAppendMs > retentionMs;
 
@@ -136,7 +137,6 @@ internal sealed class Segment
         }
     }
 
-    /// <summary>Ends the reservation.</summary>
     public void EndReserve()
     {
         lock (_gate)
@@ -239,7 +239,6 @@ internal sealed class Segment
         }
     }
 
-    /// <summary>Unregisters a slice.</summary>
     public void Return(SegmentSlice slice)
     {
         lock (_gate)
@@ -313,26 +312,26 @@ internal sealed class Segment
     /// <summary>Revokes the slices of a released segment that are older than allowed. True while some are left.</summary>
     public bool RevokeSlices(long issuedBefore)
     {
-        List<SegmentSlice>? old = null;
-        bool left;
+        List<SegmentSlice>? expired = null;
+        bool hasHolders;
         lock (_gate)
         {
-            left = _holders > 0;
+            hasHolders = _holders > 0;
             for (SegmentSlice? slice = _slices; slice is not null; slice = slice.NextSlice)
             {
                 if (slice.IssuedAt < issuedBefore)
                 {
-                    (old ??= []).Add(slice);
+                    (expired ??= []).Add(slice);
                 }
             }
         }
 
-        foreach (SegmentSlice slice in old ?? [])
+        foreach (SegmentSlice slice in expired ?? [])
         {
             slice.Revoke();
         }
 
-        return left;
+        return hasHolders;
     }
 
     /// <summary>
@@ -369,8 +368,8 @@ internal sealed class Segment
         !_file.IsOpen || !(IsJustWritten(at) || (_file.IsInMemory(at, bytes) ?? (!IsClosed || Verified.Contains(at, at + bytes))));
 
     /// <summary>
-    /// Throws when another process has truncated the file before a byte. Populating does not detect a truncation inside a page, where a
-    /// mapping shows zeros. Call while holding the segment.
+    /// Throws when another process has truncated the file before a byte. Loading mapped pages does not detect a truncation inside a page,
+    /// where a mapping shows zeros. Call while holding the segment.
     /// </summary>
     public void RequireLength(long end)
     {
@@ -390,7 +389,7 @@ internal sealed class Segment
         }
     }
 
-    /// <summary>Deletes all its files, the least valuable last: an index without its log is useless.</summary>
+    /// <summary>Deletes the index files and then the log file, so that a crash leaves no index without its log.</summary>
     public void DeleteFiles()
     {
         Index.DeleteFiles(Env.Disk);
@@ -399,13 +398,13 @@ internal sealed class Segment
 
     private bool IsJustWritten(long at) => !IsClosed && _recent.Contains(at, Bytes, Env.Time);
 
-    /// <summary>The mapping goes with the descriptor, because either would hold the disk space of a deleted file.</summary>
+    /// <summary>Drops the mapping and closes the descriptor, because either would hold the disk space of a deleted file.</summary>
     private void CloseFile()
     {
         Env.Mappings.Drop(Mapping);
         _file.Dispose();
     }
 
-    /// <summary>Under _gate.</summary>
+    /// <summary>Read while holding _gate.</summary>
     private bool RefusesHolders => _retired || _isReserved || (_isUnlinked && !_file.IsOpen);
 }

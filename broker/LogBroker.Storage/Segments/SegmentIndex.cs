@@ -12,7 +12,7 @@ namespace LogBroker.Storage;
 /// Sparse: one entry per index.interval.bytes of log. The active segment's index is only in memory; the files are written when it is
 /// closed. Never trusted: a file that is missing, too short or out of order is rebuilt from the log, and every lookup verifies the batch
 /// that an entry points to. Epoch markers are never indexed.
-/// Owner: the log's writer adds and closes; lookups may run concurrently on any thread.
+/// Only the log's writer adds entries and closes the index; lookups may run concurrently on any thread.
 /// </summary>
 internal sealed class SegmentIndex(string directory, Offset baseOffset)
 {
@@ -34,7 +34,7 @@ internal sealed class SegmentIndex(string directory, Offset baseOffset)
     /// <summary>Largest timestamp of the segment, -1 without records.</summary>
     public long MaxTimestampMs { get; private set; } = -1;
 
-    /// <summary>Last offset of the first batch that has it, relative.</summary>
+    /// <summary>The relative last offset of the first batch with <see cref="MaxTimestampMs"/>.</summary>
     public int MaxTimestampRelativeOffset { get; private set; }
 
     /// <summary>True while entries may be added.</summary>
@@ -67,7 +67,7 @@ internal sealed class SegmentIndex(string directory, Offset baseOffset)
         _bytesSinceEntry += bytes;
     }
 
-    /// <summary>The entries, of a closed segment from its files; null when they must be rebuilt.</summary>
+    /// <summary>Returns the entries, loading them from the files for a closed segment; null when they must be rebuilt.</summary>
     public IndexEntries? TryEntries(IDisk disk, long segmentBytes)
     {
         if (Volatile.Read(ref _open) is { } open)
@@ -100,7 +100,7 @@ internal sealed class SegmentIndex(string directory, Offset baseOffset)
     }
 
     /// <summary>
-    /// Writes both files under temporary names and adds nothing any more. Next comes <see cref="InstallTemporary"/> or
+    /// Writes both files under temporary names and closes the index. Next, call <see cref="InstallTemporary"/> or
     /// <see cref="DeleteTemporary"/>.
     /// </summary>
     public void SaveTemporary(IDisk disk)
@@ -113,7 +113,7 @@ internal sealed class SegmentIndex(string directory, Offset baseOffset)
         Volatile.Write(ref _open, null);
     }
 
-    /// <summary>Gives the temporary files their names. Without them the present files are removed, and rebuilt later.</summary>
+    /// <summary>Renames the temporary files into place. If one is missing, the old file is deleted, and rebuilt later.</summary>
     public void InstallTemporary(IDisk disk)
     {
         foreach (string path in (ReadOnlySpan<string>)[OffsetPath, TimePath])
@@ -129,14 +129,13 @@ internal sealed class SegmentIndex(string directory, Offset baseOffset)
         }
     }
 
-    /// <summary>Deletes the temporary files.</summary>
     public void DeleteTemporary(IDisk disk)
     {
         disk.DeleteFile(OffsetPath + SegmentName.Cleaned);
         disk.DeleteFile(TimePath + SegmentName.Cleaned);
     }
 
-    /// <summary>Its files belong to another segment from now on, and are not read any more.</summary>
+    /// <summary>Stops reading the index files, because another segment takes over their names.</summary>
     public void Detach() => Volatile.Write(ref _isDetached, true);
 
     /// <summary>
@@ -226,7 +225,7 @@ internal sealed class SegmentIndex(string directory, Offset baseOffset)
         }
         catch (DiskException)
         {
-            // Half a file would be found out of order, or too short, and rebuilt again.
+            // A partly written file fails validation when it is loaded, and is rebuilt.
         }
     }
 

@@ -10,8 +10,8 @@ internal readonly struct SegmentReader(LogIndexes indexes, Segment segment)
 {
     /// <summary>
     /// Fills a slice with whole batches, beginning with the one that holds <paramref name="from"/>. False when there is none below
-    /// <paramref name="limit"/>. An empty batch may extend beyond the limit: its range was committed, even if this replica does not know
-    /// that yet.
+    /// <paramref name="limit"/>. A batch that compaction has emptied may extend beyond the limit: its range was committed, even if this
+    /// replica does not know that yet.
     /// </summary>
     public bool TryFill(SegmentSlice slice, Offset from, Offset limit, int bytesMax)
     {
@@ -236,7 +236,7 @@ internal readonly struct SegmentReader(LogIndexes indexes, Segment segment)
         return position;
     }
 
-    /// <summary>Uses the index to skip verified batches that fit. Never skips an epoch marker: the limit is before the next.</summary>
+    /// <summary>Uses the index to skip verified batches that fit. The limit keeps it from passing an epoch marker.</summary>
     private long SkipVerified(ref SegmentWindow window, long start, long position, Offset limit, int bytesMax, ref Offset next)
     {
         long verifiedEnd = segment.Verified.EndFrom(position);

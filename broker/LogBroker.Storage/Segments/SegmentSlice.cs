@@ -59,7 +59,7 @@ internal sealed class SegmentSlice(Segment segment, long issuedAt) : LogSlice
 
     public override void CopyTo(int start, Span<byte> destination)
     {
-        Begin(start, destination.Length);
+        BeginAccess(start, destination.Length);
         try
         {
             if (TryReadMapped(start, destination.Length, out ReadOnlyMemory<byte> bytes))
@@ -79,7 +79,7 @@ internal sealed class SegmentSlice(Segment segment, long issuedAt) : LogSlice
 
     public override SliceMemory Open()
     {
-        Begin(0, _length);
+        BeginAccess(0, _length);
         try
         {
             if (TryReadMapped(0, _length, out ReadOnlyMemory<byte> bytes))
@@ -99,7 +99,7 @@ internal sealed class SegmentSlice(Segment segment, long issuedAt) : LogSlice
 
     public override int Send(SafeHandle socket, int start, int bytes)
     {
-        Begin(start, bytes);
+        BeginAccess(start, bytes);
         try
         {
             long at = _start + start;
@@ -131,7 +131,7 @@ internal sealed class SegmentSlice(Segment segment, long issuedAt) : LogSlice
     /// <summary>Revokes the slice, unless a copy is running: then the next sweep does.</summary>
     public void Revoke() => Dispose();
 
-    /// <summary>The holder may have waited for its client since the range was populated, so the file is checked again.</summary>
+    /// <summary>Reads from the mapping. Rechecks pages and file length, because the holder may have waited for its client.</summary>
     private bool TryReadMapped(int start, int length, out ReadOnlyMemory<byte> bytes)
     {
         bytes = default;
@@ -147,7 +147,7 @@ internal sealed class SegmentSlice(Segment segment, long issuedAt) : LogSlice
         return true;
     }
 
-    private void Begin(int start, int bytes)
+    private void BeginAccess(int start, int bytes)
     {
         Invariant.Require(start >= 0 && start + (long)bytes <= _length);
         if (Interlocked.CompareExchange(ref _state, Copying, Idle) != Idle)

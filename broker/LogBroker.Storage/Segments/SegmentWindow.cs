@@ -4,8 +4,8 @@ using LogBroker.Protocol;
 namespace LogBroker.Storage;
 
 /// <summary>
-/// Reads ranges of a held segment: in its mapping, or else through a rented buffer. A span is valid until the next call. After a jump it
-/// reads little, in sequence more at a time. Dispose of it to release the mapping and the buffer.
+/// Reads ranges of a held segment: in its mapping, or else through a rented buffer. A span is valid until the next call. It reads little
+/// after a seek, and more at a time while reads are sequential. Dispose of it to release the mapping and the buffer.
 /// </summary>
 internal ref struct SegmentWindow(Segment segment)
 {
@@ -28,7 +28,7 @@ internal ref struct SegmentWindow(Segment segment)
         Invariant.Require(bytes <= BytesMax);
         if (position < _start || position + bytes > _start + _window.Length)
         {
-            Move(position, bytes);
+            MoveWindow(position, bytes);
         }
 
         int from = (int)(position - _start);
@@ -76,7 +76,8 @@ internal ref struct SegmentWindow(Segment segment)
     }
 
     /// <summary>
-    /// Populates the rest of a slice's range, so that it is this thread that waits for the disk, and passes the mapping on. Call it last.
+    /// Loads a slice's mapped pages now, so that this thread waits for the disk instead of the sender, and hands over the mapping. Call
+    /// last.
     /// </summary>
     public MappedRange DetachRange(long start, long end)
     {
@@ -116,7 +117,7 @@ internal ref struct SegmentWindow(Segment segment)
         }
     }
 
-    private void Move(long position, int bytes)
+    private void MoveWindow(long position, int bytes)
     {
         bool isSequential = position > _start && position <= _start + _window.Length;
         int wanted = Math.Max(bytes, isSequential ? 2 * Math.Min(_window.Length, BytesMax / 2) : BytesMin);

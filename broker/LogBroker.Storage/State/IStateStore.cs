@@ -2,8 +2,8 @@ namespace LogBroker.Storage;
 
 /// <summary>
 /// The small state of a node: hard states, log starts, checkpoints, producer snapshots. Implementations: RocksDB
-/// (<see cref="RocksStateStore"/>), memory (<see cref="MemoryStateStore"/>), and a simulated one for crash tests. One suite of tests holds
-/// all to this contract. Thread-safe.
+/// (<see cref="RocksStateStore"/>), memory (<see cref="MemoryStateStore"/>), and a simulated one for crash tests. One test suite checks
+/// this contract for all. Thread-safe.
 /// </summary>
 /// <remarks>
 /// A batch is atomic. After a power cut, if a batch is there, so are all earlier ones. A failed write throws
@@ -46,7 +46,7 @@ public sealed class StateBatch
         return this;
     }
 
-    /// <summary>Carries the changes out in memory, with copies.</summary>
+    /// <summary>Applies the changes to a dictionary, copying keys and values.</summary>
     public void ApplyTo(IDictionary<byte[], byte[]> values)
     {
         foreach ((byte[] key, byte[]? value) in _changes)

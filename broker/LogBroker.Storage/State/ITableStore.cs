@@ -2,7 +2,7 @@ namespace LogBroker.Storage;
 
 /// <summary>
 /// Stores materialized tables: keys and values that can be rebuilt from the log at any time. Implementations: RocksDB
-/// (<see cref="RocksTableStore"/>) and memory (<see cref="MemoryTableStore"/>). One suite of tests holds both to this contract.
+/// (<see cref="RocksTableStore"/>) and memory (<see cref="MemoryTableStore"/>). One test suite checks this contract for both.
 /// Thread-safe.
 /// </summary>
 /// <remarks>
@@ -19,7 +19,7 @@ public interface ITableStore : IDisposable
     /// <exception cref="DiskFailedException">The disk could not be read.</exception>
     bool Has(ReadOnlySpan<byte> key);
 
-    /// <summary>Carries out a batch, whole or not at all.</summary>
+    /// <summary>Applies a batch atomically.</summary>
     /// <exception cref="DiskFailedException">The write failed; the batch may be tried again.</exception>
     void Write(StateBatch batch);
 

@@ -11,7 +11,7 @@ public sealed class MemoryTableStore : ITableStore
     {
         lock (_gate)
         {
-            int at = FirstFrom(key);
+            int at = LowerBound(key);
             return at < _values.Count && _values.GetKeyAtIndex(at).AsSpan().SequenceEqual(key) ? [.. _values.GetValueAtIndex(at)] : null;
         }
     }
@@ -21,7 +21,7 @@ public sealed class MemoryTableStore : ITableStore
     {
         lock (_gate)
         {
-            int at = FirstFrom(key);
+            int at = LowerBound(key);
             return at < _values.Count && _values.GetKeyAtIndex(at).AsSpan().SequenceEqual(key);
         }
     }
@@ -40,7 +40,7 @@ public sealed class MemoryTableStore : ITableStore
     {
         lock (_gate)
         {
-            int at = FirstFrom(prefix);
+            int at = LowerBound(prefix);
             while (at < _values.Count && _values.GetKeyAtIndex(at).AsSpan().StartsWith(prefix))
             {
                 _values.RemoveAt(at);
@@ -57,7 +57,7 @@ public sealed class MemoryTableStore : ITableStore
             var found = new List<KeyValuePair<byte[], byte[]>>();
             long bytes = 0;
             bool resumes = after.SequenceCompareTo(prefix) >= 0;
-            for (int at = FirstFrom(resumes ? after : prefix); at < _values.Count && found.Count < entriesMax && bytes < bytesMax; at++)
+            for (int at = LowerBound(resumes ? after : prefix); at < _values.Count && found.Count < entriesMax && bytes < bytesMax; at++)
             {
                 byte[] key = _values.GetKeyAtIndex(at);
                 if (resumes && key.AsSpan().SequenceEqual(after))
@@ -84,7 +84,7 @@ public sealed class MemoryTableStore : ITableStore
     {
     }
 
-    private int FirstFrom(ReadOnlySpan<byte> key)
+    private int LowerBound(ReadOnlySpan<byte> key)
     {
         int low = 0;
         int high = _values.Count;

@@ -5,7 +5,7 @@ namespace LogBroker.Storage;
 
 /// <summary>
 /// Keys of the state store. A partition's keys are <c>'p'</c>, topic id (16 bytes), partition (int32 big-endian), one letter of
-/// <see cref="StateKind"/>, and for some kinds more; so all state of a partition is one range, and of a topic too.
+/// <see cref="StateKind"/>, and a suffix for some kinds. So the state of a partition is one key range, as is that of a topic.
 /// </summary>
 public static class StateKey
 {
@@ -69,7 +69,7 @@ public enum StateKind : byte
     /// <summary>Epoch markers up to the checkpoint. Written by the log, in one batch with it.</summary>
     EpochRows = (byte)'e',
 
-    /// <summary>Voter sets of these markers, where they have any. Written by the log, in one batch with them.</summary>
+    /// <summary>Voter sets of the stored epoch markers, where they have any. Written by the log, in one batch with them.</summary>
     VoterLists = (byte)'v',
 
     /// <summary>Closed segments up to the checkpoint, with lengths and append times. Written by the log, in one batch with it.</summary>
@@ -93,13 +93,13 @@ public enum StateKind : byte
     /// <summary>Log start. Written by the log, synced before files are deleted.</summary>
     LogStart = (byte)'l',
 
-    /// <summary>Present while a reset removes the files. Written by the log, synced with the new log start.</summary>
+    /// <summary>Present while the log is being emptied (reset). Written by the log, synced with the new log start.</summary>
     ResetBegun = (byte)'r',
 
     /// <summary>Raft hard state. Written by the replica.</summary>
     HardState = (byte)'h',
 
-    /// <summary>Directory id and readmission, where they differ from cluster bootstrap. Written by the replica.</summary>
+    /// <summary>The replica's directory id and voting rights, if changed since cluster bootstrap. Written by the replica.</summary>
     ReplicaIdentity = (byte)'d',
 
     /// <summary>High watermark, a hint. Written by the replica.</summary>
@@ -114,7 +114,7 @@ public enum StateKind : byte
     /// <summary>The offset that the live records of groups cover, and when that was written.</summary>
     GroupsUpTo = (byte)'G',
 
-    /// <summary>The recovery from a lost majority that made the replica a voter (R47).</summary>
+    /// <summary>The recovery from a lost majority that made the replica a voter (R47 in docs/internals/replication.md).</summary>
     Recovery = (byte)'f',
 
     /// <summary>The open transactions as of an offset. Written by the transaction index.</summary>

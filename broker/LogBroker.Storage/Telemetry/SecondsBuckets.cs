@@ -11,7 +11,7 @@ public static class SecondsBuckets
     /// <summary>Buckets from 0.1 ms to 10 s.</summary>
     public static InstrumentAdvice<double> Latency { get; } = new() { HistogramBucketBoundaries = UpToTenSeconds };
 
-    /// <summary>The same, and up to an hour: recoveries, and calls that are streams.</summary>
+    /// <summary>Buckets from 0.1 ms to an hour, for recoveries and streaming calls.</summary>
     public static InstrumentAdvice<double> LatencyToHours { get; } =
         new() { HistogramBucketBoundaries = [.. UpToTenSeconds, 30, 60, 300, 900, 3600] };
 }

@@ -48,7 +48,7 @@ public sealed class StorageMetrics : IDisposable
     /// <summary>Duration of group commits.</summary>
     public Histogram<double> GroupCommitSeconds { get; }
 
-    /// <summary>Duration of group writes.</summary>
+    /// <summary>Duration of appends; each writes a group of batches.</summary>
     public Histogram<double> AppendSeconds { get; }
 
     /// <summary>Bytes appended.</summary>
@@ -84,13 +84,13 @@ public sealed class StorageMetrics : IDisposable
     /// <summary>Records that compactions removed.</summary>
     public Counter<long> CompactionRecordsRemoved { get; }
 
-    /// <summary>Groups refused because the disk is full.</summary>
+    /// <summary>Appends refused because the disk is full.</summary>
     public Counter<long> DiskFullRefusals { get; }
 
     /// <summary>Mappings of segments.</summary>
     public UpDownCounter<long> Mappings { get; }
 
-    /// <summary>The sum of their lengths.</summary>
+    /// <summary>The total length of the segment mappings.</summary>
     public UpDownCounter<long> MappedBytes { get; }
 
     /// <summary>Bytes that slices served from a mapping.</summary>

@@ -4,8 +4,8 @@ using LogBroker.Protocol;
 namespace LogBroker.Storage;
 
 /// <summary>
-/// Compares the entries of a segment's index files with its batches. The broker rebuilds a missing or bad index, so it is only a note, but
-/// it shows that something touched the files. Reads only.
+/// Compares the entries of a segment's index files with its batches. The broker rebuilds a missing or bad index, so such a finding is only
+/// a note, but it shows that something touched the files. Reads only.
 /// </summary>
 internal static class IndexCheck
 {

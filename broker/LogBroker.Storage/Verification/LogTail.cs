@@ -2,7 +2,7 @@ using LogBroker.Protocol;
 
 namespace LogBroker.Storage;
 
-/// <summary>Where a log ends, read offline from its last segment, which is self-describing (R9).</summary>
+/// <summary>Where a log ends, read offline from its last segment, which is self-contained (R9 in docs/internals/replication.md).</summary>
 /// <param name="End">The position after the last intact entry.</param>
 /// <param name="Lists">The voter sets of its last epoch marker, if that has any.</param>
 /// <param name="LastTimestampMs">The largest timestamp of the segment's last batch of records, or -1.</param>

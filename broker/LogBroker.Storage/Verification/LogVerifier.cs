@@ -4,7 +4,7 @@ namespace LogBroker.Storage;
 
 /// <summary>
 /// Verifies log files offline and read-only: header and checksum of every batch, dense offsets across files, epoch order, voter sets,
-/// repeated epoch markers, stamps, and the entries of both indexes. Needs no state store.
+/// the epoch marker that each segment repeats, the batches' leader epochs, and the entries of both indexes. Needs no state store.
 /// </summary>
 /// <remarks>
 /// Failure policy: a file that cannot be read is a finding like any other. Nothing is written. It may run beside a broker; a batch that is
@@ -48,8 +48,8 @@ public static class LogVerifier
         {
             if (previousEnd is { } inside && bases[i] < inside.Start && bases.Contains(inside.Start))
             {
-                // What a crash in the middle of a compaction left of merged segments; the next start removes it.
-                yield return Merged(disk, partition, bases[i], inside.Position);
+                // This file was merged into the previous one by a compaction that crashed; the next start removes it.
+                yield return ReportMergedLeftover(disk, partition, bases[i], inside.Position);
                 continue;
             }
 
@@ -70,7 +70,7 @@ public static class LogVerifier
         }
     }
 
-    private static SegmentReport Merged(IDisk disk, string partition, Offset baseOffset, LogPosition previousEnd)
+    private static SegmentReport ReportMergedLeftover(IDisk disk, string partition, Offset baseOffset, LogPosition previousEnd)
     {
         string path = SegmentName.PathOf(partition, baseOffset, SegmentName.Log);
         using IDiskFile file = disk.Open(path, DiskAccess.ReadOnly);

@@ -16,10 +16,10 @@ internal sealed class SegmentWalk
     private readonly EpochRow? _previousSegmentEnd;
     private readonly List<BatchLocation> _locations = [];
     private EpochRow _lastMarker;
-    private EpochRow _lastRecordMarker; // of the last record
+    private EpochRow _lastRecordMarker; // the epoch marker in force at the last record
 
     /// <param name="path">The segment file.</param>
-    /// <param name="baseOffset">From its name.</param>
+    /// <param name="baseOffset">The base offset in the file's name.</param>
     /// <param name="previousEnd">Where the file before it ended; null for the first one.</param>
     public SegmentWalk(string path, Offset baseOffset, EpochRow? previousEnd)
     {
@@ -57,7 +57,7 @@ internal sealed class SegmentWalk
     {
         if (_previousSegmentEnd is { } before && before.Start != _base)
         {
-            Damage(0, $"the segment begins at {_base}, expected {before.Start}");
+            AddDamage(0, $"the segment begins at {_base}, expected {before.Start}");
         }
 
         using var scanner = new BatchScanner(file, 0);
@@ -104,7 +104,7 @@ internal sealed class SegmentWalk
         }
         else
         {
-            Damage(Bytes, fault);
+            AddDamage(Bytes, fault);
         }
     }
 
@@ -115,13 +115,13 @@ internal sealed class SegmentWalk
             return $"base offset is {batch.BaseOffset}, expected {NextOffset}";
         }
 
-        bool isRepeated = position == 0 && _base > Offset.Zero;
+        bool isRepeatedMarker = position == 0 && _base > Offset.Zero;
         if (batch.IsEpochRow)
         {
-            return CheckMarker(EpochRow.Of(batch), isRepeated);
+            return CheckMarker(EpochRow.Of(batch), isRepeatedMarker);
         }
 
-        if (isRepeated)
+        if (isRepeatedMarker)
         {
             return "the segment does not begin with a repeated epoch marker";
         }
@@ -140,19 +140,19 @@ internal sealed class SegmentWalk
         return null;
     }
 
-    private string? CheckMarker(EpochRow marker, bool isRepeated)
+    private string? CheckMarker(EpochRow marker, bool isRepeatedMarker)
     {
-        if (isRepeated && _previousSegmentEnd is not null && marker.Epoch != LastEpoch)
+        if (isRepeatedMarker && _previousSegmentEnd is not null && marker.Epoch != LastEpoch)
         {
             return $"a repeated marker of epoch {marker.Epoch} after a record of epoch {LastEpoch}";
         }
 
-        if (isRepeated && _previousSegmentEnd is not null && marker.Lists != LastVoters)
+        if (isRepeatedMarker && _previousSegmentEnd is not null && marker.Lists != LastVoters)
         {
             return $"a repeated marker with other voter sets than epoch {marker.Epoch} has";
         }
 
-        if (!isRepeated && marker.Epoch <= LastEpoch)
+        if (!isRepeatedMarker && marker.Epoch <= LastEpoch)
         {
             return $"a marker of epoch {marker.Epoch} after one of epoch {LastEpoch}";
         }
@@ -167,6 +167,6 @@ internal sealed class SegmentWalk
         return null;
     }
 
-    private void Damage(long position, string reason) =>
+    private void AddDamage(long position, string reason) =>
         Findings.Add(new VerifyFinding(VerifySeverity.Damage, _path, position, reason));
 }

@@ -26,13 +26,13 @@ public sealed record VerifyFinding(VerifySeverity Severity, string File, long Po
 /// <summary>The content of one segment file, up to its last good batch.</summary>
 /// <param name="Directory">Directory of the partition.</param>
 /// <param name="File">The file.</param>
-/// <param name="BaseOffset">From its name.</param>
-/// <param name="NextOffset">After its last record.</param>
+/// <param name="BaseOffset">The base offset in the file's name.</param>
+/// <param name="NextOffset">The offset after its last record.</param>
 /// <param name="Bytes">Up to the end of the last good batch.</param>
 /// <param name="FileBytes">Length of the file; a segment that is written to is longer than its bytes, and sparse.</param>
 /// <param name="Batches">Batches with records.</param>
 /// <param name="Records">Records.</param>
-/// <param name="EpochMarkers">Epoch markers, a repeated one included.</param>
+/// <param name="EpochMarkers">Epoch markers, including the copy that begins the segment.</param>
 /// <param name="LastEpoch">Epoch of the last marker.</param>
 /// <param name="MaxTimestampMs">Largest record timestamp, -1 without records.</param>
 /// <param name="Findings">What is wrong with it and its indexes.</param>

@@ -6,7 +6,7 @@ public sealed partial class BatchBuilder
     /// <summary>A cursor before the first record; valid until <see cref="Reset"/>, also when the batch is finished.</summary>
     public BuiltRecordCursor Records() => new(_buffer.AsSpan(BatchHeader.Bytes, _length - BatchHeader.Bytes), _baseTimestampMs);
 
-    /// <summary>Appends a copy of a record of another builder; returns what the other overload does.</summary>
+    /// <summary>Appends a copy of another builder's record. Returns false if it does not fit.</summary>
     public bool TryAppend(in BuiltRecordCursor record)
     {
         Invariant.Require(!IsFinished);

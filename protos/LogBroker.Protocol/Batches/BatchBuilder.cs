@@ -123,7 +123,7 @@ public sealed partial class BatchBuilder : IDisposable
         return at + Varint.Write(free[at..], RecordsCount);
     }
 
-    /// <summary>A record of so many bytes is in the buffer.</summary>
+    /// <summary>Updates length, count and timestamps after a record was written to the buffer.</summary>
     private void OnRecordWritten(long timestampMs, int bytes)
     {
         _baseTimestampMs = RecordsCount == 0 ? timestampMs : _baseTimestampMs;

@@ -3,7 +3,7 @@ namespace LogBroker.Protocol;
 /// <summary>The reasons why stored bytes are not a valid batch.</summary>
 public enum BatchFault
 {
-    /// <summary>Nothing.</summary>
+    /// <summary>No fault.</summary>
     None = 0,
 
     /// <summary>The bytes end before the batch does: read more, or, at the end of a file, it is torn.</summary>
@@ -15,7 +15,7 @@ public enum BatchFault
     /// <summary>The format version is not 2.</summary>
     BadMagic,
 
-    /// <summary>Counts, deltas or attributes contradict each other; or an epoch marker's two copies differ.</summary>
+    /// <summary>Counts, deltas or attributes contradict each other; or an epoch marker's two copies of offset and epoch differ.</summary>
     BadHeader,
 
     /// <summary>The checksum does not fit the bytes.</summary>

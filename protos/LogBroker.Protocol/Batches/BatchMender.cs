@@ -34,8 +34,8 @@ public static class BatchMender
     }
 
     /// <summary>
-    /// A copy of a batch whose records are numbered from 0 and have no attributes. Null if they are so already, or do not parse. For
-    /// batches that <see cref="Check"/> calls corrupt: it cannot change their size.
+    /// A copy of a batch whose records are numbered from 0 and have no attributes. Null if that is already so, or they do not parse. Use it
+    /// when <see cref="Check"/> reports a corrupt batch, because <see cref="Check"/> cannot change a batch's size.
     /// </summary>
     public static byte[]? Rebuild(ReadOnlySpan<byte> bytes)
     {

@@ -21,14 +21,14 @@ public enum RewriteOutcome
     /// <summary>No record stays.</summary>
     Emptied,
 
-    /// <summary>Some stay, or its tombstones got their delete horizon: <see cref="BatchRewriter.Result"/> is the new batch.</summary>
+    /// <summary>Some records stay, or its tombstones got a delete horizon: <see cref="BatchRewriter.Result"/> is the new batch.</summary>
     Changed,
 }
 
 /// <summary>
-/// Makes the batch that compaction leaves of a batch: offsets, order, leader epoch and producer fields are kept, the records that a
-/// filter names are left out, and tombstones seen for the first time get a delete horizon as in Kafka (attribute bit 6, the horizon in
-/// <c>baseTimestamp</c>). A compressed batch is compressed again, by its codec's usual level. Not thread-safe.
+/// Rewrites a batch for compaction: offsets, order, leader epoch and producer fields are kept, the records that a filter rejects are left
+/// out, and tombstones seen for the first time get a delete horizon as in Kafka (attribute bit 6, the horizon in <c>baseTimestamp</c>). A
+/// compressed batch is compressed again, at its codec's default level. Not thread-safe.
 /// </summary>
 public sealed class BatchRewriter
 {
@@ -56,19 +56,19 @@ public sealed class BatchRewriter
             return RewriteOutcome.Unreadable;
         }
 
-        bool getsHorizon = hasTombstone && batch.DeleteHorizonMs is null;
+        bool needsDeleteHorizon = hasTombstone && batch.DeleteHorizonMs is null;
         if (_kept.Count == 0)
         {
             return RewriteOutcome.Emptied;
         }
 
-        if (_kept.Count == batch.RecordsCount && !getsHorizon)
+        if (_kept.Count == batch.RecordsCount && !needsDeleteHorizon)
         {
             return RewriteOutcome.Unchanged;
         }
 
-        Build(records, batch, getsHorizon ? horizonMs : null);
-        if (getsHorizon && _result.Length > Limits.BatchBytesMax)
+        Build(records, batch, needsDeleteHorizon ? horizonMs : null);
+        if (needsDeleteHorizon && _result.Length > Limits.BatchBytesMax)
         {
             // The longer time deltas make it larger than a batch may be: its tombstones stay.
             if (_kept.Count == batch.RecordsCount)
@@ -178,9 +178,9 @@ public sealed class BatchRewriter
     }
 
     /// <summary>Compresses the records of the result unless there is no codec, or they grow, or shrink more than readers accept.</summary>
-    private bool TryCompress(CompressionCodec number, bool isForFirstRelease)
+    private bool TryCompress(CompressionCodec codecId, bool isForFirstRelease)
     {
-        if (RecordCodecs.Find(number) is not { } codec)
+        if (RecordCodecs.Find(codecId) is not { } codec)
         {
             return false;
         }
@@ -189,7 +189,7 @@ public sealed class BatchRewriter
         _compressed.Reserve(BatchHeader.Bytes);
         _compressed.Advance(BatchHeader.Bytes);
         codec.Compress(records, level: null, _compressed);
-        if (number == CompressionCodec.Gzip && isForFirstRelease)
+        if (codecId == CompressionCodec.Gzip && isForFirstRelease)
         {
             GzipCodec.PadForFirstRelease(_compressed, BatchHeader.Bytes, records.Length);
         }

@@ -15,7 +15,7 @@ public readonly record struct BatchRules(
     /// </summary>
     public bool IsFromKafka { get; init; }
 
-    /// <summary>True when nodes or clients of the first release must be able to decompress the batch too.</summary>
+    /// <summary>True when nodes or clients of the first release (0.1.0) must be able to decompress the batch too.</summary>
     public bool IsForFirstRelease { get; init; }
 
     internal int HeadersMax => IsFromKafka ? int.MaxValue : Limits.HeadersPerRecordMax;
@@ -55,16 +55,16 @@ public readonly record struct BatchFacts(
 public static class BatchValidator
 {
     /// <summary>
-    /// Null and the facts when the bytes are valid, else the error: EmptyBatch, RecordTooLarge, CorruptBatch (with
+    /// Returns null and the batch's metadata when the bytes are valid, else the error: EmptyBatch, RecordTooLarge, CorruptBatch (with
     /// <c>bytePosition</c>), UnsupportedVersion, UnsupportedCompression, InvalidTimestamp, InvalidArgument, LimitExceeded or
-    /// RecordWithoutKey. One that is the fault of some records names them (<see cref="RefusedRecords"/>).
+    /// RecordWithoutKey. An error caused by individual records lists them (<see cref="RefusedRecords"/>).
     /// </summary>
     public static BrokerError? Check(ReadOnlySpan<byte> bytes, in BatchRules rules, out BatchFacts facts) =>
         Check(bytes, rules, willFixHeader: false, out facts);
 
     /// <summary>
-    /// With <paramref name="willFixHeader"/> it accepts what <see cref="BatchMender"/> corrects in the header afterwards. The facts have
-    /// the true largest timestamp then.
+    /// With <paramref name="willFixHeader"/> it accepts what <see cref="BatchMender"/> corrects in the header afterwards.
+    /// <paramref name="facts"/> then has the largest timestamp of the records, not that of the header.
     /// </summary>
     internal static BrokerError? Check(ReadOnlySpan<byte> bytes, in BatchRules rules, bool willFixHeader, out BatchFacts facts)
     {
@@ -88,7 +88,7 @@ public static class BatchValidator
         error ??= batch.Codec == CompressionCodec.None
             ? WalkRecords(batch.Records, batch, rules, out maxTimestampMs)
             : WalkCompressed(batch, rules, out maxTimestampMs);
-        error ??= willFixHeader ? null : CheckLargest(batch, rules, maxTimestampMs);
+        error ??= willFixHeader ? null : CheckMaxTimestamp(batch, rules, maxTimestampMs);
         if (error is not null)
         {
             return RefusedRecords.AddIndexes(error, batch, rules);
@@ -255,7 +255,7 @@ public static class BatchValidator
             : BatchErrors.Timestamp(field, timestampMs, rules.TimestampMsMin, rules.TimestampMsMax);
     }
 
-    private static BrokerError? CheckLargest(RecordBatch batch, in BatchRules rules, long maxTimestampMs) =>
+    private static BrokerError? CheckMaxTimestamp(RecordBatch batch, in BatchRules rules, long maxTimestampMs) =>
         rules.TimestampType == TimestampType.CreateTime && maxTimestampMs != batch.MaxTimestampMs
             ? BatchErrors.Argument(
                 ErrorCode.InvalidTimestamp,
@@ -277,8 +277,8 @@ public static class BatchValidator
     }
 
     /// <summary>
-    /// The one thing the broker does per record: a walk over lengths, counts, offset and time deltas, because a batch that does
-    /// not parse would stop every consumer of the partition.
+    /// Checks each record's lengths, counts, and offset and time deltas. This is the broker's only per-record work, needed because a batch
+    /// that does not parse would stop every consumer of the partition.
     /// </summary>
     private static BrokerError? WalkRecords(ReadOnlySpan<byte> records, RecordBatch batch, in BatchRules rules, out long maxTimestampMs)
     {

@@ -19,8 +19,8 @@ public static class ControlBatch
     private static ReadOnlySpan<byte> CommitValue => [0, 0, 0, 0, 0, 0];
 
     /// <summary>
-    /// A commit without a producer, so that it ends nothing, for the offsets from <paramref name="from"/> up to <paramref name="next"/>;
-    /// the record has the last of them. At most <see cref="EmptyBatch.SpanMax"/> offsets.
+    /// Builds a commit marker without a producer, so it ends no transaction. It spans the offsets from <paramref name="from"/> up to
+    /// <paramref name="next"/>, and its record has the last of them. At most <see cref="EmptyBatch.SpanMax"/> offsets.
     /// </summary>
     public static byte[] CommitOfNothing(Epoch epoch, Offset from, Offset next)
     {

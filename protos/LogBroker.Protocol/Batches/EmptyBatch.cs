@@ -39,7 +39,7 @@ public static class EmptyBatch
         BatchHeader.StampCrc(batch);
     }
 
-    /// <summary>Writes what is left of a producer's batch that is kept for its sequence numbers, without its records.</summary>
+    /// <summary>Writes a producer's batch without its records. The header is kept for its sequence numbers.</summary>
     public static void WriteKept(Span<byte> destination, RecordBatch batch)
     {
         Span<byte> kept = destination[..Bytes];
@@ -51,7 +51,7 @@ public static class EmptyBatch
         BatchHeader.StampCrc(kept);
     }
 
-    /// <summary>True when a replica that ends at <paramref name="end"/> may take the rest of this batch.</summary>
+    /// <summary>True for an empty batch without a producer that spans a replica's log end, so the replica may append the rest.</summary>
     public static bool CanCutFront(RecordBatch batch, Offset end) =>
         batch.IsEmpty && !batch.ProducerId.IsSome && batch.BaseOffset < end && end < batch.NextOffset;
 

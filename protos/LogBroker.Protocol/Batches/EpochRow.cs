@@ -3,9 +3,9 @@ using System.Buffers.Binary;
 namespace LogBroker.Protocol;
 
 /// <summary>
-/// An epoch marker: a control batch without records that starts a leader epoch and takes no offset. It precedes record <see cref="Start"/>.
-/// Every segment but the first begins with a repeated marker, which has the same format and gives the epoch of the record before the
-/// segment. A marker is a 61-byte header, followed by its <see cref="VoterLists"/> if it has any.
+/// An epoch marker: a control batch without records that starts a leader epoch (Raft's no-op entry) and takes no offset. It precedes record
+/// <see cref="Start"/>. Every segment but the first begins with a repeated marker, which has the same format and gives the epoch of the
+/// record before the segment. A marker is a 61-byte header, followed by its <see cref="VoterLists"/> if it has any.
 /// <code>
 ///   baseOffset            start s           lastOffsetDelta          -1, so that the last offset is s - 1
 ///   batchLength           49, and the lists both timestamps          -1
@@ -16,7 +16,7 @@ namespace LogBroker.Protocol;
 /// CRC covers. A marker whose copies differ is corrupt.
 /// </summary>
 /// <param name="Epoch">The epoch that starts, at least 1 (0 only in a repeated marker of a log without leaders).</param>
-/// <param name="Start">The offset of the first record that may be of it.</param>
+/// <param name="Start">The offset that the epoch's first record has or will get.</param>
 public readonly record struct EpochRow(Epoch Epoch, Offset Start)
 {
     /// <summary>Size in bytes of a marker without voter sets.</summary>
@@ -25,7 +25,9 @@ public readonly record struct EpochRow(Epoch Epoch, Offset Start)
     /// <summary>Size in bytes of a marker with the largest voter sets.</summary>
     public const int BytesMax = Bytes + VoterLists.BytesMax;
 
-    /// <summary>The voters from this marker on; null while they are still those of cluster bootstrap (R31).</summary>
+    /// <summary>
+    /// The voter sets from this marker on; null if unchanged since cluster bootstrap (R31 in docs/internals/replication.md).
+    /// </summary>
     public VoterLists? Lists { get; init; }
 
     /// <summary>Size of this marker in bytes.</summary>
@@ -34,7 +36,7 @@ public readonly record struct EpochRow(Epoch Epoch, Offset Start)
     /// <summary>The position after the marker.</summary>
     public LogPosition Position => new(Epoch, Start);
 
-    /// <summary>The marker in a whole batch that <see cref="RecordBatch.Check"/> has accepted as one.</summary>
+    /// <summary>Reads the marker from a whole batch that has passed <see cref="RecordBatch.Check"/>.</summary>
     public static EpochRow Of(RecordBatch batch)
     {
         BatchFault fault = TryRead(batch.Bytes, out EpochRow row);

@@ -33,7 +33,7 @@ public readonly struct LogRecord
         _headersAt -= start;
     }
 
-    /// <summary>Its number in the partition.</summary>
+    /// <summary>The record's offset in its partition.</summary>
     public Offset Offset { get; }
 
     /// <summary>Milliseconds since 1970-01-01, by the clock that the batch's <see cref="TimestampType"/> names.</summary>

@@ -36,7 +36,7 @@ public readonly ref struct RecordBatch
     /// <summary>All attribute bits.</summary>
     public int Attributes => BinaryPrimitives.ReadUInt16BigEndian(_bytes[BatchHeader.AttributesAt..]);
 
-    /// <summary>How the records are compressed; may be a value without a name.</summary>
+    /// <summary>How the records are compressed; may be an undefined enum value.</summary>
     public CompressionCodec Codec => (CompressionCodec)(Attributes & BatchHeader.CodecMask);
 
     /// <summary>The source of the timestamps.</summary>
@@ -49,7 +49,7 @@ public readonly ref struct RecordBatch
     /// <summary>True for batches that are not for applications.</summary>
     public bool IsControl => (Attributes & BatchHeader.ControlBit) != 0;
 
-    /// <summary>True for an epoch marker, repeated or not: a control batch without records; not checked further.</summary>
+    /// <summary>True for an epoch marker (the entry that starts a leader epoch): a control batch without records. Not validated.</summary>
     public bool IsEpochRow => RecordsCount == 0 && IsControl;
 
     /// <summary>True for a batch whose records were all compacted away: it stands for its offsets, see <see cref="EmptyBatch"/>.</summary>
@@ -139,7 +139,7 @@ public readonly ref struct RecordBatch
     }
 
     /// <summary>
-    /// Checks that the header is consistent for a batch with records, an empty batch, or an epoch marker with its two copies. Needs only
+    /// Checks that the header is consistent for a batch with records, an empty batch, or an epoch marker. Needs only
     /// the header; the CRC is checked separately.
     /// </summary>
     public BatchFault CheckHeader()

@@ -5,12 +5,12 @@ internal static class RecordRenumbering
 {
     /// <summary>
     /// True if readers number the records of a stored batch by position: versions before 0.2.0 stored compressed batches without looking
-    /// at their offset deltas. A batch that compaction has thinned has more offsets than records, and true deltas.
+    /// at their offset deltas. A batch from which compaction removed records has more offsets than records, and its deltas are correct.
     /// </summary>
     public static bool AppliesTo(RecordBatch stored) =>
         stored.Codec != CompressionCodec.None && stored.RecordsCount - 1 == stored.LastOffsetDelta;
 
-    /// <summary>Copies all records of a batch; false unless the bytes are exactly so many.</summary>
+    /// <summary>Copies all records of a batch; false unless the bytes hold exactly <paramref name="count"/> records.</summary>
     public static bool TryWriteAll(ReadOnlySpan<byte> records, int count, RecordMemory output)
     {
         int at = 0;

@@ -14,7 +14,7 @@ public static class RefusedRecords
     /// <summary>The key of the metadata.</summary>
     public const string MetadataKey = "refusedRecords";
 
-    /// <summary>Most entries of a list.</summary>
+    /// <summary>The maximum number of ranges in the list.</summary>
     internal const int RangesMax = 4096;
 
     /// <summary>True when the error names records.</summary>
@@ -66,7 +66,7 @@ public static class RefusedRecords
             return error;
         }
 
-        var names = new StringBuilder();
+        var indexList = new StringBuilder();
         int ranges = 0;
         int first = -1;
         int at = 0;
@@ -84,15 +84,15 @@ public static class RefusedRecords
             if (first >= 0 && (!isRefused || isLast))
             {
                 int last = isRefused ? i : i - 1;
-                names.Append(ranges++ == 0 ? "" : ",").Append(CultureInfo.InvariantCulture, $"{first}");
-                _ = last > first ? names.Append(CultureInfo.InvariantCulture, $"-{last}") : names;
+                indexList.Append(ranges++ == 0 ? "" : ",").Append(CultureInfo.InvariantCulture, $"{first}");
+                _ = last > first ? indexList.Append(CultureInfo.InvariantCulture, $"-{last}") : indexList;
                 first = -1;
             }
         }
 
         return ranges == 0 ? error : error with
         {
-            Metadata = new Dictionary<string, string>(error.Metadata) { [MetadataKey] = names.ToString() },
+            Metadata = new Dictionary<string, string>(error.Metadata) { [MetadataKey] = indexList.ToString() },
         };
     }
 

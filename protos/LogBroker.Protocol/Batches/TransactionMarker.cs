@@ -14,7 +14,7 @@ public static class TransactionMarker
     private const int TypeAt = BatchHeader.Bytes + 8;
     private const int NumberAt = BatchHeader.Bytes + 12;
 
-    /// <summary>The record of an abort: length, attributes, two deltas, key, value, and the count of headers.</summary>
+    /// <summary>The encoded record of an abort marker: length, attributes, two deltas, key, value, and the count of headers.</summary>
     private static ReadOnlySpan<byte> Record => [0x20, 0, 0, 0, 0x08, 0, 0, 0, 0, 0x0c, 0, 0, 0, 0, 0, 0, 0];
 
     /// <summary>True for a marker; needs only the header.</summary>
@@ -27,7 +27,7 @@ public static class TransactionMarker
     /// <param name="marker">Exactly <see cref="Bytes"/> bytes.</param>
     /// <param name="producer">The producer.</param>
     /// <param name="epoch">The producer's epoch after the transaction.</param>
-    /// <param name="number">The number of its next transaction in that epoch, where Kafka has the coordinator's epoch.</param>
+    /// <param name="number">The number of the producer's next transaction in that epoch. Kafka stores the coordinator epoch here.</param>
     /// <param name="commits">False for an abort.</param>
     /// <param name="nowMs">The broker's clock.</param>
     public static void Write(Span<byte> marker, ProducerId producer, short epoch, int number, bool commits, long nowMs)

@@ -22,7 +22,7 @@ internal sealed class GzipCodec : IRecordCodec
         }
 
         uint lastMemberBytes = BinaryPrimitives.ReadUInt32LittleEndian(compressed[^4..]);
-        int next = (int)Math.Min(lastMemberBytes, Math.Min(bytesMax, (long)compressed.Length * InitialRatio));
+        int reserveBytes = (int)Math.Min(lastMemberBytes, Math.Min(bytesMax, (long)compressed.Length * InitialRatio));
         try
         {
             fixed (byte* start = compressed)
@@ -32,7 +32,7 @@ internal sealed class GzipCodec : IRecordCodec
                 while (true)
                 {
                     // One byte more than allowed, to see whether there is one.
-                    Span<byte> space = output.Reserve(Math.Min(next, bytesMax - output.Length) + 1);
+                    Span<byte> space = output.Reserve(Math.Min(reserveBytes, bytesMax - output.Length) + 1);
                     int read = gzip.Read(space[..Math.Min(space.Length, bytesMax - output.Length + 1)]);
                     if (read == 0)
                     {
@@ -45,7 +45,7 @@ internal sealed class GzipCodec : IRecordCodec
                         return BatchErrors.DecompressesTooMuch(compressed.Length, bytesMax);
                     }
 
-                    next = 0;
+                    reserveBytes = 0;
                 }
             }
         }
@@ -70,7 +70,7 @@ internal sealed class GzipCodec : IRecordCodec
     }
 
     /// <summary>
-    /// Pads a member with a header comment, because readers of the first release reject anything that expands more than tenfold as a
+    /// Pads a member with a header comment, because readers of version 0.1.0 reject anything that expands more than tenfold as a
     /// decompression bomb.
     /// </summary>
     /// <param name="output">Ends with the member.</param>

@@ -11,7 +11,7 @@ internal interface IRecordCodec
 
     /// <summary>Appends the compressed records.</summary>
     /// <param name="records">At least one byte.</param>
-    /// <param name="level">One of <see cref="CompressionLevels"/>, or null for the usual one.</param>
+    /// <param name="level">One of <see cref="CompressionLevels"/>, or null for the default.</param>
     /// <param name="output">The destination.</param>
     void Compress(ReadOnlySpan<byte> records, int? level, RecordMemory output);
 }

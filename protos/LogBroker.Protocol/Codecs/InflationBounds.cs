@@ -6,10 +6,10 @@ namespace LogBroker.Protocol;
 /// </summary>
 public static class InflationBounds
 {
-    /// <summary>Most bytes by default, whatever the compressed size.</summary>
+    /// <summary>The default limit on the decompressed size, whatever the compressed size.</summary>
     public const int BytesMax = 64 * 1024 * 1024;
 
-    /// <summary>Most bytes for each compressed one.</summary>
+    /// <summary>The maximum ratio of decompressed to compressed size.</summary>
     public const int RatioMax = 500;
 
     /// <summary>This size is allowed at any ratio.</summary>
@@ -19,7 +19,7 @@ public static class InflationBounds
     internal static int Of(int compressedBytes, int bytesMax = BytesMax) =>
         (int)Math.Min(bytesMax, Math.Max(BytesAlways, (long)compressedBytes * RatioMax));
 
-    /// <summary>The bound up to which nodes and clients of the first release read a batch.</summary>
+    /// <summary>The bound up to which nodes and clients of the first release (0.1.0) read a batch.</summary>
     internal static int OfFirstRelease(int compressedBytes) =>
         (int)Math.Min(Limits.InflatedBytesMax, (long)compressedBytes * Limits.InflationRatioMax);
 }

@@ -3,7 +3,7 @@ using System.Buffers;
 namespace LogBroker.Protocol;
 
 /// <summary>
-/// Memory for the records of one compressed batch after the other. It comes from the shared pool and grows as needed;
+/// A reusable buffer for the records of one compressed batch at a time. It comes from the shared pool and grows as needed;
 /// <see cref="Dispose"/> gives it back, after which it may be used again. Not thread-safe.
 /// </summary>
 public sealed class RecordMemory : IDisposable

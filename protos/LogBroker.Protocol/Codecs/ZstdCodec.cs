@@ -13,7 +13,7 @@ internal sealed class ZstdCodec : IRecordCodec
         Decompressor decompressor = _decompressors.Rent();
         try
         {
-            // Exact for frames with a size; those without one are counted in blocks.
+            // Exact for frames with a size; for the others, an upper bound from their number of blocks.
             ulong bound = Decompressor.GetDecompressedSize(compressed);
             int spaceBytes = (int)Math.Min(bound, (ulong)bytesMax);
             if (decompressor.TryUnwrap(compressed, output.Reserve(spaceBytes)[..spaceBytes], out int written))

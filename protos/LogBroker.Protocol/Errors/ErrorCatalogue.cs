@@ -282,7 +282,7 @@ public static class ErrorCatalogue
             "Check the name. An idle id expires after 7 days."),
     ];
 
-    // Not frozen, and by number: the framework has these two precompiled, so the first error of a process does not wait for the compiler.
+    // Plain dictionaries with int and string keys are precompiled in .NET, so a process's first error does not wait for the JIT.
     private static readonly Dictionary<int, ErrorCatalogueEntry> ByCode = Entries.ToDictionary(e => (int)e.Code);
 
     private static readonly Dictionary<string, ErrorCatalogueEntry> ByReason = Entries.ToDictionary(e => e.Reason);

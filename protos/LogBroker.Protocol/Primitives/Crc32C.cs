@@ -65,7 +65,7 @@ public static class Crc32C
         return ~Chain(state, ref at, left);
     }
 
-    // Not tiered: a short-lived client spent a sixth of its time in the slow first versions of these two.
+    // Skips tiered compilation: a short-lived client spent a sixth of its time in the unoptimized code of Chain and Stripe.
     [MethodImpl(MethodImplOptions.AggressiveOptimization)]
     private static uint Chain(uint state, ref byte at, int left)
     {

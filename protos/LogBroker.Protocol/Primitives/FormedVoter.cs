@@ -1,4 +1,5 @@
 namespace LogBroker.Protocol;
 
-/// <summary>A voter with the directory id it had when its cluster or partition was formed (R27): a wiped one has another.</summary>
+/// <summary>A voter and its data directory's id at cluster bootstrap or partition creation. A wiped node has a new id.</summary>
+/// <remarks>See R27 in docs/internals/replication.md.</remarks>
 public readonly record struct FormedVoter(NodeId Node, DirectoryId Directory);

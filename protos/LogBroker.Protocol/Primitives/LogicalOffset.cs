@@ -1,8 +1,8 @@
 namespace LogBroker.Protocol;
 
 /// <summary>
-/// What Kafka's clients may commit instead of an offset. A committed <see cref="Latest"/> has a commit time; "nothing committed", which is
-/// -1 too, has none.
+/// Special values that Kafka clients may commit instead of an offset. A committed <see cref="Latest"/> has a commit time; "nothing
+/// committed", which is -1 too, has none.
 /// </summary>
 public static class LogicalOffset
 {

@@ -9,7 +9,7 @@ public sealed record StopRisk(IReadOnlyList<int> Replicas, IReadOnlyList<int>? I
     /// <summary>A partition with fewer replicas needs all of them, so waiting would not help it.</summary>
     public const int ReplicasMin = 3;
 
-    /// <summary>Why the node should keep running, to follow the name of the partition; null when it may stop.</summary>
+    /// <summary>Returns why the node should keep running, as text to print after the partition's name; null if it may stop.</summary>
     /// <param name="node">The node to stop.</param>
     /// <param name="running">The nodes that are reachable.</param>
     public string? Of(int node, IReadOnlySet<int> running)

@@ -19,13 +19,13 @@ internal static class Varint
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
     public static bool TryRead(ReadOnlySpan<byte> bytes, ref int at, out int value)
     {
-        if (TryReadShort(bytes, ref at, out uint few))
+        if (TryReadShort(bytes, ref at, out uint shortRaw))
         {
-            value = (int)(few >> 1) ^ -(int)(few & 1);
+            value = (int)(shortRaw >> 1) ^ -(int)(shortRaw & 1);
             return true;
         }
 
-        (ulong raw, int length) = ReadMany(bytes, at, lastByteMax: 0x0F, Int32BytesMax);
+        (ulong raw, int length) = ReadSlow(bytes, at, lastByteMax: 0x0F, Int32BytesMax);
         value = (int)((uint)raw >> 1) ^ -(int)(raw & 1);
         at += length;
         return length > 0;
@@ -35,13 +35,13 @@ internal static class Varint
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
     public static bool TryRead(ReadOnlySpan<byte> bytes, ref int at, out long value)
     {
-        if (TryReadShort(bytes, ref at, out uint few))
+        if (TryReadShort(bytes, ref at, out uint shortRaw))
         {
-            value = (int)(few >> 1) ^ -(int)(few & 1);
+            value = (int)(shortRaw >> 1) ^ -(int)(shortRaw & 1);
             return true;
         }
 
-        (ulong raw, int length) = ReadMany(bytes, at, lastByteMax: 0x01, Int64BytesMax);
+        (ulong raw, int length) = ReadSlow(bytes, at, lastByteMax: 0x01, Int64BytesMax);
         value = (long)(raw >> 1) ^ -(long)(raw & 1);
         at += length;
         return length > 0;
@@ -69,7 +69,7 @@ internal static class Varint
         return ((BitOperations.Log2(raw | 1) * 9) + 73) >> 6;
     }
 
-    /// <summary>One or two bytes, which are nearly all there are: numbers from -8192 to 8191.</summary>
+    /// <summary>The fast path for encodings of one or two bytes, by far the most common: numbers from -8192 to 8191.</summary>
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
     private static bool TryReadShort(ReadOnlySpan<byte> bytes, ref int at, out uint raw)
     {
@@ -97,9 +97,9 @@ internal static class Varint
         return true;
     }
 
-    /// <summary>The length is 0 for a bad number. Nothing is passed by reference, so the caller's position stays in a register.</summary>
+    /// <summary>The slow path; length 0 means malformed. It has no ref parameter, so the caller's position stays in a register.</summary>
     [MethodImpl(MethodImplOptions.NoInlining)]
-    private static (ulong Raw, int Length) ReadMany(ReadOnlySpan<byte> bytes, int at, byte lastByteMax, int bytesMax)
+    private static (ulong Raw, int Length) ReadSlow(ReadOnlySpan<byte> bytes, int at, byte lastByteMax, int bytesMax)
     {
         ulong raw = 0;
         int left = Math.Min(bytesMax, bytes.Length - at);

@@ -4,8 +4,8 @@ using System.Diagnostics.CodeAnalysis;
 namespace LogBroker.Protocol;
 
 /// <summary>
-/// The voters from an epoch marker on (R31): one set, or old and new in a joint configuration. Each lists the preferred leader first.
-/// Immutable; equal by content. On disk, big-endian:
+/// The voter sets of a leader epoch (R31 in docs/internals/replication.md): one set, or old and new in a joint configuration. Each lists
+/// the preferred leader first. Immutable; equal by content. On disk, big-endian:
 /// <code>u8 version = 1 | i64 change | u8 count, i32 node ids | u8 count, i32 node ids of the new set</code>
 /// </summary>
 /// <param name="Voters">The voter set; the old one during a change.</param>
@@ -13,7 +13,7 @@ namespace LogBroker.Protocol;
 /// <param name="Change">Id (metadata log offset) of the last reassignment, or <see cref="NoChange"/>.</param>
 public sealed record VoterLists(IReadOnlyList<NodeId> Voters, IReadOnlyList<NodeId> Next, long Change)
 {
-    /// <summary>Most nodes in one list.</summary>
+    /// <summary>The maximum number of nodes in one voter set.</summary>
     public const int NodesMax = 63;
 
     /// <summary>The reassignment id of voters that were never changed.</summary>
@@ -75,7 +75,7 @@ public sealed record VoterLists(IReadOnlyList<NodeId> Voters, IReadOnlyList<Node
         return lists is not null;
     }
 
-    /// <summary>Reads bytes that are exactly one value of lists, or none at all, which gives null. False for all other bytes.</summary>
+    /// <summary>Reads bytes that are exactly one encoded value, or empty, which gives null. False for anything else.</summary>
     public static bool TryReadOptional(ReadOnlySpan<byte> bytes, out VoterLists? lists)
     {
         lists = null;
@@ -95,9 +95,9 @@ public sealed record VoterLists(IReadOnlyList<NodeId> Voters, IReadOnlyList<Node
     /// <summary>True when lists can have this size on disk.</summary>
     internal static bool IsLength(long bytes) => bytes is > FixedBytes and <= BytesMax && (bytes - FixedBytes) % NodeBytes == 0;
 
-    private bool IsValid() => Change >= NoChange && Voters.Count > 0 && IsList(Voters) && IsList(Next);
+    private bool IsValid() => Change >= NoChange && Voters.Count > 0 && IsValidSet(Voters) && IsValidSet(Next);
 
-    private static bool IsList(IReadOnlyList<NodeId> nodes) =>
+    private static bool IsValidSet(IReadOnlyList<NodeId> nodes) =>
         nodes.Count <= NodesMax && nodes.All(n => n.Value > 0) && nodes.Distinct().Count() == nodes.Count;
 
     private static void WriteList(ref Span<byte> rest, IReadOnlyList<NodeId> nodes)

@@ -92,8 +92,8 @@ public sealed class BatchFilter(IRecordMatcher matcher, RecordRange range, Func<
         }
 
         _decompressedBytes += records.Length;
-        bool isWhole = batch.BaseOffset >= Next && batch.NextOffset == end;
-        if (isWhole && !matcher.MayMatch(records))
+        bool isWholeBatchInRange = batch.BaseOffset >= Next && batch.NextOffset == end;
+        if (isWholeBatchInRange && !matcher.MayMatch(records))
         {
             Records += batch.RecordsCount;
             Next = end;

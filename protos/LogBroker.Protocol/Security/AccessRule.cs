@@ -78,9 +78,9 @@ public enum AccessPermission
 
 /// <summary>An ACL, as in Kafka. Anything that no ACL allows is denied.</summary>
 /// <param name="Principal"><c>User:NAME</c>, or <c>User:*</c> for every authenticated user.</param>
-/// <param name="Operation">What they do.</param>
-/// <param name="Resource">To which kind of thing.</param>
-/// <param name="Name">Its name, the beginning of its name, or <see cref="Any"/>.</param>
+/// <param name="Operation">The operation that is allowed or denied.</param>
+/// <param name="Resource">The resource type.</param>
+/// <param name="Name">The resource's name, a prefix of it, or <see cref="Any"/>.</param>
 public sealed record AccessRule(string Principal, AccessOperation Operation, AccessResource Resource, string Name)
 {
     /// <summary>Stands for every name, host or user.</summary>

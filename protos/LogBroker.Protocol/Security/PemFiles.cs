@@ -7,15 +7,15 @@ using System.Text;
 namespace LogBroker.Protocol;
 
 /// <summary>
-/// Reads certificates and keys from PEM files, also as Windows saves text. Every fault is an <see cref="InvalidDataException"/> that
-/// names the file and the cause.
+/// Reads certificates and keys from PEM files, including UTF-16 ones saved on Windows. Every fault is an <see cref="InvalidDataException"/>
+/// that names the file and the cause.
 /// </summary>
 public static class PemFiles
 {
     /// <summary>The CA file of a certificate directory. The three names are those of Kubernetes' TLS secrets.</summary>
     public const string AuthorityName = "ca.crt";
 
-    /// <summary>In a directory of certificates: the own certificate, followed by intermediate ones.</summary>
+    /// <summary>In a directory of certificates: this side's certificate, followed by intermediate ones.</summary>
     public const string CertificateName = "tls.crt";
 
     /// <summary>In a directory of certificates: the private key.</summary>

@@ -3,9 +3,9 @@ using System.Globalization;
 namespace LogBroker.Protocol;
 
 /// <summary>
-/// Sizes and lengths of time as people write them, the same in every part: <c>1048576</c>, <c>1MiB</c>, <c>64kb</c>; <c>250ms</c>,
+/// Sizes and lengths of time as people write them, the same throughout the product: <c>1048576</c>, <c>1MiB</c>, <c>64kb</c>; <c>250ms</c>,
 /// <c>1.5h</c>, <c>7d</c>, <c>1h 30m</c>, <c>00:00:45</c>. KiB, MiB, GiB, TiB are powers of 1024, kB, MB, GB, TB of 1000; case does not
-/// matter, and the units of time have their long names too. What is written here is read here. Pure.
+/// matter, and the units of time have their long names too. Everything that this class formats, it can parse. Pure.
 /// </summary>
 public static class HumanUnits
 {
@@ -41,7 +41,7 @@ public static class HumanUnits
     public static bool TryParseMilliseconds(ReadOnlySpan<char> text, out long milliseconds) =>
         TryParseMilliseconds(text, 1, out milliseconds);
 
-    /// <summary>Milliseconds, where a bare number counts <paramref name="bareUnitMs"/> each: 1,000 on the command line.</summary>
+    /// <summary>Parses a duration. A bare number is multiplied by <paramref name="bareUnitMs"/>, which is 1,000 in the CLI.</summary>
     public static bool TryParseMilliseconds(ReadOnlySpan<char> text, int bareUnitMs, out long milliseconds)
     {
         ReadOnlySpan<char> rest = text.Trim();

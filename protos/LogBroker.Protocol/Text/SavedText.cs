@@ -17,7 +17,7 @@ public static class SavedText
     private static readonly Encoding Utf16Little = new UnicodeEncoding(false, false, throwOnInvalidBytes: true);
     private static readonly Encoding Utf16Big = new UnicodeEncoding(true, false, throwOnInvalidBytes: true);
 
-    /// <summary>The UTF-16 that a text begins in by its byte-order mark, or null.</summary>
+    /// <summary>Returns the UTF-16 encoding that the text's byte-order mark indicates, or null.</summary>
     public static Encoding? Utf16ByMark(ReadOnlySpan<byte> start) => start switch
     {
         [0xff, 0xfe, ..] => Utf16Little,
@@ -25,7 +25,7 @@ public static class SavedText
         _ => null,
     };
 
-    /// <summary>The same for a text that begins with an ASCII character, as JSON does: it has no need of a mark.</summary>
+    /// <summary>Detects UTF-16 with or without a byte-order mark, in a text that begins with an ASCII character, as JSON does.</summary>
     public static Encoding? Utf16OfAscii(ReadOnlySpan<byte> start) => Utf16ByMark(start) ?? start switch
     {
         [> 0 and < 0x80, 0, ..] => Utf16Little,
@@ -33,7 +33,7 @@ public static class SavedText
         _ => null,
     };
 
-    /// <summary>A whole JSON or other ASCII-led file as UTF-8 without byte-order marks between its lines.</summary>
+    /// <summary>Converts a file that begins with an ASCII character to UTF-8, and removes byte-order marks at line starts.</summary>
     /// <exception cref="FormatException">It begins in UTF-16 and continues in another encoding.</exception>
     public static byte[] ToUtf8(byte[] content)
     {
@@ -54,8 +54,7 @@ public static class SavedText
     }
 
     /// <summary>
-    /// What stands at a place where something else was expected, when it is a character that people do not see or take for another;
-    /// else null.
+    /// Describes the character at the position of a parse error, if it is invisible or easily mistaken for another; else returns null.
     /// </summary>
     /// <param name="utf8">The text.</param>
     /// <param name="line">The line, from 0.</param>

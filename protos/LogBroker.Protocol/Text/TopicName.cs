@@ -10,8 +10,8 @@ public static class TopicName
     public const string ClusterMetadata = "__cluster_metadata";
 
     /// <summary>
-    /// True for names that belong to the broker: clients may not create, write or change these topics. They are few, because tools that
-    /// were made for Kafka give topics of their own names with "__".
+    /// True for names that belong to the broker: clients may not create, write or change these topics. They are few, because Kafka tools
+    /// start the names of their own topics with "__" too.
     /// </summary>
     public static bool IsInternal(string name) =>
         name is ClusterMetadata or "__consumer_offsets" or "__transaction_state" or "__share_group_state";

@@ -27,7 +27,7 @@ public struct FetchedPartitionView
     /// <summary>Index of the partition.</summary>
     public int Partition { get; internal set; }
 
-    /// <summary>Why there is nothing, or null.</summary>
+    /// <summary>The partition's error, or null.</summary>
     public RpcStatus? Error { get; internal set; }
 
     /// <summary>First offset kept.</summary>

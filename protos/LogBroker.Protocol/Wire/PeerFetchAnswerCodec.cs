@@ -3,6 +3,7 @@ using System.Buffers;
 namespace LogBroker.Protocol;
 
 /// <summary>A peer <c>FetchAnswer</c> (see peer.proto) without its entries. Not validated: the outcome may be undefined.</summary>
+/// <remarks>Echoed: the position of the request. Round: the number of a leadership check. Readmit: restores voting rights.</remarks>
 public readonly record struct PeerFetchAnswer(
     PartitionId Partition,
     DirectoryId Directory,
@@ -20,13 +21,16 @@ public readonly record struct PeerFetchAnswer(
     /// <summary>When the first entry was appended, in milliseconds since 1970-01-01; 0 if not reported.</summary>
     public long AppendedMs { get; init; }
 
-    /// <summary>The voter sets of the target's epoch as <see cref="VoterLists.WriteTo"/> writes them; empty when it has none.</summary>
+    /// <summary>
+    /// For a log reset, the target epoch's voter sets as <see cref="VoterLists.WriteTo"/> writes them; may be empty.
+    /// </summary>
     public ReadOnlyMemory<byte> TargetLists { get; init; }
 }
 
 /// <summary>
-/// A manual codec for <c>FetchAnswer</c> frames, byte-identical to the generated one. Entries are copied once, from the slice to the
-/// transport, and parsed without copying. The intact flag follows them, because it is known only after the copy. Pure and thread-safe.
+/// A manual codec for <c>FetchAnswer</c> frames, byte-identical to the generated one. Log entries ("items" in peer.proto) are copied once,
+/// from the slice to the transport, and parsed without copying. A flag after them reports whether they could all be read, which is known
+/// only after the copy. Pure and thread-safe.
 /// </summary>
 public static class PeerFetchAnswerCodec
 {
@@ -60,7 +64,7 @@ public static class PeerFetchAnswerCodec
     /// <summary>Bytes that <see cref="WriteTail"/> writes after the entries; 0 without entries.</summary>
     public static int TailBytes(int itemsBytes) => itemsBytes == 0 ? 0 : FlagBytes;
 
-    /// <summary>Bytes that <see cref="WriteLists"/> writes at the end of the frame; 0 without lists.</summary>
+    /// <summary>Bytes that <see cref="WriteLists"/> writes at the end of the frame; 0 without voter sets.</summary>
     public static int ListsBytes(in PeerFetchAnswer answer) =>
         answer.TargetLists.IsEmpty ? 0 : WireFormat.MessageSize(answer.TargetLists.Length) + 1;
 
@@ -115,7 +119,7 @@ public static class PeerFetchAnswerCodec
         destination[2] = isIntact ? (byte)1 : (byte)0;
     }
 
-    /// <summary>Writes the end of a frame that has lists, into exactly <see cref="ListsBytes"/> bytes.</summary>
+    /// <summary>Writes the end of a frame that has voter sets, into exactly <see cref="ListsBytes"/> bytes.</summary>
     public static void WriteLists(in PeerFetchAnswer answer, Span<byte> destination)
     {
         if (!answer.TargetLists.IsEmpty)
@@ -133,16 +137,16 @@ public static class PeerFetchAnswerCodec
         var fields = default(Fields);
         items = default;
         var reader = new WireReader(body);
-        bool isGood = true;
-        while (isGood && !reader.IsAtEnd)
+        bool isValid = true;
+        while (isValid && !reader.IsAtEnd)
         {
-            isGood = reader.TryReadTag(out uint tag)
+            isValid = reader.TryReadTag(out uint tag)
                 && (tag == ((ItemsField << 3) | BytesWire) ? reader.TryReadBytes(out items) : fields.TryRead(tag, ref reader));
         }
 
         answer = fields.ToAnswer();
         isIntact = fields.IsIntact;
-        return isGood;
+        return isValid;
     }
 
     private static int BodyBytes(in PeerFetchAnswer answer, int itemsBytes) =>

@@ -3,6 +3,7 @@ using System.Buffers;
 namespace LogBroker.Protocol;
 
 /// <summary>A <c>Fetch</c> between nodes; fields as in peer.proto. Nothing is checked but that it parses.</summary>
+/// <remarks>SeenRound: the last leadership check seen. IsReadmitted: has regained voting rights. Items: log entries.</remarks>
 public readonly record struct PeerFetch(
     PartitionId Partition,
     DirectoryId Directory,
@@ -18,7 +19,7 @@ public readonly record struct PeerFetch(
     /// <summary>The id of the reassignment that created the replica.</summary>
     public long MadeFor { get; init; } = VoterLists.NoChange;
 
-    /// <summary>True when a high watermark update may be deferred to the next entries or tick.</summary>
+    /// <summary>True when a high watermark update may be deferred to the next entries or timer tick.</summary>
     public bool IsPatient { get; init; }
 }
 
@@ -70,19 +71,19 @@ public static class PeerFetchCodec
         Invariant.Require(writer.Written == destination.Length);
     }
 
-    /// <summary>Parses the member of a frame; false when the bytes are malformed.</summary>
+    /// <summary>Parses a frame's body; false when the bytes are malformed.</summary>
     public static bool TryParse(in ReadOnlySequence<byte> body, out PeerFetch fetch)
     {
         var fields = default(Fields);
         var reader = new WireReader(body);
-        bool isGood = true;
-        while (isGood && !reader.IsAtEnd)
+        bool isValid = true;
+        while (isValid && !reader.IsAtEnd)
         {
-            isGood = reader.TryReadTag(out uint tag) && fields.TryRead(tag, ref reader);
+            isValid = reader.TryReadTag(out uint tag) && fields.TryRead(tag, ref reader);
         }
 
         fetch = fields.ToFetch();
-        return isGood;
+        return isValid;
     }
 
     private static int BodyBytes(in PeerFetch fetch) =>
@@ -117,8 +118,8 @@ public static class PeerFetchCodec
         private bool _isReadmitted;
         private bool _wantsItems;
         private long _logStart;
-        private long _madeFor;
-        private bool _isPatient;
+        private long _reassignmentIdPlusOne;
+        private bool _mayDeferHighWatermark;
 
         public readonly PeerFetch ToFetch() => new(
             new PartitionId(new TopicId(_topic), _partition),
@@ -132,8 +133,8 @@ public static class PeerFetchCodec
             _wantsItems,
             new Offset(_logStart))
         {
-            MadeFor = unchecked(_madeFor - 1),
-            IsPatient = _isPatient,
+            MadeFor = unchecked(_reassignmentIdPlusOne - 1),
+            IsPatient = _mayDeferHighWatermark,
         };
 
         public bool TryRead(uint tag, ref WireReader reader) => tag switch
@@ -151,8 +152,8 @@ public static class PeerFetchCodec
             ReadmittedField << 3 => reader.TryReadBool(out _isReadmitted),
             WantsItemsField << 3 => reader.TryReadBool(out _wantsItems),
             LogStartField << 3 => reader.TryReadInt64(out _logStart),
-            MadeForField << 3 => reader.TryReadInt64(out _madeFor),
-            PatientField << 3 => reader.TryReadBool(out _isPatient),
+            MadeForField << 3 => reader.TryReadInt64(out _reassignmentIdPlusOne),
+            PatientField << 3 => reader.TryReadBool(out _mayDeferHighWatermark),
             _ => reader.TrySkip(tag),
         };
     }

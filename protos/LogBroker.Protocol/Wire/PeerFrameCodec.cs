@@ -14,7 +14,7 @@ public enum PeerFrameKind
     /// <summary>Identifies the dialed node.</summary>
     Challenge = 2,
 
-    /// <summary>The dialer's proof.</summary>
+    /// <summary>The dialing node authenticates itself, in response to <see cref="Challenge"/>.</summary>
     Proof = 3,
 
     /// <summary>The end of the handshake.</summary>
@@ -44,7 +44,7 @@ public enum PeerFrameKind
     /// <summary>A bootstrap response.</summary>
     FormingAnswered = 12,
 
-    /// <summary>A cluster that was formed.</summary>
+    /// <summary>Announces a newly bootstrapped cluster.</summary>
     ClusterOffered = 13,
 
     /// <summary>A node registers with the controller.</summary>
@@ -102,13 +102,13 @@ public enum PeerFrameKind
 /// </summary>
 public static class PeerFrameCodec
 {
-    /// <summary>Bytes of a frame whose member has so many, and a field number of at most 15.</summary>
+    /// <summary>The size of a frame with a body of this size and a field number of at most 15.</summary>
     public static int SizeOf(int bodyBytes) => WireFormat.MessageSize(bodyBytes);
 
     /// <summary>Bytes of a frame with any member.</summary>
     public static int SizeOf(PeerFrameKind kind, int bodyBytes) => HeadBytes(kind, bodyBytes) + bodyBytes;
 
-    /// <summary>Bytes before such a member: field numbers above 15 have a tag of two bytes.</summary>
+    /// <summary>The size of the tag and length before a frame's body: field numbers above 15 have a tag of two bytes.</summary>
     public static int HeadBytes(PeerFrameKind kind, int bodyBytes) =>
         WireFormat.SizeOf((ulong)kind << 3) + WireFormat.SizeOf((ulong)bodyBytes);
 

@@ -3,6 +3,7 @@ using System.Buffers;
 namespace LogBroker.Protocol;
 
 /// <summary>A <c>Heartbeat</c> between nodes; fields as in peer.proto. Nothing is checked but that it parses.</summary>
+/// <remarks>EchoBoot and EchoSequence echo the receiver's last heartbeat. "Led" means the partitions that the sender leads.</remarks>
 public readonly record struct PeerHeartbeat(
     long Sequence, Guid EchoBoot, long EchoSequence, ulong LedDigest, int LedCount, bool IsLeaving)
 {
@@ -24,7 +25,7 @@ public readonly record struct PeerHeartbeat(
     /// <summary>A digest over the replicas that are not in sync.</summary>
     public ulong LaggingDigest { get; init; }
 
-    /// <summary>The sender's write health.</summary>
+    /// <summary>The sender's write health: 0 healthy, 1 recovering, 2 slow, 3 sick.</summary>
     public int Condition { get; init; }
 }
 
@@ -70,7 +71,7 @@ public static class PeerHeartbeatCodec
         Invariant.Require(writer.Written == destination.Length);
     }
 
-    /// <summary>Parses the member of a frame; false when the bytes are malformed.</summary>
+    /// <summary>Parses a frame's body; false when the bytes are malformed.</summary>
     public static bool TryParse(in ReadOnlySequence<byte> body, out PeerHeartbeat heartbeat)
     {
         long sequence = 0;
@@ -79,18 +80,18 @@ public static class PeerHeartbeatCodec
         ulong ledDigest = 0;
         int ledCount = 0;
         bool isLeaving = false;
-        Guid disk = Guid.Empty;
-        long diskAge = 0;
-        Guid notedDisk = Guid.Empty;
-        long notedAge = 0;
-        bool isOldCopy = false;
+        Guid directoryId = Guid.Empty;
+        long directoryGeneration = 0;
+        Guid receiverDirectoryId = Guid.Empty;
+        long receiverGeneration = 0;
+        bool isReceiverStale = false;
         ulong laggingDigest = 0;
         int condition = 0;
         var reader = new WireReader(body);
-        bool isGood = true;
-        while (isGood && !reader.IsAtEnd)
+        bool isValid = true;
+        while (isValid && !reader.IsAtEnd)
         {
-            isGood = reader.TryReadTag(out uint tag) && tag switch
+            isValid = reader.TryReadTag(out uint tag) && tag switch
             {
                 SequenceField << 3 => reader.TryReadInt64(out sequence),
                 (EchoBootIdField << 3) | WireFormat.LengthDelimited => reader.TryReadId(out echoBoot),
@@ -98,11 +99,11 @@ public static class PeerHeartbeatCodec
                 LedDigestField << 3 => reader.TryReadVarint(out ledDigest),
                 LedCountField << 3 => reader.TryReadInt32(out ledCount),
                 LeavingField << 3 => reader.TryReadBool(out isLeaving),
-                (DiskIdField << 3) | WireFormat.LengthDelimited => reader.TryReadId(out disk),
-                DiskAgeField << 3 => reader.TryReadInt64(out diskAge),
-                (NotedDiskIdField << 3) | WireFormat.LengthDelimited => reader.TryReadId(out notedDisk),
-                NotedAgeField << 3 => reader.TryReadInt64(out notedAge),
-                NotedOldCopyField << 3 => reader.TryReadBool(out isOldCopy),
+                (DiskIdField << 3) | WireFormat.LengthDelimited => reader.TryReadId(out directoryId),
+                DiskAgeField << 3 => reader.TryReadInt64(out directoryGeneration),
+                (NotedDiskIdField << 3) | WireFormat.LengthDelimited => reader.TryReadId(out receiverDirectoryId),
+                NotedAgeField << 3 => reader.TryReadInt64(out receiverGeneration),
+                NotedOldCopyField << 3 => reader.TryReadBool(out isReceiverStale),
                 LaggingDigestField << 3 => reader.TryReadVarint(out laggingDigest),
                 ConditionField << 3 => reader.TryReadInt32(out condition),
                 _ => reader.TrySkip(tag),
@@ -111,15 +112,15 @@ public static class PeerHeartbeatCodec
 
         heartbeat = new PeerHeartbeat(sequence, echoBoot, echoSequence, ledDigest, ledCount, isLeaving)
         {
-            Disk = disk,
-            DiskAge = diskAge,
-            NotedDisk = notedDisk,
-            NotedAge = notedAge,
-            IsOldCopy = isOldCopy,
+            Disk = directoryId,
+            DiskAge = directoryGeneration,
+            NotedDisk = receiverDirectoryId,
+            NotedAge = receiverGeneration,
+            IsOldCopy = isReceiverStale,
             LaggingDigest = laggingDigest,
             Condition = condition,
         };
-        return isGood;
+        return isValid;
     }
 
     private static int BodyBytes(in PeerHeartbeat heartbeat) =>

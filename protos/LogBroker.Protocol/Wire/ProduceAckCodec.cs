@@ -17,7 +17,7 @@ public readonly record struct ProduceAckView(
     bool IsDuplicate,
     long AppendTimeMs)
 {
-    /// <summary>The node that a move will probably make the leader; 0 for none.</summary>
+    /// <summary>The node that a reassignment will probably make the leader; 0 for none.</summary>
     public int NextLeaderNodeId { get; init; }
 }
 

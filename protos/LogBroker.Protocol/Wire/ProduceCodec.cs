@@ -52,7 +52,7 @@ public struct ProduceRequestView
     /// <summary>Batch: not checked.</summary>
     public int Partition { get; internal set; }
 
-    /// <summary>Batch: not checked, may be a number without a name.</summary>
+    /// <summary>Batch: not checked, may be an undefined enum value.</summary>
     public RequiredAcks Acks { get; internal set; }
 
     /// <summary>Batch: not checked.</summary>

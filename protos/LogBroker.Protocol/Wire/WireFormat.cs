@@ -24,7 +24,7 @@ internal static class WireFormat
     /// <inheritdoc cref="FieldSize(ulong)"/>
     public static int FieldSize(long value) => FieldSize((ulong)value);
 
-    /// <summary>Size of a field that is written whenever it is there, with a tag of one byte.</summary>
+    /// <summary>Size of an optional field, which is written even if it is 0, with a tag of one byte.</summary>
     public static int OptionalSize(long? value) => value is { } present ? 1 + SizeOf((ulong)present) : 0;
 
     /// <summary>Size of a length-delimited field with a tag of one byte, written even when it is empty.</summary>
@@ -51,7 +51,7 @@ internal ref struct WireWriter(Span<byte> destination)
         }
     }
 
-    /// <summary>A number that is written whenever it is there, 0 too.</summary>
+    /// <summary>Writes an optional number if it is set, even if it is 0.</summary>
     public void Optional(int field, long? value)
     {
         if (value is { } present)
