@@ -12,8 +12,8 @@ public static class CallContext
         public CancellationToken Stopping => context.Call.Stopping;
 
         /// <summary>
-        /// The largest request message, in bytes, from the next one on: the server's limit unless it is changed. For handlers that trust
-        /// their client only after its first messages.
+        /// The largest request message, in bytes, by default the server's limit. A change applies from the next message on. For handlers
+        /// that trust their client only after its first messages.
         /// </summary>
         public int ReceiveBytesMax
         {
@@ -23,7 +23,10 @@ public static class CallContext
 
         internal ServerCall Call => context.GetHttpContext().Features.GetRequiredFeature<ServerCall>();
 
-        /// <summary>Exempts the call from <see cref="GrpcServerOptions.StreamIdleTimeout"/>: its client may only listen.</summary>
+        /// <summary>
+        /// Exempts the call from <see cref="GrpcServerOptions.StreamIdleTimeout"/>: its client may just read responses and send nothing
+        /// more.
+        /// </summary>
         public void AllowIdleRequests() => context.Call.MayIdle = true;
 
         /// <summary>Disposes an object after the call has ended, for any reason, and its response was written.</summary>

@@ -9,8 +9,8 @@ using Microsoft.Extensions.Logging;
 namespace LogBroker.Rpc.Server;
 
 /// <summary>
-/// Middleware around the gRPC package. Refuses unknown methods and excess calls, runs the rest as a <see cref="ServerCall"/>, and maps
-/// forced ends and failures to a status.
+/// Middleware around Grpc.AspNetCore. Refuses unknown methods and excess calls, runs the rest as a <see cref="ServerCall"/>, and maps
+/// cancellations by the server and handler failures to a status.
 /// </summary>
 internal sealed class CallGuard(
     RequestDelegate next,
@@ -95,7 +95,9 @@ internal sealed class CallGuard(
         }
     }
 
-    /// <summary>Sets the final status after gRPC has run the handler and caught its exception. Unsent data follows on return.</summary>
+    /// <summary>
+    /// Sets the final status after gRPC has run the handler and caught its exception. Unsent data is sent when the middleware returns.
+    /// </summary>
     private async Task<Grpc.Core.Status> EndAsync(HttpContext context, ServerCall call)
     {
         var handlerStatus = context.Features.GetRequiredFeature<IServerCallContextFeature>().ServerCallContext.Status;
@@ -164,7 +166,7 @@ internal sealed class CallGuard(
         options.Observer?.CallRefused(method, status.StatusCode);
     }
 
-    /// <summary>Replaces the package's status, which has not been sent yet.</summary>
+    /// <summary>Replaces the status that Grpc.AspNetCore has set, which has not been sent yet.</summary>
     private static void WriteStatus(HttpContext context, Grpc.Core.Status status)
     {
         var headers = TrailersOf(context);
@@ -172,7 +174,7 @@ internal sealed class CallGuard(
         headers[GrpcProtocol.MessageHeader] = PercentCoding.Encode(status.Detail);
     }
 
-    /// <summary>Where status and trailers go.</summary>
+    /// <summary>Returns the collection for status and trailers: the headers, unless the response has started.</summary>
     private static IHeaderDictionary TrailersOf(HttpContext context) => context.Response.HasStarted
         ? context.Features.GetRequiredFeature<IHttpResponseTrailersFeature>().Trailers
         : context.Response.Headers;

@@ -8,8 +8,8 @@ namespace LogBroker.Rpc.Server;
 /// </summary>
 internal sealed class CallRegistry : IDisposable
 {
-    private static readonly TimeSpan SweepMin = TimeSpan.FromMilliseconds(20);
-    private static readonly TimeSpan SweepMax = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan SweepPeriodMin = TimeSpan.FromMilliseconds(20);
+    private static readonly TimeSpan SweepPeriodMax = TimeSpan.FromSeconds(1);
 
     /// <summary>The status of calls that a stopping server ends or refuses.</summary>
     public static readonly Grpc.Core.Status StoppingStatus = new(Grpc.Core.StatusCode.Unavailable, "The server is stopping.");
@@ -29,8 +29,8 @@ internal sealed class CallRegistry : IDisposable
         TimeSpan[] timeouts =
             [options.MessageReadTimeout, options.MessageWriteTimeout, options.StreamIdleTimeout, options.CancelledCallGrace];
         var shortest = timeouts
-            .Where(static timeout => timeout > TimeSpan.Zero).DefaultIfEmpty(SweepMax).Min();
-        var period = TimeSpan.FromTicks(Math.Clamp(shortest.Ticks / 4, SweepMin.Ticks, SweepMax.Ticks));
+            .Where(static timeout => timeout > TimeSpan.Zero).DefaultIfEmpty(SweepPeriodMax).Min();
+        var period = TimeSpan.FromTicks(Math.Clamp(shortest.Ticks / 4, SweepPeriodMin.Ticks, SweepPeriodMax.Ticks));
         _sweep = options.TimeProvider.CreateTimer(static state => ((CallRegistry)state!).Sweep(), this, period, period);
     }
 
@@ -45,7 +45,7 @@ internal sealed class CallRegistry : IDisposable
         }
     }
 
-    /// <summary>Null if the call may run, else why not.</summary>
+    /// <summary>Registers a call. Returns null if it may run, else the status that rejects it.</summary>
     public Grpc.Core.Status? TryEnter(ServerCall call)
     {
         lock (_lock)

@@ -2,7 +2,7 @@ namespace LogBroker.Rpc.Server;
 
 /// <summary>
 /// The timestamps at which a call began waiting for the peer; 0 when it is not waiting. Set by the call's reader and writer when they
-/// block, and read by the sweep, which avoids a timer per message.
+/// block, and read by the periodic timeout check of <see cref="CallRegistry"/>, which avoids a timer per message.
 /// </summary>
 internal sealed class CallWaits
 {

@@ -52,5 +52,5 @@ internal static class Codecs
 
     /// <summary>A method of its own, so that small messages do not pay for the closure.</summary>
     private static void DeferBody<T>(ResponsePipe pipe, Marshaller<T> marshaller, T message) =>
-        pipe.DeferBody((rest, cancellationToken) => marshaller.SerializeAsync(message, rest, cancellationToken));
+        pipe.DeferBody((writer, cancellationToken) => marshaller.SerializeAsync(message, writer, cancellationToken));
 }

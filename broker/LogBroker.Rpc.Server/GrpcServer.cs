@@ -23,7 +23,7 @@ public sealed class GrpcServer : IAsyncDisposable
     /// <summary>The name of the <see cref="System.Diagnostics.ActivitySource"/> that has a span for each call.</summary>
     public const string ActivitySourceName = "LogBroker.Rpc.Server";
 
-    /// <summary>Bytes of a call's responses that may wait for the network before more is written. Less costs CPU time.</summary>
+    /// <summary>Bytes of a call's responses that may wait for the network before more is written. A lower limit costs CPU time.</summary>
     public const int BufferedBytesMax = 256 * 1024;
 
     /// <summary>How long calls may take to end after they were cancelled, before their connections are aborted.</summary>
@@ -130,12 +130,12 @@ public sealed class GrpcServer : IAsyncDisposable
         collection.AddSingleton<IServiceMethodProvider<GrpcServices>>(services);
         collection.AddGrpc(grpc =>
         {
-            // Both are refused here, with better messages.
+            // CallGuard refuses unknown services and RequestPipe oversized messages, with better error messages.
             grpc.IgnoreUnknownServices = true;
             grpc.MaxReceiveMessageSize = null;
             grpc.MaxSendMessageSize = _options.SendBytesMax;
         });
-        // The package adds gzip by default.
+        // Grpc.AspNetCore adds gzip by default.
         collection.PostConfigure<GrpcServiceOptions>(static grpc => grpc.CompressionProviders.Clear());
         if (services.Health is { } health)
         {
@@ -143,9 +143,9 @@ public sealed class GrpcServer : IAsyncDisposable
             collection.AddGrpcHealthChecks(static checks => checks.UseHealthChecksCache = true);
         }
 
-        if (services.ReflectedServices is { } described)
+        if (services.ReflectedServices is { } descriptors)
         {
-            Reflection.AddTo(collection, described, services.Health is not null);
+            Reflection.AddTo(collection, descriptors, services.Health is not null);
         }
     }
 
@@ -179,7 +179,7 @@ public sealed class GrpcServer : IAsyncDisposable
         await Task.Yield();
         using var abort = new CancellationTokenSource();
         var drained = _registry.CloseAsync();
-        var unbound = _kestrel.StopAsync(abort.Token);
+        var kestrelStopped = _kestrel.StopAsync(abort.Token);
         // On the thread pool, because the cancellation callbacks are handler code.
         await Task.Run(_lifetime.StopApplication);
         if (!await EndsWithinAsync(drained, grace))
@@ -190,7 +190,7 @@ public sealed class GrpcServer : IAsyncDisposable
         }
         // All calls have ended, or never will: what is left on the connections gets a moment to be sent.
         abort.CancelAfter(CancelledCallsTimeout);
-        await unbound;
+        await kestrelStopped;
         await _host.DisposeAsync();
         _registry.Dispose();
     }

@@ -5,8 +5,8 @@ using Microsoft.AspNetCore.Server.Kestrel.Core;
 namespace LogBroker.Rpc.Server;
 
 /// <summary>
-/// Where a <see cref="GrpcServer"/> listens, and every limit of it. Kestrel's own defaults are unlimited or off for many of
-/// them, so all are set here on purpose. Read when the server starts.
+/// The addresses and limits of a <see cref="GrpcServer"/>. Kestrel's own defaults are unlimited or off for many of them, so all are set
+/// here on purpose. Read when the server starts.
 /// </summary>
 public sealed record GrpcServerOptions
 {
@@ -27,7 +27,9 @@ public sealed record GrpcServerOptions
     /// <summary>Maximum open connections; default 4096. Further ones are closed immediately.</summary>
     public int ConnectionsMax { get; init; } = 4096;
 
-    /// <summary>The descriptors that connections may use; default <see cref="DescriptorBudget.Ordinary"/>. Others are closed.</summary>
+    /// <summary>
+    /// The descriptors that connections may use; default <see cref="DescriptorBudget.Ordinary"/>. Excess connections are closed.
+    /// </summary>
     public DescriptorBudget Descriptors { get; init; } = DescriptorBudget.Ordinary;
 
     /// <summary>Streams on one connection, advertised to the client in SETTINGS; default 100.</summary>
@@ -57,7 +59,7 @@ public sealed record GrpcServerOptions
     /// <summary>Time for a new connection to send the HTTP/2 preface, before it is closed; default 5 s.</summary>
     public TimeSpan HandshakeTimeout { get; init; } = TimeSpan.FromSeconds(5);
 
-    /// <summary>Time for all headers of a request, from the first; default 10 s.</summary>
+    /// <summary>Time for all headers of a request to arrive, from the first; default 10 s.</summary>
     public TimeSpan HeadersTimeout { get; init; } = TimeSpan.FromSeconds(10);
 
     /// <summary>A connection without calls is closed after this time; default 10 min.</summary>
@@ -70,9 +72,8 @@ public sealed record GrpcServerOptions
     public TimeSpan KeepAlivePingTimeout { get; init; } = TimeSpan.FromSeconds(20);
 
     /// <summary>
-    /// Time for a request message to arrive whole, from its first byte (the only message of a call: from the call's start);
-    /// default 30 s. After it the call ends with DEADLINE_EXCEEDED. It replaces a minimum data rate, which legitimately idle streams
-    /// could not meet.
+    /// Time for a request message to arrive whole, from its first byte (in a call with a single request, from the call's start); default 30
+    /// s. After it the call ends with DEADLINE_EXCEEDED. It replaces a minimum data rate, which legitimately idle streams could not meet.
     /// </summary>
     public TimeSpan MessageReadTimeout { get; init; } = TimeSpan.FromSeconds(30);
 
@@ -89,14 +90,14 @@ public sealed record GrpcServerOptions
     /// <summary>Time for a handler to return after its call was cancelled, before its stream is reset; default 1 s.</summary>
     public TimeSpan CancelledCallGrace { get; init; } = TimeSpan.FromSeconds(1);
 
-    /// <summary>Lets duplex calls that request it move their messages to a direct connection; default false.</summary>
+    /// <summary>Lets duplex calls that request it move their messages to a second socket, outside HTTP/2; default false.</summary>
     public bool OffersDirectConnections { get; init; }
 
     /// <summary>Puts connection middleware, such as TLS, in front of each address; null for none.</summary>
     public Action<ListenOptions>? Guard { get; init; }
 
     /// <summary>
-    /// Decides on a call before any of its messages is read: null, or the refusal. A call that it admits without an
+    /// Admits or rejects a call before any of its messages is read: returns null, or the error status. A call that it admits without an
     /// <see cref="IAuthorizedCall"/> may send small messages only.
     /// </summary>
     public Func<HttpContext, Grpc.Core.IMethod, ValueTask<Google.Rpc.Status?>>? Admit { get; init; }

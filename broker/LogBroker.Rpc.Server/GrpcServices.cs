@@ -6,8 +6,8 @@ using Grpc.HealthCheck;
 namespace LogBroker.Rpc.Server;
 
 /// <summary>
-/// The methods that a server offers, each with its codecs: those of a <see cref="Method{TRequest, TResponse}"/>, which its callers use too.
-/// Filled before the server is made; not thread-safe while it is filled.
+/// The methods that a server offers, each with the codecs of its <see cref="Method{TRequest, TResponse}"/>, which clients use too. Filled
+/// before the server is created; not thread-safe while it is filled.
 /// </summary>
 public sealed class GrpcServices : IServiceMethodProvider<GrpcServices>
 {

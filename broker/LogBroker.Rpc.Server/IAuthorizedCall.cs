@@ -3,7 +3,7 @@ namespace LogBroker.Rpc.Server;
 /// <summary>The authorization of a call: a request feature, set by <see cref="GrpcServerOptions.Admit"/>.</summary>
 public interface IAuthorizedCall
 {
-    /// <summary>False keeps the call on HTTP/2, because its caller cannot spare a second connection.</summary>
+    /// <summary>False keeps the call on HTTP/2, because a second, direct connection would count against the caller's quota.</summary>
     bool MayConnectDirectly { get; }
 
     /// <summary>

@@ -11,7 +11,7 @@ public interface IServerCallObserver
     /// <summary>An accepted call has ended.</summary>
     /// <param name="method">What was called.</param>
     /// <param name="status">The status sent to the client.</param>
-    /// <param name="duration">From its arrival.</param>
+    /// <param name="duration">The time since the call arrived.</param>
     void CallEnded(IMethod method, Grpc.Core.StatusCode status, TimeSpan duration);
 
     /// <summary>A call was refused without running.</summary>
@@ -19,7 +19,7 @@ public interface IServerCallObserver
     /// <param name="status">The status sent to the client.</param>
     void CallRefused(IMethod? method, Grpc.Core.StatusCode status);
 
-    /// <summary>A direct connection was attached to its call (1), or was closed (-1).</summary>
+    /// <summary>A direct connection (a second socket, outside HTTP/2) was attached to its call (1), or was closed (-1).</summary>
     void DirectConnectionsChanged(int change)
     {
     }

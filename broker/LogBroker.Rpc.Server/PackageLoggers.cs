@@ -13,6 +13,6 @@ internal sealed class PackageLoggers(ILoggerFactory loggers) : ILoggerFactory
 
     public void Dispose()
     {
-        // The server's creator owns them.
+        // The server's creator owns the wrapped factory.
     }
 }

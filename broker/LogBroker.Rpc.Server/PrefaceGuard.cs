@@ -8,8 +8,8 @@ namespace LogBroker.Rpc.Server;
 
 /// <summary>
 /// Inspects the first bytes of each connection before Kestrel does, and closes it unless the HTTP/2 preface (RFC 9113 §3.4) arrives within
-/// the handshake timeout. Otherwise a silent connection would live as long as an idle one. Direct connections go to the
-/// <see cref="DirectListener"/>. Thread-safe.
+/// the handshake timeout. Otherwise a silent connection would live as long as an idle one. Direct connections, which carry a call's
+/// messages outside HTTP/2, go to the <see cref="DirectListener"/>. Thread-safe.
 /// </summary>
 internal sealed class PrefaceGuard(GrpcServerOptions options, DirectListener direct, ILogger logger)
 {
@@ -100,7 +100,7 @@ internal sealed class PrefaceGuard(GrpcServerOptions options, DirectListener dir
             return Verdict.Bad;
         }
 
-        return length == Preface.Length ? Verdict.Good : Verdict.Open;
+        return length == Preface.Length ? Verdict.Good : Verdict.Incomplete;
     }
 
     private async Task RefuseAsync(ConnectionContext connection, ReadOnlySequence<byte> buffer)
@@ -129,7 +129,7 @@ internal sealed class PrefaceGuard(GrpcServerOptions options, DirectListener dir
 
     private enum Verdict
     {
-        Open,
+        Incomplete,
         Good,
         Bad,
     }

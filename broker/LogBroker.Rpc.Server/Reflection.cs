@@ -4,7 +4,7 @@ using ServiceDescriptor = Google.Protobuf.Reflection.ServiceDescriptor;
 
 namespace LogBroker.Rpc.Server;
 
-/// <summary>Descriptors for server reflection. The package finds them only for services that derive from generated classes.</summary>
+/// <summary>Descriptors for server reflection. Grpc.AspNetCore finds them only for services that derive from generated classes.</summary>
 internal static class Reflection
 {
     public static void AddTo(IServiceCollection collection, Func<IEnumerable<ServiceDescriptor>> described, bool hasHealth)

@@ -6,9 +6,10 @@ using Microsoft.AspNetCore.Http.Features;
 namespace LogBroker.Rpc.Server;
 
 /// <summary>
-/// Passes a call's requests from Kestrel to the gRPC package, one message at a time. Refuses a message by its prefix, and reports how long
-/// the client keeps the call waiting. Data that arrived together is released after its last message is consumed, which reopens the client's
-/// window. Follows the client's switch markers to the direct connection and back. One reader at a time.
+/// Passes a call's requests from Kestrel to Grpc.AspNetCore, one message at a time. Refuses a message whose prefix is invalid or over the
+/// size limit, and reports how long the client keeps the call waiting. Data that arrived together is released after its last message is
+/// consumed, which reopens the client's window. Follows the client's switch markers to the direct connection (<see cref="DirectProtocol"/>)
+/// and back. One reader at a time.
 /// </summary>
 internal sealed class RequestPipe(PipeReader http2, ServerCall call) : PipeReader, IRequestBodyPipeFeature
 {
@@ -22,10 +23,10 @@ internal sealed class RequestPipe(PipeReader http2, ServerCall call) : PipeReade
     private bool _hasReadSingleRequest;
     private volatile bool _hasSwitched;
 
-    /// <summary>True once the client has switched to the direct connection, and so has confirmed that it is its own. Any thread.</summary>
+    /// <summary>True once the client has switched to the direct connection, which proves that it opened it. Any thread.</summary>
     public bool HasSwitched => _hasSwitched;
 
-    /// <summary>The largest message, in bytes, from the next one on.</summary>
+    /// <summary>The largest message, in bytes. A change applies from the next message on.</summary>
     public int MessageBytesMax { get; set; } = call.Options.ReceiveBytesMax;
 
     PipeReader IRequestBodyPipeFeature.Reader => this;
@@ -43,7 +44,7 @@ internal sealed class RequestPipe(PipeReader http2, ServerCall call) : PipeReade
         ThrowIfForced();
         if (_hasReadSingleRequest)
         {
-            // The package would wait for the client's end of stream, which costs the call another wake-up.
+            // Grpc.AspNetCore would wait for the client's end of stream, which costs the call another wake-up.
             return new(new ReadResult(default, isCanceled: false, isCompleted: true));
         }
 
@@ -78,7 +79,7 @@ internal sealed class RequestPipe(PipeReader http2, ServerCall call) : PipeReade
             return;
         }
 
-        // The package calls this after a whole message.
+        // Grpc.AspNetCore calls this after a whole message.
         _isWithinMessage = false;
         _hasReadSingleRequest = !_isStream;
         call.Waits.OnMessageRead();
@@ -160,7 +161,7 @@ internal sealed class RequestPipe(PipeReader http2, ServerCall call) : PipeReade
         ThrowIfForced();
         if (_isCompleted && IsDirect)
         {
-            // Requests end on HTTP/2. Otherwise a broken connection would look like their end.
+            // The request stream may end only on HTTP/2. Otherwise a broken direct connection would look like a normal end.
             throw OnConnectionLost();
         }
     }

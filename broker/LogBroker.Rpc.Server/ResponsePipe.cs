@@ -7,14 +7,14 @@ using Microsoft.AspNetCore.Http.Features;
 namespace LogBroker.Rpc.Server;
 
 /// <summary>
-/// Passes a call's responses from the gRPC package to Kestrel. A flush waits while the client's window is closed, which provides
+/// Passes a call's responses from Grpc.AspNetCore to Kestrel. A flush waits while the client's window is closed, which provides
 /// back-pressure. The flush after a large message writes it in pieces, so at most <see cref="GrpcServer.BufferedBytesMax"/> unread bytes
-/// stay in memory. When the client switches its requests to a direct connection, the responses follow after the next flush. One writer at a
-/// time.
+/// stay in memory. When the client switches its requests to a direct connection (<see cref="DirectProtocol"/>), the responses follow after
+/// the next flush. One writer at a time.
 /// </summary>
 internal sealed class ResponsePipe(IHttpResponseBodyFeature body, ServerCall call) : PipeWriter, IHttpResponseBodyFeature, ISocketOutput
 {
-    /// <summary>On a plaintext direct connection a smaller message costs less as a copy than as a further system call.</summary>
+    /// <summary>On a plaintext direct connection copying a message up to this size is cheaper than another system call.</summary>
     private const int CopiedBytesMax = 16 * 1024;
 
     private PipeWriter _output = body.Writer;
@@ -28,13 +28,13 @@ internal sealed class ResponsePipe(IHttpResponseBodyFeature body, ServerCall cal
     /// <inheritdoc/>
     public SafeHandle? PlainSocket => _direct?.PlainSocket;
 
-    /// <summary>True when the direct connection has taken the last response and the marker after it.</summary>
+    /// <summary>True when the direct connection has sent the last response and the switch marker after it.</summary>
     public bool HasEndedDirectly { get; private set; }
 
     /// <summary>True when enough data is buffered to flush, regardless of the write hint.</summary>
     public bool IsFull => _deferredBody is not null || _output.UnflushedBytes >= GrpcServer.BufferedBytesMax;
 
-    /// <summary>True when the package has sent status and trailers itself: the deadline has passed.</summary>
+    /// <summary>True when Grpc.AspNetCore has sent status and trailers itself: the deadline has passed.</summary>
     public bool IsEnded { get; private set; }
 
     public PipeWriter Writer => this;
@@ -48,7 +48,7 @@ internal sealed class ResponsePipe(IHttpResponseBodyFeature body, ServerCall cal
     public override long UnflushedBytes => _output.UnflushedBytes;
 
     /// <summary>Defers the body of the message whose prefix was just written until the next flush.</summary>
-    public void DeferBody(Func<PipeWriter, CancellationToken, ValueTask> rest) => _deferredBody = rest;
+    public void DeferBody(Func<PipeWriter, CancellationToken, ValueTask> writeBody) => _deferredBody = writeBody;
 
     /// <summary>Writes any deferred body and switch marker at the end of a call.</summary>
     public async ValueTask EndAsync()
@@ -128,12 +128,12 @@ internal sealed class ResponsePipe(IHttpResponseBodyFeature body, ServerCall cal
 
     private async ValueTask WriteDeferredAsync(CancellationToken cancellationToken)
     {
-        var rest = _deferredBody!;
+        var writeBody = _deferredBody!;
         _deferredBody = null;
         try
         {
             _isWithinMessage = true;
-            await rest(this, cancellationToken);
+            await writeBody(this, cancellationToken);
             _isWithinMessage = false;
         }
         catch when (_direct is not null)

@@ -60,13 +60,13 @@ internal sealed class ServerCall : IHttpRequestLifetimeFeature, IDisposable
 
     public ResponsePipe Response { get; }
 
-    /// <summary>The direct connection that has presented the call's ticket, or null.</summary>
+    /// <summary>The second socket that the client opened for this call (<see cref="DirectProtocol"/>), or null.</summary>
     public DirectConnection? Direct => _direct;
 
     /// <summary>True when the call has no timeout for idle requests.</summary>
     public bool MayIdle { get; set; }
 
-    /// <summary>The call's pending waits: set by its pipes, read by the sweep.</summary>
+    /// <summary>The call's pending waits: set by its pipes, read by the timeout check of <see cref="CallRegistry"/>.</summary>
     public CallWaits Waits { get; } = new();
 
     /// <summary>Disposed when the call ends.</summary>
@@ -78,10 +78,10 @@ internal sealed class ServerCall : IHttpRequestLifetimeFeature, IDisposable
     /// <summary>True when the result is no longer needed: the client or the connection is gone, or an end was forced.</summary>
     public bool IsAborted => RequestAborted.IsCancellationRequested || _lifetime.RequestAborted.IsCancellationRequested;
 
-    /// <summary>Fires when the result is no longer needed. The package handles the deadline separately.</summary>
+    /// <summary>Fires when the result is no longer needed. Grpc.AspNetCore handles the deadline separately.</summary>
     public CancellationToken RequestAborted
     {
-        // The package reads this for each message.
+        // Grpc.AspNetCore reads this for each message.
         get => (Volatile.Read(ref _cancellation) ?? CreateTokenSource()).Token;
         set => throw new NotSupportedException("The token of a call is its own.");
     }
@@ -100,7 +100,7 @@ internal sealed class ServerCall : IHttpRequestLifetimeFeature, IDisposable
         return new OperationCanceledException("The call is cancelled.", token);
     }
 
-    /// <summary>Gives the call a direct connection, which it releases at its end. False when it has ended. Any thread.</summary>
+    /// <summary>Gives the call a direct connection, which it releases at its end. False when the call has ended. Any thread.</summary>
     public bool TryAttach(DirectConnection direct)
     {
         lock (_lock)
@@ -127,7 +127,7 @@ internal sealed class ServerCall : IHttpRequestLifetimeFeature, IDisposable
             return;
         }
 
-        // After the flag is set: a flush that the reset wakes must find the call ended.
+        // Reset only after _forced is set: a flush that the reset wakes must find the call ended.
         if (resets)
         {
             Reset(GrpcProtocol.ErrorCancel);
@@ -135,7 +135,7 @@ internal sealed class ServerCall : IHttpRequestLifetimeFeature, IDisposable
 
         lock (_lock)
         {
-            // After its end the pipes belong to the connection's next call.
+            // After the call's end the pipes belong to the connection's next call.
             if (_isFinished)
             {
                 return;
@@ -223,7 +223,7 @@ internal sealed class ServerCall : IHttpRequestLifetimeFeature, IDisposable
     }
 }
 
-/// <summary>An end that did not come from the handler.</summary>
+/// <summary>The end of a call that the server cancelled, for example on a timeout or at shutdown.</summary>
 /// <param name="Status">The status sent to the client.</param>
-/// <param name="At">Timestamp.</param>
+/// <param name="At">The timestamp of the cancellation.</param>
 internal sealed record ForcedEnd(Grpc.Core.Status Status, long At);

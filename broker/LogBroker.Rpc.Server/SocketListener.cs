@@ -7,9 +7,10 @@ using Microsoft.Extensions.Logging;
 namespace LogBroker.Rpc.Server;
 
 /// <summary>
-/// Accepts the connections of one address. A connection that gets a reserved descriptor is closed immediately. With no descriptor at all,
-/// it retries after a pause and leaves pending connections in the kernel's queue. Returns null after <see cref="UnbindAsync"/>. Failure
-/// policy: no connection error or shortage ends it. Kestrel never calls <see cref="AcceptAsync"/> concurrently.
+/// Accepts the connections of one address. A connection that gets a file descriptor that <see cref="DescriptorBudget"/> reserves is closed
+/// immediately. With no descriptor at all, it retries after a pause and leaves pending connections in the kernel's queue. Returns null
+/// after <see cref="UnbindAsync"/>. Failure policy: no connection error or shortage ends it. Kestrel never calls <see cref="AcceptAsync"/>
+/// concurrently.
 /// </summary>
 internal sealed class SocketListener : IConnectionListener
 {
@@ -90,7 +91,7 @@ internal sealed class SocketListener : IConnectionListener
             }
             catch (SocketException e) when (e.SocketErrorCode is SocketError.ConnectionReset or SocketError.ConnectionAborted)
             {
-                // It went away while it waited to be accepted.
+                // The client disconnected while it waited to be accepted.
             }
             catch (SocketException e)
             {
@@ -117,7 +118,7 @@ internal sealed class SocketListener : IConnectionListener
         return default;
     }
 
-    /// <summary>False when it was unbound meanwhile.</summary>
+    /// <summary>Pauses after a failed accept. Returns false when the listener was unbound meanwhile.</summary>
     private async ValueTask<bool> BackOffAsync(SocketException error)
     {
         if (_shortages.TryAcquire(out long suppressed))

@@ -1,6 +1,6 @@
 namespace LogBroker.Rpc.Server;
 
-/// <summary>The names of gRPC's status codes as metrics and spans have them: <c>INVALID_ARGUMENT</c>.</summary>
+/// <summary>The names of gRPC's status codes as they appear in metrics and spans, such as <c>INVALID_ARGUMENT</c>.</summary>
 public static class StatusNames
 {
     private static readonly string[] Names =

@@ -4,9 +4,9 @@ using Microsoft.AspNetCore.Connections;
 namespace LogBroker.Rpc.Server;
 
 /// <summary>
-/// The memory of Kestrel's pipes: pinned blocks of 64 KiB instead of its own of 4 KiB. One receive then brings up to four HTTP/2
-/// frames, where it would take four receives, each with its own hop between threads, to bring one. An idle connection holds no block:
-/// Kestrel waits for data before it requests memory. Thread-safe.
+/// The memory of Kestrel's pipes: pinned blocks of 64 KiB instead of Kestrel's 4 KiB. One receive then brings up to four HTTP/2 frames,
+/// whereas with small blocks one frame takes four receives, each with a thread hop. An idle connection holds no block: Kestrel waits for
+/// data before it requests memory. Thread-safe.
 /// </summary>
 internal sealed class TransportMemoryPool : MemoryPool<byte>
 {
@@ -31,7 +31,7 @@ internal sealed class TransportMemoryPool : MemoryPool<byte>
                 block = new Block(this);
             }
         }
-        block.Take();
+        block.MarkRented();
         return block;
     }
 
@@ -61,18 +61,18 @@ internal sealed class TransportMemoryPool : MemoryPool<byte>
 
     private sealed class Block(TransportMemoryPool pool) : IMemoryOwner<byte>
     {
-        private int _taken;
+        private int _isRented;
 
         public Memory<byte> Memory { get; } =
             System.Runtime.InteropServices.MemoryMarshal.CreateFromPinnedArray(
                 GC.AllocateUninitializedArray<byte>(BlockBytes, pinned: true), 0, BlockBytes);
 
-        public void Take() => Volatile.Write(ref _taken, 1);
+        public void MarkRented() => Volatile.Write(ref _isRented, 1);
 
         /// <summary>A second return does nothing: the block may serve another connection by then.</summary>
         public void Dispose()
         {
-            if (Interlocked.Exchange(ref _taken, 0) == 1)
+            if (Interlocked.Exchange(ref _isRented, 0) == 1)
             {
                 pool.Return(this);
             }

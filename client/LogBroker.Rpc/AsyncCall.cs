@@ -7,12 +7,12 @@ public abstract class AsyncCall : IDisposable
 
     private protected AsyncCall(ClientCall call) => _call = call;
 
-    /// <summary>The response headers, as soon as they are there; fails with <see cref="RpcException"/> if the call ends before.</summary>
+    /// <summary>The response headers, once they arrive; fails with <see cref="RpcException"/> if the call ends first.</summary>
     public Task<Metadata> ResponseHeadersAsync => _call.ResponseHeadersAsync;
 
     /// <summary>
-    /// The largest response accepted, in bytes, from the next one on: the channel's limit unless it is changed. For calls that trust
-    /// their server only after its first messages.
+    /// The largest response accepted, in bytes, by default the channel's limit. A change applies from the next response on. For calls that
+    /// trust their server only after its first messages.
     /// </summary>
     public int ReceiveBytesMax
     {
@@ -24,11 +24,11 @@ public abstract class AsyncCall : IDisposable
     public bool IsDirect => _call.Direct is { CarriesResponses: true };
 
     /// <summary>Returns the final status.</summary>
-    /// <exception cref="InvalidOperationException">It has not ended, or its end was not read yet.</exception>
+    /// <exception cref="InvalidOperationException">The call has not ended, or its end was not read yet.</exception>
     public Status GetStatus() => _call.Ended().Status;
 
     /// <summary>The trailers of the ended call.</summary>
-    /// <exception cref="InvalidOperationException">It has not ended, or its end was not read yet.</exception>
+    /// <exception cref="InvalidOperationException">The call has not ended, or its end was not read yet.</exception>
     public Metadata GetTrailers() => _call.Ended().Trailers;
 
     /// <summary>Cancels the call unless it has ended.</summary>

@@ -1,8 +1,8 @@
 namespace LogBroker.Rpc;
 
 /// <summary>
-/// One call seen by the client: sends the request, takes the response headers, and ends exactly once, with the status of
-/// the server or one of its own (cancelled, deadline, connection lost). Thread-safe.
+/// The client's side of one call: sends the request, receives the response headers, and ends exactly once, with the status of the server or
+/// one of its own (cancelled, deadline, connection lost). Thread-safe.
 /// </summary>
 internal abstract class ClientCall : IDisposable
 {
@@ -41,7 +41,7 @@ internal abstract class ClientCall : IDisposable
 
     public RequestContent Content { get; }
 
-    /// <summary>The largest response accepted, in bytes, from the next one on.</summary>
+    /// <summary>The largest response accepted, in bytes. A change applies from the next response on.</summary>
     public int ReceiveBytesMax
     {
         get => _receiveBytesMax;
@@ -56,10 +56,10 @@ internal abstract class ClientCall : IDisposable
     /// <summary>Status and trailers; null while the call runs.</summary>
     public CallEnd? CurrentEnd => Volatile.Read(ref _end);
 
-    /// <summary>Null when the call may not use a direct connection.</summary>
+    /// <summary>Null when the call may not move its messages to a direct connection (<see cref="DirectProtocol"/>).</summary>
     public DirectUpgrade? Direct { get; protected set; }
 
-    /// <summary>The ticket in the response headers, or null. Only after they have arrived.</summary>
+    /// <summary>The ticket for a direct connection, or null. Read it only after the response headers have arrived.</summary>
     public string? DirectTicket => ResponseHead.First(_response!.Headers, DirectProtocol.TicketHeader);
 
     /// <summary>True when the trailers have another status than OK. Only after the body was read to its end.</summary>
@@ -125,7 +125,7 @@ internal abstract class ClientCall : IDisposable
         return _responseStream;
     }
 
-    /// <summary>The body is read to its end: takes the status from the trailers.</summary>
+    /// <summary>Ends the call with the status in the trailers. Call it once the body was read to its end.</summary>
     public CallEnd EndByTrailers(bool partialMessage)
     {
         if (partialMessage)
@@ -225,7 +225,7 @@ internal abstract class ClientCall : IDisposable
         }
     }
 
-    /// <summary>Ends like a call that got no connection in time: it was not sent.</summary>
+    /// <summary>Ends a call whose credentials did not arrive in time. As after a connect timeout, nothing was sent.</summary>
     private void EndWithoutCredentials() => End(
         new Status(StatusCode.Unavailable, $"Cannot call {Channel.Address.Authority}: timed out waiting for credentials."),
         cause: new TimeoutException());

@@ -38,9 +38,9 @@ public sealed record GrpcChannelOptions
     public int StreamWindowBytes { get; init; } = 1024 * 1024;
 
     /// <summary>
-    /// Makes the options of each new connection to an https address, so that a running client picks up renewed certificates. The channel
-    /// sets their target host and application protocol. The message of an <c>AuthenticationException</c> from here or from the validation
-    /// callback is in the call's status, which is UNAVAILABLE. Default: the system's CAs, and no client certificate.
+    /// Creates the TLS options of each new connection to an https address, so that a running client picks up renewed certificates. The
+    /// channel sets their target host and application protocol. The message of an <c>AuthenticationException</c> from here or from the
+    /// validation callback is in the call's status, which is UNAVAILABLE. Default: the system's CAs, and no client certificate.
     /// </summary>
     public Func<SslClientAuthenticationOptions>? Tls { get; init; }
 

@@ -1,11 +1,11 @@
 namespace LogBroker.Rpc;
 
-/// <summary>Writes prefix and message into a buffer, holding the marshaller to the size it announced.</summary>
+/// <summary>Writes prefix and message into a buffer, and checks that the marshaller writes the size that it announced.</summary>
 internal static class MessageWriting
 {
     /// <exception cref="RpcException">RESOURCE_EXHAUSTED if the message is over the limit.</exception>
     /// <exception cref="InvalidOperationException">The marshaller wrote another number of bytes than it announced.</exception>
-    /// <returns>The bytes of the message that must follow what was written.</returns>
+    /// <returns>The message's tail: its last bytes, which were not copied and which the caller must send next.</returns>
     public static ReadOnlyMemory<byte> Write<T>(PooledBuffer output, Marshaller<T> marshaller, T message, int bytesMax)
     {
         var tail = marshaller.TailOf(message);

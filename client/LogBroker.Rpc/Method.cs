@@ -29,7 +29,7 @@ public abstract class Method
     /// <summary>The path on the wire: <c>/service/method</c>.</summary>
     public string FullName { get; }
 
-    /// <summary>The descriptor it was made from; null when it was made from bare names.</summary>
+    /// <summary>The descriptor it was made from; null when it was made from names alone.</summary>
     public MethodDescriptor? Descriptor { get; }
 
     /// <summary>A method of a described service, with the generated codecs.</summary>
@@ -45,14 +45,14 @@ public abstract class Method
         return new(method, Marshaller.Protobuf(requests), Marshaller.Protobuf(responses));
     }
 
-    /// <summary>A method from bare names, with the generated codecs.</summary>
+    /// <summary>A method from its service and method names, with the generated codecs.</summary>
     public static Method<TRequest, TResponse> Create<TRequest, TResponse>(
         MethodType type, string serviceName, string name, MessageParser<TRequest> requests, MessageParser<TResponse> responses)
         where TRequest : IMessage<TRequest>
         where TResponse : IMessage<TResponse> =>
         new(type, serviceName, name, Marshaller.Protobuf(requests), Marshaller.Protobuf(responses));
 
-    /// <summary>A method of a described service, with own codecs (which must be byte-compatible with the description).</summary>
+    /// <summary>A method of a described service, with custom codecs (which must be byte-compatible with the descriptor).</summary>
     /// <exception cref="ArgumentException">The service has no such method.</exception>
     public static Method<TRequest, TResponse> Create<TRequest, TResponse>(
         ServiceDescriptor service, string name, Marshaller<TRequest> requests, Marshaller<TResponse> responses) =>
@@ -79,7 +79,7 @@ public abstract class Method
 /// <typeparam name="TResponse">What the server sends.</typeparam>
 public sealed class Method<TRequest, TResponse> : Method
 {
-    /// <summary>A method from bare names, without a description.</summary>
+    /// <summary>A method from its service and method names, without a descriptor.</summary>
     public Method(
         MethodType type, string serviceName, string name, Marshaller<TRequest> requestMarshaller, Marshaller<TResponse> responseMarshaller)
         : base(type, serviceName, name, null)

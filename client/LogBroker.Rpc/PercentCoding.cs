@@ -6,10 +6,10 @@ namespace LogBroker.Rpc;
 /// <summary>The percent encoding of <c>grpc-message</c> (source: grpc/doc/PROTOCOL-HTTP2.md, "Percent-Encoded").</summary>
 internal static class PercentCoding
 {
-    /// <summary>A status text is for people; longer ones would not fit into header limits of common clients.</summary>
+    /// <summary>Longer status messages are truncated, because they would exceed the header limits of common clients.</summary>
     public const int CharactersMax = 2048;
 
-    private static readonly SearchValues<char> Plain =
+    private static readonly SearchValues<char> UnescapedCharacters =
         SearchValues.Create(" !\"#$&'()*+,-./0123456789:;<=>?@ABCDEFGHIJKLMNOPQRSTUVWXYZ[\\]^_`abcdefghijklmnopqrstuvwxyz{|}~");
 
     public static string Encode(string text)
@@ -19,7 +19,7 @@ internal static class PercentCoding
             text = string.Concat(text.AsSpan(0, char.IsHighSurrogate(text[CharactersMax - 1]) ? CharactersMax - 1 : CharactersMax), "…");
         }
 
-        if (!text.AsSpan().ContainsAnyExcept(Plain))
+        if (!text.AsSpan().ContainsAnyExcept(UnescapedCharacters))
         {
             return text;
         }
@@ -27,7 +27,7 @@ internal static class PercentCoding
         var encoded = new StringBuilder(text.Length + 16);
         foreach (var b in Encoding.UTF8.GetBytes(text))
         {
-            if (Plain.Contains((char)b))
+            if (UnescapedCharacters.Contains((char)b))
             {
                 encoded.Append((char)b);
             }

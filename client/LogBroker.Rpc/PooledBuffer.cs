@@ -55,7 +55,7 @@ internal sealed class PooledBuffer : IBufferWriter<byte>, IDisposable
         }
     }
 
-    /// <summary>Empties the buffer, and gives the array back if it is larger than what is worth keeping.</summary>
+    /// <summary>Empties the buffer, and gives the array back if it is larger than <paramref name="bytesKept"/>.</summary>
     public void Clear(int bytesKept)
     {
         Length = 0;

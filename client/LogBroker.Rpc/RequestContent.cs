@@ -40,8 +40,8 @@ internal sealed class RequestContent : HttpContent
     public static RequestContent Stream() => new(null);
 
     /// <summary>
-    /// The stream to write to, once the request's headers are on the way. Until it is taken the handler may still move the
-    /// call to another connection, when the first one refuses it.
+    /// The stream to write to, once the request's headers are on the way. Until it is taken SocketsHttpHandler may still move the call to
+    /// another connection, when the first one refuses it.
     /// </summary>
     public async ValueTask<Stream> TakeStreamAsync()
     {

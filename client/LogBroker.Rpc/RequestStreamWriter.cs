@@ -4,8 +4,8 @@ using System.Runtime.CompilerServices;
 namespace LogBroker.Rpc;
 
 /// <summary>
-/// Buffers and sends requests. Small messages are batched; a message is copied once, and a large tail is not copied. After a message is
-/// released, only its tail is read, until the write completes. One writer at a time.
+/// Buffers and sends requests. Small messages are batched; a message is copied once, and a large tail (<see cref="Marshaller{T}.TailOf"/>)
+/// is not copied. After a message is released, only its tail is read, until the write completes. One writer at a time.
 /// </summary>
 internal sealed class RequestStreamWriter<T>(ClientCall call, Marshaller<T> marshaller, int bytesMax) : IClientStreamWriter<T>
 {
@@ -20,8 +20,10 @@ internal sealed class RequestStreamWriter<T>(ClientCall call, Marshaller<T> mars
 
     private readonly PooledBuffer _buffer = new();
 
-    /// <summary>Held while HTTP/2 is written, because the switch to a direct connection comes from another thread.</summary>
-    private readonly SemaphoreSlim _http2 = new(1);
+    /// <summary>
+    /// Held while HTTP/2 is written, because the switch to a direct connection (<see cref="DirectProtocol"/>) comes from another thread.
+    /// </summary>
+    private readonly SemaphoreSlim _http2Lock = new(1);
     private Stream? _stream;
     private volatile Stream? _direct;
     private bool _completed;
@@ -55,9 +57,9 @@ internal sealed class RequestStreamWriter<T>(ClientCall call, Marshaller<T> mars
             return;
         }
 
-        await _http2.WaitAsync().ConfigureAwait(false);
+        await _http2Lock.WaitAsync().ConfigureAwait(false);
         _completed = true;
-        _http2.Release();
+        _http2Lock.Release();
         if (_direct is not null)
         {
             // Switch back, because the request stream must end on HTTP/2.
@@ -76,7 +78,7 @@ internal sealed class RequestStreamWriter<T>(ClientCall call, Marshaller<T> mars
     /// <summary>Sends all later requests on a direct connection. Any thread.</summary>
     public async Task SwitchAsync(Stream direct)
     {
-        await _http2.WaitAsync().ConfigureAwait(false);
+        await _http2Lock.WaitAsync().ConfigureAwait(false);
         try
         {
             if (!_completed)
@@ -89,7 +91,7 @@ internal sealed class RequestStreamWriter<T>(ClientCall call, Marshaller<T> mars
         }
         finally
         {
-            _http2.Release();
+            _http2Lock.Release();
         }
     }
 
@@ -103,7 +105,7 @@ internal sealed class RequestStreamWriter<T>(ClientCall call, Marshaller<T> mars
         bool maySwitch = call.Direct is not null && _direct is null;
         if (maySwitch)
         {
-            await _http2.WaitAsync(CancellationToken.None).ConfigureAwait(false);
+            await _http2Lock.WaitAsync(CancellationToken.None).ConfigureAwait(false);
         }
 
         try
@@ -136,7 +138,7 @@ internal sealed class RequestStreamWriter<T>(ClientCall call, Marshaller<T> mars
             registration.Unregister();
             if (maySwitch)
             {
-                _http2.Release();
+                _http2Lock.Release();
             }
         }
     }

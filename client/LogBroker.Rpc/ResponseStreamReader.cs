@@ -6,8 +6,8 @@ using Google.Protobuf;
 namespace LogBroker.Rpc;
 
 /// <summary>
-/// Reads responses from the body into one pooled array and parses them in place. The array follows the bytes that have
-/// arrived, never the length that a prefix merely declares. For one reader at a time.
+/// Reads responses from the body into one pooled array and parses them in place. A large array grows with the bytes that have arrived, not
+/// to the length that a prefix merely declares. For one reader at a time.
 /// </summary>
 internal sealed class ResponseStreamReader<T>(ClientCall call, Marshaller<T> marshaller) : IAsyncStreamReader<T>
 {

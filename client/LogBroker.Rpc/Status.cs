@@ -8,7 +8,7 @@ public readonly record struct Status(StatusCode StatusCode, string Detail)
     /// <summary>Success.</summary>
     public static Status Success => new(StatusCode.OK, "");
 
-    /// <summary>Cancelled without a text.</summary>
+    /// <summary>Cancelled, with a generic message.</summary>
     public static Status Cancelled => new(StatusCode.Cancelled, "The call was cancelled.");
 
     /// <summary>The text for people, never null.</summary>

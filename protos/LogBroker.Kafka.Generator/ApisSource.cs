@@ -2,7 +2,7 @@ using System.Text;
 
 namespace LogBroker.Kafka.Generator;
 
-/// <summary>The table of all APIs.</summary>
+/// <summary>Generates the source of the <c>KafkaApi</c> enum and of the table of each API's versions.</summary>
 internal static class ApisSource
 {
     public static string Of(IEnumerable<MessageFile> apis)

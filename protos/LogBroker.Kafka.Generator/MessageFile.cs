@@ -5,17 +5,17 @@ namespace LogBroker.Kafka.Generator;
 
 /// <summary>
 /// A file that describes the messages of an API, or a struct. The first line names it, the versions that can be read and written, and the
-/// first flexible one; then come <c>request</c> and <c>response</c>, or <c>body</c>, with a field a line:
+/// first flexible one; then come <c>request</c> and <c>response</c>, or <c>body</c>, with one field per line:
 /// <code>
 ///   Name: type @versions tag N = default
 /// </code>
-/// A type is <c>bool int8 int16 uint16 int32 int64 float64 uuid string bytes records</c> or the name of a struct, whose fields follow
-/// four spaces further in where it comes first; brackets make an array of it. <c>?</c> allows null, <c>?N</c> from version N on.
-/// Without versions a field is there whenever its struct is. Tagged fields with their default are not written.
+/// A type is <c>bool int8 int16 uint16 int32 int64 float64 uuid string bytes records</c> or the name of a struct, whose fields follow its
+/// first use, indented by four more spaces. Brackets make a type an array. <c>?</c> allows null, <c>?N</c> from version N on. A field
+/// without versions exists in every version of its struct. Tagged fields with their default are not written.
 /// </summary>
 internal sealed class MessageFile
 {
-    private static readonly Regex Head = new(
+    private static readonly Regex HeaderLine = new(
         @"^(?:api (?<key>\d+)|struct) (?<name>\w+), versions (?<min>\d+)-(?<max>\d+), flexible (?:never|from (?<flexible>\d+))$");
 
     private static readonly Regex FieldLine = new(
@@ -26,12 +26,12 @@ internal sealed class MessageFile
     {
     }
 
-    /// <summary>What is wrong with it, or null.</summary>
+    /// <summary>The parse error, or null.</summary>
     public string? Error { get; private set; }
 
     public string Name { get; private set; } = "";
 
-    /// <summary>The number of the API, or -1.</summary>
+    /// <summary>The API key; -1 for a struct.</summary>
     public int Key { get; private set; } = -1;
 
     public int VersionMin { get; private set; }
@@ -47,7 +47,7 @@ internal sealed class MessageFile
     {
         var file = new MessageFile();
         string[] lines = [.. text.Replace("\r", "").Split('\n').Where(l => l.Trim().Length > 0 && l[0] != '#')];
-        if (lines.Length == 0 || Head.Match(lines[0]) is not { Success: true } head)
+        if (lines.Length == 0 || HeaderLine.Match(lines[0]) is not { Success: true } head)
         {
             file.Error = $"{fileName}: the first line is not 'api KEY NAME, versions A-B, flexible from N'";
             return file;
@@ -118,7 +118,7 @@ internal sealed class MessageFile
         match.Groups["default"].Success ? match.Groups["default"].Value : null);
 }
 
-/// <summary>A message, with the structs that it is made of by name.</summary>
+/// <summary>A message, with its nested structs by name.</summary>
 internal sealed class Message(string name, MessageFile file)
 {
     public string Name { get; } = name;
@@ -153,7 +153,7 @@ internal sealed class Field(string name, string type, bool isArray, int nullable
 
     public bool IsStruct => char.IsUpper(Type[0]);
 
-    /// <summary>The versions that have it as an expression, or "" for all.</summary>
+    /// <summary>A C# condition on <c>version</c> that holds for the versions with this field; "" for all versions.</summary>
     public string Condition
     {
         get
@@ -163,10 +163,10 @@ internal sealed class Field(string name, string type, bool isArray, int nullable
                 return "";
             }
 
-            string[] ends = versions.TrimEnd('+').Split('-');
-            return versions.EndsWith("+", StringComparison.Ordinal) ? $"version >= {ends[0]}"
-                : ends.Length == 1 ? $"version == {ends[0]}"
-                : $"version is >= {ends[0]} and <= {ends[1]}";
+            string[] bounds = versions.TrimEnd('+').Split('-');
+            return versions.EndsWith("+", StringComparison.Ordinal) ? $"version >= {bounds[0]}"
+                : bounds.Length == 1 ? $"version == {bounds[0]}"
+                : $"version is >= {bounds[0]} and <= {bounds[1]}";
         }
     }
 }

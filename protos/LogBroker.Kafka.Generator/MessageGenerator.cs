@@ -2,11 +2,11 @@ using Microsoft.CodeAnalysis;
 
 namespace LogBroker.Kafka.Generator;
 
-/// <summary>Makes a class of each message that a <c>.kafka</c> file describes, and one table of all APIs.</summary>
+/// <summary>Generates a class for each message that a <c>.kafka</c> file describes, and one table of all APIs.</summary>
 [Generator]
 public sealed class MessageGenerator : IIncrementalGenerator
 {
-    private static readonly DiagnosticDescriptor Bad = new(
+    private static readonly DiagnosticDescriptor InvalidFile = new(
         "KAFKA001", "A message file cannot be read", "{0}", "Messages", DiagnosticSeverity.Error, isEnabledByDefault: true);
 
     /// <inheritdoc/>
@@ -20,7 +20,7 @@ public sealed class MessageGenerator : IIncrementalGenerator
         {
             if (file.Error is { } error)
             {
-                output.ReportDiagnostic(Diagnostic.Create(Bad, Location.None, error));
+                output.ReportDiagnostic(Diagnostic.Create(InvalidFile, Location.None, error));
                 return;
             }
 

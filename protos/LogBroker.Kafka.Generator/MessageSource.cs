@@ -2,7 +2,7 @@ using System.Text;
 
 namespace LogBroker.Kafka.Generator;
 
-/// <summary>The class of a message.</summary>
+/// <summary>Generates the C# source of a message's class.</summary>
 internal sealed class MessageSource
 {
     private readonly StringBuilder _text = new();
@@ -16,7 +16,7 @@ internal sealed class MessageSource
         Line("#nullable enable");
         Line("#pragma warning disable CS1591");
         Line("namespace LogBroker.Kafka;");
-        Class(message.Name, message.Fields, isMessage: true);
+        EmitClass(message.Name, message.Fields, isMessage: true);
     }
 
     public override string ToString() => _text.ToString();
@@ -41,7 +41,7 @@ internal sealed class MessageSource
         Line("{");
     }
 
-    private void Class(string name, List<Field> fields, bool isMessage)
+    private void EmitClass(string name, List<Field> fields, bool isMessage)
     {
         Open($"public sealed class {name}{(isMessage ? $" : IKafkaMessage<{name}>" : "")}");
         if (isMessage)
@@ -52,32 +52,32 @@ internal sealed class MessageSource
 
         foreach (Field field in fields)
         {
-            Line($"public {TypeOf(field)} {field.Name} {{ get; set; }}{InitialOf(field)}");
+            Line($"public {TypeOf(field)} {field.Name} {{ get; set; }}{InitializerOf(field)}");
         }
 
-        Reading(name, fields);
-        Writing(fields);
+        EmitRead(name, fields);
+        EmitWrite(fields);
         if (isMessage)
         {
             foreach (KeyValuePair<string, List<Field>> inner in _message.Structs)
             {
-                Class(inner.Key, inner.Value, isMessage: false);
+                EmitClass(inner.Key, inner.Value, isMessage: false);
             }
         }
 
         Line("}");
     }
 
-    private void Reading(string name, List<Field> fields)
+    private void EmitRead(string name, List<Field> fields)
     {
         Open($"public static {name} Read(ref KafkaReader reader, short version)");
-        Line($"bool isFlexible = {Flexible};");
+        Line($"bool isFlexible = {FlexibleCondition};");
         Line($"var value = new {name}();");
         foreach (Field field in fields.Where(f => !f.IsTagged))
         {
-            If(field.Condition);
+            BeginIf(field.Condition);
             ReadField(field);
-            End(field.Condition);
+            EndIf(field.Condition);
         }
 
         Field[] tagged = [.. fields.Where(f => f.IsTagged)];
@@ -113,10 +113,10 @@ internal sealed class MessageSource
         Line("}");
     }
 
-    private string Flexible => _message.File.FlexibleFrom == int.MaxValue ? "false" : $"version >= {_message.File.FlexibleFrom}";
+    private string FlexibleCondition => _message.File.FlexibleFrom == int.MaxValue ? "false" : $"version >= {_message.File.FlexibleFrom}";
 
-    /// <summary>A struct by a name that no field hides.</summary>
-    private string Full(Field field) => $"{_message.Name}.{field.Type}";
+    /// <summary>The qualified name of a field's struct type, which a property of the same name cannot hide.</summary>
+    private string QualifiedTypeOf(Field field) => $"{_message.Name}.{field.Type}";
 
     private void ReadField(Field field)
     {
@@ -127,10 +127,10 @@ internal sealed class MessageSource
                 Open("");
                 Line("int count = reader.Count(isFlexible);");
                 Line(field.IsNullable
-                    ? $"value.{field.Name} = count < 0 ? null : new {Full(field)}[count];"
-                    : $"value.{field.Name} = count < 0 ? throw KafkaReader.Null(\"array\") : new {Full(field)}[count];");
+                    ? $"value.{field.Name} = count < 0 ? null : new {QualifiedTypeOf(field)}[count];"
+                    : $"value.{field.Name} = count < 0 ? throw KafkaReader.Null(\"array\") : new {QualifiedTypeOf(field)}[count];");
                 Open("for (int i = 0; i < count; i++)");
-                Line($"value.{field.Name}![i] = {Full(field)}.Read(ref reader, version);");
+                Line($"value.{field.Name}![i] = {QualifiedTypeOf(field)}.Read(ref reader, version);");
                 Line("}");
                 Line("}");
                 break;
@@ -138,10 +138,10 @@ internal sealed class MessageSource
                 Line($"value.{field.Name} = reader.{MethodOf(field.Type)}Array(isFlexible){orNull};");
                 break;
             case { IsStruct: true, IsTagged: false, IsNullable: true }:
-                Line($"value.{field.Name} = reader.Int8() < 0 ? null : {Full(field)}.Read(ref reader, version);");
+                Line($"value.{field.Name} = reader.Int8() < 0 ? null : {QualifiedTypeOf(field)}.Read(ref reader, version);");
                 break;
             case { IsStruct: true }:
-                Line($"value.{field.Name} = {Full(field)}.Read(ref reader, version);");
+                Line($"value.{field.Name} = {QualifiedTypeOf(field)}.Read(ref reader, version);");
                 break;
             case { Type: "string" or "bytes" }:
                 Line($"value.{field.Name} = reader.{(field.IsNullable ? "Nullable" : "")}{MethodOf(field.Type)}(isFlexible);");
@@ -155,15 +155,15 @@ internal sealed class MessageSource
         }
     }
 
-    private void Writing(List<Field> fields)
+    private void EmitWrite(List<Field> fields)
     {
         Open("public void Write(ref KafkaWriter writer, short version)");
-        Line($"bool isFlexible = {Flexible};");
+        Line($"bool isFlexible = {FlexibleCondition};");
         foreach (Field field in fields.Where(f => !f.IsTagged))
         {
-            If(field.Condition);
+            BeginIf(field.Condition);
             WriteField(field, "writer");
-            End(field.Condition);
+            EndIf(field.Condition);
         }
 
         Field[] tagged = [.. fields.Where(f => f.IsTagged).OrderBy(f => f.Tag)];
@@ -205,7 +205,7 @@ internal sealed class MessageSource
 
     private void WriteField(Field field, string writer)
     {
-        // A null in a version without nulls is what is nearest to it: nothing.
+        // In a version that does not allow null, a null is written as an empty array or string.
         string value = field.NullableFrom > 0 && (field.IsArray || field.Type == "string")
             ? $"({field.Name} ?? (version >= {field.NullableFrom} ? null : {(field.IsArray ? "[]" : "\"\"")}))"
             : field.Name;
@@ -242,7 +242,7 @@ internal sealed class MessageSource
         }
     }
 
-    private void If(string condition)
+    private void BeginIf(string condition)
     {
         if (condition.Length > 0)
         {
@@ -250,7 +250,7 @@ internal sealed class MessageSource
         }
     }
 
-    private void End(string condition)
+    private void EndIf(string condition)
     {
         if (condition.Length > 0)
         {
@@ -276,7 +276,7 @@ internal sealed class MessageSource
         return type + (field.IsArray ? "[]" : "") + (field.IsNullable && field.Type != "records" ? "?" : "");
     }
 
-    private static string InitialOf(Field field) => field switch
+    private static string InitializerOf(Field field) => field switch
     {
         { Default: { } value } => $" = {value};",
         { IsNullable: true } => "",

@@ -13,6 +13,6 @@ public interface IKafkaMessage<TSelf> : IKafkaMessage
     where TSelf : IKafkaMessage<TSelf>
 {
     /// <summary>Reads the message in one of its versions.</summary>
-    /// <exception cref="KafkaFormatException">The bytes are something else.</exception>
+    /// <exception cref="KafkaFormatException">The bytes are not a valid message.</exception>
     static abstract TSelf Read(ref KafkaReader reader, short version);
 }

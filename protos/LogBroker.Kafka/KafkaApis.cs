@@ -7,18 +7,18 @@ namespace LogBroker.Kafka;
 /// <param name="FlexibleFrom">The first version with compact lengths and tagged fields.</param>
 public sealed record KafkaApiVersions(KafkaApi Api, short Min, short Max, short FlexibleFrom);
 
-/// <content>Looking one up.</content>
+/// <content>Lookup by API key. The table <c>All</c> is in the generated part.</content>
 public static partial class KafkaApis
 {
-    private static readonly KafkaApiVersions?[] Keys;
+    private static readonly KafkaApiVersions?[] VersionsByKey;
 
-    /// <summary>Runs when the fields of all files have their values, whatever the order of the files.</summary>
-    static KafkaApis() => Keys = ByKey();
+    /// <summary>A static constructor runs after the field initializers of all parts of the class, so <c>All</c> is set.</summary>
+    static KafkaApis() => VersionsByKey = IndexByKey();
 
     /// <summary>The versions of an API, or null for a key without messages here.</summary>
-    public static KafkaApiVersions? Find(short key) => (ushort)key < Keys.Length ? Keys[key] : null;
+    public static KafkaApiVersions? Find(short key) => (ushort)key < VersionsByKey.Length ? VersionsByKey[key] : null;
 
-    private static KafkaApiVersions?[] ByKey()
+    private static KafkaApiVersions?[] IndexByKey()
     {
         var byKey = new KafkaApiVersions?[All.Max(a => (short)a.Api) + 1];
         foreach (KafkaApiVersions api in All)

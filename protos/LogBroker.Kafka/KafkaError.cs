@@ -1,6 +1,6 @@
 namespace LogBroker.Kafka;
 
-/// <summary>Kafka's error codes, and what its Java client makes of each. Other clients may think otherwise of some.</summary>
+/// <summary>Kafka's error codes, and how its Java client reacts to each. Other clients may treat some differently.</summary>
 public enum KafkaError : short
 {
     /// <summary>No error.</summary>

@@ -1,4 +1,4 @@
 namespace LogBroker.Kafka;
 
-/// <summary>Bytes are not the message that they should be. A connection that brings them is closed, as Kafka does.</summary>
+/// <summary>A message is malformed, or a request must get no response. The broker closes the connection, as Kafka does.</summary>
 public sealed class KafkaFormatException(string message) : Exception(message);

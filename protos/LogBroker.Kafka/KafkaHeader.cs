@@ -8,7 +8,7 @@ namespace LogBroker.Kafka;
 public readonly record struct KafkaHeader(short Key, short Version, int CorrelationId, string? ClientId)
 {
     /// <summary>Reads the header of a frame. For an unknown key or version, the reader stops after the client id.</summary>
-    /// <exception cref="KafkaFormatException">The bytes are no header.</exception>
+    /// <exception cref="KafkaFormatException">The bytes are not a valid header.</exception>
     public static KafkaHeader Read(ref KafkaReader reader)
     {
         // The client id keeps its old form in flexible versions.

@@ -5,12 +5,12 @@ using LogBroker.Protocol;
 namespace LogBroker.Kafka;
 
 /// <summary>
-/// Reads the primitives of Kafka's protocol from a frame. Never allocates more than the frame could have brought: lengths are compared with
-/// what is left, and the elements of all arrays together with a budget.
+/// Reads the primitives of Kafka's protocol from a frame. Allocations are bounded by the frame's size: each length is checked against the
+/// remaining bytes, and the total of array elements against <see cref="ElementsMax"/>.
 /// </summary>
 public ref struct KafkaReader
 {
-    /// <summary>Most elements in all arrays of one message.</summary>
+    /// <summary>The maximum number of elements in all arrays of one message.</summary>
     public const int ElementsMax = 1_000_000;
 
     private readonly NameCache? _names;
@@ -19,7 +19,7 @@ public ref struct KafkaReader
 
     /// <summary>Reads from the first byte on.</summary>
     /// <param name="bytes">A frame, or what is left of it.</param>
-    /// <param name="names">Strings that come again and again are taken from here.</param>
+    /// <param name="names">A cache of recurring strings, or null.</param>
     public KafkaReader(in ReadOnlySequence<byte> bytes, NameCache? names = null)
     {
         _bytes = new SequenceReader<byte>(bytes);
@@ -37,19 +37,19 @@ public ref struct KafkaReader
     public bool Bool() => Int8() != 0;
 
     /// <summary>One byte.</summary>
-    public sbyte Int8() => _bytes.TryRead(out byte value) ? (sbyte)value : throw Short();
+    public sbyte Int8() => _bytes.TryRead(out byte value) ? (sbyte)value : throw Truncated();
 
     /// <summary>Two bytes.</summary>
-    public short Int16() => _bytes.TryReadBigEndian(out short value) ? value : throw Short();
+    public short Int16() => _bytes.TryReadBigEndian(out short value) ? value : throw Truncated();
 
     /// <summary>Two bytes without a sign.</summary>
     public ushort UInt16() => (ushort)Int16();
 
     /// <summary>Four bytes.</summary>
-    public int Int32() => _bytes.TryReadBigEndian(out int value) ? value : throw Short();
+    public int Int32() => _bytes.TryReadBigEndian(out int value) ? value : throw Truncated();
 
     /// <summary>Eight bytes.</summary>
-    public long Int64() => _bytes.TryReadBigEndian(out long value) ? value : throw Short();
+    public long Int64() => _bytes.TryReadBigEndian(out long value) ? value : throw Truncated();
 
     /// <summary>A double.</summary>
     public double Float64() => BitConverter.Int64BitsToDouble(Int64());
@@ -60,7 +60,7 @@ public ref struct KafkaReader
         Span<byte> bytes = stackalloc byte[16];
         if (!_bytes.TryCopyTo(bytes))
         {
-            throw Short();
+            throw Truncated();
         }
 
         _bytes.Advance(bytes.Length);
@@ -89,7 +89,7 @@ public ref struct KafkaReader
         throw new KafkaFormatException("a varint is longer than 32 bits");
     }
 
-    /// <summary>A string that must be there.</summary>
+    /// <summary>A non-nullable string.</summary>
     public string String(bool isFlexible) => NullableString(isFlexible) ?? throw Null("string");
 
     /// <summary>A string or null.</summary>
@@ -105,7 +105,7 @@ public ref struct KafkaReader
         return _names is null ? Encoding.UTF8.GetString(utf8) : _names.Get(utf8);
     }
 
-    /// <summary>Bytes that must be there, as a copy.</summary>
+    /// <summary>Non-nullable bytes, as a copy.</summary>
     public byte[] Bytes(bool isFlexible) => NullableBytes(isFlexible) ?? throw Null("byte field");
 
     /// <summary>Bytes or null, as a copy.</summary>
@@ -115,7 +115,7 @@ public ref struct KafkaReader
         return length < 0 ? null : Take(length).ToArray();
     }
 
-    /// <summary>Record batches, not copied: they are read as long as the frame is there.</summary>
+    /// <summary>Record batches, not copied: they are valid only as long as the frame's buffer.</summary>
     public KafkaRecords Records(bool isFlexible)
     {
         int length = isFlexible ? CompactLength() : Int32();
@@ -128,7 +128,7 @@ public ref struct KafkaReader
         int count = isFlexible ? CompactLength() : Int32();
         if (count > _bytes.Remaining)
         {
-            throw Short();
+            throw Truncated();
         }
 
         _elementsLeft -= Math.Max(count, 0);
@@ -137,7 +137,7 @@ public ref struct KafkaReader
             : Math.Max(count, -1);
     }
 
-    /// <summary>An array of numbers; null when it is.</summary>
+    /// <summary>An array of numbers, or null.</summary>
     public int[]? Int32Array(bool isFlexible)
     {
         int count = Count(isFlexible);
@@ -148,7 +148,7 @@ public ref struct KafkaReader
 
         if (count * 4L > _bytes.Remaining)
         {
-            throw Short();
+            throw Truncated();
         }
 
         var values = new int[count];
@@ -160,11 +160,11 @@ public ref struct KafkaReader
         return values;
     }
 
-    /// <summary>An array of 64-bit numbers; null when it is.</summary>
+    /// <summary>An array of 64-bit numbers, or null.</summary>
     public long[]? Int64Array(bool isFlexible)
     {
         int count = Count(isFlexible);
-        long[]? values = count < 0 ? null : count * 8L > _bytes.Remaining ? throw Short() : new long[count];
+        long[]? values = count < 0 ? null : count * 8L > _bytes.Remaining ? throw Truncated() : new long[count];
         for (int i = 0; i < count; i++)
         {
             values![i] = Int64();
@@ -173,7 +173,7 @@ public ref struct KafkaReader
         return values;
     }
 
-    /// <summary>An array of bytes as numbers; null when it is.</summary>
+    /// <summary>An array of bytes as numbers, or null.</summary>
     public sbyte[]? Int8Array(bool isFlexible)
     {
         int count = Count(isFlexible);
@@ -191,7 +191,7 @@ public ref struct KafkaReader
         return values;
     }
 
-    /// <summary>An array of strings; null when it is.</summary>
+    /// <summary>An array of strings, or null.</summary>
     public string[]? StringArray(bool isFlexible)
     {
         int count = Count(isFlexible);
@@ -212,7 +212,7 @@ public ref struct KafkaReader
     /// <summary>Skips an unknown tagged field.</summary>
     public void Skip(uint size) => Take(size > int.MaxValue ? int.MaxValue : (int)size);
 
-    /// <summary>Passes over all tagged fields of a struct that has none of its own.</summary>
+    /// <summary>Skips all tagged fields, for a struct that defines none.</summary>
     public void SkipTags()
     {
         for (uint left = Varint(); left > 0; left--)
@@ -234,19 +234,19 @@ public ref struct KafkaReader
     /// <summary>The exception for a null where none is allowed.</summary>
     internal static KafkaFormatException Null(string what) => new($"a {what} is null that must not be");
 
-    private static KafkaFormatException Short() => new("the message ends too early");
+    private static KafkaFormatException Truncated() => new("the message ends too early");
 
     private int CompactLength()
     {
         uint value = Varint();
-        return value <= int.MaxValue ? (int)value - 1 : throw Short();
+        return value <= int.MaxValue ? (int)value - 1 : throw Truncated();
     }
 
     private ReadOnlySequence<byte> Take(int length)
     {
         if (length > _bytes.Remaining)
         {
-            throw Short();
+            throw Truncated();
         }
 
         ReadOnlySequence<byte> taken = _bytes.Sequence.Slice(_bytes.Position, length);

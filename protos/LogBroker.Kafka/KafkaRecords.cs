@@ -2,35 +2,38 @@ using System.Buffers;
 
 namespace LogBroker.Kafka;
 
-/// <summary>Record batches in a message: either bytes, or a length and a source that the sender writes from. Immutable.</summary>
+/// <summary>
+/// Record batches in a message: either bytes, or a length and a source (such as a log slice) that is read when the message is sent.
+/// Immutable.
+/// </summary>
 public readonly struct KafkaRecords
 {
-    private readonly bool _isThere;
+    private readonly bool _isPresent;
 
-    /// <summary>These bytes.</summary>
+    /// <summary>Creates records from bytes in memory.</summary>
     public KafkaRecords(in ReadOnlySequence<byte> bytes)
     {
-        _isThere = true;
+        _isPresent = true;
         Bytes = bytes;
         Length = checked((int)bytes.Length);
     }
 
-    /// <summary>So many bytes of a source; the output of the writer takes it (<see cref="IKafkaRecordsOutput"/>).</summary>
+    /// <summary>Creates records that stay in a source until an <see cref="IKafkaRecordsOutput"/> sends them.</summary>
     public KafkaRecords(object source, int length)
     {
-        _isThere = true;
+        _isPresent = true;
         Source = source;
         Length = length;
     }
 
-    /// <summary>No records field at all, which is not the same as an empty one.</summary>
+    /// <summary>A null records field, which differs from an empty one.</summary>
     public static KafkaRecords Null => default;
 
     /// <summary>A field without bytes.</summary>
     public static KafkaRecords Empty => new(ReadOnlySequence<byte>.Empty);
 
     /// <summary>True for <see cref="Null"/>.</summary>
-    public bool IsNull => !_isThere;
+    public bool IsNull => !_isPresent;
 
     /// <summary>The bytes, unless there is a <see cref="Source"/>.</summary>
     public ReadOnlySequence<byte> Bytes { get; }
@@ -43,12 +46,12 @@ public readonly struct KafkaRecords
 }
 
 /// <summary>
-/// An output that can put the bytes of a source of its own between those that are written to it, and that hears which errors are among
-/// them.
+/// An output that can insert the bytes of a source, such as a log slice, between the bytes written to it. It is also notified of each error
+/// code that is written.
 /// </summary>
 public interface IKafkaRecordsOutput : IBufferWriter<byte>
 {
-    /// <summary>The bytes of the source belong here.</summary>
+    /// <summary>Inserts the source's bytes at the current position.</summary>
     void Insert(object source, int length);
 
     /// <summary>An error code was written.</summary>

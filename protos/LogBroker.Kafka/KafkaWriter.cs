@@ -29,9 +29,9 @@ public readonly ref struct KafkaWriter(IBufferWriter<byte> output)
     public void ErrorCode(short value)
     {
         Int16(value);
-        if (value != 0 && output is IKafkaRecordsOutput listening)
+        if (value != 0 && output is IKafkaRecordsOutput recordsOutput)
         {
-            listening.NoteError(value);
+            recordsOutput.NoteError(value);
         }
     }
 
@@ -103,7 +103,7 @@ public readonly ref struct KafkaWriter(IBufferWriter<byte> output)
         output.Write(value);
     }
 
-    /// <summary>Record batches. Those of a source are left to the output.</summary>
+    /// <summary>Record batches. If they are in a source, the output inserts them.</summary>
     public void Records(in KafkaRecords value, bool isFlexible)
     {
         Count(value.IsNull ? -1 : value.Length, isFlexible);
@@ -172,7 +172,7 @@ public readonly ref struct KafkaWriter(IBufferWriter<byte> output)
         }
     }
 
-    /// <summary>A tagged field with what was written for it elsewhere.</summary>
+    /// <summary>A tagged field whose value is already serialized.</summary>
     public void Tag(uint tag, ReadOnlySpan<byte> value)
     {
         Varint(tag);

@@ -7,8 +7,9 @@ using Microsoft.AspNetCore.Connections;
 namespace LogBroker.Rpc.Server;
 
 /// <summary>
-/// The server's end of a direct connection (<see cref="DirectProtocol"/>). Its pipes belong to one call, from the moment that the ticket
-/// is accepted until <see cref="Release"/>. <see cref="Abort"/> is thread-safe.
+/// The server's end of a direct connection (<see cref="DirectProtocol"/>), which carries a call's messages outside HTTP/2. Its pipes belong
+/// to one call, from the moment that the call's one-time ticket is accepted until <see cref="Release"/>. <see cref="Abort"/> is
+/// thread-safe.
 /// </summary>
 internal sealed class DirectConnection
 {

@@ -9,8 +9,9 @@ using Microsoft.AspNetCore.Http;
 namespace LogBroker.Rpc.Server;
 
 /// <summary>
-/// Issues tickets to calls, and attaches each direct connection to the call whose ticket it presents. A ticket is valid once, and only
-/// while its call runs. It grants nothing by itself: no message moves until the caller has sent its switch marker on HTTP/2. Thread-safe.
+/// Issues tickets to calls, and attaches each direct connection (a second socket, outside HTTP/2; see <see cref="DirectProtocol"/>) to the
+/// call whose ticket it presents. A ticket is valid once, and only while its call runs. It grants nothing by itself: no message moves until
+/// the caller has sent its switch marker on HTTP/2. Thread-safe.
 /// </summary>
 internal sealed class DirectListener(GrpcServerOptions options)
 {
@@ -20,7 +21,7 @@ internal sealed class DirectListener(GrpcServerOptions options)
     private readonly ConcurrentDictionary<string, ServerCall> _tickets = new();
     private int _attached;
 
-    /// <summary>A direct connection is optional, so it leaves most of the connections to clients that need one.</summary>
+    /// <summary>Direct connections are optional, so they may use only an eighth of the connection limit.</summary>
     private long AttachedMax => Math.Min(options.ConnectionsMax, options.Descriptors.Limit - options.Descriptors.Reserve) / 8;
 
     /// <summary>Puts a ticket into the response headers of a call that asks for one and may have it. Returns it, or null.</summary>

@@ -6,7 +6,7 @@ namespace LogBroker.Rpc.Server;
 public interface ISocketOutput
 {
     /// <summary>
-    /// The non-blocking socket of a plaintext direct connection, else null. After a flush, bytes may be sent to it past the writer.
+    /// The non-blocking socket of a plaintext direct connection, else null. After a flush, bytes may be sent to it, bypassing the writer.
     /// </summary>
     SafeHandle? PlainSocket { get; }
 }

@@ -4,11 +4,11 @@ using System.Net.Sockets;
 namespace LogBroker.Rpc.Server;
 
 /// <summary>
-/// A socket stream that serves a client in a closed loop without thread hops. An asynchronous read is completed by two threads: .NET's
-/// event thread wakes one of the pool. When requests have followed responses quickly, the thread that has just responded instead sleeps
-/// in <c>poll</c> for a moment, and the kernel wakes it directly. One reader and one writer at a time.
+/// A socket stream that avoids thread hops for a client that sends each request right after the previous response. An asynchronous read is
+/// completed by two threads: .NET's event thread wakes a pool thread. When requests have followed responses quickly, the thread that has
+/// just responded instead sleeps in <c>poll</c> for a moment, and the kernel wakes it directly. One reader and one writer at a time.
 /// </summary>
-/// <remarks>Only one thread of the process sleeps so, and only while the thread pool has no work waiting.</remarks>
+/// <remarks>Only one thread of the process sleeps this way at a time, and only while the thread pool has no work waiting.</remarks>
 internal sealed class PingPongStream(Socket socket) : NetworkStream(socket)
 {
     private static readonly TimeSpan PollTime = TimeSpan.FromMilliseconds(1);

@@ -39,7 +39,7 @@ internal abstract class KafkaHandler<TRequest, TResponse>(KafkaApi api, short ve
     /// <inheritdoc/>
     public short VersionMax => versionMax;
 
-    /// <summary>The API's row of the permission table.</summary>
+    /// <summary>The ACL operations that this API requires.</summary>
     protected KafkaPermissions Permissions { get; } = KafkaPermissions.Of(api);
 
     /// <inheritdoc/>

@@ -39,7 +39,7 @@ internal sealed class KafkaCall(KafkaHeader header, KafkaClient client, Cancella
     public ValueTask NextAllowed => new(this, _next.Version);
 
     /// <summary>Lets the connection start the next request. Responses are still sent in request order.</summary>
-    public void AllowNext() => Allow(isLast: false);
+    public void AllowNext() => Allow(hasEnded: false);
 
     /// <summary>Disposes of an object once the response has been sent or abandoned.</summary>
     public void DisposeAtEnd(IDisposable resource) => (_disposables ??= []).Add(resource);
@@ -59,7 +59,7 @@ internal sealed class KafkaCall(KafkaHeader header, KafkaClient client, Cancella
         }
 
         _disposables = null;
-        Allow(isLast: true);
+        Allow(hasEnded: true);
     }
 
     void IValueTaskSource.GetResult(short token) => _next.GetResult(token);
@@ -71,11 +71,11 @@ internal sealed class KafkaCall(KafkaHeader header, KafkaClient client, Cancella
         _next.OnCompleted(continuation, state, token, flags);
 
     /// <summary>The next request starts on the thread that ends this one, but never inside its handler.</summary>
-    private void Allow(bool isLast)
+    private void Allow(bool hasEnded)
     {
         if (Interlocked.Exchange(ref _isNextAllowed, 1) == 0)
         {
-            _next.RunContinuationsAsynchronously = !isLast;
+            _next.RunContinuationsAsynchronously = !hasEnded;
             _next.SetResult(true);
         }
     }

@@ -24,13 +24,13 @@ internal sealed class KafkaClient(ClientConnection connection, TlsPeer? tls, Nam
     /// <summary>The Produce requests in flight.</summary>
     public ProduceRequests Produces { get; } = new();
 
-    /// <summary>True from its first Produce request on.</summary>
+    /// <summary>True once the client has sent a Produce request.</summary>
     public bool HasProduced { get; set; }
 
     /// <summary>Closes the connection after the response. Clients try another node only when they lose their connection.</summary>
     public bool ShouldTryAnotherNode { get; set; }
 
-    /// <summary>The group for which it last committed without being a member, or null.</summary>
+    /// <summary>The group for which the client last committed without being a member, or null. Repeats are not audited.</summary>
     public string? LastAuditedGroup { get; set; }
 
     /// <summary>The client software name from ApiVersions, or "".</summary>

@@ -61,8 +61,8 @@ internal static class KafkaErrors
     };
 
     /// <summary>
-    /// A batch with a wrong checksum was damaged in transit, and clients resend it. A malformed batch must get a different error, or three
-    /// of the clients would resend it forever.
+    /// A batch with a wrong checksum was damaged in transit, and clients resend it. A malformed batch must get a different error, or some
+    /// clients would resend it forever.
     /// </summary>
     private static KafkaError OfBatch(BrokerError error) => error.Code switch
     {

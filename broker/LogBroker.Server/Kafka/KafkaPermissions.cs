@@ -6,13 +6,13 @@ namespace LogBroker.Server;
 
 /// <summary>
 /// The ACL operation that a Kafka API requires on each resource type. A check returns null or the denial, which is audited; it throws for a
-/// resource type that the row lacks. In addition, responses omit the topics and groups that the caller may not describe.
+/// resource type for which the API has no operation. In addition, responses omit the topics and groups that the caller may not describe.
 /// </summary>
 internal readonly record struct KafkaPermissions(
     AccessOperation? Cluster = null, AccessOperation? Group = null, AccessOperation? Topic = null, AccessOperation? TransactionalId = null,
     bool AllowsAnonymous = false)
 {
-    /// <summary>The row of an API, as docs/reference/permissions.md lists it. An API without a row is never served.</summary>
+    /// <summary>The permissions of an API, as in docs/reference/permissions.md. An unlisted API is never served.</summary>
     public static KafkaPermissions Of(KafkaApi api) => api switch
     {
         KafkaApi.Produce => new(Topic: Write, TransactionalId: Write),
@@ -69,7 +69,7 @@ internal readonly record struct KafkaPermissions(
     /// <summary>Tests the operation on the topic itself, without auditing a denial.</summary>
     public bool AllowsTopic(Caller caller, string topic) => caller.May(Topic!.Value, AccessResource.Topic, topic);
 
-    /// <summary>Checks only the type of the given config resource. Node configs count as the cluster's.</summary>
+    /// <summary>Checks the permission that fits a config resource's type. Node configs need the cluster permission.</summary>
     public BrokerError? CheckConfig(Caller caller, sbyte resource, string name) =>
         resource == (sbyte)KafkaResource.Topic ? CheckTopic(caller, name)
         : resource == (sbyte)KafkaResource.Group ? CheckGroup(caller, name)

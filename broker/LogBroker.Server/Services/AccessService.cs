@@ -7,7 +7,7 @@ using LogBroker.Rpc.Server;
 
 namespace LogBroker.Server;
 
-/// <summary>logbroker.v1.Access: translates only.</summary>
+/// <summary>The gRPC service logbroker.v1.Access. Only translates between messages and broker calls.</summary>
 internal sealed class AccessService(IBroker broker)
 {
     /// <summary>Registers the methods.</summary>
@@ -40,10 +40,10 @@ internal sealed class AccessService(IBroker broker)
 
     private async Task<DeleteUserResponse> DeleteUser(DeleteUserRequest request, ServerCallContext context)
     {
-        Result<AccessChange[]> made = await context.ChangesOf(broker).ChangeAccess(
+        Result<AccessChange[]> applied = await context.ChangesOf(broker).ChangeAccess(
             state => state.MechanismsOf(request.Name).Select(mechanism => new AccessChange.OfUser(request.Name, mechanism, null)));
-        return made.IsOk && made.Value.Length > 0 ? new DeleteUserResponse() : ErrorMap.Refuse<DeleteUserResponse>(
-            context, made.Error ?? new BrokerError(ErrorCode.UnknownUser, $"user {ShownValue.Of(request.Name)} does not exist"));
+        return applied.IsOk && applied.Value.Length > 0 ? new DeleteUserResponse() : ErrorMap.Refuse<DeleteUserResponse>(
+            context, applied.Error ?? new BrokerError(ErrorCode.UnknownUser, $"user {ShownValue.Of(request.Name)} does not exist"));
     }
 
     private Task<ListUsersResponse> ListUsers(ListUsersRequest request, ServerCallContext context) =>

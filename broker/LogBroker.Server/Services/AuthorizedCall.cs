@@ -12,7 +12,7 @@ namespace LogBroker.Server;
 internal sealed class AuthorizedCall(Caller caller, string clientId) : IAuthorizedCall
 {
     /// <summary>Health probes need no authentication.</summary>
-    private const string Probe = "/grpc.health.v1.Health/Check";
+    private const string HealthCheckMethod = "/grpc.health.v1.Health/Check";
 
     private volatile Allowed? _allowed;
 
@@ -33,7 +33,7 @@ internal sealed class AuthorizedCall(Caller caller, string clientId) : IAuthoriz
     /// <summary>Authenticates a call before any of its messages is read. Returns the error status, or null.</summary>
     public static async ValueTask<Google.Rpc.Status?> AdmitAsync(HttpContext context, IMethod method, IBroker broker)
     {
-        if (method.FullName == Probe)
+        if (method.FullName == HealthCheckMethod)
         {
             return null;
         }
@@ -72,7 +72,7 @@ internal sealed class AuthorizedCall(Caller caller, string clientId) : IAuthoriz
     /// <inheritdoc/>
     public string? Recheck() => caller.Revalidate() ?? CheckAgain()?.Message;
 
-    /// <summary>Ends the call now if the next <see cref="Recheck"/> would. For streams, before they send records.</summary>
+    /// <summary>Ends the call now if the next <see cref="Recheck"/> would. Streams call it before they send records.</summary>
     public void RequireValid()
     {
         if (Recheck() is { } why)

@@ -8,7 +8,7 @@ namespace LogBroker.Server;
 /// <summary>Descriptions of the cluster as messages of the public API. Pure.</summary>
 internal static class ClusterMessages
 {
-    /// <summary>A node as clients need it.</summary>
+    /// <summary>Describes a node for clients.</summary>
     public static Node ToNode(NodeRecord record, GrpcAddresses addresses) => new()
     {
         NodeId = record.Node.Value,
@@ -17,7 +17,9 @@ internal static class ClusterMessages
         Version = record.Version,
     };
 
-    /// <summary>Describes a node for operators. <paramref name="self"/> is this node's own data, whether registered or not.</summary>
+    /// <summary>
+    /// Describes a node for operators. <paramref name="self"/> is set for the local node, which may not be registered yet.
+    /// </summary>
     public static NodeInfo ToInfo(NodeDescription node, Node? self, GrpcAddresses addresses) => new()
     {
         NodeId = node.Node.Value,
@@ -76,7 +78,7 @@ internal static class ClusterMessages
             : null;
     }
 
-    /// <summary>True when <paramref name="name"/> comes after <paramref name="last"/> in the order of a description.</summary>
+    /// <summary>True when <paramref name="name"/> comes after <paramref name="last"/>, ordered by topic, then partition.</summary>
     public static bool IsAfter(TopicPartition name, TopicPartition last)
     {
         int topics = string.CompareOrdinal(name.Topic, last.Topic);

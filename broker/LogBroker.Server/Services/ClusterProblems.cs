@@ -40,7 +40,7 @@ internal static class ClusterProblems
         return [.. problems.OrderByDescending(problem => problem.Critical)];
     }
 
-    /// <summary>A stall of this node, or that it has not caught up with its controller.</summary>
+    /// <summary>This node's own problems: it is stalled, or has not caught up with the controller's metadata.</summary>
     public static List<Problem> OfNode(IBroker broker)
     {
         var problems = new List<Problem>();

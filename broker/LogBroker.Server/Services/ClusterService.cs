@@ -8,7 +8,7 @@ using LogBroker.Rpc.Server;
 
 namespace LogBroker.Server;
 
-/// <summary>logbroker.v1.Cluster: translates only.</summary>
+/// <summary>The gRPC service logbroker.v1.Cluster. Only translates between messages and broker calls.</summary>
 internal sealed class ClusterService(IBroker broker, NodeFacts facts)
 {
     private const int TopicsPerRequestMax = 1_000;
@@ -46,16 +46,16 @@ internal sealed class ClusterService(IBroker broker, NodeFacts facts)
         ClusterDescription cluster = _recent.Get();
         response.Nodes.Add(KnownNodes(cluster, context.Addresses));
         response.RemovedNodeIds.Add(cluster.Removed.Select(node => node.Value));
-        BrokerError? mayMissTopics = broker.NotReady ?? broker.Health.Outdated;
+        BrokerError? staleError = broker.NotReady ?? broker.Health.Outdated;
         foreach (string name in request.Topics)
         {
             if (broker.DescribeTopic(name) is { IsOk: true } described)
             {
                 response.Topics.Add(ToMessage(described.Value));
             }
-            else if (mayMissTopics is not null)
+            else if (staleError is not null)
             {
-                return Task.FromResult(ErrorMap.Refuse<GetMetadataResponse>(context, mayMissTopics));
+                return Task.FromResult(ErrorMap.Refuse<GetMetadataResponse>(context, staleError));
             }
         }
 
@@ -72,7 +72,7 @@ internal sealed class ClusterService(IBroker broker, NodeFacts facts)
         };
         foreach (var partition in topic.Partitions)
         {
-            var one = new PartitionMetadata
+            var metadata = new PartitionMetadata
             {
                 Partition = partition.Partition,
                 LeaderNodeId = partition.Leader.Value,
@@ -80,11 +80,11 @@ internal sealed class ClusterService(IBroker broker, NodeFacts facts)
             };
             if (partition.State == Metadata.PartitionState.Quarantined)
             {
-                one.Error = ErrorMap.ToStatus(Quarantined(topic.Name, partition));
+                metadata.Error = ErrorMap.ToStatus(Quarantined(topic.Name, partition));
             }
 
-            one.ReplicaNodeIds.Add(_recent.Replicas(new TopicPartition(topic.Name, partition.Partition)).Select(node => node.Value));
-            message.Partitions.Add(one);
+            metadata.ReplicaNodeIds.Add(_recent.Replicas(new TopicPartition(topic.Name, partition.Partition)).Select(node => node.Value));
+            message.Partitions.Add(metadata);
         }
 
         return message;

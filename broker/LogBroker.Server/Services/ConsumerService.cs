@@ -7,7 +7,7 @@ using LogBroker.Rpc.Server;
 
 namespace LogBroker.Server;
 
-/// <summary>logbroker.v1.Consumer: translates only.</summary>
+/// <summary>The gRPC service logbroker.v1.Consumer. Only translates between messages and broker calls.</summary>
 internal sealed class ConsumerService(IBroker broker, StreamLimits limits)
 {
     /// <summary>Registers the methods.</summary>
@@ -100,30 +100,31 @@ internal sealed class ConsumerService(IBroker broker, StreamLimits limits)
         }
 
         var response = new ListOffsetsResponse();
-        foreach (var one in request.Partitions)
+        foreach (var partition in request.Partitions)
         {
-            response.Partitions.Add(await ListOne(one, request.Isolation, context));
+            response.Partitions.Add(await ListOffset(partition, request.Isolation, context));
         }
 
         return response;
     }
 
-    private async ValueTask<ListedOffset> ListOne(ListOffsetsPartition one, Isolation isolation, ServerCallContext context)
+    private async ValueTask<ListedOffset> ListOffset(ListOffsetsPartition partition, Isolation isolation, ServerCallContext context)
     {
-        var listed = new ListedOffset { Topic = one.Topic, Partition = one.Partition, TimestampMs = -1 };
-        var query = QueryOf(one.Position, "position");
+        var listed = new ListedOffset { Topic = partition.Topic, Partition = partition.Partition, TimestampMs = -1 };
+        var query = QueryOf(partition.Position, "position");
         var error = query.Error;
         if (error is null)
         {
-            var requested = query.Value with { WithAge = one.WithAge, ReadsUncommitted = isolation == Isolation.Uncommitted };
-            var found = await broker.FindOffset(new TopicPartition(one.Topic, one.Partition), requested, context.CancellationToken);
+            var requested = query.Value with { WithAge = partition.WithAge, ReadsUncommitted = isolation == Isolation.Uncommitted };
+            var found = await broker.FindOffset(
+                new TopicPartition(partition.Topic, partition.Partition), requested, context.CancellationToken);
             error = found.Error;
             if (error is null)
             {
                 listed.Offset = found.Value.Offset.Value;
                 listed.TimestampMs = found.Value.TimestampMs;
                 listed.LeaderEpoch = found.Value.LeaderEpoch.Value;
-                if (one.WithAge)
+                if (partition.WithAge)
                 {
                     listed.AgeMs = found.Value.AgeMs;
                     listed.OnlyMarkersFollow = found.Value.OnlyMarkersFollow;

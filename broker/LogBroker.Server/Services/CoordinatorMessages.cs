@@ -6,7 +6,7 @@ using Wire = LogBroker.Protocol.V1;
 
 namespace LogBroker.Server;
 
-/// <summary>The response that locates a coordinator of any kind.</summary>
+/// <summary>Builds the FindCoordinator response, for groups and for transactions.</summary>
 internal static class CoordinatorMessages
 {
     public static Wire.FindCoordinatorResponse ResponseOf(

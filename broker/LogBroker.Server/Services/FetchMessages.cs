@@ -9,7 +9,9 @@ using LogBroker.Storage;
 
 namespace LogBroker.Server;
 
-/// <summary>A fetch response: for each partition its header fields, and the slice that follows them. It does not own the slices.</summary>
+/// <summary>
+/// A fetch response: for each partition its header fields, and the log slice that follows them. It does not own the slices.
+/// </summary>
 internal sealed class FetchOut
 {
     public List<(FetchedHead Head, LogSlice Slice)> Partitions { get; } = [];
@@ -29,7 +31,7 @@ internal sealed class FetchOut
     }
 }
 
-/// <summary>Writes envelope and slices straight into the response. Thread-safe.</summary>
+/// <summary>Writes the header fields and log slices straight into the response. Thread-safe.</summary>
 internal sealed class FetchOutMarshaller : Marshaller<FetchOut>
 {
     public override int GetSize(FetchOut message)
@@ -72,7 +74,7 @@ internal sealed class FetchOutMarshaller : Marshaller<FetchOut>
     }
 }
 
-/// <summary>An event of a read stream: a frame with its slice, or a control event.</summary>
+/// <summary>An event of a read stream: a frame (a header and a log slice of batches), or a control event.</summary>
 internal sealed class ReadOut
 {
     public ReadFrameHead Head { get; init; }

@@ -52,7 +52,7 @@ internal static class GroupMessages
         return held;
     }
 
-    /// <summary>An assignment.</summary>
+    /// <summary>Converts an assignment.</summary>
     public static Wire.JoinResponse ToMessage(MemberMessage.Assigned assigned)
     {
         var message = new Wire.Assignment
@@ -65,7 +65,7 @@ internal static class GroupMessages
         return new Wire.JoinResponse { Assignment = message };
     }
 
-    /// <summary>A committed offset.</summary>
+    /// <summary>Converts a committed offset.</summary>
     public static Wire.CommittedOffset ToMessage(StoredOffset stored) => new()
     {
         Topic = stored.Partition.Topic,
@@ -77,7 +77,7 @@ internal static class GroupMessages
         LostOffset = stored.LostOffset,
     };
 
-    /// <summary>A group in a list.</summary>
+    /// <summary>Converts an entry of the group list.</summary>
     public static Wire.ListGroupsResponse.Types.ListedGroup ToMessage(GroupListing listing) => new()
     {
         Group = listing.Group,
@@ -88,7 +88,7 @@ internal static class GroupMessages
         ProtocolType = listing.Kafka.ProtocolType,
     };
 
-    /// <summary>A group.</summary>
+    /// <summary>Converts a group's description.</summary>
     public static Wire.DescribeGroupResponse ToMessage(DescribedGroup described, TopicCatalog topics)
     {
         var group = described.Group;

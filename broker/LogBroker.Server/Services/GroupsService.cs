@@ -7,7 +7,7 @@ using Wire = LogBroker.Protocol.V1;
 
 namespace LogBroker.Server;
 
-/// <summary>logbroker.v1.Groups: translates only.</summary>
+/// <summary>The gRPC service logbroker.v1.Groups. Only translates between messages and broker calls.</summary>
 internal sealed class GroupsService(IBroker broker, NodeFacts facts)
 {
     private const int DescribeConcurrency = 64;

@@ -7,8 +7,9 @@ using Wire = LogBroker.Protocol.V1;
 namespace LogBroker.Server;
 
 /// <summary>
-/// One member's stream. Only the newest assignment and the newest heartbeat response are kept, so a client that does not read costs no
-/// memory. The next heartbeat is read after the previous one got its response. Owned by its call; the broker invokes the callbacks.
+/// The Join stream of one group member. Only the newest assignment and the newest heartbeat response are kept, so a client that does not
+/// read costs no memory. The next heartbeat is read after the previous one got its response. Used only by its gRPC call, except for the
+/// callbacks, which the broker invokes.
 /// </summary>
 internal sealed class JoinStream(
     IAsyncStreamReader<Wire.JoinRequest> requests,

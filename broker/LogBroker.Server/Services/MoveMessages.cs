@@ -4,7 +4,7 @@ using LogBroker.Protocol.V1;
 
 namespace LogBroker.Server;
 
-/// <summary>Plans and moves as messages of the public API. Pure.</summary>
+/// <summary>Converts reassignment plans and reassignments (moves) to messages of the public API. Pure.</summary>
 internal static class MoveMessages
 {
     /// <summary>A plan, without the topics that the caller may not describe.</summary>
@@ -33,7 +33,7 @@ internal static class MoveMessages
         },
     };
 
-    /// <summary>A move. The states of the API are those of the broker, one higher.</summary>
+    /// <summary>Converts a move. The API's state numbers are the broker's plus one.</summary>
     public static MoveInfo ToInfo(PartitionMove move) => new()
     {
         Topic = move.Partition.Topic,

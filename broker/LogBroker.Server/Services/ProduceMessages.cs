@@ -19,7 +19,7 @@ internal sealed class ProduceIn
 
     public int ClientIdBytes { get; init; }
 
-    /// <summary>Cut off after the longest valid id and a byte.</summary>
+    /// <summary>Truncated to one byte more than the longest valid id, so that an overlong id is still rejected.</summary>
     public string TransactionalId { get; init; } = "";
 
     public ProduceHead Head { get; init; }

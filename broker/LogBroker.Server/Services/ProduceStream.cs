@@ -10,8 +10,8 @@ namespace LogBroker.Server;
 
 /// <summary>
 /// One produce stream. Its reader submits batches to the broker in order. Results arrive on the broker's threads and are queued for the
-/// writer, which drains the queue before each flush. A result that is ready during submission is sent on the reader's thread. Owned by one
-/// call.
+/// writer, which drains the queue before each flush. A result that is ready during submission is sent on the reader's thread. Each gRPC
+/// call has its own.
 /// </summary>
 internal sealed class ProduceStream : IProduceCallback, IDisposable
 {

@@ -8,7 +8,7 @@ using LogBroker.Rpc.Server;
 
 namespace LogBroker.Server;
 
-/// <summary>logbroker.v1.Producer: translates only.</summary>
+/// <summary>The gRPC service logbroker.v1.Producer. Only translates between messages and broker calls.</summary>
 internal sealed class ProducerService(IBroker broker, StreamLimits limits)
 {
     /// <summary>Registers the methods.</summary>

@@ -7,7 +7,7 @@ using LogBroker.Rpc.Server;
 
 namespace LogBroker.Server;
 
-/// <summary>One Read call: a long poll in a loop, with control events between the frames. Owned by its call.</summary>
+/// <summary>One Read call: a long poll in a loop, with control events between the frames that carry batches. Not thread-safe.</summary>
 internal sealed class ReadStream(
     IBroker broker,
     StreamLimits limits,

@@ -6,7 +6,7 @@ using LogBroker.Protocol.V1;
 
 namespace LogBroker.Server;
 
-/// <summary>The methods of logbroker.v1.Cluster that change its nodes and move replicas: translates only.</summary>
+/// <summary>The methods of logbroker.v1.Cluster that add or remove nodes and move replicas. Only translates to broker calls.</summary>
 internal sealed class ReassignmentMethods(IBroker broker, RecentDescription recent)
 {
     /// <summary>Registers the methods.</summary>

@@ -10,11 +10,11 @@ namespace LogBroker.Server;
 
 /// <summary>
 /// One Search call. A few workers take its partitions from a queue, search one step of each, and requeue them. A worker releases its slot
-/// before it sends, so a client that does not read blocks no other search. Owned by its call.
+/// in the <see cref="SearchLimiter"/> before it sends, so a client that does not read blocks no other search. Each gRPC call has its own.
 /// </summary>
 internal sealed class SearchStream : IDisposable
 {
-    /// <summary>Bytes of the log in one step.</summary>
+    /// <summary>The bytes of the log that one step searches.</summary>
     private const int StepBytes = 1024 * 1024;
 
     private static readonly TimeSpan ProgressInterval = TimeSpan.FromMilliseconds(100);
@@ -96,10 +96,11 @@ internal sealed class SearchStream : IDisposable
         var named = new HashSet<int>();
         for (int i = 0; error is null && i < request.Partitions.Count; i++)
         {
-            SearchPartition one = request.Partitions[i];
-            error = ErrorMap.OutOfRange($"partitions[{i}].from_offset", one.FromOffset, 0, long.MaxValue)
-                ?? ErrorMap.OutOfRange($"partitions[{i}].until_offset", one.UntilOffset, 0, long.MaxValue)
-                ?? (named.Add(one.Partition) ? null : ErrorMap.Invalid($"partitions[{i}].partition", $"{one.Partition}", "is named twice"));
+            SearchPartition partition = request.Partitions[i];
+            error = ErrorMap.OutOfRange($"partitions[{i}].from_offset", partition.FromOffset, 0, long.MaxValue)
+                ?? ErrorMap.OutOfRange($"partitions[{i}].until_offset", partition.UntilOffset, 0, long.MaxValue)
+                ?? (named.Add(partition.Partition) ? null
+                    : ErrorMap.Invalid($"partitions[{i}].partition", $"{partition.Partition}", "is named twice"));
         }
 
         return error;

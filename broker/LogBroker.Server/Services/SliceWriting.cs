@@ -7,8 +7,8 @@ using LogBroker.Storage;
 namespace LogBroker.Server;
 
 /// <summary>
-/// Writes a slice into a response. A plaintext direct connection takes it without a copy. Otherwise it is copied once, in pieces of at
-/// most <see cref="ChunkBytesMax"/>, so that little is buffered.
+/// Writes a log slice into a response. A plaintext direct connection (a second socket, outside HTTP/2) sends it without a copy. Otherwise
+/// it is copied once, in pieces of at most <see cref="ChunkBytesMax"/>, so that little is buffered.
 /// </summary>
 internal static class SliceWriting
 {
@@ -71,7 +71,7 @@ internal static class SliceWriting
             at += sent;
             if (at < slice.Length)
             {
-                // If nothing was sent, zero-copy may be unsupported, as on the portable disk.
+                // If nothing was sent, zero-copy may be unsupported, as with the portable (non-Linux) disk implementation.
                 at += WriteChunk(slice, at, output, sent > 0 ? SocketWaitBytes : ChunkBytesMax);
             }
         }

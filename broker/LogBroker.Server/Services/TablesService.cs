@@ -9,7 +9,7 @@ using WireFreshness = LogBroker.Protocol.V1.TableFreshness;
 
 namespace LogBroker.Server;
 
-/// <summary>logbroker.v1.Tables: translates only.</summary>
+/// <summary>The gRPC service logbroker.v1.Tables, which reads compacted topics by key. Only translates to broker calls.</summary>
 internal sealed class TablesService(IBroker broker)
 {
     /// <summary>Registers the methods.</summary>
@@ -32,17 +32,17 @@ internal sealed class TablesService(IBroker broker)
     {
         AuthorizedCall call = AuthorizedCall.Of(context);
         var output = new BufferedResponses<TableStreamGetResponse>(responses, context);
-        using var end = CancellationTokenSource.CreateLinkedTokenSource(context.CancellationToken, context.Stopping);
-        while (await requests.MoveNext(end.Token))
+        using var abort = CancellationTokenSource.CreateLinkedTokenSource(context.CancellationToken, context.Stopping);
+        while (await requests.MoveNext(abort.Token))
         {
-            await call.Throttle.WaitAsync(QuotaKeys.RequestPercentage, end.Token);
+            await call.Throttle.WaitAsync(QuotaKeys.RequestPercentage, abort.Token);
             call.RequireValid();
             ValueTask<Result<TableGetResponse>> finding;
             using (call.Throttle.TimeRequest())
             {
                 finding = CallPermissions.Check(call.Caller, requests.Current) is { } denied
                     ? new(denied)
-                    : FindAsync(requests.Current, call.Throttle, end.Token);
+                    : FindAsync(requests.Current, call.Throttle, abort.Token);
             }
 
             Result<TableGetResponse> found = await finding;

@@ -9,7 +9,7 @@ using LogBroker.Storage;
 
 namespace LogBroker.Server;
 
-/// <summary>logbroker.v1.Topics: translates only.</summary>
+/// <summary>The gRPC service logbroker.v1.Topics. Only translates between messages and broker calls.</summary>
 internal sealed class TopicsService(IBroker broker)
 {
     private const int RequestIdBytesMax = 64;
@@ -87,9 +87,9 @@ internal sealed class TopicsService(IBroker broker)
             return ErrorMap.Refuse<Topic>(context, error);
         }
 
-        if (request.Set.Keys.FirstOrDefault(request.Unset.Contains) is { } both)
+        if (request.Set.Keys.FirstOrDefault(request.Unset.Contains) is { } conflictingKey)
         {
-            return ErrorMap.Refuse<Topic>(context, ErrorMap.Invalid("unset", ShownValue.Of(both), "is in `set` as well"));
+            return ErrorMap.Refuse<Topic>(context, ErrorMap.Invalid("unset", ShownValue.Of(conflictingKey), "is in `set` as well"));
         }
 
         var command = new AlterTopicCommand(request.Name, request.Set, request.Unset, request.ValidateOnly);
@@ -129,14 +129,14 @@ internal sealed class TopicsService(IBroker broker)
         }
 
         var error = ErrorMap.TooMany("partitions", request.Partitions.Count, Limits.PartitionsPerFetchMax);
-        // All are checked before the first is changed.
+        // Pass 0 validates all partitions, before pass 1 changes any.
         for (int pass = request.ValidateOnly ? 1 : 0; error is null && pass < 2; pass++)
         {
             var response = new DeleteRecordsResponse();
-            foreach (var one in request.Partitions)
+            foreach (var requested in request.Partitions)
             {
                 var result = await context.ChangesOf(broker).DeleteRecords(
-                    new TopicPartition(request.Topic, one.Partition), new Offset(one.BeforeOffset),
+                    new TopicPartition(request.Topic, requested.Partition), new Offset(requested.BeforeOffset),
                     request.ValidateOnly || pass == 0);
                 error ??= result.Error;
                 if (error is not null)
@@ -144,7 +144,7 @@ internal sealed class TopicsService(IBroker broker)
                     break;
                 }
 
-                response.Partitions.Add(new DeletedRecords { Partition = one.Partition, LogStartOffset = result.Value.Value });
+                response.Partitions.Add(new DeletedRecords { Partition = requested.Partition, LogStartOffset = result.Value.Value });
             }
 
             if (error is null && pass == 1)

@@ -9,7 +9,7 @@ using Wire = LogBroker.Protocol.V1;
 
 namespace LogBroker.Server;
 
-/// <summary>logbroker.v1.Transactions: translates only.</summary>
+/// <summary>The gRPC service logbroker.v1.Transactions. Only translates between messages and broker calls.</summary>
 internal sealed class TransactionsService(IBroker broker, NodeFacts facts)
 {
     private const int TimeoutMsDefault = 60_000;
@@ -82,8 +82,8 @@ internal sealed class TransactionsService(IBroker broker, NodeFacts facts)
         Wire.TransactionalProducer producer = request.Producer ?? new();
         var caller = new TransactionCaller(
             producer.TransactionalId, new ProducerIdentity(new ProducerId(producer.ProducerId), EpochOf(producer)));
-        var how = new TransactionEnd(request.Commit, BumpsEpoch: true);
-        return Respond(caller.Id, await broker.Transactions.End(caller, how, context.CancellationToken), context);
+        var end = new TransactionEnd(request.Commit, BumpsEpoch: true);
+        return Respond(caller.Id, await broker.Transactions.End(caller, end, context.CancellationToken), context);
     }
 
     private async Task<Wire.ListTransactionsResponse> List(Wire.ListTransactionsRequest request, ServerCallContext context)

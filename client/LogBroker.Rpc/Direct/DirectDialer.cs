@@ -4,7 +4,9 @@ using System.Text;
 
 namespace LogBroker.Rpc;
 
-/// <summary>Opens a direct connection to the address of a channel, with the channel's TLS, and presents a ticket.</summary>
+/// <summary>
+/// Opens a direct connection (<see cref="DirectProtocol"/>) to the address of a channel, with the channel's TLS, and presents a ticket.
+/// </summary>
 internal static class DirectDialer
 {
     private const int KeepAliveSeconds = 10;

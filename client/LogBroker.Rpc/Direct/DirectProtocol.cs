@@ -14,7 +14,7 @@ internal static class DirectProtocol
     /// <summary>The response header that has the ticket.</summary>
     public const string TicketHeader = "logbroker-direct-ticket";
 
-    /// <summary>A ticket is this many random hexadecimal digits.</summary>
+    /// <summary>A ticket is this many random hexadecimal digits. It ties a direct connection to its call, and is valid once.</summary>
     public const int TicketBytes = 64;
 
     /// <summary>The flag byte of <see cref="SwitchMarker"/>. No message of gRPC has it.</summary>

@@ -1,8 +1,9 @@
 namespace LogBroker.Rpc;
 
 /// <summary>
-/// Moves the messages of one call to a direct connection, and owns that connection. It connects in the background while the call runs
-/// on HTTP/2, so an attempt that fails delays nothing. <see cref="Close"/> is thread-safe; the rest belongs to the call's reader.
+/// Moves the messages of one call to a direct connection (<see cref="DirectProtocol"/>), and owns that connection. It connects in the
+/// background while the call runs on HTTP/2, so an attempt that fails delays nothing. <see cref="Close"/> is thread-safe; only the call's
+/// reader uses the other members.
 /// </summary>
 /// <param name="call">The call.</param>
 /// <param name="switchRequests">Makes the call's writer continue on a connection.</param>
@@ -48,7 +49,9 @@ internal sealed class DirectUpgrade(ClientCall call, Func<Stream, Task> switchRe
         return Stream.Null;
     }
 
-    /// <summary>Ends the call because the connection has ended without a marker. Responses may be lost, so it never ends with OK.</summary>
+    /// <summary>
+    /// Ends the call because the connection has ended without a switch marker. Responses may be lost, so it never ends with OK.
+    /// </summary>
     public async Task<RpcException> FailAsync(Exception cause)
     {
         Close();
@@ -85,7 +88,7 @@ internal sealed class DirectUpgrade(ClientCall call, Func<Stream, Task> switchRe
         await switchRequests(stream).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
     }
 
-    /// <summary>Waits for the end of the HTTP/2 response. Its pings notice a server that has died or hangs.</summary>
+    /// <summary>Waits for the end of the HTTP/2 response. HTTP/2's pings detect a server that has died or hangs.</summary>
     private async Task WatchAsync(Stream http2)
     {
         try

@@ -11,13 +11,14 @@ internal sealed class AlterClientQuotasHandler(IBroker broker)
 {
     /// <inheritdoc/>
     protected override async ValueTask<AlterClientQuotasResponse> ExecuteAsync(
-        AlterClientQuotasRequest request, Caller caller, BrokerError? refusal, short version, CancellationToken cancellation)
+        AlterClientQuotasRequest request, Caller caller, BrokerError? forwardError, short version, CancellationToken cancellation)
     {
-        refusal = Permissions.CheckCluster(caller) ?? refusal;
+        // Either error fails every entry; a denial takes precedence.
+        forwardError = Permissions.CheckCluster(caller) ?? forwardError;
         var entries = new List<AlterClientQuotasResponse.EntryData>();
         foreach (AlterClientQuotasRequest.EntryData entry in request.Entries)
         {
-            AdminError error = AdminErrors.Of(refusal ?? await AlterAsync(entry, request.ValidateOnly, caller, cancellation));
+            AdminError error = AdminErrors.Of(forwardError ?? await AlterAsync(entry, request.ValidateOnly, caller, cancellation));
             entries.Add(new()
             {
                 ErrorCode = error.Code,

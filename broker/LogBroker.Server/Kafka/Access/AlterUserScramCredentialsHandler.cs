@@ -12,17 +12,18 @@ internal sealed class AlterUserScramCredentialsHandler(IBroker broker)
 {
     /// <inheritdoc/>
     protected override async ValueTask<AlterUserScramCredentialsResponse> ExecuteAsync(
-        AlterUserScramCredentialsRequest request, Caller caller, BrokerError? refusal, short version, CancellationToken cancellation)
+        AlterUserScramCredentialsRequest request, Caller caller, BrokerError? forwardError, short version, CancellationToken cancellation)
     {
-        refusal = Permissions.CheckCluster(caller) ?? refusal;
+        // Either error fails every user; a denial takes precedence.
+        forwardError = Permissions.CheckCluster(caller) ?? forwardError;
         IEnumerable<Alteration> alterations = request.Deletions.Select(d => new Alteration(d.Name, d.Mechanism, null))
             .Concat(request.Upsertions.Select(u => new Alteration(u.Name, u.Mechanism, u)));
         var results = new List<AlterUserScramCredentialsResponse.AlterUserScramCredentialsResult>();
         foreach (IGrouping<string, Alteration> perUser in alterations.GroupBy(alteration => alteration.User))
         {
             var changes = new List<AccessChange.OfUser>();
-            AdminError error = refusal is not null
-                ? AdminErrors.Of(refusal)
+            AdminError error = forwardError is not null
+                ? AdminErrors.Of(forwardError)
                 : perUser.Select(alteration => Plan(alteration, changes)).FirstOrDefault(planned => planned.IsError);
             if (!error.IsError)
             {

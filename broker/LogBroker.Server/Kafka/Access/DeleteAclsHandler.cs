@@ -10,12 +10,12 @@ internal sealed class DeleteAclsHandler(IBroker broker)
 {
     /// <inheritdoc/>
     protected override async ValueTask<DeleteAclsResponse> ExecuteAsync(
-        DeleteAclsRequest request, Caller caller, BrokerError? refusal, short version, CancellationToken cancellation)
+        DeleteAclsRequest request, Caller caller, BrokerError? forwardError, short version, CancellationToken cancellation)
     {
         AccessRuleFilter[] filters = Array.ConvertAll(request.Filters, f => KafkaAcls.FilterOf(
             f.ResourceTypeFilter, f.ResourceNameFilter, f.PatternTypeFilter,
             f.PrincipalFilter, f.HostFilter, f.Operation, f.PermissionType));
-        AdminError error = KafkaAcls.Refusal(caller, Permissions, refusal);
+        AdminError error = KafkaAcls.Refusal(caller, Permissions, forwardError);
         AccessRule[] deleted = [];
         if (!error.IsError)
         {

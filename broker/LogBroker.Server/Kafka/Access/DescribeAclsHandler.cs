@@ -9,17 +9,17 @@ internal sealed class DescribeAclsHandler(IBroker broker)
     : KafkaHandler<DescribeAclsRequest, DescribeAclsResponse>(KafkaApi.DescribeAcls, 1, 3)
 {
     /// <inheritdoc/>
-    protected override ValueTask<DescribeAclsResponse?> RespondAsync(DescribeAclsRequest requested, KafkaCall call)
+    protected override ValueTask<DescribeAclsResponse?> RespondAsync(DescribeAclsRequest request, KafkaCall call)
     {
         AdminError error = KafkaAcls.Refusal(call.Caller, Permissions, null);
         IEnumerable<AccessRule> rules = error.IsError ? [] : broker.Access.State.Rules.Find(KafkaAcls.FilterOf(
-            requested.ResourceTypeFilter, requested.ResourceNameFilter, requested.PatternTypeFilter,
-            requested.PrincipalFilter, requested.HostFilter, requested.Operation, requested.PermissionType));
+            request.ResourceTypeFilter, request.ResourceNameFilter, request.PatternTypeFilter,
+            request.PrincipalFilter, request.HostFilter, request.Operation, request.PermissionType));
         return new(new DescribeAclsResponse
         {
             ErrorCode = error.Code,
             ErrorMessage = error.Message,
-            Resources = [.. rules.GroupBy(rule => (rule.Resource, rule.Name, rule.Pattern)).Select(same => ToWire([.. same]))],
+            Resources = [.. rules.GroupBy(rule => (rule.Resource, rule.Name, rule.Pattern)).Select(group => ToWire([.. group]))],
         });
     }
 

@@ -20,7 +20,7 @@ internal sealed class DescribeUserScramCredentialsHandler(IBroker broker)
         {
             ErrorCode = error.Code,
             ErrorMessage = error.Message,
-            Results = [.. users.CountBy(user => user).Select(same => ToWire(state, same.Key, isDuplicate: same.Value > 1))],
+            Results = [.. users.CountBy(user => user).Select(counted => ToWire(state, counted.Key, isDuplicate: counted.Value > 1))],
         });
     }
 

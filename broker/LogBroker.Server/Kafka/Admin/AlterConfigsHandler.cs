@@ -14,24 +14,29 @@ internal sealed class AlterConfigsHandler(IBroker broker)
 
     /// <inheritdoc/>
     protected override async ValueTask<AlterConfigsResponse> ExecuteAsync(
-        AlterConfigsRequest request, Caller caller, BrokerError? refusal, short version, CancellationToken cancellation)
+        AlterConfigsRequest request, Caller caller, BrokerError? forwardError, short version, CancellationToken cancellation)
     {
         var responses = new List<AlterConfigsResponse.AlterConfigsResourceResponse>();
-        foreach (IGrouping<(sbyte Type, string Name), AlterConfigsRequest.AlterConfigsResource> same in
+        foreach (IGrouping<(sbyte Type, string Name), AlterConfigsRequest.AlterConfigsResource> entries in
             request.Resources.GroupBy(r => (r.ResourceType, r.ResourceName)))
         {
-            AdminError error = refusal is not null ? AdminErrors.Of(refusal)
-                : same.Skip(1).Any() ? AdminErrors.Create(KafkaError.InvalidRequest, "a resource is in the request twice")
+            AdminError error = forwardError is not null ? AdminErrors.Of(forwardError)
+                : entries.Skip(1).Any() ? AdminErrors.Create(KafkaError.InvalidRequest, "a resource is in the request twice")
                 : await _changes.ApplyAsync(
                     caller,
-                    same.Key.Type,
-                    same.Key.Name,
-                    BrokerKeyChanges(same.First().Configs),
+                    entries.Key.Type,
+                    entries.Key.Name,
+                    BrokerKeyChanges(entries.First().Configs),
                     request.ValidateOnly,
-                    topic => Plan(topic, same.First().Configs, request.ValidateOnly),
+                    topic => Plan(topic, entries.First().Configs, request.ValidateOnly),
                     cancellation);
-            responses.Add(
-                new() { ErrorCode = error.Code, ErrorMessage = error.Message, ResourceType = same.Key.Type, ResourceName = same.Key.Name });
+            responses.Add(new()
+            {
+                ErrorCode = error.Code,
+                ErrorMessage = error.Message,
+                ResourceType = entries.Key.Type,
+                ResourceName = entries.Key.Name
+            });
         }
 
         return new AlterConfigsResponse { Responses = [.. responses] };

@@ -15,7 +15,7 @@ internal sealed class AlterPartitionReassignmentsHandler(KafkaCluster cluster)
 {
     /// <inheritdoc/>
     protected override async ValueTask<AlterPartitionReassignmentsResponse> ExecuteAsync(
-        AlterPartitionReassignmentsRequest request, Caller caller, BrokerError? refusal, short version, CancellationToken cancellation)
+        AlterPartitionReassignmentsRequest request, Caller caller, BrokerError? forwardError, short version, CancellationToken cancellation)
     {
         // If a partition is listed twice, the last entry wins.
         var requested = new Dictionary<TopicPartition, int[]?>();
@@ -24,23 +24,24 @@ internal sealed class AlterPartitionReassignmentsHandler(KafkaCluster cluster)
             Array.ForEach(topic.Partitions, p => requested[new TopicPartition(topic.Name, p.PartitionIndex)] = p.Replicas);
         }
 
-        var work = new ReassignmentBatch(
+        var batch = new ReassignmentBatch(
             [.. Broker.DescribeCluster().Nodes.Select(node => node.Node.Value)], request.AllowReplicationFactorChange);
         BrokerError? denied = Permissions.CheckCluster(caller);
-        refusal ??= NoController;
+        // If this node is not the ready controller, the request fails as after a failed forward.
+        forwardError ??= NoController;
         foreach (IGrouping<string, KeyValuePair<TopicPartition, int[]?>> topic
             in requested.GroupBy(p => p.Key.Topic, StringComparer.Ordinal))
         {
-            BrokerError? error = denied ?? Permissions.CheckTopic(caller, topic.Key) ?? refusal;
-            TopicLocations? places = error is null ? cluster.Locate(topic.Key) : null;
+            BrokerError? error = denied ?? Permissions.CheckTopic(caller, topic.Key) ?? forwardError;
+            TopicLocations? locations = error is null ? cluster.Locate(topic.Key) : null;
             foreach ((TopicPartition partition, int[]? replicas) in topic)
             {
-                work.Errors[partition] = error is null ? work.AddPartition(places, partition, replicas) : AdminErrors.Of(error);
+                batch.Errors[partition] = error is null ? batch.AddPartition(locations, partition, replicas) : AdminErrors.Of(error);
             }
         }
 
-        await work.ExecuteAsync(new AuditedMoves(Broker.Moves, caller, cancellation));
-        return ResponseOf(request, work.Errors);
+        await batch.ExecuteAsync(new AuditedMoves(Broker.Moves, caller, cancellation));
+        return ResponseOf(request, batch.Errors);
     }
 
     private static AlterPartitionReassignmentsResponse ResponseOf(
@@ -74,14 +75,14 @@ internal sealed class AlterPartitionReassignmentsHandler(KafkaCluster cluster)
         public Dictionary<TopicPartition, AdminError> Errors { get; } = [];
 
         /// <summary>Validates and records the change for one partition.</summary>
-        public AdminError AddPartition(TopicLocations? places, TopicPartition partition, int[]? replicas)
+        public AdminError AddPartition(TopicLocations? locations, TopicPartition partition, int[]? replicas)
         {
-            if (places is null || (uint)partition.Partition >= (uint)places.Partitions.Count)
+            if (locations is null || (uint)partition.Partition >= (uint)locations.Partitions.Count)
             {
                 return AdminErrors.Create(KafkaError.UnknownTopicOrPartition, "there is no such partition");
             }
 
-            KafkaReassignment? move = KafkaReassignment.Of(places, partition.Partition);
+            KafkaReassignment? move = KafkaReassignment.Of(locations, partition.Partition);
             if (replicas is null && move is null)
             {
                 return AdminErrors.Create(KafkaError.NoReassignmentInProgress, "no reassignment is in progress");
@@ -93,7 +94,7 @@ internal sealed class AlterPartitionReassignmentsHandler(KafkaCluster cluster)
                 return AdminError.None;
             }
 
-            IReadOnlyList<NodeId> target = move?.To ?? places.Topic.NodesOf(partition.Partition);
+            IReadOnlyList<NodeId> target = move?.To ?? locations.Topic.NodesOf(partition.Partition);
             AdminError error = Validate(replicas, target.Count);
             if (!error.IsError && !target.SequenceEqual(ReplicaLists.Read(replicas)))
             {

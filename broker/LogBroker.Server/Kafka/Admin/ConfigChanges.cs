@@ -36,7 +36,7 @@ internal sealed class ConfigChanges(IBroker broker, KafkaApi api)
             case KafkaResource.Topic:
                 break;
             case KafkaResource.Broker:
-                // Tools set and clear the throttle for each node in turn, also when there is none.
+                // Tools set and clear the throttle for each node in turn, even when no throttle is set.
                 Result<long?> rate = ThrottleKeys.Read(brokerKeys);
                 return AdminErrors.Of(rate.IsOk && rate.Value is { } bytes && !validateOnly && !IsCurrentRate(bytes)
                     ? await new AuditedMoves(broker.Moves, caller, cancellation).Throttle(bytes)

@@ -11,7 +11,7 @@ internal abstract class ControllerHandler<TRequest, TResponse>(KafkaApi api, sho
     where TRequest : IKafkaMessage<TRequest>
     where TResponse : class, IKafkaMessage<TResponse>
 {
-    /// <summary>An election takes about a second; some clients give up sooner when they are refused.</summary>
+    /// <summary>Limits the wait for a controller. An election takes about a second, and some clients stop retrying sooner.</summary>
     private const int ElectionPolls = 40;
 
     private static readonly TimeSpan ElectionPollInterval = TimeSpan.FromMilliseconds(50);
@@ -47,7 +47,7 @@ internal abstract class ControllerHandler<TRequest, TResponse>(KafkaApi api, sho
     public Task<IKafkaMessage> ExecuteAsync(in ReadOnlySequence<byte> body, Caller caller, short version, CancellationToken cancellation)
     {
         var reader = new KafkaReader(body);
-        return Execute(TRequest.Read(ref reader, version), caller, version, cancellation);
+        return ExecuteLocallyAsync(TRequest.Read(ref reader, version), caller, version, cancellation);
     }
 
     /// <inheritdoc/>
@@ -57,12 +57,14 @@ internal abstract class ControllerHandler<TRequest, TResponse>(KafkaApi api, sho
     /// <summary>Executes a request on this node.</summary>
     /// <param name="request">The request.</param>
     /// <param name="caller">The caller, connected to this node or to the one that forwarded the request.</param>
-    /// <param name="refusal">If not null, nothing is executed and every item of the request gets this error.</param>
+    /// <param name="forwardError">
+    /// The error of a failed forward to the controller, or null. If set, nothing is executed and every item of the request gets it.
+    /// </param>
     /// <param name="version">The version of both messages.</param>
     /// <param name="cancellation">Cancels the wait.</param>
     protected abstract ValueTask<TResponse> ExecuteAsync(
-        TRequest request, Caller caller, BrokerError? refusal, short version, CancellationToken cancellation);
+        TRequest request, Caller caller, BrokerError? forwardError, short version, CancellationToken cancellation);
 
-    private async Task<IKafkaMessage> Execute(TRequest request, Caller caller, short version, CancellationToken cancellation) =>
+    private async Task<IKafkaMessage> ExecuteLocallyAsync(TRequest request, Caller caller, short version, CancellationToken cancellation) =>
         await ExecuteAsync(request, caller, null, version, cancellation);
 }

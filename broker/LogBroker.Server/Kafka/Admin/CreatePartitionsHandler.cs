@@ -11,17 +11,17 @@ internal sealed class CreatePartitionsHandler(IBroker broker)
 {
     /// <inheritdoc/>
     protected override async ValueTask<CreatePartitionsResponse> ExecuteAsync(
-        CreatePartitionsRequest request, Caller caller, BrokerError? refusal, short version, CancellationToken cancellation)
+        CreatePartitionsRequest request, Caller caller, BrokerError? forwardError, short version, CancellationToken cancellation)
     {
         var results = new List<CreatePartitionsResponse.CreatePartitionsTopicResult>();
-        foreach (IGrouping<string, CreatePartitionsRequest.CreatePartitionsTopic> same in
+        foreach (IGrouping<string, CreatePartitionsRequest.CreatePartitionsTopic> entries in
             request.Topics.GroupBy(t => t.Name, StringComparer.Ordinal))
         {
-            AdminError error = refusal is not null ? AdminErrors.Of(refusal)
-                : same.Skip(1).Any()
-                    ? AdminErrors.Create(KafkaError.InvalidRequest, $"topic {ShownValue.Of(same.Key)} is in the request twice")
-                : await GrowAsync(same.First(), caller, request.ValidateOnly, cancellation);
-            results.Add(new() { Name = same.Key, ErrorCode = error.Code, ErrorMessage = error.Message });
+            AdminError error = forwardError is not null ? AdminErrors.Of(forwardError)
+                : entries.Skip(1).Any()
+                    ? AdminErrors.Create(KafkaError.InvalidRequest, $"topic {ShownValue.Of(entries.Key)} is in the request twice")
+                : await GrowAsync(entries.First(), caller, request.ValidateOnly, cancellation);
+            results.Add(new() { Name = entries.Key, ErrorCode = error.Code, ErrorMessage = error.Message });
         }
 
         return new CreatePartitionsResponse { Results = [.. results] };
@@ -36,11 +36,11 @@ internal sealed class CreatePartitionsHandler(IBroker broker)
         }
 
         // The broker treats the current partition count as a retry; Kafka clients expect an error.
-        if (Broker.Topics.Find(topic.Name) is { IsInternal: false } now && topic.Count <= now.PartitionCount)
+        if (Broker.Topics.Find(topic.Name) is { IsInternal: false } existing && topic.Count <= existing.PartitionCount)
         {
             return AdminErrors.Create(
                 KafkaError.InvalidPartitions,
-                $"topic {ShownValue.Of(topic.Name)} has {now.PartitionCount} partitions already: {topic.Count} is not an increase");
+                $"topic {ShownValue.Of(topic.Name)} has {existing.PartitionCount} partitions already: {topic.Count} is not an increase");
         }
 
         var command = new AddPartitionsCommand(topic.Name, topic.Count, validateOnly)

@@ -14,19 +14,24 @@ internal sealed class CreateTopicsHandler(IBroker broker, KafkaTopicConfigs conf
 
     /// <inheritdoc/>
     protected override async ValueTask<CreateTopicsResponse> ExecuteAsync(
-        CreateTopicsRequest request, Caller caller, BrokerError? refusal, short version, CancellationToken cancellation) => new()
+        CreateTopicsRequest request, Caller caller, BrokerError? forwardError, short version, CancellationToken cancellation) => new()
         {
             Topics = await Task.WhenAll(request.Topics.GroupBy(t => t.Name, StringComparer.Ordinal).Select(
-                same => CreateAsync([.. same], caller, refusal, request.ValidateOnly, cancellation))),
+                entries => CreateAsync([.. entries], caller, forwardError, request.ValidateOnly, cancellation))),
         };
 
     private async Task<CreateTopicsResponse.CreatableTopicResult> CreateAsync(
-        CreateTopicsRequest.CreatableTopic[] same, Caller caller, BrokerError? refusal, bool validateOnly, CancellationToken cancellation)
+        CreateTopicsRequest.CreatableTopic[] entries,
+        Caller caller,
+        BrokerError? rejection,
+        bool validateOnly,
+        CancellationToken cancellation)
     {
-        CreateTopicsRequest.CreatableTopic topic = same[0];
-        refusal = Permissions.CheckTopic(caller, topic.Name) ?? refusal;
-        AdminError error = refusal is not null ? AdminErrors.Of(refusal)
-            : same.Length > 1 ? AdminErrors.Create(KafkaError.InvalidRequest, $"topic {ShownValue.Of(topic.Name)} is in the request twice")
+        CreateTopicsRequest.CreatableTopic topic = entries[0];
+        rejection = Permissions.CheckTopic(caller, topic.Name) ?? rejection;
+        AdminError error = rejection is not null ? AdminErrors.Of(rejection)
+            : entries.Length > 1
+                ? AdminErrors.Create(KafkaError.InvalidRequest, $"topic {ShownValue.Of(topic.Name)} is in the request twice")
             : Check(topic);
         if (error.IsError)
         {
@@ -66,9 +71,9 @@ internal sealed class CreateTopicsHandler(IBroker broker, KafkaTopicConfigs conf
             return AdminErrors.Create(KafkaError.TopicAlreadyExists, $"topic {name} exists already");
         }
 
-        if (topic.Configs.FirstOrDefault(c => c.Value is null) is { } without)
+        if (topic.Configs.FirstOrDefault(c => c.Value is null) is { } valueless)
         {
-            return AdminErrors.Create(KafkaError.InvalidConfig, $"config: {ShownValue.Of(without.Name)} has no value");
+            return AdminErrors.Create(KafkaError.InvalidConfig, $"config: {ShownValue.Of(valueless.Name)} has no value");
         }
 
         if (topic.Assignments.Length == 0)
@@ -99,9 +104,9 @@ internal sealed class CreateTopicsHandler(IBroker broker, KafkaTopicConfigs conf
     private static Dictionary<string, string> ConfigOf(CreateTopicsRequest.CreatableTopic topic)
     {
         var config = new Dictionary<string, string>(StringComparer.Ordinal);
-        foreach (CreateTopicsRequest.CreatableTopicConfig one in topic.Configs)
+        foreach (CreateTopicsRequest.CreatableTopicConfig entry in topic.Configs)
         {
-            config[one.Name] = one.Value!;
+            config[entry.Name] = entry.Value!;
         }
 
         return config;

@@ -13,22 +13,22 @@ internal sealed class DeleteTopicsHandler(IBroker broker)
 
     /// <inheritdoc/>
     protected override async ValueTask<DeleteTopicsResponse> ExecuteAsync(
-        DeleteTopicsRequest request, Caller caller, BrokerError? refusal, short version, CancellationToken cancellation)
+        DeleteTopicsRequest request, Caller caller, BrokerError? forwardError, short version, CancellationToken cancellation)
     {
         IEnumerable<(string? Name, Guid Id)> topics = version >= IdsVersion
             ? request.Topics.Select(t => (t.Name, t.TopicId))
             : request.TopicNames.Select(n => ((string?)n, Guid.Empty));
         var results = new List<DeleteTopicsResponse.DeletableTopicResult>();
-        foreach (IGrouping<(string? Name, Guid Id), (string?, Guid)> same in topics.GroupBy(t => t))
+        foreach (IGrouping<(string? Name, Guid Id), (string?, Guid)> entries in topics.GroupBy(t => t))
         {
-            results.Add(await DeleteAsync(same.Key.Name, same.Key.Id, same.Skip(1).Any(), caller, refusal, cancellation));
+            results.Add(await DeleteAsync(entries.Key.Name, entries.Key.Id, entries.Skip(1).Any(), caller, forwardError, cancellation));
         }
 
         return new DeleteTopicsResponse { Responses = [.. results] };
     }
 
     private async ValueTask<DeleteTopicsResponse.DeletableTopicResult> DeleteAsync(
-        string? name, Guid id, bool isDuplicate, Caller caller, BrokerError? refusal, CancellationToken cancellation)
+        string? name, Guid id, bool isDuplicate, Caller caller, BrokerError? forwardError, CancellationToken cancellation)
     {
         TopicInfo? byId = name is null ? Broker.Topics.Find(new TopicId(id)) : null;
         if ((name ?? byId?.Name) is { } known && Permissions.CheckTopic(caller, known) is { } denied)
@@ -38,7 +38,7 @@ internal sealed class DeleteTopicsHandler(IBroker broker)
             return new() { Name = name, TopicId = id, ErrorCode = AdminErrors.CodeOf(denied), ErrorMessage = message };
         }
 
-        AdminError error = refusal is not null ? AdminErrors.Of(refusal)
+        AdminError error = forwardError is not null ? AdminErrors.Of(forwardError)
             : name is null && id == Guid.Empty
                 ? AdminErrors.Create(KafkaError.InvalidRequest, "specify a topic name or a topic id")
             : name == TopicName.ClusterMetadata

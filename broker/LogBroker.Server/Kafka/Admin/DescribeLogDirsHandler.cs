@@ -39,14 +39,14 @@ internal sealed class DescribeLogDirsHandler(KafkaCluster cluster, string direct
     private DescribeLogDirsResponse.DescribeLogDirsTopic Describe(string name, int[]? partitions)
     {
         var result = new DescribeLogDirsResponse.DescribeLogDirsTopic { Name = name, Partitions = [] };
-        if (cluster.Locate(name) is { } places && cluster.Broker.DescribeTopic(name) is { IsOk: true } topic)
+        if (cluster.Locate(name) is { } locations && cluster.Broker.DescribeTopic(name) is { IsOk: true } topic)
         {
             NodeId self = cluster.Broker.NodeId;
             result.Partitions =
             [
                 .. topic.Value.Partitions
                     .Where(p => partitions?.Contains(p.Partition) != false)
-                    .Where(p => p.Partition < places.Partitions.Count && places.Partitions[p.Partition].Replicas.Contains(self))
+                    .Where(p => p.Partition < locations.Partitions.Count && locations.Partitions[p.Partition].Replicas.Contains(self))
                     .Select(p => new DescribeLogDirsResponse.DescribeLogDirsPartition
                     {
                         PartitionIndex = p.Partition,

@@ -13,8 +13,8 @@ internal sealed class DescribeQuorumHandler(KafkaCluster cluster, TimeProvider t
 
     /// <inheritdoc/>
     protected override ValueTask<DescribeQuorumResponse> ExecuteAsync(
-        DescribeQuorumRequest request, Caller caller, BrokerError? refusal, short version, CancellationToken cancellation) =>
-        ValueTask.FromResult((Permissions.CheckCluster(caller) ?? refusal) is not { } error
+        DescribeQuorumRequest request, Caller caller, BrokerError? forwardError, short version, CancellationToken cancellation) =>
+        ValueTask.FromResult((Permissions.CheckCluster(caller) ?? forwardError) is not { } error
             ? new DescribeQuorumResponse
             {
                 Topics = Array.ConvertAll(request.Topics, t => new DescribeQuorumResponse.TopicData
@@ -52,26 +52,26 @@ internal sealed class DescribeQuorumHandler(KafkaCluster cluster, TimeProvider t
             return Refused(partition, KafkaError.NotLeaderOrFollower, $"node {Broker.NodeId} does not lead {topic}");
         }
 
-        long end = Broker.DescribeTopic(topic).Value.Partitions[0].HighWatermark.Value;
+        long highWatermark = Broker.DescribeTopic(topic).Value.Partitions[0].HighWatermark.Value;
         long nowMs = time.GetUtcNow().ToUnixTimeMilliseconds();
         return new DescribeQuorumResponse.PartitionData
         {
             PartitionIndex = partition,
             LeaderId = metadata.Leader.Value,
             LeaderEpoch = metadata.LeaderEpoch.Value,
-            HighWatermark = end,
-            CurrentVoters = [.. metadata.Replicas.Select(node => Describe(description, metadata, node, end, nowMs))],
+            HighWatermark = highWatermark,
+            CurrentVoters = [.. metadata.Replicas.Select(node => Describe(description, metadata, node, highWatermark, nowMs))],
             Observers =
             [
                 .. description.Nodes.Select(n => n.Node).Except(metadata.Replicas)
-                    .Select(node => Describe(description, metadata, node, end, nowMs)),
+                    .Select(node => Describe(description, metadata, node, highWatermark, nowMs)),
             ],
         };
     }
 
     /// <summary>A replica's state. Its timestamps are unknown until it reports in this epoch; the leader's are the current time.</summary>
     private static DescribeQuorumResponse.ReplicaState Describe(
-        ClusterDescription cluster, ClusterPartition metadata, NodeId node, long end, long nowMs)
+        ClusterDescription cluster, ClusterPartition metadata, NodeId node, long highWatermark, long nowMs)
     {
         ReplicaProgress? progress = metadata.Progress.FirstOrDefault(p => p.Node == node);
         NodeDescription? description = cluster.Nodes.FirstOrDefault(n => n.Node == node);
@@ -79,7 +79,7 @@ internal sealed class DescribeQuorumHandler(KafkaCluster cluster, TimeProvider t
         {
             ReplicaId = node.Value,
             ReplicaDirectoryId = description?.Registered?.Directory.Value ?? Guid.Empty,
-            LogEndOffset = progress is null ? -1 : Math.Max(0, end - progress.LagRecords),
+            LogEndOffset = progress is null ? -1 : Math.Max(0, highWatermark - progress.LagRecords),
             LastFetchTimestamp = description is null || description.SilentMs < 0 ? -1 : nowMs - description.SilentMs,
             LastCaughtUpTimestamp = progress is null ? -1 : nowMs - progress.LagMs,
         };

@@ -32,13 +32,14 @@ internal sealed class DescribeTopicPartitionsHandler(KafkaCluster cluster)
             }
 
             int first = name == request.Cursor?.TopicName ? Math.Max(0, request.Cursor.PartitionIndex) : 0;
-            DescribeTopicPartitionsResponse.DescribeTopicPartitionsResponseTopic topic = Describe(name, first, limit, nodes, out int end);
+            DescribeTopicPartitionsResponse.DescribeTopicPartitionsResponseTopic topic =
+                Describe(name, first, limit, nodes, out int nextPartition);
             topic.TopicAuthorizedOperations = call.Operations(isRequested: true, AccessResource.Topic, name);
             topics.Add(topic);
             limit -= topic.Partitions.Length;
-            if (end >= 0)
+            if (nextPartition >= 0)
             {
-                next = new DescribeTopicPartitionsResponse.Cursor { TopicName = name, PartitionIndex = end };
+                next = new DescribeTopicPartitionsResponse.Cursor { TopicName = name, PartitionIndex = nextPartition };
                 break;
             }
         }
@@ -56,12 +57,12 @@ internal sealed class DescribeTopicPartitionsHandler(KafkaCluster cluster)
         return request.Cursor is { } cursor ? names.SkipWhile(n => string.CompareOrdinal(n, cursor.TopicName) < 0) : names;
     }
 
-    /// <summary>Describes up to <c>limit</c> partitions from <c>first</c>. <c>end</c> is the partition to continue with, or -1.</summary>
+    /// <summary>Describes up to <c>limit</c> partitions from <c>first</c>. <c>nextPartition</c> is the next one, or -1.</summary>
     private DescribeTopicPartitionsResponse.DescribeTopicPartitionsResponseTopic Describe(
-        string name, int first, int limit, KafkaNode[] nodes, out int end)
+        string name, int first, int limit, KafkaNode[] nodes, out int nextPartition)
     {
-        end = -1;
-        if (cluster.Locate(name) is not { } places)
+        nextPartition = -1;
+        if (cluster.Locate(name) is not { } locations)
         {
             KafkaError error = TopicName.Check(name) is null ? KafkaError.UnknownTopicOrPartition : KafkaError.InvalidTopicException;
             return new DescribeTopicPartitionsResponse.DescribeTopicPartitionsResponseTopic
@@ -73,32 +74,32 @@ internal sealed class DescribeTopicPartitionsHandler(KafkaCluster cluster)
             };
         }
 
-        int count = Math.Clamp(places.Partitions.Count - first, 0, limit);
-        end = first + count < places.Partitions.Count ? first + count : -1;
+        int count = Math.Clamp(locations.Partitions.Count - first, 0, limit);
+        nextPartition = first + count < locations.Partitions.Count ? first + count : -1;
         return new DescribeTopicPartitionsResponse.DescribeTopicPartitionsResponseTopic
         {
             Name = name,
-            TopicId = places.Topic.Id.Value,
-            IsInternal = places.Topic.IsInternal,
-            Partitions = [.. Enumerable.Range(first, count).Select(i => ToWire(places, i, nodes))],
+            TopicId = locations.Topic.Id.Value,
+            IsInternal = locations.Topic.IsInternal,
+            Partitions = [.. Enumerable.Range(first, count).Select(i => ToWire(locations, i, nodes))],
         };
     }
 
     private static DescribeTopicPartitionsResponse.DescribeTopicPartitionsResponsePartition ToWire(
-        TopicLocations places, int index, KafkaNode[] nodes)
+        TopicLocations locations, int index, KafkaNode[] nodes)
     {
-        KafkaPartitionInfo place = KafkaCluster.PartitionOf(places, index, nodes);
+        KafkaPartitionInfo info = KafkaCluster.PartitionOf(locations, index, nodes);
         return new DescribeTopicPartitionsResponse.DescribeTopicPartitionsResponsePartition
         {
-            ErrorCode = (short)place.Error,
+            ErrorCode = (short)info.Error,
             PartitionIndex = index,
-            LeaderId = place.Leader,
-            LeaderEpoch = place.LeaderEpoch,
-            ReplicaNodes = place.Replicas,
-            IsrNodes = place.InSync,
+            LeaderId = info.Leader,
+            LeaderEpoch = info.LeaderEpoch,
+            ReplicaNodes = info.Replicas,
+            IsrNodes = info.InSync,
             EligibleLeaderReplicas = [],
             LastKnownElr = [],
-            OfflineReplicas = place.Offline,
+            OfflineReplicas = info.Offline,
         };
     }
 }

@@ -5,7 +5,10 @@ using LogBroker.Protocol;
 
 namespace LogBroker.Server;
 
-/// <summary>Moves leadership to the preferred leaders. Only the current leader can do that, so each gets its own partitions.</summary>
+/// <summary>
+/// Moves leadership to the preferred leaders. Only a partition's current leader can do that, so the request is split by leader and
+/// forwarded.
+/// </summary>
 internal sealed class ElectLeadersHandler(KafkaCluster cluster)
     : KafkaHandler<ElectLeadersRequest, ElectLeadersResponse>(KafkaApi.ElectLeaders, 0, 2), IForwardedRequestHandler
 {
@@ -16,7 +19,7 @@ internal sealed class ElectLeadersHandler(KafkaCluster cluster)
     public Task<IKafkaMessage> ExecuteAsync(in ReadOnlySequence<byte> body, Caller caller, short version, CancellationToken cancellation)
     {
         var reader = new KafkaReader(body);
-        return Execute(ElectLeadersRequest.Read(ref reader, version), caller, cancellation);
+        return ExecuteLocallyAsync(ElectLeadersRequest.Read(ref reader, version), caller, cancellation);
     }
 
     /// <inheritdoc/>
@@ -24,7 +27,7 @@ internal sealed class ElectLeadersHandler(KafkaCluster cluster)
     {
         if (Permissions.CheckCluster(call.Caller) is { } denied)
         {
-            ElectLeadersResponse refused = ToWire(NamedIn(request).Select(partition => (partition, AdminErrors.Of(denied))));
+            ElectLeadersResponse refused = ToWire(PartitionsOf(request).Select(partition => (partition, AdminErrors.Of(denied))));
             refused.ErrorCode = AdminErrors.CodeOf(denied);
             return refused;
         }
@@ -33,14 +36,14 @@ internal sealed class ElectLeadersHandler(KafkaCluster cluster)
         TopicPartition[] partitions = isAll
             ? [.. cluster.TopicsOf(call.Caller).SelectMany(
                 t => Enumerable.Range(0, t.PartitionCount).Select(i => new TopicPartition(t.Name, i)))]
-            : [.. NamedIn(request).Distinct()];
+            : [.. PartitionsOf(request).Distinct()];
         var results = new List<(TopicPartition Partition, AdminError Error)>();
         var byLeader = new Dictionary<NodeId, List<TopicPartition>>();
         foreach (TopicPartition partition in partitions)
         {
-            if (Permissions.CheckTopic(call.Caller, partition.Topic) is { } hidden)
+            if (Permissions.CheckTopic(call.Caller, partition.Topic) is { } topicDenied)
             {
-                results.Add((partition, AdminErrors.Of(hidden)));
+                results.Add((partition, AdminErrors.Of(topicDenied)));
             }
             else if (Precheck(partition, request.ElectionType, out NodeId leader) is { } decided)
             {
@@ -76,14 +79,14 @@ internal sealed class ElectLeadersHandler(KafkaCluster cluster)
             return AdminErrors.Create(KafkaError.InvalidRequest, $"election type {type} is neither 0, preferred, nor 1, unclean");
         }
 
-        if (cluster.Locate(partition.Topic) is not { } places || (uint)partition.Partition >= (uint)places.Partitions.Count)
+        if (cluster.Locate(partition.Topic) is not { } locations || (uint)partition.Partition >= (uint)locations.Partitions.Count)
         {
             return AdminErrors.Create(KafkaError.UnknownTopicOrPartition, $"partition {partition} does not exist");
         }
 
-        PartitionLocation place = places.Partitions[partition.Partition];
-        leader = place.Leader;
-        NodeId preferred = place.Replicas[0];
+        PartitionLocation location = locations.Partitions[partition.Partition];
+        leader = location.Leader;
+        NodeId preferred = location.Replicas[0];
         if (type == Unclean)
         {
             return leader == NodeId.None
@@ -99,19 +102,19 @@ internal sealed class ElectLeadersHandler(KafkaCluster cluster)
             : null;
     }
 
-    private static IEnumerable<TopicPartition> NamedIn(ElectLeadersRequest request) =>
+    private static IEnumerable<TopicPartition> PartitionsOf(ElectLeadersRequest request) =>
         (request.TopicPartitions ?? []).SelectMany(t => t.Partitions.Select(i => new TopicPartition(t.Topic, i)));
 
-    private async Task<IKafkaMessage> Execute(ElectLeadersRequest request, Caller caller, CancellationToken cancellation) =>
-        ToWire(await TransferAsync([.. NamedIn(request)], caller, cancellation));
+    private async Task<IKafkaMessage> ExecuteLocallyAsync(ElectLeadersRequest request, Caller caller, CancellationToken cancellation) =>
+        ToWire(await TransferAsync([.. PartitionsOf(request)], caller, cancellation));
 
     private Task<(TopicPartition Partition, AdminError Error)[]> TransferAsync(
         List<TopicPartition> partitions, Caller caller, CancellationToken cancellation) =>
         Task.WhenAll(partitions.Select(async partition =>
         {
             Result<NodeId> moved = await new AuditedChanges(cluster.Broker, caller, cancellation).TransferLeader(partition, NodeId.None);
-            return (partition, moved.Error is { Code: ErrorCode.Timeout } late
-                ? AdminErrors.Create(KafkaError.PreferredLeaderNotAvailable, late.Message)
+            return (partition, moved.Error is { Code: ErrorCode.Timeout } timeout
+                ? AdminErrors.Create(KafkaError.PreferredLeaderNotAvailable, timeout.Message)
                 : AdminErrors.Of(moved.Error));
         }));
 

@@ -23,17 +23,22 @@ internal sealed class IncrementalAlterConfigsHandler(IBroker broker)
 
     /// <inheritdoc/>
     protected override async ValueTask<IncrementalAlterConfigsResponse> ExecuteAsync(
-        IncrementalAlterConfigsRequest request, Caller caller, BrokerError? refusal, short version, CancellationToken cancellation)
+        IncrementalAlterConfigsRequest request, Caller caller, BrokerError? forwardError, short version, CancellationToken cancellation)
     {
         var responses = new List<IncrementalAlterConfigsResponse.AlterConfigsResourceResponse>();
-        foreach (IGrouping<(sbyte Type, string Name), IncrementalAlterConfigsRequest.AlterConfigsResource> same in
+        foreach (IGrouping<(sbyte Type, string Name), IncrementalAlterConfigsRequest.AlterConfigsResource> entries in
             request.Resources.GroupBy(r => (r.ResourceType, r.ResourceName)))
         {
-            AdminError error = refusal is not null ? AdminErrors.Of(refusal)
-                : same.Skip(1).Any() ? AdminErrors.Create(KafkaError.InvalidRequest, "a resource is in the request twice")
-                : await AlterAsync(same.First(), caller, request.ValidateOnly, cancellation);
-            responses.Add(
-                new() { ErrorCode = error.Code, ErrorMessage = error.Message, ResourceType = same.Key.Type, ResourceName = same.Key.Name });
+            AdminError error = forwardError is not null ? AdminErrors.Of(forwardError)
+                : entries.Skip(1).Any() ? AdminErrors.Create(KafkaError.InvalidRequest, "a resource is in the request twice")
+                : await AlterAsync(entries.First(), caller, request.ValidateOnly, cancellation);
+            responses.Add(new()
+            {
+                ErrorCode = error.Code,
+                ErrorMessage = error.Message,
+                ResourceType = entries.Key.Type,
+                ResourceName = entries.Key.Name
+            });
         }
 
         return new IncrementalAlterConfigsResponse { Responses = [.. responses] };
@@ -111,8 +116,8 @@ internal sealed class IncrementalAlterConfigsHandler(IBroker broker)
             return new BrokerError(ErrorCode.InvalidConfig, $"{key} is not a list: it supports set, but not append or subtract");
         }
 
-        string[] now = known.Show(topic.Config).Split(',', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries);
+        string[] current = known.Show(topic.Config).Split(',', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries);
         string[] given = items.Split(',', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries);
-        return string.Join(',', isAppend ? now.Union(given, StringComparer.Ordinal) : now.Except(given, StringComparer.Ordinal));
+        return string.Join(',', isAppend ? current.Union(given, StringComparer.Ordinal) : current.Except(given, StringComparer.Ordinal));
     }
 }

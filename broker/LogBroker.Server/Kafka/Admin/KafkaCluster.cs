@@ -37,7 +37,7 @@ internal sealed class KafkaCluster(IBroker broker, string listener = Listener.De
             Reachable known = Volatile.Read(ref _reachable);
             if (!IsSame(known.Source, current))
             {
-                known = new Reachable(current, [.. current.Select(Read).OfType<KafkaNode>()]);
+                known = new Reachable(current, [.. current.Select(ToKafkaNode).OfType<KafkaNode>()]);
                 Volatile.Write(ref _reachable, known);
             }
 
@@ -46,7 +46,7 @@ internal sealed class KafkaCluster(IBroker broker, string listener = Listener.De
     }
 
     /// <summary>Like <see cref="Nodes"/>, but including nodes that are unreachable from this one.</summary>
-    public KafkaNode[] AllNodes => [.. broker.AllNodes.Select(Read).OfType<KafkaNode>()];
+    public KafkaNode[] AllNodes => [.. broker.AllNodes.Select(ToKafkaNode).OfType<KafkaNode>()];
 
     /// <summary>A topic that clients can see, or null.</summary>
     public TopicInfo? Find(string name) => name == TopicName.ClusterMetadata ? null : broker.Topics.Find(name);
@@ -55,25 +55,25 @@ internal sealed class KafkaCluster(IBroker broker, string listener = Listener.De
     public TopicLocations? Locate(string name) => name == TopicName.ClusterMetadata ? null : broker.Locate(name);
 
     /// <summary>The controller id to advertise: the controller, else this node; -1 if clients can reach neither.</summary>
-    public int ControllerOf(KafkaNode[] nodes) => IsIn(nodes, broker.Controller.Value) ? broker.Controller.Value
-        : IsIn(nodes, broker.NodeId.Value) ? broker.NodeId.Value : -1;
+    public int ControllerOf(KafkaNode[] nodes) => HasNode(nodes, broker.Controller.Value) ? broker.Controller.Value
+        : HasNode(nodes, broker.NodeId.Value) ? broker.NodeId.Value : -1;
 
     /// <summary>A partition as reported to clients.</summary>
-    public static KafkaPartitionInfo PartitionOf(TopicLocations places, int partition, KafkaNode[] nodes)
+    public static KafkaPartitionInfo PartitionOf(TopicLocations locations, int partition, KafkaNode[] nodes)
     {
-        PartitionLocation place = places.Partitions[partition];
-        int[] replicas = Ids(place.Replicas);
-        int[] inSync = ReferenceEquals(place.InSync, place.Replicas) ? replicas : Ids(place.InSync);
-        if (KafkaReassignment.Of(places, partition) is { } move)
+        PartitionLocation location = locations.Partitions[partition];
+        int[] replicas = Ids(location.Replicas);
+        int[] inSync = ReferenceEquals(location.InSync, location.Replicas) ? replicas : Ids(location.InSync);
+        if (KafkaReassignment.Of(locations, partition) is { } move)
         {
             replicas = [.. move.Replicas.Union(replicas)];
         }
 
-        bool hasLeader = IsIn(nodes, place.Leader.Value);
+        bool hasLeader = HasNode(nodes, location.Leader.Value);
         return new KafkaPartitionInfo(
             hasLeader ? KafkaError.None : KafkaError.LeaderNotAvailable,
-            hasLeader ? place.Leader.Value : -1,
-            place.LeaderEpoch == Epoch.None ? -1 : place.LeaderEpoch.Value,
+            hasLeader ? location.Leader.Value : -1,
+            location.LeaderEpoch == Epoch.None ? -1 : location.LeaderEpoch.Value,
             replicas,
             inSync,
             Unreachable(replicas, nodes));
@@ -84,13 +84,13 @@ internal sealed class KafkaCluster(IBroker broker, string listener = Listener.De
         int reachable = 0;
         foreach (int replica in replicas)
         {
-            reachable += IsIn(nodes, replica) ? 1 : 0;
+            reachable += HasNode(nodes, replica) ? 1 : 0;
         }
 
-        return reachable == replicas.Length ? [] : [.. replicas.Where(r => !IsIn(nodes, r))];
+        return reachable == replicas.Length ? [] : [.. replicas.Where(r => !HasNode(nodes, r))];
     }
 
-    private static bool IsIn(KafkaNode[] nodes, int id)
+    private static bool HasNode(KafkaNode[] nodes, int id)
     {
         foreach (KafkaNode node in nodes)
         {
@@ -133,8 +133,8 @@ internal sealed class KafkaCluster(IBroker broker, string listener = Listener.De
     private string AddressOf(BrokerNode node) =>
         listener == Listener.DefaultName ? node.KafkaAddress : node.Listeners.Find(ListenerKind.Kafka.Name, listener);
 
-    private KafkaNode? Read(BrokerNode node) => HostPort.TryParse(AddressOf(node), out HostPort at)
-        ? new KafkaNode(node.Node.Value, at.Host, at.Port, node.Rack.Length == 0 ? null : node.Rack)
+    private KafkaNode? ToKafkaNode(BrokerNode node) => HostPort.TryParse(AddressOf(node), out HostPort address)
+        ? new KafkaNode(node.Node.Value, address.Host, address.Port, node.Rack.Length == 0 ? null : node.Rack)
         : null;
 
     private sealed record Reachable(IReadOnlyList<BrokerNode> Source, KafkaNode[] Nodes);

@@ -6,7 +6,9 @@ using LogBroker.Replication;
 
 namespace LogBroker.Server;
 
-/// <summary>This node's configuration under Kafka's key names, then its own. Clients can change only the reassignment throttle.</summary>
+/// <summary>
+/// This node's configuration under Kafka's key names, then under LogBroker's. Clients can change only the reassignment throttle.
+/// </summary>
 internal sealed class KafkaNodeConfigs(IBroker broker, EffectiveConfig config, KafkaTopicConfigs topics, SecurityOptions security)
 {
     /// <summary>The release of Kafka whose protocol is spoken here; consoles show it as the version of the cluster.</summary>

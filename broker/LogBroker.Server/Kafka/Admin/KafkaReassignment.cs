@@ -14,18 +14,18 @@ internal sealed record KafkaReassignment(IReadOnlyList<NodeId> From, IReadOnlyLi
     /// <summary>The nodes that get a replica.</summary>
     public int[] Adding => Ids(To.Except(From));
 
-    /// <summary>The nodes that lose theirs.</summary>
+    /// <summary>The nodes that lose their replica.</summary>
     public int[] Removing => Ids(From.Except(To));
 
     /// <summary>A partition's reassignment, or null. A cancelled one counts as finished immediately, as in Kafka.</summary>
-    public static KafkaReassignment? Of(TopicLocations places, int partition)
+    public static KafkaReassignment? Of(TopicLocations locations, int partition)
     {
-        if (places.Topic.TargetOf(partition) is not { } target)
+        if (locations.Topic.TargetOf(partition) is not { } target)
         {
             return null;
         }
 
-        IReadOnlyList<NodeId> from = places.Topic.NodesOf(partition);
+        IReadOnlyList<NodeId> from = locations.Topic.NodesOf(partition);
         return from.SequenceEqual(target.Nodes) ? null : new KafkaReassignment(from, target.Nodes);
     }
 

@@ -56,8 +56,9 @@ internal sealed class KafkaTopicConfigs(EffectiveConfig config)
     private KafkaConfigSynonym[] NodeSynonyms(TopicConfigKey key)
     {
         string name = NodeKeyOf(key);
-        var initial = new KafkaConfigSynonym(name, key.Show(BuiltIn), KafkaConfigSource.Default);
-        string now = key.Show(Defaults);
-        return now == initial.Value ? [initial] : [new KafkaConfigSynonym(name, now, KafkaConfigSource.StaticBroker), initial];
+        var builtIn = new KafkaConfigSynonym(name, key.Show(BuiltIn), KafkaConfigSource.Default);
+        string configured = key.Show(Defaults);
+        return configured == builtIn.Value ? [builtIn]
+            : [new KafkaConfigSynonym(name, configured, KafkaConfigSource.StaticBroker), builtIn];
     }
 }

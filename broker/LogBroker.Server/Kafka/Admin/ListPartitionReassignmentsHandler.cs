@@ -13,15 +13,15 @@ internal sealed class ListPartitionReassignmentsHandler(KafkaCluster cluster)
 {
     /// <inheritdoc/>
     protected override ValueTask<ListPartitionReassignmentsResponse> ExecuteAsync(
-        ListPartitionReassignmentsRequest request, Caller caller, BrokerError? refusal, short version, CancellationToken cancellation)
+        ListPartitionReassignmentsRequest request, Caller caller, BrokerError? forwardError, short version, CancellationToken cancellation)
     {
-        if ((Permissions.CheckCluster(caller) ?? refusal ?? NoController) is { } error)
+        if ((Permissions.CheckCluster(caller) ?? forwardError ?? NoController) is { } error)
         {
             return new(new ListPartitionReassignmentsResponse { ErrorCode = AdminErrors.CodeOf(error), ErrorMessage = error.Message });
         }
 
         Dictionary<string, HashSet<int>>? requested = request.Topics?.GroupBy(t => t.Name, StringComparer.Ordinal)
-            .ToDictionary(same => same.Key, same => same.SelectMany(t => t.PartitionIndexes).ToHashSet(), StringComparer.Ordinal);
+            .ToDictionary(topic => topic.Key, topic => topic.SelectMany(t => t.PartitionIndexes).ToHashSet(), StringComparer.Ordinal);
         IEnumerable<OngoingTopicReassignment> topics = cluster.TopicsOf(caller)
             .Where(topic => !topic.Assignments.IsEmpty && requested?.ContainsKey(topic.Name) != false)
             .Select(topic => new OngoingTopicReassignment { Name = topic.Name, Partitions = [.. MovesOf(topic, requested?[topic.Name])] });
@@ -30,10 +30,10 @@ internal sealed class ListPartitionReassignmentsHandler(KafkaCluster cluster)
 
     private IEnumerable<OngoingPartitionReassignment> MovesOf(TopicInfo topic, HashSet<int>? requested)
     {
-        TopicLocations? places = cluster.Locate(topic.Name);
-        for (int partition = 0; partition < places?.Partitions.Count; partition++)
+        TopicLocations? locations = cluster.Locate(topic.Name);
+        for (int partition = 0; partition < locations?.Partitions.Count; partition++)
         {
-            if (requested?.Contains(partition) != false && KafkaReassignment.Of(places, partition) is { } move)
+            if (requested?.Contains(partition) != false && KafkaReassignment.Of(locations, partition) is { } move)
             {
                 yield return new OngoingPartitionReassignment
                 {

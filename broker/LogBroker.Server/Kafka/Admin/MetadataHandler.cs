@@ -18,8 +18,8 @@ internal sealed class MetadataHandler(KafkaCluster cluster, TopicAutoCreation? c
         KafkaNode[] nodes = cluster.Nodes;
         MetadataResponse.MetadataResponseTopic[] topics = TopicsOf(request, call, nodes, isReady);
 
-        // An isolated node lists all nodes, and disconnects the clients that it cannot serve. The others may stay, because the rest of the
-        // cluster may be down.
+        // An isolated node lists all nodes, and disconnects the clients that it cannot serve. Other clients may stay, because the rest of
+        // the cluster may be down.
         call.Client.ShouldTryAnotherNode |= !isReady
             && topics.Any(t => t.ErrorCode == (short)KafkaError.LeaderNotAvailable || t.Partitions.Any(p => p.LeaderId < 0));
         return ValueTask.FromResult<MetadataResponse?>(new MetadataResponse
@@ -73,10 +73,10 @@ internal sealed class MetadataHandler(KafkaCluster cluster, TopicAutoCreation? c
         var topics = new List<MetadataResponse.MetadataResponseTopic>(cluster.Broker.Topics.Topics.Count);
         foreach (TopicInfo topic in cluster.TopicsOf(call.Caller))
         {
-            // It may be deleted meanwhile.
-            if (cluster.Locate(topic.Name) is { } places)
+            // The topic may have been deleted meanwhile.
+            if (cluster.Locate(topic.Name) is { } locations)
             {
-                MetadataResponse.MetadataResponseTopic entry = ToWire(places, nodes);
+                MetadataResponse.MetadataResponseTopic entry = ToWire(locations, nodes);
                 entry.TopicAuthorizedOperations = call.Operations(withOperations, AccessResource.Topic, topic.Name);
                 topics.Add(entry);
             }
@@ -92,9 +92,9 @@ internal sealed class MetadataHandler(KafkaCluster cluster, TopicAutoCreation? c
             return Denied(name, Guid.Empty);
         }
 
-        if (cluster.Locate(name) is { } places)
+        if (cluster.Locate(name) is { } locations)
         {
-            return ToWire(places, nodes);
+            return ToWire(locations, nodes);
         }
 
         KafkaError error = TopicName.Check(name) is not null ? KafkaError.InvalidTopicException
@@ -121,8 +121,8 @@ internal sealed class MetadataHandler(KafkaCluster cluster, TopicAutoCreation? c
     }
 
     private MetadataResponse.MetadataResponseTopic ById(Guid id, Caller caller, KafkaNode[] nodes, bool isReady) =>
-        cluster.Broker.Topics.Find(new TopicId(id)) is { } topic && cluster.Locate(topic.Name) is { } places
-            ? Permissions.CheckTopic(caller, topic.Name) is null ? ToWire(places, nodes) : Denied(null, id)
+        cluster.Broker.Topics.Find(new TopicId(id)) is { } topic && cluster.Locate(topic.Name) is { } locations
+            ? Permissions.CheckTopic(caller, topic.Name) is null ? ToWire(locations, nodes) : Denied(null, id)
             : new MetadataResponse.MetadataResponseTopic
             {
                 ErrorCode = (short)(isReady ? KafkaError.UnknownTopicId : KafkaError.LeaderNotAvailable),
@@ -133,29 +133,29 @@ internal sealed class MetadataHandler(KafkaCluster cluster, TopicAutoCreation? c
     private static MetadataResponse.MetadataResponseTopic Denied(string? name, Guid id) =>
         new() { ErrorCode = (short)KafkaError.TopicAuthorizationFailed, Name = name, TopicId = id };
 
-    private static MetadataResponse.MetadataResponseTopic ToWire(TopicLocations places, KafkaNode[] nodes)
+    private static MetadataResponse.MetadataResponseTopic ToWire(TopicLocations locations, KafkaNode[] nodes)
     {
-        var partitions = new MetadataResponse.MetadataResponsePartition[places.Partitions.Count];
+        var partitions = new MetadataResponse.MetadataResponsePartition[locations.Partitions.Count];
         for (int i = 0; i < partitions.Length; i++)
         {
-            KafkaPartitionInfo place = KafkaCluster.PartitionOf(places, i, nodes);
+            KafkaPartitionInfo info = KafkaCluster.PartitionOf(locations, i, nodes);
             partitions[i] = new MetadataResponse.MetadataResponsePartition
             {
-                ErrorCode = (short)place.Error,
+                ErrorCode = (short)info.Error,
                 PartitionIndex = i,
-                LeaderId = place.Leader,
-                LeaderEpoch = place.LeaderEpoch,
-                ReplicaNodes = place.Replicas,
-                IsrNodes = place.InSync,
-                OfflineReplicas = place.Offline,
+                LeaderId = info.Leader,
+                LeaderEpoch = info.LeaderEpoch,
+                ReplicaNodes = info.Replicas,
+                IsrNodes = info.InSync,
+                OfflineReplicas = info.Offline,
             };
         }
 
         return new MetadataResponse.MetadataResponseTopic
         {
-            Name = places.Topic.Name,
-            TopicId = places.Topic.Id.Value,
-            IsInternal = places.Topic.IsInternal,
+            Name = locations.Topic.Name,
+            TopicId = locations.Topic.Id.Value,
+            IsInternal = locations.Topic.IsInternal,
             Partitions = partitions,
         };
     }

@@ -13,7 +13,7 @@ internal static class ThrottleKeys
     /// <summary>Throttles moves between the data directories of a node. There are no such moves, so any limit holds.</summary>
     private const string LogDirThrottleKey = "replica.alter.log.dirs.io.max.bytes.per.second";
 
-    /// <summary>In order of name.</summary>
+    /// <summary>The throttle keys, in order of name.</summary>
     public static IReadOnlyList<string> All { get; } = ["follower.replication.throttled.rate", "leader.replication.throttled.rate"];
 
     /// <summary>The throttle that the changes request: the lower rate, 0 for no limit, null if they do not affect it.</summary>

@@ -10,9 +10,12 @@ namespace LogBroker.Server;
 /// <param name="others">All other handlers.</param>
 internal sealed class ApiVersionsHandler(IReadOnlyList<IKafkaHandler> others) : IKafkaHandler
 {
-    private const short VersionWithNames = 3;
+    private const short FirstVersionWithSoftware = 3;
 
-    /// <summary>The protocols of groups and transactions, and the level of Kafka 4.3, from which tools derive the version.</summary>
+    /// <summary>
+    /// The advertised features: the group and transaction protocols, and Kafka 4.3's metadata.version, from which tools derive the broker's
+    /// version.
+    /// </summary>
     private static readonly (string Name, short Level)[] Features =
         [("group.version", 1), ("metadata.version", 30), ("transaction.version", 2)];
 
@@ -44,7 +47,7 @@ internal sealed class ApiVersionsHandler(IReadOnlyList<IKafkaHandler> others) : 
     {
         if (call.Version < 0 || call.Version > VersionNewest)
         {
-            return new InVersion0(new ApiVersionsResponse
+            return new Version0Response(new ApiVersionsResponse
             {
                 ErrorCode = (short)KafkaError.UnsupportedVersion,
                 ApiKeys = [VersionRangeOf(this)],
@@ -53,9 +56,9 @@ internal sealed class ApiVersionsHandler(IReadOnlyList<IKafkaHandler> others) : 
 
         var reader = new KafkaReader(body, call.Client.Names);
         var request = ApiVersionsRequest.Read(ref reader, call.Version);
-        if (call.Version >= VersionWithNames)
+        if (call.Version >= FirstVersionWithSoftware)
         {
-            if (!IsName(request.ClientSoftwareName) || !IsName(request.ClientSoftwareVersion))
+            if (!IsValidSoftwareName(request.ClientSoftwareName) || !IsValidSoftwareName(request.ClientSoftwareVersion))
             {
                 return new ApiVersionsResponse { ErrorCode = (short)KafkaError.InvalidRequest, ApiKeys = [] };
             }
@@ -76,14 +79,14 @@ internal sealed class ApiVersionsHandler(IReadOnlyList<IKafkaHandler> others) : 
     }
 
     /// <summary>True for letters, digits, dots and hyphens, with a letter or digit at both ends.</summary>
-    private static bool IsName(string text) =>
+    private static bool IsValidSoftwareName(string text) =>
         text.Length > 0
         && char.IsAsciiLetterOrDigit(text[0])
         && char.IsAsciiLetterOrDigit(text[^1])
         && text.All(c => char.IsAsciiLetterOrDigit(c) || c is '.' or '-');
 
     /// <summary>Always written as version 0, which every client can read; the client then retries with a version listed in it.</summary>
-    private sealed class InVersion0(ApiVersionsResponse response) : IKafkaMessage
+    private sealed class Version0Response(ApiVersionsResponse response) : IKafkaMessage
     {
         public void Write(ref KafkaWriter writer, short version) => response.Write(ref writer, 0);
     }

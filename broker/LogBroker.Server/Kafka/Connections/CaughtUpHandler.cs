@@ -23,7 +23,7 @@ internal sealed class CaughtUpHandler(IKafkaHandler inner, IBroker broker) : IKa
     /// <inheritdoc/>
     public short VersionMax => inner.VersionMax;
 
-    /// <summary>Guards a handler that needs it. The others have retriable errors of their own, or are served by the controller.</summary>
+    /// <summary>Guards a handler that needs it. Other APIs have retriable errors of their own, or are served by the controller.</summary>
     public static IKafkaHandler Guard(IKafkaHandler handler, IBroker broker) => handler.Api
         is KafkaApi.Metadata or KafkaApi.DescribeCluster or KafkaApi.DescribeTopicPartitions or KafkaApi.DescribeConfigs
         or KafkaApi.ListConfigResources or KafkaApi.DescribeLogDirs or KafkaApi.ListGroups or KafkaApi.DescribeAcls

@@ -11,7 +11,7 @@ internal sealed class FrameBudget(long bytesMax)
     public const int ExemptBytesMax = 16 * 1024;
 
     private readonly Lock _lock = new();
-    private readonly Queue<(int Bytes, TaskCompletionSource Turn)> _waiting = [];
+    private readonly Queue<(int Bytes, TaskCompletionSource Waiter)> _waiting = [];
     private long _reservedBytes;
 
     /// <summary>Reserves bytes until <see cref="Return"/> is called.</summary>
@@ -46,10 +46,10 @@ internal sealed class FrameBudget(long bytesMax)
         lock (_lock)
         {
             _reservedBytes -= bytes;
-            while (_waiting.TryPeek(out (int Bytes, TaskCompletionSource Turn) next) && TryReserve(next.Bytes))
+            while (_waiting.TryPeek(out (int Bytes, TaskCompletionSource Waiter) next) && TryReserve(next.Bytes))
             {
                 _waiting.Dequeue();
-                next.Turn.SetResult();
+                next.Waiter.SetResult();
             }
         }
     }

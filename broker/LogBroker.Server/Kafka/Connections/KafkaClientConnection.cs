@@ -25,12 +25,12 @@ internal sealed class KafkaClientConnection : IDisposable
     private readonly CancellationTokenSource _abort = new();
     private readonly long _connectedAt;
     private Task _lastRequest = Task.CompletedTask;
-    private int _calls;
+    private int _requestsInFlight;
     private long _activeAt;
     private string _software = KafkaMetrics.NoSoftware;
     private volatile bool _isBroken;
 
-    /// <param name="transport">Connected.</param>
+    /// <param name="transport">The connected byte stream.</param>
     /// <param name="client">The client's state.</param>
     /// <param name="server">State shared by all connections.</param>
     /// <param name="stopping">Fires when no further request is to be served.</param>
@@ -93,7 +93,8 @@ internal sealed class KafkaClientConnection : IDisposable
         {
             _frames.Abort();
         }
-        else if (Volatile.Read(ref _calls) == 0 && _options.Time.GetElapsedTime(Volatile.Read(ref _activeAt)) > _options.IdleTimeout)
+        else if (Volatile.Read(ref _requestsInFlight) == 0
+            && _options.Time.GetElapsedTime(Volatile.Read(ref _activeAt)) > _options.IdleTimeout)
         {
             _frames.EndReading();
         }
@@ -125,18 +126,18 @@ internal sealed class KafkaClientConnection : IDisposable
     /// </summary>
     private async ValueTask WaitForQuotaAsync(KafkaCall call)
     {
-        string bytes = call.Header.Key == (short)KafkaApi.Fetch ? QuotaKeys.ConsumerByteRate : QuotaKeys.ProducerByteRate;
+        string byteRateKey = call.Header.Key == (short)KafkaApi.Fetch ? QuotaKeys.ConsumerByteRate : QuotaKeys.ProducerByteRate;
         bool hasRecords = (KafkaApi)call.Header.Key is KafkaApi.Fetch or KafkaApi.Produce;
         if (_client.Auth.Caller is null
-            || !(call.Throttle.IsOverQuota(QuotaKeys.RequestPercentage) || (hasRecords && call.Throttle.IsOverQuota(bytes))))
+            || !(call.Throttle.IsOverQuota(QuotaKeys.RequestPercentage) || (hasRecords && call.Throttle.IsOverQuota(byteRateKey))))
         {
             return;
         }
 
-        using var ends = CancellationTokenSource.CreateLinkedTokenSource(_abort.Token, _stopping);
+        using var cancellation = CancellationTokenSource.CreateLinkedTokenSource(_abort.Token, _stopping);
         await Task.WhenAll(
-                call.Throttle.WaitAsync(QuotaKeys.RequestPercentage, ends.Token).AsTask(),
-                hasRecords ? call.Throttle.WaitAsync(bytes, ends.Token).AsTask() : Task.CompletedTask)
+                call.Throttle.WaitAsync(QuotaKeys.RequestPercentage, cancellation.Token).AsTask(),
+                hasRecords ? call.Throttle.WaitAsync(byteRateKey, cancellation.Token).AsTask() : Task.CompletedTask)
             .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
     }
 
@@ -167,12 +168,12 @@ internal sealed class KafkaClientConnection : IDisposable
         }
 
         var call = new KafkaCall(header, _client, _abort.Token) { Stopping = _stopping, Frame = frame };
-        Interlocked.Increment(ref _calls);
+        Interlocked.Increment(ref _requestsInFlight);
         _lastRequest = ServeAsync(handler, call, frame, body, _lastRequest);
         return call;
     }
 
-    /// <summary>Never throws.</summary>
+    /// <summary>Handles a request, and sends its response after that of the previous request. Never throws.</summary>
     private async Task ServeAsync(IKafkaHandler handler, KafkaCall call, SharedBuffer frame, ReadOnlySequence<byte> body, Task previous)
     {
         long beganAt = _options.Time.GetTimestamp();
@@ -210,7 +211,7 @@ internal sealed class KafkaClientConnection : IDisposable
         finally
         {
             Volatile.Write(ref _activeAt, _options.Time.GetTimestamp());
-            Interlocked.Decrement(ref _calls);
+            Interlocked.Decrement(ref _requestsInFlight);
             _metrics.Served(call.Header.Key, _options.Time.GetElapsedTime(beganAt, _activeAt), received);
             if (call.Header.Key == (short)KafkaApi.ApiVersions)
             {

@@ -31,6 +31,7 @@ internal sealed class KafkaFrames : IDisposable
     private readonly Action<int> _releaseBudget;
     private readonly Action _onDisconnect;
     private readonly KafkaOutput _output = new();
+    // Receives size prefixes. The bytes that arrive with one are copied from here into the request's buffer.
     private readonly byte[] _head = PinnedBufferPool.Shared.Rent(HeadBytes);
     private int _headStart;
     private int _headEnd;
@@ -40,7 +41,7 @@ internal sealed class KafkaFrames : IDisposable
     private long _readingSince;
     private long _writingSince;
 
-    /// <param name="transport">Connected.</param>
+    /// <param name="transport">The connected byte stream.</param>
     /// <param name="auth">Determines whether the client may send large requests.</param>
     /// <param name="server">State shared by all connections.</param>
     /// <param name="onDisconnect">Called when the client has closed the connection or cannot be reached.</param>
@@ -126,19 +127,19 @@ internal sealed class KafkaFrames : IDisposable
         bool isComplete = false;
         try
         {
-            int have = Math.Min(frame.Length, _headEnd - _headStart);
-            _head.AsSpan(_headStart, have).CopyTo(frame.Memory.Span);
-            _headStart += have;
-            while (have < frame.Length)
+            int filled = Math.Min(frame.Length, _headEnd - _headStart);
+            _head.AsSpan(_headStart, filled).CopyTo(frame.Memory.Span);
+            _headStart += filled;
+            while (filled < frame.Length)
             {
                 Volatile.Write(ref _readingSince, _options.Time.GetTimestamp());
-                int received = await ReceiveAsync(frame.Memory[have..]);
+                int received = await ReceiveAsync(frame.Memory[filled..]);
                 if (received == 0)
                 {
                     return null;
                 }
 
-                have += received;
+                filled += received;
             }
 
             isComplete = true;

@@ -22,7 +22,7 @@ internal sealed class KafkaListeners(
     /// <summary>The ports of the named listeners. Any thread.</summary>
     public IReadOnlyList<ListenerPort> Named => _named;
 
-    /// <summary>Where the default listener listens; empty while it does not.</summary>
+    /// <summary>The addresses of the default listener; empty while it is closed.</summary>
     public IReadOnlyList<IPEndPoint> BoundEndPoints => _server?.BoundEndPoints ?? [];
 
     /// <summary>The advertised HOST:PORT; "" before the listener is opened, or if there is none. Any thread.</summary>
@@ -51,7 +51,7 @@ internal sealed class KafkaListeners(
         return await OpenAsync(_handlers ??= KafkaHandlers.Of(settings));
     }
 
-    /// <summary>Opens the default listener alone, with these handlers.</summary>
+    /// <summary>Opens only the default listener, with these handlers.</summary>
     internal async Task<string?> OpenAsync(IReadOnlyList<IKafkaHandler> handlers)
     {
         if (_server is not null || _endPoints.Count == 0)

@@ -33,7 +33,7 @@ internal sealed class KafkaOutput : IKafkaRecordsOutput
     /// <summary>True when there are log slices, so the response must be consumed with <see cref="Read"/>.</summary>
     public bool HasInserts => _inserts.Count > 0;
 
-    /// <summary>The error codes in it.</summary>
+    /// <summary>The error codes in the response, for metrics.</summary>
     public List<short> Errors => _errors;
 
     /// <summary>All bytes, those of the log included.</summary>
@@ -85,9 +85,9 @@ internal sealed class KafkaOutput : IKafkaRecordsOutput
         while (filled < destination.Length && (_readBytes < _length || _readInserts < _inserts.Count))
         {
             Span<byte> rest = destination[filled..];
-            int log = NextInsertBytes;
-            bool isLong = log >= UncopiedBytesMin && !copiesAll;
-            filled += log == 0 ? ReadBytes(rest) : ReadInsert(isLong ? rest[..Math.Min(rest.Length, CopiedBytes)] : rest);
+            int sliceBytes = NextInsertBytes;
+            bool isLong = sliceBytes >= UncopiedBytesMin && !copiesAll;
+            filled += sliceBytes == 0 ? ReadBytes(rest) : ReadInsert(isLong ? rest[..Math.Min(rest.Length, CopiedBytes)] : rest);
             if (isLong)
             {
                 break;
@@ -101,10 +101,10 @@ internal sealed class KafkaOutput : IKafkaRecordsOutput
     /// <exception cref="IOException">The log cannot be read.</exception>
     public void SendLog(SafeHandle socket)
     {
-        int log = NextInsertBytes;
-        if (log >= CopiedBytes)
+        int sliceBytes = NextInsertBytes;
+        if (sliceBytes >= CopiedBytes)
         {
-            Skip(_inserts[_readInserts].Slice.Send(socket, _readSlice, log));
+            Skip(_inserts[_readInserts].Slice.Send(socket, _readSlice, sliceBytes));
         }
     }
 

@@ -7,7 +7,7 @@ namespace LogBroker.Server;
 internal static class KafkaPreface
 {
     /// <summary>The size of the request.</summary>
-    /// <exception cref="KafkaFormatException">It is not a size, or too large; the message says what it looks like.</exception>
+    /// <exception cref="KafkaFormatException">The size is out of range; the message names the likely protocol.</exception>
     public static int SizeOf(ReadOnlySpan<byte> bytes, int bytesMax)
     {
         int size = BinaryPrimitives.ReadInt32BigEndian(bytes);

@@ -16,7 +16,7 @@ internal sealed class KafkaServer : IAsyncDisposable
 {
     private const int NamesMax = 10_000;
 
-    private readonly KafkaServerState _parts;
+    private readonly KafkaServerState _state;
     private readonly KestrelServer _kestrel;
     private readonly List<ListenOptions> _listens = [];
     private readonly NameCache _names = new(NamesMax);
@@ -25,7 +25,7 @@ internal sealed class KafkaServer : IAsyncDisposable
     public KafkaServer(
         KafkaServerOptions options, IReadOnlyList<IKafkaHandler> handlers, KafkaMetrics metrics, ILoggerFactory loggers)
     {
-        _parts = new KafkaServerState(options, handlers, metrics, loggers.CreateLogger<KafkaServer>());
+        _state = new KafkaServerState(options, handlers, metrics, loggers.CreateLogger<KafkaServer>());
         var kestrel = new KestrelServerOptions();
         foreach (var endPoint in options.EndPoints)
         {
@@ -46,7 +46,7 @@ internal sealed class KafkaServer : IAsyncDisposable
         _kestrel = new KestrelServer(Options.Create(kestrel), transport, loggers);
     }
 
-    /// <summary>The addresses that it really listens on; empty before the start.</summary>
+    /// <summary>The addresses that the server is bound to; empty before the start.</summary>
     public IReadOnlyList<IPEndPoint> BoundEndPoints { get; private set; } = [];
 
     /// <summary>Binds and serves.</summary>
@@ -76,14 +76,14 @@ internal sealed class KafkaServer : IAsyncDisposable
         var client = new KafkaClient(context.Features.GetRequiredFeature<ClientConnection>(), context.Features.Get<TlsPeer>(), _names);
         try
         {
-            if (_parts.Capacity.Connect() > _parts.Options.ConnectionsMax)
+            if (_state.Capacity.Connect() > _state.Options.ConnectionsMax)
             {
-                _parts.LogRefused(client.Host, $"there are {_parts.Options.ConnectionsMax} already, the limit of Limits:MaxConnections");
+                _state.LogRefused(client.Host, $"there are {_state.Options.ConnectionsMax} already, the limit of Limits:MaxConnections");
                 return;
             }
 
             var stopping = context.Features.GetRequiredFeature<IConnectionLifetimeNotificationFeature>().ConnectionClosedRequested;
-            using var connection = new KafkaClientConnection(KafkaTransport.Of(context), client, _parts, stopping);
+            using var connection = new KafkaClientConnection(KafkaTransport.Of(context), client, _state, stopping);
             context.Features.GetRequiredFeature<IConnectionHeartbeatFeature>().OnHeartbeat(
                 static state => ((KafkaClientConnection)state).Check(), connection);
             await using (context.ConnectionClosed.Register(connection.Abort))
@@ -93,7 +93,7 @@ internal sealed class KafkaServer : IAsyncDisposable
         }
         finally
         {
-            _parts.Capacity.Disconnect();
+            _state.Capacity.Disconnect();
         }
     }
 

@@ -11,10 +11,10 @@ internal sealed record KafkaServerOptions
     /// <summary>Authenticates callers.</summary>
     public required Authenticator Authenticator { get; init; }
 
-    /// <summary>The listener that it serves.</summary>
+    /// <summary>The listener that the server serves.</summary>
     public Listener Listener { get => field ?? Authenticator.Options.DefaultListener; init; }
 
-    /// <summary>The counters that it shares with other servers; null for its own, with <see cref="RequestsBytesMax"/>.</summary>
+    /// <summary>The counters shared with other servers. Null creates private ones, limited by <see cref="RequestsBytesMax"/>.</summary>
     public KafkaCapacity? Capacity { get; init; }
 
     /// <summary>The limit on open connections. Further ones are closed immediately.</summary>

@@ -27,7 +27,7 @@ internal abstract class KafkaTransport
     public abstract ValueTask<int> SendAsync(ReadOnlyMemory<byte> bytes);
 
     /// <summary>Ends receiving, or both directions. Any thread.</summary>
-    public abstract void Shutdown(SocketShutdown what);
+    public abstract void Shutdown(SocketShutdown direction);
 
     private sealed class Plain(Socket socket) : KafkaTransport
     {
@@ -37,11 +37,11 @@ internal abstract class KafkaTransport
 
         public override ValueTask<int> SendAsync(ReadOnlyMemory<byte> bytes) => socket.SendAsync(bytes);
 
-        public override void Shutdown(SocketShutdown what)
+        public override void Shutdown(SocketShutdown direction)
         {
             try
             {
-                socket.Shutdown(what);
+                socket.Shutdown(direction);
             }
             catch (Exception e) when (e is SocketException or ObjectDisposedException)
             {
@@ -74,10 +74,10 @@ internal abstract class KafkaTransport
             }
         }
 
-        public override void Shutdown(SocketShutdown what)
+        public override void Shutdown(SocketShutdown direction)
         {
             _ = _receiving.CancelAsync();
-            if (what == SocketShutdown.Both)
+            if (direction == SocketShutdown.Both)
             {
                 connection.Abort();
             }

@@ -6,7 +6,7 @@ using LogBroker.Replication;
 
 namespace LogBroker.Server;
 
-/// <summary>Fetch: a long poll for the records of many partitions. Idle ones cost nothing between two requests.</summary>
+/// <summary>Fetch: a long poll for the records of many partitions. Idle partitions cost nothing between two requests.</summary>
 internal sealed class FetchHandler(KafkaCluster cluster, FetchSessions sessions)
     : KafkaHandler<FetchRequest, FetchResponse>(KafkaApi.Fetch, FetchRequest.VersionMin, FetchRequest.VersionMax)
 {
@@ -41,8 +41,8 @@ internal sealed class FetchHandler(KafkaCluster cluster, FetchSessions sessions)
             session.Resolve(_broker.Topics);
             int throttleMs = 0;
             FetchCommand command = CommandOf(request, session, call);
-            int[]? near = _replicaSelector.Find(command.Items, request.RackId);
-            command = near is null ? command : command with { WaitMsMax = 0 };
+            int[]? readReplicas = _replicaSelector.Find(command.Items, request.RackId);
+            command = readReplicas is null ? command : command with { WaitMsMax = 0 };
             Result<FetchedSlices> found = await FetchAsync(command, call);
             if (found.Error is { Code: ErrorCode.Busy })
             {
@@ -57,7 +57,8 @@ internal sealed class FetchHandler(KafkaCluster cluster, FetchSessions sessions)
             }
 
             call.DisposeAtEnd(found.Value);
-            response = new FetchResponses(cluster, session, request, call.Version, call.Caller) { ReadReplicas = near }.Of(found.Value);
+            response = new FetchResponses(cluster, session, request, call.Version, call.Caller) { ReadReplicas = readReplicas }
+                .Of(found.Value);
             TimeSpan throttleTime = call.Throttle.Charge(QuotaKeys.ConsumerByteRate, found.Value.Bytes);
             response.ThrottleTimeMs = Math.Max(throttleMs, (int)throttleTime.TotalMilliseconds);
             return response;
@@ -104,10 +105,10 @@ internal sealed class FetchHandler(KafkaCluster cluster, FetchSessions sessions)
             return await _broker.Fetch(command, call.Aborted);
         }
 
-        using var waits = CancellationTokenSource.CreateLinkedTokenSource(call.Aborted, call.Stopping);
+        using var cancellation = CancellationTokenSource.CreateLinkedTokenSource(call.Aborted, call.Stopping);
         try
         {
-            return await _broker.Fetch(command, waits.Token);
+            return await _broker.Fetch(command, cancellation.Token);
         }
         catch (OperationCanceledException) when (!call.Aborted.IsCancellationRequested)
         {

@@ -51,16 +51,16 @@ internal sealed class FetchResponses(KafkaCluster cluster, FetchSession session,
         return new FetchResponse { Responses = [.. topics], NodeEndpoints = EndPoints() };
     }
 
-    private FetchResponse.FetchableTopicResponse TopicOf(int at, List<FetchResponse.PartitionData> partitions) => new()
+    private FetchResponse.FetchableTopicResponse TopicOf(int index, List<FetchResponse.PartitionData> partitions) => new()
     {
-        Topic = session.Items[at].Partition.Topic,
-        TopicId = session.TopicIdOf(at),
+        Topic = session.Items[index].Partition.Topic,
+        TopicId = session.TopicIdOf(index),
         Partitions = [.. partitions],
     };
 
-    private FetchResponse.PartitionData PartitionOf(int at, in FetchedItem found, KafkaError error)
+    private FetchResponse.PartitionData PartitionOf(int index, in FetchedItem found, KafkaError error)
     {
-        FetchItem requested = session.Items[at];
+        FetchItem requested = session.Items[index];
         if (error != KafkaError.None)
         {
             return Refused(requested.Partition, error);
@@ -77,9 +77,9 @@ internal sealed class FetchResponses(KafkaCluster cluster, FetchSession session,
                 : found.Slice.HasRecords ? new KafkaRecords(found.Slice, found.Slice.Length)
                 : EmptiedRecords.Of(found.Slice),
         };
-        data.PreferredReadReplica = PreferredReplicaOf(at);
+        data.PreferredReadReplica = PreferredReplicaOf(index);
         data.Records = data.PreferredReadReplica < 0 ? data.Records : KafkaRecords.Empty;
-        int lastEpoch = session.LastFetchedEpochOf(at);
+        int lastEpoch = session.LastFetchedEpochOf(index);
         if (lastEpoch >= 0 && DivergenceOf(requested, lastEpoch) is { } diverging)
         {
             data.DivergingEpoch = diverging;
@@ -89,7 +89,7 @@ internal sealed class FetchResponses(KafkaCluster cluster, FetchSession session,
         return data;
     }
 
-    private int PreferredReplicaOf(int at) => ReadReplicas?[at] ?? -1;
+    private int PreferredReplicaOf(int index) => ReadReplicas?[index] ?? -1;
 
     private KafkaError ErrorOf(in FetchItem requested, in FetchedItem found)
     {

@@ -8,7 +8,7 @@ namespace LogBroker.Server;
 
 /// <summary>
 /// The partitions that a client fetches, and the state last sent for each. With a session, requests and responses carry only changes;
-/// without one, this lasts for one request. Not thread-safe: <see cref="FetchSessions"/> gives it to one request at a time.
+/// without one, this object lasts for one request. Not thread-safe: <see cref="FetchSessions"/> gives it to one request at a time.
 /// </summary>
 internal sealed class FetchSession
 {

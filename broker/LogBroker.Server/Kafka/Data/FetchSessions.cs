@@ -4,8 +4,8 @@ namespace LogBroker.Server;
 
 /// <summary>
 /// The fetch session cache. A full fetch creates a session and incremental fetches continue it; a client without one sends the full list
-/// each time. Bounded as in Kafka: when it is full, a session idle for two minutes is evicted, or a smaller one for a larger one.
-/// Thread-safe.
+/// each time. Bounded as in Kafka: when it is full, a session idle for two minutes is evicted, or a smaller session makes way for a larger
+/// one. Thread-safe.
 /// </summary>
 /// <param name="time">The clock.</param>
 /// <param name="sessionsMax">The maximum number of sessions.</param>

@@ -11,7 +11,7 @@ internal sealed class LeaderHints(KafkaCluster cluster)
 {
     private List<KafkaNode>? _nodes;
 
-    /// <summary>The leaders that were named.</summary>
+    /// <summary>The leaders that <see cref="Of"/> has returned, for the response's node endpoints.</summary>
     public IReadOnlyList<KafkaNode> Nodes => _nodes ?? (IReadOnlyList<KafkaNode>)[];
 
     /// <summary>Id and epoch of a partition's leader; -1 without one, or when clients cannot reach it.</summary>

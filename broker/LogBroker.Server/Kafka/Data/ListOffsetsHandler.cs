@@ -66,13 +66,13 @@ internal sealed class ListOffsetsHandler(IBroker broker)
         }
 
         // Nothing is tiered. If no record matches a timestamp, return no offset: one without a timestamp would fail Java clients.
-        FoundOffset at = found.Value;
+        FoundOffset position = found.Value;
         bool isByTime = query.Kind is LogQueryKind.Timestamp or LogQueryKind.LargestTimestamp;
-        if (requested.Timestamp is not (LatestTiered or EarliestNotTiered) && (!isByTime || at.TimestampMs >= 0))
+        if (requested.Timestamp is not (LatestTiered or EarliestNotTiered) && (!isByTime || position.TimestampMs >= 0))
         {
-            response.Offset = at.Offset.Value;
-            response.Timestamp = at.TimestampMs;
-            response.LeaderEpoch = (requested.Timestamp == Latest ? at.LeaderEpoch : at.RecordEpoch).Value;
+            response.Offset = position.Offset.Value;
+            response.Timestamp = position.TimestampMs;
+            response.LeaderEpoch = (requested.Timestamp == Latest ? position.LeaderEpoch : position.RecordEpoch).Value;
         }
 
         return response;

@@ -15,7 +15,7 @@ internal sealed class ProduceHandler(KafkaCluster cluster)
 
     private const short FirstVersionWithLeader = 10;
     private const short FirstVersionWithAbortable = 11;
-    private const short FirstVersionThatAdds = 12;
+    private const short FirstVersionAddingPartitions = 12;
     private const short FirstVersionWithTopicId = 13;
 
     /// <summary>Some clients use up their three attempts within 300 ms, so batches are delayed during an election.</summary>
@@ -46,23 +46,23 @@ internal sealed class ProduceHandler(KafkaCluster cluster)
         if (request.TransactionalId is { } id && ProduceChecks.HasTransactionalBatch(request))
         {
             refusal ??= Permissions.CheckTransactionalId(call.Caller, id);
-            sender = new TransactionalSender(id, AddsPartitions: call.Version >= FirstVersionThatAdds);
+            sender = new TransactionalSender(id, AddsPartitions: call.Version >= FirstVersionAddingPartitions);
         }
 
-        var outcomes = new ProduceOutcomes(BatchesOf(request));
+        var outcomes = new ProduceOutcomes(CountBatches(request));
         if (refusal is null)
         {
-            int number = call.Client.Produces.Add(outcomes);
-            await SubmitAsync(request, sender, outcomes, number, call);
+            int requestNumber = call.Client.Produces.Add(outcomes);
+            await SubmitAsync(request, sender, outcomes, requestNumber, call);
             call.AllowNext();
             await outcomes.Done;
-            call.Client.Produces.Remove(number);
+            call.Client.Produces.Remove(requestNumber);
         }
 
         return request.Acks == 0 ? NoResponse(outcomes, refusal) : Respond(request, outcomes, refusal, call, delay);
     }
 
-    private static int BatchesOf(ProduceRequest request)
+    private static int CountBatches(ProduceRequest request)
     {
         int batches = 0;
         foreach (ProduceRequest.TopicProduceData topic in request.TopicData)
@@ -74,7 +74,7 @@ internal sealed class ProduceHandler(KafkaCluster cluster)
     }
 
     private async ValueTask SubmitAsync(
-        ProduceRequest request, TransactionalSender? sender, ProduceOutcomes outcomes, int number, KafkaCall call)
+        ProduceRequest request, TransactionalSender? sender, ProduceOutcomes outcomes, int requestNumber, KafkaCall call)
     {
         int at = 0;
         foreach (ProduceRequest.TopicProduceData topic in request.TopicData)
@@ -96,7 +96,7 @@ internal sealed class ProduceHandler(KafkaCluster cluster)
                 await WaitForLeaderAsync(target, call);
                 var command = new ProduceCommand(
                     target,
-                    ProduceRequests.CorrelationIdOf(number, batch),
+                    ProduceRequests.CorrelationIdOf(requestNumber, batch),
                     request.Acks switch { 0 => RequiredAcks.None, 1 => RequiredAcks.Leader, _ => RequiredAcks.Quorum },
                     TimeoutMsOf(request),
                     Epoch.None)
@@ -159,7 +159,7 @@ internal sealed class ProduceHandler(KafkaCluster cluster)
                         ? ResultOf(partition, outcomes[at++], version, leaders)
                         : Refused(partition, KafkaErrors.Of(refusal), refusal);
 
-                    // The log start would show that the topic exists, and the message its name.
+                    // The log start would show that the topic exists, and the error message would reveal its name.
                     return response.ErrorCode == 0 || call.Caller.SeesTopic(partition.Topic)
                         ? response
                         : new() { Index = p.Index, ErrorCode = response.ErrorCode, BaseOffset = -1, LogStartOffset = -1 };

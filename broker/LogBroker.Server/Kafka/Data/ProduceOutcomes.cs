@@ -23,7 +23,7 @@ internal sealed class ProduceOutcomes
     /// <summary>How many batches there are.</summary>
     public int Count => _outcomes.Length;
 
-    /// <summary>Completes when all are known.</summary>
+    /// <summary>Completes when every batch has its result.</summary>
     public Task Done => _done.Task;
 
     /// <summary>The outcome of a batch, when it is known.</summary>

@@ -13,7 +13,7 @@ internal sealed class ProduceRequests : IProduceCallback
     private readonly List<ProduceOutcomes?> _waiting = [];
     private readonly Stack<int> _free = [];
 
-    /// <summary>Partitions that had no leader after the wait for one. For the handler, which takes one request at a time.</summary>
+    /// <summary>Partitions that still had no leader after waiting for an election. Used by one Produce request at a time.</summary>
     public HashSet<TopicPartition> Leaderless { get; } = [];
 
     /// <summary>Registers a pending request and returns its number.</summary>

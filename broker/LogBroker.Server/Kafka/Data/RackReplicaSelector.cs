@@ -18,32 +18,32 @@ internal sealed class RackReplicaSelector(KafkaCluster cluster)
             return null;
         }
 
-        int own = cluster.Broker.NodeId.Value;
+        int self = cluster.Broker.NodeId.Value;
         KafkaNode[] nodes = cluster.Nodes;
-        KafkaNode? near = Array.Find(nodes, n => n.Rack == rack);
-        if (near is null || Array.Exists(nodes, n => n.Id == own && n.Rack == rack))
+        KafkaNode? rackNode = Array.Find(nodes, n => n.Rack == rack);
+        if (rackNode is null || Array.Exists(nodes, n => n.Id == self && n.Rack == rack))
         {
             return null;
         }
 
         int[]? found = null;
-        TopicLocations? places = null;
+        TopicLocations? locations = null;
         for (int i = 0; i < partitions.Count; i++)
         {
             TopicPartition partition = partitions[i].Partition;
-            places = places?.Topic.Name == partition.Topic ? places : cluster.Locate(partition.Topic);
-            if (places is null || (uint)partition.Partition >= (uint)places.Partitions.Count)
+            locations = locations?.Topic.Name == partition.Topic ? locations : cluster.Locate(partition.Topic);
+            if (locations is null || (uint)partition.Partition >= (uint)locations.Partitions.Count)
             {
                 continue;
             }
 
-            PartitionLocation place = places.Partitions[partition.Partition];
-            int node = place.Leader.Value == own
-                ? Array.Find(nodes, n => n.Rack == rack && place.InSync.Contains(new NodeId(n.Id)))?.Id ?? -1
+            PartitionLocation location = locations.Partitions[partition.Partition];
+            int node = location.Leader.Value == self
+                ? Array.Find(nodes, n => n.Rack == rack && location.InSync.Contains(new NodeId(n.Id)))?.Id ?? -1
                 : -1;
             if (node >= 0)
             {
-                found ??= NoneOf(partitions.Count);
+                found ??= NoPreferences(partitions.Count);
                 found[i] = node;
             }
         }
@@ -51,7 +51,7 @@ internal sealed class RackReplicaSelector(KafkaCluster cluster)
         return found;
     }
 
-    private static int[] NoneOf(int count)
+    private static int[] NoPreferences(int count)
     {
         var none = new int[count];
         Array.Fill(none, -1);

@@ -51,11 +51,11 @@ internal sealed class ConsumerGroupDescribeHandler(IBroker broker)
                 GroupEpoch = group.Epoch,
                 AssignmentEpoch = group.TargetEpoch,
                 AssignorName = group.Assignor,
-                Members = [.. group.Members.Select(Read)],
+                Members = [.. group.Members.Select(ToWire)],
             };
     }
 
-    private static ConsumerGroupDescribeResponse.Member Read(GroupMemberDescription member) => new()
+    private static ConsumerGroupDescribeResponse.Member ToWire(GroupMemberDescription member) => new()
     {
         MemberId = member.MemberId,
         InstanceId = OrNull(member.Facts.InstanceId),
@@ -65,18 +65,18 @@ internal sealed class ConsumerGroupDescribeHandler(IBroker broker)
         ClientHost = member.Facts.Host,
         SubscribedTopicNames = [.. member.Facts.Topics],
         SubscribedTopicRegex = member.Facts.TopicRegex,
-        Assignment = Read(member.Held, member.Revoking),
-        TargetAssignment = Read(member.Target, []),
+        Assignment = ToWire(member.Held, member.Revoking),
+        TargetAssignment = ToWire(member.Target, []),
         MemberType = member.Facts.Protocol == MemberProtocol.Classic ? ClassicMember : ConsumerMember,
     };
 
-    private static ConsumerGroupDescribeResponse.Assignment Read(
-        IReadOnlyList<GroupTopicPartitions> topics, IReadOnlyList<GroupTopicPartitions> without)
+    private static ConsumerGroupDescribeResponse.Assignment ToWire(
+        IReadOnlyList<GroupTopicPartitions> topics, IReadOnlyList<GroupTopicPartitions> excluded)
     {
         var left = new List<ConsumerGroupDescribeResponse.TopicPartitions>(topics.Count);
         foreach (GroupTopicPartitions topic in topics)
         {
-            int[] partitions = [.. topic.Partitions.Except(without.FirstOrDefault(t => t.Id == topic.Id)?.Partitions ?? [])];
+            int[] partitions = [.. topic.Partitions.Except(excluded.FirstOrDefault(t => t.Id == topic.Id)?.Partitions ?? [])];
             if (partitions.Length > 0)
             {
                 left.Add(new() { TopicId = topic.Id.Value, TopicName = topic.Name, Partitions = partitions });

@@ -24,7 +24,7 @@ internal sealed class ConsumerGroupHeartbeatHandler(IBroker broker)
             return Refused(KafkaErrors.Of(denied), denied.Message);
         }
 
-        if (Problem(request, call.Version) is { } problem)
+        if (Validate(request, call.Version) is { } problem)
         {
             return Refused(KafkaError.InvalidRequest, problem);
         }
@@ -39,10 +39,10 @@ internal sealed class ConsumerGroupHeartbeatHandler(IBroker broker)
         return request.MemberEpoch < 0 ? await LeaveAsync(request, call.Aborted) : await HeartbeatAsync(request, call);
     }
 
-    private async ValueTask<ConsumerGroupHeartbeatResponse> LeaveAsync(ConsumerGroupHeartbeatRequest request, CancellationToken ends)
+    private async ValueTask<ConsumerGroupHeartbeatResponse> LeaveAsync(ConsumerGroupHeartbeatRequest request, CancellationToken token)
     {
         bool isStaticLeave = request.MemberEpoch == StaticLeaveEpoch;
-        BrokerError? error = await broker.Groups.Leave(request.GroupId, request.MemberId, request.MemberEpoch, isStaticLeave, ends);
+        BrokerError? error = await broker.Groups.Leave(request.GroupId, request.MemberId, request.MemberEpoch, isStaticLeave, token);
         return error is null
             ? new() { MemberId = request.MemberId, MemberEpoch = request.MemberEpoch }
             : Refused(CoordinatorErrors.Of(error), error.Message);
@@ -96,7 +96,7 @@ internal sealed class ConsumerGroupHeartbeatHandler(IBroker broker)
     }
 
     /// <summary>Validates a request; returns the error message, or null.</summary>
-    private static string? Problem(ConsumerGroupHeartbeatRequest request, short version)
+    private static string? Validate(ConsumerGroupHeartbeatRequest request, short version)
     {
         bool isJoin = request.MemberEpoch == 0;
         return request.GroupId.Length == 0 ? "GroupId is empty"

@@ -5,11 +5,13 @@ using LogBroker.Protocol;
 
 namespace LogBroker.Server;
 
-/// <summary>DescribeGroups: classic groups. Tools try <see cref="ConsumerGroupDescribeHandler"/> for the others first.</summary>
+/// <summary>
+/// DescribeGroups: classic groups. Tools first try <see cref="ConsumerGroupDescribeHandler"/>, which serves the other groups.
+/// </summary>
 internal sealed class DescribeGroupsHandler(IBroker broker) : KafkaHandler<DescribeGroupsRequest, DescribeGroupsResponse>(
     KafkaApi.DescribeGroups, DescribeGroupsRequest.VersionMin, DescribeGroupsRequest.VersionMax)
 {
-    private const short VersionWithUnknown = 6;
+    private const short VersionWithGroupIdNotFound = 6;
 
     /// <inheritdoc/>
     protected override async ValueTask<DescribeGroupsResponse?> RespondAsync(DescribeGroupsRequest request, KafkaCall call)
@@ -36,7 +38,7 @@ internal sealed class DescribeGroupsHandler(IBroker broker) : KafkaHandler<Descr
 
         if (!described.IsOk || described.Value.Group.Kafka.Kind != GroupKind.Classic)
         {
-            bool isError = call.Version >= VersionWithUnknown;
+            bool isError = call.Version >= VersionWithGroupIdNotFound;
             return new()
             {
                 GroupId = id,

@@ -26,14 +26,14 @@ internal sealed class FindCoordinatorHandler(KafkaCluster cluster) : KafkaHandle
             return new FindCoordinatorResponse { Coordinators = found };
         }
 
-        FindCoordinatorResponse.Coordinator one = await FindAsync(request.Key, request.KeyType, call);
+        FindCoordinatorResponse.Coordinator coordinator = await FindAsync(request.Key, request.KeyType, call);
         return new FindCoordinatorResponse
         {
-            ErrorCode = one.ErrorCode,
-            ErrorMessage = one.ErrorMessage,
-            NodeId = one.NodeId,
-            Host = one.Host,
-            Port = one.Port,
+            ErrorCode = coordinator.ErrorCode,
+            ErrorMessage = coordinator.ErrorMessage,
+            NodeId = coordinator.NodeId,
+            Host = coordinator.Host,
+            Port = coordinator.Port,
         };
     }
 
@@ -50,7 +50,7 @@ internal sealed class FindCoordinatorHandler(KafkaCluster cluster) : KafkaHandle
             return Refused(key, KafkaErrors.Of(denied), denied.Message);
         }
 
-        // A tool that only looks must not enable transactions, so this node stands in until the first InitProducerId.
+        // A lookup alone must not enable transactions in the cluster, so this node names itself until the first InitProducerId.
         Result<CoordinatorLocation> location = keyType == Group ? await cluster.Broker.Groups.FindCoordinator(key, call.Aborted)
             : cluster.Broker.Transactions.IsUnused ? new CoordinatorLocation(cluster.Broker.NodeId, "", 0, Epoch.None)
             : await cluster.Broker.Transactions.FindCoordinator(key, call.Aborted);

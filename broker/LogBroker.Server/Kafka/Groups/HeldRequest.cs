@@ -8,10 +8,10 @@ internal static class HeldRequest
     public static async ValueTask<T?> WaitAsync<T>(KafkaCall call, Func<CancellationToken, ValueTask<T>> send)
         where T : class
     {
-        using var ends = CancellationTokenSource.CreateLinkedTokenSource(call.Aborted, call.Stopping);
+        using var cancellation = CancellationTokenSource.CreateLinkedTokenSource(call.Aborted, call.Stopping);
         try
         {
-            return await send(ends.Token);
+            return await send(cancellation.Token);
         }
         catch (OperationCanceledException) when (!call.Aborted.IsCancellationRequested)
         {

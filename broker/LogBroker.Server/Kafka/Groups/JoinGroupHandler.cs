@@ -10,7 +10,7 @@ internal sealed class JoinGroupHandler(IBroker broker) : KafkaHandler<JoinGroupR
 {
     private const short VersionWithRebalanceTimeout = 1;
     private const short VersionRequiringMemberId = 4;
-    private const short VersionWithSkip = 9;
+    private const short VersionWithSkipAssignment = 9;
 
     /// <inheritdoc/>
     protected override async ValueTask<JoinGroupResponse?> RespondAsync(JoinGroupRequest request, KafkaCall call)
@@ -32,9 +32,9 @@ internal sealed class JoinGroupHandler(IBroker broker) : KafkaHandler<JoinGroupR
             [.. request.Protocols.Select(p => new ClassicProtocol(p.Name, p.Metadata))])
         {
             RequiresMemberId = call.Version >= VersionRequiringMemberId,
-            MaySkipAssignment = call.Version >= VersionWithSkip,
+            MaySkipAssignment = call.Version >= VersionWithSkipAssignment,
         };
-        ClassicJoined joined = await HeldRequest.WaitAsync(call, ends => broker.Groups.Classic.Join(join, ends))
+        ClassicJoined joined = await HeldRequest.WaitAsync(call, token => broker.Groups.Classic.Join(join, token))
             ?? new ClassicJoined(KafkaError.NotCoordinator, request.MemberId);
         return new JoinGroupResponse
         {

@@ -18,12 +18,12 @@ internal sealed class LeaveGroupHandler(IBroker broker) : KafkaHandler<LeaveGrou
             return new() { ErrorCode = (short)KafkaError.GroupAuthorizationFailed };
         }
 
-        bool isOne = call.Version < VersionWithMembers;
-        ClassicIdentity[] members = isOne
+        bool isSingleMember = call.Version < VersionWithMembers;
+        ClassicIdentity[] members = isSingleMember
             ? [new ClassicIdentity(request.MemberId, null)]
             : [.. request.Members.Select(m => new ClassicIdentity(m.MemberId, m.GroupInstanceId))];
         (KafkaError error, KafkaError[] errors) = await broker.Groups.Classic.Leave(request.GroupId, members, call.Aborted);
-        if (error != KafkaError.None || isOne)
+        if (error != KafkaError.None || isSingleMember)
         {
             return new LeaveGroupResponse { ErrorCode = (short)(error != KafkaError.None ? error : errors[0]) };
         }

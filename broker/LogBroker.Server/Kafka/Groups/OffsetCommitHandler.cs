@@ -17,18 +17,18 @@ internal sealed class OffsetCommitHandler(IBroker broker) : KafkaHandler<OffsetC
     protected override async ValueTask<OffsetCommitResponse?> RespondAsync(OffsetCommitRequest request, KafkaCall call)
     {
         string?[] names = NamesOf(request, call.Version);
-        var refusals = new KafkaError[names.Length];
+        var topicErrors = new KafkaError[names.Length];
         if (Permissions.CheckGroup(call.Caller, request.GroupId) is not null)
         {
-            return Respond(request, refusals, KafkaError.GroupAuthorizationFailed, []);
+            return Respond(request, topicErrors, KafkaError.GroupAuthorizationFailed, []);
         }
 
         var offsets = new List<OffsetToStore>();
         for (int i = 0; i < names.Length; i++)
         {
             string? name = names[i];
-            refusals[i] = name is null ? KafkaError.UnknownTopicId : KafkaErrors.Of(Permissions.CheckTopic(call.Caller, name));
-            if (name is not null && refusals[i] == KafkaError.None)
+            topicErrors[i] = name is null ? KafkaError.UnknownTopicId : KafkaErrors.Of(Permissions.CheckTopic(call.Caller, name));
+            if (name is not null && topicErrors[i] == KafkaError.None)
             {
                 offsets.AddRange(request.Topics[i].Partitions.Select(p => new OffsetToStore(
                     new TopicPartition(name, p.PartitionIndex), p.CommittedOffset, p.CommittedLeaderEpoch, p.CommittedMetadata ?? "")));
@@ -46,7 +46,8 @@ internal sealed class OffsetCommitHandler(IBroker broker) : KafkaHandler<OffsetC
             error = KafkaError.IllegalGeneration;
         }
 
-        // This is how tools reset offsets. Consumers with manual assignment commit the same way repeatedly, so only the first is audited.
+        // Tools reset offsets by committing without a member id. Consumers with manual assignment commit the same way repeatedly, so only
+        // the first is audited.
         bool isOffsetReset = request.MemberId.Length == 0 && error == KafkaError.None && codes.Contains(KafkaError.None);
         if (isOffsetReset && call.Client.LastAuditedGroup != request.GroupId)
         {
@@ -55,7 +56,7 @@ internal sealed class OffsetCommitHandler(IBroker broker) : KafkaHandler<OffsetC
             call.Caller.AuditChange($"set offsets of group {request.GroupId}: {string.Join(", ", set)}");
         }
 
-        return Respond(request, refusals, error, codes);
+        return Respond(request, topicErrors, error, codes);
     }
 
     /// <summary>The names of the topics; null for an id that no topic has.</summary>
@@ -65,13 +66,13 @@ internal sealed class OffsetCommitHandler(IBroker broker) : KafkaHandler<OffsetC
         return [.. request.Topics.Select(t => version < VersionWithIds ? t.Name : topics.Find(new TopicId(t.TopicId))?.Name)];
     }
 
-    private static OffsetCommitResponse Respond(OffsetCommitRequest request, KafkaError[] refusals, KafkaError error, KafkaError[] codes)
+    private static OffsetCommitResponse Respond(OffsetCommitRequest request, KafkaError[] topicErrors, KafkaError error, KafkaError[] codes)
     {
         int next = 0;
-        var topics = new OffsetCommitResponse.OffsetCommitResponseTopic[refusals.Length];
+        var topics = new OffsetCommitResponse.OffsetCommitResponseTopic[topicErrors.Length];
         for (int i = 0; i < topics.Length; i++)
         {
-            KafkaError refusal = refusals[i];
+            KafkaError topicError = topicErrors[i];
             topics[i] = new()
             {
                 Name = request.Topics[i].Name,
@@ -79,7 +80,7 @@ internal sealed class OffsetCommitHandler(IBroker broker) : KafkaHandler<OffsetC
                 Partitions = [.. request.Topics[i].Partitions.Select(p => new OffsetCommitResponse.OffsetCommitResponsePartition
                 {
                     PartitionIndex = p.PartitionIndex,
-                    ErrorCode = (short)(error != KafkaError.None ? error : refusal != KafkaError.None ? refusal : codes[next++]),
+                    ErrorCode = (short)(error != KafkaError.None ? error : topicError != KafkaError.None ? topicError : codes[next++]),
                 })],
             };
         }

@@ -6,7 +6,9 @@ using LogBroker.Protocol;
 
 namespace LogBroker.Server;
 
-/// <summary>OffsetFetch: returns committed offsets. With RequireStable, one that an open transaction may replace is an error.</summary>
+/// <summary>
+/// OffsetFetch: returns committed offsets. With RequireStable, an offset that an open transaction may replace is returned as an error.
+/// </summary>
 internal sealed class OffsetFetchHandler(IBroker broker) : KafkaHandler<OffsetFetchRequest, OffsetFetchResponse>(
     KafkaApi.OffsetFetch, OffsetFetchRequest.VersionMin, OffsetFetchRequest.VersionMax)
 {
@@ -35,7 +37,7 @@ internal sealed class OffsetFetchHandler(IBroker broker) : KafkaHandler<OffsetFe
     }
 
     private async ValueTask<OffsetFetchResponse.OffsetFetchResponseGroup> FetchGroupAsync(
-        OffsetFetchRequest.OffsetFetchRequestGroup requested, bool isStable, KafkaCall call)
+        OffsetFetchRequest.OffsetFetchRequestGroup requested, bool requireStable, KafkaCall call)
     {
         TopicCatalog topics = broker.Topics;
         bool hasIds = call.Version >= VersionWithIds;
@@ -45,7 +47,7 @@ internal sealed class OffsetFetchHandler(IBroker broker) : KafkaHandler<OffsetFe
                     call.Caller, hasIds ? topics.Find(new TopicId(t.TopicId))?.Name : t.Name, t.TopicId, t.PartitionIndexes)),
         ];
         Result<StoredOffset[]> stored =
-            await FetchAsync(requested.GroupId, requested.MemberId ?? "", requested.MemberEpoch, partitions, isStable, call);
+            await FetchAsync(requested.GroupId, requested.MemberId ?? "", requested.MemberEpoch, partitions, requireStable, call);
         if (!stored.IsOk)
         {
             return new() { GroupId = requested.GroupId, ErrorCode = GroupCodes.CodeOf(stored.Error) };
@@ -82,7 +84,7 @@ internal sealed class OffsetFetchHandler(IBroker broker) : KafkaHandler<OffsetFe
         }
 
         // The oldest version has only per-partition error codes.
-        StoredOffset[] offsets = stored.IsOk ? stored.Value : [.. Named(partitions ?? []).Select(StoredOffset.None)];
+        StoredOffset[] offsets = stored.IsOk ? stored.Value : [.. ValidPartitionsOf(partitions ?? []).Select(StoredOffset.None)];
         return new OffsetFetchResponse
         {
             Topics = [.. ByTopic(partitions, offsets, TopicCatalog.Empty).Select(t => new OffsetFetchResponse.OffsetFetchResponseTopic
@@ -101,21 +103,22 @@ internal sealed class OffsetFetchHandler(IBroker broker) : KafkaHandler<OffsetFe
     }
 
     private async ValueTask<Result<StoredOffset[]>> FetchAsync(
-        string group, string member, int memberEpoch, RequestedTopic[]? partitions, bool isStable, KafkaCall call)
+        string group, string member, int memberEpoch, RequestedTopic[]? partitions, bool requireStable, KafkaCall call)
     {
         Result<StoredOffset[]> stored = Permissions.CheckGroup(call.Caller, group) is { } denied
             ? denied
             : await broker.Groups.FetchCommitted(
-                new OffsetFetch(group, member, memberEpoch, partitions is null ? null : [.. Named(partitions)])
+                new OffsetFetch(group, member, memberEpoch, partitions is null ? null : [.. ValidPartitionsOf(partitions)])
                 {
-                    WaitsUntilStable = isStable,
+                    WaitsUntilStable = requireStable,
                 },
                 call.Aborted);
         if (stored.IsOk)
         {
             stored = Array.ConvertAll(
                 stored.Value,
-                o => o.IsUnstable && isStable ? StoredOffset.None(o.Partition) with { IsUnstable = true } : o with { IsUnstable = false });
+                o => o.IsUnstable && requireStable ? StoredOffset.None(o.Partition) with { IsUnstable = true }
+                    : o with { IsUnstable = false });
         }
 
         return stored.IsOk && partitions is null ? Array.FindAll(stored.Value, o => call.Caller.SeesTopic(o.Partition.Topic)) : stored;
@@ -127,7 +130,7 @@ internal sealed class OffsetFetchHandler(IBroker broker) : KafkaHandler<OffsetFe
     private static short CodeOf(RequestedTopic topic, StoredOffset offset) =>
         (short)(offset.IsUnstable ? KafkaError.UnstableOffsetCommit : topic.Error);
 
-    private static IEnumerable<TopicPartition> Named(RequestedTopic[] topics) =>
+    private static IEnumerable<TopicPartition> ValidPartitionsOf(RequestedTopic[] topics) =>
         topics.Where(t => t.Error == KafkaError.None).SelectMany(t => t.Partitions.Select(p => new TopicPartition(t.Name!, p)));
 
     /// <summary>Groups the stored offsets in request order, or by topic when all were requested.</summary>

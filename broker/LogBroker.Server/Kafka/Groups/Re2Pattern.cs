@@ -34,7 +34,7 @@ internal static class Re2Pattern
     /// <summary>Translates an expression. <c>problem</c> describes an unsupported construct, or is "".</summary>
     public static bool TryTranslate(string re2, out string dotNet, out string problem)
     {
-        var to = new StringBuilder(re2.Length);
+        var output = new StringBuilder(re2.Length);
         bool isInClass = false;
         problem = "";
         for (int at = 0; at < re2.Length && problem.Length == 0;)
@@ -42,37 +42,37 @@ internal static class Re2Pattern
             char c = re2[at];
             if (c == '\\')
             {
-                at = Escape(re2, at, to, ref problem);
+                at = Escape(re2, at, output, ref problem);
             }
             else if (isInClass)
             {
-                at = InClass(re2, at, to, ref isInClass, ref problem);
+                at = InClass(re2, at, output, ref isInClass, ref problem);
             }
             else if (c == '(' && at + 1 < re2.Length && re2[at + 1] == '?')
             {
-                at = Group(re2, at, to, ref problem);
+                at = Group(re2, at, output, ref problem);
             }
             else if (c == '[')
             {
                 // A closing bracket is a literal if it comes first in the class.
                 int length = re2.AsSpan(at + 1).StartsWith("^]") ? 3 : re2.AsSpan(at + 1).StartsWith("]") ? 2
                     : re2.AsSpan(at + 1).StartsWith("^") ? 2 : 1;
-                to.Append(re2, at, length);
+                output.Append(re2, at, length);
                 at += length;
                 isInClass = true;
             }
             else
             {
-                to.Append(c);
+                output.Append(c);
                 at++;
             }
         }
 
-        dotNet = to.ToString();
+        dotNet = output.ToString();
         return problem.Length == 0;
     }
 
-    private static int InClass(string re2, int at, StringBuilder to, ref bool isInClass, ref string problem)
+    private static int InClass(string re2, int at, StringBuilder output, ref bool isInClass, ref string problem)
     {
         int end = re2.AsSpan(at).StartsWith("[:") ? re2.IndexOf(":]", at + 2, StringComparison.Ordinal) : -1;
         if (end > 0)
@@ -83,16 +83,16 @@ internal static class Re2Pattern
                 problem = $"has the class [:{name}:], which is not supported";
             }
 
-            to.Append(characters);
+            output.Append(characters);
             return end + 2;
         }
 
         isInClass = re2[at] != ']';
-        to.Append(re2[at] == '[' ? @"\[" : re2[at].ToString()); // in .NET, a bracket starts a class subtraction
+        output.Append(re2[at] == '[' ? @"\[" : re2[at].ToString()); // in .NET, a bracket starts a class subtraction
         return at + 1;
     }
 
-    private static int Escape(string re2, int at, StringBuilder to, ref string problem)
+    private static int Escape(string re2, int at, StringBuilder output, ref string problem)
     {
         if (at + 1 == re2.Length)
         {
@@ -104,13 +104,13 @@ internal static class Re2Pattern
         if (kind == 'Q')
         {
             int end = re2.IndexOf(@"\E", at, StringComparison.Ordinal);
-            to.Append(Regex.Escape(re2[(at + 2)..(end < 0 ? re2.Length : end)]));
+            output.Append(Regex.Escape(re2[(at + 2)..(end < 0 ? re2.Length : end)]));
             return end < 0 ? re2.Length : end + 2;
         }
 
         if (kind is 'p' or 'P' && at + 2 < re2.Length && re2[at + 2] != '{')
         {
-            to.Append('\\').Append(kind).Append('{').Append(re2[at + 2]).Append('}');
+            output.Append('\\').Append(kind).Append('{').Append(re2[at + 2]).Append('}');
             return at + 3;
         }
 
@@ -120,7 +120,7 @@ internal static class Re2Pattern
             ReadOnlySpan<char> digits = re2.AsSpan(at + 3, Math.Max(end - at - 3, 0));
             bool isCharacter = ushort.TryParse(digits, NumberStyles.AllowHexSpecifier, CultureInfo.InvariantCulture, out ushort code);
             problem = isCharacter ? "" : @"has \x{…} without a character of up to four hex digits";
-            to.Append(CultureInfo.InvariantCulture, $@"\u{code:X4}");
+            output.Append(CultureInfo.InvariantCulture, $@"\u{code:X4}");
             return isCharacter ? end + 1 : re2.Length;
         }
 
@@ -129,16 +129,16 @@ internal static class Re2Pattern
             problem = $@"has \{kind}, which RE2 does not know";
         }
 
-        to.Append('\\').Append(kind);
+        output.Append('\\').Append(kind);
         return at + 2;
     }
 
-    private static int Group(string re2, int at, StringBuilder to, ref string problem)
+    private static int Group(string re2, int at, StringBuilder output, ref string problem)
     {
         ReadOnlySpan<char> rest = re2.AsSpan(at + 2);
         if (rest.StartsWith("P<") || (rest.StartsWith("<") && !rest.StartsWith("<=") && !rest.StartsWith("<!")))
         {
-            to.Append("(?<");
+            output.Append("(?<");
             return at + (rest[0] == 'P' ? 4 : 3);
         }
 
@@ -157,7 +157,7 @@ internal static class Re2Pattern
         // Patterns match whole names, so greediness does not matter.
         string known = rest[..flags].ToString().Replace("U", "", StringComparison.Ordinal).TrimEnd('-');
         bool isNothing = known.Length == 0 && rest[flags] == ')';
-        to.Append(isNothing ? "" : $"(?{known}{rest[flags]}");
+        output.Append(isNothing ? "" : $"(?{known}{rest[flags]}");
         return at + 2 + flags + 1;
     }
 }

@@ -30,7 +30,7 @@ internal sealed class SyncGroupHandler(IBroker broker) : KafkaHandler<SyncGroupR
             request.ProtocolType,
             request.ProtocolName,
             [.. request.Assignments.Select(a => (a.MemberId, a.Assignment))]);
-        ClassicSynced synced = await HeldRequest.WaitAsync(call, ends => broker.Groups.Classic.Sync(sync, ends))
+        ClassicSynced synced = await HeldRequest.WaitAsync(call, token => broker.Groups.Classic.Sync(sync, token))
             ?? new ClassicSynced(KafkaError.NotCoordinator, null, null, []);
         return new SyncGroupResponse
         {

@@ -30,7 +30,7 @@ internal sealed class KafkaAuthentication(ClientConnection connection, TlsPeer? 
     public bool HasFailed { get; private set; }
 
     /// <summary>Checks that the authentication state allows a request.</summary>
-    /// <exception cref="KafkaFormatException">It does not; the connection is closed.</exception>
+    /// <exception cref="KafkaFormatException">The request is not allowed; the connection is closed.</exception>
     public async ValueTask AdmitAsync(KafkaHeader header)
     {
         var api = (KafkaApi)header.Key;
@@ -95,16 +95,16 @@ internal sealed class KafkaAuthentication(ClientConnection connection, TlsPeer? 
             return new() { ErrorCode = (short)KafkaError.IllegalSaslState, ErrorMessage = "no SaslHandshake has begun an exchange" };
         }
 
-        (string answer, AuthResult? proof) = await exchange.StepAsync(Encoding.UTF8.GetString(token), cancellation);
-        var response = new SaslAuthenticateResponse { AuthBytes = Encoding.UTF8.GetBytes(answer) };
-        if (proof is null)
+        (string reply, AuthResult? result) = await exchange.StepAsync(Encoding.UTF8.GetString(token), cancellation);
+        var response = new SaslAuthenticateResponse { AuthBytes = Encoding.UTF8.GetBytes(reply) };
+        if (result is null)
         {
             return response;
         }
 
         _exchange = null;
-        bool isOtherUser = _caller is { } before && proof.Identity is { } now && now.User != before.Identity.User;
-        Result<Caller> admitted = connection.Admit(isOtherUser ? AuthResult.Failed("the principal of a connection cannot change") : proof);
+        bool isOtherUser = _caller is { } previous && result.Identity is { } identity && identity.User != previous.Identity.User;
+        Result<Caller> admitted = connection.Admit(isOtherUser ? AuthResult.Failed("the principal of a connection cannot change") : result);
         if (!admitted.IsOk)
         {
             HasFailed = true;

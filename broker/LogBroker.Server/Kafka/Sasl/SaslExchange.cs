@@ -5,7 +5,7 @@ namespace LogBroker.Server;
 /// <summary>The server's side of one SASL mechanism, for one attempt.</summary>
 internal abstract class SaslExchange(string mechanism)
 {
-    /// <summary>Its name.</summary>
+    /// <summary>The mechanism's name.</summary>
     public string Mechanism => mechanism;
 
     /// <summary>One exchange for each mechanism that the node supports.</summary>
@@ -70,15 +70,16 @@ internal abstract class SaslExchange(string mechanism)
                 return Malformed("n,, and auth=Bearer with the token");
             }
 
-            AuthResult proof = await tokens.CheckAsync(token[TokenKey.Length..].Trim(), cancellation);
-            if (proof.Identity is not null || proof.IsRetriable)
+            AuthResult result = await tokens.CheckAsync(token[TokenKey.Length..].Trim(), cancellation);
+            if (result.Identity is not null || result.IsRetriable)
             {
-                return proof.Identity is { } identity && !ActsAs(authzId, identity.User) ? Malformed("for the token's user") : ("", proof);
+                return result.Identity is { } identity && !ActsAs(authzId, identity.User)
+                    ? Malformed("for the token's user") : ("", result);
             }
 
             // Some clients hang up instead of acknowledging.
-            connection.Authenticator.Audit.Refused(connection, proof.Problem);
-            _failure = proof;
+            connection.Authenticator.Audit.Refused(connection, result.Problem);
+            _failure = result;
             return ("""{"status":"invalid_token"}""", null);
         }
     }

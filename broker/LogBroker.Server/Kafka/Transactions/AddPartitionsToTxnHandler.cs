@@ -17,7 +17,8 @@ internal sealed class AddPartitionsToTxnHandler(IBroker broker) : KafkaHandler<A
         if (error is null && request.Topics.Any(t => t.Partitions.Any(p => Check(topics, t.Name, p, call) != KafkaError.None)))
         {
             return Respond(request, (topic, partition) =>
-                (short)(Check(topics, topic, partition, call) is not KafkaError.None and var own ? own : KafkaError.OperationNotAttempted));
+                (short)(Check(topics, topic, partition, call) is not KafkaError.None and var ownError
+                    ? ownError : KafkaError.OperationNotAttempted));
         }
 
         error ??= await broker.Transactions.Add(

@@ -9,8 +9,9 @@ using LogBroker.Protocol;
 namespace LogBroker.Server;
 
 /// <summary>
-/// InitProducerId. A transactional id goes to its coordinator. The id of any other producer has 62 random bits, enough to avoid collisions,
-/// so any node can issue one without coordination, even when there is no controller. The controller's sequential ids are smaller.
+/// InitProducerId. A transactional id goes to its coordinator. Any other producer gets a producer id with 62 random bits, enough to avoid
+/// collisions, so any node can issue one without coordination, even when there is no controller. The controller's sequential ids are
+/// smaller.
 /// </summary>
 internal sealed class InitProducerIdHandler(IBroker broker)
     : KafkaHandler<InitProducerIdRequest, InitProducerIdResponse>(KafkaApi.InitProducerId, 0, AdvertisedVersionMax)
@@ -32,8 +33,8 @@ internal sealed class InitProducerIdHandler(IBroker broker)
             error = new BrokerError(ErrorCode.InvalidArgument, "a producer id needs an epoch, and an epoch needs a producer id");
         }
 
-        if (error is null && request.TransactionalId is { Length: > 0 } first && broker.Transactions.IsUnused
-            && !(await broker.Transactions.FindCoordinator(first, call.Aborted)).IsOk)
+        if (error is null && request.TransactionalId is { Length: > 0 } firstId && broker.Transactions.IsUnused
+            && !(await broker.Transactions.FindCoordinator(firstId, call.Aborted)).IsOk)
         {
             return new InitProducerIdResponse { ErrorCode = (short)KafkaError.CoordinatorNotAvailable, ProducerEpoch = -1 };
         }

@@ -12,7 +12,10 @@ internal static class TransactionCodes
     public const short FirstVersionWithFenced = 2;
 
     /// <summary>The code for a coordinator's error, or for none.</summary>
-    /// <exception cref="KafkaFormatException">The request may be late, so its connection must be closed (T8).</exception>
+    /// <exception cref="KafkaFormatException">
+    /// The request came on an older connection than the producer's latest, so it may be stale and its connection must be closed (rule T8 in
+    /// docs/internals/transactions.md).
+    /// </exception>
     public static short Of(BrokerError? error, bool knowsFenced) => (short)(error switch
     {
         _ when TransactionCaller.IsLate(error) => throw new KafkaFormatException(error!.Message),

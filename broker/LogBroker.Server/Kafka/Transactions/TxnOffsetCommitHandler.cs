@@ -6,25 +6,25 @@ using LogBroker.Replication;
 
 namespace LogBroker.Server;
 
-/// <summary>TxnOffsetCommit: stores a group's offsets, which count once the transaction commits.</summary>
+/// <summary>TxnOffsetCommit: stores a group's offsets, which take effect once the transaction commits.</summary>
 internal sealed class TxnOffsetCommitHandler(IBroker broker) : KafkaHandler<TxnOffsetCommitRequest, TxnOffsetCommitResponse>(
     KafkaApi.TxnOffsetCommit, TxnOffsetCommitRequest.VersionMin, TxnOffsetCommitRequest.VersionMax)
 {
     private const short FirstVersionWithAbortable = 4;
-    private const short FirstVersionThatAdds = 5;
+    private const short FirstVersionAddingPartitions = 5;
 
     /// <inheritdoc/>
     protected override async ValueTask<TxnOffsetCommitResponse?> RespondAsync(TxnOffsetCommitRequest request, KafkaCall call)
     {
         BrokerError? denied = Permissions.CheckTransactionalId(call.Caller, request.TransactionalId)
             ?? Permissions.CheckGroup(call.Caller, request.GroupId);
-        KafkaError[] refusals = [.. request.Topics.Select(t => KafkaErrors.Of(denied ?? Permissions.CheckTopic(call.Caller, t.Name)))];
+        KafkaError[] topicErrors = [.. request.Topics.Select(t => KafkaErrors.Of(denied ?? Permissions.CheckTopic(call.Caller, t.Name)))];
         OffsetToStore[] offsets =
         [
-            .. request.Topics.Where((_, i) => refusals[i] == KafkaError.None).SelectMany(t => t.Partitions.Select(p => new OffsetToStore(
+            .. request.Topics.Where((_, i) => topicErrors[i] == KafkaError.None).SelectMany(t => t.Partitions.Select(p => new OffsetToStore(
                 new TopicPartition(t.Name, p.PartitionIndex), p.CommittedOffset, p.CommittedLeaderEpoch, p.CommittedMetadata ?? ""))),
         ];
-        var sender = new TransactionalSender(request.TransactionalId, AddsPartitions: call.Version >= FirstVersionThatAdds);
+        var sender = new TransactionalSender(request.TransactionalId, AddsPartitions: call.Version >= FirstVersionAddingPartitions);
         var commit = new ClassicCommit(
             request.GroupId, new ClassicIdentity(request.MemberId, request.GroupInstanceId), request.GenerationId, offsets)
         {
@@ -48,7 +48,8 @@ internal sealed class TxnOffsetCommitHandler(IBroker broker) : KafkaHandler<TxnO
                 Partitions = Array.ConvertAll(topic.Partitions, p => new TxnOffsetCommitResponse.TxnOffsetCommitResponsePartition
                 {
                     PartitionIndex = p.PartitionIndex,
-                    ErrorCode = (short)(refusals[i] != KafkaError.None ? refusals[i] : error != KafkaError.None ? error : codes[next++]),
+                    ErrorCode = (short)(topicErrors[i] != KafkaError.None ? topicErrors[i]
+                        : error != KafkaError.None ? error : codes[next++]),
                 }),
             })],
         };

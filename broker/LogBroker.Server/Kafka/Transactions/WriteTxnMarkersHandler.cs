@@ -5,7 +5,10 @@ using LogBroker.Protocol;
 
 namespace LogBroker.Server;
 
-/// <summary>WriteTxnMarkers: an operator's abort. It ends the whole transaction, so that none is torn; a commit is refused (T26).</summary>
+/// <summary>
+/// WriteTxnMarkers: an operator's abort. It aborts the transaction in all its partitions, which keeps it atomic. A commit is refused (rule
+/// T26 in docs/internals/transactions.md).
+/// </summary>
 internal sealed class WriteTxnMarkersHandler(IBroker broker) : KafkaHandler<WriteTxnMarkersRequest, WriteTxnMarkersResponse>(
     KafkaApi.WriteTxnMarkers, WriteTxnMarkersRequest.VersionMin, WriteTxnMarkersRequest.VersionMax)
 {

@@ -47,13 +47,13 @@ internal static class FetchRequests
         return error;
     }
 
-    public static FetchItem ItemOf(FetchPartition one) => new(
-        new TopicPartition(one.Topic, one.Partition),
-        new Offset(one.Offset),
-        one.MaxBytes == 0 ? Limits.FetchPartitionBytesDefault : Math.Min(one.MaxBytes, Limits.FetchBytesMax),
-        new Epoch(one.LeaderEpoch))
+    public static FetchItem ItemOf(FetchPartition partition) => new(
+        new TopicPartition(partition.Topic, partition.Partition),
+        new Offset(partition.Offset),
+        partition.MaxBytes == 0 ? Limits.FetchPartitionBytesDefault : Math.Min(partition.MaxBytes, Limits.FetchBytesMax),
+        new Epoch(partition.LeaderEpoch))
     {
-        LastFetchedEpoch = new Epoch(one.LastFetchedEpoch),
+        LastFetchedEpoch = new Epoch(partition.LastFetchedEpoch),
     };
 
     public static int BytesMinOf(int minBytes) => Math.Clamp(minBytes, 1, Limits.FetchBytesMax);
@@ -65,11 +65,12 @@ internal static class FetchRequests
         ?? ErrorMap.OutOfRange("max_bytes", maxBytes, 0, int.MaxValue)
         ?? ErrorMap.OutOfRange("max_wait_ms", maxWaitMs, 0, Limits.FetchWaitMsMax);
 
-    private static BrokerError? Check(FetchPartition one, string list, int index) =>
-        Negative(list, index, "max_bytes", one.MaxBytes) ?? Negative(list, index, "leader_epoch", one.LeaderEpoch);
+    private static BrokerError? Check(FetchPartition partition, string list, int index) =>
+        CheckNotNegative(list, index, "max_bytes", partition.MaxBytes)
+        ?? CheckNotNegative(list, index, "leader_epoch", partition.LeaderEpoch);
 
     /// <summary>Builds the field name only on error, because every fetch calls this twice per partition.</summary>
-    private static BrokerError? Negative(string list, int index, string field, int value) =>
+    private static BrokerError? CheckNotNegative(string list, int index, string field, int value) =>
         value >= 0 ? null : ErrorMap.OutOfRange(FieldOf(list, index, field), value, 0, int.MaxValue);
 
     private static string FieldOf(string list, int index, string field) =>

@@ -12,9 +12,10 @@ namespace LogBroker.Server;
 internal sealed record StreamedTopics(string[] Names);
 
 /// <summary>
-/// One <c>StreamFetch</c> call. The send loop owns the partitions, and fetches for as long as there is credit; a stream without credit
-/// holds no slice. The receive loop adds credit, and passes changes of the partitions to the send loop, one at a time. An invalid request
-/// ends the call. After the client's last request the stream ends with its credit or its last partition.
+/// One <c>StreamFetch</c> call. The send loop owns the partitions, and fetches for as long as there is credit (bytes that the client allows
+/// it to send); a stream without credit holds no log slice. The receive loop adds credit, and passes changes of the partitions to the send
+/// loop, one at a time. An invalid request ends the call. After the client's last request the stream ends when its credit is used up or no
+/// partition is left.
 /// </summary>
 internal sealed class FetchStream(IBroker broker, ServerCallContext context)
 {
@@ -31,16 +32,16 @@ internal sealed class FetchStream(IBroker broker, ServerCallContext context)
 
     public async Task RunAsync(IAsyncStreamReader<StreamFetchRequest> requests, IServerStreamWriter<FetchOut> responses)
     {
-        using var end = CancellationTokenSource.CreateLinkedTokenSource(context.CancellationToken, context.Stopping);
-        using CancellationTokenRegistration waking = end.Token.UnsafeRegister(static s => ((FetchStream)s!).WakeBoth(), this);
-        Task receiving = ReceiveAsync(requests, end);
+        using var cancellation = CancellationTokenSource.CreateLinkedTokenSource(context.CancellationToken, context.Stopping);
+        using CancellationTokenRegistration waking = cancellation.Token.UnsafeRegister(static s => ((FetchStream)s!).WakeBothLoops(), this);
+        Task receiving = ReceiveAsync(requests, cancellation);
         try
         {
-            await SendAsync(new BufferedResponses<FetchOut>(responses, context), end.Token);
+            await SendAsync(new BufferedResponses<FetchOut>(responses, context), cancellation.Token);
         }
         finally
         {
-            await end.CancelAsync();
+            await cancellation.CancelAsync();
             await receiving;
         }
 
@@ -50,7 +51,7 @@ internal sealed class FetchStream(IBroker broker, ServerCallContext context)
         }
     }
 
-    private void Require(BrokerError? error)
+    private void ThrowIfError(BrokerError? error)
     {
         if (error is not null)
         {
@@ -58,17 +59,17 @@ internal sealed class FetchStream(IBroker broker, ServerCallContext context)
         }
     }
 
-    private async Task ReceiveAsync(IAsyncStreamReader<StreamFetchRequest> requests, CancellationTokenSource end)
+    private async Task ReceiveAsync(IAsyncStreamReader<StreamFetchRequest> requests, CancellationTokenSource cancellation)
     {
         try
         {
-            for (bool isFirst = true; await requests.MoveNext(end.Token); isFirst = false)
+            for (bool isFirst = true; await requests.MoveNext(cancellation.Token); isFirst = false)
             {
                 StreamFetchRequest request = requests.Current;
-                Require(FetchRequests.Check(request, isFirst));
+                ThrowIfError(FetchRequests.Check(request, isFirst));
                 if (isFirst || request.Add.Count > 0 || request.Remove.Count > 0)
                 {
-                    await SubmitChangeAsync(request, end.Token);
+                    await SubmitChangeAsync(request, cancellation.Token);
                 }
 
                 Interlocked.Add(ref _creditBytes, request.CreditBytes);
@@ -80,20 +81,20 @@ internal sealed class FetchStream(IBroker broker, ServerCallContext context)
         }
         catch (OperationCanceledException)
         {
-            await end.CancelAsync();
+            await cancellation.CancelAsync();
         }
         catch
         {
-            await end.CancelAsync();
+            await cancellation.CancelAsync();
             throw;
         }
     }
 
-    private async Task SubmitChangeAsync(StreamFetchRequest request, CancellationToken end)
+    private async Task SubmitChangeAsync(StreamFetchRequest request, CancellationToken cancellation)
     {
         Interlocked.Exchange(ref _change, request);
         Interrupt();
-        while (Volatile.Read(ref _change) is not null && !end.IsCancellationRequested)
+        while (Volatile.Read(ref _change) is not null && !cancellation.IsCancellationRequested)
         {
             await _applied.WaitAsync();
         }
@@ -105,16 +106,16 @@ internal sealed class FetchStream(IBroker broker, ServerCallContext context)
         _wake.Set();
     }
 
-    private void WakeBoth()
+    private void WakeBothLoops()
     {
         Interrupt();
         _applied.Set();
     }
 
-    private async Task SendAsync(BufferedResponses<FetchOut> responses, CancellationToken end)
+    private async Task SendAsync(BufferedResponses<FetchOut> responses, CancellationToken cancellation)
     {
         StreamedPartitions? partitions = null;
-        while (!end.IsCancellationRequested)
+        while (!cancellation.IsCancellationRequested)
         {
             bool hasAllRequests = _hasAllRequests;
             if (_interrupt.IsCancellationRequested)
@@ -148,7 +149,7 @@ internal sealed class FetchStream(IBroker broker, ServerCallContext context)
     private void Apply(StreamFetchRequest change, StreamedPartitions partitions)
     {
         using Throttle.RequestTimer timed = _call.Throttle.TimeRequest();
-        Require(partitions.Apply(change) ?? _call.Check(new StreamedTopics(partitions.Topics)));
+        ThrowIfError(partitions.Apply(change) ?? _call.Check(new StreamedTopics(partitions.Topics)));
         context.AllowIdleRequests();
         _applied.Set();
     }
@@ -169,7 +170,7 @@ internal sealed class FetchStream(IBroker broker, ServerCallContext context)
             }
 
             Result<FetchedSlices> fetched = await fetching;
-            Require(fetched.Error);
+            ThrowIfError(fetched.Error);
             return fetched.Value;
         }
         catch (OperationCanceledException) when (interrupt.IsCancellationRequested)

@@ -15,10 +15,10 @@ internal sealed class StreamedPartitions(StreamFetchOptions options)
     private const int HeartbeatMsMin = 500;
 
     private readonly int _bytesMin = options.MaxWaitMs == 0 ? 1 : FetchRequests.BytesMinOf(options.MinBytes);
-    private readonly Dictionary<long, LinkedListNode<Streamed>> _byId = [];
+    private readonly Dictionary<long, LinkedListNode<StreamedPartition>> _byId = [];
 
     /// <summary>In round-robin order.</summary>
-    private readonly LinkedList<Streamed> _partitions = [];
+    private readonly LinkedList<StreamedPartition> _partitions = [];
 
     /// <summary>The items of the current fetch: those of the first partitions.</summary>
     private readonly List<FetchItem> _items = [];
@@ -46,7 +46,7 @@ internal sealed class StreamedPartitions(StreamFetchOptions options)
 
         foreach (StreamFetchPartition add in request.Add)
         {
-            var streamed = new LinkedListNode<Streamed>(new Streamed(add));
+            var streamed = new LinkedListNode<StreamedPartition>(new StreamedPartition(add));
             if (!_byId.TryAdd(add.Id, streamed))
             {
                 return ErrorMap.Invalid("add.id", add.Id.ToString(CultureInfo.InvariantCulture), "is in the stream already; use another");
@@ -63,7 +63,7 @@ internal sealed class StreamedPartitions(StreamFetchOptions options)
     {
         int waitMs = _isResponseDue ? 0 : _bytesMin > 1 ? options.MaxWaitMs : Math.Max(options.MaxWaitMs, HeartbeatMsMin);
         _items.Clear();
-        foreach (Streamed streamed in _partitions)
+        foreach (StreamedPartition streamed in _partitions)
         {
             _items.Add(streamed.Next);
             waitMs = streamed.IsReported || _bytesMin > 1 ? waitMs : 0;
@@ -88,10 +88,10 @@ internal sealed class StreamedPartitions(StreamFetchOptions options)
         long bytes = 0;
         _isResponseDue = false;
         response.Partitions.Clear();
-        LinkedListNode<Streamed>? next = _partitions.First;
+        LinkedListNode<StreamedPartition>? next = _partitions.First;
         foreach (ref readonly FetchedItem item in fetched.Items)
         {
-            (LinkedListNode<Streamed> node, Streamed streamed, next) = (next!, next!.Value, next.Next);
+            (LinkedListNode<StreamedPartition> node, StreamedPartition streamed, next) = (next!, next!.Value, next.Next);
             if (item.Slice.Length > 0 || item.Error is not null || !streamed.IsReported)
             {
                 response.Add(streamed.Next.Partition, item, streamed.Id);
@@ -115,13 +115,13 @@ internal sealed class StreamedPartitions(StreamFetchOptions options)
 
     private void Remove(long id)
     {
-        if (_byId.Remove(id, out LinkedListNode<Streamed>? node))
+        if (_byId.Remove(id, out LinkedListNode<StreamedPartition>? node))
         {
             _partitions.Remove(node);
         }
     }
 
-    private sealed class Streamed(StreamFetchPartition added)
+    private sealed class StreamedPartition(StreamFetchPartition added)
     {
         private readonly long _until = added.HasUntilOffset ? added.UntilOffset : long.MaxValue;
 
