@@ -46,7 +46,7 @@ internal sealed class CommandLine
         // The broker handles signals and reports errors itself.
         var invocation = new InvocationConfiguration { ProcessTerminationTimeout = null, EnableDefaultExceptionHandler = false };
         var configuration = new ParserConfiguration { ResponseFileTokenReplacer = null, EnablePosixBundling = false };
-        var parsed = line._root.Parse(line.Canonical(args), configuration);
+        var parsed = line._root.Parse(line.NormalizeFlags(args), configuration);
         if (parsed.Errors.Count == 0)
         {
             return parsed.InvokeAsync(invocation);
@@ -81,7 +81,7 @@ internal sealed class CommandLine
         };
 
     /// <summary>Normalizes the case of flags and splits <c>--a:b=c</c> in two, because the parser would split at the colon.</summary>
-    private string[] Canonical(string[] args)
+    private string[] NormalizeFlags(string[] args)
     {
         var words = new List<string>(args.Length);
         foreach (string arg in args)

@@ -23,10 +23,9 @@ internal sealed record EmbeddedNodeSettings
     /// <summary>Receives failed writes and fsyncs.</summary>
     public required IFatalFailure Fatal { get; init; }
 
-    /// <summary>The clock of records and retention, and of the broker's waits.</summary>
+    /// <summary>The clock for record timestamps, retention and the broker's waits.</summary>
     public TimeProvider Time { get; init; } = TimeProvider.System;
 
-    /// <summary>The logger factory.</summary>
     public required ILoggerFactory Loggers { get; init; }
 
     /// <summary>The tick interval of a cluster node, in milliseconds.</summary>
@@ -37,8 +36,8 @@ internal sealed record EmbeddedNodeSettings
 }
 
 /// <summary>
-/// The broker with its gRPC port and its peers inside another program: the wiring of <see cref="ServerNode"/> without signals, console,
-/// HTTP and telemetry. Members that start and stop are called one at a time.
+/// Runs a broker, with its gRPC, Kafka and peer ports, inside another program. It is wired like <see cref="ServerNode"/>, but without
+/// signals, console, HTTP and telemetry. Call the methods that start and stop it one at a time.
 /// </summary>
 internal sealed class EmbeddedNode : IAsyncDisposable
 {
@@ -65,7 +64,6 @@ internal sealed class EmbeddedNode : IAsyncDisposable
         _ports = new GrpcPorts(options, _authenticator);
     }
 
-    /// <summary>The broker.</summary>
     public Broker Broker { get; private set; } = null!;
 
     /// <summary>Where gRPC listens, or listened last.</summary>

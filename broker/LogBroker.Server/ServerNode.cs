@@ -19,12 +19,12 @@ namespace LogBroker.Server;
 /// </summary>
 internal static class ServerNode
 {
-    // The rest of the stop timeout is for calls that have to be cancelled.
+    // The share of the stop timeout in which streams may finish on their own. The rest is for cancelling the remaining calls.
     private const double DrainFraction = 0.4;
 
     private static readonly TimeSpan FlushTimeout = TimeSpan.FromSeconds(60);
 
-    // .NET itself holds about 220, mostly for assemblies; with fewer the process crashes at some later point.
+    // .NET itself holds about 220 descriptors, mostly for assemblies. With a lower limit than this, the process crashes later.
     private const int DescriptorsMin = 320;
 
     private const int OpenFilesCap = 65_536;
@@ -161,8 +161,8 @@ internal static class ServerNode
         Log.Starting(log, ServerVersion.Text, options.DataDirectory, Environment.ProcessId);
         foreach (var overridden in options.Config.Overridden)
         {
-            var now = options.Config[overridden.Key];
-            Log.Overridden(log, now.Key.Name, now.Text, now.Source, overridden.Text, overridden.Source);
+            var effective = options.Config[overridden.Key];
+            Log.Overridden(log, effective.Key.Name, effective.Text, effective.Source, overridden.Text, overridden.Source);
         }
 
         if (HostSystem.UsesLinuxCalls)
@@ -186,7 +186,10 @@ internal static class ServerNode
         SystemdNotify.ExtendTimeout((2 * options.Config.Duration(ConfigTable.NodeStopTimeout)) + FlushTimeout);
     }
 
-    /// <summary>Half of the descriptors that .NET leaves free, because it keeps loading assemblies after the partitions open.</summary>
+    /// <summary>
+    /// The limit on open segment files: half of the descriptors that .NET leaves free. It is only half because .NET keeps loading
+    /// assemblies after the partitions open.
+    /// </summary>
     private static int OpenFilesMax => HostSystem.UsesLinuxCalls
         ? (int)Math.Clamp((DescriptorBudget.Ordinary.Limit - DescriptorsMin) / 2, 8, OpenFilesCap)
         : OpenFilesPortable;
@@ -301,7 +304,7 @@ internal static class ServerNode
             : () => ListenerPort.AddressesOf(grpc.Named.Concat(kafka.Named)),
     };
 
-    // One change of a large group must fit into a segment, however small those of other topics are.
+    // One state change of a large group must fit into a segment of __consumer_offsets, however small other topics' segments are.
     private const int OffsetsSegmentBytesMin = 32 * 1024 * 1024;
     private const int OffsetsSegmentBytesMax = 100 * 1024 * 1024;
 

@@ -3,7 +3,7 @@ namespace LogBroker.Server;
 /// <summary>Loads the startup options. At boot the node's own host name may not resolve yet, so it waits for that.</summary>
 internal static class StartupOptions
 {
-    /// <summary>Shorter than the unit's TimeoutStartSec, and so long that restarts never reach its StartLimitBurst.</summary>
+    /// <summary>Shorter than the systemd unit's TimeoutStartSec, but long enough that restarts never reach its StartLimitBurst.</summary>
     private static readonly TimeSpan WaitMax = TimeSpan.FromSeconds(90);
 
     private static readonly TimeSpan RetryInterval = TimeSpan.FromSeconds(1);
@@ -16,14 +16,14 @@ internal static class StartupOptions
     {
         long began = time.GetTimestamp();
         BrokerOptions? options = load(out IReadOnlyList<ConfigError> configErrors);
-        bool LacksOnlyNames() => options is null && configErrors.All(error => error.IsUnresolvedName);
-        if (LacksOnlyNames())
+        bool OnlyDnsFailed() => options is null && configErrors.All(error => error.IsUnresolvedName);
+        if (OnlyDnsFailed())
         {
             using var signals = new StopSignals();
             string waiting = $"waiting up to {WaitMax.TotalSeconds} s for a name to resolve: {configErrors[0]}";
             await errors.WriteLineAsync("logbrokerd: " + waiting);
             SystemdNotify.Status(waiting);
-            while (LacksOnlyNames() && time.GetElapsedTime(began) < WaitMax)
+            while (OnlyDnsFailed() && time.GetElapsedTime(began) < WaitMax)
             {
                 await Task.Delay(RetryInterval, time, signals.Requested).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
                 options = signals.Requested.IsCancellationRequested ? null : load(out configErrors);
@@ -35,7 +35,7 @@ internal static class StartupOptions
         }
 
         Report(configErrors, errors);
-        return (options, options is not null ? ServerExit.Ok : LacksOnlyNames() ? ServerExit.Failed : ServerExit.Configuration);
+        return (options, options is not null ? ServerExit.Ok : OnlyDnsFailed() ? ServerExit.Failed : ServerExit.Configuration);
     }
 
     /// <summary>Writes one line for each error.</summary>

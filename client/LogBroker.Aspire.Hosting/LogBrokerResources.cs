@@ -41,9 +41,9 @@ public static class LogBrokerResources
             .WithEndpoint(kafkaPort, scheme: "tcp", name: LogBrokerResource.Kafka, isProxied: false)
             .WithHttpEndpoint(httpPort, name: LogBrokerResource.Http, isProxied: false)
             .WithUrlForEndpoint(LogBrokerResource.Http, static url => url.DisplayText = "Console")
-            .WithEnvironment("LOGBROKER__Listen__Grpc", Listening(broker.GrpcEndpoint))
-            .WithEnvironment("LOGBROKER__Listen__Kafka", Listening(broker.KafkaEndpoint))
-            .WithEnvironment("LOGBROKER__Listen__Http", Listening(broker.HttpEndpoint))
+            .WithEnvironment("LOGBROKER__Listen__Grpc", ListenAddressOf(broker.GrpcEndpoint))
+            .WithEnvironment("LOGBROKER__Listen__Kafka", ListenAddressOf(broker.KafkaEndpoint))
+            .WithEnvironment("LOGBROKER__Listen__Http", ListenAddressOf(broker.HttpEndpoint))
             .WithEnvironment(context => SetDataDirectory(context, broker))
             .WithHttpHealthCheck("/healthz/ready", endpointName: LogBrokerResource.Http)
             .WithOtlpExporter()
@@ -89,7 +89,7 @@ public static class LogBrokerResources
         return builder;
     }
 
-    private static ReferenceExpression Listening(EndpointReference endpoint) =>
+    private static ReferenceExpression ListenAddressOf(EndpointReference endpoint) =>
         ReferenceExpression.Create($"127.0.0.1:{endpoint.Property(EndpointProperty.TargetPort)}");
 
     private static void SetDataDirectory(EnvironmentCallbackContext context, LogBrokerResource broker)

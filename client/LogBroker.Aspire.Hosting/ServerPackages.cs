@@ -13,7 +13,7 @@ internal sealed class ServerPackages
     private static string OwnVersion =>
         typeof(ServerPackages).Assembly.GetCustomAttribute<AssemblyInformationalVersionAttribute>()!.InformationalVersion.Split('+')[0];
 
-    /// <summary>The arguments of <c>dotnet</c>. Those that follow them go to the server.</summary>
+    /// <summary>The arguments of <c>dotnet</c> that run the server. Arguments appended to them are passed to the server.</summary>
     public static string[] ArgumentsOf(LogBrokerResource broker)
     {
         string[] source = broker.ServerSource is { } only ? ["--source", only] : [];

@@ -19,7 +19,7 @@ internal sealed class ClusterServices(IServiceProvider provider, string? key)
 
     public Producer Producer => Registered<Producer>();
 
-    /// <summary>Uses the registered topic for a group whose settings name none, because they would otherwise fail validation.</summary>
+    /// <summary>Sets the registered topic in a group's configured settings if they name no topic, which would fail validation.</summary>
     public static void SetDefaultTopic(IServiceCollection services, string? key, string group, string topic) =>
         services.AddOptions<LogBrokerSettings>(key).PostConfigure(settings =>
         {
@@ -34,7 +34,7 @@ internal sealed class ClusterServices(IServiceProvider provider, string? key)
         ? known with { Topics = [topic], TopicRegex = null }
         : new ConsumerOptions { GroupId = group, Topics = [topic] };
 
-    /// <summary>The format of a type: a registered one, else the client's default, else JSON.</summary>
+    /// <summary>Returns the serde for a type: a registered one, else the client's default, else JSON.</summary>
     public ISerde<T> SerdeOf<T>() => provider.GetService<ISerde<T>>() ?? Serde.Find<T>() ?? Json<T>(Settings.Json);
 
     [UnconditionalSuppressMessage("Trimming", "IL2026", Justification = "Trimming switches reflection in JSON off.")]

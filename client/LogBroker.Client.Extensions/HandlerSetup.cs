@@ -48,7 +48,7 @@ internal sealed class HandlerSetup(ClusterServices cluster, Type handler, Consum
     }
 
     private Task HandleAsync<TKey, TValue>(Record<TKey, TValue> record, CancellationToken cancellation) =>
-        InScopeAsync(made => ((IRecordHandler<TKey, TValue>)made).HandleAsync(record, cancellation));
+        InScopeAsync(instance => ((IRecordHandler<TKey, TValue>)instance).HandleAsync(record, cancellation));
 
     private async Task InScopeAsync(Func<object, Task> use)
     {

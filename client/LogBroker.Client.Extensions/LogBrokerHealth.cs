@@ -116,7 +116,7 @@ internal sealed class HealthValidation : IValidateOptions<LogBrokerHealthOptions
     }
 }
 
-/// <summary>The check.</summary>
+/// <summary>Checks the cluster's health and the lag of the configured groups.</summary>
 internal sealed class LogBrokerHealthCheck(LogBrokerClient client, LogBrokerHealthOptions options) : IHealthCheck
 {
     /// <summary>The maximum number of partitions named in a message.</summary>

@@ -39,7 +39,7 @@ public static class LogBrokerHosting
 
     private static void Bind(IConfiguration configuration, string name, LogBrokerSettings settings, Action<LogBrokerSettings>? configure)
     {
-        // No default: a misspelt name must not lead to some broker on this machine.
+        // Clear the default address, so that a misspelt connection name fails instead of reaching some broker on this machine.
         settings.Servers = string.Empty;
         SettingsBinding.Bind(configuration.GetSection($"{Section}:{name}"), settings);
         IConfigurationSection connection = configuration.GetSection("ConnectionStrings:" + name);

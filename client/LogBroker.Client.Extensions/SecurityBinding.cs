@@ -25,7 +25,7 @@ internal static class SecurityBinding
     public static TlsOptions? TlsOf(IConfigurationSection entry) =>
         entry.GetChildren().Any() ? Bind(entry, Files).Tls : SettingValue.Bool(entry) ? new TlsOptions() : null;
 
-    // A value in the place of the section is not shown: it is likely a secret.
+    // If a plain value is given instead of the section, the error does not show it, because it is probably a secret.
     public static Credentials? CredentialsOf(IConfigurationSection entry) => string.IsNullOrEmpty(entry.Value)
         ? Bind(entry, Secrets).Credentials
         : throw SettingValue.Invalid(entry, $"is a value, not a section with some of {string.Join(", ", Secrets.Keys)}");

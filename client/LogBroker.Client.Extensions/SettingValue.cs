@@ -5,10 +5,10 @@ using Microsoft.Extensions.Options;
 
 namespace LogBroker.Client.Extensions;
 
-/// <summary>Converts entries of configuration to types. An entry that does not fit is refused by name.</summary>
+/// <summary>Converts configuration entries to typed values. An invalid entry throws an error that names it.</summary>
 internal static class SettingValue
 {
-    /// <summary>The entries of a section. A plain value in its place is refused.</summary>
+    /// <summary>Returns the entries of a section. Throws if there is a plain value instead of a section.</summary>
     public static IEnumerable<IConfigurationSection> Entries(IConfiguration section) =>
         section is IConfigurationSection { Value.Length: > 0 } value
             ? throw Invalid(value, $"is \"{value.Value}\", not a section with settings")

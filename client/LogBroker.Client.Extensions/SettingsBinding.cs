@@ -7,8 +7,8 @@ namespace LogBroker.Client.Extensions;
 internal delegate void Setter<T>(ref T options, IConfigurationSection entry);
 
 /// <summary>
-/// Reads settings from configuration, without reflection. An unknown key and a wrong value are refused by name: a program that does not
-/// start is better than a setting that is silently ignored.
+/// Reads settings from configuration, without reflection. An unknown key or an invalid value throws an error that names it: a program that
+/// does not start is better than a setting that is silently ignored.
 /// </summary>
 internal static class SettingsBinding
 {
@@ -135,11 +135,11 @@ internal static class SettingsBinding
     }
 
     private static void BindNamed<T>(
-        IConfigurationSection section, IDictionary<string, T> all, Dictionary<string, Setter<T>> setters, Func<string, T> begin)
+        IConfigurationSection section, IDictionary<string, T> all, Dictionary<string, Setter<T>> setters, Func<string, T> create)
     {
         foreach (IConfigurationSection entry in SettingValue.Entries(section))
         {
-            all[entry.Key] = Bind(entry, all.TryGetValue(entry.Key, out T? known) ? known : begin(entry.Key), setters);
+            all[entry.Key] = Bind(entry, all.TryGetValue(entry.Key, out T? known) ? known : create(entry.Key), setters);
         }
     }
 }

@@ -14,12 +14,12 @@ internal sealed record BlockingTransaction(string TransactionalId, TimeSpan Age,
     public static async Task<BlockingTransaction[]> ListAsync(
         LogBrokerClient client, GroupDescription group, TimeProvider time, CancellationToken cancellation)
     {
-        HashSet<TopicPartition> read = [.. group.Partitions.Select(p => new TopicPartition(p.Topic, p.Partition))];
+        HashSet<TopicPartition> consumed = [.. group.Partitions.Select(p => new TopicPartition(p.Topic, p.Partition))];
         return
         [
             .. from open in await client.Transactions.ListAsync(onlyOpen: true, cancellation)
                let age = time.GetUtcNow() - open.Started
-               let held = open.Partitions.Where(read.Contains).ToArray()
+               let held = open.Partitions.Where(consumed.Contains).ToArray()
                where age > TimeSpan.FromSeconds(1) && held.Length > 0
                select new BlockingTransaction(open.TransactionalId, age.Value, open.Timeout, held),
         ];

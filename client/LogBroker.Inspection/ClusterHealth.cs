@@ -181,6 +181,9 @@ internal sealed record ClusterHealth(IReadOnlyList<ClusterFinding> Findings, str
             "logbroker cluster partitions --under-replicated");
     }
 
+    /// <summary>
+    /// True when a responding node has replicas that lost their voting rights with its disk, and have not regained them yet.
+    /// </summary>
     private static bool IsReadmitting(ClusterView view, IGrouping<int, ReplicaProgress> replicas) =>
         replicas.Any(r => !r.IsReadmitted) && view.Nodes.Any(n => n.NodeId == replicas.Key && n.Status is not null);
 
@@ -208,7 +211,7 @@ internal sealed record ClusterHealth(IReadOnlyList<ClusterFinding> Findings, str
         .Select(g => new ClusterFinding(
             Severity.Note, $"{Tolerance(g.Key)}: {Names([.. g.Select(p => p.Name)])}", "logbroker cluster partitions"));
 
-    /// <summary>Describes what an even number of replicas survives, which is less than users of Kafka expect.</summary>
+    /// <summary>Describes how many node failures an even number of replicas survives, which is fewer than Kafka users expect.</summary>
     internal static string Tolerance(int replicas) => replicas == 2
         ? "a partition with 2 replicas is unavailable when either node fails"
         : $"a partition with {replicas} replicas survives the failure of only {HumanSize.Counted((replicas - 1) / 2, "node")}";

@@ -4,7 +4,7 @@ namespace LogBroker.Inspection;
 
 /// <summary>
 /// Merges the responses of all nodes; a pure function. The leader is authoritative for a partition, and each node for itself. A node that
-/// does not respond counts as silent only if no other node can reach it.
+/// does not respond is <c>Silent</c> only if no other node reports it as reachable (<c>NodeState.Heard</c>).
 /// </summary>
 internal static class ClusterMerge
 {
@@ -12,19 +12,19 @@ internal static class ClusterMerge
     public static ClusterView Merge(IReadOnlyList<NodeReport> responses, IReadOnlyList<QueryFailure> failures)
     {
         // Use the most common cluster id, on a tie that of the first node queried. Responses from other clusters are not merged.
-        string clusterId = responses.Where(a => a.Nodes.ClusterId.Length > 0).GroupBy(a => a.Nodes.ClusterId)
+        string clusterId = responses.Where(r => r.Nodes.ClusterId.Length > 0).GroupBy(r => r.Nodes.ClusterId)
             .OrderByDescending(g => g.Count()).FirstOrDefault()?.Key ?? "";
-        NodeReport[] own =
+        NodeReport[] ours =
         [
-            .. responses.Where(a => a.Nodes.ClusterId.Length == 0 || a.Nodes.ClusterId == clusterId).DistinctBy(a => a.NodeId)
-                .OrderBy(a => a.NodeId),
+            .. responses.Where(r => r.Nodes.ClusterId.Length == 0 || r.Nodes.ClusterId == clusterId).DistinctBy(r => r.NodeId)
+                .OrderBy(r => r.NodeId),
         ];
-        HashSet<int> removed = Removed(own);
-        own = own.All(a => removed.Contains(a.NodeId)) ? own : [.. own.Where(a => !removed.Contains(a.NodeId))];
-        NodeReport[] members = [.. own.Where(a => a.Nodes.ClusterId == clusterId)];
+        HashSet<int> removed = Removed(ours);
+        ours = ours.All(r => removed.Contains(r.NodeId)) ? ours : [.. ours.Where(r => !removed.Contains(r.NodeId))];
+        NodeReport[] members = [.. ours.Where(r => r.Nodes.ClusterId == clusterId)];
         PartitionView[] partitions = Partitions(members);
         int controller = Controller(members, partitions);
-        NodeView[] nodes = [.. Nodes(own, failures, clusterId, controller, partitions).Where(n => !removed.Contains(n.NodeId))];
+        NodeView[] nodes = [.. Nodes(ours, failures, clusterId, controller, partitions).Where(n => !removed.Contains(n.NodeId))];
         var addresses = nodes.Select(n => n.Description.Address).ToHashSet(StringComparer.OrdinalIgnoreCase);
         return new ClusterView
         {
@@ -32,38 +32,41 @@ internal static class ClusterMerge
             ControllerNodeId = controller,
             Nodes = nodes,
             Partitions = partitions,
-            ForeignNodes = [.. responses.Where(a => a.Nodes.ClusterId.Length > 0 && a.Nodes.ClusterId != clusterId)],
+            ForeignNodes = [.. responses.Where(r => r.Nodes.ClusterId.Length > 0 && r.Nodes.ClusterId != clusterId)],
             FailedServers = [.. failures.Where(s => !addresses.Contains(s.Server))],
         };
     }
 
-    /// <summary>Removed nodes according to the controller, else to any node. A removed node may still respond or be listed.</summary>
+    /// <summary>
+    /// Returns the removed nodes as the controller reports them, or as any node does if the controller did not respond. A removed node may
+    /// still respond or be listed.
+    /// </summary>
     private static HashSet<int> Removed(NodeReport[] responses) =>
-        [.. Array.Find(responses, a => a.Nodes.ControllerNodeId == a.NodeId)?.Nodes.RemovedNodeIds
-            ?? responses.SelectMany(a => a.Nodes.RemovedNodeIds)];
+        [.. Array.Find(responses, r => r.Nodes.ControllerNodeId == r.NodeId)?.Nodes.RemovedNodeIds
+            ?? responses.SelectMany(r => r.Nodes.RemovedNodeIds)];
 
     /// <summary>The leader of the metadata partition, else the controller that most nodes report.</summary>
     private static int Controller(NodeReport[] members, PartitionView[] partitions) =>
         Array.Find(partitions, p => p.Topic == ClusterView.MetadataTopic)?.LeaderNodeId
-        ?? members.Where(a => a.Nodes.ControllerNodeId != 0).GroupBy(a => a.Nodes.ControllerNodeId)
+        ?? members.Where(r => r.Nodes.ControllerNodeId != 0).GroupBy(r => r.Nodes.ControllerNodeId)
             .OrderByDescending(g => g.Count()).FirstOrDefault()?.Key ?? 0;
 
     private static IEnumerable<NodeView> Nodes(
         NodeReport[] responses, IReadOnlyList<QueryFailure> failures, string clusterId, int controller, PartitionView[] partitions)
     {
-        int[] ids = [.. responses.SelectMany(a => a.Nodes.Nodes.Select(n => n.NodeId).Append(a.NodeId)).Distinct().Order()];
+        int[] ids = [.. responses.SelectMany(r => r.Nodes.Nodes.Select(n => n.NodeId).Append(r.NodeId)).Distinct().Order()];
         foreach (int id in ids)
         {
-            NodeReport? self = Array.Find(responses, a => a.NodeId == id);
-            NodeReport[] others = [.. responses.Where(a => a.NodeId != id && ReportOn(a, id) is not null)];
-            int[] unreachableFrom = [.. others.Where(a => ReportOn(a, id)!.State != NodeState.Heard).Select(a => a.NodeId)];
+            NodeReport? self = Array.Find(responses, r => r.NodeId == id);
+            NodeReport[] others = [.. responses.Where(r => r.NodeId != id && ReportOn(r, id) is not null)];
+            int[] unreachableFrom = [.. others.Where(r => ReportOn(r, id)!.State != NodeState.Heard).Select(r => r.NodeId)];
             bool isReachable = others.Length > unreachableFrom.Length;
             NodeDescription described = MergeDescriptions(id, self, others);
 
             // In a multi-node cluster, a node must be registered in the metadata before topics are placed on it.
             bool isRegistered = ids.Length == 1 || described.DirectoryId.Length > 0;
 
-            // Bootstrap completes only once all nodes were reachable, so a node that never was reachable was added later.
+            // Bootstrap needs all initial nodes to be reachable, so a node that has never been reachable must have been added later.
             bool isUnstarted = clusterId.Length > 0 && !isRegistered && others.All(a => ReportOn(a, id)!.Silence is null);
             yield return new NodeView
             {
@@ -73,7 +76,7 @@ internal static class ClusterMerge
                     : isUnstarted ? NodePresence.Admitted : NodePresence.Silent,
                 Description = described with
                 {
-                    // The controller is the first to know of it.
+                    // Prefer the controller's report, because it learns of a drain first.
                     IsDraining = ReportOn(Array.Find(responses, a => a.NodeId == controller), id)?.IsDraining ?? described.IsDraining,
                     Silence = self is not null || isReachable ? TimeSpan.Zero
                         : others.Select(a => ReportOn(a, id)!.Silence).Where(s => s is not null).Min(),
@@ -110,21 +113,21 @@ internal static class ClusterMerge
 
     private static PartitionView[] Partitions(NodeReport[] members) =>
     [
-        .. members.SelectMany(a => a.Partitions.Select(p => (Answer: a, Reported: p)))
+        .. members.SelectMany(a => a.Partitions.Select(p => (Sender: a, Reported: p)))
             .GroupBy(s => (s.Reported.Topic, s.Reported.Partition))
             .OrderBy(g => g.Key.Topic, StringComparer.Ordinal).ThenBy(g => g.Key.Partition)
             .Select(g => Partition(g.Key.Topic, g.Key.Partition, [.. g], members)),
     ];
 
     private static PartitionView Partition(
-        string topic, int partition, (NodeReport Answer, ClusterPartition Reported)[] reports, NodeReport[] members)
+        string topic, int partition, (NodeReport Sender, ClusterPartition Reported)[] reports, NodeReport[] members)
     {
-        (NodeReport Answer, ClusterPartition Reported)[] claims =
-            [.. reports.Where(s => s.Reported.LeaderNodeId == s.Answer.NodeId).OrderByDescending(s => s.Reported.LeaderEpoch)];
+        (NodeReport Sender, ClusterPartition Reported)[] claims =
+            [.. reports.Where(s => s.Reported.LeaderNodeId == s.Sender.NodeId).OrderByDescending(s => s.Reported.LeaderEpoch)];
         ClusterPartition newest = reports.MaxBy(s => s.Reported.LeaderEpoch).Reported;
         ClusterPartition? leader = claims.Length > 0 ? claims[0].Reported : null;
         ClusterPartition? indirect = leader is null ? IndirectReport(reports, members) : null;
-        int[] damaged = [.. reports.Where(s => s.Reported.State == PartitionState.Quarantined).Select(s => s.Answer.NodeId)];
+        int[] damaged = [.. reports.Where(s => s.Reported.State == PartitionState.Quarantined).Select(s => s.Sender.NodeId)];
         int leaderId = leader?.LeaderNodeId ?? indirect?.LeaderNodeId ?? 0;
         string detail = leader is not null ? leader.Detail
             : reports.Select(s => s.Reported.Detail).FirstOrDefault(d => d.Length > 0) ?? "";
@@ -142,7 +145,7 @@ internal static class ClusterMerge
                 : leaderId == 0 && newest.LeaderNodeId != 0 ? $"node {newest.LeaderNodeId} was the leader and does not respond"
                 : indirect is not null ? $"node {leaderId} does not respond: replica progress is unknown" : "",
             QuarantinedOn = damaged,
-            Claims = claims.Length > 1 ? [.. claims.Select(c => (c.Answer.NodeId, c.Reported.LeaderEpoch))] : [],
+            Claims = claims.Length > 1 ? [.. claims.Select(c => (c.Sender.NodeId, c.Reported.LeaderEpoch))] : [],
         };
     }
 
@@ -150,11 +153,11 @@ internal static class ClusterMerge
     /// Finds the leader when no node claims the partition: the newest leader that some node reports and can reach, and that did not respond
     /// to this client. A node that responded without claiming the partition is not its leader.
     /// </summary>
-    private static ClusterPartition? IndirectReport((NodeReport Answer, ClusterPartition Reported)[] reports, NodeReport[] members) =>
+    private static ClusterPartition? IndirectReport((NodeReport Sender, ClusterPartition Reported)[] reports, NodeReport[] members) =>
         reports
         .Where(s => s.Reported.LeaderNodeId != 0
             && members.All(a => a.NodeId != s.Reported.LeaderNodeId)
-            && ReportOn(s.Answer, s.Reported.LeaderNodeId) is { State: NodeState.Heard })
+            && ReportOn(s.Sender, s.Reported.LeaderNodeId) is { State: NodeState.Heard })
         .OrderByDescending(s => s.Reported.LeaderEpoch)
         .Select(s => s.Reported)
         .FirstOrDefault();

@@ -9,8 +9,8 @@ internal static class ClusterSurvey
     private const int ServersMax = 1_024;
 
     /// <summary>Queries all nodes, and throws with the cause if none responds.</summary>
-    /// <param name="quick">Queries each node once.</param>
-    /// <param name="retrying">Fallback: it retries, may know other nodes, and distinguishes a missing permission from a slow node.</param>
+    /// <param name="quick">A client with short timeouts, which queries each node once.</param>
+    /// <param name="retrying">Used if no node responds: it retries, may know other nodes, and tells a denial from a slow node.</param>
     /// <param name="topic">The topic whose partitions are wanted; null for all.</param>
     /// <param name="ct">Cancels the query.</param>
     /// <param name="previous">An earlier result, whose nodes are also queried; or null.</param>
@@ -32,7 +32,7 @@ internal static class ClusterSurvey
             : throw new ServerUnreachableException($"cannot reach {failures[0].Server}: {failures[0].Reason}");
     }
 
-    private static async Task<(List<NodeReport> Answers, List<QueryFailure> Silences)> QueryAllAsync(
+    private static async Task<(List<NodeReport> Responses, List<QueryFailure> Failures)> QueryAllAsync(
         LogBrokerClient client, string? topic, IEnumerable<NodeDescription> more, CancellationToken ct)
     {
         var responses = new List<NodeReport>();
@@ -67,7 +67,7 @@ internal static class ClusterSurvey
         return (responses, failures);
     }
 
-    private static async Task<(string Server, NodeReport? Answer, string Reason)> QueryNodeAsync(
+    private static async Task<(string Server, NodeReport? Response, string Reason)> QueryNodeAsync(
         LogBrokerClient client, string server, string? topic, CancellationToken ct)
     {
         try

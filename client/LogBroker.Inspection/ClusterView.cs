@@ -31,7 +31,7 @@ internal sealed record NodeView
     public required NodePresence Presence { get; init; }
 
     /// <summary>Its identity and addresses, as the node itself reports them if it responded.</summary>
-    [JsonPropertyName("described")] // as the console reads it
+    [JsonPropertyName("described")] // the name that the console's scripts read
     public required NodeDescription Description { get; init; }
 
     /// <summary>The status that the node reported; null if it did not respond.</summary>
@@ -50,7 +50,7 @@ internal sealed record NodeView
     public bool HasJoined { get; init; } = true;
 
     /// <summary>Partitions that it leads, internal ones included.</summary>
-    [JsonPropertyName("leads")] // as the console reads it
+    [JsonPropertyName("leads")] // the name that the console's scripts read
     public int LeaderCount { get; init; }
 
     /// <summary>Partitions that it has a replica of, internal ones included.</summary>

@@ -153,7 +153,9 @@ public sealed class LogBrokerTestNode
         && (Cluster is null || !nodes.Select(n => n.Id)
             .Except(broker.DescribeCluster().Nodes.Where(n => n.Registered is not null).Select(n => n.Node.Value)).Any());
 
-    /// <summary>Handles a fatal failure of the broker. The shutdown runs elsewhere, because the caller is a broker thread.</summary>
+    /// <summary>
+    /// Handles a fatal failure of the broker. The shutdown runs on the thread pool, because the caller is a broker thread.
+    /// </summary>
     internal void Fail(string what, NodeDisk ownerDisk, NodeState state)
     {
         if (!ownerDisk.IsDisconnected && _failure is null)

@@ -96,7 +96,7 @@ public sealed class LogBrokerTestServer : IAsyncDisposable
     /// it, by <c>client.Cluster.ReassignAsync</c> or <c>ReplaceNodeAsync</c>. A single node is restarted first, as a cluster of one.
     /// </summary>
     /// <exception cref="LogBrokerException">The cluster refuses the node, or the node cannot start.</exception>
-    /// <exception cref="TimeoutException">There was no controller, or it did not take part, within the start timeout.</exception>
+    /// <exception cref="TimeoutException">No controller was available, or the node did not join, within the start timeout.</exception>
     public async Task<LogBrokerTestNode> AddNodeAsync(CancellationToken cancellationToken = default)
     {
         await _adding.WaitAsync(cancellationToken).ConfigureAwait(false);

@@ -3,8 +3,8 @@ using LogBroker.Storage;
 namespace LogBroker.Testing;
 
 /// <summary>
-/// One node run's view of a persistent disk. It can be full, stall, fail a sync, or be disconnected permanently, as for a killed process.
-/// Thread-safe.
+/// Wraps a disk for one run of a test node (from a start to the next stop), and injects faults: it can be full, stall, fail a sync, or be
+/// disconnected permanently, as if the process was killed. Thread-safe.
 /// </summary>
 internal sealed class NodeDisk(IDisk disk) : IDisk, IDisposable
 {
@@ -25,7 +25,7 @@ internal sealed class NodeDisk(IDisk disk) : IDisk, IDisposable
 
     public void FailNextSync() => Interlocked.Exchange(ref _syncsToFail, 1);
 
-    /// <summary>The process was killed: nothing that it does reaches the disk any more.</summary>
+    /// <summary>Simulates that the process was killed: nothing that it does reaches the disk any more.</summary>
     public void Disconnect()
     {
         _isDisconnected = true;
@@ -47,56 +47,56 @@ internal sealed class NodeDisk(IDisk disk) : IDisk, IDisposable
 
     public IDiskFile Open(string path, DiskAccess access)
     {
-        Enter("open", path);
+        BeginIo("open", path);
         RequireSpace(access == DiskAccess.CreateNew, "open", path);
         return new NodeFile(this, Hold(disk.Open(path, access)));
     }
 
     public bool FileExists(string path)
     {
-        Enter("stat", path);
+        BeginIo("stat", path);
         return disk.FileExists(path);
     }
 
     public bool DirectoryExists(string path)
     {
-        Enter("stat", path);
+        BeginIo("stat", path);
         return disk.DirectoryExists(path);
     }
 
     public IReadOnlyList<DiskEntry> List(string directory)
     {
-        Enter("readdir", directory);
+        BeginIo("readdir", directory);
         return disk.List(directory);
     }
 
     public void CreateDirectory(string path)
     {
-        Enter("mkdir", path);
+        BeginIo("mkdir", path);
         disk.CreateDirectory(path);
     }
 
     public void DeleteDirectory(string path)
     {
-        Enter("rmdir", path);
+        BeginIo("rmdir", path);
         disk.DeleteDirectory(path);
     }
 
     public void DeleteFile(string path)
     {
-        Enter("unlink", path);
+        BeginIo("unlink", path);
         disk.DeleteFile(path);
     }
 
     public void Rename(string from, string to)
     {
-        Enter("rename", from);
+        BeginIo("rename", from);
         disk.Rename(from, to);
     }
 
     public void SyncDirectory(string path)
     {
-        Enter("fsync", path);
+        BeginIo("fsync", path);
         disk.SyncDirectory(path);
     }
 
@@ -108,11 +108,11 @@ internal sealed class NodeDisk(IDisk disk) : IDisk, IDisposable
 
     public IDisposable? TryLock(string path)
     {
-        Enter("flock", path);
+        BeginIo("flock", path);
         return disk.TryLock(path) is { } taken ? new LockHandle(this, Hold(taken)) : null;
     }
 
-    private void Enter(string operation, string path)
+    private void BeginIo(string operation, string path)
     {
         _notPaused.Wait();
         if (_isDisconnected)
@@ -129,9 +129,9 @@ internal sealed class NodeDisk(IDisk disk) : IDisk, IDisposable
         }
     }
 
-    private void EnterSync(string operation, string path)
+    private void BeginSync(string operation, string path)
     {
-        Enter(operation, path);
+        BeginIo(operation, path);
         if (Interlocked.Exchange(ref _syncsToFail, 0) != 0)
         {
             throw new DiskFailedException(operation, path, 0, "the test server was asked to fail this sync");
@@ -178,52 +178,52 @@ internal sealed class NodeDisk(IDisk disk) : IDisk, IDisposable
         {
             get
             {
-                owner.Enter("fstat", Path);
+                owner.BeginIo("fstat", Path);
                 return file.Length;
             }
         }
 
         public int Read(long at, Span<byte> destination)
         {
-            owner.Enter("pread", Path);
+            owner.BeginIo("pread", Path);
             return file.Read(at, destination);
         }
 
         public void Write(long at, ReadOnlySpan<byte> bytes)
         {
-            owner.Enter("pwrite", Path);
+            owner.BeginIo("pwrite", Path);
             owner.RequireSpace(needsSpace: true, "pwrite", Path);
             file.Write(at, bytes);
         }
 
         public void Write(long at, ReadOnlySpan<ReadOnlyMemory<byte>> parts, bool isUncached = false)
         {
-            owner.Enter("pwritev", Path);
+            owner.BeginIo("pwritev", Path);
             owner.RequireSpace(needsSpace: true, "pwritev", Path);
             file.Write(at, parts, isUncached);
         }
 
         public void SetLength(long length)
         {
-            owner.Enter("ftruncate", Path);
+            owner.BeginIo("ftruncate", Path);
             file.SetLength(length);
         }
 
         public void SyncData()
         {
-            owner.EnterSync("fdatasync", Path);
+            owner.BeginSync("fdatasync", Path);
             file.SyncData();
         }
 
         public void Sync()
         {
-            owner.EnterSync("fsync", Path);
+            owner.BeginSync("fsync", Path);
             file.Sync();
         }
 
         public long FindData(long from)
         {
-            owner.Enter("lseek", Path);
+            owner.BeginIo("lseek", Path);
             return file.FindData(from);
         }
 

@@ -2,12 +2,12 @@ using LogBroker.Storage;
 
 namespace LogBroker.Testing;
 
-/// <summary>One node run's view of the state store: after <see cref="Disconnect"/> it refuses everything. Thread-safe.</summary>
+/// <summary>Wraps the state store for one run of a test node. After <see cref="Disconnect"/>, every access fails. Thread-safe.</summary>
 internal sealed class NodeState(IStateStore store) : IStateStore
 {
     private volatile bool _isDisconnected;
 
-    /// <summary>The process was killed.</summary>
+    /// <summary>Simulates that the process was killed.</summary>
     public void Disconnect() => _isDisconnected = true;
 
     public byte[]? Get(ReadOnlySpan<byte> key)

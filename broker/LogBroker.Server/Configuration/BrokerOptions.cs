@@ -63,7 +63,7 @@ internal sealed record BrokerOptions
         .. InsecurePeerPorts(Cluster?.EndPoints ?? []),
     ];
 
-    /// <summary><see cref="InsecurePorts"/> plus the peer port that a joining node binds later. Evaluated on each enumeration.</summary>
+    /// <summary><see cref="InsecurePorts"/>, plus the peer port that a joining node binds later. Evaluated on each enumeration.</summary>
     public IEnumerable<string> InsecurePortsWith(Func<IReadOnlyList<IPEndPoint>> boundForPeers)
     {
         foreach (string sentence in InsecurePorts.Concat(Cluster is { EndPoints: [] } ? InsecurePeerPorts(boundForPeers()) : []))
@@ -83,8 +83,8 @@ internal sealed record BrokerOptions
     }
 
     /// <summary>Runs the checks that involve several keys or name resolution. Returns null if any fails.</summary>
-    /// <param name="config">The keys.</param>
-    /// <param name="environment">Where OpenTelemetry's own variables are read; null for none of them.</param>
+    /// <param name="config">The loaded configuration values.</param>
+    /// <param name="environment">Reads the standard OTEL_* environment variables; null to ignore them.</param>
     /// <param name="errors">All errors found.</param>
     public static BrokerOptions? From(
         EffectiveConfig config, Func<string, string?>? environment, out IReadOnlyList<ConfigError> errors)
@@ -113,8 +113,8 @@ internal sealed record BrokerOptions
                 "give each a port of its own"));
         }
 
-        var advertised = Advertise(config, ConfigTable.NodeAdvertisedGrpc, ConfigTable.ListenGrpc, grpc, found);
-        var advertisedKafka = Advertise(config, ConfigTable.NodeAdvertisedKafka, ConfigTable.ListenKafka, kafka, found);
+        var advertised = AdvertisedAddressOf(config, ConfigTable.NodeAdvertisedGrpc, ConfigTable.ListenGrpc, grpc, found);
+        var advertisedKafka = AdvertisedAddressOf(config, ConfigTable.NodeAdvertisedKafka, ConfigTable.ListenKafka, kafka, found);
         var topics = TopicConfigKeys.Resolve(
             new TopicConfig(), ConfigTable.All.Where(key => key.TopicKey is not null).ToDictionary(key => key.TopicKey!, config.Text));
         if (!topics.IsOk)
@@ -187,7 +187,7 @@ internal sealed record BrokerOptions
         return endPoints;
     }
 
-    private static HostPort? Advertise(
+    private static HostPort? AdvertisedAddressOf(
         EffectiveConfig config, ConfigKey key, ConfigKey listen, IReadOnlyList<IPEndPoint> bound, List<ConfigError> errors)
     {
         string text = config.Text(key);

@@ -8,7 +8,7 @@ namespace LogBroker.Server;
 /// <summary>The validated cluster configuration. Immutable.</summary>
 internal sealed record ClusterOptions
 {
-    /// <summary>The peer port of an address that names none.</summary>
+    /// <summary>The default port of a peer address that is given without one.</summary>
     public const int DefaultPeerPort = 7071;
 
     /// <summary>The maximum number of nodes at cluster bootstrap.</summary>
@@ -20,7 +20,7 @@ internal sealed record ClusterOptions
     /// <summary>The peer addresses through which this node joins; empty for one that may bootstrap a cluster.</summary>
     public required IReadOnlyList<string> Join { get; init; }
 
-    /// <summary>This node's advertised peer address; null when it learns that from the cluster.</summary>
+    /// <summary>This node's advertised peer address; null when the node learns its address from the cluster.</summary>
     public string? OwnAddress { get; init; }
 
     /// <summary>Where the peer listener binds; empty to use the address learned from the cluster.</summary>
@@ -35,7 +35,7 @@ internal sealed record ClusterOptions
     /// <summary>How peer connections use mutual TLS; null on a node without a certificate.</summary>
     public PeerTlsMode? Tls { get; init; }
 
-    /// <summary>True when peer connections need no authentication.</summary>
+    /// <summary>True when peers are not authenticated, so that only loopback addresses are allowed.</summary>
     public bool IsLoopbackOnly => Secret is null && Tls != PeerTlsMode.Require;
 
     /// <summary>Startup warnings about settings that are valid but probably unintended.</summary>
@@ -58,17 +58,17 @@ internal sealed record ClusterOptions
             return null;
         }
 
-        int before = errors.Count;
+        int errorsBefore = errors.Count;
         var nodes = NodesOf(config, errors);
         var join = JoinOf(config, errors);
         var secret = SecretOf(config, errors);
-        if (errors.Count > before)
+        if (errors.Count > errorsBefore)
         {
             return null;
         }
 
-        string? own = nodes.SingleOrDefault(n => n.Node.Value == config.Number(ConfigTable.NodeId)).PeerAddress;
-        if (own is null && nodes.Count > 0)
+        string? ownAddress = nodes.SingleOrDefault(n => n.Node.Value == config.Number(ConfigTable.NodeId)).PeerAddress;
+        if (ownAddress is null && nodes.Count > 0)
         {
             errors.Add(config.Error(ConfigTable.ClusterPeers, $"does not name this node, {config.Text(ConfigTable.NodeId)}",
                 "add it, or set --node-id to one of the listed ids"));
@@ -76,7 +76,7 @@ internal sealed record ClusterOptions
         }
 
         var endPointsKey = config.Text(ConfigTable.ListenPeer).Length > 0 ? ConfigTable.ListenPeer : ConfigTable.ClusterPeers;
-        string? listen = endPointsKey == ConfigTable.ListenPeer ? config.Text(ConfigTable.ListenPeer) : own;
+        string? listen = endPointsKey == ConfigTable.ListenPeer ? config.Text(ConfigTable.ListenPeer) : ownAddress;
         var endPoints = listen is null ? [] : EndPointsOf(config, endPointsKey, listen, errors);
         PeerTlsMode? tls = SecurityOptions.HasCertificate(config)
             ? Enum.Parse<PeerTlsMode>(config.Text(SecurityKeys.PeerTls), ignoreCase: true)
@@ -86,11 +86,11 @@ internal sealed record ClusterOptions
             RequireLoopback(config, nodes, join, endPointsKey, endPoints, errors);
         }
 
-        return errors.Count > before ? null : new ClusterOptions
+        return errors.Count > errorsBefore ? null : new ClusterOptions
         {
             Nodes = nodes,
             Join = join,
-            OwnAddress = own,
+            OwnAddress = ownAddress,
             EndPoints = endPoints,
             EndPointsKey = endPointsKey,
             Secret = secret,

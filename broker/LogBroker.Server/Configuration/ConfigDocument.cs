@@ -44,7 +44,6 @@ internal static class ConfigDocument
 
         """;
 
-    /// <summary>The whole document.</summary>
     public static string Markdown()
     {
         var text = new StringBuilder();

@@ -38,8 +38,8 @@ internal enum ConfigType
 }
 
 /// <summary>
-/// One configuration key, declared once in <see cref="ConfigTable"/>: help, explanation, validation, ListConfig and
-/// docs/reference/configuration.md all come from here. Immutable.
+/// One configuration key, declared once in <see cref="ConfigTable"/>. The help, <c>config explain</c>, validation, the ListConfig call and
+/// docs/reference/configuration.md are all derived from this declaration. Immutable.
 /// </summary>
 /// <param name="Name">Section:Key, in the spelling of the documentation; matched without regard to case.</param>
 /// <param name="Type">How the text is read.</param>
@@ -65,7 +65,7 @@ internal sealed record ConfigKey(string Name, ConfigType Type, string Default, s
     /// <summary>The value's placeholder in the help, or null to derive it from the type.</summary>
     public string? HelpName { get; init; }
 
-    /// <summary>The key of the topic configuration that this one is the default of, or null.</summary>
+    /// <summary>The per-topic setting whose default this key sets, such as <c>retention.ms</c>; or null.</summary>
     public string? TopicKey { get; init; }
 
     /// <summary><c>--section:key</c>, lower case.</summary>

@@ -22,7 +22,6 @@ internal sealed class EffectiveConfig
     /// <summary>All values in the order of <see cref="ConfigTable.All"/>.</summary>
     public IEnumerable<ConfigValue> Values => ConfigTable.All.Select(key => _values[key]);
 
-    /// <summary>The value of a key.</summary>
     public ConfigValue this[ConfigKey key] => _values[key];
 
     /// <summary>As text.</summary>
@@ -93,9 +92,10 @@ internal static class ConfigLoader
     {
         foreach (var key in (ConfigKey[])[ConfigTable.MaxBytesInFlightTotal, ConfigTable.CleanerMemory])
         {
-            if (values[key] is { Origin: ConfigOrigin.Default } full && MemoryBudget.Scale(full.Number) is var bytes && bytes < full.Number)
+            if (values[key] is { Origin: ConfigOrigin.Default } unscaled
+                && MemoryBudget.Scale(unscaled.Number) is var bytes && bytes < unscaled.Number)
             {
-                values[key] = full with { Number = bytes, Text = HumanUnits.OfBytes(bytes), Source = "the memory limit" };
+                values[key] = unscaled with { Number = bytes, Text = HumanUnits.OfBytes(bytes), Source = "the memory limit" };
             }
         }
     }

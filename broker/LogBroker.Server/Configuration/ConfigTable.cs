@@ -292,7 +292,6 @@ internal static class ConfigTable
         "How often metrics are exported. Not set: the value of OTEL_METRIC_EXPORT_INTERVAL.")
     { Min = 100, Max = 3_600_000 };
 
-    /// <summary>All keys.</summary>
     public static IReadOnlyList<ConfigKey> All { get; } =
     [
         NodeId, NodeRack, NodeHost, NodeAdvertisedGrpc, NodeAdvertisedKafka, NodeStopTimeout,

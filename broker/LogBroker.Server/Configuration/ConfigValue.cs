@@ -5,7 +5,7 @@ using LogBroker.Storage;
 
 namespace LogBroker.Server;
 
-/// <summary>Where a value comes from; a later one wins over an earlier one.</summary>
+/// <summary>The source of a value. Later members take precedence over earlier ones.</summary>
 internal enum ConfigOrigin
 {
     /// <summary>Not set explicitly.</summary>
@@ -23,8 +23,8 @@ internal enum ConfigOrigin
 
 /// <summary>The value of one key, checked. Immutable.</summary>
 /// <param name="Key">The key.</param>
-/// <param name="Text">As it was written.</param>
-/// <param name="Number">In the unit of the key; 0 or 1 for a flag; 0 for texts.</param>
+/// <param name="Text">The value as it was written.</param>
+/// <param name="Number">The value in the key's unit; 0 or 1 for a flag; 0 for a text.</param>
 /// <param name="Origin">The kind of source.</param>
 /// <param name="Source">The file, variable or flag.</param>
 internal sealed record ConfigValue(ConfigKey Key, string Text, long Number, ConfigOrigin Origin, string Source)

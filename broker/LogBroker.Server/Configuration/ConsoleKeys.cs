@@ -16,14 +16,15 @@ internal static class ConsoleKeys
     { AllowsEmpty = true, Max = 4096, HelpName = "HOST,…" };
 
     /// <summary>
-    /// Whether the console is served. It can change anything, so an upgrade must not expose it on a port opened for metrics.
+    /// Whether the console is served. On an unauthenticated port that other machines can reach, it must be enabled explicitly: the console
+    /// can change anything, so an upgrade must not expose it on a port that was opened only for metrics.
     /// </summary>
     public static bool IsOn(BrokerOptions options) => options.Config.Number(Enabled) != 0
         && (options.Config[Enabled].Origin != ConfigOrigin.Default
             || !options.Security.DefaultListener.Security.AllowsAnonymous
             || options.HttpEndPoints.All(at => IPAddress.IsLoopback(at.Address)));
 
-    /// <summary>The entries of <see cref="AllowedHosts"/> that no browser would send.</summary>
+    /// <summary>Returns an error for each entry of <see cref="AllowedHosts"/> that is not a plain host name.</summary>
     public static IEnumerable<ConfigError> Validate(EffectiveConfig config) => SecurityOptions.ListOf(config, AllowedHosts)
         .Where(host => Uri.CheckHostName(host) == UriHostNameType.Unknown)
         .Select(host => config.Error(

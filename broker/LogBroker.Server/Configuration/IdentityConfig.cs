@@ -7,7 +7,7 @@ namespace LogBroker.Server;
 /// <summary>Reads and validates the settings that identify clients: names, revoked certificates and tokens.</summary>
 internal static partial class IdentityConfig
 {
-    /// <summary>The names without <c>User:</c>. The commas within a subject do not separate names.</summary>
+    /// <summary>Parses the super users, without <c>User:</c>. Commas inside a certificate subject do not separate names.</summary>
     public static string[] SuperUsersOf(EffectiveConfig config)
     {
         var users = new List<string>();

@@ -2,7 +2,7 @@ using System.Globalization;
 
 namespace LogBroker.Server;
 
-/// <summary>How one signal goes to a collector. Immutable.</summary>
+/// <summary>The settings for exporting one OpenTelemetry signal (traces or metrics) to a collector. Immutable.</summary>
 /// <param name="Endpoint">The whole address, with the path of the signal for HTTP.</param>
 /// <param name="IsHttp">OTLP over HTTP, else gRPC.</param>
 /// <param name="Headers"><c>key=value,…</c>, or null.</param>
@@ -32,7 +32,7 @@ internal sealed class OtlpSettings
         _config = config;
         _environment = environment;
         MetricsIntervalMs = (int)config.Number(ConfigTable.OtlpInterval);
-        if (!IsSet(ConfigTable.OtlpInterval) && PositiveOf("OTEL_METRIC_EXPORT_INTERVAL") is { } interval)
+        if (!IsSet(ConfigTable.OtlpInterval) && ReadPositiveNumber("OTEL_METRIC_EXPORT_INTERVAL") is { } interval)
         {
             MetricsIntervalMs = interval;
         }
@@ -70,9 +70,10 @@ internal sealed class OtlpSettings
         }
 
         bool isHttp = IsHttp(signal);
-        string? own = _config.Text(ConfigTable.OtlpEndpoint) is { Length: > 0 } written ? written : null;
-        string? signalUrl = own is null ? Env($"{Prefix}{signal}_ENDPOINT") : null;
-        string? baseUrl = own ?? Env(Prefix + "ENDPOINT") ?? (isRequested is true ? $"http://localhost:{(isHttp ? 4318 : 4317)}" : null);
+        string? configuredUrl = _config.Text(ConfigTable.OtlpEndpoint) is { Length: > 0 } written ? written : null;
+        string? signalUrl = configuredUrl is null ? Env($"{Prefix}{signal}_ENDPOINT") : null;
+        string? baseUrl = configuredUrl ?? Env(Prefix + "ENDPOINT")
+            ?? (isRequested is true ? $"http://localhost:{(isHttp ? 4318 : 4317)}" : null);
         if ((signalUrl ?? baseUrl) is not { } address)
         {
             return null;
@@ -90,7 +91,7 @@ internal sealed class OtlpSettings
             endpoint = new Uri(endpoint.GetLeftPart(UriPartial.Path).TrimEnd('/') + "/" + path);
         }
 
-        string compression = OfSignalOrAll(signal, "COMPRESSION") ?? "none";
+        string compression = SignalOrGeneralEnv(signal, "COMPRESSION") ?? "none";
         if (compression is not ("none" or "gzip"))
         {
             _warnings.Add($"{Prefix}COMPRESSION={compression} is neither gzip nor none: nothing is compressed");
@@ -99,7 +100,7 @@ internal sealed class OtlpSettings
         return new OtlpTarget(endpoint, isHttp, HeadersOf(signal), TimeoutOf(signal), compression == "gzip");
     }
 
-    /// <summary>False for "none" and for unsupported exporters; null when the variable is not set.</summary>
+    /// <summary>Whether an exporter variable asks for OTLP. False for "none" and unsupported exporters; null when it is not set.</summary>
     private bool? IsRequested(string variable)
     {
         if (Env(variable) is not { } text)
@@ -124,7 +125,7 @@ internal sealed class OtlpSettings
             return _config.Text(ConfigTable.OtlpProtocol) == "http";
         }
 
-        switch (OfSignalOrAll(signal, "PROTOCOL"))
+        switch (SignalOrGeneralEnv(signal, "PROTOCOL"))
         {
             case "http/protobuf":
                 return true;
@@ -142,7 +143,7 @@ internal sealed class OtlpSettings
     {
         if (!text.Contains("://", StringComparison.Ordinal))
         {
-            bool isPlain = "true".Equals(OfSignalOrAll(signal, "INSECURE"), StringComparison.OrdinalIgnoreCase);
+            bool isPlain = "true".Equals(SignalOrGeneralEnv(signal, "INSECURE"), StringComparison.OrdinalIgnoreCase);
             text = (isPlain ? "http://" : "https://") + text;
         }
 
@@ -152,7 +153,7 @@ internal sealed class OtlpSettings
     /// <summary>Drops malformed pairs, which would stop the exporter from starting. They may be secret, so none is logged.</summary>
     private string? HeadersOf(string signal)
     {
-        if (OfSignalOrAll(signal, "HEADERS") is not { } text)
+        if (SignalOrGeneralEnv(signal, "HEADERS") is not { } text)
         {
             return null;
         }
@@ -167,9 +168,9 @@ internal sealed class OtlpSettings
         return good.Length == 0 ? null : string.Join(',', good);
     }
 
-    private int? TimeoutOf(string signal) => PositiveOf($"{Prefix}{signal}_TIMEOUT") ?? PositiveOf(Prefix + "TIMEOUT");
+    private int? TimeoutOf(string signal) => ReadPositiveNumber($"{Prefix}{signal}_TIMEOUT") ?? ReadPositiveNumber(Prefix + "TIMEOUT");
 
-    private int? PositiveOf(string variable)
+    private int? ReadPositiveNumber(string variable)
     {
         if (Env(variable) is not { } text)
         {
@@ -185,7 +186,7 @@ internal sealed class OtlpSettings
         return null;
     }
 
-    private string? OfSignalOrAll(string signal, string name) => Env($"{Prefix}{signal}_{name}") ?? Env(Prefix + name);
+    private string? SignalOrGeneralEnv(string signal, string name) => Env($"{Prefix}{signal}_{name}") ?? Env(Prefix + name);
 
     private bool IsSet(ConfigKey key) => _config[key].Origin is not ConfigOrigin.Default;
 

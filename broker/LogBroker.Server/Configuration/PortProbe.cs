@@ -6,7 +6,7 @@ namespace LogBroker.Server;
 /// <summary>Checks that addresses can be bound, before anything is created on disk.</summary>
 internal static class PortProbe
 {
-    /// <summary>Null when all can be bound, else why not, naming key and remedy.</summary>
+    /// <summary>Returns null when all addresses can be bound, else an error that names the key and the remedy.</summary>
     public static ConfigError? Check(BrokerOptions options) =>
         Check(options, ConfigTable.ListenGrpc, options.GrpcEndPoints)
         ?? Check(options, ConfigTable.ListenHttp, options.HttpEndPoints)
@@ -14,7 +14,7 @@ internal static class PortProbe
         ?? options.ListenerPorts.Select(port => Check(options, port.Key, port.EndPoints)).FirstOrDefault(error => error is not null)
         ?? (options.Cluster is { } cluster ? Check(options, cluster.EndPointsKey, cluster.EndPoints) : null);
 
-    /// <summary>Why binding failed, to follow the address in a sentence.</summary>
+    /// <summary>Describes why a bind failed, as a phrase that follows the address: "is in use by another process".</summary>
     public static string ProblemOf(Exception e)
     {
         var cause = (e as SocketException) ?? (e.InnerException as SocketException) ?? e.InnerException?.InnerException as SocketException;

@@ -5,7 +5,7 @@ namespace LogBroker.Server;
 /// <summary>The validated TLS and authentication settings. Both are off by default. Immutable.</summary>
 internal sealed record SecurityOptions
 {
-    /// <summary>The files and their contents at startup; null without a certificate.</summary>
+    /// <summary>The TLS files, and their contents at startup (<c>First</c>); null without a certificate.</summary>
     public (TlsFiles Files, TlsMaterial First)? Tls { get; init; }
 
     /// <summary>The same for peer connections; null when they use <see cref="Tls"/>.</summary>
@@ -14,7 +14,7 @@ internal sealed record SecurityOptions
     /// <summary>The revoked certificates at the start, or null.</summary>
     public RevocationList? Revocations { get; init; }
 
-    /// <summary>Finds the user of a certificate.</summary>
+    /// <summary>Maps a client certificate to a user name.</summary>
     public PrincipalMapping Principals { get; init; } = new("");
 
     /// <summary>The listener of Listen:Grpc, Listen:Kafka and Listen:Http.</summary>
@@ -26,7 +26,7 @@ internal sealed record SecurityOptions
     /// <summary>The allowed authentication methods; empty when authentication is off.</summary>
     public string[] Methods { get; init; } = [];
 
-    /// <summary>True when some listener authenticates, so that ACLs apply on all.</summary>
+    /// <summary>True when at least one listener authenticates. ACLs then apply on all listeners.</summary>
     public bool Authenticates => Methods.Length > 0;
 
     /// <summary>The users that bypass ACLs.</summary>
@@ -38,7 +38,7 @@ internal sealed record SecurityOptions
     /// <summary>The bytes that listeners allow for a token, on top of their limits for unauthenticated requests.</summary>
     public int TokenBytesMax => Tokens is null ? 0 : Limits.TokenBytesMax;
 
-    /// <summary>The audit log, or "".</summary>
+    /// <summary>The path of the audit log; "" for none.</summary>
     public string AuditFile { get; init; } = "";
 
     /// <summary>The data directory. A node with authentication makes it inaccessible to other accounts.</summary>
@@ -78,17 +78,19 @@ internal sealed record SecurityOptions
         PrincipalMapping principals = IdentityConfig.MappingOf(config, errors);
         errors.AddRange(IdentityConfig.CheckIneffectiveKeys(config));
 
-        // An operator who sets one of these believes that the node is secured.
-        ConfigKey[] inert = IsAuthEnabled(config) ? [] : [SecurityKeys.Methods, SecurityKeys.SuperUsers, SecurityKeys.TokenIssuer];
-        inert = files is null ? [.. inert, SecurityKeys.TlsKey, SecurityKeys.TlsAuthority, SecurityKeys.PeerTls] : inert;
-        inert = files is null ? [.. inert, SecurityKeys.TlsPeerDirectory, SecurityKeys.TlsRevocations, SecurityKeys.PrincipalRules] : inert;
-        errors.AddRange(inert
+        // Reject keys that are set but have no effect: the operator would wrongly believe that the node is secured.
+        ConfigKey[] ineffective = IsAuthEnabled(config) ? [] : [SecurityKeys.Methods, SecurityKeys.SuperUsers, SecurityKeys.TokenIssuer];
+        ineffective = files is null ? [.. ineffective, SecurityKeys.TlsKey, SecurityKeys.TlsAuthority, SecurityKeys.PeerTls] : ineffective;
+        ineffective = files is null
+            ? [.. ineffective, SecurityKeys.TlsPeerDirectory, SecurityKeys.TlsRevocations, SecurityKeys.PrincipalRules]
+            : ineffective;
+        errors.AddRange(ineffective
             .Where(key => config[key].Origin != ConfigOrigin.Default && config.Text(key) is not ("" or Identity.NoMethod))
             .Select(key => config.Error(key, $"has no effect without {(encrypts ? "authentication" : "TLS")}", HowToSecure(config))));
 
         string data = Path.GetFullPath(config.Text(ConfigTable.DataDirectory));
-        ConfigKey named = config.Text(SecurityKeys.TlsCertificate).Length > 0 ? SecurityKeys.TlsCertificate : SecurityKeys.TlsDirectory;
-        var tls = files is null ? null : Read(config, named, files, errors);
+        ConfigKey certKey = config.Text(SecurityKeys.TlsCertificate).Length > 0 ? SecurityKeys.TlsCertificate : SecurityKeys.TlsDirectory;
+        var tls = files is null ? null : Read(config, certKey, files, errors);
         var peerTls = peerFiles is null ? null : Read(config, SecurityKeys.TlsPeerDirectory, peerFiles, errors);
         return new SecurityOptions
         {

@@ -5,10 +5,13 @@ using RpcStatus = Google.Rpc.Status;
 
 namespace LogBroker.Server;
 
-/// <summary>Turns the broker's errors into the statuses of calls. Pure.</summary>
+/// <summary>Converts the broker's errors to gRPC statuses. Pure.</summary>
 internal static class ErrorMap
 {
-    /// <summary>The status with code, message and details of an error. One that names a node needs <see cref="GrpcAddresses"/>.</summary>
+    /// <summary>
+    /// Converts an error to a status with code, message and details. For an error that contains a node's address, use
+    /// <see cref="GrpcAddresses"/>, which picks the address for the client's listener.
+    /// </summary>
     public static RpcStatus ToStatus(BrokerError error) => Protocol.StatusDetails.ToStatus(error);
 
     /// <summary>Fails a call by setting its status and returning an empty response, which avoids an exception.</summary>
@@ -22,7 +25,7 @@ internal static class ErrorMap
     /// <summary>Ends a stream with an error, when its handler returns.</summary>
     public static void Refuse(ServerCallContext context, BrokerError error) => context.SetStatus(context.Addresses.ToStatus(error));
 
-    /// <summary>Ends a call from inside a handler that cannot return.</summary>
+    /// <summary>Creates an exception that fails the call, for code that cannot simply return from the handler.</summary>
     public static RpcException Exception(BrokerError error) => ToStatus(error).ToException();
 
     /// <summary>Creates the error for an invalid field.</summary>

@@ -20,7 +20,7 @@ internal sealed class ConsoleRouter(BrokerOptions options, Authenticator auth, I
     private (RequestDelegate Serve, IAsyncDisposable End)? _console;
     private volatile Tuple<string, IPEndPoint>? _grpc;
 
-    /// <summary>For the log: "at" and the console's URL, or "off". The advertised host replaces a wildcard.</summary>
+    /// <summary>Returns "at URL" or "off", for the startup log. The advertised host replaces a wildcard in the URL.</summary>
     public static string DescribeUrl(BrokerOptions options, string advertised, IPEndPoint http)
     {
         string address = HostPort.IsEveryInterface(http.Address) ? $"{new HostPort(HostPort.HostOf(advertised), http.Port)}" : $"{http}";
@@ -30,7 +30,10 @@ internal sealed class ConsoleRouter(BrokerOptions options, Authenticator auth, I
             : $"off, because any client of that port could change everything; set {ConsoleKeys.Enabled.Name} to true to allow that";
     }
 
-    /// <summary>True when a principal's ACL names a host. The console cannot enforce it: its calls come from this node.</summary>
+    /// <summary>
+    /// True when one of the principal's ACLs is restricted to a client host. The console cannot enforce such an ACL, because all its calls
+    /// come from this node.
+    /// </summary>
     public static bool HasHostAcl(AccessRules rules, string principal) => rules
         .Find([new() { Principal = principal }, new() { Principal = AccessRule.UserPrefix + AccessRule.Any }])
         .Any(rule => rule.Host != AccessRule.Any);
@@ -100,7 +103,10 @@ internal sealed class ConsoleRouter(BrokerOptions options, Authenticator auth, I
         }
     }
 
-    /// <summary>Browsers list HTML first. So does Java's HttpURLConnection by default, but only it also lists GIF.</summary>
+    /// <summary>
+    /// Detects a browser: browsers list HTML first in the Accept header. Java's HttpURLConnection does so too by default, and is excluded
+    /// because only it also lists GIF.
+    /// </summary>
     private static bool AcceptsHtml(string accept) => accept.StartsWith("text/html", StringComparison.OrdinalIgnoreCase)
         && !accept.Contains("image/gif", StringComparison.OrdinalIgnoreCase);
 

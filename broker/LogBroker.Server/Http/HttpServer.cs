@@ -140,8 +140,8 @@ internal sealed class HttpServer : IHttpApplication<IFeatureCollection>, IAsyncD
     }
 
     /// <summary>
-    /// Kestrel closes the connection after a request body that no page allows. The response must announce that, or the client would reuse
-    /// the connection.
+    /// Adds "Connection: close" if the request has a body that its handler does not accept. Kestrel closes the connection in that case, and
+    /// without the header the client would try to reuse it.
     /// </summary>
     private static Task CloseIfBodyIsRefused(object state)
     {

@@ -5,10 +5,10 @@ namespace LogBroker.Server;
 /// <summary>/metrics with few series, and /metrics/detail with those of every partition.</summary>
 internal sealed class MetricsPages(MetricsCollector collector)
 {
-    /// <summary>What dashboards and alerts scrape.</summary>
+    /// <summary>Serves /metrics, which dashboards and alerts scrape.</summary>
     public HttpPage Overview(Caller caller) => Page(caller, withPartitions: false);
 
-    /// <summary>The same and every partition.</summary>
+    /// <summary>Serves /metrics/detail, which adds the series of every partition.</summary>
     public HttpPage Detail(Caller caller) => Page(caller, withPartitions: true);
 
     private HttpPage Page(Caller caller, bool withPartitions)

@@ -6,8 +6,9 @@ using LogBroker.Replication;
 namespace LogBroker.Server;
 
 /// <summary>
-/// Maps node addresses to the listener that a gRPC client connected to. The broker reports the default listener's addresses, and
-/// <c>default(GrpcAddresses)</c> leaves them unchanged. A node without the listener has the address "".
+/// Translates node addresses for a gRPC client, so that it gets the addresses of the listener that it connected to. The broker itself
+/// reports the default listener's addresses, and <c>default(GrpcAddresses)</c> leaves them unchanged. A node that lacks the client's
+/// listener gets the address "".
 /// </summary>
 internal readonly struct GrpcAddresses(IBroker broker, Listener? listener)
 {
@@ -19,7 +20,7 @@ internal readonly struct GrpcAddresses(IBroker broker, Listener? listener)
     /// <summary>The address of a registered node.</summary>
     public string Of(NodeRecord? node) => (_name is null ? node?.ClientAddress : node?.Listeners.Find(ListenerKind.Grpc.Name, _name)) ?? "";
 
-    /// <summary>The address of this node or a reachable one.</summary>
+    /// <summary>The address of this node or of a reachable one. <paramref name="ofDefault"/> is its default listener's address.</summary>
     public string Of(NodeId node, string ofDefault) =>
         _name is null ? ofDefault : broker.Nodes.FirstOrDefault(n => n.Node == node)?.Listeners.Find(ListenerKind.Grpc.Name, _name) ?? "";
 

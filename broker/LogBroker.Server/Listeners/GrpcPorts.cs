@@ -5,8 +5,8 @@ using Microsoft.AspNetCore.Server.Kestrel.Core;
 namespace LogBroker.Server;
 
 /// <summary>
-/// The ports of a node's gRPC server, and the listener of each. One server has them all, so they share its limits. A server that is
-/// started again gets the same ports. Used by one caller at a time, except for <see cref="Named"/>.
+/// The ports of a node's gRPC server, and the listener that each belongs to. One server serves all ports, so they share its limits. A
+/// restarted server gets the same ports. Used by one caller at a time, except for <see cref="Named"/>.
 /// </summary>
 internal sealed class GrpcPorts(BrokerOptions options, Authenticator auth)
 {
@@ -21,11 +21,11 @@ internal sealed class GrpcPorts(BrokerOptions options, Authenticator auth)
     /// <summary>Where the server listens, the default listener first.</summary>
     public IReadOnlyList<IPEndPoint> EndPoints => [.. Default, .. _named.SelectMany(port => port.EndPoints)];
 
-    /// <summary>Secures one of <see cref="EndPoints"/>. They are compared by reference, because several may use port 0.</summary>
+    /// <summary>Secures one of <see cref="EndPoints"/>. Endpoints are compared by reference, because several may use port 0.</summary>
     public void Guard(ListenOptions listen)
     {
-        bool IsIn(IReadOnlyList<IPEndPoint> endPoints) => endPoints.Any(at => ReferenceEquals(at, listen.EndPoint));
-        auth.Guard(listen, ListenerKind.Grpc, IsIn(Default) ? null : _named.Single(port => IsIn(port.EndPoints)).Listener);
+        bool ContainsPort(IReadOnlyList<IPEndPoint> endPoints) => endPoints.Any(at => ReferenceEquals(at, listen.EndPoint));
+        auth.Guard(listen, ListenerKind.Grpc, ContainsPort(Default) ? null : _named.Single(port => ContainsPort(port.EndPoints)).Listener);
     }
 
     /// <summary>Starts a server that was made with <see cref="EndPoints"/>, and records the addresses that it has bound.</summary>
@@ -33,8 +33,8 @@ internal sealed class GrpcPorts(BrokerOptions options, Authenticator auth)
     public async Task StartAsync(GrpcServer server)
     {
         await server.StartAsync();
-        var rest = new Queue<IPEndPoint>(server.BoundEndPoints);
-        Default = [.. Default.Select(_ => rest.Dequeue())];
-        _named = Array.ConvertAll(_named, port => port.BoundTo([.. port.EndPoints.Select(_ => rest.Dequeue())]));
+        var bound = new Queue<IPEndPoint>(server.BoundEndPoints);
+        Default = [.. Default.Select(_ => bound.Dequeue())];
+        _named = Array.ConvertAll(_named, port => port.BoundTo([.. port.EndPoints.Select(_ => bound.Dequeue())]));
     }
 }

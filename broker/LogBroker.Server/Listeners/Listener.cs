@@ -1,6 +1,6 @@
 namespace LogBroker.Server;
 
-/// <summary>A listener for clients. They are sent to the listeners of the same name on the other nodes. Immutable.</summary>
+/// <summary>A named listener. As in Kafka, its clients get each node's address for the listener of that name. Immutable.</summary>
 /// <param name="Name">Its name, in lower case.</param>
 /// <param name="Security">How it encrypts and authenticates.</param>
 internal sealed record Listener(string Name, SecurityProtocol Security)

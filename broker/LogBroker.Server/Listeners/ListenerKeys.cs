@@ -38,7 +38,7 @@ internal static class ListenerKeys
         let parts = entry.Split(key == Security ? ":" : "://", 2, StringSplitOptions.TrimEntries)
         select (parts[0].ToLowerInvariant(), parts.Length == 2 ? parts[1] : "");
 
-    /// <summary>Reports the names that a key has twice, and those that are not among the known ones.</summary>
+    /// <summary>Returns an error for each listener name in a key's value that occurs twice or is not a known listener.</summary>
     public static IEnumerable<ConfigError> CheckNames(EffectiveConfig config, ConfigKey key, string[] known) =>
         from named in EntriesOf(config, key).CountBy(entry => entry.Name)
         where named.Value > 1 || !known.Contains(named.Key)

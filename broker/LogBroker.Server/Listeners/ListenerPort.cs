@@ -50,7 +50,7 @@ internal sealed record ListenerPort(ListenerKind Kind, Listener Listener, IReadO
     /// <summary>Checks that the addresses fit into the node's registration. All versions enforce its size limit.</summary>
     public static IEnumerable<ConfigError> CheckSize(EffectiveConfig config, ListenerPort[] ports, string kafkaHost)
     {
-        // The rest is for the version and the features, which grow from release to release.
+        // 128 characters are reserved for the version and the feature names, which share the field and grow with each release.
         const int CharsMax = PeerChecks.TextCharsMax - 128;
         IPEndPoint[] longest = [new(IPAddress.Any, IPEndPoint.MaxPort)];
         int chars = kafkaHost.Length + (AddressesOf(ports.Select(port => port.BoundTo(longest))).Words?.Length ?? 0);
@@ -66,7 +66,7 @@ internal sealed record ListenerPort(ListenerKind Kind, Listener Listener, IReadO
         a.Port != 0 && a.Port == b.Port && (a.Equals(b) || HostPort.IsEveryInterface(a.Address) || HostPort.IsEveryInterface(b.Address));
 
     private static IEnumerable<ListenerPort> Read(
-        EffectiveConfig config, ListenerKind listener, ConfigKey key, ConfigKey advertisedKey, List<ConfigError> errors)
+        EffectiveConfig config, ListenerKind kind, ConfigKey key, ConfigKey advertisedKey, List<ConfigError> errors)
     {
         string[] names = [.. ListenerKeys.EntriesOf(config, key).Select(entry => entry.Name)];
         errors.AddRange([.. ListenerKeys.CheckNames(config, key, names), .. ListenerKeys.CheckNames(config, advertisedKey, names)]);
@@ -86,7 +86,7 @@ internal sealed record ListenerPort(ListenerKind Kind, Listener Listener, IReadO
             else
             {
                 yield return new ListenerPort(
-                    listener,
+                    kind,
                     ListenerSecurity.Of(config, name),
                     BrokerOptions.Listen(config, key, name, at, errors),
                     AdvertisedOf(config, advertisedKey, name, at, errors));

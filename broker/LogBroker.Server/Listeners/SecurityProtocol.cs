@@ -22,7 +22,7 @@ internal sealed record SecurityProtocol(string Name, bool UsesTls, bool UsesSasl
     /// <summary>The <c>security.protocol</c> that a Kafka client needs.</summary>
     public string KafkaName => this == MutualTls ? Ssl.Name : Name;
 
-    /// <summary>The protocol of this name in any case, or null.</summary>
+    /// <summary>Finds a protocol by name, ignoring case; null if there is none.</summary>
     public static SecurityProtocol? Find(string name) => All.FirstOrDefault(p => p.Name.Equals(name, StringComparison.OrdinalIgnoreCase));
 
     /// <summary>Selects the node's authentication methods that work with this protocol.</summary>

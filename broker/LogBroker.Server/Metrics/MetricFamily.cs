@@ -30,7 +30,6 @@ internal sealed class MetricFamily(Instrument instrument, MetricType type, bool 
 
     private readonly ConcurrentDictionary<TagValues, MetricSeries> _series = [];
 
-    /// <summary>The name of the metric.</summary>
     public string Name { get; } = instrument.Name.Replace('.', '_');
 
     /// <summary>Creates the unlabeled series at 0, so that the first event shows as an increase. For instruments without tags.</summary>

@@ -14,7 +14,6 @@ namespace LogBroker.Server;
 /// </summary>
 internal sealed class ServerMetrics : IServerCallObserver, IDisposable
 {
-    /// <summary>Name of the meter.</summary>
     public const string MeterName = "LogBroker.Server";
 
     private static readonly ConcurrentDictionary<IMethod, string> Names = [];
@@ -47,7 +46,6 @@ internal sealed class ServerMetrics : IServerCallObserver, IDisposable
         Gauge("logbroker_anonymous_memory_bytes", "Resident memory without the pages of mapped files.", AnonymousMemory.ReadBytes);
     }
 
-    /// <summary>Metrics of Kafka requests.</summary>
     public KafkaMetrics Kafka { get; }
 
     /// <summary>Time since the process started.</summary>

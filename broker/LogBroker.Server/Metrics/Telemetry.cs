@@ -8,7 +8,7 @@ using OpenTelemetry.Trace;
 
 namespace LogBroker.Server;
 
-/// <summary>Sends traces and metrics by OTLP while it lives; does nothing without an endpoint.</summary>
+/// <summary>Exports traces and metrics by OTLP until it is disposed. Does nothing without an endpoint.</summary>
 internal sealed class Telemetry : IDisposable
 {
     private static readonly TimeSpan FlushTimeout = TimeSpan.FromMilliseconds(1000);

@@ -7,10 +7,10 @@ using Microsoft.Extensions.Logging;
 namespace LogBroker.Server;
 
 /// <summary>
-/// The peer transport: gRPC on a dedicated port. Each node dials every other node. A node sends everything but responses on the stream
-/// that it dialed, and responses on the stream that carried the request. Messages for a disconnected peer are dropped.
-/// Lifecycle: <see cref="ListenAsync"/> binds the port but rejects all peers; <see cref="Start"/> begins to accept and dial.
-/// A node dials only while it listens, because peers take a refused connection to mean that the process has exited.
+/// The peer transport: gRPC on a dedicated port. Each node dials every other node, so two nodes share two links (authenticated streams). A
+/// node sends everything but responses on the link that it dialed, and responses on the link that carried the request. Messages for a
+/// disconnected peer are dropped. Lifecycle: <see cref="ListenAsync"/> binds the port but rejects all peers; <see cref="Start"/> begins to
+/// accept and dial. A node dials only while it listens, because peers take a refused connection to mean that the process has exited.
 /// <see cref="DisposeAsync"/> closes all links, and no callback follows. Failure policy: a peer or network failure only ends a link.
 /// Thread-safe.
 /// </summary>
@@ -114,7 +114,8 @@ internal sealed class GrpcPeerTransport : IPeerTransport
     {
         var frame = PeerFrame.Of(message);
 
-        // Compaction is queried without using a feature, so the peer may just have been downgraded.
+        // Compaction messages need the Transactions feature, but do not mark it as in use, so the peer may just have been downgraded to a
+        // version that cannot read them.
         if (_connections?.NodeOf(to)?.LinkOf(frame.IsResponse ? LinkSide.Accepted : LinkSide.Dialed) is { } link
             && (message is not CompactionMessage || link.Features.Contains(ClusterFeatureName.Of(ClusterFeature.Transactions))))
         {

@@ -6,7 +6,10 @@ using WireVoter = LogBroker.Protocol.Peer.V1.ClusterOffered.Types.Voter;
 
 namespace LogBroker.Server;
 
-/// <summary>Converts member lists and peer cards to and from protobuf, and validates what it reads. Pure.</summary>
+/// <summary>
+/// Converts member lists (<c>Roster</c> on the wire) and cards to and from protobuf, and validates what it reads. A card is what a node
+/// sends about itself in a handshake: its address and its member list. Pure.
+/// </summary>
 internal static class MemberListTranslation
 {
     public static Wire.Card ToWire(HandshakeData card) => new()

@@ -6,7 +6,10 @@ using WireMove = LogBroker.Protocol.Peer.V1.LoadsTold.Types.Move;
 
 namespace LogBroker.Server;
 
-/// <summary>Converts reassignment messages to and from protobuf, and validates what it reads. Pure.</summary>
+/// <summary>
+/// Converts reassignment messages to and from protobuf, and validates what it reads. On the wire, <c>VotersTold</c> is a leader's report of
+/// current assignments, and <c>LoadsTold</c> a report of partition sizes and move progress. Pure.
+/// </summary>
 internal static class MoveTranslation
 {
     public static Wire.VotersTold ToWire(VotersReport report) => new()

@@ -8,19 +8,19 @@ internal static class PeerChecks
     /// <summary>The longest text in a message.</summary>
     public const int TextCharsMax = 512;
 
-    /// <summary>An epoch; 0 is that of an empty log.</summary>
+    /// <summary>Validates an epoch. 0 is allowed: it is the epoch of an empty log.</summary>
     public static Epoch Epoch(int epoch) => epoch >= 0 ? new Epoch(epoch) : throw PeerViolation.Create($"epoch {epoch}");
 
-    /// <summary>A node, or none.</summary>
+    /// <summary>Validates a node id. 0 is allowed, and means no node.</summary>
     public static NodeId Node(int node) => node >= 0 ? new NodeId(node) : throw PeerViolation.Create($"node {node}");
 
-    /// <summary>A node, not none.</summary>
+    /// <summary>Validates a node id that must not be 0.</summary>
     public static NodeId RequiredNode(int node) => node > 0 ? new NodeId(node) : throw PeerViolation.Create($"node {node}");
 
     /// <summary>A reassignment id, or the initial value from cluster bootstrap.</summary>
     public static long ChangeId(long change) => change >= VoterLists.NoChange ? change : throw PeerViolation.Create($"change {change}");
 
-    /// <summary>A position.</summary>
+    /// <summary>Validates a log position: neither its epoch nor its offset may be negative.</summary>
     public static LogPosition Position(int epoch, long offset) => Position(new LogPosition(new Epoch(epoch), new Offset(offset)));
 
     /// <inheritdoc cref="Position(int, long)"/>
@@ -28,11 +28,10 @@ internal static class PeerChecks
         ? position
         : throw PeerViolation.Create($"position {position}");
 
-    /// <summary>An offset, or none.</summary>
+    /// <summary>Validates an offset. <c>Offset.None</c> is allowed.</summary>
     public static Offset Offset(Offset offset) =>
         offset >= Protocol.Offset.None ? offset : throw PeerViolation.Create($"offset {offset}");
 
-    /// <summary>A partition by id.</summary>
     public static PartitionId Partition(PartitionId partition) => partition.Index >= 0 && partition.Topic.Value != Guid.Empty
         ? partition
         : throw PeerViolation.Create($"partition {partition}");

@@ -5,8 +5,9 @@ using Microsoft.Extensions.Logging;
 namespace LogBroker.Server;
 
 /// <summary>
-/// Keeps an outbound link to one peer while it is a member. After a loss it redials immediately, then with exponential backoff; an inbound
-/// link from the peer ends the wait. Failure policy: only its token ends the loop. Shares no state with other threads.
+/// Keeps an outbound link (an authenticated stream) to one peer while the peer is a member. After losing the link it redials immediately,
+/// then with exponential backoff; an inbound link from the peer ends the wait. Failure policy: only cancellation ends the loop. Shares no
+/// state with other threads.
 /// </summary>
 internal sealed class PeerClient(PeerNode node, PeerConnections connections, PeerDialer dialer, PeerTransportSettings settings, ILogger log)
 {
@@ -18,13 +19,13 @@ internal sealed class PeerClient(PeerNode node, PeerConnections connections, Pee
     /// <summary>Dials until the token fires.</summary>
     public async Task RunAsync(CancellationToken stop)
     {
-        var accepted = node.NextAccepted;
+        var inboundLink = node.NextAccepted;
         while (!stop.IsCancellationRequested)
         {
             try
             {
-                await WaitAsync(accepted, stop);
-                accepted = node.NextAccepted;
+                await WaitAsync(inboundLink, stop);
+                inboundLink = node.NextAccepted;
                 foreach (string address in node.Addresses)
                 {
                     if (await ConnectAndRunAsync(address, stop))
@@ -44,12 +45,12 @@ internal sealed class PeerClient(PeerNode node, PeerConnections connections, Pee
         }
     }
 
-    private async Task WaitAsync(Task accepted, CancellationToken stop)
+    private async Task WaitAsync(Task inboundLink, CancellationToken stop)
     {
         if (_backoff > TimeSpan.Zero)
         {
             using var delay = CancellationTokenSource.CreateLinkedTokenSource(stop);
-            await Task.WhenAny(Task.Delay(_backoff, settings.Time, delay.Token), accepted);
+            await Task.WhenAny(Task.Delay(_backoff, settings.Time, delay.Token), inboundLink);
             await delay.CancelAsync();
             stop.ThrowIfCancellationRequested();
         }
@@ -83,7 +84,7 @@ internal sealed class PeerClient(PeerNode node, PeerConnections connections, Pee
         node.OnReachedAt(address);
         LogUp();
         long upAt = settings.Time.GetTimestamp();
-        var end = await link.RunAsync(call.ResponseStream, call.RequestStream);
+        var failure = await link.RunAsync(call.ResponseStream, call.RequestStream);
         if (stop.IsCancellationRequested)
         {
             return true;
@@ -94,7 +95,7 @@ internal sealed class PeerClient(PeerNode node, PeerConnections connections, Pee
             _backoff = TimeSpan.Zero;
         }
 
-        await connections.OnClosedAsync(node, link, end);
+        await connections.OnClosedAsync(node, link, failure);
         return true;
     }
 

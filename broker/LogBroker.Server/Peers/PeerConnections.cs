@@ -8,8 +8,9 @@ using Wire = LogBroker.Protocol.Peer.V1;
 namespace LogBroker.Server;
 
 /// <summary>
-/// The state of a started transport: this node's identity, the peers with their links, and the receiver. Handles what both directions
-/// share: links going up and down, and comparing the cluster ids of the two nodes when either changes. Thread-safe.
+/// The state of a started peer transport: this node's identity, the peers with their links (authenticated streams), and the receiver of
+/// their messages. Handles what inbound and outbound links share: going up and down, and comparing the cluster ids of the two nodes when
+/// either id changes. Thread-safe.
 /// </summary>
 internal sealed class PeerConnections
 {
@@ -64,19 +65,19 @@ internal sealed class PeerConnections
     public PeerNode[] UpdatePeers(PeerList peers)
     {
         var before = _nodes;
-        var now = peers.Others.ToDictionary(p => p.Node, p => before.GetValueOrDefault(p.Node) ?? new PeerNode(p, _settings));
+        var after = peers.Others.ToDictionary(p => p.Node, p => before.GetValueOrDefault(p.Node) ?? new PeerNode(p, _settings));
         foreach (var peer in peers.Others)
         {
-            now[peer.Node].SetAddresses(peers.MovedTo(peer.Node) is { } moved ? [peer.PeerAddress, moved] : [peer.PeerAddress]);
+            after[peer.Node].SetAddresses(peers.MovedTo(peer.Node) is { } moved ? [peer.PeerAddress, moved] : [peer.PeerAddress]);
         }
 
-        _nodes = now;
-        foreach (var dropped in before.Values.Where(n => !now.ContainsKey(n.Node)))
+        _nodes = after;
+        foreach (var dropped in before.Values.Where(n => !after.ContainsKey(n.Node)))
         {
             dropped.Stop(PeerRefusals.NotAMember($"node {dropped.Node} and node {_self.Node} are no longer members of one cluster"));
         }
 
-        return [.. now.Values.Where(n => !before.ContainsKey(n.Node))];
+        return [.. after.Values.Where(n => !before.ContainsKey(n.Node))];
     }
 
     /// <summary>Installs the link after a handshake, and notifies the receiver.</summary>
@@ -96,7 +97,7 @@ internal sealed class PeerConnections
 
         CloseIfUnsupported(node, link); // a feature may have come into use meanwhile
 
-        // This node may have joined while the handshake ran.
+        // This node may have joined a cluster while the handshake ran.
         if (Cluster is { } ours && facts.Cluster != ours)
         {
             SendClusterId(link, ours);

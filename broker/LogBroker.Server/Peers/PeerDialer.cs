@@ -4,7 +4,10 @@ using LogBroker.Rpc;
 
 namespace LogBroker.Server;
 
-/// <summary>Opens the connection, call and handshake to another node, for a link or for discovery. Thread-safe.</summary>
+/// <summary>
+/// Dials another node: opens the connection, starts the call and runs the handshake. Used for lasting peer links, and for the one-off
+/// handshakes by which a joining node discovers its cluster. Thread-safe.
+/// </summary>
 internal sealed class PeerDialer(PeerTransportSettings settings, PeerHandshake handshake, Method<PeerFrame, PeerFrame> method)
 {
     /// <summary>Returns why an address must not be dialed, or null. Addresses learned from the cluster bypass config validation.</summary>
@@ -33,11 +36,11 @@ internal sealed class PeerDialer(PeerTransportSettings settings, PeerHandshake h
     public async Task<PeerInfo> HandshakeAsync(
         NodeId expected, AsyncDuplexStreamingCall<PeerFrame, PeerFrame> call, CancellationToken stop)
     {
-        using var time = new CancellationTokenSource(settings.HandshakeTimeout, settings.Time);
-        using var both = CancellationTokenSource.CreateLinkedTokenSource(time.Token, stop);
+        using var timeout = new CancellationTokenSource(settings.HandshakeTimeout, settings.Time);
+        using var linked = CancellationTokenSource.CreateLinkedTokenSource(timeout.Token, stop);
         call.ReceiveBytesMax = settings.HandshakeFrameBytesMax;
         return await handshake.DialAsync(
-            expected, call.RequestStream, call.ResponseStream, () => call.ReceiveBytesMax = settings.ResponseBytesMax, both.Token);
+            expected, call.RequestStream, call.ResponseStream, () => call.ReceiveBytesMax = settings.ResponseBytesMax, linked.Token);
     }
 
     /// <summary>Describes a failed attempt for the log.</summary>

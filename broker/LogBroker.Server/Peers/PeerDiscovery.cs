@@ -8,8 +8,8 @@ using Microsoft.Extensions.Logging;
 namespace LogBroker.Server;
 
 /// <summary>
-/// Discovery handshakes, by which a node finds its cluster without opening a link; one at a time per address. Failure policy: a failure is
-/// logged, rate-limited, and the caller retries. Thread-safe.
+/// Runs discovery handshakes, in which a node learns about its cluster from a member without keeping a connection. At most one runs per
+/// address. Failure policy: a failure is logged, rate-limited, and the caller retries. Thread-safe.
 /// </summary>
 internal sealed class PeerDiscovery(PeerDialer dialer, PeerTransportSettings settings, ILogger log)
 {

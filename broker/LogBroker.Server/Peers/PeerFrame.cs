@@ -9,19 +9,22 @@ namespace LogBroker.Server;
 /// One frame on a peer stream: a broker message or a transport message. Hot-path messages use hand-written codecs, the rest generated ones.
 /// Immutable; a slice or buffer in it has one owner.
 /// </summary>
-/// <param name="Kind">Which member of the frame it is.</param>
-/// <param name="Message">The broker's message; null for a transport message, and for a fetch response that is not intact.</param>
+/// <param name="Kind">The type of the frame: which field of the protobuf oneof is set.</param>
+/// <param name="Message">The broker's message; null for a transport message, or if the sender failed to read the log entries.</param>
 /// <param name="Body">The protobuf form. Set for all but hot-path messages when sending, for transport messages when receiving.</param>
 internal sealed record PeerFrame(PeerFrameKind Kind, PeerMessage? Message, IMessage? Body)
 {
     /// <summary>Bytes of log entries to send.</summary>
     public int EntryBytes => (Message as PartitionMessage)?.Items?.Length ?? 0;
 
-    /// <summary>True for responses, which travel on the accepted stream; everything else uses the dialed one.</summary>
+    /// <summary>
+    /// True for responses to fetches, forwarded requests (<c>DoorAnswered</c>) and votes. A node sends those on the stream that it
+    /// accepted, and everything else on the stream that it dialed.
+    /// </summary>
     public bool IsResponse =>
         Kind is PeerFrameKind.FetchAnswer or PeerFrameKind.DoorAnswered || Message is PartitionMessage { Message: VoteResult };
 
-    /// <summary>A message to send.</summary>
+    /// <summary>Wraps a message in a frame for sending.</summary>
     public static PeerFrame Of(PeerMessage message) => message switch
     {
         PartitionMessage { Message: FetchRequest } => new PeerFrame(PeerFrameKind.Fetch, message, null),

@@ -10,12 +10,13 @@ using Wire = LogBroker.Protocol.Peer.V1;
 namespace LogBroker.Server;
 
 /// <summary>
-/// Serializes and parses peer frames. Log entries are copied once on each side: from the slice into the response, and from the received
-/// response into the append buffer. Malformed bytes only ever cause a <see cref="PeerViolation"/>. Thread-safe.
+/// Serializes and parses peer frames. Log entries are copied once on each side: from the log slice into the fetch response, and from the
+/// received response into the append buffer. Malformed bytes only ever cause a <see cref="PeerViolation"/>. The frame kinds are named after
+/// the messages in protos/logbroker/peer/v1/peer.proto, which describes them. Thread-safe.
 /// </summary>
 internal sealed class PeerFrameMarshaller : Marshaller<PeerFrame>
 {
-    /// <summary>Called when a message's slice cannot be read to its end. The frame is then flagged and counts as lost.</summary>
+    /// <summary>Called when a message's log entries cannot be read. The frame is then flagged, and the receiver drops it.</summary>
     public Action<PartitionMessage, Exception>? EntriesUnreadable { get; init; }
 
     /// <inheritdoc/>
@@ -131,8 +132,9 @@ internal sealed class PeerFrameMarshaller : Marshaller<PeerFrame>
     }
 
     /// <summary>
-    /// The frame's size is sent before its entries are read. If the read fails, the rest is padded with zeros and the tail flags that, so a
-    /// bad sector costs one response instead of the link that all partitions share.
+    /// Writes a fetch response with log entries. The frame's size is sent before the entries are read, so if the read fails, the rest is
+    /// padded with zeros and the frame's tail marks it as damaged. A bad sector then costs one response, not the connection that all
+    /// partitions share.
     /// </summary>
     private async ValueTask WriteWithEntriesAsync(PeerFrame frame, PipeWriter output, CancellationToken cancellationToken)
     {

@@ -8,10 +8,11 @@ using Wire = LogBroker.Protocol.Peer.V1;
 namespace LogBroker.Server;
 
 /// <summary>
-/// The first frames of a stream: Hello, Challenge, Proof, one Card (address and member list) per node, Accepted. Both nodes identify
-/// themselves and prove that they know the secret, if any; no peer data reaches the receiver before that. They then exchange cards,
-/// and the receiver decides whether the peer is a member. Any failure ends the stream with a <see cref="PeerRefusals"/> status.
-/// Stateless; thread-safe.
+/// Runs the handshake that opens a peer stream. Its frames are Hello, Challenge, Proof, one Card per node, and Accepted. Both nodes
+/// identify themselves and prove that they know the shared secret, if there is one; no peer data reaches the receiver before that. They
+/// then exchange cards (the sender's address and member list), and the receiver decides whether the peer is a member. The <c>allowCards</c>
+/// callback raises the frame size limit, which is small until the peer is authenticated. The <c>Reads</c> field lists the features that a
+/// node supports. Any failure ends the stream with a <see cref="PeerRefusals"/> status. Stateless; thread-safe.
 /// </summary>
 internal sealed class PeerHandshake(
     PeerTransportSettings settings,
@@ -39,7 +40,7 @@ internal sealed class PeerHandshake(
 
         var secret = SecretFor(claimed, hello.Reads, tls is not null);
         var local = PeerInfo.Of(self, cluster());
-        var remote = Check(hello, local);
+        var remote = ValidateHello(hello, local);
         var expected = new NodeId(hello.DialedNodeId);
         var challenge = new Wire.Challenge
         {
@@ -78,7 +79,7 @@ internal sealed class PeerHandshake(
     }
 
     /// <summary>The dialer: sends Hello, reads Challenge, sends Proof, exchanges cards, reads Accepted.</summary>
-    /// <returns>The authenticated peer. If no particular node is expected, this is a discovery handshake.</returns>
+    /// <returns>The authenticated peer. If no particular node is expected, this is a discovery handshake, which opens no link.</returns>
     public async ValueTask<PeerInfo> DialAsync(
         NodeId expected,
         IAsyncStreamWriter<PeerFrame> requests,
@@ -159,7 +160,7 @@ internal sealed class PeerHandshake(
 
     private static ByteString OptionalId(ClusterId? id) => id is { } some ? PeerTranslation.ToWire(some.Value) : ByteString.Empty;
 
-    private PeerInfo Check(Wire.Hello hello, PeerInfo local)
+    private PeerInfo ValidateHello(Wire.Hello hello, PeerInfo local)
     {
         if (hello.FormatVersion != local.FormatVersion)
         {
@@ -182,7 +183,7 @@ internal sealed class PeerHandshake(
         return ExchangesCards(remote.Features) || NodeOf(remote.Identity.Node) is not null ? remote : throw Unknown(remote.Identity.Node);
     }
 
-    /// <summary>An empty data directory must not join under the id of a running node.</summary>
+    /// <summary>Rejects a joining node, whose data directory is empty, if a running node already has its id.</summary>
     private void CheckDiscoveryId(PeerInfo remote)
     {
         if (remote.IsDiscovery && NodeOf(remote.Identity.Node)?.OtherDirectory(remote.Identity.Directory) is { } other)
@@ -198,7 +199,7 @@ internal sealed class PeerHandshake(
     private bool BothSupport(ClusterFeature feature, IReadOnlyCollection<string> features) =>
         settings.Features.Contains(feature) && features.Contains(ClusterFeatureName.Of(feature));
 
-    /// <summary>The secret of a handshake, or null. Older versions neither send nor accept its proof over TLS.</summary>
+    /// <summary>Returns the secret to prove, or null for none. Older versions neither send nor accept that proof over TLS.</summary>
     private PeerSecret? SecretFor(NodeId node, IReadOnlyCollection<string> features, bool hasTls) =>
         !hasTls || BothSupport(ClusterFeature.PeerSecretOverTls, features) ? settings.Secret?.Newest()
         : settings is { Secret: not null, Tls: { Mode: PeerTlsMode.Require } tls } && tls.AllProveSecret()
@@ -221,7 +222,8 @@ internal sealed class PeerHandshake(
 
     private void VerifyMac(ByteString given, ByteString expectedMac, NodeId node, bool hasTls)
     {
-        // The certificate suffices if this node has no secret or is migrating, so that a secret can be added or removed.
+        // With TLS, the certificate suffices if this node has no secret, or if the peer sends no proof and this node does not require TLS
+        // yet. That lets a running cluster add or remove a secret.
         if (hasTls && (expectedMac.IsEmpty || (given.IsEmpty && settings.Tls is { Mode: not PeerTlsMode.Require })))
         {
             return;

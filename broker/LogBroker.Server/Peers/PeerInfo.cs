@@ -16,15 +16,14 @@ internal sealed record PeerInfo(int FormatVersion, ClusterId? Cluster, PeerIdent
     /// <summary>The version that this program speaks.</summary>
     public const int CurrentFormatVersion = 1;
 
-    /// <summary>Bytes of a nonce.</summary>
     public const int NonceBytes = 32;
 
-    private const int Bytes = 4 + 1 + 16 + 4 + 16 + 16;
+    private const int IdentityBytes = 4 + 1 + 16 + 4 + 16 + 16;
 
-    /// <summary>The features that it supports. Not covered by the proof, which must stay compatible with version 0.1.0.</summary>
+    /// <summary>The features that the node supports. The proof of the secret omits them, to stay compatible with version 0.1.0.</summary>
     public IReadOnlyCollection<string> Features { get; init; } = [];
 
-    /// <summary>True for a dialer that expects no particular node: it wants only a discovery handshake, not a link.</summary>
+    /// <summary>True for a joining node that dials no particular node: it only wants to learn about the cluster, not keep a link.</summary>
     public bool IsDiscovery { get; init; }
 
     /// <summary>This node's handshake data, with a new nonce.</summary>
@@ -62,15 +61,15 @@ internal sealed record PeerInfo(int FormatVersion, ClusterId? Cluster, PeerIdent
     public static byte[] ComputeProof(PeerSecret secret, ReadOnlySpan<byte> role, PeerInfo dialer, PeerInfo dialed, NodeId expected)
     {
         Invariant.Require(role.Length == DialerRole.Length);
-        Span<byte> text = stackalloc byte[role.Length + (2 * NonceBytes) + (2 * Bytes) + 4];
+        Span<byte> text = stackalloc byte[role.Length + (2 * NonceBytes) + (2 * IdentityBytes) + 4];
         role.CopyTo(text);
         var rest = text[role.Length..];
         dialer.Nonce.Span.CopyTo(rest);
         dialed.Nonce.Span.CopyTo(rest[NonceBytes..]);
         rest = rest[(2 * NonceBytes)..];
         dialer.WriteTo(rest);
-        dialed.WriteTo(rest[Bytes..]);
-        BinaryPrimitives.WriteInt32BigEndian(rest[(2 * Bytes)..], expected.Value);
+        dialed.WriteTo(rest[IdentityBytes..]);
+        BinaryPrimitives.WriteInt32BigEndian(rest[(2 * IdentityBytes)..], expected.Value);
         return secret.Mac(text);
     }
 

@@ -51,7 +51,6 @@ internal sealed class PeerLink
     /// <summary>Whether this node dialed or accepted the link.</summary>
     public LinkSide Side { get; }
 
-    /// <summary>The identity of the peer.</summary>
     public PeerIdentity Peer { get; }
 
     /// <summary>The cluster that the peer last reported, or null.</summary>

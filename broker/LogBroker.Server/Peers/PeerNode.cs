@@ -6,8 +6,8 @@ using LogBroker.Rpc.Server;
 namespace LogBroker.Server;
 
 /// <summary>
-/// One peer and its link in each direction. Notifies the receiver of link changes in order. Thread-safe: links change under one lock, which
-/// is held during the notification; senders only read the fields.
+/// One peer and its two links: the stream that this node dialed, and the one that it accepted. Notifies the receiver of link changes in
+/// order. Thread-safe: links change under one lock, which is held during the notification; senders only read the fields.
 /// </summary>
 internal sealed class PeerNode(ClusterNode node, PeerTransportSettings settings)
 {
@@ -28,7 +28,7 @@ internal sealed class PeerNode(ClusterNode node, PeerTransportSettings settings)
     /// <summary>The addresses to dial, in order: first the one that worked last, if it is still among them.</summary>
     public string[] Addresses => _addresses is [var first, var second] && second == _reachedAt ? [second, first] : _addresses;
 
-    /// <summary>Sets its address, followed by the one in <see cref="PeerList.Moved"/> if there is one.</summary>
+    /// <summary>Sets the addresses to dial: the configured one, then any that the peer announced after it moved.</summary>
     public void SetAddresses(string[] addresses) => _addresses = addresses;
 
     /// <summary>Records that the node has proven its identity at an address.</summary>
@@ -46,7 +46,6 @@ internal sealed class PeerNode(ClusterNode node, PeerTransportSettings settings)
     /// <summary>Completes when the peer dials this node. That proves it is up, so the dial backoff can end.</summary>
     public Task NextAccepted => Volatile.Read(ref _nextAccepted).Task;
 
-    /// <summary>The current links.</summary>
     public IEnumerable<PeerLink> Links
     {
         get
@@ -66,7 +65,7 @@ internal sealed class PeerNode(ClusterNode node, PeerTransportSettings settings)
     /// <summary>The link of a direction, or null.</summary>
     public PeerLink? LinkOf(LinkSide side) => side is LinkSide.Dialed ? Volatile.Read(ref _dialed) : Volatile.Read(ref _accepted);
 
-    /// <summary>Returns a different data directory that has a live link with this node id, or null.</summary>
+    /// <summary>Returns the id of another data directory that is connected under this node id, or null.</summary>
     public DirectoryId? OtherDirectory(DirectoryId directory) =>
         Links.FirstOrDefault(live => live.IsOpen && live.Peer.Directory != directory)?.Peer.Directory;
 

@@ -3,7 +3,10 @@ using LogBroker.Rpc;
 
 namespace LogBroker.Server;
 
-/// <summary>The statuses that reject a peer; each names both values (inputs 44 and 45 of docs/internals/faults.md). Pure.</summary>
+/// <summary>
+/// Creates the gRPC statuses that reject a peer. For a mismatch, the message names the values of both nodes. See rows 44 and 45 of
+/// docs/internals/faults.md. Pure.
+/// </summary>
 internal static class PeerRefusals
 {
     /// <summary>The two nodes use different protocol versions.</summary>

@@ -44,10 +44,10 @@ internal sealed class PeerSecret
 
             byte[] content = File.ReadAllBytes(path);
             ReadOnlySpan<byte> secret = content.AsSpan().Trim(" \t\r\n"u8);
-            bool isOpen = !OperatingSystem.IsWindows() && (File.GetUnixFileMode(path) & Others) != 0;
+            bool isExposed = !OperatingSystem.IsWindows() && (File.GetUnixFileMode(path) & Others) != 0;
             return secret.Length < BytesMin
                 ? (null, $"has {secret.Length} bytes, at least {BytesMin} are needed")
-                : (new PeerSecret(secret.ToArray(), isOpen) { _path = file.Length > 0 ? path : null }, null);
+                : (new PeerSecret(secret.ToArray(), isExposed) { _path = file.Length > 0 ? path : null }, null);
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
@@ -55,7 +55,7 @@ internal sealed class PeerSecret
         }
     }
 
-    /// <summary>The file's current secret, or its last valid one. A pipe, which has no length, is read only once.</summary>
+    /// <summary>Rereads the file and returns its secret, or the last valid one if that fails. A pipe is never reread.</summary>
     public PeerSecret Newest() => _newest = (_path is null ? null : Read(_path).Secret) ?? _newest ?? this;
 
     /// <summary>A secret of these bytes.</summary>

@@ -33,18 +33,18 @@ internal sealed class PeerService(PeerTransportSettings settings, PeerFrameMarsh
 
         if (await HandshakeAsync(connections, stream, context) is not var (node, link))
         {
-            return; // a discovery handshake
+            return; // only a discovery handshake: a joining node learned about the cluster, and wants no link
         }
 
         PeerLog.Accepted(log, link.Peer.Node.Value, context.Peer);
-        var end = await link.RunAsync(stream, stream);
-        connections.OnClosedInBackground(node, link, end);
+        var failure = await link.RunAsync(stream, stream);
+        connections.OnClosedInBackground(node, link, failure);
         if (link.CloseReason is { } reason)
         {
             throw reason;
         }
 
-        if (end is RpcException violation)
+        if (failure is RpcException violation)
         {
             throw violation;
         }
@@ -53,23 +53,23 @@ internal sealed class PeerService(PeerTransportSettings settings, PeerFrameMarsh
     private async ValueTask<(PeerNode Node, PeerLink Link)?> HandshakeAsync(
         PeerConnections connections, AcceptedStream stream, ServerCallContext context)
     {
-        using var time = new CancellationTokenSource(settings.HandshakeTimeout, settings.Time);
-        using var any = CancellationTokenSource.CreateLinkedTokenSource(time.Token, context.CancellationToken, context.Stopping);
+        using var timeout = new CancellationTokenSource(settings.HandshakeTimeout, settings.Time);
+        using var linked = CancellationTokenSource.CreateLinkedTokenSource(timeout.Token, context.CancellationToken, context.Stopping);
         (PeerNode Node, PeerLink Link)? registered = null;
         try
         {
             context.ReceiveBytesMax = settings.HandshakeFrameBytesMax;
             var tls = Grpc.Core.ServerCallContextExtensions.GetHttpContext(context).Features.Get<TlsPeer>();
-            void AllowAll() => context.ReceiveBytesMax = settings.RequestBytesMax;
-            var facts = await connections.Handshake.AcceptAsync(stream, stream, tls, AllowAll, any.Token);
-            AllowAll();
-            if (!facts.IsDiscovery)
+            void RaiseFrameLimit() => context.ReceiveBytesMax = settings.RequestBytesMax;
+            var peer = await connections.Handshake.AcceptAsync(stream, stream, tls, RaiseFrameLimit, linked.Token);
+            RaiseFrameLimit();
+            if (!peer.IsDiscovery)
             {
-                var node = connections.NodeOf(facts.Identity.Node) ?? throw connections.Handshake.Unknown(facts.Identity.Node);
-                registered = (node, connections.Register(node, LinkSide.Accepted, facts));
+                var node = connections.NodeOf(peer.Identity.Node) ?? throw connections.Handshake.Unknown(peer.Identity.Node);
+                registered = (node, connections.Register(node, LinkSide.Accepted, peer));
             }
 
-            await stream.WriteAsync(PeerConnections.Accepted, WriteHint.Flush, any.Token);
+            await stream.WriteAsync(PeerConnections.Accepted, WriteHint.Flush, linked.Token);
             return registered;
         }
         catch (Exception e)
@@ -82,7 +82,7 @@ internal sealed class PeerService(PeerTransportSettings settings, PeerFrameMarsh
             var status = e switch
             {
                 RpcException rpc => rpc.Status,
-                OperationCanceledException when time.IsCancellationRequested => new Status(
+                OperationCanceledException when timeout.IsCancellationRequested => new Status(
                     StatusCode.DeadlineExceeded, $"no handshake within {settings.HandshakeTimeout.TotalSeconds} s"),
                 _ => (Status?)null,
             };

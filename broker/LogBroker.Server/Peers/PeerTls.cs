@@ -21,7 +21,7 @@ internal enum PeerTlsMode
 /// <summary>Mutual TLS between nodes: each node is identified by its certificate. Thread-safe.</summary>
 internal sealed record PeerTls(TlsCertificates Certificates, PeerTlsMode Mode)
 {
-    /// <summary>Returns true once all members can prove the secret over TLS. No peer can then claim to be too old for that.</summary>
+    /// <summary>True once all members can prove the shared secret over TLS. A peer that claims to be too old is then rejected.</summary>
     public Func<bool> AllProveSecret { get; init; } = () => false;
 
     /// <summary>Returns why the certificate does not identify the node, or null. Without an address, any host is accepted.</summary>

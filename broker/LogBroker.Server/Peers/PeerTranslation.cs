@@ -7,24 +7,29 @@ using Wire = LogBroker.Protocol.Peer.V1;
 
 namespace LogBroker.Server;
 
-/// <summary>Converts infrequent peer messages to and from protobuf, and validates what it reads. Pure.</summary>
+/// <summary>
+/// Converts the peer messages that are not on the hot path to and from protobuf, and validates what it reads. The wire names are released
+/// and differ from the broker's: "Asked" is a request, "Told" and "Answered" a response, "Forming" is cluster bootstrap, "Roster" the
+/// member list, and "Door" a forwarded Kafka request. For compatibility with older nodes, <c>LedAsked</c> carries three kinds of request.
+/// See protos/logbroker/peer/v1/peer.proto. Pure.
+/// </summary>
 internal static class PeerTranslation
 {
     private const int IdBytes = 16;
     private const int VotersMax = 2 * VoterLists.NodesMax;
 
-    /// <summary>A rare message as a frame.</summary>
+    /// <summary>Converts a message to a frame.</summary>
     public static PeerFrame ToFrame(PeerMessage message) => message switch
     {
         PartitionMessage replica => new PeerFrame(PeerFrameKind.Replica, message, ToWire(replica)),
         LedPartitions led => new PeerFrame(PeerFrameKind.Led, message, ToWire(led)),
         LedPartitionsQuery => new PeerFrame(PeerFrameKind.LedAsked, message, new Wire.LedAsked()),
-        PartitionEndsQuery requested => new PeerFrame(PeerFrameKind.LedAsked, message, ToWire(requested)),
+        PartitionEndsQuery request => new PeerFrame(PeerFrameKind.LedAsked, message, ToWire(request)),
         PartitionEndsReport report => new PeerFrame(PeerFrameKind.EndsTold, message, ToWire(report)),
-        ForwardedRequest requested => new PeerFrame(PeerFrameKind.LedAsked, message, new Wire.LedAsked
+        ForwardedRequest request => new PeerFrame(PeerFrameKind.LedAsked, message, new Wire.LedAsked
         {
-            DoorId = ToWire(requested.Id),
-            DoorQuestion = ByteString.CopyFrom(requested.Payload.Span),
+            DoorId = ToWire(request.Id),
+            DoorQuestion = ByteString.CopyFrom(request.Payload.Span),
         }),
         ForwardedResponse reply => new PeerFrame(PeerFrameKind.DoorAnswered, message, new Wire.DoorAnswered
         {
@@ -33,8 +38,8 @@ internal static class PeerTranslation
         }),
         BootstrapQuery => new PeerFrame(PeerFrameKind.FormingAsked, message, new Wire.FormingAsked()),
         OffsetsTopicRequest => new PeerFrame(PeerFrameKind.OffsetsTopicAsked, message, new Wire.OffsetsTopicAsked()),
-        FeatureRequest requested => new PeerFrame(
-            PeerFrameKind.FeatureAsked, message, new Wire.FeatureAsked { Feature = ClusterFeatureName.Of(requested.Feature) }),
+        FeatureRequest request => new PeerFrame(
+            PeerFrameKind.FeatureAsked, message, new Wire.FeatureAsked { Feature = ClusterFeatureName.Of(request.Feature) }),
         BootstrapReport reply => new PeerFrame(PeerFrameKind.FormingAnswered, message, new Wire.FormingAnswered
         {
             Empty = reply.IsEmpty,
@@ -44,8 +49,8 @@ internal static class PeerTranslation
         NodeRegistration registration => new PeerFrame(PeerFrameKind.Registration, message, ToWire(registration.Node)),
         MemberListUpdate report => new PeerFrame(PeerFrameKind.Roster, message, MemberListTranslation.ToWire(report.Roster)),
         VotersReport report => new PeerFrame(PeerFrameKind.VotersTold, message, MoveTranslation.ToWire(report)),
-        LoadsQuery requested => new PeerFrame(
-            PeerFrameKind.LoadsAsked, message, new Wire.LoadsAsked { Round = requested.Round, OnlyMoving = requested.OnlyMoving }),
+        LoadsQuery request => new PeerFrame(
+            PeerFrameKind.LoadsAsked, message, new Wire.LoadsAsked { Round = request.Round, OnlyMoving = request.OnlyMoving }),
         RecoveryReported reported => new PeerFrame(PeerFrameKind.RecoveryReport, message, reported.Report),
         RecoveryDecided decided => new PeerFrame(PeerFrameKind.RecoveryDecision, message, decided.Decision),
         LoadsReport report => new PeerFrame(PeerFrameKind.LoadsTold, message, MoveTranslation.ToWire(report)),
@@ -55,7 +60,7 @@ internal static class PeerTranslation
         _ => throw new ArgumentException($"{message.GetType()} has no form on the wire", nameof(message)),
     };
 
-    /// <summary>The message of a rare frame.</summary>
+    /// <summary>Converts the body of a frame to a message.</summary>
     /// <exception cref="Rpc.RpcException">A <see cref="PeerViolation"/>.</exception>
     public static PeerMessage ToMessage(IMessage body) => body switch
     {
@@ -68,9 +73,9 @@ internal static class PeerTranslation
                 Lagging = [.. p.LaggingNodes.Select(PeerChecks.RequiredNode)],
             }),
         ]),
-        Wire.LedAsked { Places.Count: > 0 } requested => ToMessage(requested),
-        Wire.LedAsked { DoorQuestion.Length: > 0 } requested =>
-            new ForwardedRequest(Id(requested.DoorId, "door_id"), requested.DoorQuestion.Memory),
+        Wire.LedAsked { Places.Count: > 0 } request => ToMessage(request),
+        Wire.LedAsked { DoorQuestion.Length: > 0 } request =>
+            new ForwardedRequest(Id(request.DoorId, "door_id"), request.DoorQuestion.Memory),
         Wire.LedAsked => new LedPartitionsQuery(),
         Wire.EndsTold told => ToMessage(told),
         Wire.DoorAnswered reply => new ForwardedResponse(Id(reply.Id, "id"), reply.Answer.Memory),
@@ -84,7 +89,7 @@ internal static class PeerTranslation
         Wire.Registration registration => new NodeRegistration(ToMessage(registration)),
         Wire.Roster members => new MemberListUpdate(MemberListTranslation.ToMemberList(members)),
         Wire.VotersTold told => MoveTranslation.ToMessage(told),
-        Wire.LoadsAsked requested => new LoadsQuery(requested.Round, requested.OnlyMoving),
+        Wire.LoadsAsked request => new LoadsQuery(request.Round, request.OnlyMoving),
         Wire.RecoveryReport report when RecoveryMessages.IsValid(report) => new RecoveryReported(report),
         Wire.RecoveryDecision decision when RecoveryMessages.IsValid(decision) => new RecoveryDecided(decision),
         Wire.LoadsTold told => MoveTranslation.ToMessage(told),
@@ -208,12 +213,12 @@ internal static class PeerTranslation
         return wire;
     }
 
-    private static Wire.LedAsked ToWire(PartitionEndsQuery requested) => new()
+    private static Wire.LedAsked ToWire(PartitionEndsQuery request) => new()
     {
-        Round = requested.Round,
+        Round = request.Round,
         Places =
         {
-            requested.Places.Select(p => new Wire.LedAsked.Types.Place
+            request.Places.Select(p => new Wire.LedAsked.Types.Place
             {
                 TopicId = ToWire(p.Partition.Topic.Value),
                 Partition = p.Partition.Index,
@@ -222,10 +227,10 @@ internal static class PeerTranslation
         },
     };
 
-    private static PartitionEndsQuery ToMessage(Wire.LedAsked requested) => new(
-        PeerChecks.Count(requested.Round, "round"),
+    private static PartitionEndsQuery ToMessage(Wire.LedAsked request) => new(
+        PeerChecks.Count(request.Round, "round"),
         [
-            .. PeerChecks.AtMost(requested.Places, "places", PartitionEndsQuery.PlacesMax).Select(p => new LagPosition(
+            .. PeerChecks.AtMost(request.Places, "places", PartitionEndsQuery.PlacesMax).Select(p => new LagPosition(
                 Partition(p.TopicId, p.Partition), PeerChecks.Offset(new Offset(p.Next)))),
         ]);
 

@@ -31,7 +31,9 @@ internal sealed record PeerTransportSettings
     /// <summary>The features that this node supports.</summary>
     public IReadOnlyList<ClusterFeature> Features { get; init; } = ClusterFeatureName.All;
 
-    /// <summary>The limit that senders observe for bytes of log entries in flight to one peer; decides when they may resume.</summary>
+    /// <summary>
+    /// The senders' limit on bytes of log entries queued for one peer. The transport uses it to tell them when to resume.
+    /// </summary>
     public long EntryBytesMax { get; init; } = 16L * 1024 * 1024;
 
     /// <summary>The maximum number of queued messages on one link; one more closes it.</summary>
@@ -46,10 +48,8 @@ internal sealed record PeerTransportSettings
     /// <summary>The largest response, in bytes: a batch of maximum size and its envelope.</summary>
     public int ResponseBytesMax { get; init; } = Limits.RequestBytesMax;
 
-    /// <summary>The connect timeout.</summary>
     public TimeSpan ConnectTimeout { get; init; } = TimeSpan.FromSeconds(1);
 
-    /// <summary>The handshake timeout.</summary>
     public TimeSpan HandshakeTimeout { get; init; } = TimeSpan.FromSeconds(5);
 
     /// <summary>Wait before the second attempt to dial; it doubles from attempt to attempt.</summary>
@@ -59,8 +59,9 @@ internal sealed record PeerTransportSettings
     public TimeSpan BackoffMax { get; init; } = TimeSpan.FromSeconds(1);
 
     /// <summary>
-    /// The longest wait once nodes may have been added. An initial node that lost its data directory does not know those, and one of them
-    /// must dial it before it bootstraps another cluster (<see cref="ClusterSettings.BootstrapWaitTicks"/>).
+    /// Replaces <see cref="BackoffMax"/> once nodes may have been added to the cluster. An initial node that lost its data directory does
+    /// not know the added nodes, so one of them must dial it before it bootstraps a second cluster
+    /// (<see cref="ClusterSettings.BootstrapWaitTicks"/>).
     /// </summary>
     public TimeSpan BackoffMaxDynamic { get; init; } = TimeSpan.FromMilliseconds(250);
 
@@ -79,9 +80,9 @@ internal sealed record PeerTransportSettings
     /// <summary>A ping that is not answered within this time closes the connection.</summary>
     public TimeSpan PingTimeout { get; init; } = TimeSpan.FromSeconds(3);
 
-    /// <summary>At most one line about a peer's misbehaviour in this time.</summary>
+    /// <summary>The minimum interval between two log lines about a peer's misbehaviour.</summary>
     public TimeSpan LogPeriod { get; init; } = TimeSpan.FromSeconds(10);
 
-    /// <summary>The clock of waits.</summary>
+    /// <summary>The clock for timeouts and backoff.</summary>
     public TimeProvider Time { get; init; } = TimeProvider.System;
 }

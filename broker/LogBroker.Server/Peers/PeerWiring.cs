@@ -7,13 +7,19 @@ namespace LogBroker.Server;
 /// <summary>Builds the broker's cluster settings and the peer transport from the configuration, at startup.</summary>
 internal static class PeerWiring
 {
-    /// <summary>Three times the redial backoff of added nodes, at 50 ms per tick.</summary>
+    /// <summary>
+    /// How long a node with an empty data directory waits to be dialed by an existing cluster before it bootstraps a new one. At 50 ms per
+    /// tick, this is three times <see cref="PeerTransportSettings.BackoffMaxDynamic"/>.
+    /// </summary>
     private const int BootstrapWaitTicks = 15;
 
-    /// <summary>Three seconds: a one-node cluster is meant to grow, and losing one data directory would bootstrap it again.</summary>
+    /// <summary>
+    /// The same wait, three seconds, if only one node is configured. It is longer because such a cluster is meant to grow, and the loss of
+    /// that one node's data directory would be enough to bootstrap a second cluster.
+    /// </summary>
     private const int SingleBootstrapWaitTicks = 60;
 
-    /// <summary>How the broker takes part in the cluster, or null for a single node.</summary>
+    /// <summary>Builds the broker's cluster settings; null for a single node.</summary>
     /// <param name="options">The configuration.</param>
     /// <param name="clientAddress">The advertised address; "" while the port is not bound.</param>
     /// <param name="removed">Called when the node learns that it was removed.</param>

@@ -21,7 +21,7 @@ internal static class TransactionTranslation
                 AddsPartition = m.Sender.AddsPartitions,
                 NeedsLeadershipCheck = m.NeedsLeadershipCheck,
             },
-            AdmissionResponse m => Named(m.Name, new()
+            AdmissionResponse m => WithName(m.Name, new()
             {
                 Kind = Kind.AdmissionResponse,
                 RequestId = m.Id,
@@ -30,9 +30,9 @@ internal static class TransactionTranslation
                 ErrorMessage = m.Error?.Message ?? "",
             }),
             OutcomeRequest m => new() { Kind = Kind.OutcomeRequest, RequestId = m.Id, Epoch = m.Epoch },
-            OutcomeResponse m => Named(m.Name, new() { Kind = Kind.OutcomeResponse, RequestId = m.Id, Marker = ToWire(m.Marker) }),
-            MarkerRequest m => Named(m.Name, new() { Kind = Kind.MarkerRequest, Marker = ToWire(m.Marker) }),
-            MarkerResponse m => Named(m.Name, new() { Kind = Kind.MarkerResponse, IsCommitted = m.IsCommitted }),
+            OutcomeResponse m => WithName(m.Name, new() { Kind = Kind.OutcomeResponse, RequestId = m.Id, Marker = ToWire(m.Marker) }),
+            MarkerRequest m => WithName(m.Name, new() { Kind = Kind.MarkerRequest, Marker = ToWire(m.Marker) }),
+            MarkerResponse m => WithName(m.Name, new() { Kind = Kind.MarkerResponse, IsCommitted = m.IsCommitted }),
             _ => new() { Kind = Kind.AbortRequest, Epoch = ((AbortRequest)message).Epoch },
         };
         frame.ProducerId = message.Producer.Value;
@@ -93,7 +93,7 @@ internal static class TransactionTranslation
             : new CompactionQuery(partition, frame.Round);
     }
 
-    private static Wire.TransactionFrame Named(TransactionName name, Wire.TransactionFrame frame)
+    private static Wire.TransactionFrame WithName(TransactionName name, Wire.TransactionFrame frame)
     {
         (frame.Epoch, frame.Number) = (name.Epoch, name.Number);
         return frame;

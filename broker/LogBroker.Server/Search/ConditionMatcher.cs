@@ -15,7 +15,7 @@ internal sealed class ConditionMatcher : IRecordMatcher
     private readonly byte[] _operand;
     private readonly TextPattern _text;
 
-    /// <summary>Set when a JSON field is to equal a number, which can be written in many ways.</summary>
+    /// <summary>Set when a JSON field is compared for equality with a number, which JSON can write in many ways.</summary>
     private readonly DigitPattern? _digits;
 
     public ConditionMatcher(SearchCondition condition, bool ignoresCase)
@@ -47,7 +47,7 @@ internal sealed class ConditionMatcher : IRecordMatcher
         _ => HoldsForHeaders(record.Headers),
     };
 
-    /// <summary>Tests one value of JSON, as it is written. Negation is left to <see cref="Matches"/>.</summary>
+    /// <summary>Tests the raw text of one JSON value. Negation is left to <see cref="Matches"/>.</summary>
     public bool HoldsForField(ReadOnlySpan<byte> json) => (_operator, IsString(json)) switch
     {
         (SearchOperator.Equal, true) => _text.IsString(json[1..^1]),

@@ -26,9 +26,9 @@ internal sealed class DigitPattern(NumberText number)
         int at = 0;
         for (; at <= bytes.Length - count - Vector128<byte>.Count; at += Vector128<byte>.Count)
         {
-            Vector128<byte> ends = Vector128.Equals(Vector128.Create(bytes[(at + count - 1)..]), last)
+            Vector128<byte> lastMatches = Vector128.Equals(Vector128.Create(bytes[(at + count - 1)..]), last)
                 | Vector128.Equals(Vector128.Create(bytes[(at + count)..]), last);
-            uint candidates = (Vector128.Equals(Vector128.Create(bytes[at..]), first) & ends).ExtractMostSignificantBits();
+            uint candidates = (Vector128.Equals(Vector128.Create(bytes[at..]), first) & lastMatches).ExtractMostSignificantBits();
             for (; candidates != 0; candidates &= candidates - 1)
             {
                 if (MatchesAtStart(bytes[(at + BitOperations.TrailingZeroCount(candidates))..]))

@@ -4,7 +4,9 @@ using System.Runtime.Intrinsics;
 
 namespace LogBroker.Server;
 
-/// <summary>One step of a path: a member's name, or else an index; -1 is any element. A name such as 0 is both.</summary>
+/// <summary>
+/// One step of a JSON path: a member name, or an array index (-1 for any element). A numeric name such as 0 can be either.
+/// </summary>
 internal readonly record struct JsonStep(TextPattern? Name, int Index);
 
 /// <summary>
@@ -13,7 +15,7 @@ internal readonly record struct JsonStep(TextPattern? Name, int Index);
 /// </summary>
 internal ref struct JsonWalk
 {
-    /// <summary>In place of a step: finding the member is enough.</summary>
+    /// <summary>Passed instead of a step number, to check only that the member exists.</summary>
     private const int NameOnly = -1;
 
     private readonly ReadOnlySpan<byte> _json;
@@ -27,18 +29,18 @@ internal ref struct JsonWalk
         _path = path;
         _condition = condition;
 
-        // A byte order mark, or the zero and the schema's id that the serializers of a schema registry write.
+        // Skip a byte order mark, or a schema registry's prefix: a zero byte and a 4-byte schema id.
         _at = json is [0xEF, 0xBB, 0xBF, ..] ? 3 : json is [0, _, _, _, _, ..] ? 5 : 0;
     }
 
     /// <summary>True when the condition holds for any field at the end of the path.</summary>
     public static bool Finds(ReadOnlySpan<byte> json, JsonStep[] path, ConditionMatcher condition) =>
-        new JsonWalk(json, path, condition).Visit(0, opensArray: true);
+        new JsonWalk(json, path, condition).Visit(0, expandsArray: true);
 
     /// <summary>Visits the next value. When it returns false, the position is after that value.</summary>
-    /// <param name="step">How many steps led here.</param>
-    /// <param name="opensArray">True when an array that the path does not name stands for each of its elements.</param>
-    private bool Visit(int step, bool opensArray)
+    /// <param name="step">The number of path steps already matched.</param>
+    /// <param name="expandsArray">True to search each element of an array here, although the path has no step for it.</param>
+    private bool Visit(int step, bool expandsArray)
     {
         int first = Peek();
         int start = _at;
@@ -50,13 +52,13 @@ internal ref struct JsonWalk
                 return true;
             }
 
-            if (first != '[' || !opensArray)
+            if (first != '[' || !expandsArray)
             {
                 return false;
             }
 
             _at = start;
-            return VisitElements(step, index: -1, opensArray: false);
+            return VisitElements(step, index: -1, expandsArray: false);
         }
 
         (TextPattern? name, int index) = _path[step];
@@ -65,11 +67,11 @@ internal ref struct JsonWalk
             case '{' when name is not null:
                 return VisitMembers(step + 1, name);
             case '[' when name is null:
-                return VisitElements(step + 1, index, opensArray: true);
+                return VisitElements(step + 1, index, expandsArray: true);
             case '[' when index >= 0:
-                return VisitNumbered(step, index, opensArray);
-            case '[' when opensArray:
-                return VisitElements(step, index: -1, opensArray: false);
+                return VisitNumbered(step, index, expandsArray);
+            case '[' when expandsArray:
+                return VisitElements(step, index: -1, expandsArray: false);
             default:
                 SkipValue();
                 return false;
@@ -77,22 +79,23 @@ internal ref struct JsonWalk
     }
 
     /// <summary>
-    /// Visits an array for a numeric path step. The step selects that member of each element that has one, else the element at that index.
-    /// No element is followed both ways, because nested arrays would then cost exponential time.
+    /// Visits an array for a numeric path step such as 0. In an element that has a member named "0", the step selects that member;
+    /// otherwise it selects the element if it is at that index. No element is followed both ways, because nested arrays would then cost
+    /// exponential time.
     /// </summary>
-    private bool VisitNumbered(int step, int index, bool opensArray)
+    private bool VisitNumbered(int step, int index, bool expandsArray)
     {
         int current = 0;
         do
         {
             _at++;
             bool isAtIndex = current++ == index;
-            bool hasMember = opensArray && Peek() == '{' && HasMember(step);
+            bool hasMember = expandsArray && Peek() == '{' && HasMember(step);
             if (!hasMember && !isAtIndex)
             {
                 SkipValue();
             }
-            else if (Visit(hasMember ? step : step + 1, opensArray: true))
+            else if (Visit(hasMember ? step : step + 1, expandsArray: true))
             {
                 return true;
             }
@@ -131,7 +134,7 @@ internal ref struct JsonWalk
             {
                 SkipValue();
             }
-            else if (step == NameOnly || Visit(step, opensArray: true))
+            else if (step == NameOnly || Visit(step, expandsArray: true))
             {
                 return true;
             }
@@ -141,7 +144,7 @@ internal ref struct JsonWalk
         return Leave('}');
     }
 
-    private bool VisitElements(int step, int index, bool opensArray)
+    private bool VisitElements(int step, int index, bool expandsArray)
     {
         int current = 0;
         do
@@ -151,7 +154,7 @@ internal ref struct JsonWalk
             {
                 SkipValue();
             }
-            else if (Visit(step, opensArray))
+            else if (Visit(step, expandsArray))
             {
                 return true;
             }
@@ -214,7 +217,7 @@ internal ref struct JsonWalk
         bool isInString = false;
         for (int block = _at; block < json.Length; block += Vector128<byte>.Count)
         {
-            // A square bracket is a curly one without bit 5.
+            // Setting bit 5 turns [ and ] into { and }, so one comparison finds both kinds of bracket.
             Vector128<byte> bytes = BlockAt(json, block);
             Vector128<byte> curly = bytes | Vector128.Create((byte)0x20);
             uint mask = (Equal(bytes, '"') | Equal(bytes, '\\') | Equal(curly, '{') | Equal(curly, '}')).ExtractMostSignificantBits();

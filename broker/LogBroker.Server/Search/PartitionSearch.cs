@@ -21,7 +21,7 @@ internal sealed class PartitionSearch(IBroker broker, SearchRequest request, Sea
     /// <summary>The results and progress not yet sent.</summary>
     public SearchResponse Pending { get; private set; } = new();
 
-    /// <summary>When it last sent something, as a timestamp of the clock.</summary>
+    /// <summary>The monotonic timestamp of the last response that was sent for this partition.</summary>
     public long SentAt { get; set; }
 
     /// <summary>The remaining offsets and the requested time range.</summary>
@@ -31,7 +31,7 @@ internal sealed class PartitionSearch(IBroker broker, SearchRequest request, Sea
         request.HasFromTimestampMs ? request.FromTimestampMs : long.MinValue,
         request.HasUntilTimestampMs ? Math.Max(request.UntilTimestampMs, long.MinValue + 1) - 1 : long.MaxValue);
 
-    /// <summary>True at its end, and after an error.</summary>
+    /// <summary>True when the search has reached the end of its range, or has failed.</summary>
     public bool IsFinished => Pending.Done || Pending.Error is not null;
 
     /// <summary>Fetches the next batches. Null when there are none now; <see cref="Pending"/> has the reason.</summary>
@@ -90,8 +90,8 @@ internal sealed class PartitionSearch(IBroker broker, SearchRequest request, Sea
     }
 
     /// <summary>
-    /// Clamps the range to the end of the partition. A fetch cannot provide that: a new leader serves fetches with its old follower high
-    /// watermark, whereas the offset query succeeds only once its epoch is committed.
+    /// Clamps the range to the end of the partition. A fetch cannot provide that end, because a new leader serves fetches with the high
+    /// watermark that it had as a follower. The offset query succeeds only once the leader's epoch is committed.
     /// </summary>
     private async ValueTask<bool> FindEndAsync(CancellationToken cancellation)
     {

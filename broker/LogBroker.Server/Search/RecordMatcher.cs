@@ -7,7 +7,7 @@ namespace LogBroker.Server;
 /// <summary>The text and the conditions of a search: a record matches when all of them hold. Immutable.</summary>
 internal sealed class RecordMatcher(TextPattern? text, ConditionMatcher[] conditions) : IRecordMatcher
 {
-    /// <summary>The matcher of a request, or what is wrong with its text or conditions.</summary>
+    /// <summary>Builds the matcher for a request, or returns the error in its text or conditions.</summary>
     public static Result<RecordMatcher> Of(SearchRequest request)
     {
         if (request.Text.Length > Limits.SearchTextCharsMax)

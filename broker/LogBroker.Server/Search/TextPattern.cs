@@ -11,7 +11,7 @@ internal sealed class TextPattern
     private readonly bool _isAscii;
     private readonly bool _matchesTurkishI;
 
-    /// <summary>Its characters; empty for a binary pattern.</summary>
+    /// <summary>The pattern's code points; empty for a binary pattern.</summary>
     private readonly HashSet<int> _runes = [];
 
     /// <summary>The common prefix of the escapes that can encode one of these characters.</summary>
@@ -30,10 +30,10 @@ internal sealed class TextPattern
         }
     }
 
-    /// <summary>False only when it occurs in no part of the bytes, neither as it is nor escaped.</summary>
+    /// <summary>A fast pre-check: false only when the pattern occurs nowhere in the bytes, neither literally nor escaped.</summary>
     public bool MayOccurIn(ReadOnlySpan<byte> bytes) => Compare(bytes, isWhole: false) || MayBeEscapedIn(bytes);
 
-    /// <summary>True when the bytes have an escape for one of its characters.</summary>
+    /// <summary>True when the bytes contain a JSON escape for one of the pattern's characters.</summary>
     public bool MayBeEscapedIn(ReadOnlySpan<byte> bytes)
     {
         for (int at; _runes.Count > 0 && (at = bytes.IndexOf(_escapeStart)) >= 0; bytes = bytes[(at + 1)..])
@@ -47,18 +47,18 @@ internal sealed class TextPattern
         return false;
     }
 
-    /// <summary>True when it occurs in the bytes, as they are or with their escapes resolved.</summary>
+    /// <summary>True when the pattern occurs in the bytes, either literally or after unescaping them.</summary>
     public bool OccursIn(ReadOnlySpan<byte> bytes) =>
         Compare(bytes, isWhole: false) || (MayBeEscapedIn(bytes) && CompareUnescaped(bytes, isWhole: false));
 
-    /// <summary>True when the bytes are this and nothing else.</summary>
+    /// <summary>True when the bytes equal the pattern.</summary>
     public bool Is(ReadOnlySpan<byte> bytes) => _ignoresCase ? Compare(bytes, isWhole: true) : bytes.SequenceEqual(_bytes);
 
-    /// <summary>True when the unescaped content of a JSON string equals this.</summary>
+    /// <summary>True when the unescaped content of a JSON string equals the pattern.</summary>
     public bool IsString(ReadOnlySpan<byte> content) =>
         content.Contains((byte)'\\') ? CompareUnescaped(content, isWhole: true) : Is(content);
 
-    /// <summary>True when it occurs in the unescaped content of a JSON string.</summary>
+    /// <summary>True when the pattern occurs in the unescaped content of a JSON string.</summary>
     public bool OccursInString(ReadOnlySpan<byte> content) =>
         content.Contains((byte)'\\') ? CompareUnescaped(content, isWhole: false) : Compare(content, isWhole: false);
 

@@ -8,22 +8,22 @@ namespace LogBroker.Server;
 internal static class UpperCase
 {
     /// <summary>Upper-case table for characters of one or two UTF-8 bytes, which covers most alphabets.</summary>
-    private static readonly char[] Short = [.. Enumerable.Range(0, 0x800).Select(static code => (char)Of(new Rune(code)).Value)];
+    private static readonly char[] TwoByteTable = [.. Enumerable.Range(0, 0x800).Select(static code => (char)Of(new Rune(code)).Value)];
 
     /// <summary>The maximum size after conversion: some two-byte letters grow to three bytes.</summary>
     public static int BytesMax(int bytes) => bytes + (bytes / 2);
 
-    /// <summary>The Turkish İ and ı become I, as i does. No other letter becomes one of ASCII.</summary>
+    /// <summary>Converts one character. The Turkish İ and ı become I, as i does. No other non-ASCII letter maps to ASCII.</summary>
     public static Rune Of(Rune rune) =>
         rune.Value is 'İ' or 'ı' ? new Rune('I')
         : Rune.ToUpperInvariant(rune) is var upper && upper.IsAscii == rune.IsAscii ? upper
         : rune;
 
-    /// <summary>False when <see cref="OfAscii"/> is enough to find any ASCII text in the bytes.</summary>
+    /// <summary>True when the bytes contain İ or ı. Otherwise <see cref="OfAscii"/> is enough to find any ASCII text in them.</summary>
     public static bool HasTurkishI(ReadOnlySpan<byte> bytes) =>
         bytes.IndexOf("İ"u8[0]) is >= 0 and var at && (bytes[at..].IndexOf("İ"u8) >= 0 || bytes[at..].IndexOf("ı"u8) >= 0);
 
-    /// <summary>Changes all letters. Returns what was written.</summary>
+    /// <summary>Converts all letters. Returns the written part of the destination.</summary>
     public static ReadOnlySpan<byte> Of(ReadOnlySpan<byte> bytes, Span<byte> destination)
     {
         int written = 0;
@@ -37,10 +37,10 @@ internal static class UpperCase
             }
             else if (bytes[0] < 0x80)
             {
-                destination[written++] = (byte)Short[bytes[0]];
+                destination[written++] = (byte)TwoByteTable[bytes[0]];
             }
             else if (bytes is [>= 0xC2 and <= 0xDF, >= 0x80 and <= 0xBF, ..]
-                && Short[((bytes[0] & 0x1F) << 6) | (bytes[1] & 0x3F)] is >= '\u0080' and < '\u0800' and var upper)
+                && TwoByteTable[((bytes[0] & 0x1F) << 6) | (bytes[1] & 0x3F)] is >= '\u0080' and < '\u0800' and var upper)
             {
                 destination[written++] = (byte)(0xC0 | (upper >> 6));
                 destination[written++] = (byte)(0x80 | (upper & 0x3F));
@@ -62,15 +62,15 @@ internal static class UpperCase
         return destination[..written];
     }
 
-    /// <summary>Changes a to z only, a vector at a time whatever lies between them. Returns what was written.</summary>
+    /// <summary>Converts only a to z, vectorized even across non-ASCII bytes. Returns the written part of the destination.</summary>
     public static ReadOnlySpan<byte> OfAscii(ReadOnlySpan<byte> bytes, Span<byte> destination)
     {
         int at = 0;
         for (; at <= bytes.Length - Vector<byte>.Count; at += Vector<byte>.Count)
         {
-            var some = new Vector<byte>(bytes[at..]);
-            Vector<byte> isLower = Vector.LessThan(some - new Vector<byte>((byte)'a'), new Vector<byte>(26));
-            (some ^ (isLower & new Vector<byte>(0x20))).CopyTo(destination[at..]);
+            var block = new Vector<byte>(bytes[at..]);
+            Vector<byte> isLower = Vector.LessThan(block - new Vector<byte>((byte)'a'), new Vector<byte>(26));
+            (block ^ (isLower & new Vector<byte>(0x20))).CopyTo(destination[at..]);
         }
 
         for (; at < bytes.Length; at++)

@@ -39,7 +39,7 @@ internal sealed class AuditFile(string path, TimeProvider time, ILogger log, lon
         {
             try
             {
-                if (new FileInfo(path) is { Exists: true } now && now.Length >= bytesMax)
+                if (new FileInfo(path) is { Exists: true } current && current.Length >= bytesMax)
                 {
                     Rotate();
                 }

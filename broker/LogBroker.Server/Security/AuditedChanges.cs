@@ -12,7 +12,7 @@ internal readonly struct AuditedChanges(IBroker broker, Caller caller, Cancellat
     {
         Result<TopicDescription> created = await broker.CreateTopic(command, cancellation);
 
-        // The broker names the other topic, which the caller may not be allowed to see.
+        // The broker's own error names the colliding topic, which the caller may not be allowed to see.
         return created.Error is { Code: ErrorCode.TopicCollision } && !caller.IsUnrestricted
             ? new BrokerError(ErrorCode.TopicCollision, $"topic {ShownValue.Of(command.Name)} collides with another name; choose a new one")
             : Audit(created, command.ValidateOnly, $"created topic {command.Name}");
@@ -85,7 +85,8 @@ internal readonly struct AuditedChanges(IBroker broker, Caller caller, Cancellat
             return tooMany;
         }
 
-        Result<AccessChange[]> applied = await ChangeAccess(now => now.Rules.Find(filters).Select(r => new AccessChange.OfRule(r, false)));
+        Result<AccessChange[]> applied =
+            await ChangeAccess(state => state.Rules.Find(filters).Select(r => new AccessChange.OfRule(r, false)));
         return applied.IsOk ? Array.ConvertAll(applied.Value, change => ((AccessChange.OfRule)change).Rule) : applied.Error;
     }
 

@@ -38,13 +38,13 @@ internal sealed class Authenticator : IDisposable
     /// <summary>Null without TLS.</summary>
     public TlsCertificates? Certificates { get; }
 
-    /// <summary>The certificates for peer connections: their own, or <see cref="Certificates"/>.</summary>
+    /// <summary>The certificates for peer connections: separate ones if configured, else <see cref="Certificates"/>.</summary>
     public TlsCertificates? PeerCertificates { get; }
 
     /// <summary>A problem with certificates that an operator must attend to, or null.</summary>
     public string? CertificateProblem => Certificates?.Problem ?? PeerCertificates?.Problem ?? _revocations?.Problem;
 
-    /// <summary>See <see cref="IAccess.PeersProveSecretOverTls"/>.</summary>
+    /// <summary>True when every member runs a version that proves the peer secret over TLS too.</summary>
     public bool PeersProveSecretOverTls => _access is { PeersProveSecretOverTls: true };
 
     public PrincipalChecks Principals { get; }
@@ -64,7 +64,7 @@ internal sealed class Authenticator : IDisposable
     /// <summary>This node's current users, ACLs and quotas.</summary>
     public AccessState State => _access?.State ?? AccessState.Empty;
 
-    /// <summary>See <see cref="IAccess.IsKnown"/>.</summary>
+    /// <summary>False until the node has first caught up with the users and ACLs; see <see cref="IAccess.IsKnown"/>.</summary>
     public bool IsStateKnown => _access is { IsKnown: true };
 
     /// <summary>Called once the broker is open and its data directory exists. Returns an error that prevents serving, or null.</summary>
@@ -81,7 +81,7 @@ internal sealed class Authenticator : IDisposable
             SecurityLog.Secured(_log, string.Join(", ", Options.Methods), string.Join(", ", Options.SuperUsers), Options.AuditFile);
             RestrictPermissions(Options.DataDirectory);
 
-            // The first read starts the check, so trigger it before a client does.
+            // Reading IsKnown starts the check whether the metadata is up to date, so read it before the first client does.
             _ = access.IsKnown;
         }
 

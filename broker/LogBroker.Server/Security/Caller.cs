@@ -31,7 +31,9 @@ internal sealed class Caller(ClientConnection connection, Identity identity)
             ? "the user was deleted, or has another password"
         : null;
 
-    /// <summary>Returns <see cref="InvalidReason"/> and audits it. For code that then ends the call or connection.</summary>
+    /// <summary>
+    /// Returns <see cref="InvalidReason"/>, and audits it as a disconnect. Call it only if you then end the call or connection.
+    /// </summary>
     public string? Revalidate()
     {
         string? why = InvalidReason;
@@ -107,11 +109,11 @@ internal sealed class Caller(ClientConnection connection, Identity identity)
         ? null
         : Deny(AccessOperation.Describe, AccessResource.Topic, AccessRule.Any, "all topics");
 
-    /// <summary>Create on the cluster, or on the topic.</summary>
+    /// <summary>Requires the Create permission on the cluster or on the topic.</summary>
     public BrokerError? CheckCreation(string topic) =>
         May(AccessOperation.Create, AccessResource.Cluster, AccessRule.ClusterName) ? null : CheckTopic(AccessOperation.Create, topic);
 
-    /// <summary>Write on some topic, or IdempotentWrite on the cluster.</summary>
+    /// <summary>Requires Write on at least one topic, or IdempotentWrite on the cluster.</summary>
     public BrokerError? CheckProducerId() =>
         May(AccessOperation.IdempotentWrite, AccessResource.Cluster, AccessRule.ClusterName)
         || _auth.State.Rules.AllowsSomeWrite(identity.Principal, connection.Host)

@@ -78,10 +78,10 @@ internal sealed class ClientConnection(Authenticator auth, ListenerKind listener
         return caller;
     }
 
-    /// <summary>Counts the connection against its address. Returns the reason to reject it, or null.</summary>
+    /// <summary>Counts the connection against the quotas of its IP address. Returns the reason to reject it, or null.</summary>
     public Task<string?> CountAddressAsync() => CountAsync(key => auth.Quotas.Find(key, host));
 
-    /// <summary>Counts the connection against its first user and client id. Returns the reason to reject it for now, or null.</summary>
+    /// <summary>Applies the connection quotas of the first user and client id. Returns the reason to reject it for now, or null.</summary>
     public Task<string?> CountClientAsync(Caller caller, string clientId) =>
         _clientAdmission is { IsCompletedSuccessfully: true, Result: null } counted ? counted : BeginCount(caller.Identity.User, clientId);
 

@@ -10,7 +10,10 @@ namespace LogBroker.Server;
 /// <summary>An <c>authorization</c> header, or "" for none, and the caller that it authenticated. Immutable.</summary>
 internal sealed class AcceptedHeader(string header, Caller caller)
 {
-    /// <summary>The caller, if the header is the same and still valid. Behind a proxy, different clients share a connection.</summary>
+    /// <summary>
+    /// Returns the cached caller if the header is the same and the caller still valid. The header must be compared, because different
+    /// clients share a connection behind a proxy.
+    /// </summary>
     public Caller? CallerOf(string other) =>
         CryptographicOperations.FixedTimeEquals(MemoryMarshal.AsBytes(header.AsSpan()), MemoryMarshal.AsBytes(other.AsSpan()))
         && caller.InvalidReason is null ? caller : null;
@@ -33,9 +36,9 @@ internal static class HeaderAuth
     public static async ValueTask<Result<Caller>> AuthenticateAsync(IFeatureCollection request, ClientConnection connection, string header)
     {
         CancellationToken aborted = request.GetRequiredFeature<IHttpRequestLifetimeFeature>().RequestAborted;
-        AuthResult proof = header.Length == 0
+        AuthResult result = header.Length == 0
             ? connection.Authenticate(request.Get<TlsPeer>()) : await CheckAsync(header, connection, aborted);
-        Result<Caller> caller = connection.Admit(proof);
+        Result<Caller> caller = connection.Admit(result);
         if (caller.IsOk)
         {
             connection.Accepted = new AcceptedHeader(header, caller.Value);
@@ -59,8 +62,9 @@ internal static class HeaderAuth
             case ("BASIC", _, { Passwords: not null, IsStateKnown: false }):
                 return ClientConnection.NotReady;
             case ("BASIC", var pair, { Passwords: { } passwords }):
-                return Base64.IsValid(pair) && Encoding.UTF8.GetString(Convert.FromBase64String(pair)).Split(':', 2) is [var user, var word]
-                    ? await passwords.CheckAsync(user, word, connection.Host, cancellation)
+                return Base64.IsValid(pair)
+                    && Encoding.UTF8.GetString(Convert.FromBase64String(pair)).Split(':', 2) is [var user, var password]
+                    ? await passwords.CheckAsync(user, password, connection.Host, cancellation)
                     : AuthResult.Failed("the authorization header must be Basic and USER:PASSWORD in Base64");
             default:
                 return AuthResult.Failed(

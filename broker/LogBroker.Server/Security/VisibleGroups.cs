@@ -21,13 +21,13 @@ internal static class VisibleGroups
             return found;
         }
 
-        GroupDescription whole = found.Value.Group;
+        GroupDescription full = found.Value.Group;
         return found.Value with
         {
             Partitions = [.. found.Value.Partitions.Where(partition => caller.SeesTopic(partition.Committed.Partition.Topic))],
-            Group = whole.Members.All(member => SeesAll(caller, member)) ? whole : whole with
+            Group = full.Members.All(member => SeesAll(caller, member)) ? full : full with
             {
-                Members = [.. whole.Members.Select(member => SeesAll(caller, member) ? member : Redact(caller, member))],
+                Members = [.. full.Members.Select(member => SeesAll(caller, member) ? member : Redact(caller, member))],
                 WaitingFor = "",
             },
         };

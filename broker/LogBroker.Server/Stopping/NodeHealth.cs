@@ -36,10 +36,10 @@ internal sealed class NodeHealth(HealthServiceImpl grpc)
         set => _recoveredPercent = value;
     }
 
-    /// <summary>Before anything serves.</summary>
+    /// <summary>Called before any port serves requests.</summary>
     public void Starting() => Set(NodePhase.Starting, ServingStatus.NotServing);
 
-    /// <summary>The broker is open and the port bound.</summary>
+    /// <summary>Called once the broker is open and the gRPC port is bound.</summary>
     public void Serving(IBroker broker)
     {
         _broker = broker;
@@ -50,17 +50,17 @@ internal sealed class NodeHealth(HealthServiceImpl grpc)
     /// <summary>Called when a shutdown is requested.</summary>
     public void Draining() => Set(NodePhase.Draining, ServingStatus.NotServing);
 
-    /// <summary>The process responds, and no partition loop is stuck.</summary>
+    /// <summary>The liveness probe: passes unless a partition loop is stuck.</summary>
     public ProbeResult Live() => _broker is { Health.NeedsRestart: true }
         ? new ProbeResult(false, "not live: a partition loop is stuck; check the disk, and restart the node")
         : new ProbeResult(true, "live");
 
-    /// <summary>Recovery is done.</summary>
+    /// <summary>The startup probe: passes once log recovery is done.</summary>
     public ProbeResult Startup() => _phase is NodePhase.Starting
         ? new ProbeResult(false, $"starting: {_recoveredPercent}% of the log recovered")
         : new ProbeResult(true, "started: 100% of the log recovered");
 
-    /// <summary>This node can serve requests, regardless of partitions on other nodes.</summary>
+    /// <summary>The readiness probe: passes when this node can serve requests, regardless of partitions on other nodes.</summary>
     public ProbeResult Ready()
     {
         if (_phase is not NodePhase.Serving || _broker is not { } broker)
@@ -83,7 +83,7 @@ internal sealed class NodeHealth(HealthServiceImpl grpc)
             : new ProbeResult(true, "ready");
     }
 
-    /// <summary>Stopping this node would cost no partition its majority.</summary>
+    /// <summary>The safe-to-stop probe: passes when stopping this node would cost no partition its majority.</summary>
     public ProbeResult MayStop() => SafeToStop.Check(_broker);
 
     private void Set(NodePhase phase, ServingStatus status)

@@ -7,10 +7,13 @@ namespace LogBroker.Server;
 /// <summary><c>logbrokerd pre-stop</c>: Kubernetes' preStop hook, which delays SIGTERM until the node is safe to stop.</summary>
 internal static class PreStopCommand
 {
-    /// <summary>More than one, because a new leader takes a moment to report which replicas lag.</summary>
+    /// <summary>The probe must pass this many times in a row, because a new leader takes a moment to report which replicas lag.</summary>
     private const int PassesMin = 2;
 
-    /// <summary>Nodes that wait for the same peer must not all stop when it returns, so each then waits longer, by its id.</summary>
+    /// <summary>
+    /// The extra passes, per node id, that are required once the probe has failed. Nodes that wait for the same peer must not all stop at
+    /// the moment when it returns.
+    /// </summary>
     private const int PassesPerId = 5;
 
     private const int IdsStaggered = 10;
@@ -32,18 +35,18 @@ internal static class PreStopCommand
         string host = config.Text(ConfigTable.NodeHost);
         long passesAfterWait = PassesMin + (PassesPerId * ((config.Number(ConfigTable.NodeId) - 1) % IdsStaggered));
         long passesLeft = PassesMin;
-        string shown = "";
+        string lastText = "";
         for (int failures = 0, unresolved = 0; failures < FailuresMax; await Task.Delay(Interval))
         {
             var (isSafe, text) = await ProbeCommand.RequestAsync(config, SafeToStop.Name);
-            if (text != shown)
+            if (text != lastText)
             {
-                Console.Out.WriteLine(shown = text);
+                Console.Out.WriteLine(lastText = text);
             }
 
             passesLeft = isSafe == true ? passesLeft - 1 : passesAfterWait;
             failures = isSafe is null ? failures + 1 : 0;
-            unresolved = isSafe == false && await IsDeletedAsync(host) ? unresolved + 1 : 0;
+            unresolved = isSafe == false && await IsGoneFromDnsAsync(host) ? unresolved + 1 : 0;
             if (passesLeft == 0)
             {
                 return ServerExit.Ok;
@@ -63,7 +66,7 @@ internal static class PreStopCommand
     /// True when DNS reports that a name does not exist; a DNS outage does not count. The trailing dot bypasses the hosts file, where
     /// Kubernetes writes the pod's own name.
     /// </summary>
-    private static async Task<bool> IsDeletedAsync(string host)
+    private static async Task<bool> IsGoneFromDnsAsync(string host)
     {
         try
         {

@@ -32,7 +32,7 @@ internal static class ProbeCommand
         return isOk == true ? ServerExit.Ok : ServerExit.Failed;
     }
 
-    /// <summary>Requests a page once. The verdict is null when the broker does not respond, and the text then says why.</summary>
+    /// <summary>Requests a page once. <c>IsOk</c> is null when the broker does not respond, and <c>Text</c> then has the reason.</summary>
     public static async Task<(bool? IsOk, string Text)> RequestAsync(EffectiveConfig config, string page)
     {
         HostPort.TryParse(config.Text(ConfigTable.ListenHttp), out var at);

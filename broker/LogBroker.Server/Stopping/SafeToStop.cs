@@ -7,7 +7,6 @@ namespace LogBroker.Server;
 /// <summary>The probe <c>/healthz/safe-to-stop</c>. It needs no authentication, so it names no topic.</summary>
 internal static class SafeToStop
 {
-    /// <summary>The name of the probe.</summary>
     public const string Name = "safe-to-stop";
 
     /// <summary>Applies <see cref="StopRisk"/> to every partition, with what the leaders have last reported to this node.</summary>
@@ -19,12 +18,12 @@ internal static class SafeToStop
     private static IEnumerable<string> RisksOf(IBroker broker)
     {
         HashSet<int> running = [.. broker.Nodes.Select(node => node.Node.Value)];
-        foreach (TopicLocations places in broker.Topics.Topics.Select(topic => broker.Locate(topic.Name)).OfType<TopicLocations>())
+        foreach (TopicLocations locations in broker.Topics.Topics.Select(topic => broker.Locate(topic.Name)).OfType<TopicLocations>())
         {
-            foreach (var (index, place) in places.Partitions.Index())
+            foreach (var (index, location) in locations.Partitions.Index())
             {
-                int[]? inSync = place.Leader == NodeId.None ? null : Ids(place.InSync);
-                var risk = new StopRisk(Ids(place.Replicas), inSync, Ids(places.Topic.TargetOf(index)?.Nodes ?? []));
+                int[]? inSync = location.Leader == NodeId.None ? null : Ids(location.InSync);
+                var risk = new StopRisk(Ids(location.Replicas), inSync, Ids(locations.Topic.TargetOf(index)?.Nodes ?? []));
                 if (risk.Of(broker.NodeId.Value, running) is { } reason)
                 {
                     yield return reason;

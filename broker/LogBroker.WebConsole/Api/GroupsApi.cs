@@ -62,7 +62,7 @@ internal static class GroupsApi
     }
 
     /// <summary>
-    /// The transactions that have held up the group's partitions for more than a second, as far as they are known in time.
+    /// Lists the transactions that have blocked the group's reads for over a second; empty if the query fails or times out.
     /// </summary>
     private static async Task<BlockingTransaction[]> BlockersAsync(ApiCall call, GroupDescription group)
     {

@@ -17,12 +17,12 @@ internal sealed record RecordLoss(long Records, long Expired, long? RetentionMs,
     public static async Task<RecordLoss?> EstimateAsync(
         LogBrokerClient client, TopicDescription current, TopicDescription planned, CancellationToken cancellation)
     {
-        long? Tighter(string policy, string key) =>
+        long? LoweredLimit(string policy, string key) =>
             LimitOf(planned, policy, key) is var limit && limit < LimitOf(current, policy, key) ? limit : null;
 
-        long? ageMs = Tighter("delete", "retention.ms");
-        long? bytes = Tighter("delete", "retention.bytes");
-        bool compacts = (Tighter("compact", "min.compaction.lag.ms") ?? Tighter("compact", "delete.retention.ms")) is not null;
+        long? ageMs = LoweredLimit("delete", "retention.ms");
+        long? bytes = LoweredLimit("delete", "retention.bytes");
+        bool compacts = (LoweredLimit("compact", "min.compaction.lag.ms") ?? LoweredLimit("compact", "delete.retention.ms")) is not null;
         if (ageMs is null && bytes is null && !compacts)
         {
             return null;
@@ -47,8 +47,9 @@ internal sealed record RecordLoss(long Records, long Expired, long? RetentionMs,
     }
 
     /// <summary>
-    /// A binary search in all partitions at once. A lookup by timestamp would be wrong: retention counts from the append, whatever time
-    /// the producer gave the record. A record of unknown age counts as older.
+    /// Counts the records that were appended longer ago than an age, by a binary search in all partitions at once. A lookup by timestamp
+    /// would be wrong: retention counts from the append, whatever time the producer gave the record. A record of unknown age counts as
+    /// older.
     /// </summary>
     private static async Task<long> CountOlderAsync(
         LogBrokerClient client, string topic, PartitionDescription[] partitions, long ageMs, CancellationToken cancellation)

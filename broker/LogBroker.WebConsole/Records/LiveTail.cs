@@ -11,12 +11,15 @@ internal static class LiveTail
     private const int RecordsPerPeriod = 500;
     private const int BytesPerPeriod = 16 * 1024 * 1024;
 
-    /// <summary>A read has one position for all partitions. It begins this far before the end, and drops what was sent.</summary>
+    /// <summary>
+    /// A read takes one start position for all partitions, so it resumes up to this many records before the end, and drops those that were
+    /// already sent.
+    /// </summary>
     private const int OverlapMax = 100;
 
     private static readonly TimeSpan Period = TimeSpan.FromSeconds(1);
 
-    /// <summary>A tail that omits offline partitions ends after this time, so that the next one includes those that are back.</summary>
+    /// <summary>A tail that omits offline partitions ends after this time, so that the browser retries them in a new request.</summary>
     private static readonly TimeSpan IncompleteTimeout = TimeSpan.FromSeconds(10);
 
     /// <summary>Streams from the cursor's offsets until the browser disconnects.</summary>
@@ -46,7 +49,7 @@ internal static class LiveTail
     private static async Task SendUntilBusyAsync(ApiCall call, IAsyncEnumerable<ConsumedRecord> tail, Dictionary<int, long> next)
     {
         (long startedAt, int records, long bytes) = (call.Time.GetTimestamp(), 0, 0);
-        var resumed = new HashSet<int>(); // later gaps are markers and aborts, not skipped records
+        var resumed = new HashSet<int>(); // only a partition's first gap is skipped records; later ones are transaction markers or aborts
         await foreach (ConsumedRecord record in tail)
         {
             long expected = next.GetValueOrDefault(record.Partition, record.Offset);

@@ -14,7 +14,7 @@ internal sealed class PartitionPager(ApiCall call, int partition, long from, lon
     private const int ScanRecordsMax = 1_000;
 
     private readonly Queue<RecordRow> _rows = new();
-    private long _read = from;
+    private long _nextRead = from;
 
     /// <summary>Small fetches: a page needs few records of each partition.</summary>
     public static ReadOptions Options { get; } = new()
@@ -26,11 +26,11 @@ internal sealed class PartitionPager(ApiCall call, int partition, long from, lon
 
     public int Partition => partition;
 
-    /// <summary>The next row; null when none is read.</summary>
+    /// <summary>The next row; null when none is buffered.</summary>
     public RecordRow? Head => _rows.TryPeek(out RecordRow? row) ? row : null;
 
     /// <summary>Where the next page begins.</summary>
-    public long Cursor => Head is { } row ? row.Offset + (isBackward ? 1 : 0) : _read;
+    public long Cursor => Head is { } row ? row.Offset + (isBackward ? 1 : 0) : _nextRead;
 
     public bool HasMore => isBackward ? Cursor > limit : Cursor < limit;
 
@@ -43,36 +43,39 @@ internal sealed class PartitionPager(ApiCall call, int partition, long from, lon
 
     private async Task FillForwardAsync(int count)
     {
-        await foreach (ConsumedRecord record in Read(_read, limit))
+        await foreach (ConsumedRecord record in Read(_nextRead, limit))
         {
             _rows.Enqueue(RecordRow.Of(record));
             if (_rows.Count == count)
             {
-                _read = record.Offset + 1;
+                _nextRead = record.Offset + 1;
                 return;
             }
         }
 
-        _read = limit;
+        _nextRead = limit;
     }
 
-    /// <summary>Logs read only forwards, and compaction leaves gaps: the range doubles while empty, and halves if too full.</summary>
+    /// <summary>
+    /// Reads the range of offsets before the current position, because a log can only be read forwards. Compaction leaves gaps, so the
+    /// range doubles while it is empty, and halves if it has too many records.
+    /// </summary>
     private async Task FillBackwardAsync(int count)
     {
-        for (long span = count; _rows.Count == 0 && _read > limit;)
+        for (long span = count; _rows.Count == 0 && _nextRead > limit;)
         {
-            long first = Math.Max(limit, _read - span);
-            List<RecordRow> found = await Read(first, _read).Take(ScanRecordsMax).Select(r => RecordRow.Of(r))
+            long first = Math.Max(limit, _nextRead - span);
+            List<RecordRow> found = await Read(first, _nextRead).Take(ScanRecordsMax).Select(r => RecordRow.Of(r))
                 .ToListAsync(call.Cancellation);
             if (found.Count == ScanRecordsMax)
             {
-                span = Math.Max(count, (_read - found[^1].Offset) / 2);
+                span = Math.Max(count, (_nextRead - found[^1].Offset) / 2);
                 continue;
             }
 
             found.Reverse();
             found.ForEach(_rows.Enqueue);
-            (_read, span) = (first, 2 * span);
+            (_nextRead, span) = (first, 2 * span);
         }
     }
 

@@ -69,11 +69,11 @@ internal static class RecordPage
     private static async Task<List<RecordRow>> MergeAsync(PartitionPager[] pagers, bool isBackward, CancellationToken cancellation)
     {
         // With many partitions, most contribute no row to the page, so read only enough of each to find that out.
-        int first = Math.Clamp(4 * Rows / Math.Max(1, pagers.Length), 1, Rows);
+        int firstCount = Math.Clamp(4 * Rows / Math.Max(1, pagers.Length), 1, Rows);
         var parallel = new ParallelOptions { MaxDegreeOfParallelism = ReadConcurrency, CancellationToken = cancellation };
-        await Parallel.ForEachAsync(pagers, parallel, async (pager, _) => await pager.FillAsync(first));
+        await Parallel.ForEachAsync(pagers, parallel, async (pager, _) => await pager.FillAsync(firstCount));
         var rows = new List<RecordRow>(Rows);
-        while (rows.Count < Rows && pagers.Where(l => l.Head is not null).MinBy(l => isBackward ? -l.Head!.Time : l.Head!.Time) is { } next)
+        while (rows.Count < Rows && pagers.Where(p => p.Head is not null).MinBy(p => isBackward ? -p.Head!.Time : p.Head!.Time) is { } next)
         {
             rows.Add(next.Dequeue());
             if (rows.Count < Rows)

@@ -2,7 +2,9 @@ using LogBroker.Client;
 
 namespace LogBroker.WebConsole;
 
-/// <summary>Passes on the matches and the progress of a search by the brokers. It has no time limit: the browser ends it.</summary>
+/// <summary>
+/// Streams the matches and the progress of a broker-side search to the browser. It has no time limit: the browser ends it.
+/// </summary>
 internal static class RecordSearch
 {
     private const int MatchesPerPage = 100;

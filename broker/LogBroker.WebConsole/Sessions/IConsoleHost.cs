@@ -34,7 +34,7 @@ public interface IConsoleUser
 
 /// <summary>How the console reaches its own node.</summary>
 /// <param name="Advertised">The advertised address.</param>
-/// <param name="Direct">The address to connect to in its place.</param>
+/// <param name="Direct">The address that the console connects to instead of the advertised one.</param>
 /// <param name="UsesTls">True when the port needs TLS.</param>
 /// <param name="AuthorityFile">The CA certificates to trust; null for the system's.</param>
 public sealed record NodeEndpoint(string Advertised, string Direct, bool UsesTls, string? AuthorityFile);

@@ -34,7 +34,9 @@ internal sealed class Session : IAsyncDisposable
     /// <summary>A client with short timeouts, for requests to all nodes: an unreachable node must not hold up the page.</summary>
     public LogBrokerClient FastClient { get; }
 
-    /// <summary>Describes topics with data from their leaders. Do not dispose of the survey.</summary>
+    /// <summary>
+    /// Describes topics with data from their leaders. Do not dispose of the result: that would dispose of <see cref="FastClient"/>.
+    /// </summary>
     public TopicSurvey Topics => new(Client, FastClient);
 
     public CancellationToken Ended => _ended.Token;

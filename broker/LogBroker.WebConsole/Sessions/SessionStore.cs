@@ -39,7 +39,7 @@ internal sealed class SessionStore : IAsyncDisposable
                 return _entries.GetValueOrDefault(SharedSessionId)?.Session ?? Add(SharedSessionId, null, null);
             }
 
-            string id = request.Request.Cookies[CookieOf(request)] ?? "";
+            string id = request.Request.Cookies[CookieName(request)] ?? "";
             if (!_entries.TryGetValue(id, out Entry? entry))
             {
                 throw new LogBrokerException(ErrorCode.Unauthenticated, "you are not signed in");
@@ -56,13 +56,13 @@ internal sealed class SessionStore : IAsyncDisposable
         }
     }
 
-    /// <summary>Begins a session and sets its cookie. At a limit, the session that was idle for the longest time ends.</summary>
+    /// <summary>Begins a session and sets its cookie. If the user or the node has too many sessions, the longest idle one ends.</summary>
     public void SignIn(HttpContext request, IConsoleUser user, Credentials credentials)
     {
         string id = RandomNumberGenerator.GetHexString(64, lowercase: true);
         lock (_lock)
         {
-            End(request.Request.Cookies[CookieOf(request)]);
+            End(request.Request.Cookies[CookieName(request)]);
             var own = _entries.Where(entry => entry.Value.Session.User!.Name == user.Name).ToDictionary();
             if ((own.Count >= SessionsOfUserMax ? own : _entries.Count >= SessionsMax ? _entries : null) is { } full)
             {
@@ -72,7 +72,7 @@ internal sealed class SessionStore : IAsyncDisposable
             Add(id, user, credentials);
         }
 
-        request.Response.Cookies.Append(CookieOf(request), id, CookieOptions());
+        request.Response.Cookies.Append(CookieName(request), id, CookieOptions());
     }
 
     /// <summary>Ends the session of a request, if it has one.</summary>
@@ -80,10 +80,10 @@ internal sealed class SessionStore : IAsyncDisposable
     {
         lock (_lock)
         {
-            End(request.Request.Cookies[CookieOf(request)]);
+            End(request.Request.Cookies[CookieName(request)]);
         }
 
-        request.Response.Cookies.Delete(CookieOf(request), CookieOptions());
+        request.Response.Cookies.Delete(CookieName(request), CookieOptions());
     }
 
     /// <inheritdoc/>
@@ -93,8 +93,10 @@ internal sealed class SessionStore : IAsyncDisposable
         return _sweeper.DisposeAsync();
     }
 
-    /// <summary>Cookies do not tell ports apart, and nodes may share a host.</summary>
-    private string CookieOf(HttpContext request) => $"__Host-logbroker-{_host.NodeId}-{request.Request.Host.Port}";
+    /// <summary>
+    /// The cookie's name includes node id and port, because browsers share cookies across ports and nodes may share a host.
+    /// </summary>
+    private string CookieName(HttpContext request) => $"__Host-logbroker-{_host.NodeId}-{request.Request.Host.Port}";
 
     private static CookieOptions CookieOptions() => new() { HttpOnly = true, Secure = true, SameSite = SameSiteMode.Strict, Path = "/" };
 

@@ -55,12 +55,13 @@ internal sealed partial class CertificateSubject
     public string Text { get; }
 
     /// <summary>
-    /// The most specific common name, or null. Of several, it is known only if the subject descends from a domain, a country or an
-    /// organization. A guess could give all accounts of Active Directory the name of their container, Users.
+    /// The most specific common name (CN), or null. If there are several, their order is clear only when the subject's root is a domain, a
+    /// country or an organization; otherwise this is null. A wrong guess would give all Active Directory accounts the name of their
+    /// container, "Users".
     /// </summary>
     public string? CommonName { get; }
 
-    /// <summary>True when <see cref="Text"/> can be spelled like this.</summary>
+    /// <summary>True when the text is written in the same format as <see cref="Text"/>, so that it can match a subject.</summary>
     public static bool IsCanonical(string text) => Separator().Split(Escaped().Replace(text, "_")).All(attribute =>
         attribute.Split('=') is [var type, var value] && value.Trim() == value
         && (Keywords.ContainsValue(type) || (type is [>= '0' and <= '2', ..] && value.StartsWith('#'))));

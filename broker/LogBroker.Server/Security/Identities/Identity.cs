@@ -17,8 +17,8 @@ internal sealed record Identity(string User, string Method)
     public static Identity Anonymous { get; } = new("ANONYMOUS", NoMethod);
 
     /// <summary>
-    /// A caller without credentials to whom ACLs apply. Its method differs from that of <see cref="Anonymous"/>, so a node that checks no
-    /// ACLs refuses the requests that are forwarded for it.
+    /// A caller without credentials on a node that checks ACLs. Its method differs from that of <see cref="Anonymous"/>, so that a node
+    /// which checks no ACLs rejects requests forwarded on this caller's behalf.
     /// </summary>
     public static Identity Unauthenticated { get; } = new(Anonymous.User, "anonymous");
 
@@ -47,6 +47,5 @@ internal sealed record AuthResult(Identity? Identity, string Problem)
     public static AuthResult Of(Identity identity) =>
         AccessChecks.ProblemOfUser(identity.User) is { } problem ? Failed(problem) : new AuthResult(identity, "");
 
-    /// <summary>Failure.</summary>
     public static AuthResult Failed(string problem) => new(null, problem);
 }

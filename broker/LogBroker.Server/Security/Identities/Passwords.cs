@@ -6,13 +6,13 @@ using LogBroker.Protocol;
 namespace LogBroker.Server;
 
 /// <summary>
-/// Verifies passwords. An unknown user is checked against a decoy, and every failure returns the same message after the same delay. After
-/// several failures for a user from one address, attempts are queued and delayed, correct ones too, because a fast response would reveal a
-/// correct guess. Thread-safe.
+/// Verifies passwords. An unknown user is checked against a fake credential (a decoy), and every failure returns the same message after the
+/// same delay. After several failures for a user from one address, attempts are queued and delayed, correct ones too, because a fast
+/// response would reveal a correct guess. Thread-safe.
 /// </summary>
 internal sealed class Passwords(Func<AccessState> state, TimeProvider time)
 {
-    private const int FreeFailures = 3;
+    private const int FailuresWithoutDelay = 3;
     private const int WaitingMax = 5;
     private const int TrackedMax = 10_000;
 
@@ -31,12 +31,12 @@ internal sealed class Passwords(Func<AccessState> state, TimeProvider time)
     /// <summary>A user's credential, or a decoy that no password matches.</summary>
     public ScramCredential Find(string user, ScramMechanism mechanism)
     {
-        AccessState now = state();
-        ScramDecoys decoys = _decoys is { } known && known.IsFor(now) ? known : _decoys = new ScramDecoys(now);
+        AccessState current = state();
+        ScramDecoys decoys = _decoys is { } known && known.IsFor(current) ? known : _decoys = new ScramDecoys(current);
 
-        // Also made for a known user, so that both take the same time.
+        // The decoy is computed for a known user too, so that the timing does not reveal whether the user exists.
         ScramCredential decoy = decoys.For(user, mechanism);
-        return now.Credentials.GetValueOrDefault((user, mechanism)) ?? decoy;
+        return current.Credentials.GetValueOrDefault((user, mechanism)) ?? decoy;
     }
 
     /// <summary>Verifies a plaintext password.</summary>
@@ -95,7 +95,7 @@ internal sealed class Passwords(Func<AccessState> state, TimeProvider time)
     {
         lock (_lock)
         {
-            if (FailuresOf(key) is not { Count: >= FreeFailures } failures)
+            if (FailuresOf(key) is not { Count: >= FailuresWithoutDelay } failures)
             {
                 return TimeSpan.Zero;
             }

@@ -14,14 +14,16 @@ internal sealed class PrincipalChecks(SecurityOptions options, Func<AccessState>
         : mapping.MapsToItself(user) ? null
         : PrincipalNames.WarningOf(user);
 
-    /// <summary>Why a change is rejected, or null. With tokens, or while authentication is off, any name is allowed.</summary>
+    /// <summary>
+    /// Returns the reason to reject a change, or null. Any user name is allowed if tokens are accepted or authentication is off.
+    /// </summary>
     public BrokerError? Check(AccessChange change) => AccessChecks.Check(change) ?? (
         options is { Authenticates: true, Tokens: null } && UnknownUserOf(change) is { } user && PrincipalNames.IsSubject(user)
         && options.Principals.ProblemOfSubject(user) is { } problem
             ? new BrokerError(ErrorCode.InvalidArgument, $"user {ShownValue.Of(user)} would match no client: {problem}")
             : null);
 
-    /// <summary>Logs the doubtful names of changes that were made.</summary>
+    /// <summary>Logs a warning for each name in the applied changes that may match no user.</summary>
     public void Warn(IEnumerable<AccessChange> changes)
     {
         foreach (string warning in changes.Select(WarningOf).OfType<string>().Distinct())
@@ -38,7 +40,9 @@ internal sealed class PrincipalChecks(SecurityOptions options, Func<AccessState>
         : UnknownUserOf(change) is { } user ? WarningOf(user, options.Principals)
         : null;
 
-    /// <summary>The user of a new ACL or quota, unless it has a password. Deletions are never checked.</summary>
+    /// <summary>
+    /// Returns the user of a new ACL or quota, unless that user has a password. Null for deletions, which are never checked.
+    /// </summary>
     private string? UnknownUserOf(AccessChange change)
     {
         string? user = change switch

@@ -61,16 +61,16 @@ internal sealed partial class PrincipalMapping
 
     private static Func<string, string?> RuleOf(string pattern, string replacement, string letterCase)
     {
-        (Regex part, Regex whole) = (Compile(pattern), Compile($@"\A(?:{pattern})\z"));
+        (Regex unanchored, Regex anchored) = (Compile(pattern), Compile($@"\A(?:{pattern})\z"));
 
         // Java numbers named groups by their position, and .NET after all others.
-        if (part.GetGroupNames() is [_, "1", .., [not (>= '0' and <= '9'), ..]] && Reference().Matches(replacement).Any(IsNumber))
+        if (unanchored.GetGroupNames() is [_, "1", .., [not (>= '0' and <= '9'), ..]] && Reference().Matches(replacement).Any(IsNumber))
         {
             throw new FormatException($"refers by number to the groups of {ShownValue.Of(pattern)}, of which only some have names");
         }
 
-        string substitution = Reference().Replace(replacement, reference => SubstitutionOf(reference, part));
-        return name => !whole.IsMatch(name) ? null : (part.Replace(name, substitution), letterCase) switch
+        string substitution = Reference().Replace(replacement, reference => SubstitutionOf(reference, unanchored));
+        return name => !anchored.IsMatch(name) ? null : (unanchored.Replace(name, substitution), letterCase) switch
         {
             (var user, "L") => user.ToLowerInvariant(),
             (var user, "U") => user.ToUpperInvariant(),
@@ -93,7 +93,7 @@ internal sealed partial class PrincipalMapping
 
     private static bool IsNumber(Match reference) => reference.Groups["number"].Success;
 
-    /// <summary>Translates Java's syntax. A missing group is refused, because all certificates would get the same name.</summary>
+    /// <summary>Translates a Java group reference. Rejects a missing group, which would give all certificates the same name.</summary>
     private static string SubstitutionOf(Match reference, Regex pattern)
     {
         if (reference.Value is ['\\', var escaped])

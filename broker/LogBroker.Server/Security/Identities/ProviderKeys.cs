@@ -28,7 +28,6 @@ internal sealed class ProviderKeys : IDisposable
         _timer = time.CreateTimer(_ => RefreshAsync(), null, TimeSpan.Zero, Period);
     }
 
-    /// <summary>The cached keys.</summary>
     public SecurityKey[] Current => _keys;
 
     /// <summary>Refreshes the keys, at most once a second; concurrent callers share one request. False if it fails.</summary>

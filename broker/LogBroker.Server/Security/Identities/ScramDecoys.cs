@@ -19,12 +19,12 @@ internal sealed class ScramDecoys(AccessState state)
     private const int JavaSaltBits = 130;
 
     private static readonly string[] Alphabets = [Base36[..16], Base36, Base36 + "ABCDEFGHIJKLMNOPQRSTUVWXYZ"];
-    private static readonly Format Own = new(ScramMechanism.IterationsDefault, ScramMechanism.SaltBytes, null);
+    private static readonly Format DefaultFormat = new(ScramMechanism.IterationsDefault, ScramMechanism.SaltBytes, null);
 
     private readonly KeyValuePair<Formats, int>[] _userCounts =
         [.. state.Credentials.Keys.Select(key => key.User).Distinct().CountBy(user => FormatsOf(state, user)!)];
 
-    /// <summary>True when these decoys fit another state too.</summary>
+    /// <summary>True when these decoys are still valid for another state.</summary>
     public bool IsFor(AccessState other) => other.Credentials == state.Credentials && other.DecoyKey == state.DecoyKey;
 
     /// <summary>A credential that no password matches.</summary>
@@ -32,8 +32,10 @@ internal sealed class ScramDecoys(AccessState state)
     {
         byte[] name = Encoding.UTF8.GetBytes(user);
         byte[] seed = HMACSHA384.HashData(state.DecoyKey, name);
-        Formats drawn = _userCounts.Length == 0 ? new(Own, Own) : _userCounts.MaxBy(users => ScoreOf(seed, users.Key, users.Value)).Key;
-        Formats formats = FormatsOf(state, user) ?? drawn;
+        Formats chosen = _userCounts.Length == 0
+            ? new(DefaultFormat, DefaultFormat)
+            : _userCounts.MaxBy(users => ScoreOf(seed, users.Key, users.Value)).Key;
+        Formats formats = FormatsOf(state, user) ?? chosen;
         Format format = mechanism == ScramMechanism.All[0] ? formats.Sha256 : formats.Sha512;
         byte[] more = HKDF.Expand(HashAlgorithmName.SHA384, seed, AccessChecks.NameBytesMax, [(byte)mechanism.Number]);
         byte[] key = RandomNumberGenerator.GetBytes(mechanism.KeyBytes);
@@ -75,9 +77,9 @@ internal sealed class ScramDecoys(AccessState state)
         return [.. digits];
     }
 
-    /// <summary>Without a length, the salt is that of the Java client. Without an alphabet, it is binary.</summary>
+    /// <summary>The format of a credential. A null length means a salt as the Java client makes it; a null alphabet means binary.</summary>
     private sealed record Format(int Iterations, int? SaltBytes, string? Alphabet);
 
-    /// <summary>The formats of one user. A missing credential has the format of the other.</summary>
+    /// <summary>The formats of one user's credentials. If the user has only one credential, both fields have its format.</summary>
     private sealed record Formats(Format Sha256, Format Sha512);
 }

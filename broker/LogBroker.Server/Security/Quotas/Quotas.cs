@@ -8,20 +8,20 @@ namespace LogBroker.Server;
 internal readonly record struct Quota(QuotaEntity Account, string Key, double Limit);
 
 /// <summary>
-/// Tracks quota usage on this node. Each rate is stored as the time until which it is used up; a burst of one second's worth is allowed.
-/// Thread-safe.
+/// Tracks quota usage on this node. For each rate it stores the time until which the allowance is already spent; a burst of one second's
+/// worth is allowed. Thread-safe.
 /// </summary>
 internal sealed class Quotas(Func<AccessState> state, TimeProvider time)
 {
     private const double BurstSeconds = 1;
     private const double WaitSecondsMax = 3_600;
-    private const int SweepAtLeast = 1_024;
+    private const int SweepThresholdMin = 1_024;
 
     private readonly Lock _lock = new();
     private readonly Dictionary<Quota, double> _usedUntil = [];
     private readonly Dictionary<QuotaEntity, int> _connections = [];
     private readonly long _startedAt = time.GetTimestamp();
-    private int _sweepAt = SweepAtLeast;
+    private int _sweepAt = SweepThresholdMin;
 
     /// <summary>The most specific quota of a client, in Kafka's order; null for none.</summary>
     public Quota? Find(string key, string user, string clientId)
@@ -51,9 +51,9 @@ internal sealed class Quotas(Func<AccessState> state, TimeProvider time)
     {
         var quotas = state().Quotas;
         var account = new QuotaEntity(Ip: host.ToString());
-        bool isThere = quotas.TryGetValue((account, key), out double limit)
+        bool isFound = quotas.TryGetValue((account, key), out double limit)
             || quotas.TryGetValue((new QuotaEntity(Ip: QuotaEntity.Default), key), out limit);
-        return isThere ? new Quota(account, key, limit) : null;
+        return isFound ? new Quota(account, key, limit) : null;
     }
 
     /// <summary>Counts an amount against a rate. Returns how long the client must wait before it uses more.</summary>
@@ -107,6 +107,6 @@ internal sealed class Quotas(Func<AccessState> state, TimeProvider time)
     private void Sweep(double now)
     {
         _usedUntil.Where(used => used.Value < now).ToList().ForEach(idle => _usedUntil.Remove(idle.Key));
-        _sweepAt = Math.Max(SweepAtLeast, 2 * _usedUntil.Count);
+        _sweepAt = Math.Max(SweepThresholdMin, 2 * _usedUntil.Count);
     }
 }

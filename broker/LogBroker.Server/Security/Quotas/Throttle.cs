@@ -2,10 +2,10 @@ using LogBroker.Protocol;
 
 namespace LogBroker.Server;
 
-/// <summary>The rates of one user with one client id, by the keys of <see cref="QuotaKeys"/>. Immutable.</summary>
+/// <summary>Applies the rate quotas of one user and client id. Keys are those of <see cref="QuotaKeys"/>. Immutable.</summary>
 internal readonly struct Throttle(Authenticator auth, string user, string clientId)
 {
-    /// <summary>How long a waiting client takes to notice that its quota was raised.</summary>
+    /// <summary>A wait is split into steps of this length, so that a waiting client notices when its quota is raised.</summary>
     private static readonly TimeSpan Step = TimeSpan.FromSeconds(1);
 
     /// <summary>Counts an amount. Returns how long the client must wait now.</summary>
@@ -26,7 +26,7 @@ internal readonly struct Throttle(Authenticator auth, string user, string client
     /// </summary>
     public ValueTask WaitAsync(string key, CancellationToken cancellation) => WaitAsync(key, null, cancellation);
 
-    /// <summary>As the other overload, and announces each part of the wait, which is at most a second long.</summary>
+    /// <summary>Like the other overload, and calls <paramref name="onWait"/> before each step of the wait (at most a second).</summary>
     public ValueTask WaitAsync(string key, Action<TimeSpan>? onWait, CancellationToken cancellation) =>
         Charge(key, 0) is { Ticks: > 0 } debt ? new ValueTask(WaitAsync(key, debt, onWait, cancellation)) : default;
 

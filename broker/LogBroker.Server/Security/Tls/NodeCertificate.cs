@@ -10,8 +10,8 @@ internal static class NodeCertificate
     private const string ClientAuth = "1.3.6.1.5.5.7.3.2";
 
     /// <summary>
-    /// Returns why a certificate does not identify a node, or null. It must name the node in a URI. A certificate without such a URI, as
-    /// other CAs issue them, must name the node's host if that is known.
+    /// Returns why a certificate does not identify a node, or null. The certificate must name the node in a URI. One without such a URI, as
+    /// third-party CAs issue them, must instead name the node's host, if the host is known.
     /// </summary>
     public static string? ProblemOf(X509Certificate2 certificate, NodeId node, string? host)
     {

@@ -20,7 +20,6 @@ internal sealed class RevocationList
 
     private RevocationList(string path, byte[] hash) => (Path, _hash) = (path, hash);
 
-    /// <summary>The file.</summary>
     public string Path { get; }
 
     /// <summary>The number of revoked certificates.</summary>

@@ -16,12 +16,12 @@ internal sealed record TlsFiles(string Certificate, string Key, string Authority
     /// <summary>The hosts advertised to clients.</summary>
     public IReadOnlyList<string> ClientHosts { get; init; } = [];
 
-    /// <summary>True when the CA file was not named, but came with the certificate that clients see. It may hold a public CA.</summary>
+    /// <summary>True when the CA file was not configured, but found beside the certificate for clients. It may hold a public CA.</summary>
     public bool IsAuthorityImplicit { get; init; }
 
     /// <summary>
-    /// True when peers have their own files. Only then is a root that the system trusts ignored in an implicit CA file: without them, 0.1.0
-    /// trusted it, and it may be a company's root that all peers and clients depend on.
+    /// True when peers have separate TLS files. Only then is a root CA in an implicit CA file ignored because the system trusts it. Without
+    /// separate files the root stays trusted, as in version 0.1.0: it may be a company's root that all peers and clients depend on.
     /// </summary>
     public bool IsForClientsOnly { get; init; }
 
@@ -29,7 +29,7 @@ internal sealed record TlsFiles(string Certificate, string Key, string Authority
     /// <exception cref="InvalidDataException">One cannot be read.</exception>
     public string ReadText() => string.Concat(((string[])[Certificate, Key, Authority]).Where(f => f.Length > 0).Select(PemFiles.ReadText));
 
-    /// <summary>Reads and checks them.</summary>
+    /// <summary>Reads and validates the files.</summary>
     /// <exception cref="InvalidDataException">Clients or peers would refuse them; the message names file and cause.</exception>
     public TlsMaterial Read(DateTimeOffset now)
     {

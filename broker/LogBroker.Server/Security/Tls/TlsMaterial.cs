@@ -7,7 +7,9 @@ namespace LogBroker.Server;
 /// <summary>The content of <see cref="TlsFiles"/> at one moment. Immutable.</summary>
 internal sealed record TlsMaterial(SslStreamCertificateContext Identity, X509Certificate2Collection Authorities)
 {
-    /// <summary>The path from the node's certificate to one of the CAs. It is not trusted if another CA issued the certificate.</summary>
+    /// <summary>
+    /// The chain from the node's certificate to one of the configured CAs. It is untrusted if another CA issued the certificate.
+    /// </summary>
     public CertificatePath Path { get; } =
         CertificatePath.Build(Identity.TargetCertificate, Identity.IntermediateCertificates, Authorities);
 
@@ -19,7 +21,7 @@ internal sealed record TlsMaterial(SslStreamCertificateContext Identity, X509Cer
         ? Path.Certificates.SelectMany(used => Latest(Authorities.Where(ca => CertificatePath.HaveSameNameAndKey(ca, used)).Append(used)))
         : [Identity.TargetCertificate, .. Identity.IntermediateCertificates, .. Latest(Authorities)];
 
-    /// <summary>When the first of them expires.</summary>
+    /// <summary>The earliest expiry among <see cref="InUse"/>.</summary>
     public DateTimeOffset ExpiresAt => InUse.Min(certificate => certificate.NotAfter.ToUniversalTime());
 
     private static IEnumerable<X509Certificate2> Latest(IEnumerable<X509Certificate2> all) => all.OrderBy(one => one.NotAfter).TakeLast(1);

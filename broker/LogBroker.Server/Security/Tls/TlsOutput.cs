@@ -4,7 +4,7 @@ namespace LogBroker.Server;
 
 /// <summary>
 /// Sends the TLS records of one flush together. SslStream flushes each record separately, which would wake the socket's sender and the
-/// client for every 16 KiB. A feature of the connection; for one writer at a time.
+/// client for every 16 KiB. Stored in the connection's feature collection; for one writer at a time.
 /// </summary>
 internal sealed class TlsOutput(IDuplexPipe socket)
 {

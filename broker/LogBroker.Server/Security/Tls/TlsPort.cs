@@ -14,13 +14,13 @@ using Microsoft.Extensions.Logging;
 
 namespace LogBroker.Server;
 
-/// <summary>The remote side of a TLS connection; a connection feature.</summary>
+/// <summary>The remote side of a TLS connection. Stored in the connection's feature collection.</summary>
 internal sealed class TlsPeer
 {
     /// <summary>Its certificate, if it presented a trusted one.</summary>
     public X509Certificate2? Certificate => Path.Count > 0 ? Path[0] : null;
 
-    /// <summary>That certificate and its CAs, or nothing.</summary>
+    /// <summary>The chain of that certificate and its CAs; empty without a trusted certificate.</summary>
     public IReadOnlyList<X509Certificate2> Path { get; private set; } = [];
 
     /// <summary>Why the certificate that it presented is not trusted, or null.</summary>
@@ -96,17 +96,17 @@ internal sealed class TlsPort(ListenerKind listener, TlsCertificates certificate
         });
     }
 
-    /// <summary>Closes and logs TLS connections on a plaintext port that would not report them itself.</summary>
+    /// <summary>Closes and logs TLS connections to a plaintext port whose own protocol handler would not report them.</summary>
     public static void RefuseTls(ListenOptions listen, ListenerKind listener, TimeSpan timeLimit, ILogger log)
     {
-        var line = new LogRateLimiter(LogPeriod, TimeProvider.System);
+        var limiter = new LogRateLimiter(LogPeriod, TimeProvider.System);
         listen.Use(next => async connection =>
         {
             if (await PeekAsync(connection.Transport.Input, timeLimit) != HandshakeRecord)
             {
                 await next(connection);
             }
-            else if (line.TryAcquire(out long skipped))
+            else if (limiter.TryAcquire(out long skipped))
             {
                 SecurityLog.ConnectionClosed(
                     log, listener.Name, $"{connection.RemoteEndPoint}", "it speaks TLS, and this port does not", skipped);
@@ -184,9 +184,9 @@ internal sealed class TlsPort(ListenerKind listener, TlsCertificates certificate
         });
     }
 
-    private void LogClosed(LogRateLimiter line, ConnectionContext connection, string reason)
+    private void LogClosed(LogRateLimiter limiter, ConnectionContext connection, string reason)
     {
-        if (line.TryAcquire(out long suppressed))
+        if (limiter.TryAcquire(out long suppressed))
         {
             SecurityLog.ConnectionClosed(log, listener.Name, connection.RemoteEndPoint?.ToString() ?? "", reason, suppressed);
         }
