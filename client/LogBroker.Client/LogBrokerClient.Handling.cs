@@ -5,7 +5,10 @@ public sealed partial class LogBrokerClient
 {
     private AsyncLocal<HandlerResults?>? _handlerResults;
 
-    /// <summary>The results of the exactly-once handler that is calling, or null. Free until such a handler has run.</summary>
+    /// <summary>
+    /// Collects the records that the calling exactly-once handler produces; null outside one. The async local is created only when such a
+    /// handler first runs, so other clients do not pay for it.
+    /// </summary>
     internal HandlerResults? HandlerResults
     {
         get => _handlerResults?.Value;
@@ -16,7 +19,7 @@ public sealed partial class LogBrokerClient
     /// Joins a group and calls a handler for each record until it is cancelled. Different keys are handled in parallel, and the records of
     /// one key in order. A record whose handler throws is retried and finally written to a dead-letter topic. An offset is committed only
     /// when all earlier records are handled or acknowledged as dead letters, so delivery is at least once. With
-    /// <see cref="HandlerOptions.ExactlyOnce"/>, the records that the handler writes count once.
+    /// <see cref="HandlerOptions.ExactlyOnce"/>, committed readers see the records that the handler writes exactly once.
     /// </summary>
     /// <remarks>Slow handlers and long retries do not count against <see cref="ConsumerOptions.MaxPollInterval"/>.</remarks>
     /// <param name="consumer">The group and its topics.</param>

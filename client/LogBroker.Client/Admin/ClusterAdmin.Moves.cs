@@ -8,7 +8,9 @@ namespace LogBroker.Client;
 /// </summary>
 public sealed partial class ClusterAdmin
 {
-    /// <summary>Admits a node, so that it can join with an empty directory. No partitions move to it automatically.</summary>
+    /// <summary>
+    /// Adds a node to the cluster, so that it can join with an empty data directory. No partitions move to it automatically.
+    /// </summary>
     /// <param name="nodeId">The node's id.</param>
     /// <param name="peerAddress">Where the other nodes will reach it, as <c>host:port</c>.</param>
     /// <param name="cancellationToken">Ends the wait; the change may still be made.</param>

@@ -129,9 +129,9 @@ public sealed record NodeConfigEntry(string Key, string Value, string Origin, st
 /// <param name="LeaderEpoch">The leader epoch of the response.</param>
 public sealed record ListedOffset(string Topic, int Partition, long Offset, DateTimeOffset? Timestamp, int LeaderEpoch)
 {
-    /// <summary>How long the first record there has been in the partition; null when it was not requested or is not known.</summary>
+    /// <summary>How long the record at the offset has been in the partition; null when it was not requested or is not known.</summary>
     internal TimeSpan? Age { get; init; }
 
-    /// <summary>With <see cref="Age"/>: true if nothing but transaction markers and aborted records follows.</summary>
+    /// <summary>True if only transaction markers and aborted records follow the offset. Requested with <see cref="Age"/>.</summary>
     internal bool OnlyMarkersFollow { get; init; }
 }

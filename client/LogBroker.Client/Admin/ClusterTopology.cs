@@ -34,7 +34,7 @@ public sealed record ClusterNodes(string ClusterId, int NodeId, int ControllerNo
 /// <param name="PeerAddress">Where other nodes reach it; empty in a single-node cluster.</param>
 /// <param name="Rack">Its rack, or empty.</param>
 /// <param name="Version">Its software version; empty while it never registered.</param>
-/// <param name="DirectoryId">Its data directory: 32 lower-case hex digits, another one after its disk was wiped; may be empty.</param>
+/// <param name="DirectoryId">Its data directory: 32 lower-case hex digits, which change when its disk is wiped; may be empty.</param>
 /// <param name="IsDraining">True if it must not lead any partition.</param>
 /// <param name="Silence">The time since it was last reachable: zero if it is now, null if it never was.</param>
 public sealed record NodeDescription(
@@ -76,5 +76,5 @@ public sealed record ClusterPartition(
 /// <param name="IsInSync">True when it is reachable, is a voter, and lags by less than a second.</param>
 /// <param name="LagRecords">Records of the leader that it has not reported as durable.</param>
 /// <param name="Lag">The time since it was last caught up with the leader; zero if it is caught up.</param>
-/// <param name="IsReadmitted">False while it is a wiped replica that has no vote yet.</param>
+/// <param name="IsReadmitted">False while a replica that lost its data has not regained its voting rights.</param>
 public sealed record ReplicaProgress(int NodeId, bool IsInSync, long LagRecords, TimeSpan Lag, bool IsReadmitted);

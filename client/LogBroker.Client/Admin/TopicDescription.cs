@@ -2,7 +2,7 @@ namespace LogBroker.Client;
 
 /// <summary>A snapshot of a topic.</summary>
 /// <param name="Name">Its name.</param>
-/// <param name="TopicId">32 lower-case hex digits; another one when a topic is deleted and created again.</param>
+/// <param name="TopicId">32 lower-case hex digits; they change when the topic is deleted and created again.</param>
 /// <param name="Partitions">Its partitions, by number.</param>
 /// <param name="Config">Its effective configuration.</param>
 /// <param name="IsInternal">True for topics of the broker itself.</param>

@@ -7,7 +7,7 @@ namespace LogBroker.Client;
 /// <summary>Makes unary calls to any reachable server or to the controller, with retries. Owns the channels. Thread-safe.</summary>
 internal sealed class BrokerCalls : IDisposable
 {
-    /// <summary>The maximum number of redirects to the controller in one round.</summary>
+    /// <summary>The maximum number of redirects to the controller in one round (one pass over the servers).</summary>
     private const int RedirectsMax = 4;
 
     private readonly LogBrokerClientOptions _options;

@@ -29,7 +29,7 @@ internal static class CallErrors
 
         return reason switch
         {
-            ErrorCode.None => new ServerUnreachableException(Lowered(status.Message), cause)
+            ErrorCode.None => new ServerUnreachableException(LowerCaseCannot(status.Message), cause)
             {
                 Topic = callInfo.Topic,
                 Partition = callInfo.Partition,
@@ -66,7 +66,7 @@ internal static class CallErrors
 
     /// <summary>The status of a failed call, with the details if there are any.</summary>
     public static Google.Rpc.Status StatusOf(RpcException e) => IsTlsFailure(e)
-        ? new Google.Rpc.Status { Code = (int)StatusCode.Unauthenticated, Message = Lowered(e.Status.Detail) }
+        ? new Google.Rpc.Status { Code = (int)StatusCode.Unauthenticated, Message = LowerCaseCannot(e.Status.Detail) }
         : e.RpcStatus ?? new Google.Rpc.Status { Code = (int)e.StatusCode, Message = e.Status.Detail };
 
     /// <summary>True when the server's certificate is not trusted, or the server requires TLS and the client has none.</summary>
@@ -119,6 +119,6 @@ internal static class CallErrors
         };
     }
 
-    private static string Lowered(string message) =>
+    private static string LowerCaseCannot(string message) =>
         message.StartsWith("Cannot ", StringComparison.Ordinal) ? "c" + message[1..] : message;
 }

@@ -17,10 +17,10 @@ internal readonly record struct CallRules(
     /// <summary>Called with the reason of each retry, for callers whose own deadline may expire first; or null.</summary>
     public Action<LogBrokerException>? OnRetry { get; init; }
 
-    /// <summary>For reads that are served from memory.</summary>
+    /// <summary>The attempt timeout for reads that are served from memory.</summary>
     public static readonly TimeSpan QueryTimeout = TimeSpan.FromSeconds(2);
 
-    /// <summary>For requests that need an fsync or a scan of cold files.</summary>
+    /// <summary>The attempt timeout for requests that need an fsync or a scan of cold files.</summary>
     public static readonly TimeSpan WorkTimeout = TimeSpan.FromSeconds(5);
 
     /// <summary>The timeout of an attempt (from 1). It doubles, so that a slow server eventually gets enough time.</summary>

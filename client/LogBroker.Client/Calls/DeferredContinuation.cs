@@ -18,7 +18,7 @@ internal sealed class DeferredContinuation
 
     private IThreadPoolWorkItem? _deferred;
 
-    /// <summary>Runs a continuation later on this thread if a receive loop collects here, and else on the thread pool.</summary>
+    /// <summary>Runs a continuation later on this thread if it is inside <see cref="Collect"/>, and else on the thread pool.</summary>
     public static void Schedule(IThreadPoolWorkItem continuation)
     {
         if (_collecting is { _deferred: null } loop)
@@ -41,14 +41,14 @@ internal sealed class DeferredContinuation
         _collecting = null;
     }
 
-    /// <summary>Collects on this thread until the scope is disposed of.</summary>
+    /// <summary>Makes <see cref="Schedule"/> keep this thread's continuation for the loop, until the scope is disposed of.</summary>
     public Scope Collect()
     {
         _collecting = this;
         return default;
     }
 
-    /// <summary>Awaits the loop's next response, and runs what was collected in the meantime.</summary>
+    /// <summary>Awaits the loop's next response, and runs the collected continuation during that wait.</summary>
     public ResponseAwaiter RunDuring(ValueTask<bool> next)
     {
         if (next.IsCompleted)

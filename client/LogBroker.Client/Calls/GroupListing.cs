@@ -26,7 +26,7 @@ internal sealed class GroupListing(BrokerCalls calls, ClusterCalls cluster)
                 [
                     .. responses.SelectMany(static r => r.Groups)
                         .GroupBy(static g => g.Summary.Group, StringComparer.Ordinal)
-                        .Select(static same => same.MaxBy(static g => g.Summary.Epoch)!)
+                        .Select(static sameGroup => sameGroup.MaxBy(static g => g.Summary.Epoch)!)
                         .OrderBy(static g => g.Summary.Group, StringComparer.Ordinal),
                 ];
             }

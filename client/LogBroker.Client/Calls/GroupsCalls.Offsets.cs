@@ -36,7 +36,9 @@ internal sealed partial class GroupsCalls
         return listed;
     }
 
-    /// <summary>Older brokers need a call for each group. Null when it was deleted meanwhile, or its coordinator is moving.</summary>
+    /// <summary>
+    /// Returns a group's partitions; older brokers need a call for that. Null if the group is gone or its coordinator is moving.
+    /// </summary>
     private async Task<GroupPartition[]?> PartitionsOfAsync(ListedGroup group, CancellationToken cancellation)
     {
         try
@@ -58,7 +60,7 @@ internal sealed partial class GroupsCalls
             withTime ? await AgesOfAsync(measured, either.Token).ConfigureAwait(false) : [];
         PartitionLag[] partitions = await Task.WhenAll(measured.Select(async p =>
         {
-            ListedOffset? listed = p.Lag > 0 ? ages.GetValueOrDefault((p.Id, FromOf(p))) : null;
+            ListedOffset? listed = p.Lag > 0 ? ages.GetValueOrDefault((p.Id, LagStartOf(p))) : null;
             long? lag = listed is { OnlyMarkersFollow: true } ? 0 : p.Lag;
             TimeSpan? time = lag == 0 ? TimeSpan.Zero
                 : listed?.Age is { } age ? age
@@ -141,7 +143,7 @@ internal sealed partial class GroupsCalls
         IReadOnlyList<GroupPartition> partitions, CancellationToken cancellation)
     {
         (TopicPartition, Position)[] requests =
-            [.. partitions.Where(static p => p.Lag > 0).Select(static p => (p.Id, FromOf(p))).Distinct()];
+            [.. partitions.Where(static p => p.Lag > 0).Select(static p => (p.Id, LagStartOf(p))).Distinct()];
         try
         {
             IReadOnlyList<ListedOffset?> listed = requests.Length == 0 ? [] :
@@ -154,8 +156,11 @@ internal sealed partial class GroupsCalls
         }
     }
 
-    /// <summary>Uses the symbolic start where possible, because retention may advance the log start at any moment.</summary>
-    private static Position FromOf(GroupPartition partition) =>
+    /// <summary>
+    /// The position of the oldest unread record. Prefers <see cref="Position.Start"/> to an offset, because retention may advance the log
+    /// start at any moment.
+    /// </summary>
+    private static Position LagStartOf(GroupPartition partition) =>
         partition.LagFrom == partition.LogStart ? Position.Start : Position.At(partition.LagFrom);
 
     /// <summary>
@@ -169,7 +174,7 @@ internal sealed partial class GroupsCalls
             await slots.WaitAsync(cancellation).ConfigureAwait(false);
             try
             {
-                return await AgeOfAsync(partition.Id, FromOf(partition), cancellation).ConfigureAwait(false);
+                return await AgeOfAsync(partition.Id, LagStartOf(partition), cancellation).ConfigureAwait(false);
             }
             finally
             {

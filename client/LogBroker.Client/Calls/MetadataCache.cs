@@ -91,9 +91,9 @@ internal sealed class MetadataCache(BrokerCalls calls, ClusterCalls cluster)
             .Select(n => (Node: n, Server: calls.Servers.AddressOf(n)))
             .Where(r => r.Server is not null && !calls.Servers.IsInBackoff(r.Server))
             .Select(r => new LeaderLocation(r.Server!, r.Node, p.LeaderEpoch))];
-        LeaderLocation[] near = rack.Length == 0 ? [] : [.. all.Where(r => calls.Servers.RackOf(r.NodeId) == rack)];
-        LeaderLocation[] some = near.Length > 0 ? near : all;
-        return some.Length > 0 ? some[(partition + _seed) % some.Length] : LeaderOf(topic, partition);
+        LeaderLocation[] sameRack = rack.Length == 0 ? [] : [.. all.Where(r => calls.Servers.RackOf(r.NodeId) == rack)];
+        LeaderLocation[] candidates = sameRack.Length > 0 ? sameRack : all;
+        return candidates.Length > 0 ? candidates[(partition + _seed) % candidates.Length] : LeaderOf(topic, partition);
     }
 
     /// <summary>Applies the leader hint of an error. Ignores a hint without an epoch or older than the cached leader.</summary>

@@ -35,7 +35,7 @@ internal sealed class MoveCalls(BrokerCalls calls)
         Method.Create(MethodType.Unary, ServiceNames.Cluster, nameof(ListMoves), ListMovesRequest.Parser, ListMovesResponse.Parser);
 
     public Task AddNodeAsync(int nodeId, string peerAddress, CancellationToken cancellation) =>
-        calls.CallAsync(AddNode, new AddNodeRequest { NodeId = nodeId, PeerAddress = peerAddress }, AtController(true), cancellation);
+        calls.CallAsync(AddNode, new AddNodeRequest { NodeId = nodeId, PeerAddress = peerAddress }, ControllerRules(true), cancellation);
 
     public Task<MovePlan> RemoveNodeAsync(int nodeId, bool moveReplicas, bool validateOnly, CancellationToken cancellation) => RetireAsync(
         RemoveNode,
@@ -69,7 +69,7 @@ internal sealed class MoveCalls(BrokerCalls calls)
     }
 
     public Task ThrottleAsync(long bytesPerSecond, CancellationToken cancellation) =>
-        calls.CallAsync(ThrottleMoves, new ThrottleMovesRequest { BytesPerSecond = bytesPerSecond }, AtController(true), cancellation);
+        calls.CallAsync(ThrottleMoves, new ThrottleMovesRequest { BytesPerSecond = bytesPerSecond }, ControllerRules(true), cancellation);
 
     public async Task<MovesReport> ListAsync(CancellationToken cancellation)
     {
@@ -122,7 +122,7 @@ internal sealed class MoveCalls(BrokerCalls calls)
         }
     }
 
-    /// <summary>The node that leaves may be the only one that this client knows, so the others are discovered first.</summary>
+    /// <summary>Removes or replaces a node. It may be the only one that this client knows, so the others are discovered first.</summary>
     private async Task<MovePlan> RetireAsync<TRequest>(
         Method<TRequest, MovePlanInfo> method, TRequest request, bool isChange, CancellationToken cancellation)
     {
@@ -133,13 +133,13 @@ internal sealed class MoveCalls(BrokerCalls calls)
     private async Task<MovePlan> PlanOfAsync<TRequest>(
         Method<TRequest, MovePlanInfo> method, TRequest request, bool isChange, CancellationToken cancellation)
     {
-        (MovePlanInfo plan, _) = await calls.CallAsync(method, request, AtController(isChange), cancellation).ConfigureAwait(false);
+        (MovePlanInfo plan, _) = await calls.CallAsync(method, request, ControllerRules(isChange), cancellation).ConfigureAwait(false);
         return new MovePlan(
             [.. plan.Moves.Select(m => new PlannedMove(m.Topic, m.Partition, [.. m.FromNodeIds], [.. m.ToNodeIds], m.SizeBytes))],
             [.. plan.Nodes.Select(n => new NodeShare(n.NodeId, n.Rack, Describe(n.Before), Describe(n.After)))]);
     }
 
-    private static CallRules AtController(bool isChange) =>
+    private static CallRules ControllerRules(bool isChange) =>
         new(null, IsRepeatable: true, NeedsController: true, AttemptTimeout: CallRules.WorkTimeout, IsChange: isChange);
 
     private static NodeLoad Describe(MovePlanInfo.Types.Load? load) =>

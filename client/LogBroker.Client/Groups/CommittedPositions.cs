@@ -3,14 +3,17 @@ using LogBroker.Protocol.V1;
 
 namespace LogBroker.Client;
 
-/// <summary>Interprets committed offsets, including those that a Kafka client committed as a <see cref="LogicalOffset"/>.</summary>
+/// <summary>
+/// Interprets committed offsets, including those that a Kafka client committed as a <see cref="LogicalOffset"/> (a negative number that
+/// means "earliest" or "latest").
+/// </summary>
 internal static class CommittedPositions
 {
     /// <summary>True if the commit specifies a position.</summary>
     public static bool IsUsable(CommittedOffset commit) =>
         commit.Offset >= 0 || LogicalOffset.IsCommitted(commit.Offset, commit.CommittedAtMs);
 
-    /// <summary>The end of the partition that a logical offset names.</summary>
+    /// <summary>The position that a logical offset names: the start or the end of the partition.</summary>
     public static Position OfLogical(long offset) => offset == LogicalOffset.Latest ? Position.End : Position.Start;
 
     /// <summary>The usable commits, with each logical offset replaced by the offset that it means now.</summary>

@@ -13,7 +13,7 @@ internal sealed class ConsumeSequence(ConsumerCore core, CancellationToken cance
     {
         private readonly CancellationTokenSource _cancellation = CancellationTokenSource.CreateLinkedTokenSource(first, second);
         private bool _hasBegun;
-        private bool _isOver;
+        private bool _isDisposed;
 
         public ConsumedRecord Current => core.Pump.Current;
 
@@ -26,14 +26,14 @@ internal sealed class ConsumeSequence(ConsumerCore core, CancellationToken cance
                 return new ValueTask<bool>(true);
             }
 
-            return MoveOnAsync();
+            return MoveNextSlowAsync();
         }
 
         public ValueTask DisposeAsync()
         {
-            if (!_isOver)
+            if (!_isDisposed)
             {
-                _isOver = true;
+                _isDisposed = true;
                 core.EndEnumeration();
                 _cancellation.Dispose();
             }
@@ -41,7 +41,7 @@ internal sealed class ConsumeSequence(ConsumerCore core, CancellationToken cance
             return ValueTask.CompletedTask;
         }
 
-        private async ValueTask<bool> MoveOnAsync()
+        private async ValueTask<bool> MoveNextSlowAsync()
         {
             await core.OnPollAsync(_cancellation.Token).ConfigureAwait(false);
             try
@@ -80,7 +80,7 @@ internal sealed class BatchSequence<T>(
         ConsumerCore core, Func<ConsumedRecord, T> convert, int countMax, TimeSpan wait, CancellationTokenSource cancellation)
         : IAsyncEnumerator<IReadOnlyList<T>>
     {
-        private bool _isOver;
+        private bool _isDisposed;
 
         public IReadOnlyList<T> Current { get; private set; } = [];
 
@@ -115,9 +115,9 @@ internal sealed class BatchSequence<T>(
 
         public ValueTask DisposeAsync()
         {
-            if (!_isOver)
+            if (!_isDisposed)
             {
-                _isOver = true;
+                _isDisposed = true;
                 core.EndEnumeration();
                 cancellation.Dispose();
             }

@@ -4,8 +4,8 @@ using LogBroker.Protocol;
 namespace LogBroker.Client;
 
 /// <summary>
-/// Owns a consumer's components and memberships. It joins the group on the first request for records. It leaves on disposal, when the
-/// caller exceeds the poll interval, and on a permanent error; in the last two cases the next request rejoins.
+/// Owns a consumer's components and memberships. It joins the group on the first request for records (a poll). It leaves on disposal, when
+/// the caller exceeds the poll interval, and on a permanent error; in the last two cases the next request rejoins.
 /// </summary>
 internal sealed class ConsumerCore
 {
@@ -32,10 +32,8 @@ internal sealed class ConsumerCore
     private PollWatch? _watch;
     private Exception? _fault;
 
-    /// <summary>
-    /// Set when a newer member has taken this instance id. Every request then throws it: a rejoin would fence that member.
-    /// </summary>
-    private Exception? _replaced;
+    /// <summary>The error from when a newer member took this instance id. Every poll throws it: a rejoin would fence that member.</summary>
+    private Exception? _replacedError;
     private int _enumerating;
     private Task? _closing;
 
@@ -188,7 +186,7 @@ internal sealed class ConsumerCore
             {
                 if (WasMember && why is LogBrokerException { Reason: ErrorCode.UnreleasedInstanceId })
                 {
-                    Volatile.Write(ref _replaced, why);
+                    Volatile.Write(ref _replacedError, why);
                 }
 
                 WasMember = false; // the group may still list this consumer's own old membership
@@ -204,7 +202,7 @@ internal sealed class ConsumerCore
 
     public void ThrowIfFaulted()
     {
-        if (Volatile.Read(ref _replaced) is { } newer)
+        if (Volatile.Read(ref _replacedError) is { } newer)
         {
             ExceptionDispatchInfo.Throw(newer);
         }

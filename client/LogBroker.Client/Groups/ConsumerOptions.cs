@@ -69,7 +69,7 @@ public sealed record ConsumerOptions
     public string? TopicRegex { get; init; }
 
     /// <summary>
-    /// The static membership id (Kafka's group.instance.id); null for none, at most 249 bytes. The member's partitions are reserved until
+    /// The static membership id (Kafka's group.instance.id); null for none, at most 1,024 bytes. The member's partitions are reserved until
     /// its session expires, so it gets them back immediately after a restart, even if it was killed.
     /// <para>
     /// It must be unique within the group. If two live members share an id, the one that started last wins, and requests of the other throw

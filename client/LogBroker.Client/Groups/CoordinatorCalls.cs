@@ -70,8 +70,8 @@ internal sealed class CoordinatorCalls(
         }
 
         string? named = failure.Reason == ErrorCode.NotCoordinator ? HintedCoordinator(failure) : null;
-        bool isOther = named is not null && !string.Equals(named, failed, StringComparison.OrdinalIgnoreCase);
-        if (isOther)
+        bool isRedirect = named is not null && !string.Equals(named, failed, StringComparison.OrdinalIgnoreCase);
+        if (isRedirect)
         {
             _server = named;
         }
@@ -80,7 +80,7 @@ internal sealed class CoordinatorCalls(
             _server = null;
         }
 
-        return isOther;
+        return isRedirect;
     }
 
     /// <summary>Calls the coordinator, retrying until a timeout while it moves or loads. The request must be safe to repeat.</summary>

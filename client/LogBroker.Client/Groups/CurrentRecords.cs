@@ -19,7 +19,7 @@ internal sealed class CurrentRecords(Lock gate, OwnedCursors reading)
     /// <summary>The batch that is being collected. The caller has not seen it, so it is never marked as processed.</summary>
     private readonly Dictionary<HeldPartition, (long Next, int LeaderEpoch)> _collecting = [];
 
-    /// <summary>The collected batch's end in the last record's partition before that record was added; null if it had none.</summary>
+    /// <summary>The entry of <see cref="_collecting"/> that the last record replaced, or null. <see cref="PutBack"/> restores it.</summary>
     private (long Next, int LeaderEpoch)? _previousEnd;
     private TaskCompletionSource? _freed;
 

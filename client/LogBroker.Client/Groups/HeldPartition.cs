@@ -29,7 +29,7 @@ internal sealed class HeldPartition(PartitionKey key)
     /// <summary>Everything before this offset was processed; -1 until it is known.</summary>
     public long Processed { get; set; } = -1;
 
-    /// <summary>The leader epoch of the record before it; -1 when it is not known.</summary>
+    /// <summary>The leader epoch of the last processed record; -1 when it is not known.</summary>
     public int ProcessedEpoch { get; set; } = -1;
 
     /// <summary>The records that a handler is still processing after later ones were requested; null without a handler.</summary>
@@ -42,13 +42,13 @@ internal sealed class HeldPartition(PartitionKey key)
     /// <summary>The group's committed offset; -1 for none.</summary>
     public long Committed { get; set; } = -1;
 
-    /// <summary>Where an aborted transaction continues: the last commit or seek, or else the start position.</summary>
+    /// <summary>Where reading resumes after an aborted transaction: the last commit or seek, or else the start position.</summary>
     public long RewindTo { get; set; } = -1;
 
-    /// <summary>Carried over from one cursor to the next; 0 after a seek.</summary>
+    /// <summary>The cursor's last fetched leader epoch, carried over to the next cursor; 0 after a seek.</summary>
     public int LastFetchedEpoch { get; set; }
 
-    /// <summary>From the latest fetch response; -1 before the first.</summary>
+    /// <summary>The high watermark in the latest fetch response; -1 before the first.</summary>
     public long HighWatermark { get; set; } = -1;
 
     public bool IsPaused { get; set; }

@@ -21,9 +21,9 @@ internal sealed class Membership
     /// <summary>Ends the stream that is open; null while there is none.</summary>
     private CancellationTokenSource? _streamStop;
     private int _epoch;
-    private int _streams;
+    private int _streamsOpened;
     private long _respondedAt;
-    private bool _getsHeartbeats;
+    private bool _serverSendsHeartbeats;
     private bool _hasLeft;
     private TimeSpan _interval = TimeSpan.FromSeconds(3);
 
@@ -64,7 +64,7 @@ internal sealed class Membership
     /// <summary>Leaves the group once, best effort. A static member leaves temporarily and keeps its partitions for its session.</summary>
     public async Task LeaveAsync(TimeSpan limit)
     {
-        if (Volatile.Read(ref _streams) == 0 || Interlocked.Exchange(ref _hasLeft, true))
+        if (Volatile.Read(ref _streamsOpened) == 0 || Interlocked.Exchange(ref _hasLeft, true))
         {
             return;
         }
@@ -241,7 +241,7 @@ internal sealed class Membership
         }
         else if (message.Heartbeat is { } heartbeat)
         {
-            _getsHeartbeats = true;
+            _serverSendsHeartbeats = true;
             if (heartbeat.MemberEpoch > Epoch)
             {
                 Volatile.Write(ref _epoch, heartbeat.MemberEpoch);
@@ -251,12 +251,14 @@ internal sealed class Membership
         }
     }
 
-    /// <summary>The read timeout: two thirds of the session timeout, and at most three heartbeats if the server responds to them.</summary>
+    /// <summary>
+    /// The read timeout: two thirds of the session timeout, and at most three heartbeat intervals if the server responds to heartbeats.
+    /// </summary>
     private TimeSpan ReadTimeout()
     {
         TimeSpan session = _core.Options.SessionTimeout * (2.0 / 3);
         TimeSpan beats = _interval * 3;
-        return _getsHeartbeats && beats < session ? beats : session;
+        return _serverSendsHeartbeats && beats < session ? beats : session;
     }
 
     private JoinOpen Open()
@@ -268,7 +270,7 @@ internal sealed class Membership
             Group = options.GroupId,
             MemberId = _memberId,
             MemberEpoch = Epoch,
-            Attempt = ++_streams,
+            Attempt = ++_streamsOpened,
             HadPlace = _core.WasMember,
             InstanceId = options.GroupInstanceId ?? string.Empty,
             Rack = _core.Calls.Options.Rack,
@@ -288,8 +290,8 @@ internal sealed class Membership
     }
 
     /// <summary>Builds a heartbeat. The owned partitions are read after the assignment number, so they are at least as recent.</summary>
-    private JoinHeartbeat Heartbeat(int seen) =>
-        new() { MemberEpoch = Epoch, HasHeld = true, Seen = seen, Held = { ToWire(_core.Partitions.All) } };
+    private JoinHeartbeat Heartbeat(int applied) =>
+        new() { MemberEpoch = Epoch, HasHeld = true, Seen = applied, Held = { ToWire(_core.Partitions.All) } };
 
     /// <summary>
     /// Drops all partitions and ends the stream if the coordinator sent nothing for a whole session, because other members may own them by

@@ -11,7 +11,7 @@ internal sealed class OffsetCommitter(ConsumerCore core)
 
     private readonly SemaphoreSlim _commitLock = new(1, 1);
 
-    /// <summary>Set before the first request of an exactly-once handler, whose transactions replace the plain commits.</summary>
+    /// <summary>Replaces plain commits with transactions in an exactly-once handler; else null. Set before the first poll.</summary>
     public HandlerTransactions? Transactions { get; set; }
 
     /// <summary>Commits the processed offsets periodically until it is stopped. Failures are logged and retried on the next tick.</summary>
@@ -219,7 +219,7 @@ internal sealed class OffsetCommitter(ConsumerCore core)
         }
     }
 
-    /// <summary>A request for offsets; the member's epoch must have been read before their ownership was checked.</summary>
+    /// <summary>Builds a commit request. The caller must read the member epoch before it checks that it owns the partitions.</summary>
     public CommitOffsetsRequest Request(Membership? membership, int epoch, PendingCommit[] pending)
     {
         var request = new CommitOffsetsRequest

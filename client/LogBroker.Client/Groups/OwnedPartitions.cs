@@ -17,9 +17,12 @@ internal sealed class OwnedPartitions
     /// <summary>The same partitions by name. If a topic was re-created, the newer one wins.</summary>
     private readonly Dictionary<TopicPartition, HeldPartition> _byName = [];
 
-    /// <summary>Incremented for each Join stream and each lost membership. An assignment is valid only until it changes.</summary>
+    /// <summary>
+    /// Incremented for each Join stream and each lost membership. Assignments received under an older number are ignored.
+    /// </summary>
     private int _stream;
 
+    /// <summary>True if a partition with returned but uncommitted records was released or lost since the last rewind.</summary>
     private bool _hasDroppedUncommitted;
 
     public OwnedPartitions(Fetcher fetcher)
@@ -232,8 +235,8 @@ internal sealed class OwnedPartitions
     }
 
     /// <summary>
-    /// The offsets of all records that the caller has got since the last commit. Null if a partition with such records was revoked or lost
-    /// since the last <see cref="Rewind"/>: its next owner processes them again, so their results must not be committed.
+    /// The offsets of all records that were returned to the caller since the last commit. Null if a partition with such records was revoked
+    /// or lost since the last <see cref="Rewind"/>: its next owner processes them again, so their results must not be committed.
     /// </summary>
     public List<PendingCommit>? TakeForTransaction()
     {

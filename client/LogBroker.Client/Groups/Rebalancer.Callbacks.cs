@@ -62,11 +62,11 @@ internal sealed partial class Rebalancer
         List<PendingCommit> left = _core.Options.CommitMode == CommitMode.Auto ? _core.Partitions.Uncommitted(all) : [];
         if (left.Count > 0)
         {
-            LogEvents.CommitGivenUp(_core.Calls.Log, _core.Options.GroupId, Offsets(left));
+            LogEvents.CommitGivenUp(_core.Calls.Log, _core.Options.GroupId, DescribeOffsets(left));
         }
     }
 
-    private static string Offsets(List<PendingCommit> pending)
+    private static string DescribeOffsets(List<PendingCommit> pending)
     {
         const int Shown = 5;
         string some = string.Join(", ", pending.Take(Shown).Select(static p => $"offset {p.Offset} of {p.Held.Id}"));

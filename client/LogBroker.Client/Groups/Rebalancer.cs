@@ -13,7 +13,7 @@ internal sealed partial class Rebalancer
     private readonly ConsumerCore _core;
     private readonly SemaphoreSlim _rebalanceLock = new(1, 1);
     private readonly Lock _lock = new();
-    private (HashSet<PartitionKey> Partitions, Action Acted, int Stream)? _target;
+    private (HashSet<PartitionKey> Partitions, Action OnApplied, int Stream)? _target;
     private Generation _generation;
 
     /// <summary>Cancelled at shutdown. From then on it waits neither for the caller nor for callbacks.</summary>
@@ -123,7 +123,7 @@ internal sealed partial class Rebalancer
 
     private async Task ApplyLockedAsync(Generation generation)
     {
-        (HashSet<PartitionKey> Partitions, Action Acted, int Stream)? newest;
+        (HashSet<PartitionKey> Partitions, Action OnApplied, int Stream)? newest;
         lock (_lock)
         {
             // Apply the latest assignment, which supersedes the one that queued this task.
@@ -149,7 +149,7 @@ internal sealed partial class Rebalancer
             return;
         }
 
-        newest.Value.Acted();
+        newest.Value.OnApplied();
         if (revoked.Count + added.Count > 0)
         {
             CountRebalance();

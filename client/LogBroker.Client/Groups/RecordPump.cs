@@ -23,7 +23,7 @@ internal sealed class RecordPump(ConsumerCore core)
     /// <summary>The partition of <see cref="Current"/>.</summary>
     public HeldPartition CurrentPartition => _iterator.Cursor.Held!;
 
-    /// <summary>True while it iterates over fetched bytes.</summary>
+    /// <summary>True while it iterates over a part: one partition's batches from a fetch response.</summary>
     public bool HasPart => _iterator.Part is not null;
 
     /// <summary>True when the last attempt hit a failure that is deferred until the records read so far are returned.</summary>

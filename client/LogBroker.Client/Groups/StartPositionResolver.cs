@@ -11,7 +11,7 @@ namespace LogBroker.Client;
 internal sealed class StartPositionResolver(ConsumerCore core)
 {
     private readonly Lock _lock = new();
-    private readonly List<(IReadOnlyList<HeldPartition> Partitions, CancellationToken Era)> _failed = [];
+    private readonly List<(IReadOnlyList<HeldPartition> Partitions, CancellationToken Generation)> _failed = [];
     private volatile bool _hasFailed;
 
     /// <summary>Resolves the positions and starts reading, in the background.</summary>
@@ -26,7 +26,7 @@ internal sealed class StartPositionResolver(ConsumerCore core)
             return;
         }
 
-        (IReadOnlyList<HeldPartition> Partitions, CancellationToken Era)[] failed;
+        (IReadOnlyList<HeldPartition> Partitions, CancellationToken Generation)[] failed;
         lock (_lock)
         {
             failed = [.. _failed];
@@ -139,7 +139,7 @@ internal sealed class StartPositionResolver(ConsumerCore core)
             }
         }
 
-        await BeginFreshAsync(open.FindAll(h => committed.GetValueOrDefault(h.Id, -1) < 0), committed, stop).ConfigureAwait(false);
+        await BeginByResetAsync(open.FindAll(h => committed.GetValueOrDefault(h.Id, -1) < 0), committed, stop).ConfigureAwait(false);
     }
 
     private static bool NeedsPosition(HeldPartition held) => held is { IsResolved: false, IsRevoked: false, IsLost: false };
@@ -172,7 +172,7 @@ internal sealed class StartPositionResolver(ConsumerCore core)
     }
 
     /// <summary>Starts partitions that have no committed offset, or only a logical one.</summary>
-    private async Task BeginFreshAsync(
+    private async Task BeginByResetAsync(
         List<HeldPartition> fresh, Dictionary<TopicPartition, long> committed, CancellationToken cancellation)
     {
         // A seek also sets the start position.

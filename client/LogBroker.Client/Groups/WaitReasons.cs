@@ -4,7 +4,9 @@ using WireMember = LogBroker.Protocol.V1.GroupMember;
 
 namespace LogBroker.Client;
 
-/// <summary>Explains why members of a group get no records. A sentence has no countdown, so it changes only when its cause does.</summary>
+/// <summary>
+/// Explains why members of a group get no records. A reason contains no countdown, so its text changes only with its cause.
+/// </summary>
 internal sealed class WaitReasons
 {
     /// <summary>The one reason that is not a problem: the member is a standby.</summary>
@@ -17,7 +19,7 @@ internal sealed class WaitReasons
 
     private readonly bool _isStable;
 
-    /// <summary>By topic name or regular expression, a member with such partitions; an unreachable one where there is one.</summary>
+    /// <summary>Maps a topic name or regular expression to a member that has partitions of it, preferably an unreachable one.</summary>
     private readonly Dictionary<string, WireMember> _owners = [];
 
     public WaitReasons(DescribeGroupResponse group)

@@ -13,7 +13,7 @@ internal sealed class WaitReporter(ConsumerCore core, Membership membership)
 
     private static readonly TimeSpan Tick = TimeSpan.FromSeconds(2);
 
-    /// <summary>Not the consumer's own, so that a failure here does not make commits look for their coordinator.</summary>
+    /// <summary>A separate instance, so that a failure here does not clear the coordinator that commits have cached.</summary>
     private readonly CoordinatorCalls _coordinator = new(core.Calls, core.Options.GroupId);
     private string _logged = "";
 

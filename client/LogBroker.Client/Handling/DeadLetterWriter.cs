@@ -7,14 +7,14 @@ namespace LogBroker.Client;
 /// <summary>Writes dead letters, and creates their topic when the first one needs it. Thread-safe.</summary>
 internal sealed class DeadLetterWriter(LogBrokerClient client) : IAsyncDisposable
 {
-    /// <summary>Short, because a stop waits for it. A write that fails is repeated by the caller.</summary>
+    /// <summary>The delivery timeout is short, because stopping a handler waits for it. The caller retries a failed write.</summary>
     public static readonly ProducerOptions Options = new() { DeliveryTimeout = TimeSpan.FromSeconds(10) };
 
     private readonly Lazy<Producer> _producer = new(() => client.CreateProducer(Options));
     private readonly ConcurrentDictionary<string, Lazy<Task>> _topics = new(StringComparer.Ordinal);
 
-    /// <summary>Completes when the broker has acknowledged it.</summary>
-    /// <exception cref="LogBrokerException">It is not known to be written.</exception>
+    /// <summary>Writes a dead letter, and completes when the broker has acknowledged it.</summary>
+    /// <exception cref="LogBrokerException">The write failed, or its outcome is unknown.</exception>
     public async Task WriteAsync(string topic, ConsumedRecord record, DeadLetter letter, CancellationToken cancellation)
     {
         Lazy<Task> ensured = _topics.GetOrAdd(topic, name => new Lazy<Task>(() => EnsureAsync(name)));
@@ -34,9 +34,7 @@ internal sealed class DeadLetterWriter(LogBrokerClient client) : IAsyncDisposabl
 
     public ValueTask DisposeAsync() => _producer.IsValueCreated ? _producer.Value.DisposeAsync() : ValueTask.CompletedTask;
 
-    /// <summary>
-    /// A dead letter is larger than its record, so its topic accepts the largest records that the broker's settings allow.
-    /// </summary>
+    /// <summary>Creates the topic with the largest size limit that the broker allows: a dead letter exceeds its record.</summary>
     private async Task EnsureAsync(string topic)
     {
         for (int bytesMax = Limits.BatchBytesMax; ; bytesMax /= 2)
@@ -48,7 +46,7 @@ internal sealed class DeadLetterWriter(LogBrokerClient client) : IAsyncDisposabl
             }
             catch (LogBrokerException e) when (e.Reason == ErrorCode.InvalidConfig && bytesMax > Limits.SegmentBytesMin / 2)
             {
-                // The broker's segments or requests are smaller.
+                // The broker's segment or request size is below this limit. Try half of it.
             }
             catch (LogBrokerException e) when (e.Reason == ErrorCode.NotAuthorized)
             {

@@ -2,15 +2,15 @@ using LogBroker.Protocol;
 
 namespace LogBroker.Client;
 
-/// <summary>Why an attempt failed.</summary>
+/// <summary>The failure of one attempt to handle a record.</summary>
 /// <param name="Error">What was thrown.</param>
 /// <param name="IsUnreadable">True when a deserializer threw it, so that the handler was not called.</param>
 internal sealed record AttemptFailure(Exception Error, bool IsUnreadable);
 
-/// <summary>One attempt at a record, whatever its types are.</summary>
+/// <summary>Calls a handler for a record, hiding the handler's key and value types.</summary>
 internal interface IHandlerCall
 {
-    /// <summary>Null when the record was handled. Never throws.</summary>
+    /// <summary>Makes one attempt. Returns its failure, or null when the record was handled. Never throws.</summary>
     Task<AttemptFailure?> TryAsync(PendingRecord pending, int attempt, CancellationToken abort);
 }
 
@@ -30,12 +30,12 @@ internal sealed class HandlerCall<TKey, TValue>(
     {
         var span = ProcessSpan.Start(calls, group, pending.Record, attempt);
         AttemptFailure? failure = Deserialize(pending.Record, out Record<TKey, TValue> typed)
-            ?? await CallAsync(AtOrigin(typed, pending.Origin) with { Attempt = attempt }, abort).ConfigureAwait(false);
+            ?? await CallAsync(WithOrigin(typed, pending.Origin) with { Attempt = attempt }, abort).ConfigureAwait(false);
         span?.End(failure?.Error);
         return failure;
     }
 
-    private static Record<TKey, TValue> AtOrigin(Record<TKey, TValue> record, DeadLetter? origin) => origin is null
+    private static Record<TKey, TValue> WithOrigin(Record<TKey, TValue> record, DeadLetter? origin) => origin is null
         ? record
         : record with { Topic = origin.Topic, Partition = origin.Partition, Offset = origin.Offset, Timestamp = origin.Timestamp };
 

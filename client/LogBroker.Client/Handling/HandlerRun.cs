@@ -4,8 +4,8 @@ using System.Runtime.ExceptionServices;
 namespace LogBroker.Client;
 
 /// <summary>
-/// A group member that passes its records to a handler. One loop reads them and chains them by ordering key; one task per chain handles its
-/// records in order. The consumer commits as usual, but never past <see cref="PartitionWork.FirstPending"/>.
+/// A group member that passes its records to a handler. One loop reads them and links those with the same ordering key into a chain; one
+/// task per chain handles its records in order. The consumer commits as usual, but never past <see cref="PartitionWork.FirstPending"/>.
 /// </summary>
 internal sealed class HandlerRun
 {
@@ -92,7 +92,7 @@ internal sealed class HandlerRun
                 }
                 catch (PollIntervalExceededException)
                 {
-                    // The whole process was paused. The next request rejoins.
+                    // The whole process was paused. The next poll rejoins the group.
                 }
             }
         }
@@ -103,14 +103,14 @@ internal sealed class HandlerRun
         ValueTask space = _budget.WaitAsync(stop);
         if (!space.IsCompletedSuccessfully)
         {
-            // The wait counts as a request: it neither uses up the poll interval nor holds up a rebalance.
+            // Count the wait as a poll, so that it neither uses up the poll interval nor holds up a rebalance.
             await Core.OnPollAsync(stop).ConfigureAwait(false);
         }
 
         await space.ConfigureAwait(false);
     }
 
-    /// <summary>Makes a record pending. That must happen before the next request, which would let its offset be committed.</summary>
+    /// <summary>Makes a record pending. That must happen before the next poll, which would let its offset be committed.</summary>
     private void Dispatch(HeldPartition held, in ConsumedRecord record)
     {
         if (held.Work is not { } work)
@@ -171,6 +171,7 @@ internal sealed class HandlerRun
         _ = _failed.CancelAsync();
     }
 
+    /// <summary>Wraps a rebalance callback, so that work on the revoked or lost partitions ends before it runs.</summary>
     private RebalanceCallback CloseBefore(RebalanceCallback? callback, TimeSpan drainTimeout) =>
         async (consumer, partitions, cancelDrain) =>
     {

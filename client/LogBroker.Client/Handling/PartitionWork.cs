@@ -1,7 +1,7 @@
 namespace LogBroker.Client;
 
 /// <summary>
-/// The pending records of one owned partition: their ordering, and the first one, past which nothing is committed. Thread-safe.
+/// Tracks the records of one owned partition that are read but not yet handled. Nothing is committed past the first one. Thread-safe.
 /// <para>
 /// On revocation, a cutoff is set after the last started record. Records up to the cutoff are finished, so that the next owner repeats
 /// none. A record that fails meanwhile moves the cutoff before itself.
@@ -32,7 +32,7 @@ internal sealed class PartitionWork(HeldPartition held, PendingBudget budget)
 
     public HeldPartition Held => held;
 
-    /// <summary>The results of the done records, if the handler is exactly-once.</summary>
+    /// <summary>The records that an exactly-once handler has produced for the finished input records.</summary>
     public UncommittedResults Results { get; } = new(budget);
 
     /// <summary>The offset of the first record that is not done; <see cref="long.MaxValue"/> when all are.</summary>
@@ -44,7 +44,7 @@ internal sealed class PartitionWork(HeldPartition held, PendingBudget budget)
     /// <summary>Fires when running attempts are aborted; their results no longer count.</summary>
     public CancellationToken Aborted => _abort.Token;
 
-    /// <summary>Adds the next record. True if it waits for no other record, so the caller must start a task for its chain.</summary>
+    /// <summary>Adds the next record. True if it waits for no other record, so the caller must start a task for its ordering key.</summary>
     public bool Add(PendingRecord record)
     {
         lock (_lock)
@@ -138,8 +138,8 @@ internal sealed class PartitionWork(HeldPartition held, PendingBudget budget)
 
     /// <summary>Finishes the records before the cutoff, and drops the others. Returns how many attempts it has left running.</summary>
     /// <param name="drainTimeout">How long that may take before running attempts are cancelled.</param>
-    /// <param name="clock">Measures it.</param>
-    /// <param name="cancelDrain">Ends that wait early.</param>
+    /// <param name="clock">The clock for the timeouts.</param>
+    /// <param name="cancelDrain">Cancels the running attempts before the drain timeout.</param>
     public async Task<int> CloseAsync(TimeSpan drainTimeout, TimeProvider clock, CancellationToken cancelDrain)
     {
         lock (_lock)

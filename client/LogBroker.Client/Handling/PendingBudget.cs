@@ -1,6 +1,6 @@
 namespace LogBroker.Client;
 
-/// <summary>Bounds the records that are read and not done, by number and by bytes. Thread-safe.</summary>
+/// <summary>Bounds the records that are read but not yet handled, by number and by bytes. Thread-safe.</summary>
 internal sealed class PendingBudget(HandlerOptions options)
 {
     private readonly PrefetchBudget _records = new(options.PendingRecordsMax);
@@ -21,7 +21,7 @@ internal sealed class PendingBudget(HandlerOptions options)
         _bytes.Add(bytes);
     }
 
-    /// <summary>Counts the results that wait for their transaction; negative when they leave.</summary>
+    /// <summary>Counts the bytes of an exactly-once handler's uncommitted output. A negative number releases them.</summary>
     public void ChangeResults(long bytes) => _bytes.Remove(-bytes);
 
     public void Release(long bytes)

@@ -1,6 +1,6 @@
 namespace LogBroker.Client;
 
-/// <summary>A record that is read and not done, with memory of its own.</summary>
+/// <summary>A copy of a record that is read but not yet handled.</summary>
 internal sealed class PendingRecord
 {
     public PendingRecord(in ConsumedRecord record, HandlingOrder order)
@@ -28,7 +28,7 @@ internal sealed class PendingRecord
     /// <summary>Its node in the list of the pending records of its partition.</summary>
     public LinkedListNode<PendingRecord> Node { get; }
 
-    /// <summary>The record that waits for this one.</summary>
+    /// <summary>The next record with the same ordering key, which waits for this one.</summary>
     public PendingRecord? Next { get; set; }
 }
 

@@ -65,7 +65,7 @@ internal sealed class RecordAttempts(
         }
     }
 
-    /// <summary>In an exactly-once handler, collects what the calling async method writes from here on.</summary>
+    /// <summary>In an exactly-once handler, collects the records that the calling async method produces from here on.</summary>
     private HandlerResults? CollectResults() => options.ExactlyOnce ? client.HandlerResults = new HandlerResults() : null;
 
     private bool IsFinal(AttemptFailure failure, int attempt) =>

@@ -2,7 +2,7 @@ using LogBroker.Protocol;
 
 namespace LogBroker.Client;
 
-/// <summary>Creates the exceptions for the listeners of a partition's batches.</summary>
+/// <summary>Creates the exceptions for the delivery callbacks and tasks of a partition's failed batches.</summary>
 internal sealed class BatchFailures(ProducerCore core, string topic, int partition)
 {
     /// <summary>

@@ -3,8 +3,8 @@ using LogBroker.Protocol;
 namespace LogBroker.Client;
 
 /// <summary>
-/// The ordered batches of a partition whose listeners have not been notified yet. Guarded by the lock of <see cref="PartitionQueue"/>,
-/// which <see cref="NotifyCompleted"/> takes itself.
+/// The ordered batches of a partition whose listeners (delivery callbacks and tasks) have not been notified yet. Guarded by the lock of
+/// <see cref="PartitionQueue"/>, which <see cref="NotifyCompleted"/> takes itself.
 /// </summary>
 internal sealed class BatchNotifier(ProducerCore core, Lock gate)
 {

@@ -47,7 +47,7 @@ internal sealed class BatchReports(ProducerCore core)
             s.Records, Telemetry.Tags("send", "send", s.Batch.Owner.Topic, s.Batch.Owner.Partition, s.Batch.Server, s.Reason.ToString())));
     }
 
-    /// <summary>Throws if records without a listener have failed since the last call.</summary>
+    /// <summary>Throws if records without a delivery callback or task have failed since the last call.</summary>
     /// <exception cref="LogBrokerException">The first failure, with the number of records.</exception>
     public void ThrowFailures()
     {

@@ -23,7 +23,7 @@ internal sealed class BatchSequence
     /// <summary>The producer id and epoch of the next batch.</summary>
     public ProducerIdentity Identity { get; private set; } = ProducerIdentity.None;
 
-    /// <summary>True while it waits for an identity; nothing may be sent then.</summary>
+    /// <summary>True while it waits for a producer id or epoch; nothing may be sent then.</summary>
     public bool IsAwaitingIdentity { get; private set; }
 
     /// <summary>Assigns the next sequence numbers to a batch.</summary>

@@ -16,7 +16,7 @@ internal sealed class BatchSplit
     private readonly RecordRejection _rejection;
     private readonly Dictionary<string, string> _details;
     private readonly int _bytesMax;
-    private int _listener;
+    private int _deliveryIndex;
 
     public BatchSplit(ProducerCore core, ProducerBatch rejected)
     {
@@ -42,13 +42,13 @@ internal sealed class BatchSplit
         for (int i = 0; record.MoveNext(); i++)
         {
             CarryOverFailures();
-            bool hasListener = _listener < _rejected.Deliveries.Length && _rejected.Deliveries[_listener].Index == i;
+            bool hasListener = _deliveryIndex < _rejected.Deliveries.Length && _rejected.Deliveries[_deliveryIndex].Index == i;
             if (!_rejection.Rejects(i, record))
             {
                 Append(record);
                 if (hasListener)
                 {
-                    Parts[^1].AddMovedDelivery(_rejected.Deliveries[_listener++]);
+                    Parts[^1].AddMovedDelivery(_rejected.Deliveries[_deliveryIndex++]);
                 }
 
                 continue;
@@ -60,7 +60,7 @@ internal sealed class BatchSplit
             firstFailure ??= failure;
             if (hasListener)
             {
-                Parts[^1].AddFailedDelivery(_rejected.Deliveries[_listener++], failure!);
+                Parts[^1].AddFailedDelivery(_rejected.Deliveries[_deliveryIndex++], failure!);
             }
         }
 
@@ -94,9 +94,9 @@ internal sealed class BatchSplit
     /// <summary>Carries over the failures of records that were removed earlier, keeping their notification order.</summary>
     private void CarryOverFailures()
     {
-        while (_listener < _rejected.Deliveries.Length && _rejected.FailureOf(_rejected.Deliveries[_listener]) is { } failure)
+        while (_deliveryIndex < _rejected.Deliveries.Length && _rejected.FailureOf(_rejected.Deliveries[_deliveryIndex]) is { } failure)
         {
-            Parts[^1].AddFailedDelivery(_rejected.Deliveries[_listener++], failure);
+            Parts[^1].AddFailedDelivery(_rejected.Deliveries[_deliveryIndex++], failure);
         }
     }
 

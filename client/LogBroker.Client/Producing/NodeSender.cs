@@ -11,7 +11,7 @@ namespace LogBroker.Client;
 /// </summary>
 internal sealed class NodeSender
 {
-    /// <summary>A larger record is not compressed and sent on the thread of its caller.</summary>
+    /// <summary>The largest record value that may be compressed and sent inline, on the caller's thread.</summary>
     public const int InlineBytesMax = 16 * 1024;
 
     /// <summary>How long a stream may take to end after the last batch.</summary>

@@ -22,7 +22,7 @@ internal static class OversizedRecords
             || Fit(options, record, headers, bytesMax) is not null;
     }
 
-    /// <summary>The options for the record's batch; null when it fits with none.</summary>
+    /// <summary>Returns options with a codec that makes the record fit; null if no codec does.</summary>
     public static ProducerOptions? Fit(ProducerOptions options, in ProducerRecord record, ReadOnlySpan<RecordHeader> headers, int bytesMax)
     {
         if (options.Compression != Compression.None && Fits(options, record, headers, bytesMax))

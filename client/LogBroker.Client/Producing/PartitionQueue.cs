@@ -22,7 +22,7 @@ namespace LogBroker.Client;
 /// </remarks>
 internal sealed class PartitionQueue
 {
-    /// <summary>Stands in for the time where reading the clock is too costly. Linger and backoff are left to the next sweep.</summary>
+    /// <summary>Passed as the current time where reading the clock is too costly. The sweeper then handles linger and backoff.</summary>
     private const long TimeNotRead = -1;
 
     private readonly ProducerCore _core;
@@ -192,8 +192,8 @@ internal sealed class PartitionQueue
         }
     }
 
-    /// <summary>Takes the next batch to send. Any sender other than the owner gets nothing.</summary>
-    /// <param name="sender">That sender.</param>
+    /// <summary>Takes the next batch to send. Any sender other than the partition's current one gets nothing.</summary>
+    /// <param name="sender">The calling sender.</param>
     /// <param name="leaderEpoch">The epoch of the leader that it sends to.</param>
     /// <param name="batch">The batch to send, with a reference that the sender drops.</param>
     /// <param name="attempt">The attempt number, which must be passed back with the response.</param>

@@ -32,7 +32,7 @@ public sealed class Producer : IProducer, IAsyncDisposable
 
     private bool IsTraced => Telemetry.Source.HasListeners() && Options.PropagateTraceContext;
 
-    /// <summary>Takes this producer's records while an exactly-once handler calls it. A transaction's own producer has none.</summary>
+    /// <summary>Collects the records when an exactly-once handler is the caller. Otherwise null, as in a transaction's producer.</summary>
     private HandlerResults? Results => _client.HandlerResults is { IsOpen: true } results && _core.TransactionalId is null ? results : null;
 
     /// <summary>

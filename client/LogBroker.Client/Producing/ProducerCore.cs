@@ -11,7 +11,7 @@ namespace LogBroker.Client;
 internal sealed class ProducerCore : IAsyncDisposable
 {
     /// <summary>
-    /// Added to the ack timeout before an unresponsive stream is aborted, because the server responds at its own timeout.
+    /// Added to the ack timeout before an unresponsive stream is aborted, because the server may take that whole timeout.
     /// </summary>
     private static readonly TimeSpan StreamTimeoutGrace = TimeSpan.FromSeconds(10);
 
@@ -21,7 +21,7 @@ internal sealed class ProducerCore : IAsyncDisposable
     private readonly ConcurrentDictionary<string, TopicQueue> _topics = new(StringComparer.Ordinal);
     private readonly WaitingAppends _waiting;
     private TopicQueue? _lastTopic;
-    private volatile LogBrokerException? _fence;
+    private volatile LogBrokerException? _fencedError;
     private volatile bool _isDisposed;
 
     public ProducerCore(LogBrokerClient client, ProducerOptions options)
@@ -168,7 +168,7 @@ internal sealed class ProducerCore : IAsyncDisposable
         return new ValueTask(_waiting.AppendAsync(GetTopic(topic), record, delivery, cancellation));
     }
 
-    /// <summary>The partition that a record would be written to. Fails as a write would if the topic does not take the record.</summary>
+    /// <summary>The partition that a record would be written to. Fails as a write would if the topic would reject the record.</summary>
     public ValueTask<int> PlaceAsync(string topic, in ProducerRecord record, CancellationToken cancellation) =>
         _waiting.PlaceAsync(GetTopic(topic), record, cancellation);
 
@@ -198,9 +198,9 @@ internal sealed class ProducerCore : IAsyncDisposable
     /// <summary>Stops the producer and fails all its records, because a newer epoch of it exists.</summary>
     public void Fence(LogBrokerException why)
     {
-        if (_fence is null)
+        if (_fencedError is null)
         {
-            _fence = why;
+            _fencedError = why;
             _ = Task.Run(() => CloseTopics(why));
         }
     }
@@ -209,7 +209,7 @@ internal sealed class ProducerCore : IAsyncDisposable
     /// <exception cref="LogBrokerException">It was fenced.</exception>
     public void ThrowIfUnusable()
     {
-        if (_isDisposed || _fence is not null)
+        if (_isDisposed || _fencedError is not null)
         {
             ThrowUnusable();
         }
@@ -302,7 +302,7 @@ internal sealed class ProducerCore : IAsyncDisposable
     private void ThrowUnusable()
     {
         ObjectDisposedException.ThrowIf(_isDisposed, typeof(Producer));
-        throw new LogBrokerException(ErrorCode.ProducerFenced, $"this producer was fenced: {_fence!.Message}", _fence);
+        throw new LogBrokerException(ErrorCode.ProducerFenced, $"this producer was fenced: {_fencedError!.Message}", _fencedError);
     }
 
     private void CloseTopics(LogBrokerException why)

@@ -18,7 +18,7 @@ internal sealed class ProducerIdentities(ProducerCore core)
     {
         if (core.TransactionalId is not null)
         {
-            // Only the end of a transaction brings a new epoch.
+            // A transactional producer gets a new epoch only when its transaction ends, so it cannot repair its sequence.
             core.Fence(core.Reports.FirstFailureEver ?? new LogBrokerException(
                 ErrorCode.UnknownProducer, $"{partition.Topic}/{partition.Partition} has lost the sequence numbers of this transaction"));
             return;

@@ -16,7 +16,7 @@ internal sealed class ProducerSweeper : IAsyncDisposable
     {
         _core = core;
 
-        // Without a linger only retries wait for a sweep.
+        // With a linger of zero, only retries depend on the timer.
         TimeSpan shortestWait = core.Options.Linger > TimeSpan.Zero ? core.Options.Linger : core.Calls.Options.RetryBackoff / 2;
         _period = TimeSpan.FromMilliseconds(Math.Clamp(shortestWait.TotalMilliseconds / 2, 1, 20));
         _timer = core.Clock.CreateTimer(

@@ -14,7 +14,7 @@ internal sealed class RecordRejection
 
     private readonly IReadOnlyList<(int First, int Last)>? _rejectedRanges;
     private readonly bool _isForMissingKeys;
-    private int _range;
+    private int _rangeIndex;
 
     private RecordRejection(LogBrokerException error, IReadOnlyList<(int First, int Last)>? named, bool isForMissingKeys)
     {
@@ -82,12 +82,12 @@ internal sealed class RecordRejection
             return false;
         }
 
-        while (_range < _rejectedRanges.Count && _rejectedRanges[_range].Last < index)
+        while (_rangeIndex < _rejectedRanges.Count && _rejectedRanges[_rangeIndex].Last < index)
         {
-            _range++;
+            _rangeIndex++;
         }
 
-        return _range < _rejectedRanges.Count && _rejectedRanges[_range].First <= index;
+        return _rangeIndex < _rejectedRanges.Count && _rejectedRanges[_rangeIndex].First <= index;
     }
 
     /// <summary>The error message for one of the rejected records.</summary>

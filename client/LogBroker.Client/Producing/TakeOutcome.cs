@@ -1,6 +1,6 @@
 namespace LogBroker.Client;
 
-/// <summary>What the sender of a partition is to do next.</summary>
+/// <summary>The result of asking a partition for its next batch: none, a batch, or that it first needs a producer id or epoch.</summary>
 internal enum TakeOutcome
 {
     Nothing,

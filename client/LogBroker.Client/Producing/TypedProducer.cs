@@ -52,17 +52,17 @@ public sealed class Producer<TKey, TValue> : IProducer<TKey, TValue>, IAsyncDisp
         CancellationToken cancellationToken = default)
     {
         SerializedRecord bytes = SerializedRecord.Rent();
-        bool isHandedOn = false;
+        bool isPending = false;
         try
         {
             ProducerRecord record = Serialize(bytes, key, value, partition, timestamp, headers);
             ValueTask enqueued = Untyped.EnqueueAsync(Topic, record, cancellationToken);
-            isHandedOn = !enqueued.IsCompleted;
-            return isHandedOn ? FinishAsync(enqueued, bytes) : enqueued;
+            isPending = !enqueued.IsCompleted;
+            return isPending ? FinishAsync(enqueued, bytes) : enqueued;
         }
         finally
         {
-            if (!isHandedOn)
+            if (!isPending)
             {
                 bytes.Dispose();
             }

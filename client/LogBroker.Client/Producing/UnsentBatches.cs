@@ -22,7 +22,7 @@ internal enum AppendOutcome
 internal sealed class UnsentBatches(ProducerCore core, TopicQueue topic, PartitionQueue owner, BatchNotifier notifier)
 {
     /// <summary>Memory that a batch takes when it is opened; it takes more as it grows.</summary>
-    private const int FirstBytes = 16 * 1024;
+    private const int InitialBytes = 16 * 1024;
 
     private readonly Queue<ProducerBatch> _sealed = new();
     private ProducerBatch? _open;
@@ -155,7 +155,7 @@ internal sealed class UnsentBatches(ProducerCore core, TopicQueue topic, Partiti
 
     private AppendOutcome OpenBatch(int bytesMax, ref long grantedBytes, out long neededBytes)
     {
-        neededBytes = Math.Min(FirstBytes, bytesMax);
+        neededBytes = Math.Min(InitialBytes, bytesMax);
         if (grantedBytes >= neededBytes)
         {
             neededBytes = grantedBytes;
@@ -224,15 +224,15 @@ internal sealed class UnsentBatches(ProducerCore core, TopicQueue topic, Partiti
         if (bytes > batch.HeldBytes)
         {
             long more = Math.Max(bytes, Math.Min(4 * batch.HeldBytes, batch.BytesMax)) - batch.HeldBytes;
-            bool isTaken = core.Memory.TryReserve(more);
-            if (!isTaken)
+            bool isReserved = core.Memory.TryReserve(more);
+            if (!isReserved)
             {
                 more = bytes - batch.HeldBytes;
                 core.Memory.ForceReserve(more);
             }
 
             batch.HeldBytes += more;
-            if (!isTaken)
+            if (!isReserved)
             {
                 Seal();
                 return;

@@ -193,16 +193,16 @@ internal sealed class WaitingAppends(ProducerCore core)
         }
 
         using var giveUp = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
-        Task taken = core.Memory.ReserveAsync(bytes, giveUp.Token);
-        while (!taken.IsCompleted && TimeLeft(submittedAt) is { TotalMilliseconds: >= 1 } left)
+        Task reserved = core.Memory.ReserveAsync(bytes, giveUp.Token);
+        while (!reserved.IsCompleted && TimeLeft(submittedAt) is { TotalMilliseconds: >= 1 } left)
         {
-            await taken.WaitAsync(left, core.Clock, CancellationToken.None).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            await reserved.WaitAsync(left, core.Clock, CancellationToken.None).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
 
         try
         {
             await giveUp.CancelAsync().ConfigureAwait(false);
-            await taken.ConfigureAwait(false);
+            await reserved.ConfigureAwait(false);
         }
         catch (OperationCanceledException) when (!cancellation.IsCancellationRequested)
         {

@@ -5,8 +5,8 @@ using LogBroker.Protocol;
 namespace LogBroker.Client;
 
 /// <summary>
-/// Iterates over the records of a fetched part, checking each batch's CRC when it reaches it. For one caller at a time. The current record
-/// points into the part's buffer or into the decompression buffer.
+/// Iterates over the records of a fetched part (one partition's batches from a fetch response), checking each batch's CRC when it reaches
+/// it. For one caller at a time. The current record points into the part's buffer or into the decompression buffer.
 /// </summary>
 internal sealed class CompletedFetch(int inflatedBytesMax)
 {
@@ -41,7 +41,7 @@ internal sealed class CompletedFetch(int inflatedBytesMax)
         _isInBatch = false;
     }
 
-    /// <summary>Forgets the part, which the caller finishes.</summary>
+    /// <summary>Detaches the part and returns it. The caller must release it.</summary>
     public FetchedPart End()
     {
         FetchedPart part = Part!;

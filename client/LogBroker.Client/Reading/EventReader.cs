@@ -5,7 +5,8 @@ namespace LogBroker.Client;
 
 /// <summary>
 /// Returns fetched records one by one, and checks the CRC of each batch when it reaches it. For one caller at a time. The current record
-/// points into the fetched part's buffer, which returns to the pool when the caller moves past the part's last record.
+/// points into the buffer of a fetched part (one partition's batches from a response), which returns to the pool when the caller moves past
+/// the part's last record.
 /// </summary>
 internal sealed class EventReader : IAsyncDisposable
 {
@@ -123,8 +124,8 @@ internal sealed class EventReader : IAsyncDisposable
     }
 
     /// <summary>
-    /// An end offset is used as it is, because the broker would reject a lookup of a future one. With an end time the whole partition is
-    /// scanned, because records inside the time window may follow one with a later timestamp.
+    /// The end position to look up. An explicit end offset is not looked up, because the broker would reject a future one. With an end time
+    /// the whole partition is scanned, because records inside the time window may follow one with a later timestamp.
     /// </summary>
     private static Position UntilOnWire(Position until) =>
         until.Kind is PositionKind.Offset or PositionKind.Timestamp ? Position.End : until;

@@ -12,7 +12,7 @@ namespace LogBroker.Client;
 /// <remarks>Only the receive loop changes a cursor in the stream. To move one elsewhere, the send loop ends the stream.</remarks>
 internal sealed class FetchStream(Fetcher fetcher, FetchedPartHandler handler, string server, ServerCursors assigned)
 {
-    /// <summary>The credit lasts for this many responses, so that the server need not wait for its return.</summary>
+    /// <summary>The credit covers this many responses, so that the server need not wait for new credit after each.</summary>
     private const int ResponsesInFlight = 4;
 
     private readonly BrokerCalls _calls = fetcher.Calls;

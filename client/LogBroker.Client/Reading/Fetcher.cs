@@ -3,16 +3,16 @@ using LogBroker.Protocol;
 namespace LogBroker.Client;
 
 /// <summary>
-/// Fetches ahead for one reader. It chooses the server of each partition, with one <see cref="FetchLoop"/> for each server, and moves
-/// partitions to another one. After a restart or a change of leaders it continues at the same offset. Results come in order per partition.
-/// Partitions may be added and removed at any time.
+/// Fetches ahead for one reader. It chooses the server of each partition, with one <see cref="FetchLoop"/> for each server, and moves a
+/// partition when its server changes. After a restart or a change of leaders it continues at the same offset. Results come in order per
+/// partition. Partitions may be added and removed at any time.
 /// </summary>
 internal sealed class Fetcher : IAsyncDisposable
 {
     /// <summary>The number of consecutive leader redirects before a partition backs off.</summary>
     private const int RedirectsMax = 4;
 
-    /// <summary>How long a partition stays with its leader after another replica failed it.</summary>
+    /// <summary>How long a partition stays with its leader after a fetch of it has failed.</summary>
     private static readonly TimeSpan LeaderOnlyTime = TimeSpan.FromSeconds(5);
 
     private readonly FetchedItems _items;
@@ -169,7 +169,7 @@ internal sealed class Fetcher : IAsyncDisposable
         Route([.. cursors], why);
     }
 
-    /// <summary>Releases partitions that another server should serve by now. True when there were any.</summary>
+    /// <summary>Reroutes partitions that another server should serve by now. True when there were any.</summary>
     public bool RerouteMoved(string server, ServerCursors assigned)
     {
         List<PartitionCursor>? gone = null;

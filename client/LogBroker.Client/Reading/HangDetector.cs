@@ -25,7 +25,7 @@ internal sealed class HangDetector(Fetcher fetcher, string server)
     /// <summary>The monotonic time since which a response is awaited.</summary>
     public long Since => Volatile.Read(ref _since);
 
-    /// <summary>Called after the leaders were refreshed, so that <see cref="IsHanging"/> may know more.</summary>
+    /// <summary>Called after the leaders were refreshed, because the result of <see cref="IsHanging"/> may have changed.</summary>
     public Action? OnRefreshed { get; set; }
 
     private TimeProvider Clock => _calls.Options.TimeProvider;

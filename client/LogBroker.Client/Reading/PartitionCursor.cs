@@ -4,7 +4,7 @@ namespace LogBroker.Client;
 
 /// <summary>
 /// The position of a reader in one partition. <see cref="Next"/> belongs to the enumerating caller, the rest to the fetch loop that has the
-/// partition. The two meet only through the queue of <see cref="FetchedItem"/>.
+/// partition. The two communicate only through the queue of <see cref="FetchedItem"/>.
 /// </summary>
 internal sealed class PartitionCursor(TopicPartition partition, long from, long until)
 {

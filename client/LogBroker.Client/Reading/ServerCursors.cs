@@ -1,6 +1,6 @@
 namespace LogBroker.Client;
 
-/// <summary>The partitions that are fetched from one server. Under the fetcher's lock.</summary>
+/// <summary>The partitions that are fetched from one server. Guarded by the lock of <see cref="Fetcher"/>.</summary>
 internal sealed class ServerCursors : List<PartitionCursor>
 {
     /// <summary>True when a partition was added since the last snapshot.</summary>

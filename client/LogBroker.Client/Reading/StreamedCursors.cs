@@ -31,7 +31,7 @@ internal sealed class StreamedCursors(Fetcher fetcher, ServerCursors assigned)
         }
     }
 
-    /// <summary>Adds the partitions to add and remove to a request, and returns all that are routed to this server.</summary>
+    /// <summary>Writes the added and removed partitions into a request, and returns all that are routed to this server.</summary>
     public PartitionCursor[] Update(StreamFetchRequest request)
     {
         // The list is read under the lock: a partition that has just moved to another server must not be added again.

@@ -62,7 +62,7 @@ internal static class TimeText
         return isDate;
     }
 
-    /// <summary>A date where there is one; else a number with so many digits that it is read back as milliseconds.</summary>
+    /// <summary>Writes a date or, outside the range of dates, a number with enough digits to be read back as milliseconds.</summary>
     public static string Format(long timestampMs)
     {
         if (timestampMs < DateMsMin || timestampMs > DateMsMax)

@@ -39,8 +39,8 @@ internal sealed class SearchCalls
         BrokerCalls calls, MetadataCache metadata, SearchRequest request, [EnumeratorCancellation] CancellationToken cancellation)
     {
         var search = new SearchCalls(calls, metadata, request);
-        using var ends = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
-        Task rounds = search.RunRoundsAsync(ends.Token);
+        using var stop = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
+        Task rounds = search.RunRoundsAsync(stop.Token);
         try
         {
             await foreach (SearchResponse response in search._responses.Reader.ReadAllAsync(cancellation).ConfigureAwait(false))
@@ -50,7 +50,7 @@ internal sealed class SearchCalls
         }
         finally
         {
-            await ends.CancelAsync().ConfigureAwait(false);
+            await stop.CancelAsync().ConfigureAwait(false);
             await rounds.ConfigureAwait(false);
         }
     }

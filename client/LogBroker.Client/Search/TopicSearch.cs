@@ -80,7 +80,7 @@ internal sealed class TopicSearch(BrokerCalls calls, MetadataCache metadata, str
             : query.From.Kind == PositionKind.Offset ? query.From.Value
             : null;
 
-        // List the ends first: a time that no record has reached resolves to the end, and must not land before the end listed here.
+        // List the ends first. A start time that no record has reached resolves to the current end, which must not be before them.
         var lookup = new OffsetLookup(calls, metadata);
         IReadOnlyList<ListedOffset> ends = await lookup.ListAsync(topic, until, partitions, cancellation).ConfigureAwait(false);
         IReadOnlyList<ListedOffset> starts = await lookup.ListAsync(

@@ -2,7 +2,7 @@ namespace LogBroker.Client;
 
 /// <summary>
 /// Finds the keys of one table: first where its own partitioner puts them, then where the other stock partitioners do, unless the
-/// partitioner was named. Thread-safe.
+/// application chose the partitioner explicitly. Thread-safe.
 /// </summary>
 internal sealed class KeyFinder(TableCalls calls, string topic, IPartitioner partitioner, bool isExplicit)
 {
@@ -12,7 +12,7 @@ internal sealed class KeyFinder(TableCalls calls, string topic, IPartitioner par
     {
         int count = await calls.PartitionCountAsync(topic, cancellation).ConfigureAwait(false);
         TableLookup first =
-            await calls.LookupsOf(topic, FirstOf(key, count, options), options).GetAsync(key, cancellation).ConfigureAwait(false);
+            await calls.LookupsOf(topic, OwnPartitionOf(key, count, options), options).GetAsync(key, cancellation).ConfigureAwait(false);
         return first.Entry.Found
             ? first
             : (await FindElsewhereAsync(key, count, options, cancellation).ConfigureAwait(false)).FirstOrDefault(first);
@@ -23,12 +23,12 @@ internal sealed class KeyFinder(TableCalls calls, string topic, IPartitioner par
     {
         int count = await calls.PartitionCountAsync(topic, cancellation).ConfigureAwait(false);
         TableLookup[] results = await calls.GetAsync(
-            topic, [.. keys.Select(key => (key, FirstOf(key, count, options)))], options, cancellation).ConfigureAwait(false);
+            topic, [.. keys.Select(key => (key, OwnPartitionOf(key, count, options)))], options, cancellation).ConfigureAwait(false);
         (int At, int Partition)[] others =
         [
             .. Enumerable.Range(0, keys.Length)
                 .Where(at => !results[at].Entry.Found)
-                .SelectMany(at => OthersOf(keys[at], count, options), static (at, partition) => (at, partition)),
+                .SelectMany(at => FallbacksOf(keys[at], count, options), static (at, partition) => (at, partition)),
         ];
         TableLookup[] elsewhere = await calls.GetAsync(
             topic, [.. others.Select(other => (keys[other.At], other.Partition))], options, cancellation).ConfigureAwait(false);
@@ -40,7 +40,9 @@ internal sealed class KeyFinder(TableCalls calls, string topic, IPartitioner par
         return results;
     }
 
-    /// <summary>The partitions in which a key would still be found after a tombstone in its own.</summary>
+    /// <summary>
+    /// The partitions in which a key would still be found after a tombstone in the partition that the table writes it to.
+    /// </summary>
     public async Task<IEnumerable<int>> OtherPartitionsWithAsync(byte[] key, CancellationToken cancellation)
     {
         int count = await calls.PartitionCountAsync(topic, cancellation).ConfigureAwait(false);
@@ -50,14 +52,14 @@ internal sealed class KeyFinder(TableCalls calls, string topic, IPartitioner par
     private async Task<IEnumerable<TableLookup>> FindElsewhereAsync(
         byte[] key, int count, TableReadOptions options, CancellationToken cancellation)
     {
-        TableLookup[] results = await Task.WhenAll(OthersOf(key, count, options)
+        TableLookup[] results = await Task.WhenAll(FallbacksOf(key, count, options)
             .Select(partition => calls.LookupsOf(topic, partition, options).GetAsync(key, cancellation))).ConfigureAwait(false);
         return results.Where(static result => result.Entry.Found);
     }
 
-    private int FirstOf(byte[] key, int count, TableReadOptions options) => (options.Partitioner ?? partitioner).Choose(key, count);
+    private int OwnPartitionOf(byte[] key, int count, TableReadOptions options) => (options.Partitioner ?? partitioner).Choose(key, count);
 
-    private IEnumerable<int> OthersOf(byte[] key, int count, TableReadOptions options) => isExplicit || options.Partitioner is not null
+    private IEnumerable<int> FallbacksOf(byte[] key, int count, TableReadOptions options) => isExplicit || options.Partitioner is not null
         ? []
         : StockPartitioners.All.Select(stock => stock.Choose(key, count)).Except([partitioner.Choose(key, count)]);
 }

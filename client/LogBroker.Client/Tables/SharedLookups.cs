@@ -82,7 +82,7 @@ internal sealed class SharedLookups(KeysRequest request, TimeProvider clock)
         }
         catch (Exception e)
         {
-            // After a timeout, look-ups that began much later have time left and are retried.
+            // After a timeout, only look-ups that began in the first twentieth of the elapsed time fail. Later ones are retried.
             bool isTimeOver = e is ServerUnreachableException or LogBrokerException { IsRetriable: true };
             long lastBegin = isTimeOver ? begin + ((clock.GetTimestamp() - begin) / 20) : long.MaxValue;
             while (ended < lookups.Count && lookups[ended].Begin <= lastBegin)

@@ -123,7 +123,7 @@ public sealed class Table<TKey, TValue> : ITable<TKey, TValue>, IAsyncDisposable
         }
         catch (LogBrokerException e) when (e.Reason is ErrorCode.NotAuthorized or ErrorCode.NotATable)
         {
-            // A tombstone needs only write permission, and any topic accepts it.
+            // The other partitions cannot be checked. That is no error: a tombstone needs only write permission, and any topic accepts it.
         }
         catch (LogBrokerException e)
         {

@@ -82,7 +82,7 @@ internal sealed class TableCalls(BrokerCalls calls, MetadataCache metadata)
     private async IAsyncEnumerable<TableLookup> ScanOneAsync(
         TableScanRequest request, TableReadOptions options, [EnumeratorCancellation] CancellationToken cancellation)
     {
-        var retry = new Walk(this, new TopicPartition(request.Topic, request.Partition), options, Clock.GetTimestamp(), cancellation);
+        var retry = new RetryState(this, new TopicPartition(request.Topic, request.Partition), options, Clock.GetTimestamp(), cancellation);
         for (bool isOver = false; !isOver;)
         {
             string server = await retry.ServerAsync().ConfigureAwait(false);
@@ -148,7 +148,7 @@ internal sealed class TableCalls(BrokerCalls calls, MetadataCache metadata)
             AllowFollower = options.AllowFollowers,
         };
         request.Keys.Add(keys.Select(static k => UnsafeByteOperations.UnsafeWrap(k)));
-        var retry = new Walk(this, partition, options, begin, cancellation);
+        var retry = new RetryState(this, partition, options, begin, cancellation);
         while (true)
         {
             string server = await retry.ServerAsync().ConfigureAwait(false);
@@ -177,7 +177,7 @@ internal sealed class TableCalls(BrokerCalls calls, MetadataCache metadata)
     }
 
     /// <summary>The retry state of one request, which tries one server after another until its deadline.</summary>
-    private sealed class Walk(
+    private sealed class RetryState(
         TableCalls owner, TopicPartition partition, TableReadOptions options, long begin, CancellationToken cancellation)
     {
         private readonly BrokerCalls _calls = owner.Calls;

@@ -3,8 +3,8 @@ using LogBroker.Protocol;
 namespace LogBroker.Client;
 
 /// <summary>
-/// Records, and perhaps a consumer's offsets, that count together or not at all; from <see cref="TransactionalProducer"/>. Disposing of it
-/// without <see cref="CommitAsync"/> aborts it. Once a record has failed, it can only abort.
+/// A set of records, and optionally a consumer's offsets, that are committed atomically; created by <see cref="TransactionalProducer"/>.
+/// Disposing of it without <see cref="CommitAsync"/> aborts it. Once a record has failed, it can only abort.
 /// </summary>
 /// <remarks>Any number of threads may write, but their calls must have returned before it is committed or aborted.</remarks>
 public sealed class Transaction : IAsyncDisposable
@@ -97,7 +97,7 @@ public sealed class Transaction : IAsyncDisposable
         }
     }
 
-    /// <summary>Writes the records and the consumer's offsets side by side, then commits. When it returns, the commit is durable.</summary>
+    /// <summary>Writes the records and the consumer's offsets in parallel, then commits. When it returns, the commit is durable.</summary>
     /// <param name="cancellationToken">Ends the wait. The transaction may still commit: call again to find out.</param>
     /// <exception cref="TransactionAbortedException">It was aborted. The producer can begin the next one.</exception>
     /// <exception cref="ProducerFencedException">It was aborted, and the producer cannot be used any more.</exception>
@@ -112,7 +112,7 @@ public sealed class Transaction : IAsyncDisposable
         }
 
         LogBrokerException? failure = _stage == Stage.Open ? await TryPrepareAsync(cancellationToken).ConfigureAwait(false) : null;
-        failure ??= _stage == Stage.Committing ? await TryDecideAsync(cancellationToken).ConfigureAwait(false) : null;
+        failure ??= _stage == Stage.Committing ? await TryCommitAsync(cancellationToken).ConfigureAwait(false) : null;
         if (failure is not null)
         {
             await TryAbortAsync(cancellationToken).ConfigureAwait(false);
@@ -147,7 +147,7 @@ public sealed class Transaction : IAsyncDisposable
         }
     }
 
-    /// <summary>Completes an end that the coordinator has not confirmed, before the next transaction begins.</summary>
+    /// <summary>Repeats a commit or abort that the coordinator has not confirmed, before the next transaction begins.</summary>
     internal Task SettleAsync(CancellationToken cancellation) => _stage switch
     {
         Stage.Open => throw new InvalidOperationException(
@@ -205,7 +205,7 @@ public sealed class Transaction : IAsyncDisposable
     }
 
     /// <summary>Asks the coordinator to commit. Returns null, or why the transaction is certainly not committed.</summary>
-    private async Task<LogBrokerException?> TryDecideAsync(CancellationToken cancellation)
+    private async Task<LogBrokerException?> TryCommitAsync(CancellationToken cancellation)
     {
         try
         {
@@ -221,7 +221,8 @@ public sealed class Transaction : IAsyncDisposable
         }
         catch (LogBrokerException e)
         {
-            // Even a fence says nothing about an earlier attempt: the coordinator remembers only the id's last transaction.
+            // Even if the producer is fenced, an earlier attempt may have committed: the coordinator remembers only the last transaction of
+            // a transactional id.
             throw new OutcomeUnknownException($"the transaction may or may not be committed: {e.Message}", e);
         }
     }
@@ -237,7 +238,7 @@ public sealed class Transaction : IAsyncDisposable
         catch (Exception e) when (
             e is OperationCanceledException or ObjectDisposedException or LogBrokerException and not ProducerFencedException)
         {
-            // It stays in the stage Aborting.
+            // The stage stays Aborting, so the abort is repeated before the next transaction.
         }
     }
 

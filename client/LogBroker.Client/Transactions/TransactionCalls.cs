@@ -29,7 +29,7 @@ internal static class TransactionCalls
 
     /// <param name="calls">The client's calls.</param>
     /// <param name="id">The transactional id.</param>
-    /// <param name="onlyExisting">True for operators, whose lookups must not enable transactions in a cluster.</param>
+    /// <param name="onlyExisting">True for admin calls, whose lookups must not enable transactions in a cluster.</param>
     public static CoordinatorCalls CoordinatorOf(BrokerCalls calls, string id, bool onlyExisting) => new(
         calls,
         $"transactional id {ShownValue.Of(id)}",

@@ -4,7 +4,7 @@ using WireProducer = LogBroker.Protocol.V1.TransactionalProducer;
 
 namespace LogBroker.Client;
 
-/// <summary>A consumer's part in one transaction: its offsets are sent with it, and count if it commits.</summary>
+/// <summary>The consumer offsets of one transaction. They are sent to the group's coordinator and take effect on commit.</summary>
 internal abstract class TransactionOffsets(ConsumerCore consumer)
 {
     private PendingCommit[] _sent = [];
@@ -51,7 +51,7 @@ internal abstract class TransactionOffsets(ConsumerCore consumer)
         ErrorCode.NotAssigned, $"group {ShownValue.Of(consumer.Options.GroupId)} has moved a partition whose records were being processed");
 }
 
-/// <summary>The offsets of all records that a consumer has returned. After an abort it returns them again.</summary>
+/// <summary>The offsets of all records that a consumer has returned to the application. An abort rewinds the consumer.</summary>
 internal sealed class ReturnedOffsets(ConsumerCore consumer) : TransactionOffsets(consumer)
 {
     public override void OnAborted()

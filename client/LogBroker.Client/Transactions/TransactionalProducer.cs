@@ -22,7 +22,7 @@ public sealed class TransactionalProducer : IAsyncDisposable
     private Producer? _records;
     private WireProducer? _identity;
     private Transaction? _current;
-    private ProducerFencedException? _fence;
+    private ProducerFencedException? _fencedError;
     private bool _isDisposed;
 
     internal TransactionalProducer(LogBrokerClient client, TransactionOptions options)
@@ -96,7 +96,7 @@ public sealed class TransactionalProducer : IAsyncDisposable
         }
         catch (LogBrokerException e) when (e.Reason is ErrorCode.ProducerFenced or ErrorCode.InvalidProducerIdMapping)
         {
-            throw _fence = new ProducerFencedException(e.Message, e);
+            throw _fencedError = new ProducerFencedException(e.Message, e);
         }
     }
 
@@ -110,11 +110,11 @@ public sealed class TransactionalProducer : IAsyncDisposable
         }
     }
 
-    /// <summary>Completes the previous transaction's end, and gets a producer id if there is none yet.</summary>
+    /// <summary>Completes the previous transaction's unconfirmed commit or abort, and gets a producer id if there is none yet.</summary>
     internal async ValueTask SettleAsync(CancellationToken cancellation)
     {
         ObjectDisposedException.ThrowIf(_isDisposed, this);
-        if (_fence is { } fence)
+        if (_fencedError is { } fence)
         {
             throw new ProducerFencedException(fence.Message, fence);
         }
@@ -128,8 +128,8 @@ public sealed class TransactionalProducer : IAsyncDisposable
             .ConfigureAwait(false);
     }
 
-    /// <param name="offsets">The offsets that it also commits; null for none.</param>
-    /// <param name="options">Replaces the options of its records; null keeps them.</param>
+    /// <param name="offsets">The consumer offsets that the transaction also commits; null for none.</param>
+    /// <param name="options">The producer options for its records; null keeps the current ones.</param>
     /// <param name="cancellation">Ends the wait.</param>
     internal async ValueTask<Transaction> BeginAsync(TransactionOffsets? offsets, ProducerOptions? options, CancellationToken cancellation)
     {

@@ -32,7 +32,9 @@ public enum TransactionState
 /// <param name="ProducerEpoch">Its current epoch.</param>
 /// <param name="Timeout">How long a transaction may stay open.</param>
 /// <param name="Started">When its open or last transaction began; null before the first.</param>
-/// <param name="Partitions">Those of the open transaction; without one, those that may not know of the last one's end.</param>
+/// <param name="Partitions">
+/// The partitions of the open transaction; if none is open, those that may still lack the last transaction's marker.
+/// </param>
 public sealed record TransactionDescription(
     string TransactionalId, TransactionState State, long ProducerId, int ProducerEpoch, TimeSpan Timeout, DateTimeOffset? Started,
     IReadOnlyList<TopicPartition> Partitions);
@@ -78,7 +80,7 @@ public sealed class TransactionsAdmin
                 .ConfigureAwait(false));
 
     /// <summary>Aborts an id's open transaction in all its partitions, and fences its producer. Changes nothing if none is open.</summary>
-    /// <returns>The id as it was before.</returns>
+    /// <returns>The id's description from before the abort.</returns>
     /// <exception cref="LogBrokerException">With <see cref="ErrorCode.UnknownTransactionalId"/> if it does not exist.</exception>
     public async Task<TransactionDescription> AbortAsync(string transactionalId, CancellationToken cancellationToken = default) => Of(
         await CoordinatorOf(transactionalId).CallAsync(

@@ -1,6 +1,6 @@
 namespace LogBroker.Client;
 
-/// <summary>A record that an exactly-once handler has written, with memory of its own.</summary>
+/// <summary>A result: a copy of a record that an exactly-once handler has produced, kept for a later transaction.</summary>
 /// <param name="Topic">Its topic.</param>
 /// <param name="Record">The record.</param>
 /// <param name="Options">The options of the producer that the handler called.</param>
@@ -22,7 +22,7 @@ internal sealed class HandlerResults
     /// <summary>False after the attempt. A task that the handler has left running then writes outside the transaction.</summary>
     public bool IsOpen => !_isClosed;
 
-    /// <summary>Checks a record as its producer would, so that the handler gets the error and not the transaction.</summary>
+    /// <summary>Adds a record. It is validated now, so that an invalid one fails the handler's call, not the transaction.</summary>
     /// <exception cref="LogBrokerException">The record is too large, or its topic or partition does not exist.</exception>
     /// <exception cref="InvalidOperationException">The record has a condition.</exception>
     public async ValueTask<ProduceReceipt> AddAsync(ProducerCore producer, string topic, ProducerRecord record, CancellationToken cancel)

@@ -3,9 +3,9 @@ using LogBroker.Protocol;
 namespace LogBroker.Client;
 
 /// <summary>
-/// Replaces the offset commits of an exactly-once handler with transactions that also hold the results of the records before those offsets.
-/// After an abort the results stay, and the next commit writes them again. The group fences a former owner of a partition (KIP-447), so
-/// each run has a transactional id of its own. Called under the consumer's commit lock.
+/// Commits the offsets of an exactly-once handler in transactions, together with the results (the records that the handler has produced) of
+/// the input before those offsets. After an abort the results stay in memory, and the next commit writes them again. The group fences a
+/// former owner of a partition (KIP-447), so each run can use a random transactional id. Called under the consumer's commit lock.
 /// </summary>
 /// <param name="client">The handler's client.</param>
 /// <param name="group">The handler's group.</param>
@@ -15,13 +15,13 @@ internal sealed class HandlerTransactions(LogBrokerClient client, string group, 
     /// <summary>Results are visible only after their commit, so commits are more frequent than usual.</summary>
     public static readonly TimeSpan CommitIntervalMax = TimeSpan.FromMilliseconds(100);
 
-    /// <summary>Small, so that a transaction ends well within its timeout. One record's results are never split.</summary>
+    /// <summary>Small, so that a transaction ends well within its timeout. One input record's results are never split.</summary>
     private const long TransactionBytes = 1024 * 1024;
 
     private TransactionalProducer _producer = CreateProducer(client, group);
 
     /// <summary>Commits offsets with their results.</summary>
-    /// <exception cref="LogBrokerException">Some are not known to be committed.</exception>
+    /// <exception cref="LogBrokerException">Some offsets were not committed, or their outcome is unknown.</exception>
     public async Task CommitAsync(ConsumerCore consumer, Func<List<PendingCommit>> getOffsets, TimeSpan limit, CancellationToken cancel)
     {
         using var timeout = new CancellationTokenSource(limit, client.Options.TimeProvider);
@@ -33,7 +33,7 @@ internal sealed class HandlerTransactions(LogBrokerClient client, string group, 
             List<PendingCommit> left = getOffsets();
             while (left.Count > 0)
             {
-                left = await CommitSomeAsync(consumer, left, either.Token).ConfigureAwait(false);
+                left = await CommitOneAsync(consumer, left, either.Token).ConfigureAwait(false);
             }
         }
         catch (OperationCanceledException e) when (!cancel.IsCancellationRequested)
@@ -49,11 +49,11 @@ internal sealed class HandlerTransactions(LogBrokerClient client, string group, 
 
     public ValueTask DisposeAsync() => _producer.DisposeAsync();
 
-    /// <summary>A crashed instance holds up the readers of its results for this timeout at most, as in Kafka Streams.</summary>
+    /// <summary>The timeout is short, as in Kafka Streams: a crashed instance blocks committed readers until it expires.</summary>
     private static TransactionalProducer CreateProducer(LogBrokerClient client, string group) => client.CreateTransactionalProducer(
         new TransactionOptions { TransactionalId = $"{group}-{Guid.NewGuid():N}", Timeout = TimeSpan.FromSeconds(10) });
 
-    /// <summary>The options of the handler's producer, as far as a transaction can follow them.</summary>
+    /// <summary>The options of the handler's producer, with the overrides that a transaction needs.</summary>
     private static ProducerOptions ForTransactions(ProducerOptions options) =>
         options with { Acks = Acks.Quorum, EnableIdempotence = true, CompressOversizedRecords = true, PropagateTraceContext = false };
 
@@ -68,12 +68,12 @@ internal sealed class HandlerTransactions(LogBrokerClient client, string group, 
         }
         catch (LogBrokerException)
         {
-            // The commit fails, and says whether another attempt can succeed.
+            // The transaction remembers the failure. Its commit then throws, and reports whether a retry can succeed.
         }
     }
 
-    /// <summary>Commits one transaction. Returns the offsets that it has not reached.</summary>
-    private async Task<List<PendingCommit>> CommitSomeAsync(ConsumerCore consumer, List<PendingCommit> offsets, CancellationToken cancel)
+    /// <summary>Commits one transaction. Returns the offsets whose results did not all fit into it.</summary>
+    private async Task<List<PendingCommit>> CommitOneAsync(ConsumerCore consumer, List<PendingCommit> offsets, CancellationToken cancel)
     {
         var results = new List<HandlerResult>();
         long bytesLeft = TransactionBytes;
@@ -96,7 +96,7 @@ internal sealed class HandlerTransactions(LogBrokerClient client, string group, 
         }
         catch (ProducerFencedException)
         {
-            // An operator has aborted it, or the id has expired. Nothing of it counts, so a new producer can write it again.
+            // An operator has aborted the transaction, or the id has expired. Nothing was committed, so a new producer can retry.
             await _producer.DisposeAsync().ConfigureAwait(false);
             _producer = CreateProducer(client, group);
             return offsets;

@@ -1,6 +1,9 @@
 namespace LogBroker.Client;
 
-/// <summary>The results of one partition's handled records, from the end of their handler to their commit. Thread-safe.</summary>
+/// <summary>
+/// The records that an exactly-once handler has produced for one input partition ("results"), by input offset. They are kept from the
+/// handler's return until their transaction commits. Thread-safe.
+/// </summary>
 internal sealed class UncommittedResults(PendingBudget budget)
 {
     /// <summary>The memory of a result besides its key, value and headers.</summary>
@@ -15,14 +18,15 @@ internal sealed class UncommittedResults(PendingBudget budget)
     {
         lock (_lock)
         {
-            // A reset to an earlier offset can bring an offset again.
+            // After a seek to an earlier offset, the same offset can be handled again.
             _byOffset[offset] = _byOffset.TryGetValue(offset, out HandlerResult[]? earlier) ? [.. earlier, .. results] : results;
             Reserve(BytesOf(results));
         }
     }
 
     /// <summary>
-    /// Adds the results of the records before an offset to a list, until the bytes are used up. Returns the offset that covers those.
+    /// Copies the results of the input records before <paramref name="offset"/> to a list, until <paramref name="bytesLeft"/> is used up.
+    /// Returns the offset to commit with the copied results.
     /// </summary>
     public long CopyBefore(long offset, List<HandlerResult> into, ref long bytesLeft)
     {
@@ -55,7 +59,7 @@ internal sealed class UncommittedResults(PendingBudget budget)
         }
     }
 
-    /// <summary>Releases the budget, because the partition's last commit may never come. The results stay for that commit.</summary>
+    /// <summary>Releases the memory budget now, because the partition's final commit may never come. Keeps the results for it.</summary>
     public void Close()
     {
         lock (_lock)

@@ -7,7 +7,8 @@ namespace LogBroker.Client;
 
 /// <summary>
 /// Replays the dead letters of one group and one topic. It reads as a member of a group of its own, so that replays that run at the same
-/// time share the work. It stops where the dead-letter topic ended at its start, because records that fail again are appended there.
+/// time share the work. It stops at the end offsets that the dead-letter topic had when the replay started, because records that fail again
+/// are appended there.
 /// </summary>
 internal sealed class DeadLetterReplay
 {
@@ -62,7 +63,8 @@ internal sealed class DeadLetterReplay
         var result = new ReplayResult(0, 0);
         if (await FindRangeAsync(cancellation).ConfigureAwait(false) is { } range)
         {
-            // This stores what a crashed replay has committed. A missing permission fails here, before any record is handled.
+            // Checkpoint the offsets that an earlier, crashed replay has committed. A missing permission fails here, before any record is
+            // handled.
             await _checkpoints.SaveAsync(range, cancellation).ConfigureAwait(false);
             if (range.Partitions.Any())
             {
@@ -89,7 +91,7 @@ internal sealed class DeadLetterReplay
         var consumer = new ConsumerOptions { GroupId = ReplayGroup, Topics = [_deadLetterTopic], CommitInterval = ProgressInterval };
         var run = new HandlerRun(_client, consumer, _options, call) { Replay = range };
         using var stop = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
-        Task[] tasks = [run.RunAsync(stop.Token), UntilCommittedAsync(range, stop.Token)];
+        Task[] tasks = [run.RunAsync(stop.Token), WaitForCommitsAsync(range, stop.Token)];
         Task first = await Task.WhenAny(tasks).ConfigureAwait(false);
         await stop.CancelAsync().ConfigureAwait(false);
         await Task.WhenAll(tasks).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
@@ -99,7 +101,7 @@ internal sealed class DeadLetterReplay
         return new ReplayResult(run.Attempts.Handled, run.Attempts.DeadLettered);
     }
 
-    private async Task UntilCommittedAsync(ReplayRange range, CancellationToken cancellation)
+    private async Task WaitForCommitsAsync(ReplayRange range, CancellationToken cancellation)
     {
         while (range.Partitions.Any())
         {
@@ -114,7 +116,7 @@ internal sealed class DeadLetterReplay
         await _checkpoints.SaveAsync(await SkipCommittedAsync(range, limit.Token).ConfigureAwait(false), limit.Token).ConfigureAwait(false);
     }
 
-    /// <summary>Null when there is no dead-letter topic.</summary>
+    /// <summary>Returns the offsets that are left to replay; null when there is no dead-letter topic.</summary>
     private async Task<ReplayRange?> FindRangeAsync(CancellationToken cancellation)
     {
         TopicMetadata topic;
@@ -143,7 +145,7 @@ internal sealed class DeadLetterReplay
         long[] next = [.. range.From.Select(Next)];
         foreach (int p in range.Partitions.Where(p => next[p] == range.From[p]))
         {
-            // The group never commits past the markers and aborted records at the end of a range.
+            // The group never commits past the transaction markers and aborted records at the end of a range.
             bool hasRecords = await _client
                 .ReadAsync(_deadLetterTopic, Position.At(next[p]), Position.At(range.Until[p]), [p], cancellationToken: cancellation)
                 .AnyAsync(cancellation).ConfigureAwait(false);
