@@ -7,7 +7,7 @@ namespace LogBroker.Cli;
 /// <summary>Runs the program once. Every failure ends as a line on stderr and an <see cref="ExitCode"/>.</summary>
 internal static class CliApp
 {
-    /// <summary>Response files are disabled, because a position may begin with @.</summary>
+    /// <summary>Response files (<c>@file</c>) are disabled, because a log position such as <c>@-1h</c> begins with @.</summary>
     public static readonly ParserConfiguration Parsing = new() { ResponseFileTokenReplacer = null, EnablePosixBundling = true };
 
     /// <summary>Runs a command line.</summary>

@@ -51,7 +51,7 @@ internal sealed class CommandTree
         Root.Subcommands.Add(VersionCommand.Create());
     }
 
-    /// <summary>The program.</summary>
+    /// <summary>The root command, <c>logbroker</c>.</summary>
     public RootCommand Root { get; }
 
     /// <summary><c>--help</c>.</summary>

@@ -9,7 +9,7 @@ namespace LogBroker.Cli;
 /// </summary>
 internal static class KafkaPortProbe
 {
-    /// <summary>Size 10, API 18 (ApiVersions), version 0, a correlation id, and no client id. It needs no authentication.</summary>
+    /// <summary>A Kafka request that needs no authentication: size 10, ApiVersions (18) v0, correlation id "port", no client id.</summary>
     private static readonly byte[] Request = [0, 0, 0, 10, 0, 18, 0, 0, .. "port"u8, 0xFF, 0xFF];
 
     /// <summary>True when the server of the failed call responds to a Kafka request in plaintext.</summary>

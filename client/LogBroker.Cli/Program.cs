@@ -22,8 +22,8 @@ if (args is ["version"] or ["--version"])
     return 0;
 }
 
-// The first Ctrl-C, SIGTERM or SIGHUP stops the command gracefully; the second ends the process immediately. Wrappers such as
-// timeout forward a signal that the terminal has already sent to both, so signals within 300 ms count as one.
+// The first Ctrl-C, SIGTERM or SIGHUP stops the command gracefully; the second ends the process immediately. Signals within 300 ms count as
+// one, because a wrapper such as timeout forwards a signal that the terminal has already sent to this process too.
 using var interrupted = new CancellationTokenSource();
 long firstAt = 0;
 void Interrupt(PosixSignalContext signal)

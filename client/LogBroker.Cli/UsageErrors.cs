@@ -39,7 +39,9 @@ internal static class UsageErrors
     private static ParseError MostRelevant(ParseResult parsed) =>
         parsed.Errors.FirstOrDefault(e => e.SymbolResult is OptionResult { IdentifierToken: not null }) ?? parsed.Errors[0];
 
-    /// <summary>Finds an unknown option that the parser took for an argument. With <c>--</c> it counts as an argument.</summary>
+    /// <summary>
+    /// Finds an unknown option that the parser took for an argument. Returns null if the line has <c>--</c>, which allows that.
+    /// </summary>
     public static string? UnknownOption(ParseResult parsed)
     {
         if (parsed.Tokens.Any(t => t.Type == TokenType.DoubleDash))

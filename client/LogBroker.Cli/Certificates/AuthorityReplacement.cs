@@ -6,9 +6,9 @@ using LogBroker.Protocol;
 namespace LogBroker.Cli;
 
 /// <summary>
-/// Replaces the CA of a directory in three steps. The files of each step work with those of the step before, so they can be distributed
-/// in any order. Meanwhile ca.next holds the new CA, its key and the old CA. It is written first and deleted last, which makes each
-/// step safe to repeat after a crash.
+/// Replaces the certificate authority (CA) of a certificate directory in three steps. The files of each step work with those of the step
+/// before, so they can be distributed in any order. During the replacement, the file ca.next holds the new CA, its key and the old CA. That
+/// file is written first and deleted last, which makes each step safe to repeat after a crash.
 /// </summary>
 internal sealed class AuthorityReplacement(CertificateDirectory directory)
 {
@@ -29,21 +29,21 @@ internal sealed class AuthorityReplacement(CertificateDirectory directory)
             Write(StateFile, PemOf([created, trusted[0]]) + KeyOf(created), isSecret: true);
         }
 
-        Trust(trusted.Union([ReadState().Next]));
+        WriteTrustFiles(trusted.Union([ReadState().Next]));
     }
 
-    /// <summary>Makes the new CA the issuing one, and returns the holders that need a certificate from it.</summary>
+    /// <summary>Makes the new CA the issuing one, and returns the nodes and clients that need a certificate from it.</summary>
     public CertificateHolder[] Activate()
     {
         (X509Certificate2 next, _) = ReadState();
         CertificateHolder[] holders = Holders();
         if (TrustFiles().FirstOrDefault(file => !PemFiles.ReadCertificates(file).Contains(next)) is { } outdated)
         {
-            throw TooEarly($"{outdated} does not have the new CA", "prepare");
+            throw MissingStepError($"{outdated} does not have the new CA", "prepare");
         }
 
         Write(directory.AuthorityKeyFile, KeyOf(next), isSecret: true);
-        Trust(PemFiles.ReadCertificates(directory.AuthorityFile).Prepend(next).Distinct());
+        WriteTrustFiles(PemFiles.ReadCertificates(directory.AuthorityFile).Prepend(next).Distinct());
         return holders;
     }
 
@@ -53,14 +53,14 @@ internal sealed class AuthorityReplacement(CertificateDirectory directory)
         (X509Certificate2 next, X509Certificate2 old) = ReadState();
         if (Array.Find(directory.Names(), name => directory.CertificateOf(name).Issuer != next.Subject) is { } outdated)
         {
-            throw TooEarly($"{directory.PathOf(outdated)} has no certificate of the new CA", "issue");
+            throw MissingStepError($"{directory.PathOf(outdated)} has no certificate of the new CA", "issue");
         }
 
-        Trust(PemFiles.ReadCertificates(directory.AuthorityFile).Except([old]));
+        WriteTrustFiles(PemFiles.ReadCertificates(directory.AuthorityFile).Except([old]));
         File.Delete(StateFile);
     }
 
-    private static CliException TooEarly(string problem, string step) =>
+    private static CliException MissingStepError(string problem, string step) =>
         CliException.Usage(problem, $"nothing was changed; first run: logbroker certs replace-ca {step}");
 
     private static string PemOf(IEnumerable<X509Certificate2> all) => string.Concat(all.Select(one => one.ExportCertificatePem() + "\n"));
@@ -84,11 +84,11 @@ internal sealed class AuthorityReplacement(CertificateDirectory directory)
         [directory.AuthorityFile, .. directory.Names().Select(name => directory.PathOf(name, PemFiles.AuthorityName))];
 
     private (X509Certificate2 Next, X509Certificate2 Old) ReadState() =>
-        !File.Exists(StateFile) ? throw TooEarly($"no replacement of the CA is in progress in {directory.Root}", "prepare")
+        !File.Exists(StateFile) ? throw MissingStepError($"no replacement of the CA is in progress in {directory.Root}", "prepare")
         : PemFiles.ReadCertificates(StateFile) is [_, var old] ? (PemFiles.ReadIdentity(StateFile, StateFile).TargetCertificate, old)
         : throw new InvalidDataException($"{StateFile} must have two certificates");
 
-    private void Trust(IEnumerable<X509Certificate2> authorities)
+    private void WriteTrustFiles(IEnumerable<X509Certificate2> authorities)
     {
         string pem = PemOf(authorities);
         Array.ForEach(TrustFiles(), file => Write(file, pem, isSecret: false));

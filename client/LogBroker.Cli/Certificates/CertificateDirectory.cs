@@ -5,7 +5,7 @@ using LogBroker.Protocol;
 
 namespace LogBroker.Cli;
 
-/// <summary>The directory of <c>certs</c>: the CA's files, and a subdirectory for each node and client.</summary>
+/// <summary>The directory that the <c>certs</c> commands manage: the CA's files, and a subdirectory for each node and client.</summary>
 internal sealed class CertificateDirectory(string root)
 {
     public string Root => root;
@@ -38,7 +38,9 @@ internal sealed class CertificateDirectory(string root)
                 $"{PathOf(name)} has the certificate of {ShownValue.Of(certificate.Subject)}, not of {name}; move it out of {root}");
     }
 
-    /// <summary>Returns the subject to issue for, with its earlier hosts included; null if no file or host is missing.</summary>
+    /// <summary>
+    /// Returns null if the wanted certificate is complete. Otherwise returns the subject to issue, keeping its old hosts.
+    /// </summary>
     public CertificateHolder? MissingOf(CertificateHolder wanted)
     {
         if (!HasCertificate(wanted.Name))

@@ -9,7 +9,7 @@ namespace LogBroker.Cli;
 /// <param name="Hosts">The names and addresses of a node.</param>
 internal sealed partial record CertificateHolder(string Name, int? Node, IReadOnlyList<string> Hosts)
 {
-    /// <summary>The first administrator.</summary>
+    /// <summary>The user name of the first administrator.</summary>
     public const string Admin = "admin";
 
     /// <summary>Creates a node's subject, which also covers the loopback addresses.</summary>

@@ -13,7 +13,7 @@ internal sealed class CertificateOptions
     public Option<long?> Days { get; } =
         Options.Number("--days", null, "N", $"Validity period in days; default {DaysDefault}.", 1, CertificateAuthority.ValidityDays);
 
-    /// <summary>The action of a command that works in the directory.</summary>
+    /// <summary>Creates a command action that runs <paramref name="work"/> on the <c>--out</c> directory and reports file errors.</summary>
     public CommandAction InDirectory(Action<CommandContext, CertificateDirectory> work) => (context, _) =>
     {
         string root = context.Arguments.GetValue(Out) ?? "certs";

@@ -9,7 +9,7 @@ internal static class ClusterQuery
     /// <param name="context">The command's context.</param>
     /// <param name="topic">The topic whose partitions are wanted; null for all.</param>
     /// <param name="ct">Cancels the query.</param>
-    /// <param name="previous">The previous result of a polling command; its nodes may have replaced the bootstrap servers.</param>
+    /// <param name="previous">A polling command's last result. Its nodes are used too, as the bootstrap servers may be gone.</param>
     /// <exception cref="LogBrokerException">No node responds, or a node rejects the request.</exception>
     public static async Task<ClusterView> RunAsync(
         CommandContext context, string? topic, CancellationToken ct, ClusterView? previous = null)

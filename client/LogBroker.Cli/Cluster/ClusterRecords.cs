@@ -41,7 +41,7 @@ internal static class ClusterRecords
         { "openPorts", OpenPortRecords(view) },
     };
 
-    /// <summary>The ports that other machines reach without encryption or authentication. They do not count against the health.</summary>
+    /// <summary>Describes the ports that other machines can reach without encryption or authentication. Health ignores them.</summary>
     public static IEnumerable<(int NodeId, string Sentence)> OpenPorts(ClusterView view) =>
         view.Nodes.SelectMany(node => (node.Status?.OpenPorts ?? []).Select(sentence => (node.NodeId, sentence)));
 

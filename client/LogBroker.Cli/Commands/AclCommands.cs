@@ -109,7 +109,7 @@ internal static class AclCommands
         return options.AddTo(command, isFilter: true);
     }
 
-    /// <summary>A rule for <c>shop*</c> would be stored but match nothing.</summary>
+    /// <summary>Rejects a name such as <c>shop*</c>: the broker would store the rule, but it would match nothing.</summary>
     private static void RequireNoWildcard(AccessRule rule)
     {
         if (rule.Name.EndsWith('*') && (rule.Name != AccessRule.Any || rule.Pattern == AccessPattern.Prefixed))

@@ -26,14 +26,14 @@ internal static class CertsCreateCommand
             {
                 ParseResult given = context.Arguments;
                 NodeEntry[] cluster = given.GetValue(nodes) is { } list ? NodeEntry.Parse(list, nodes.Name, requiresIds: false) : [];
-                NodeEntry[] more = [.. given.GetRequiredValue(aliases).SelectMany(a => NodeEntry.Parse(a, aliases.Name, true))];
+                NodeEntry[] aliasEntries = [.. given.GetRequiredValue(aliases).SelectMany(a => NodeEntry.Parse(a, aliases.Name, true))];
                 string[] users = [.. given.GetRequiredValue(clients).SelectMany(c => c.Split(',', StringSplitOptions.TrimEntries))];
                 if (cluster.Length == 0 && (directory.IsNew || users.Length == 0))
                 {
                     throw CliException.Usage("--nodes is missing; add --nodes HOST,…, or --clients and the --out of an existing CA");
                 }
 
-                CertificateHolder[] wanted = HoldersOf(cluster, more, users);
+                CertificateHolder[] wanted = HoldersOf(cluster, aliasEntries, users);
                 CertificateHolder[] missing = [.. wanted.Select(directory.MissingOf).OfType<CertificateHolder>()];
                 bool isNew = directory.IsNew;
                 options.Issue(context, directory, missing);

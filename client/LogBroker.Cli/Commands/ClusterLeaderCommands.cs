@@ -5,7 +5,7 @@ using LogBroker.Protocol;
 
 namespace LogBroker.Cli;
 
-/// <summary><c>cluster transfer-leader</c>, <c>cluster drain</c> and <c>cluster undrain</c>: leaders move, records do not.</summary>
+/// <summary><c>cluster transfer-leader</c>, <c>drain</c> and <c>undrain</c>. They move leadership, but copy no records.</summary>
 internal static class ClusterLeaderCommands
 {
     public static CliCommand TransferLeader()

@@ -71,7 +71,7 @@ internal static class ClusterListCommands
                 NodeView[] missing = [.. view.Nodes.Where(n => n.Status is null)];
                 if (missing.Length > 0)
                 {
-                    context.Info("no response from " + string.Join(", ", missing.Select(Missing)));
+                    context.Info("no response from " + string.Join(", ", missing.Select(DescribeUnresponsive)));
                 }
 
                 return ExitCode.Ok;
@@ -79,6 +79,6 @@ internal static class ClusterListCommands
         };
     }
 
-    private static string Missing(NodeView node) =>
+    private static string DescribeUnresponsive(NodeView node) =>
         $"node {node.NodeId}" + (node.Failure is null ? "" : $" ({node.Description.Address}: {node.Failure})");
 }

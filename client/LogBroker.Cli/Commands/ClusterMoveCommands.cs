@@ -46,7 +46,7 @@ internal static class ClusterMoveCommands
     public static CliCommand Cancel()
     {
         Option<string?> topic = Options.Text("--topic", "-t", "TOPIC", "Only the moves of this topic. Default: all.");
-        Option<string[]> partitions = Options.Many("--partition", "-p", "N", "Only these of its partitions: 0, 0,2 or 0-5.");
+        Option<string[]> partitions = Options.Many("--partition", "-p", "N", "Only these partitions of --topic: 0, 0,2 or 0-5.");
         Option<bool> wait = MoveWait.Option("they are rolled back");
         return new CliCommand("cancel-moves", "Cancel reassignments, keeping the partitions on their original nodes.")
         {
@@ -80,7 +80,7 @@ internal static class ClusterMoveCommands
                     await new MoveWait(context, client).ForMovesAsync([.. plan.Wanted], IsAwaited, ct);
                 }
 
-                // The original nodes already have all the data.
+                // The original nodes already have all the data, so report that there is nothing to copy.
                 plan = plan with { Moves = [.. plan.Moves.Select(move => move with { SizeBytes = 0 })] };
                 context.ReportResult(
                     MoveRecords.Plan(plan, isApplied: true, context.Format),

@@ -4,7 +4,7 @@ using LogBroker.Protocol;
 
 namespace LogBroker.Cli;
 
-/// <summary>Prints the cluster's state and returns the exit code. The time is set only in watch mode.</summary>
+/// <summary>Prints the cluster's state and returns the exit code. <paramref name="at"/> is the poll time, set only in watch mode.</summary>
 internal delegate ExitCode ShowCluster(ClusterView view, ClusterHealth health, string? at);
 
 /// <summary>Shows a cluster once, until it is healthy, or continuously: <c>--watch</c> and <c>--wait-healthy</c>.</summary>
@@ -118,9 +118,9 @@ internal sealed class ClusterWatch
     private static Task<ExitCode> WatchAsync(CommandContext context, ShowCluster show, CancellationToken ct)
     {
         ClusterView? last = null;
-        return WatchLoop.RunAsync(context, LookAgainAsync, ct);
+        return WatchLoop.RunAsync(context, PollAsync, ct);
 
-        async Task<(string Shape, Func<string, Task> Show)> LookAgainAsync(CancellationToken cancellation)
+        async Task<(string Shape, Func<string, Task> Show)> PollAsync(CancellationToken cancellation)
         {
             ClusterView view = last = await ClusterQuery.RunAsync(context, topic: null, cancellation, last);
             var health = ClusterHealth.Of(view);

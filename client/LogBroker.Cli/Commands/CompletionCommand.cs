@@ -42,7 +42,7 @@ internal static class CompletionCommand
     /// <summary>Writes the completions at the cursor, in the form that the shell's script reads.</summary>
     /// <param name="host">The environment.</param>
     /// <param name="shell">The calling shell.</param>
-    /// <param name="words">The line up to the cursor, and for bash the end of it that a candidate replaces.</param>
+    /// <param name="words">The line up to the cursor; for bash also the suffix of that line that a candidate will replace.</param>
     /// <param name="ct">Cancels the request.</param>
     public static async Task<ExitCode> CompleteAsync(CliHost host, string shell, string[] words, CancellationToken ct)
     {
@@ -66,7 +66,7 @@ internal static class CompletionCommand
         return ExitCode.Ok;
     }
 
-    /// <summary>Bash quotes nothing itself, and replaces only the text after the last <c>=</c>, <c>:</c> or open quote.</summary>
+    /// <summary>Escapes a candidate, which bash does not do. Bash replaces only the text after the last =, : or open quote.</summary>
     private static string ForBash(string word, TypedLine line, string? replaced)
     {
         string end = replaced is null ? line.Current : TypedLine.Parse($"{line.OpenQuote}{replaced}", '\\', null).Current;
@@ -79,7 +79,7 @@ internal static class CompletionCommand
         };
     }
 
-    /// <summary>PowerShell treats typographic quotes as plain ones.</summary>
+    /// <summary>Quotes a candidate. Typographic quotes are escaped too, because PowerShell treats them as plain ones.</summary>
     private static string ForPowerShell(string word) => word.All(IsPlain)
         ? word
         : $"'{string.Concat(word.Select(c => c is '\'' or (>= '\u2018' and <= '\u201b') ? new string(c, 2) : c.ToString()))}'";

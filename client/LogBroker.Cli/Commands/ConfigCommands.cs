@@ -7,7 +7,7 @@ namespace LogBroker.Cli;
 /// <summary><c>config list</c> and <c>config explain</c>.</summary>
 internal static class ConfigCommands
 {
-    // Never created: the broker only validates the request, and responds with all topic configuration keys.
+    // This topic is never created: the broker only validates the create request, and responds with all topic configuration keys.
     private const string ProbeTopic = "config-explain";
 
     public static CliCommand Create() => new("config", "Show the configuration of the broker and of topics.") { List(), Explain() };
@@ -51,14 +51,14 @@ internal static class ConfigCommands
             Run = async (context, ct) =>
             {
                 await using LogBrokerClient client = context.CreateClient();
-                IReadOnlyList<NodeConfigEntry> ofNode = await client.Cluster.ListConfigAsync(ct);
+                IReadOnlyList<NodeConfigEntry> nodeConfig = await client.Cluster.ListConfigAsync(ct);
                 TopicDescription topicKeys = context.Arguments.GetValue(topic) is { } name
                     ? await client.Topics.GetAsync(name, ct)
                     : await client.Topics.CreateAsync(ProbeTopic + "-" + Guid.NewGuid().ToString("n"), null, validateOnly: true, ct);
                 var found = new List<OutputRecord>();
                 foreach (string key in context.Arguments.GetRequiredValue(keys))
                 {
-                    found.Add(Find(key, ofNode, topicKeys.Config));
+                    found.Add(Find(key, nodeConfig, topicKeys.Config));
                 }
 
                 if (found.Count == 1)
@@ -75,21 +75,21 @@ internal static class ConfigCommands
         };
     }
 
-    private static OutputRecord Find(string key, IReadOnlyList<NodeConfigEntry> ofNode, IReadOnlyList<TopicConfigEntry> ofTopic)
+    private static OutputRecord Find(string key, IReadOnlyList<NodeConfigEntry> nodeConfig, IReadOnlyList<TopicConfigEntry> topicConfig)
     {
-        NodeConfigEntry? node = ofNode.FirstOrDefault(e => IsSameKey(e.Key, key));
+        NodeConfigEntry? node = nodeConfig.FirstOrDefault(e => IsSameKey(e.Key, key));
         if (node is not null)
         {
             return WithAllFields(ToRecord(node));
         }
 
-        TopicConfigEntry? topic = ofTopic.FirstOrDefault(e => IsSameKey(e.Key, key));
+        TopicConfigEntry? topic = topicConfig.FirstOrDefault(e => IsSameKey(e.Key, key));
         if (topic is not null)
         {
             return WithAllFields(TopicRecords.Config(topic));
         }
 
-        string? near = Suggestions.Nearest(key, ofNode.Select(e => e.Key).Concat(ofTopic.Select(e => e.Key)));
+        string? near = Suggestions.Nearest(key, nodeConfig.Select(e => e.Key).Concat(topicConfig.Select(e => e.Key)));
         throw new CliException(
             ExitCode.NotFound,
             $"there is no configuration key {ShownValue.Of(key)}",
@@ -108,7 +108,7 @@ internal static class ConfigCommands
         { "documentation", entry.Documentation, null, false },
     };
 
-    /// <summary>The same record with everything in the table.</summary>
+    /// <summary>Returns a copy of the record in which no field is hidden from the table format.</summary>
     private static OutputRecord WithAllFields(OutputRecord record)
     {
         var all = new OutputRecord();

@@ -8,10 +8,10 @@ namespace LogBroker.Cli;
 /// <summary><c>consume</c>: its options; <see cref="ConsumeRun"/> does the work.</summary>
 internal static class ConsumeCommand
 {
-    /// <summary>A service should wait indefinitely when no broker responds, but a CLI user or a script needs an error.</summary>
+    /// <summary>How long to wait when no broker responds. A service would wait indefinitely, but a CLI user needs an error.</summary>
     private static readonly TimeSpan UnreachableMax = TimeSpan.FromMinutes(2);
 
-    /// <summary>Positions and formats, which <c>search</c> shares.</summary>
+    /// <summary>The help text on positions and formats, shared with <c>search</c>.</summary>
     public const string Help =
         """
         Positions (--from, --until):
@@ -27,7 +27,7 @@ internal static class ConsumeCommand
 
     public static CliCommand Create()
     {
-        var args = new Words();
+        var args = new Args();
         var command = new CliCommand("consume", "Read records.")
         {
             Arguments = { args.Topics },
@@ -54,7 +54,7 @@ internal static class ConsumeCommand
         return command;
     }
 
-    private static Task<ExitCode> RunAsync(CommandContext context, Words args, CancellationToken ct)
+    private static Task<ExitCode> RunAsync(CommandContext context, Args args, CancellationToken ct)
     {
         string? group = context.Arguments.GetValue(args.Group);
         string[] partitions = context.Arguments.GetRequiredValue(args.Range.Partitions);
@@ -118,7 +118,7 @@ internal static class ConsumeCommand
     {
         TimeSpan time = text is null ? TimeSpan.FromSeconds(45) : DurationText.Parse(text, "--session-timeout");
         return time > TimeSpan.Zero && time <= TimeSpan.FromMinutes(30)
-            ? time // the broker has the lower bound
+            ? time // the broker enforces the minimum
             : throw CliException.Usage($"--session-timeout: {text} must be above 0 and at most 30m");
     }
 
@@ -146,8 +146,7 @@ internal static class ConsumeCommand
             : RecordSink.For(context, showsTopic);
     }
 
-    /// <summary>The command's arguments and options.</summary>
-    private sealed class Words
+    private sealed class Args
     {
         public Argument<string[]> Topics { get; } =
             new("topic") { HelpName = "TOPIC", Description = "One or more topics.", Arity = ArgumentArity.OneOrMore };
@@ -169,7 +168,7 @@ internal static class ConsumeCommand
             "--group", "-g", "GROUP", "Read as a member of a group, from its committed offsets, until Ctrl-C or -n.");
 
         public Option<string?> SessionTimeout { get; } = Options.Text(
-            "--session-timeout", null, "TIME", "With -g: the member expires after this time. Default 45s; the broker allows 6s to 30m.");
+            "--session-timeout", null, "TIME", "With -g: the member's session timeout. Default 45s; the broker allows 6s to 30m.");
 
         public Option<string?> Format { get; } = Options.Text("--format", "-f", "FORMAT", "The output format of a record; see below.");
 

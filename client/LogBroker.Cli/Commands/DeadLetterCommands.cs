@@ -133,7 +133,7 @@ internal static class DeadLetterCommands
         }
     }
 
-    /// <summary>The implicit conversion would turn null into empty bytes.</summary>
+    /// <summary>Converts bytes and preserves null, which the implicit conversion would turn into empty bytes.</summary>
     private static ReadOnlyMemory<byte>? MemoryOf(byte[]? bytes) => bytes is null ? default(ReadOnlyMemory<byte>?) : bytes;
 
     private static ShownRecord Original(ReadOnlyMemory<byte>? key, ReadOnlyMemory<byte>? value, IReadOnlyList<RecordHeader> headers)

@@ -12,9 +12,9 @@ internal static class DevCommands
     {
         DevUpCommand.Create(),
         Status(),
-        Signal("kill", "Kill a node's process, as a crash would (SIGKILL).", "node 2 dies immediately", KillAsync),
-        Signal("pause", "Suspend a node's process (SIGSTOP).", "node 2 hangs", PauseAsync),
-        Signal("resume", "Resume a paused node (SIGCONT).", "node 2 continues", ResumeAsync),
+        SignalCommand("kill", "Kill a node's process, as a crash would (SIGKILL).", "node 2 dies immediately", KillAsync),
+        SignalCommand("pause", "Suspend a node's process (SIGSTOP).", "node 2 hangs", PauseAsync),
+        SignalCommand("resume", "Resume a paused node (SIGCONT).", "node 2 continues", ResumeAsync),
         Restart(),
         Down(),
     };
@@ -65,8 +65,8 @@ internal static class DevCommands
         }
     }
 
-    private static CliCommand Signal(
-        string name, string description, string example, Func<CommandContext, DevCluster, DevNode, CancellationToken, Task<string>> act)
+    private static CliCommand SignalCommand(
+        string name, string description, string example, Func<CommandContext, DevCluster, DevNode, CancellationToken, Task<string>> action)
     {
         Option<string?> directory = DirectoryOption();
         Argument<string> node = NodeArgument();
@@ -85,7 +85,7 @@ internal static class DevCommands
                         ExitCode.Conflict, $"node {chosen.NodeId} is not running", $"start it with: logbroker dev restart {chosen.NodeId}");
                 }
 
-                string message = await act(context, cluster, chosen, ct);
+                string message = await action(context, cluster, chosen, ct);
                 context.ReportResult(DevRecords.Node(cluster.Root, cluster.Node(chosen.NodeId)), message);
                 return ExitCode.Ok;
             },

@@ -30,7 +30,7 @@ internal static class GroupChangeCommands
                 ("group reset billing orders --to @-1h --apply", "the last hour of one topic again"),
                 ("group reset billing orders --to 1=48 --apply", "partition 1 continues at offset 48; the others stay"),
                 ("group reset billing --to-group billing-old --apply", "copies another group's offsets"),
-                ("group reset billing --to-file billing.tsv --apply", "back to what group export wrote"),
+                ("group reset billing --to-file billing.tsv --apply", "restores the offsets from group export"),
             ],
             Details = "The group must have no active members: stop them first. A group that does not exist is created.",
             Run = (context, ct) =>

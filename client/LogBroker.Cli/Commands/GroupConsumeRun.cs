@@ -4,8 +4,8 @@ using LogBroker.Protocol;
 namespace LogBroker.Cli;
 
 /// <summary>
-/// One run of <c>consume -g</c>: a member of a group, until Ctrl-C or a count. It requests the next record only after the last one was
-/// written to stdout and flushed, so a record is committed only after it was written.
+/// One run of <c>consume -g</c>: reads as a group member until Ctrl-C or the record count. It polls again only after the previous records
+/// were flushed to stdout, so a record is committed only after it was written.
 /// </summary>
 internal sealed class GroupConsumeRun(
     CommandContext context, ConsumerOptions options, RecordSink sink, long? countMax)
@@ -61,7 +61,7 @@ internal sealed class GroupConsumeRun(
         }
         catch (LogBrokerException e) when (e is not ServerUnreachableException)
         {
-            // A broker responded and the error may be transient. The group membership handles it.
+            // A broker responded, and the error may be transient. The consumer handles it when it joins the group.
         }
     }
 

@@ -252,9 +252,9 @@ internal sealed class ProduceCommand
         {
             var file = new FileStream(path, FileMode.Open, FileAccess.Read, FileShare.ReadWrite, 1, FileOptions.SequentialScan);
 
-            // A plain input may hold records that an application compressed itself, so for lines the file name must indicate gzip too.
-            string form = context.Arguments.GetValue(_input) ?? "lines";
-            bool isGzip = (form is "csv" or "jsonl" || (form == "lines" && GzipInput.IsNamed(path))) && GzipInput.IsIn(file);
+            // Decompress lines only if the file is also named .gz: otherwise it may hold records that an application compressed itself.
+            string inputFormat = context.Arguments.GetValue(_input) ?? "lines";
+            bool isGzip = (inputFormat is "csv" or "jsonl" || (inputFormat == "lines" && GzipInput.IsNamed(path))) && GzipInput.IsIn(file);
             return new ProduceInput(isGzip ? new GzipInput(file) : file, file.CanSeek && !isGzip ? file.Length : null)
             {
                 // The path of a <(command) substitution no longer exists after the command ends.
@@ -273,21 +273,21 @@ internal sealed class ProduceCommand
     {
         string? keyField = context.Arguments.GetValue(_keyField);
 
-        // The key of a tombstone is taken from its value first.
-        RecordTemplate whole = keyField is null ? template : template with { IsTombstone = false };
+        // With --key-field, the inner source must keep the value: KeyFieldSource extracts the key, and only then drops the value.
+        RecordTemplate withValue = keyField is null ? template : template with { IsTombstone = false };
         Func<Stream, IRecordSource> read = context.Arguments.GetValue(_input) == "csv"
-            ? _csv.Reader(context, whole)
-            : input => Lines(context, whole, input);
+            ? _csv.Reader(context, withValue)
+            : input => Lines(context, withValue, input);
         return keyField is null ? read : input => new KeyFieldSource(read(input), keyField, template.IsTombstone);
     }
 
     private IRecordSource Lines(CommandContext context, RecordTemplate template, Stream input)
     {
         ParseResult arguments = context.Arguments;
-        string form = arguments.GetValue(_input) ?? "lines";
+        string inputFormat = arguments.GetValue(_input) ?? "lines";
         byte[] delimiter = Escapes.Delimiter(arguments.GetValue(_delimiter) ?? "\\n", "-D");
-        var text = new TextFileInput(input, isJson: form == "jsonl", keepsCr: delimiter.Contains((byte)'\r'));
-        if (form == "jsonl")
+        var text = new TextFileInput(input, isJson: inputFormat == "jsonl", keepsCr: delimiter.Contains((byte)'\r'));
+        if (inputFormat == "jsonl")
         {
             return new JsonlRecordSource(
                 new ChunkReader(text, delimiter, JsonlRecordSource.LineBytesMax), template, arguments.GetValue(_keepPartitions))
@@ -296,7 +296,7 @@ internal sealed class ProduceCommand
             };
         }
 
-        bool isBytes = form == "bytes";
+        bool isBytes = inputFormat == "bytes";
         string? keyDelimiter = arguments.GetValue(_keyDelimiter);
         string? keyRegex = arguments.GetValue(_keyRegex);
         return new DelimitedRecordSource(

@@ -37,7 +37,7 @@ internal static class ProfileCommands
                     throw CliException.Usage($"NAME: {ShownValue.Of(chosen)} is not one word of at most {NameCharsMax} characters");
                 }
 
-                ClientProfile profile = await DescribedAsync(context, password, ConnectionResolver.PathOf(context, token), ct);
+                ClientProfile profile = await BuildProfileAsync(context, password, ConnectionResolver.PathOf(context, token), ct);
                 ProfileFile file = Load(context);
                 file.Current = file.Profiles.Count == 0 ? chosen : file.Current;
                 file.Profiles[chosen] = profile;
@@ -52,7 +52,7 @@ internal static class ProfileCommands
         };
     }
 
-    private static async Task<ClientProfile> DescribedAsync(
+    private static async Task<ClientProfile> BuildProfileAsync(
         CommandContext context, PasswordSource password, string? tokenFile, CancellationToken ct)
     {
         ClientProfile profile = ConnectionResolver.FromOptions(context) with
@@ -73,10 +73,10 @@ internal static class ProfileCommands
 
         return ConnectionResolver.OrUsageError(() =>
         {
-            if ((profile.PasswordFile ?? profile.TokenFile) is { } kept)
+            if ((profile.PasswordFile ?? profile.TokenFile) is { } secretFile)
             {
-                // Rejects a pipe, because the next command could not read it.
-                PemFiles.ReadText(kept);
+                // Reading the file now rejects a pipe, which later commands could not read again.
+                PemFiles.ReadText(secretFile);
             }
 
             profile.ToOptions().Validate();
@@ -94,7 +94,7 @@ internal static class ProfileCommands
             Run = (context, _) =>
             {
                 ProfileFile file = Load(context);
-                file.Current = Existing(file, context.Arguments.GetRequiredValue(name));
+                file.Current = RequireExisting(file, context.Arguments.GetRequiredValue(name));
                 Save(file);
                 context.ReportResult(RecordOf(file, file.Current), $"the current profile is {file.Current}");
                 WarnOfOverrides(context);
@@ -127,7 +127,7 @@ internal static class ProfileCommands
             Run = (context, _) =>
             {
                 ProfileFile file = Load(context);
-                string chosen = Existing(file, context.Arguments.GetRequiredValue(name));
+                string chosen = RequireExisting(file, context.Arguments.GetRequiredValue(name));
                 OutputRecord record = RecordOf(file, chosen);
                 file.Profiles.Remove(chosen);
                 file.Current = file.Current == chosen ? null : file.Current;
@@ -153,7 +153,7 @@ internal static class ProfileCommands
         }
     }
 
-    private static string Existing(ProfileFile file, string name) => file.Profiles.ContainsKey(name)
+    private static string RequireExisting(ProfileFile file, string name) => file.Profiles.ContainsKey(name)
         ? name
         : throw new CliException(ExitCode.NotFound, $"there is no profile {ShownValue.Of(name)}", "see: logbroker profile list");
 

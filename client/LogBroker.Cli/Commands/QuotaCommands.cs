@@ -10,7 +10,7 @@ internal static class QuotaCommands
     /// <summary>Creates the command group.</summary>
     public static CliCommand Create() => new("quota", "Manage quotas for users, client ids and IP addresses.") { Set(), List(), Delete() };
 
-    private static Argument<string[]> Words(string limits) => new("words")
+    private static Argument<string[]> WordsArgument(string limits) => new("words")
     {
         HelpName = "WORD",
         Description = $"user=NAME, client-id=NAME, both, or ip=ADDRESS; * is the default for each one without a quota. Then {limits}: "
@@ -20,7 +20,7 @@ internal static class QuotaCommands
 
     private static CliCommand Set()
     {
-        Argument<string[]> words = Words("KEY=VALUE for some of");
+        Argument<string[]> words = WordsArgument("KEY=VALUE for some of");
         return new CliCommand("set", "Set limits. Each node enforces them separately.")
         {
             Arguments = { words },
@@ -56,7 +56,7 @@ internal static class QuotaCommands
 
     private static CliCommand Delete()
     {
-        Argument<string[]> words = Words("the keys to remove; default all");
+        Argument<string[]> words = WordsArgument("the keys to remove; default all");
         return new CliCommand("delete", "Remove limits.")
         {
             Arguments = { words },

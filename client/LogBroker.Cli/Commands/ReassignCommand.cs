@@ -15,7 +15,7 @@ internal sealed class ReassignCommand
         """;
 
     private readonly Option<string[]> _topics = Options.Many("--topic", "-t", "TOPIC", "Only this topic may move. Default: all.");
-    private readonly Option<string[]> _partitions = Options.Many("--partition", "-p", "N", "With --to: only these: 0, 0,2 or 0-5.");
+    private readonly Option<string[]> _partitions = Options.Many("--partition", "-p", "N", "With --to: these partitions: 0,2 or 0-5.");
     private readonly Option<string?> _to = Options.Text("--to", null, "N,…", "The target nodes, such as 4,5,6.");
     private readonly Option<long?> _replicas =
         Options.Number("--replicas", "-r", "N", "The target replication factor. Default: unchanged.", 1, int.MaxValue);
@@ -33,7 +33,7 @@ internal sealed class ReassignCommand
             Examples =
             [
                 ("cluster reassign", "shows a plan that balances the nodes"),
-                ("cluster reassign --apply --wait", "does it"),
+                ("cluster reassign --apply --wait", "applies the plan, and waits for the moves"),
                 ("cluster reassign --replicas 3 --apply", "three replicas of everything"),
                 ("cluster reassign -t orders --to 4,5,6 --apply", "a whole topic to these nodes"),
                 ("cluster reassign -t orders -p 0 --to 5,4,6 --apply", "one partition; node 5 is the preferred leader"),
@@ -74,7 +74,7 @@ internal sealed class ReassignCommand
             return ExitCode.Ok;
         }
 
-        // A plan counts moves in progress as done, so a repeated command must wait for those too.
+        // A plan omits moves that are already in progress, so a repeated command must wait for those too.
         HashSet<(string, int)> named = [.. wanted.Select(w => (w.Topic, w.Partition))];
         await new MoveWait(context, client).ForMovesAsync(
             wanted,

@@ -5,7 +5,7 @@ using LogBroker.Protocol;
 
 namespace LogBroker.Cli;
 
-/// <summary><c>cluster safe-to-stop</c>: applies <see cref="StopRisk"/> to every partition.</summary>
+/// <summary><c>cluster safe-to-stop</c>: checks with <see cref="StopRisk"/> that each partition keeps a majority without a node.</summary>
 internal static class SafeToStopCommand
 {
     private const int ShownMax = 10;
@@ -70,7 +70,7 @@ internal static class SafeToStopCommand
         var targets = (await ListMovesAsync(context, view, ct)).Where(move => !move.HasEnded)
             .ToLookup(move => (move.Topic, move.Partition), move => move.ToNodeIds);
 
-        // A node that does not respond to this client counts as down as soon as one peer misses it: the others may notice later.
+        // A node that does not respond to this client counts as down once one peer cannot reach it: other peers may notice later.
         HashSet<int> running = [.. view.Nodes
             .Where(n => n.Status is not null || n is { Presence: NodePresence.Unreachable, UnreachableFrom.Count: 0 })
                 .Select(n => n.NodeId)];
@@ -94,7 +94,7 @@ internal static class SafeToStopCommand
         }
         catch (LogBrokerException e) when (e.Reason == ErrorCode.UnsupportedVersion)
         {
-            // No partition moves while a node is too old to list moves.
+            // A node is too old to list moves, and no partition can move while the cluster has such a node.
             return [];
         }
     }

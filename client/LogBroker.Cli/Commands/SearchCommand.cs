@@ -22,7 +22,7 @@ internal static class SearchCommand
     /// <summary>The command.</summary>
     public static CliCommand Create()
     {
-        var args = new Words();
+        var args = new Args();
         var command = new CliCommand("search", "Find records by text or by conditions; the search runs on the brokers.")
         {
             Arguments = { args.Topic, args.Text },
@@ -46,7 +46,7 @@ internal static class SearchCommand
         return command;
     }
 
-    private static Task<ExitCode> RunAsync(CommandContext context, Words args, CancellationToken ct)
+    private static Task<ExitCode> RunAsync(CommandContext context, Args args, CancellationToken ct)
     {
         ParseResult arguments = context.Arguments;
         string topic = arguments.GetRequiredValue(args.Topic);
@@ -112,8 +112,7 @@ internal static class SearchCommand
         }
     }
 
-    /// <summary>The command's arguments and options.</summary>
-    private sealed class Words
+    private sealed class Args
     {
         public Argument<string> Topic { get; } = Options.Topic();
 

@@ -84,20 +84,20 @@ internal sealed class SearchRun(CommandContext context, string topic, SearchQuer
     }
 
     /// <param name="client">The client.</param>
-    /// <param name="shared">The progress line when it shares a terminal with the matches, and must be cleared first.</param>
+    /// <param name="sharedLine">The progress line if it shares a terminal with the matches, so must be cleared before each.</param>
     /// <param name="ct">Cancels the search.</param>
-    private async Task WriteMatchesAsync(LogBrokerClient client, ProgressLine? shared, CancellationToken ct)
+    private async Task WriteMatchesAsync(LogBrokerClient client, ProgressLine? sharedLine, CancellationToken ct)
     {
         await using IAsyncEnumerator<SearchEvent> events = client.SearchEventsAsync(topic, query, ct).GetAsyncEnumerator(ct);
-        bool isPending = false;
+        bool needsFlush = false;
         while (true)
         {
             ValueTask<bool> next = events.MoveNextAsync();
-            if (isPending && !next.IsCompleted)
+            if (needsFlush && !next.IsCompleted)
             {
-                shared?.Clear();
+                sharedLine?.Clear();
                 sink.Flush();
-                isPending = false;
+                needsFlush = false;
             }
 
             if (!await next)
@@ -108,9 +108,9 @@ internal sealed class SearchRun(CommandContext context, string topic, SearchQuer
             Progress = events.Current.Progress;
             if (events.Current.Match is { } match)
             {
-                shared?.Clear();
+                sharedLine?.Clear();
                 sink.Write(ShownRecord.Of(match));
-                isPending = true;
+                needsFlush = true;
             }
         }
     }

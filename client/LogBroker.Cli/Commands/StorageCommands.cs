@@ -71,7 +71,7 @@ internal static class StorageCommands
         };
     }
 
-    private static ExitCode RunVerify(CommandContext context, StoredPartition[] places, CancellationToken ct)
+    private static ExitCode RunVerify(CommandContext context, StoredPartition[] partitions, CancellationToken ct)
     {
         var walk = new StorageWalk(context);
         var findings = new List<OutputRecord>();
@@ -83,7 +83,7 @@ internal static class StorageCommands
             output.BeginList("findings");
         }
 
-        foreach ((StoredPartition _, SegmentReport segment) in walk.Verify(places, ct))
+        foreach ((StoredPartition _, SegmentReport segment) in walk.Verify(partitions, ct))
         {
             foreach (VerifyFinding finding in segment.Findings)
             {
@@ -102,7 +102,7 @@ internal static class StorageCommands
             output.Single(new OutputRecord
             {
                 { "damaged", isDamaged },
-                { "partitions", places.Length },
+                { "partitions", partitions.Length },
                 { "segments", walk.Segments },
                 { "records", walk.Records },
                 { "bytes", walk.Bytes },
@@ -118,15 +118,15 @@ internal static class StorageCommands
         string verdict = isDamaged ? "DAMAGED" : findings.Count > 0 ? $"no damage, {HumanSize.Counted(findings.Count, "note")}"
             : "no damage";
         context.Info(
-            $"verified {HumanSize.Counted(places.Length, "partition")}, {HumanSize.Counted(walk.Segments, "segment")}, "
+            $"verified {HumanSize.Counted(partitions.Length, "partition")}, {HumanSize.Counted(walk.Segments, "segment")}, "
             + $"{HumanSize.Counted(walk.Records, "record")}, {HumanSize.Bytes(walk.Bytes)}: {verdict}");
         return isDamaged ? ExitCode.Corruption : ExitCode.Ok;
     }
 
-    private static OutputRecord ToRecord(StoredPartition place, SegmentReport segment) => new()
+    private static OutputRecord ToRecord(StoredPartition partition, SegmentReport segment) => new()
     {
-        { "topic", place.Topic },
-        { "partition", place.Partition },
+        { "topic", partition.Topic },
+        { "partition", partition.Partition },
         { "baseOffset", segment.BaseOffset.Value },
         { "nextOffset", segment.NextOffset.Value },
         { "records", segment.Records, HumanSize.Count(segment.Records) },

@@ -4,7 +4,10 @@ using LogBroker.Storage;
 
 namespace LogBroker.Cli;
 
-/// <summary><c>storage dump</c>: batches, or the records in them, straight from segment files.</summary>
+/// <summary>
+/// <c>storage dump</c>: prints batches, or their records, from segment files. It also shows epoch markers: the log entries that start a
+/// leader epoch and hold its voter set (Raft's no-op entry).
+/// </summary>
 internal static class StorageDumpCommand
 {
     /// <summary>The command.</summary>
@@ -133,14 +136,14 @@ internal static class StorageDumpCommand
         return reader.Error;
     }
 
-    private static OutputRecord ToRecord(StoredPartition place, DumpedBatch dumped)
+    private static OutputRecord ToRecord(StoredPartition partition, DumpedBatch dumped)
     {
         RecordBatch batch = dumped.Batch;
-        VoterLists? lists = batch.IsEpochRow ? EpochRow.Of(batch).Lists : null;
+        VoterLists? voterSets = batch.IsEpochRow ? EpochRow.Of(batch).Lists : null;
         return new OutputRecord
         {
-            { "topic", place.Topic },
-            { "partition", place.Partition },
+            { "topic", partition.Topic },
+            { "partition", partition.Partition },
             { "position", dumped.Position },
             { "kind", KindOf(batch) },
             { "baseOffset", batch.BaseOffset.Value },
@@ -154,9 +157,9 @@ internal static class StorageDumpCommand
             { "producerEpoch", batch.IsEpochRow ? -1 : (int)batch.ProducerEpoch },
             { "baseSequence", batch.IsEpochRow ? -1 : batch.BaseSequence },
             { "crc", batch.Crc.ToString("x8", System.Globalization.CultureInfo.InvariantCulture) },
-            { "voters", Numbers(lists?.Voters) },
-            { "nextVoters", Numbers(lists?.Next) },
-            { "change", lists?.Change ?? VoterLists.NoChange, lists is null ? "" : null },
+            { "voters", Numbers(voterSets?.Voters) },
+            { "nextVoters", Numbers(voterSets?.Next) },
+            { "change", voterSets?.Change ?? VoterLists.NoChange, voterSets is null ? "" : null },
         };
     }
 
@@ -172,7 +175,7 @@ internal static class StorageDumpCommand
     /// <summary>The offsets to dump, and the maximum count.</summary>
     private sealed record DumpRange(long From, long Until, long CountMax)
     {
-        /// <summary>Whether a batch has offsets in the range. An epoch marker counts as its base offset.</summary>
+        /// <summary>Whether a batch has offsets in the range. An epoch marker takes no offset, so its base offset is tested.</summary>
         public bool Overlaps(RecordBatch batch) =>
             batch.BaseOffset.Value < Until && Math.Max(batch.NextOffset.Value, batch.BaseOffset.Value + 1) > From;
     }

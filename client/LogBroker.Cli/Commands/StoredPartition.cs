@@ -29,13 +29,10 @@ internal sealed record StoredPartition(string Topic, int Partition, string Direc
 /// <summary>The options that pick partitions out of a data directory.</summary>
 internal sealed class StorageFilter
 {
-    /// <summary>One topic.</summary>
     public Option<string?> Topic { get; } = Options.Text("--topic", "-t", "TOPIC", "Only this topic.");
 
-    /// <summary>Some partitions.</summary>
     public Option<string[]> Partitions { get; } = Options.Many("--partition", "-p", "N", "Only these partitions: 0, 0,2 or 0-5.");
 
-    /// <summary>Includes internal topics.</summary>
     public Option<bool> Internal { get; } = Options.Switch("--internal", null, "Include internal topics, whose names begin with __.");
 
     /// <summary>True when the command always includes internal topics.</summary>
@@ -45,10 +42,10 @@ internal sealed class StorageFilter
     /// <exception cref="CliException">The options select another partition.</exception>
     public StoredPartition PartitionOfFile(CommandContext context, string file)
     {
-        var place = StoredPartition.Of(Path.GetDirectoryName(Path.GetFullPath(file))!);
-        bool isSelected = (context.Arguments.GetValue(Topic) ?? place.Topic) == place.Topic
-            && ConsumePlan.ParsePartitions(context.Arguments.GetRequiredValue(Partitions))?.Contains(place.Partition) != false;
-        return isSelected ? place : throw CliException.Usage(
+        var partition = StoredPartition.Of(Path.GetDirectoryName(Path.GetFullPath(file))!);
+        bool isSelected = (context.Arguments.GetValue(Topic) ?? partition.Topic) == partition.Topic
+            && ConsumePlan.ParsePartitions(context.Arguments.GetRequiredValue(Partitions))?.Contains(partition.Partition) != false;
+        return isSelected ? partition : throw CliException.Usage(
             $"{file} is not in a partition that --topic and --partition select",
             "omit them to dump this file, or give the data directory");
     }

@@ -24,7 +24,7 @@ internal static class TableCommands
     private static Option<bool> Hex() => Options.Switch(
         "--hex", null, "Keys are given in hexadecimal, the way binary keys are shown: 0xff006b.");
 
-    private static ReadOnlyMemory<byte> Bytes(string key, bool isHex)
+    private static ReadOnlyMemory<byte> ParseKey(string key, bool isHex)
     {
         try
         {
@@ -61,12 +61,12 @@ internal static class TableCommands
             Details = "Exit code 3 when a key is not found; the other keys are still shown.",
             Run = async (context, ct) =>
             {
-                TableReadOptions options = Read(context, linearizable, fromFollowers) with
+                TableReadOptions options = ReadOptionsOf(context, linearizable, fromFollowers) with
                 {
                     Partitioner = StockPartitioners.Find(context.Arguments.GetValue(partitioner)),
                 };
                 string[] keyTexts = context.Arguments.GetRequiredValue(keys);
-                ReadOnlyMemory<byte>[] wanted = [.. keyTexts.Select(k => Bytes(k, context.Arguments.GetValue(hex)))];
+                ReadOnlyMemory<byte>[] wanted = [.. keyTexts.Select(k => ParseKey(k, context.Arguments.GetValue(hex)))];
                 await using LogBrokerClient client = context.CreateClient();
                 await using Table<ReadOnlyMemory<byte>, byte[]?> table =
                     client.OpenTable(context.Arguments.GetRequiredValue(topic), Serde.Memory, Serde.Bytes, options);
@@ -103,8 +103,8 @@ internal static class TableCommands
             ],
             Run = async (context, ct) =>
             {
-                TableReadOptions options = Read(context, linearizable, fromFollowers);
-                ReadOnlyMemory<byte> prefixBytes = Bytes(context.Arguments.GetValue(prefix) ?? "", context.Arguments.GetValue(hex));
+                TableReadOptions options = ReadOptionsOf(context, linearizable, fromFollowers);
+                ReadOnlyMemory<byte> prefixBytes = ParseKey(context.Arguments.GetValue(prefix) ?? "", context.Arguments.GetValue(hex));
                 await using LogBrokerClient client = context.CreateClient();
                 await using Table<ReadOnlyMemory<byte>, byte[]?> table =
                     client.OpenTable(context.Arguments.GetRequiredValue(topic), Serde.Memory, Serde.Bytes, options);
@@ -127,7 +127,7 @@ internal static class TableCommands
         };
     }
 
-    private static TableReadOptions Read(CommandContext context, Option<bool> linearizable, Option<bool> fromFollowers)
+    private static TableReadOptions ReadOptionsOf(CommandContext context, Option<bool> linearizable, Option<bool> fromFollowers)
     {
         var options = new TableReadOptions
         {
@@ -154,7 +154,7 @@ internal static class TableCommands
         return record;
     }
 
-    /// <summary>Shows binary data as hexadecimal. JSON has UTF-8 as a string, and other bytes as base64 under another name.</summary>
+    /// <summary>Adds a key or value. Tables show binary data as hex; JSON has UTF-8 as a string, and other bytes in NAMEBase64.</summary>
     private static void Add(OutputRecord record, string name, ReadOnlyMemory<byte> bytes)
     {
         if (OutputText.IsText(bytes.Span))

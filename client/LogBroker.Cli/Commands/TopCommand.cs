@@ -91,10 +91,10 @@ internal static class TopCommand
         try
         {
             using IFullScreen terminal = open();
-            (int Width, int Height)? shown = null;
+            (int Width, int Height)? drawnSize = null;
             while (true)
             {
-                for (; terminal.ReadKey() is { } key; shown = null)
+                for (; terminal.ReadKey() is { } key; drawnSize = null)
                 {
                     if (key.KeyChar is 'q' or 'Q' or '\e' or '\u0003')
                     {
@@ -106,14 +106,14 @@ internal static class TopCommand
 
                 if (next.IsCompleted)
                 {
-                    (sample, shown) = (await next, null);
+                    (sample, drawnSize) = (await next, null);
                     next = NextAsync(context, sampler, interval, stop.Token);
                 }
 
-                if (terminal.Size is var size && size != shown)
+                if (terminal.Size is var size && size != drawnSize)
                 {
                     terminal.Show(screen.Lines(sample, size.Width, size.Height));
-                    shown = size;
+                    drawnSize = size;
                 }
 
                 await Task.Delay(KeyPollInterval, context.Host.Time, ct);

@@ -53,7 +53,10 @@ internal static class TopicAlterCommands
         };
     }
 
-    /// <summary>A compression.type from version 0.1.0 takes effect when it is set again. Only its description changes then.</summary>
+    /// <summary>
+    /// Detects and reports that <c>compression.type</c> will start to take effect. A value that was set under version 0.1.0 has no effect
+    /// until it is set again, and the only visible difference is then the key's documentation.
+    /// </summary>
     private static bool EnablesRecompression(CommandContext context, TopicDescription before, TopicDescription planned)
     {
         bool enables = DescriptionIn(before) != DescriptionIn(planned);

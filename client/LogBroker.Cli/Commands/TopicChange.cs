@@ -3,13 +3,11 @@ using LogBroker.Client;
 
 namespace LogBroker.Cli;
 
-/// <summary>Shared parts of the commands that change a topic: <c>--yes</c>, <c>--dry-run</c> and the diff on stderr.</summary>
+/// <summary>Shared parts of the commands that change something: <c>--yes</c>, <c>--dry-run</c> and the diff on stderr.</summary>
 internal sealed class TopicChange
 {
-    /// <summary>Skips the confirmation prompt.</summary>
     public Option<bool> Yes { get; } = Options.Switch("--yes", "-y", "Do not ask for confirmation. Required without a terminal.");
 
-    /// <summary>Let the broker check everything and change nothing.</summary>
     public Option<bool> DryRun { get; } =
         Options.Switch("--dry-run", null, "Let the broker check everything and show the change, but change nothing.");
 

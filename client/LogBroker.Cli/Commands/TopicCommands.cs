@@ -84,7 +84,7 @@ internal static class TopicCommands
         };
     }
 
-    /// <summary>Explains the replicas of a new topic, if an even number was requested.</summary>
+    /// <summary>Warns of an even replication factor, or reports that the broker raised the requested one.</summary>
     private static void ExplainReplicas(CommandContext context, int requested, int actual)
     {
         if (actual > 0 && actual % 2 == 0)
@@ -97,7 +97,7 @@ internal static class TopicCommands
         }
     }
 
-    /// <summary>Describes the topic that could not be created. If it does not exist, rethrows the more informative create error.</summary>
+    /// <summary>Describes the topic after its creation was refused. If it does not exist, throws the refusal, which says more.</summary>
     private static async Task<TopicDescription> ExistingAsync(
         LogBrokerClient client, string topic, LogBrokerException refusal, CancellationToken ct)
     {

@@ -40,12 +40,12 @@ internal static class TopicDeleteCommands
                 long records = 0;
                 foreach ((int partition, long offset) in targets)
                 {
-                    PartitionDescription now = described.Partitions[partition];
-                    if (offset > now.LogStartOffset)
+                    PartitionDescription current = described.Partitions[partition];
+                    if (offset > current.LogStartOffset)
                     {
                         plan[partition] = offset;
-                        records += offset - now.LogStartOffset;
-                        TopicChange.DiffLine(context, '-', $"partition {partition}: offsets {now.LogStartOffset} to {offset - 1}");
+                        records += offset - current.LogStartOffset;
+                        TopicChange.DiffLine(context, '-', $"partition {partition}: offsets {current.LogStartOffset} to {offset - 1}");
                     }
                 }
 

@@ -23,7 +23,7 @@ internal static class TopicRecords
         };
     }
 
-    /// <summary>A whole topic, as <c>topic describe</c> and every change to one show it.</summary>
+    /// <summary>All details of a topic, as shown by <c>topic describe</c> and by the commands that change it.</summary>
     public static OutputRecord Details(TopicDescription topic) => new()
     {
         { "name", topic.Name },

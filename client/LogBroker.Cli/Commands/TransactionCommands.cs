@@ -17,7 +17,7 @@ internal static class TransactionCommands
         ? throw CliException.Usage($"the transactional id has {bytes} bytes, but needs 1 to {short.MaxValue}")
         : id;
 
-    /// <summary>Names the transactions that hold up a group.</summary>
+    /// <summary>Reports on stderr the open transactions that block a group's read-committed consumers.</summary>
     public static async Task NoteBlockersAsync(CommandContext context, LogBrokerClient client, GroupDescription group, CancellationToken ct)
     {
         try
@@ -45,7 +45,7 @@ internal static class TransactionCommands
         return new CliCommand("list", "List transactional ids, from all nodes.")
         {
             Options = { open },
-            Examples = [("transaction list", "id, state, producer, age"), ("transaction list --open", "those that hold readers up")],
+            Examples = [("transaction list", "id, state, producer, age"), ("transaction list --open", "those that block readers")],
             Run = async (context, ct) =>
             {
                 await using LogBrokerClient client = context.CreateClient();
@@ -83,7 +83,7 @@ internal static class TransactionCommands
         {
             Arguments = { id },
             Options = { yes },
-            Examples = [("transaction abort billing-1", "frees its readers now, instead of at its timeout")],
+            Examples = [("transaction abort billing-1", "unblocks its readers now, instead of at its timeout")],
             Run = async (context, ct) =>
             {
                 string name = CheckedId(context.Arguments.GetRequiredValue(id));

@@ -6,7 +6,7 @@ namespace LogBroker.Cli;
 internal sealed class Completer(CommandTree tree, CliHost host)
 {
     private readonly List<string> _arguments = [];
-    private readonly List<string> _connection = [];
+    private readonly List<string> _connectionArgs = [];
     private readonly HashSet<Option> _given = [];
     private Command _command = tree.Root;
     private Option? _pendingOption;
@@ -46,7 +46,7 @@ internal sealed class Completer(CommandTree tree, CliHost host)
         if (_pendingOption is { } option)
         {
             _pendingOption = null;
-            _connection.AddRange(IsConnectionOption(option) ? [option.Name, word] : []);
+            _connectionArgs.AddRange(IsConnectionOption(option) ? [option.Name, word] : []);
         }
         else if (word == "--" && !_hasOptionsEnded)
         {
@@ -77,7 +77,7 @@ internal sealed class Completer(CommandTree tree, CliHost host)
         _given.Add(option);
         if (option.Arity.MinimumNumberOfValues == 0 && option.HelpName is null)
         {
-            _connection.AddRange(IsConnectionOption(option) ? [option.Name] : []);
+            _connectionArgs.AddRange(IsConnectionOption(option) ? [option.Name] : []);
             return;
         }
 
@@ -104,7 +104,7 @@ internal sealed class Completer(CommandTree tree, CliHost host)
         return offer with { Candidates = [.. offer.Candidates.Where(c => !isList || !_arguments.Contains(c.Word))] };
     }
 
-    private ValueCompletion Values() => new(host, tree, _command, _connection);
+    private ValueCompletion Values() => new(host, tree, _command, _connectionArgs);
 
     private Offer CommandNames() => _arguments.Count > 0
         ? Offer.Nothing

@@ -4,7 +4,9 @@ namespace LogBroker.Cli;
 internal sealed record Candidate(string Word, string Description = "");
 
 /// <summary>The completions at the cursor.</summary>
-/// <param name="Kind"><c>words</c>; <c>keys</c> (no space follows); <c>files</c> or <c>directories</c> (the shell lists them).</param>
+/// <param name="Kind">
+/// <c>words</c>; <c>keys</c>, which are words with no space appended; or <c>files</c> or <c>directories</c>, which the shell lists.
+/// </param>
 /// <param name="Candidates">The words.</param>
 internal sealed record Offer(string Kind, IReadOnlyList<Candidate> Candidates)
 {

@@ -5,8 +5,8 @@ using LogBroker.Client;
 namespace LogBroker.Cli;
 
 /// <summary>
-/// Completes the value of an option or argument by its help name. Topic and group names come from the broker. The user is waiting,
-/// so a failure or a slow response yields no names and no message.
+/// Completes the value of an option or argument, chosen by its placeholder in the help, such as TOPIC. Topic and group names come from the
+/// broker. The user is waiting, so a failure or a slow response yields no names and no message.
 /// </summary>
 /// <param name="host">The environment.</param>
 /// <param name="tree">All commands.</param>

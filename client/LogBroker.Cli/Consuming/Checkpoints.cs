@@ -7,7 +7,7 @@ internal static class Checkpoints
 {
     private static readonly TimeSpan Interval = TimeSpan.FromSeconds(1);
 
-    /// <summary>Runs until stopped. If checkpointing fails, it stops the run.</summary>
+    /// <summary>Runs until <paramref name="stop"/> is cancelled. If checkpointing fails, cancels it to stop the command.</summary>
     /// <param name="producer">The producer; all its records have callbacks.</param>
     /// <param name="getPosition">Returns the position after the records given to the producer so far.</param>
     /// <param name="completed">Receives that position once each of these records is acknowledged or has failed.</param>

@@ -4,8 +4,8 @@ using LogBroker.Client;
 namespace LogBroker.Cli;
 
 /// <summary>
-/// The range that <c>consume</c> reads. <c>--from</c> is a position, a range <c>A:B</c>, or a list from a resume hint, such as
-/// <c>0=120,1=98,start</c>: offsets by partition, and a position for all other partitions.
+/// The range that <c>consume</c> reads. <c>--from</c> is a position, a range <c>A:B</c>, or a list such as <c>0=120,1=98,start</c>: offsets
+/// by partition, and a position for all other partitions. An interrupted run prints such a list for resuming.
 /// </summary>
 internal sealed record ConsumePlan
 {
@@ -28,7 +28,7 @@ internal sealed record ConsumePlan
     public bool ReadsOthers { get; init; } = true;
 
     /// <summary>Builds a plan from the options.</summary>
-    /// <exception cref="CliException">One is malformed, or two contradict each other.</exception>
+    /// <exception cref="CliException">An option is malformed, or two contradict each other.</exception>
     public static ConsumePlan Parse(string? from, string? until, IEnumerable<string> partitions, bool follows, TimeProvider time)
     {
         var plan = new ConsumePlan { Partitions = ParsePartitions(partitions) };
@@ -80,8 +80,8 @@ internal sealed record ConsumePlan
         foreach (string part in texts.SelectMany(t => t.Split(',')))
         {
             isGiven = true;
-            string[] ends = part.Split('-');
-            if (ends.Length > 2 || !TryNumber(ends[0], out int first) || !TryNumber(ends[^1], out int last) || last < first
+            string[] bounds = part.Split('-');
+            if (bounds.Length > 2 || !TryNumber(bounds[0], out int first) || !TryNumber(bounds[^1], out int last) || last < first
                 || last - first > 100_000)
             {
                 throw CliException.Usage($"--partition: '{part}' is not a partition", "for example -p 0, -p 0,2 or -p 0-5");

@@ -5,13 +5,13 @@ namespace LogBroker.Cli;
 
 /// <summary>
 /// One run of <c>consume</c>. Uses one reader, or one per partition if start offsets differ; a single lock serializes their output. Tracks
-/// the next offsets for the resume hint.
+/// the next offsets, so that an interrupted run can print the command that resumes it.
 /// </summary>
 internal sealed class ConsumeRun(
     CommandContext context, string[] topics, ConsumePlan plan, ReadOptions options, RecordSink sink, long? countMax)
 {
     private readonly Lock _lock = new();
-    private readonly SortedDictionary<(string Topic, int Partition), long> _next = [];
+    private readonly SortedDictionary<(string Topic, int Partition), long> _nextOffsets = [];
     private readonly Dictionary<string, int> _partitionCounts = [];
 
     /// <summary>Reads until the end, the count, or the interruption.</summary>
@@ -19,8 +19,8 @@ internal sealed class ConsumeRun(
     {
         await using LogBrokerClient client = context.CreateRetryingClient();
         await CheckTopicsAsync(client, ct);
-        bool bothOnTerminal = context.Host.StdoutIsTerminal;
-        using ProgressLine? progress = bothOnTerminal || plan.Until is null
+        bool printsToTerminal = context.Host.StdoutIsTerminal;
+        using ProgressLine? progress = printsToTerminal || plan.Until is null
             ? null
             : ProgressLine.Start(context, () => (null, HumanSize.Counted(sink.Count, "record") + " read"));
         using var stop = CancellationTokenSource.CreateLinkedTokenSource(ct);
@@ -29,7 +29,7 @@ internal sealed class ConsumeRun(
         {
             string[] watched = plan is { Until: null, Partitions: null, ReadsOthers: true } ? topics : [];
             await Task.WhenAll(Readers(client, stop.Token).Select(r => ReadAsync(r, stop))
-                .Concat(watched.Select(topic => ReadAddedAsync(client, topic, _partitionCounts[topic], stop))));
+                .Concat(watched.Select(topic => ReadNewPartitionsAsync(client, topic, _partitionCounts[topic], stop))));
             ct.ThrowIfCancellationRequested(); // readers with buffered records return without throwing
             sink.Complete();
         }
@@ -86,7 +86,7 @@ internal sealed class ConsumeRun(
     internal static string DeletedWarning(in ReadEvent readEvent) =>
         DeletedWarning(readEvent.Topic, readEvent.Partition, readEvent.PreviousOffset, readEvent.Offset);
 
-    /// <summary>The warning for records between a reader's next offset and the log start offset.</summary>
+    /// <summary>The warning that the records from a reader's next offset up to the log start offset were deleted.</summary>
     internal static string DeletedWarning(string topic, int partition, long next, long start) =>
         $"warning: {topic} partition {partition}: offsets {next} to {start - 1} were deleted before they were read";
 
@@ -143,18 +143,18 @@ internal sealed class ConsumeRun(
         }
     }
 
-    private async Task ReadAddedAsync(LogBrokerClient client, string topic, int known, CancellationTokenSource stop)
+    private async Task ReadNewPartitionsAsync(LogBrokerClient client, string topic, int known, CancellationTokenSource stop)
     {
         int[] added = await PartitionWatch.AddedAsync(context, client, topic, known, stop.Token);
         lock (_lock)
         {
             _partitionCounts[topic] = known + added.Length;
-            Array.ForEach(added, partition => _next[(topic, partition)] = 0);
+            Array.ForEach(added, partition => _nextOffsets[(topic, partition)] = 0);
         }
 
         await Task.WhenAll(
             ReadAsync(client.ReadEventsAsync([topic], Position.Start, null, added, options, stop.Token), stop),
-            ReadAddedAsync(client, topic, known + added.Length, stop));
+            ReadNewPartitionsAsync(client, topic, known + added.Length, stop));
     }
 
     private async Task ReadAsync(IAsyncEnumerable<ReadEvent> events, CancellationTokenSource stop)
@@ -206,7 +206,7 @@ internal sealed class ConsumeRun(
         switch (readEvent.Kind)
         {
             case ReadEventKind.Record:
-                _next[(readEvent.Topic, readEvent.Partition)] = readEvent.Offset + 1;
+                _nextOffsets[(readEvent.Topic, readEvent.Partition)] = readEvent.Offset + 1;
                 sink.Write(ShownRecord.Of(readEvent.Record));
                 if (sink.Count == countMax)
                 {
@@ -217,10 +217,10 @@ internal sealed class ConsumeRun(
                 break;
             case ReadEventKind.Truncated:
                 context.Info(DeletedWarning(readEvent));
-                _next[(readEvent.Topic, readEvent.Partition)] = readEvent.Offset;
+                _nextOffsets[(readEvent.Topic, readEvent.Partition)] = readEvent.Offset;
                 break;
             default:
-                _next[(readEvent.Topic, readEvent.Partition)] = readEvent.Offset;
+                _nextOffsets[(readEvent.Topic, readEvent.Partition)] = readEvent.Offset;
                 break;
         }
 
@@ -232,9 +232,9 @@ internal sealed class ConsumeRun(
     {
         lock (_lock)
         {
-            foreach (string topic in _next.Count == 0 ? [] : topics)
+            foreach (string topic in _nextOffsets.Count == 0 ? [] : topics)
             {
-                var next = _next.Where(n => n.Key.Topic == topic).ToDictionary(n => n.Key.Partition, n => n.Value);
+                var next = _nextOffsets.Where(n => n.Key.Topic == topic).ToDictionary(n => n.Key.Partition, n => n.Value);
                 var changes = new Dictionary<string, string?>
                 {
                     ["--from"] = ResumeFrom(next, _partitionCounts.GetValueOrDefault(topic), plan.From) ?? plan.From.ToString(),

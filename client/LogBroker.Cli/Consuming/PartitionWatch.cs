@@ -25,7 +25,7 @@ internal static class PartitionWatch
             }
             catch (LogBrokerException)
             {
-                // The readers decide when an outage ends the command.
+                // Ignored: the command's record readers decide when an outage ends it.
             }
         }
     }

@@ -6,17 +6,14 @@ namespace LogBroker.Cli;
 /// <param name="untilDefault">The end without <c>--until</c>, for the help.</param>
 internal sealed class RangeOptions(string untilDefault = "the end as it is now")
 {
-    /// <summary>Where to begin.</summary>
     public Option<string?> From { get; } = Options.Text("--from", null, "POSITION", "Where to begin. Default: start.");
 
-    /// <summary>Where to end.</summary>
     public Option<string?> Until { get; } = Options.Text("--until", null, "POSITION", $"Where to end. Default: {untilDefault}.");
 
-    /// <summary>Which partitions.</summary>
     public Option<string[]> Partitions { get; } = Options.Many("--partition", "-p", "N", "Only these partitions: 0, 0,2 or 0-5.");
 
     /// <summary>Builds the plan, and tells the user in which time zone a time was interpreted.</summary>
-    /// <exception cref="CliException">One is malformed, or two contradict each other.</exception>
+    /// <exception cref="CliException">An option is malformed, or two contradict each other.</exception>
     public ConsumePlan Read(CommandContext context, bool follows)
     {
         string? from = context.Arguments.GetValue(From);

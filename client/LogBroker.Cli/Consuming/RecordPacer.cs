@@ -1,7 +1,7 @@
 namespace LogBroker.Cli;
 
 /// <summary>
-/// Enforces <c>produce --rate</c>: waits when ahead of schedule, and makes up for at most one lost second. Not thread-safe.
+/// Enforces <c>--rate</c>: waits when ahead of schedule, and after a stall catches up by at most one second. Not thread-safe.
 /// </summary>
 internal sealed class RecordPacer(RecordRate rate, TimeProvider time)
 {

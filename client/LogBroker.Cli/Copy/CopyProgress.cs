@@ -17,7 +17,7 @@ internal sealed class CopyProgress
     /// <summary>The bytes of their keys and values.</summary>
     public long Bytes { get; private set; }
 
-    /// <summary>The offsets at which to resume, and whether no record after them can have been written.</summary>
+    /// <summary>Returns the offsets at which to resume. <c>IsExact</c> is true if no record after them can have been written.</summary>
     public ((int Partition, long Offset)[] Offsets, bool IsExact) ResumePoint()
     {
         lock (_lock)
@@ -38,7 +38,7 @@ internal sealed class CopyProgress
         }
     }
 
-    /// <summary>Every record before the offset was passed to <see cref="Begin"/>, or is not to be copied.</summary>
+    /// <summary>Records that everything before the offset was passed to <see cref="Begin"/>, or is not to be copied.</summary>
     public void Advance(int partition, long offset)
     {
         lock (_lock)
@@ -47,7 +47,7 @@ internal sealed class CopyProgress
         }
     }
 
-    /// <summary>A record is about to be sent.</summary>
+    /// <summary>Starts tracking a record that is about to be sent.</summary>
     public PendingCopy Begin(int partition, long offset, int bytes)
     {
         lock (_lock)
@@ -59,7 +59,7 @@ internal sealed class CopyProgress
         }
     }
 
-    /// <summary>The outcome of a record is known. The caller must not use a written one again.</summary>
+    /// <summary>Stores a record's outcome. A written record is recycled, so the caller must not use it again.</summary>
     public void Complete(PendingCopy record, bool isWritten)
     {
         lock (_lock)

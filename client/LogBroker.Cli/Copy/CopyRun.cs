@@ -15,7 +15,7 @@ internal sealed class CopyRun(CommandContext context, LogBrokerClient client, To
 
     private readonly long _startedAt = context.Host.Time.GetTimestamp();
     private readonly CopyProgress _progress = new();
-    private readonly Lock _saving = new();
+    private readonly Lock _saveLock = new();
     private CopyState? _saved;
     private long _offsetsToCopy;
     private CliException? _failure;
@@ -26,10 +26,14 @@ internal sealed class CopyRun(CommandContext context, LogBrokerClient client, To
     /// <summary>Limits the rate; null for no limit.</summary>
     public RecordPacer? Pacer { get; init; }
 
-    /// <summary>An end time filters records from the whole partition, so no offset can express the progress.</summary>
+    /// <summary>
+    /// True if <c>--until</c> is a time. That filters records throughout the partition, so no offset expresses the progress.
+    /// </summary>
     private bool EndsAtTime => plan.Until is { Kind: PositionKind.Timestamp };
 
-    /// <summary>In this case earlier records are skipped too, even in partitions that resume from an offset.</summary>
+    /// <summary>
+    /// True if both bounds are times. Records older than <c>--from</c> are then skipped even after resuming from an offset.
+    /// </summary>
     private bool IsBetweenTimes => EndsAtTime && plan.From.Kind == PositionKind.Timestamp;
 
     /// <summary>True when no partition is left out. Then partitions that are added later are copied too.</summary>
@@ -77,7 +81,7 @@ internal sealed class CopyRun(CommandContext context, LogBrokerClient client, To
         }
     }
 
-    /// <summary>Copies, and reports.</summary>
+    /// <summary>Copies the records, and reports the result.</summary>
     public async Task<ExitCode> RunAsync(ProducerOptions options, CancellationToken ct)
     {
         SaveState();
@@ -96,7 +100,7 @@ internal sealed class CopyRun(CommandContext context, LogBrokerClient client, To
             List<Task> copying = [.. Readers(stop.Token).Select(reader => CopyAsync(reader, writer, stop.Token))];
             if (plan.Until is null && CopiesAll)
             {
-                copying.Add(CopyAddedAsync(source.Partitions.Count, writer, stop));
+                copying.Add(CopyNewPartitionsAsync(source.Partitions.Count, writer, stop));
             }
 
             await Task.WhenAll(copying.Select(task => ObserveAsync(task, stop)));
@@ -113,14 +117,17 @@ internal sealed class CopyRun(CommandContext context, LogBrokerClient client, To
         return Report([.. new[] { _failure, notRestored }.OfType<CliException>()], ct.IsCancellationRequested);
     }
 
-    /// <summary>Creates one reader per start position. The end moves, so it is pinned to the planned offset; a time also filters.</summary>
+    /// <summary>
+    /// Creates one reader per start position. A position relative to the log end would move, so it is pinned to the planned offset. A start
+    /// time is kept as a time, because it also filters records.
+    /// </summary>
     private IEnumerable<IAsyncEnumerable<ReadEvent>> Readers(CancellationToken ct)
     {
-        bool isShared = plan.From == Position.Start || plan.From.Kind == PositionKind.Timestamp;
+        bool isFromFixed = plan.From == Position.Start || plan.From.Kind == PositionKind.Timestamp;
         ILookup<Position, int> partitions = _progress.ResumePoint().Offsets
-            .ToLookup(p => isShared && !plan.Offsets.ContainsKey(p.Partition) ? plan.From : Position.At(p.Offset), p => p.Partition);
+            .ToLookup(p => isFromFixed && !plan.Offsets.ContainsKey(p.Partition) ? plan.From : Position.At(p.Offset), p => p.Partition);
         var options = new ReadOptions { PrefetchBytes = Math.Max(64 * 1024, PrefetchBytes / Math.Max(1, partitions.Count)) };
-        return partitions.Select(same => client.ReadEventsAsync([Topic], same.Key, plan.Until, [.. same], options, ct));
+        return partitions.Select(group => client.ReadEventsAsync([Topic], group.Key, plan.Until, [.. group], options, ct));
     }
 
     private async Task CopyAsync(IAsyncEnumerable<ReadEvent> events, CopyWriter writer, CancellationToken ct)
@@ -142,7 +149,7 @@ internal sealed class CopyRun(CommandContext context, LogBrokerClient client, To
         }
     }
 
-    private async Task CopyAddedAsync(int known, CopyWriter writer, CancellationTokenSource stop)
+    private async Task CopyNewPartitionsAsync(int known, CopyWriter writer, CancellationTokenSource stop)
     {
         int[] added = await PartitionWatch.AddedAsync(context, client, Topic, known, stop.Token);
         await target.GrowAsync(Topic, known + added.Length, stop.Token);
@@ -151,10 +158,10 @@ internal sealed class CopyRun(CommandContext context, LogBrokerClient client, To
         IAsyncEnumerable<ReadEvent> reader = client.ReadEventsAsync([Topic], Position.Start, null, added, options, stop.Token);
         await Task.WhenAll(
             ObserveAsync(CopyAsync(reader, writer, stop.Token), stop),
-            ObserveAsync(CopyAddedAsync(known + added.Length, writer, stop), stop));
+            ObserveAsync(CopyNewPartitionsAsync(known + added.Length, writer, stop), stop));
     }
 
-    /// <summary>Waits for a part of the run. Its failure stops the other parts.</summary>
+    /// <summary>Awaits one of the run's tasks. If it fails, records the failure and stops the others.</summary>
     private async Task ObserveAsync(Task part, CancellationTokenSource stop)
     {
         try
@@ -163,7 +170,7 @@ internal sealed class CopyRun(CommandContext context, LogBrokerClient client, To
         }
         catch (OperationCanceledException) when (stop.IsCancellationRequested)
         {
-            // The report gives the reason.
+            // Report prints why the run was stopped.
         }
         catch (CliException e)
         {
@@ -196,7 +203,7 @@ internal sealed class CopyRun(CommandContext context, LogBrokerClient client, To
 
     private void SaveState()
     {
-        lock (_saving)
+        lock (_saveLock)
         {
             string from = FromOf(_progress.ResumePoint().Offsets) + (CopiesAll ? ",start" : "");
             var state = new CopyState(source.TopicId, target.Id, from, target.MayAlter, target.Limits.Originals);

@@ -6,8 +6,8 @@ namespace LogBroker.Cli;
 /// <param name="SourceId">The id of the source: offsets mean nothing in another topic of the same name.</param>
 /// <param name="TargetId">The id of the target; null until it exists.</param>
 /// <param name="From">The <c>--from</c> that resumes the copy.</param>
-/// <param name="AltersTarget">See <see cref="CopyTarget.MayAlter"/>.</param>
-/// <param name="Restore">See <see cref="TargetLimits.Originals"/>.</param>
+/// <param name="AltersTarget">Whether the copy may add partitions to the target and lift its limits.</param>
+/// <param name="Restore">The original values of the target's settings that the copy has changed and must restore.</param>
 internal sealed partial record CopyState(
     string SourceId, string? TargetId, string From, bool AltersTarget, IReadOnlyDictionary<string, string?> Restore)
 {

@@ -4,12 +4,12 @@ using LogBroker.Protocol;
 namespace LogBroker.Cli;
 
 /// <summary>
-/// Writes the records of a copy to the target. It sends a record that will probably be refused alone, so that no later record is written
-/// before it. Thread-safe.
+/// Writes the records of <c>topic copy</c> to the target. If the target will probably reject a record, that record is sent on its own, so
+/// that no later record is written before it. Thread-safe.
 /// </summary>
 internal sealed class CopyWriter(string source, CopyTarget target, Producer producer, CopyProgress progress)
 {
-    /// <summary>The leader and the producer learn of a changed setting a moment after the controller.</summary>
+    /// <summary>Attempts per record after lifting a limit: the leader and the producer learn of it a moment after the controller.</summary>
     private const int AttemptsMax = 25;
 
     private static readonly TimeSpan RetryDelay = TimeSpan.FromMilliseconds(200);
@@ -23,7 +23,7 @@ internal sealed class CopyWriter(string source, CopyTarget target, Producer prod
     /// <summary>Called for a record that fails after <see cref="WriteAsync"/> has returned.</summary>
     public required Action<CliException> OnFailed { get; init; }
 
-    /// <summary>See <see cref="TargetLimits.LiftAsync"/>.</summary>
+    /// <summary>Saves the <c>--state</c> file. Called before a limit is lifted, so that a run after a crash can restore it.</summary>
     public required Action SaveState { get; init; }
 
     /// <summary>Enqueues a record in the producer.</summary>

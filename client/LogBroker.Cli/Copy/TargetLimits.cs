@@ -4,8 +4,8 @@ using LogBroker.Protocol;
 namespace LogBroker.Cli;
 
 /// <summary>
-/// The settings with which a copy's target rejects records. A source may hold records that its current settings reject, so the copy
-/// lifts such a setting when it meets such a record, and restores it at the end. For one caller at a time.
+/// Manages the settings of a <c>topic copy</c> target that can reject records. A source may hold records that its current settings reject,
+/// so the copy relaxes ("lifts") such a setting when it meets such a record, and restores it at the end. Not thread-safe.
 /// </summary>
 internal sealed class TargetLimits(CommandContext context, LogBrokerClient client, string topic)
 {
@@ -19,19 +19,19 @@ internal sealed class TargetLimits(CommandContext context, LogBrokerClient clien
     private long _beforeMs;
     private long _afterMs;
 
-    /// <summary>The lifted settings with their original values; null for one that the topic did not set. Replaced, never changed.</summary>
+    /// <summary>The lifted settings' original values; null where the topic had none. The dictionary is replaced, never mutated.</summary>
     public IReadOnlyDictionary<string, string?> Originals { get; set; } = new Dictionary<string, string?>();
 
     /// <summary>True when the target replaces the times of records.</summary>
     public bool UsesAppendTime => ValueOf(TypeKey) == "LogAppendTime";
 
-    /// <summary>The settings with which a topic accepts a record that it refused for this reason; none for other failures.</summary>
+    /// <summary>Returns the settings that make a topic accept a record that it rejected for this reason; empty for other errors.</summary>
     public static Dictionary<string, string> SettingsFor(ErrorCode reason) => reason switch
     {
         ErrorCode.RecordTooLarge => new() { ["max.message.bytes"] = $"{Limits.BatchBytesMax}" },
         ErrorCode.InvalidTimestamp => new() { [BeforeKey] = $"{long.MaxValue}", [AfterKey] = $"{long.MaxValue}" },
 
-        // Retention must not start to delete from a compacted topic.
+        // Turning compaction off must not let retention start deleting records.
         ErrorCode.RecordWithoutKey => new() { [PolicyKey] = "delete", ["retention.ms"] = "-1", ["retention.bytes"] = "-1" },
         _ => [],
     };

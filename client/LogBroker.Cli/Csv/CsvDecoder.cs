@@ -6,17 +6,17 @@ using LogBroker.Protocol;
 namespace LogBroker.Cli;
 
 /// <summary>
-/// Decodes CSV input piece by piece. A byte-order mark overrides the named encoding, and a final Ctrl-Z is dropped. Not thread-safe.
+/// Decodes CSV input incrementally. A byte-order mark overrides <c>--encoding</c>, and a final Ctrl-Z is dropped. Not thread-safe.
 /// </summary>
 internal sealed class CsvDecoder(Encoding configured, Action<string> note)
 {
     /// <summary>Replaces bytes that are invalid in the encoding. It is a Unicode noncharacter, so no text contains it.</summary>
     public const char Undecodable = '\uffff';
 
-    /// <summary>DOS programs and <c>copy</c> on Windows end a text file with it.</summary>
+    /// <summary>Ctrl-Z, with which DOS programs and <c>copy</c> on Windows end a text file.</summary>
     public const char CtrlZ = '\u001a';
 
-    /// <summary>The mark of UTF-32 begins with that of UTF-16, so it is tried first.</summary>
+    /// <summary>The byte-order mark of UTF-32 begins with that of UTF-16, so UTF-32 is tried first.</summary>
     private static readonly Encoding[] BomEncodings = [Encoding.UTF8, Encoding.UTF32, Encoding.Unicode, Encoding.BigEndianUnicode];
 
     private byte[] _start = [];
@@ -50,7 +50,9 @@ internal sealed class CsvDecoder(Encoding configured, Action<string> note)
         }
     }
 
-    /// <summary>Decodes the next bytes, which are empty at the end. Returns the number of characters: at most 8 more than bytes.</summary>
+    /// <summary>
+    /// Decodes the next bytes; pass none at the end. Returns the character count, which is at most the byte count plus 8.
+    /// </summary>
     public int Decode(ReadOnlySpan<byte> bytes, Span<char> chars)
     {
         bool isAtEnd = bytes.IsEmpty;

@@ -1,12 +1,12 @@
 namespace LogBroker.Cli;
 
-/// <summary>The header for the rows of a followed file. It outlives the file, because few writers repeat it after rotation.</summary>
+/// <summary>The CSV header of a file read with <c>--follow</c>. It is kept after rotation, because few writers repeat it.</summary>
 /// <param name="Row">The raw header row.</param>
 /// <param name="Separator">The cell separator.</param>
 /// <param name="IsInherited">True when it came from an earlier file.</param>
 internal sealed record CsvHeader(string Row, char Separator, bool IsInherited)
 {
-    /// <summary>True when a row has most of the names, in any order and with any usual separator: it is a header too.</summary>
+    /// <summary>True if a row is a header too: it has most of this header's names, in any order and with any usual separator.</summary>
     public bool Resembles(string row)
     {
         HashSet<string> names = Words(Row);

@@ -11,16 +11,15 @@ internal sealed class CsvInputOptions
         Options.Number("--header-line", null, "N", "With -i csv: the line of the header; lines above it are skipped.", 1);
 
     private readonly Option<string?> _encoding =
-        Options.Text("--encoding", null, "NAME", "With -i csv: such as ansi or shift_jis. Default: UTF-8 or UTF-16.");
+        Options.Text("--encoding", null, "NAME", "With -i csv: the encoding, such as ansi or shift_jis. Default: UTF-8 or UTF-16.");
 
     private readonly Option<string?> _quoting = Options.Choice(
         "--quoting", null, "MODE", "With -i csv: off if a quote is an ordinary character; on; auto (default).", "auto", "on", "off");
 
-    /// <summary>All of them.</summary>
     public Option[] All => [_separator, _headerLine, _encoding, _quoting];
 
     /// <summary>Validates the options, and returns a factory of record sources.</summary>
-    /// <exception cref="CliException">One is wrong.</exception>
+    /// <exception cref="CliException">An option is invalid.</exception>
     public Func<Stream, IRecordSource> Reader(CommandContext context, RecordTemplate template)
     {
         ParseResult given = context.Arguments;
@@ -48,11 +47,10 @@ internal sealed class CsvOutputOptions
 
     private readonly Option<string?> _separator = CsvSeparator.Option("With -o csv: the cell separator. Default: a comma.");
 
-    /// <summary>All of them.</summary>
     public Option[] All => [_columns, _separator];
 
     /// <summary>Creates the record sink; null when the output is not CSV.</summary>
-    /// <exception cref="CliException">One is wrong, or is given without <c>-o csv</c>.</exception>
+    /// <exception cref="CliException">An option is invalid, or is given without <c>-o csv</c>.</exception>
     public RecordSink? Sink(CommandContext context)
     {
         ParseResult given = context.Arguments;

@@ -10,7 +10,7 @@ namespace LogBroker.Cli;
 
 /// <summary>
 /// Turns each CSV row into a JSON object keyed by the header's names. Every cell is a string, because 007 and 1.234 may not be numbers.
-/// Skips empty rows and repeated headers. A followed file without a header uses the previous file's.
+/// Skips empty rows and repeated headers. With <c>--follow</c>, a file without a header uses that of the file it replaced.
 /// </summary>
 internal sealed class CsvRecordSource(
     CsvText text, RecordTemplate template, CsvDialect dialect, Action<string> note, FollowedFile? followed = null) : IRecordSource
@@ -48,7 +48,7 @@ internal sealed class CsvRecordSource(
         {
             string message = $"the row in line {(_parser is null ? _linesAbove + 1 : _line)} {e.Message}";
             _linesAbove += _parser?.RawRow ?? 1;
-            _parser = null; // it is in the middle of that row
+            _parser = null; // the parser is stuck in the middle of that row
             throw InputError(message, "is a quote not closed?");
         }
     }
@@ -135,7 +135,7 @@ internal sealed class CsvRecordSource(
         int? Find(List<string> next) =>
             dialect.HeaderLine is null ? title.FindHeader([first, .. next]) : next.TrueForAll(CsvTitle.IsEmptyOrComment) ? null : 0;
 
-        // In a rotated file the first row may be a record, which must not wait for the next.
+        // In a rotated file the first row may be a record, which must be sent without waiting for another row.
         CsvHeader? inherited = followed?.Header;
         List<string> rows = await text.PeekRowsAsync(dialect.HasQuotes, next => inherited is not null || Find(next) is not null)
             .ConfigureAwait(false);
@@ -245,7 +245,7 @@ internal sealed class CsvRecordSource(
         && parser.RawRecord.Split(['\r', '\n'], StringSplitOptions.RemoveEmptyEntries) is [_, _, ..] lines
         && Array.TrueForAll(lines, line => line.AsSpan().Count(separator) == _header.Length - 1);
 
-    /// <summary>Warns of rows that reports add to their data. They could be data, so they are written.</summary>
+    /// <summary>Warns of a row of totals or units, as exported reports have. It could be data, so it is still produced.</summary>
     private void WarnOfReportRow(string[] cells)
     {
         bool isTotal = cells[0].AsSpan().TrimEnd("s: ").EndsWith("total", StringComparison.OrdinalIgnoreCase) && cells.Contains("");
@@ -293,7 +293,7 @@ internal sealed class CsvRecordSource(
         }
     }
 
-    /// <summary>Creates the error: for one record after the header, but for the whole file within the header.</summary>
+    /// <summary>Creates an error that affects only one record if the header is known, and otherwise the whole file.</summary>
     private CliException InputError(string message, string hint) =>
         _activeHeader is not null || (_parser is null && followed?.Header is not null)
             ? CliException.BadRecord(message, hint)

@@ -27,7 +27,7 @@ internal sealed class CsvRows
             NewLine = isForSpreadsheet ? "\r\n" : "\n",
             WhiteSpaceChars = [],
 
-            // CsvHelper's default rule only knows the line end that it writes. A spreadsheet may split at other separators too.
+            // CsvHelper's default quotes only the line end that it writes itself. A spreadsheet may also split at other separators.
             ShouldQuote = cell => cell.Field.AsSpan().ContainsAny('"', '\r', '\n') || cell.Field.AsSpan().Contains(separator)
                 || (isForSpreadsheet && cell.Field.AsSpan().ContainsAny(',', ';', '\t')),
         });

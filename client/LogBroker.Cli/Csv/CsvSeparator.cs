@@ -23,7 +23,7 @@ internal static class CsvSeparator
     };
 
     /// <summary>Detects a header's separator, using the rows below it if there are several candidates. Null when it has none.</summary>
-    /// <exception cref="CliException">Two fit equally well.</exception>
+    /// <exception cref="CliException">Two separators fit equally well.</exception>
     public static char? Of(string header, IEnumerable<string> rows, bool hasQuotes)
     {
         int Width(string row, char separator) => Cells(row, separator, hasQuotes).Count;
@@ -32,7 +32,7 @@ internal static class CsvSeparator
             int width = Width(header, separator);
             int fitting = rows.Count(row => Width(row, separator) == width);
 
-            // Hardly any name has a tab in it, and many have a comma and a space.
+            // On a tie prefer the tab, which column names rarely contain. Rank ", " last, because many names contain it.
             return (fitting, fitting == 0 ? width : separator == '\t' ? 2 : IsSpaced(header, separator) ? 0 : 1);
         }
 
@@ -50,7 +50,7 @@ internal static class CsvSeparator
     /// <summary>True for a quote that begins or ends quoted text. The one in <c>5" disk</c> does neither.</summary>
     public static bool TogglesQuote(char c, char before, bool isQuoted) => c == '"' && (isQuoted || !char.IsLetterOrDigit(before));
 
-    /// <summary>The cells of a row without the quotes and spaces around them: exact enough to compare shapes.</summary>
+    /// <summary>Splits a row into cells without their quotes and spaces. Approximate, but enough to compare the layout of rows.</summary>
     public static List<string> Cells(string row, char separator, bool hasQuotes)
     {
         var cells = new List<string>();
@@ -74,6 +74,6 @@ internal static class CsvSeparator
     /// <summary>Returns the text of a row that is outside quotes.</summary>
     public static string Unquoted(string row) => string.Concat(row.Split('"').Where((_, i) => i % 2 == 0));
 
-    /// <summary>In quotes, and visible.</summary>
+    /// <summary>Formats a separator for a message: in quotes, with control characters escaped.</summary>
     public static string Shown(char separator) => $"'{OutputText.Visible(separator.ToString())}'";
 }

@@ -24,14 +24,14 @@ internal sealed class CsvText(Stream input, CsvDecoder decoder, int rowCharsMax 
     /// <summary>Bytes of input so far.</summary>
     public long BytesRead { get; private set; }
 
-    /// <summary>Ends a wait; the parser's calls have no token.</summary>
+    /// <summary>Cancels a pending read. It is a property because the parser's calls take no token.</summary>
     public CancellationToken Cancellation { get; set; }
 
     /// <summary>Marks that the parser starts a row after this many characters. The row length limit counts from there.</summary>
     public void BeginRow(long charsParsed) => _rowBeganAt = charsParsed;
 
     /// <summary>Returns the next raw row, without its line end; null at the end.</summary>
-    /// <exception cref="InvalidDataException">It is too long. The next read begins in the next line.</exception>
+    /// <exception cref="InvalidDataException">The row is too long. The next read begins in the next line.</exception>
     public async ValueTask<string?> ReadRowAsync(bool hasQuotes)
     {
         var row = new StringBuilder();

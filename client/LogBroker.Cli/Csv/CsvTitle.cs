@@ -1,12 +1,12 @@
 namespace LogBroker.Cli;
 
 /// <summary>
-/// Detects title rows above a CSV header. Rows are a title only when a row of names follows them and the row after that fits it.
-/// In doubt the first row is the header, and the checks of the other rows apply. Immutable.
+/// Detects title rows above a CSV header. Rows count as a title only if a row of column names follows them, and the next row has as many
+/// cells. When in doubt, the first row is the header, and the caller's row checks catch a wrong guess. Immutable.
 /// </summary>
 internal sealed class CsvTitle(CsvDialect dialect)
 {
-    /// <summary>The rows that are examined to find the header and the separator.</summary>
+    /// <summary>The maximum number of rows examined to find the header and the separator.</summary>
     public const int RowsMax = 20;
 
     /// <summary>True for a row without content, a comment, and the line that PowerShell's Export-Csv writes first.</summary>
@@ -17,15 +17,15 @@ internal sealed class CsvTitle(CsvDialect dialect)
     /// <summary>True for a number or a date, which is seldom the name of a column.</summary>
     public static bool IsNumeric(string cell) => cell.Any(char.IsDigit) && !cell.Any(char.IsLetter);
 
-    /// <summary>The index of the header among the first rows; null when the row that decides has not arrived.</summary>
+    /// <summary>Returns the index of the header among the first rows; null if more rows are needed to decide.</summary>
     public int? FindHeader(List<string> rows)
     {
         int[] filled = [.. Enumerable.Range(0, rows.Count).Where(i => !IsEmptyOrComment(rows[i])).Take(RowsMax)];
         for (int i = 1; i < filled.Length; i++)
         {
-            bool isSetApart = filled[i] > filled[i - 1] + 1;
+            bool followsBlankRow = filled[i] > filled[i - 1] + 1;
             string? below = i + 1 < filled.Length ? rows[filled[i + 1]] : null;
-            if (IsHeader([.. filled[..i].Select(at => rows[at])], rows[filled[i]], below, isSetApart))
+            if (IsHeader([.. filled[..i].Select(at => rows[at])], rows[filled[i]], below, followsBlankRow))
             {
                 return below is not null ? filled[i] : i == 1 ? null : 0;
             }
@@ -35,7 +35,7 @@ internal sealed class CsvTitle(CsvDialect dialect)
     }
 
     /// <summary>Tests whether a row is the header. If <paramref name="below"/> is null, tests whether it still could be.</summary>
-    private bool IsHeader(string[] above, string row, string? below, bool isSetApart)
+    private bool IsHeader(string[] above, string row, string? below, bool followsBlankRow)
     {
         char separator = dialect.Separator ?? CsvSeparator.Usual.MaxBy(c => Cells(row, c).Count);
         List<string> cells = Cells(row, separator);
@@ -55,20 +55,22 @@ internal sealed class CsvTitle(CsvDialect dialect)
             int count = parts.Count(c => c.Length > 0);
             if (count >= names.Length)
             {
-                // As wide as the table, so it could be a header with spaces between its names.
+                // This row has as many cells as the table, so it could itself be a header with spaces after its separators.
                 return !isSpaced && CsvSeparator.IsSpaced(title, separator)
-                    && (parts.Count != cells.Count ? hasNumbersBelow || isSetApart : hasNumbersBelow && !parts.TrueForAll(IsOneWord));
+                    && (parts.Count != cells.Count ? hasNumbersBelow || followsBlankRow : hasNumbersBelow && !parts.TrueForAll(IsOneWord));
             }
 
             bool isPadded = parts.Count - count > 1 || (count == 1 && parts is [_, ""]);
-            return isSetApart
+            return followsBlankRow
                 || (count == 1 && (hasNumbersBelow || isPadded || (!isSpaced && !IsOneWord(title))))
                 || (!isSpaced && CsvSeparator.IsSpaced(title, separator))
                 || (hasNumbersBelow && isPadded);
         });
     }
 
-    /// <summary>True when a row names every cell of another. The first may lack a name, as the index column of pandas does.</summary>
+    /// <summary>
+    /// True if <paramref name="first"/> has a name for each cell of the row. Column 1 may be unnamed, as pandas' index is.
+    /// </summary>
     private bool CouldBeHeaderOf(string first, string row) => (dialect.Separator?.ToString() ?? CsvSeparator.Usual).Any(separator =>
         Cells(first, separator) is [_, _, ..] names && names.Count == Cells(row, separator).Count && !names.Skip(1).Contains("")
         && !CsvSeparator.IsSpaced(first, separator));

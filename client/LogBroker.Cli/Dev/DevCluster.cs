@@ -73,7 +73,7 @@ internal sealed class DevCluster : IDisposable
     }
 
     /// <summary>Locks and opens the cluster in a directory.</summary>
-    /// <exception cref="CliException">There is none, or another command holds the lock.</exception>
+    /// <exception cref="CliException">There is no cluster, or another command holds the lock.</exception>
     public static DevCluster Open(string directory)
     {
         if (DevState.Load(directory) is null)
@@ -92,7 +92,7 @@ internal sealed class DevCluster : IDisposable
     public static string LogFile(string directory, int nodeId) => Path.Combine(directory, $"node-{nodeId}.log");
 
     /// <summary>Returns the node with an id.</summary>
-    /// <exception cref="CliException">There is none.</exception>
+    /// <exception cref="CliException">There is no such node.</exception>
     public DevNode Node(int nodeId) => State.Nodes.FirstOrDefault(n => n.NodeId == nodeId)
         ?? throw new CliException(
             ExitCode.NotFound, $"there is no node {nodeId}: the ids are 1 to {State.Nodes.Count}", "see: logbroker dev status");

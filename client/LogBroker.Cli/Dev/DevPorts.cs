@@ -5,9 +5,9 @@ using LogBroker.Protocol;
 namespace LogBroker.Cli;
 
 /// <summary>
-/// Chooses loopback ports for a local cluster: ten numbers for each node, of which gRPC, peers, HTTP and Kafka take the first four. They
-/// are outside the range for outgoing connections. Otherwise a node that dials the port of a dead one could get that very port, and reach
-/// itself.
+/// Chooses loopback ports for a local cluster: ten for each node, of which gRPC, peers, HTTP and Kafka take the first four. They are
+/// outside the ephemeral port range. Otherwise a node that dials a dead node's port could get that same port as its source port, and
+/// connect to itself.
 /// </summary>
 internal static class DevPorts
 {

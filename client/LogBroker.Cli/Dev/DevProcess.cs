@@ -41,7 +41,7 @@ internal sealed partial record DevProcess(int ProcessId, long StartTicks, string
     /// <summary>SIGSTOP.</summary>
     public const int Stop = 19;
 
-    // The same on x64 and arm64, as for every system call since 2019.
+    // System call numbers. They are the same on x64 and arm64, as for every system call added since 2019.
     private const nint PidfdSendSignal = 424;
     private const nint PidfdOpen = 434;
 

@@ -55,7 +55,7 @@ internal static class PortableProcess
 
         if (!OperatingSystem.IsWindows())
         {
-            // By name: macOS has other numbers.
+            // Send the signal by name, because macOS numbers signals differently.
             string name = signal switch
             {
                 DevProcess.Kill => "KILL",
@@ -79,7 +79,7 @@ internal static class PortableProcess
         return true;
     }
 
-    /// <summary>With /s, cmd strips only the outer quotes. A Windows path cannot contain a quote.</summary>
+    /// <summary>Builds the arguments of cmd.exe. With /s it strips only the outer quotes; a Windows path cannot contain a quote.</summary>
     internal static string WindowsArguments(string logFile, IReadOnlyList<string> command) =>
         $"/d /s /c \"{string.Join(' ', command.Select(word => $"\"{word}\""))} >>\"{logFile}\" 2>&1 <nul\"";
 
@@ -117,9 +117,9 @@ internal static class PortableProcess
         }
     }
 
-    private static (int ExitCode, string Output) Shell(string line, DevProcess about)
+    private static (int ExitCode, string Output) Shell(string line, DevProcess target)
     {
-        string[] arguments = ["-c", line + " 2>/dev/null", about.ProcessId.ToString(CultureInfo.InvariantCulture)];
+        string[] arguments = ["-c", line + " 2>/dev/null", target.ProcessId.ToString(CultureInfo.InvariantCulture)];
         using Process shell = Process.Start(new ProcessStartInfo("/bin/sh", arguments) { RedirectStandardOutput = true })!;
         string output = shell.StandardOutput.ReadToEnd();
         shell.WaitForExit();

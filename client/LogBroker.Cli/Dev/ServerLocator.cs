@@ -10,7 +10,7 @@ internal static class ServerLocator
 {
     private const string Name = "logbrokerd";
 
-    /// <summary>The command that runs it: the program, or <c>dotnet</c> and its assembly.</summary>
+    /// <summary>Returns the command that runs logbrokerd: the executable, or <c>dotnet</c> and the assembly.</summary>
     /// <param name="option">The value of <c>--server-path</c>: the file, or a directory with it.</param>
     /// <param name="environment">Environment variables.</param>
     /// <param name="ownDirectory">Where this program is.</param>
@@ -57,7 +57,7 @@ internal static class ServerLocator
     private static string DotnetPath =>
         Environment.ProcessPath is { } own && Path.GetFileNameWithoutExtension(own) == "dotnet" ? own : "dotnet";
 
-    /// <summary>.NET keeps the files of a tool below <c>.store</c>, and the commands of all tools beside that.</summary>
+    /// <summary>Finds the directory of .NET tool shims: it is the parent of <c>.store</c>, which holds the tools' files.</summary>
     private static IEnumerable<string> ToolDirectories(string ownDirectory) =>
         SelfAndAncestors(ownDirectory).Where(at => at.Name == ".store").Select(at => at.Parent!.FullName);
 

@@ -11,18 +11,18 @@ namespace LogBroker.Cli;
 /// <param name="Hash">The hash of their first and last bytes.</param>
 internal sealed record FileFingerprint(long Bytes, string Hash)
 {
-    private const int EndBytes = 1024;
+    private const int SampleBytes = 1024;
 
-    /// <summary>The mark of an empty or missing file. It matches every file.</summary>
+    /// <summary>The fingerprint of an empty or missing file. It matches every file.</summary>
     public static FileFingerprint Empty { get; } = new(0, Convert.ToHexStringLower(SHA256.HashData([])));
 
-    /// <summary>The mark of the first bytes of a file; null when it has fewer.</summary>
+    /// <summary>Fingerprints the first <paramref name="bytes"/> bytes of a file; null if the file is shorter.</summary>
     public static FileFingerprint? Of(SafeFileHandle file, long bytes)
     {
-        int count = (int)Math.Min(bytes, EndBytes);
-        Span<byte> ends = stackalloc byte[2 * count];
-        return RandomAccess.Read(file, ends[..count], 0) + RandomAccess.Read(file, ends[count..], bytes - count) == ends.Length
-            ? new FileFingerprint(bytes, Convert.ToHexStringLower(SHA256.HashData(ends)))
+        int count = (int)Math.Min(bytes, SampleBytes);
+        Span<byte> sample = stackalloc byte[2 * count];
+        return RandomAccess.Read(file, sample[..count], 0) + RandomAccess.Read(file, sample[count..], bytes - count) == sample.Length
+            ? new FileFingerprint(bytes, Convert.ToHexStringLower(SHA256.HashData(sample)))
             : null;
     }
 

@@ -4,7 +4,7 @@ namespace LogBroker.Cli;
 
 /// <summary>The settings of <c>produce --follow</c>.</summary>
 /// <param name="Topic">The target topic.</param>
-/// <param name="Path">The name that is followed.</param>
+/// <param name="Path">The path to follow. After a rotation it refers to a new file.</param>
 internal sealed record FollowPlan(string Topic, string Path)
 {
     /// <summary>The file of <see cref="FollowState"/>, or null.</summary>
@@ -32,11 +32,10 @@ internal sealed class FollowOptions
     private readonly Option<string?> _from = Options.Choice(
         "--from", null, "WHERE", "With --follow: start (default), or end for new lines only. A saved state overrides it.", "start", "end");
 
-    /// <summary>All of them.</summary>
     public Option[] All => [_follow, _state, _from];
 
     /// <summary>Builds the plan; null without <c>--follow</c>.</summary>
-    /// <exception cref="CliException">They contradict each other or the file.</exception>
+    /// <exception cref="CliException">The options contradict each other or the file.</exception>
     public FollowPlan? Plan(ParseResult given, string topic, string? path, long? skipped)
     {
         if (!given.GetValue(_follow))

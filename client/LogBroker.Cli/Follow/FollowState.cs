@@ -6,7 +6,7 @@ namespace LogBroker.Cli;
 /// <summary>The progress of <c>produce --follow</c>, as saved by <c>--state</c>.</summary>
 /// <param name="Topic">Where the records went.</param>
 /// <param name="Mark">The file's fingerprint.</param>
-/// <param name="Records">The number of its records that are done.</param>
+/// <param name="Records">The number of the file's records that a resumed run skips.</param>
 internal sealed partial record FollowState(string Topic, FileFingerprint Mark, long Records)
 {
     /// <summary>With <c>--from end</c>: the records that end within this many bytes of the file are not sent.</summary>

@@ -10,7 +10,7 @@ internal sealed class FollowedFile : InputStream
 {
     private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(100);
 
-    /// <summary>A writer may still append to a renamed file, so this many polls must find nothing new.</summary>
+    /// <summary>A writer may still append to a renamed file, so it is left only after this many polls find nothing new.</summary>
     private const int QuietPolls = 10;
 
     private const int RewrittenBytesMin = 1024;
@@ -23,10 +23,10 @@ internal sealed class FollowedFile : InputStream
     private bool _isInLeadingZeros;
 
     /// <param name="context">Provides the clock and stderr.</param>
-    /// <param name="path">The name that is followed.</param>
+    /// <param name="path">The path to follow. After a rotation it refers to a new file.</param>
     /// <param name="file">The file to read; the stream closes it.</param>
     /// <param name="isText">True skips the leading zeros left by a writer that keeps its position in a truncated file.</param>
-    /// <param name="oldBytes">The bytes that predate the run, which are read separately: see <see cref="IsPastOldBytes"/>.</param>
+    /// <param name="oldBytes">The bytes that predate the run. No read spans their end: see <see cref="IsPastOldBytes"/>.</param>
     public FollowedFile(CommandContext context, string path, SafeFileHandle file, bool isText, long oldBytes)
     {
         _context = context;
@@ -61,7 +61,7 @@ internal sealed class FollowedFile : InputStream
         }
     }
 
-    /// <summary>Opens the rotated version of a file: a sibling with a similar name that matches the mark.</summary>
+    /// <summary>Opens the rotated version of a file: a sibling with a similar name that matches the fingerprint.</summary>
     public static (SafeFileHandle File, string Name)? OpenRotated(string path, FileFingerprint mark)
     {
         foreach (FileInfo other in Siblings(path).OrderByDescending(f => f.LastWriteTimeUtc))
@@ -85,14 +85,14 @@ internal sealed class FollowedFile : InputStream
         return null;
     }
 
-    /// <summary>At end of file: the rotated files written after this one, which means that rotation overtook reading.</summary>
+    /// <summary>Lists the rotated files written after this one, which the reader has missed. Call it at the end of the file.</summary>
     public string[] MissedRotations() => _isCopy || !Mark.Matches(_file) ? [] :
     [
         .. Siblings(_path).Where(f => f.LastWriteTimeUtc > File.GetLastWriteTimeUtc(_file)).Select(f => f.Name)
             .Where(name => IsNumbered(name, _path)).Order(),
     ];
 
-    /// <summary>Files with this name and a number or date, also compressed, that were written since a time. The oldest is first.</summary>
+    /// <summary>Lists the rotated files (this name plus a number or date, perhaps compressed) written since a time, oldest first.</summary>
     public static List<FileInfo> RotatedSince(string path, DateTime time) =>
     [
         .. Siblings(path).Where(f => f.LastWriteTimeUtc >= time).OrderBy(f => f.LastWriteTimeUtc).Where(f =>
@@ -117,7 +117,7 @@ internal sealed class FollowedFile : InputStream
             int wanted = IsPastOldBytes ? buffer.Length : (int)Math.Min(buffer.Length, OldBytes - Mark.Bytes);
             int read = RandomAccess.Read(_file, buffer.Span[..wanted], Mark.Bytes);
 
-            // Order matters: if the old mark still matches afterwards, the bytes and the new mark come from the same file.
+            // Order matters: if the old fingerprint still matches afterwards, the bytes and the new one come from the same file.
             if (FileFingerprint.Of(_file, Mark.Bytes + read) is not { } next || !Mark.Matches(_file))
             {
                 if (!await IsRewrittenAsync(cancellationToken).ConfigureAwait(false))
@@ -166,7 +166,7 @@ internal sealed class FollowedFile : InputStream
             .Where(f => f is { Exists: true, Length: > 0, LinkTarget: null });
     }
 
-    /// <summary>Text may begin with one zero, in UTF-16, but not with four.</summary>
+    /// <summary>Counts the leading zero bytes to skip. Fewer than four at the file's start are kept, as UTF-16 text may have one.</summary>
     private int LeadingZeros(ReadOnlySpan<byte> bytes)
     {
         _isInLeadingZeros &= Mark.Bytes > 0 || bytes is [0, 0, 0, 0, ..];
@@ -176,20 +176,20 @@ internal sealed class FollowedFile : InputStream
     }
 
     /// <summary>
-    /// Switches to the file that now has the name, if it starts with what was read: rsync and editors replace a file that way.
-    /// After a rotation, identical lines are new records.
+    /// Switches to the file that is now at the path, if it starts with the bytes already read: rsync and editors replace a file that way.
+    /// Does not switch after a rotation, because identical lines are then new records.
     /// </summary>
     private bool TryContinueInReplacement()
     {
-        SafeFileHandle? named = Open(_path);
-        if (named is null || Mark.Bytes == 0 || !Mark.Matches(named) || WasRotated())
+        SafeFileHandle? atPath = Open(_path);
+        if (atPath is null || Mark.Bytes == 0 || !Mark.Matches(atPath) || WasRotated())
         {
-            named?.Dispose();
+            atPath?.Dispose();
             return false;
         }
 
         _file.Dispose();
-        _file = named;
+        _file = atPath;
         return true;
     }
 
@@ -210,7 +210,9 @@ internal sealed class FollowedFile : InputStream
         return Mark.Matches(_file);
     }
 
-    /// <summary>True when a file with a number or date in its name has what was read. A backup such as app.log~ does not count.</summary>
+    /// <summary>
+    /// True if a sibling with a number or date in its name holds the bytes already read. A backup like app.log~ does not count.
+    /// </summary>
     private bool WasRotated()
     {
         (SafeFileHandle File, string Name)? rotated = OpenRotated(_path, Mark);
@@ -234,14 +236,16 @@ internal sealed class FollowedFile : InputStream
         }
     }
 
-    /// <summary>True when another, non-empty file has the name. While that file is empty, the writer may not have switched yet.</summary>
+    /// <summary>
+    /// True if another, non-empty file is now at the path. While that file is empty, the writer may not have switched yet.
+    /// </summary>
     private bool HasSuccessor()
     {
         try
         {
-            using SafeFileHandle? named = Open(_path);
-            return named is not null && RandomAccess.GetLength(named) is > 0 and var length
-                && (length != Mark.Bytes || !Mark.Matches(named) || File.GetLastWriteTimeUtc(named) != File.GetLastWriteTimeUtc(_file));
+            using SafeFileHandle? atPath = Open(_path);
+            return atPath is not null && RandomAccess.GetLength(atPath) is > 0 and var length
+                && (length != Mark.Bytes || !Mark.Matches(atPath) || File.GetLastWriteTimeUtc(atPath) != File.GetLastWriteTimeUtc(_file));
         }
         catch (UnauthorizedAccessException) when (new FileInfo(_path) is { Exists: true, Length: 0 })
         {

@@ -5,8 +5,8 @@ using Microsoft.Win32.SafeHandles;
 namespace LogBroker.Cli;
 
 /// <summary>
-/// Reads the records of each successive file with the followed name. Each file gets its own reader, so it may have its own
-/// byte-order mark and header. A malformed record is reported and skipped, because the command runs unattended.
+/// Reads records for <c>produce --follow</c>, from each file that appears at the path as the log rotates. Each file gets its own reader, so
+/// it may have its own byte-order mark and header. A malformed record is reported and skipped, because the command runs unattended.
 /// </summary>
 internal sealed class FollowedSource(CommandContext context, FollowPlan plan, Func<Stream, IRecordSource> read) : IRecordSource, IDisposable
 {
@@ -32,7 +32,7 @@ internal sealed class FollowedSource(CommandContext context, FollowPlan plan, Fu
         {
             lock (_lock)
             {
-                // A bare count, for --skip, cannot express where the old records end.
+                // Without a state file, resuming uses --skip N, which cannot express where the records that predate the run end.
                 return _enqueued.File is { } file && (file.IsPastOldBytes || plan.StatePath is not null)
                     ? new FollowState(plan.Topic, _enqueued.Mark, _enqueued.Records) { OldBytes = file.OldBytes, Header = _enqueued.Header }
                     : null;
@@ -161,7 +161,7 @@ internal sealed class FollowedSource(CommandContext context, FollowPlan plan, Fu
 
         bool isSame = state.Mark.Bytes > 0 && file is not null && state.Mark.Matches(file);
 
-        // With no records, the mark covers nothing or only a header, so it matches the next file too.
+        // With no records, the fingerprint covers nothing or only a header, so it matches the next file too.
         bool isAmbiguous = state.Records == 0 && (isSame || state.Mark.Bytes == 0);
         if ((isAmbiguous ? OpenRotatedSince(state.Mark) : isSame ? null : FollowedFile.OpenRotated(plan.Path, state.Mark))
             is var (rotated, name))
@@ -186,7 +186,7 @@ internal sealed class FollowedSource(CommandContext context, FollowPlan plan, Fu
         SwitchTo(file ?? await OpenAsync(ct).ConfigureAwait(false), 0, Inherited(state.Header));
     }
 
-    /// <summary>Opens the first rotated file that was written since the state and fits the mark, and warns of the others.</summary>
+    /// <summary>Opens the first rotated file that is newer than the state file and matches the fingerprint. Warns of the others.</summary>
     private (SafeFileHandle File, string Name)? OpenRotatedSince(FileFingerprint mark)
     {
         bool Fits(FileInfo other)

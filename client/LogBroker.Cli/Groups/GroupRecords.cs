@@ -61,7 +61,7 @@ internal static partial class GroupRecords
         { "metadata", offset.Metadata, null, false },
     };
 
-    /// <summary>A line of a plan.</summary>
+    /// <summary>A line of the plan of <c>group reset</c>.</summary>
     public static OutputRecord Change(OffsetChange change) => new()
     {
         { "topic", change.Topic },
@@ -122,7 +122,7 @@ internal static partial class GroupRecords
             { "committed", partition.Committed, partition.Committed < 0 ? "-" : null },
             { "highWatermark", partition.HighWatermark, partition.HighWatermark < 0 ? "?" : null },
         };
-        Lag(record, lag is { Records: 0 } ? 0 : partition.Lag, lag?.Time); // only the former knows of markers
+        Lag(record, lag is { Records: 0 } ? 0 : partition.Lag, lag?.Time); // lag.Records is 0 if only transaction markers follow
         record.Add("memberId", partition.MemberId);
         record.Add("committedAtMs", partition.CommittedAt?.ToUnixTimeMilliseconds(), null, false);
         record.Add("metadata", partition.Metadata, null, false);
@@ -147,7 +147,7 @@ internal static partial class GroupRecords
     private static string? Protocol(GroupMemberProtocol protocol) =>
         protocol == GroupMemberProtocol.Unspecified ? null : protocol.ToString().ToLowerInvariant();
 
-    /// <summary><c>orders/0,1,5 payments/2</c>.</summary>
+    /// <summary>Formats partitions like <c>orders/0,1,5 payments/2</c>.</summary>
     private static string Names(IReadOnlyList<TopicPartition> partitions) => string.Join(
         ' ',
         partitions.GroupBy(p => p.Topic).Select(t => $"{t.Key}/{string.Join(',', t.Select(p => OutputText.Plain(p.Partition)))}"));

@@ -101,7 +101,9 @@ internal sealed class ResetTarget
         return await client.Groups.PlanResetAsync(group, offsets, ct);
     }
 
-    /// <summary>A partition number that was meant for one topic must not move the group in another.</summary>
+    /// <summary>
+    /// Returns the plan's only topic, or fails: a partition number meant for one topic must not reset offsets in another.
+    /// </summary>
     private static string SingleTopic(OffsetPlan plan)
     {
         string[] topics = [.. plan.Changes.Select(c => c.Topic).Distinct()];

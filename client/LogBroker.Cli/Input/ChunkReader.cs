@@ -52,7 +52,7 @@ internal sealed class ChunkReader(Stream input, byte[] delimiter, int pieceBytes
 
             if (_isAtEnd)
             {
-                // A bare null would become an empty piece.
+                // A bare null would convert to an empty piece instead of a null one.
                 return _start == _end ? default(ReadOnlyMemory<byte>?) : NextChunk(_end, 0);
             }
 

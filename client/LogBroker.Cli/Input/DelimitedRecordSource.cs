@@ -6,7 +6,7 @@ namespace LogBroker.Cli;
 
 /// <summary>One record per piece of the input between delimiters; the key comes from <c>-k</c>, <c>-K</c> or <c>--key-regex</c>.</summary>
 internal sealed class DelimitedRecordSource(
-    ChunkReader chunks, RecordTemplate template, byte[]? keyDelimiter, Regex? keyRegex, InputWarnings? notes = null)
+    ChunkReader chunks, RecordTemplate template, byte[]? keyDelimiter, Regex? keyRegex, InputWarnings? warnings = null)
     : IRecordSource
 {
     private static readonly TimeSpan MatchTimeout = TimeSpan.FromSeconds(1);
@@ -36,7 +36,7 @@ internal sealed class DelimitedRecordSource(
             return null;
         }
 
-        if (chunks.IsUnterminated && notes?.DropsCtrlZ(piece.Span) == true)
+        if (chunks.IsUnterminated && warnings?.DropsCtrlZ(piece.Span) == true)
         {
             piece = piece[..^1];
             if (piece.IsEmpty)
@@ -45,13 +45,13 @@ internal sealed class DelimitedRecordSource(
             }
         }
 
-        notes?.Check(chunks.Count, piece.Span);
+        warnings?.Check(chunks.Count, piece.Span);
         return Record(piece);
     }
 
     private ProducerRecord Record(ReadOnlyMemory<byte> piece)
     {
-        // A bare `null` would become an empty key: arrays convert to memory, and so does a null one.
+        // A bare `null` would be typed as byte[], and a null array converts to an empty key instead of a null one.
         ReadOnlyMemory<byte>? key = template.Key is { } fixedKey ? fixedKey : default(ReadOnlyMemory<byte>?);
         ReadOnlyMemory<byte>? value = piece;
         if (keyDelimiter is not null)

@@ -3,8 +3,8 @@ using System.IO.Compression;
 namespace LogBroker.Cli;
 
 /// <summary>
-/// Decompresses a gzip file, which may have several members. The project file turns on strict validation; without it a truncated
-/// file would end as if it were complete. Not thread-safe.
+/// Decompresses a gzip file, which may consist of several concatenated gzip streams. The .csproj turns on GZipStream's strict validation;
+/// without it a truncated file would end as if it were complete. Not thread-safe.
 /// </summary>
 internal sealed class GzipInput : InputStream
 {
@@ -12,14 +12,14 @@ internal sealed class GzipInput : InputStream
     public const string PipeHint = "name the .gz file as the argument FILE, without --follow, or pipe it through gzip -dc";
 
     private readonly FileStream _file;
-    private readonly EndWatch _compressed;
+    private readonly EofTrackingStream _compressed;
     private readonly GZipStream _content;
 
-    /// <param name="file">Is closed with this stream.</param>
+    /// <param name="file">The file to read; this stream closes it.</param>
     public GzipInput(FileStream file)
     {
         _file = file;
-        _compressed = new EndWatch(file);
+        _compressed = new EofTrackingStream(file);
         _content = new GZipStream(_compressed, CompressionMode.Decompress);
     }
 
@@ -29,7 +29,7 @@ internal sealed class GzipInput : InputStream
     /// <summary>True for a name that ends in .gz.</summary>
     public static bool IsNamed(string path) => path.EndsWith(".gz", StringComparison.OrdinalIgnoreCase);
 
-    /// <summary>True for a regular file that begins as gzip does.</summary>
+    /// <summary>True for a regular file that begins with the gzip magic bytes.</summary>
     public static bool IsIn(FileStream file)
     {
         Span<byte> start = stackalloc byte[Magic.Length];
@@ -63,8 +63,10 @@ internal sealed class GzipInput : InputStream
         base.Dispose(disposing);
     }
 
-    /// <summary>Shows whether the decompressor has read to the end: it stops without an error at bytes that begin no member.</summary>
-    private sealed class EndWatch(Stream file) : InputStream
+    /// <summary>
+    /// Tracks whether the file was read to its end, because GZipStream stops silently at trailing bytes that are not gzip.
+    /// </summary>
+    private sealed class EofTrackingStream(Stream file) : InputStream
     {
         public bool IsAtEnd { get; private set; }
 

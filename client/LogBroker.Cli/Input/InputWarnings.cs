@@ -3,8 +3,8 @@ using LogBroker.Protocol;
 namespace LogBroker.Cli;
 
 /// <summary>
-/// Writes notes to stderr, once each, when the input may not have been read as intended: as text, or byte for byte although it looks
-/// like text from Windows.
+/// Warns on stderr, once per kind, when the input may not have been read as the user intended: it was converted as text, or it was passed
+/// byte for byte although it looks like text from Windows.
 /// </summary>
 internal sealed class InputWarnings(CommandContext context, TextFileInput input, byte[] delimiter)
 {
@@ -18,7 +18,7 @@ internal sealed class InputWarnings(CommandContext context, TextFileInput input,
     /// <summary>False when empty lines are skipped.</summary>
     public bool WritesEmptyLines { get; init; }
 
-    /// <summary>True, with a note, when the rest of the input is text that ends in the end-of-file mark of DOS.</summary>
+    /// <summary>Returns true, and notifies the user, if the last record is text that ends in Ctrl-Z, the end-of-file mark of DOS.</summary>
     public bool DropsCtrlZ(ReadOnlySpan<byte> rest)
     {
         bool drops = _isLines && !_hasWarnedOfBinary && rest is [.., (byte)CsvDecoder.CtrlZ]
@@ -64,12 +64,12 @@ internal sealed class InputWarnings(CommandContext context, TextFileInput input,
         else if (!isPlain && _keepsCr && !_hasWarnedOfCr && record.Contains((byte)'\r'))
         {
             _hasWarnedOfCr = true;
-            string ends = string.Concat(Enumerable.Repeat("\\r\\n", delimiter.Count(b => b == '\n')));
+            string crlf = string.Concat(Enumerable.Repeat("\\r\\n", delimiter.Count(b => b == '\n')));
             context.Info(
                 record[..^1].Contains((byte)'\r') && record.IndexOf("\r\n"u8) < 0
                     ? $"record {number} has a \\r in it; if the lines of the input end in \\r alone, add -D '\\r'"
                 : number == 1
-                    ? $"the lines of the input end in \\r\\n, as in Windows, and the \\r stays in the records; -D '{ends}' removes it"
+                    ? $"the lines of the input end in \\r\\n, as in Windows, and the \\r stays in the records; -D '{crlf}' removes it"
                     : $"the input has mixed line ends: record {number} is the first with \\r\\n, and the \\r stays in it");
         }
         else if (!isPlain && !_hasWarnedOfCr && delimiter is [(byte)'\r', (byte)'\n'] && record.Contains((byte)'\n'))

@@ -5,14 +5,14 @@ using LogBroker.Protocol;
 namespace LogBroker.Cli;
 
 /// <summary>
-/// One record per line, in the form of <see cref="RecordJson"/>. Every field is optional; a value that
-/// is a JSON object, array, number or boolean is taken as its text. <c>topic</c> and <c>offset</c> are ignored, <c>partition</c>
-/// too unless partitions are kept; <c>timestampMs</c> becomes the record's time. Unknown names are refused.
-/// The document of <c>consume -o json</c> has such a line for each record, and is read too.
+/// Reads one record per line, in the form of <see cref="RecordJson"/>. Every field is optional, and unknown fields are rejected. A value
+/// that is a JSON object, array, number or boolean is taken as its text. <c>topic</c> and <c>offset</c> are ignored, and so is
+/// <c>partition</c> without <c>--keep-partitions</c>; <c>timestampMs</c> becomes the record's time. Also reads the output of <c>consume -o
+/// json</c>, which has one such line per record.
 /// </summary>
 internal sealed class JsonlRecordSource(ChunkReader chunks, RecordTemplate template, bool keepsPartitions) : IRecordSource
 {
-    /// <summary>The longest line: a byte of a record may take six in JSON.</summary>
+    /// <summary>The longest line allowed. One byte of a record may take six bytes as a JSON escape.</summary>
     public const int LineBytesMax = 6 * Limits.BatchBytesMax;
 
     private static readonly string[] Names =
@@ -32,7 +32,7 @@ internal sealed class JsonlRecordSource(ChunkReader chunks, RecordTemplate templ
     {
         while (await chunks.ReadAsync(ct).ConfigureAwait(false) is { } read)
         {
-            // Before the first line, and where files were joined.
+            // Drop a byte-order mark. One may precede the first line, or any line where files were concatenated.
             ReadOnlyMemory<byte> line = read.Span.StartsWith(SavedText.Utf8Mark) ? read[SavedText.Utf8Mark.Length..] : read;
             line = line.TrimEnd(" \t\r\u001a"u8);
             if (line.Span.SequenceEqual(_isInDocument ? "]}"u8 : "{\"records\":["u8))
@@ -97,7 +97,7 @@ internal sealed class JsonlRecordSource(ChunkReader chunks, RecordTemplate templ
         var json = new Utf8JsonReader(line, JsonFields.ReaderOptions);
         json.Read();
         Expect(json.TokenType == JsonTokenType.StartObject, "expected {");
-        // A bare `null` would become an empty key: arrays convert to memory, and so does a null one.
+        // A bare `null` would be typed as byte[], and a null array converts to an empty key instead of a null one.
         ReadOnlyMemory<byte>? key = template.Key is { } fixedKey ? fixedKey : default(ReadOnlyMemory<byte>?);
         ReadOnlyMemory<byte>? value = null;
         int? partition = template.Partition;

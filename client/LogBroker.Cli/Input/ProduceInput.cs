@@ -2,7 +2,7 @@ namespace LogBroker.Cli;
 
 /// <summary>The input of <c>produce</c>, and whether it can be read again.</summary>
 /// <param name="Stream">The bytes; null when no input is needed.</param>
-/// <param name="Length">Their number, if known.</param>
+/// <param name="Length">The length of the stream, if known.</param>
 internal sealed record ProduceInput(Stream? Stream, long? Length)
 {
     /// <summary>The file that the command line names; null for stdin.</summary>

@@ -12,7 +12,7 @@ internal sealed class TextCleaner(bool keepsCr)
     private int _bomBytes;
     private bool _hasPendingCr;
 
-    /// <summary>Returns the cleaned piece. A possible partial mark or line end is held back for the next piece.</summary>
+    /// <summary>Returns the cleaned piece. Bytes that may begin a byte-order mark or a CRLF are held back for the next piece.</summary>
     public byte[] Clean(ReadOnlySpan<byte> text, bool isAtEnd)
     {
         ReadOnlySpan<byte> bom = SavedText.Utf8Mark;

@@ -10,7 +10,7 @@ namespace LogBroker.Cli;
 /// to decide. Not thread-safe.
 /// </summary>
 /// <param name="input">The bytes.</param>
-/// <param name="isJson">True when each line is JSON: no byte-order mark is needed to see UTF-16, and the reader drops marks.</param>
+/// <param name="isJson">True for JSON or CSV: UTF-16 is detected even without a byte-order mark, and the parser drops BOMs.</param>
 /// <param name="keepsCr">True when the records' delimiter contains a carriage return.</param>
 internal sealed class TextFileInput(Stream input, bool isJson, bool keepsCr) : InputStream
 {
@@ -104,7 +104,9 @@ internal sealed class TextFileInput(Stream input, bool isJson, bool keepsCr) : I
         return _cleaner is null ? utf8 : _cleaner.Clean(utf8, isAtEnd: bytes.IsEmpty);
     }
 
-    /// <summary>A byte-order mark alone is weak evidence. A full line or more bytes are needed to confirm it.</summary>
+    /// <summary>
+    /// True if detection needs more bytes. A byte-order mark alone is weak evidence: a full line or 1 KiB must confirm it.
+    /// </summary>
     private static bool NeedsMore(ReadOnlySpan<byte> start)
     {
         bool isUtf16 = SavedText.Utf16ByMark(start) is not null;

@@ -5,10 +5,10 @@ namespace LogBroker.Cli;
 /// <summary>The environment of one run: standard streams, terminal, environment variables and clock. Tests supply their own.</summary>
 internal sealed class CliHost
 {
-    /// <summary>Data, buffered; flush it before waiting.</summary>
+    /// <summary>The stream for data. It is buffered, so flush it before waiting.</summary>
     public required Stream Stdout { get; init; }
 
-    /// <summary>Everything that is not data.</summary>
+    /// <summary>The writer for everything that is not data.</summary>
     public required TextWriter Stderr { get; init; }
 
     /// <summary>Input of <c>produce</c> and replies to prompts.</summary>
@@ -23,7 +23,9 @@ internal sealed class CliHost
 
     public bool StdinIsTerminal { get; init; }
 
-    /// <summary>Prompts and reads a reply without echo; returns null if the user cancels. Null without a terminal.</summary>
+    /// <summary>
+    /// Prompts and reads a reply without echo, or returns null if the user cancels. The delegate is null without a terminal.
+    /// </summary>
     public Func<string, string?>? PromptHidden { get; init; }
 
     /// <summary>Switches to full-screen mode. Null unless the terminal supports key input and cursor movement.</summary>

@@ -79,7 +79,7 @@ internal sealed class CommandContext
     /// <summary>True for the commands below <c>cluster</c>.</summary>
     public bool IsClusterCommand => Arguments.CommandResult.Parent is CommandResult { Command.Name: "cluster" };
 
-    /// <summary>Writes data.</summary>
+    /// <summary>The writer for data on stdout, in the chosen format.</summary>
     public OutputWriter Output => _output ??= OutputWriter.Create(Format, Host, IsForSpreadsheet);
 
     /// <summary>The bootstrap servers.</summary>
@@ -111,7 +111,7 @@ internal sealed class CommandContext
     /// <exception cref="CliException">The server list is invalid.</exception>
     public LogBrokerClient CreateClient(TimeSpan timeout) => CreateClient(timeout, null);
 
-    /// <summary>Creates a client that outlasts outages and reports long ones; the caller disposes of it.</summary>
+    /// <summary>Creates a client that reports long outages on stderr while it retries; the caller disposes of it.</summary>
     /// <exception cref="CliException">The server list is invalid.</exception>
     public LogBrokerClient CreateRetryingClient() => CreateClient(Timeout ?? TimeSpan.FromSeconds(10), new OutageNotice(this));
 

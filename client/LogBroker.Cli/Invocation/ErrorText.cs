@@ -16,7 +16,7 @@ internal static class ErrorText
     private const string DeadlinePassed = "The deadline of the call passed.";
     private const string LeadersHint = "see the partition leaders with: logbroker cluster partitions";
 
-    /// <summary>One line, without the program's name.</summary>
+    /// <summary>Returns the error message: one line, without the program's name.</summary>
     public static string Of(LogBrokerException failure, CommandContext context)
     {
         string server = failure.Endpoint ?? context.Servers;

@@ -5,15 +5,12 @@ namespace LogBroker.Cli;
 /// <summary>The options that every command takes, before or after its name.</summary>
 internal sealed class GlobalOptions
 {
-    /// <summary>The bootstrap servers.</summary>
     public Option<string?> Servers { get; } = Options.Text(
         "--servers", "-s", "HOST:PORT,…", "Bootstrap servers; default LOGBROKER_SERVERS, then the profile's, then localhost:7070.");
 
-    /// <summary>The profile.</summary>
     public Option<string?> Profile { get; } =
         Options.Text("--profile", null, "NAME", "Saved servers and credentials; default LOGBROKER_PROFILE, then the current one.");
 
-    /// <summary>TLS without files.</summary>
     public Option<bool> Tls { get; } = Options.Switch("--tls", null, "Use TLS. The next three options imply it.");
 
     /// <summary>The directory with the CA certificate, the client certificate and its key.</summary>
@@ -23,11 +20,9 @@ internal sealed class GlobalOptions
     /// <summary>The CA certificates.</summary>
     public Option<string?> TlsAuthority { get; } = Options.Text("--tls-ca", null, "FILE", "CAs to trust; default the system's.");
 
-    /// <summary>The user to authenticate as.</summary>
     public Option<string?> User { get; } =
         Options.Text("--user", null, "NAME", "Authenticate as this user. Prompts for the password, or reads LOGBROKER_PASSWORD_FILE.");
 
-    /// <summary>The output format.</summary>
     public Option<string?> Output { get; } = Options.Choice(
         "--output",
         "-o",
@@ -39,26 +34,21 @@ internal sealed class GlobalOptions
         "jsonl",
         "csv");
 
-    /// <summary>CSV that is safe to open in a spreadsheet.</summary>
     public Option<bool> Spreadsheet { get; } = Options.Switch(
         "--spreadsheet", null, "With -o csv: a byte-order mark, \\r\\n, and ' before text that looks like a formula.");
 
-    /// <summary>How long to wait for a broker.</summary>
     public Option<string?> Timeout { get; } = Options.Text(
         "--timeout", null, "TIME",
             "How long to wait for the broker, such as 500ms, 10s or 5m. Default 10s; produce and consume retry for 2m.");
 
-    /// <summary>Errors only.</summary>
     public Option<bool> Quiet { get; } = Options.Switch("--quiet", "-q", "Write nothing but data and errors.");
 
-    /// <summary>More on stderr.</summary>
     public Option<bool> Verbose { get; } =
         Options.Switch("--verbose", "-v", "Log details to stderr: connections, retries, stack traces.");
 
-    /// <summary>No colours.</summary>
     public Option<bool> NoColor { get; } = Options.Switch("--no-color", null, "No colours; NO_COLOR in the environment does the same.");
 
-    /// <summary>All of them, in the order of the help.</summary>
+    /// <summary>All global options, in the order of the help.</summary>
     public IReadOnlyList<Option> All =>
         [Servers, Profile, Tls, TlsDirectory, TlsAuthority, User, Output, Spreadsheet, Timeout, Quiet, Verbose, NoColor];
 }

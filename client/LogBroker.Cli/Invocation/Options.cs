@@ -7,7 +7,7 @@ namespace LogBroker.Cli;
 /// <summary>Creates options and arguments with readable error messages.</summary>
 internal static class Options
 {
-    /// <summary>An option with a text.</summary>
+    /// <summary>Creates an option that takes a string.</summary>
     public static Option<string?> Text(string name, string? alias, string helpName, string description)
     {
         var option = new Option<string?>(name, alias is null ? [] : [alias]) { Description = description, HelpName = helpName };
@@ -37,11 +37,11 @@ internal static class Options
         return option;
     }
 
-    /// <summary>A switch.</summary>
+    /// <summary>Creates a boolean flag.</summary>
     public static Option<bool> Switch(string name, string? alias, string description) =>
         new(name, alias is null ? [] : [alias]) { Description = description };
 
-    /// <summary>One of a few words.</summary>
+    /// <summary>Creates an option whose value must be one of <paramref name="words"/>.</summary>
     public static Option<string?> Choice(string name, string? alias, string helpName, string description, params string[] words)
     {
         Option<string?> option = Text(name, alias, helpName, description);
@@ -66,7 +66,7 @@ internal static class Options
     public static Argument<string[]> Topics() =>
         new("topic") { HelpName = "TOPIC", Description = "One or more topics.", Arity = ArgumentArity.OneOrMore };
 
-    /// <summary>Rejects options that do not apply. <paramref name="why"/> follows the name of the first one given.</summary>
+    /// <summary>Rejects options that do not apply. The message is the first given option's name, then <paramref name="why"/>.</summary>
     /// <exception cref="CliException">One of the options is given.</exception>
     public static void Refuse(ParseResult arguments, Option[] options, string why)
     {

@@ -3,8 +3,8 @@ using Microsoft.Extensions.Logging;
 namespace LogBroker.Cli;
 
 /// <summary>
-/// Writes to stderr, once per outage, what a run is waiting for. It listens to the log of the SDK, where every retry has the values
-/// <c>WaitMs</c> and <c>Message</c>. It also passes on why a member of a group gets no records. Thread-safe.
+/// Writes to stderr, once per outage, what a command is waiting for. It observes the SDK's log, where every retry event has the fields
+/// <c>WaitMs</c> and <c>Message</c>. It also reports why a group member gets no records, and quota throttling. Thread-safe.
 /// </summary>
 internal sealed class OutageNotice(CommandContext context) : ILogger
 {
@@ -17,8 +17,8 @@ internal sealed class OutageNotice(CommandContext context) : ILogger
     private const int MemberWaitsEvent = 412;
 
     private readonly Lock _lock = new();
-    private long _began;
-    private long? _last;
+    private long _outageStartedAt;
+    private long? _lastRetryAt;
     private bool _isReported;
     private bool _hasReportedQuota;
 
@@ -54,14 +54,14 @@ internal sealed class OutageNotice(CommandContext context) : ILogger
         {
             TimeProvider time = context.Host.Time;
             long now = time.GetTimestamp();
-            if (_last is not { } last || time.GetElapsedTime(last, now) >= OutageEndDelay)
+            if (_lastRetryAt is not { } last || time.GetElapsedTime(last, now) >= OutageEndDelay)
             {
-                _began = now;
+                _outageStartedAt = now;
                 _isReported = false;
             }
 
-            _last = now;
-            if (_isReported || time.GetElapsedTime(_began, now) < ReportDelay)
+            _lastRetryAt = now;
+            if (_isReported || time.GetElapsedTime(_outageStartedAt, now) < ReportDelay)
             {
                 return;
             }

@@ -5,13 +5,16 @@ using System.Text;
 
 namespace LogBroker.Cli;
 
-/// <summary>Rebuilds this run's command line for any terminal: its options, some changed, plus the environment's broker settings.</summary>
+/// <summary>
+/// Rebuilds this run's command line, with some options changed, for the user to resume with. Servers and timeout from the environment
+/// become options, so that the command also works in another terminal.
+/// </summary>
 internal static class ShellCommand
 {
-    /// <summary>Writes the command.</summary>
+    /// <summary>Returns the command line.</summary>
     /// <param name="context">The run.</param>
     /// <param name="arguments">The arguments after the command's name.</param>
-    /// <param name="changes">Options by name with their new value; null leaves one out, and any other value sets a switch.</param>
+    /// <param name="changes">New values by option name. Null omits the option; for a flag, any other value sets it.</param>
     public static string Of(CommandContext context, IReadOnlyList<string> arguments, IReadOnlyDictionary<string, string?> changes)
     {
         ParseResult parsed = context.Arguments;

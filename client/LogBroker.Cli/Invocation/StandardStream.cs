@@ -10,8 +10,8 @@ internal sealed class BrokenPipeException() : IOException("the reader closed the
 internal sealed class OutputFailedException(string why) : IOException("cannot write the output: " + why);
 
 /// <summary>
-/// A stdout stream that reports a broken pipe, which System.Console hides, and that shares the file position with
-/// other programs of the same shell group, which a FileStream does not. Not thread-safe.
+/// A stdout stream that reports a broken pipe, which System.Console hides. Unlike a FileStream, it shares the file position with other
+/// programs that write to the same redirection, as in <c>{ a; b; } &gt; file</c>. Not thread-safe.
 /// </summary>
 internal sealed partial class StandardStream : Stream
 {

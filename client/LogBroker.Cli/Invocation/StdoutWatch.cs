@@ -1,6 +1,6 @@
 namespace LogBroker.Cli;
 
-/// <summary>Ends a run when stdout's reader exits, which a following run with nothing to write would not notice. Dispose to stop.</summary>
+/// <summary>Ends a run when the reader of stdout exits, which an idle <c>--follow</c> run would not notice. Dispose to stop.</summary>
 internal sealed class StdoutWatch : IAsyncDisposable
 {
     private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(500);

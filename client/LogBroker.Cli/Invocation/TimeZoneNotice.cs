@@ -5,7 +5,7 @@ namespace LogBroker.Cli;
 /// <summary>Reports that a time without a zone is read as UTC, because users often mean local time.</summary>
 internal static class TimeZoneNotice
 {
-    /// <summary>Checks the argument of an option that takes positions.</summary>
+    /// <summary>Writes the notice if the option's value is a time without a zone.</summary>
     public static void Write(CommandContext context, string option, string? text)
     {
         if (text is not null && LacksZone(text) && PositionRange.TryParse(text, out PositionRange range, context.Host.Time))

@@ -2,7 +2,7 @@ using LogBroker.Client;
 
 namespace LogBroker.Cli;
 
-/// <summary>Plans and moves as output. Machine formats use the proto's names; a table uses shorter ones to fit a terminal.</summary>
+/// <summary>Converts reassignment plans and moves to output records. Machine formats use the proto's names; tables shorter ones.</summary>
 internal static class MoveRecords
 {
     /// <summary>A plan: its moves, and each node before and after.</summary>

@@ -8,10 +8,10 @@ internal static class MoveText
     /// <summary>The hint for watching moves in progress.</summary>
     public const string WatchHint = "see: logbroker cluster moves --watch";
 
-    /// <summary><c>12 MiB/s</c>.</summary>
+    /// <summary>Formats a rate like <c>12 MiB/s</c>.</summary>
     public static string Rate(long bytesPerSecond) => HumanSize.Bytes(bytesPerSecond) + "/s";
 
-    /// <summary><c>3 partitions, 1.2 GiB to copy</c>.</summary>
+    /// <summary>Formats a plan's size like <c>3 partitions, 1.2 GiB to copy</c>.</summary>
     public static string Size(MovePlan plan) =>
         $"{HumanSize.Counted(plan.Moves.Count, "partition")}, {HumanSize.Bytes(plan.BytesToCopy)} to copy";
 

@@ -21,7 +21,7 @@ internal sealed class MoveWait(CommandContext context, LogBrokerClient client)
 
     private volatile string _state = "no response yet";
 
-    /// <summary>The option.</summary>
+    /// <summary>Creates the <c>--wait</c> option; <paramref name="until"/> completes its help text, "Return when …".</summary>
     public static Option<bool> Option(string until) =>
         Options.Switch("--wait", null, $"Return when {until}. Only --timeout limits the wait.");
 
@@ -42,7 +42,7 @@ internal sealed class MoveWait(CommandContext context, LogBrokerClient client)
 
     /// <param name="scope">The moves whose progress is shown.</param>
     /// <param name="isDone">True when a report of the controller leaves nothing to wait for.</param>
-    /// <param name="findMismatch">Then describes how the result differs from the request, or returns null.</param>
+    /// <param name="findMismatch">Called once done. Describes how the result differs from the request, or returns null.</param>
     /// <param name="ct">Cancels the wait.</param>
     private async Task RunAsync(
         Func<PartitionMove, bool> scope, Func<MovesReport, bool> isDone, Func<Task<string?>> findMismatch, CancellationToken ct)
@@ -110,10 +110,10 @@ internal sealed class MoveWait(CommandContext context, LogBrokerClient client)
     private async Task<string?> MisplacedAsync(IReadOnlyCollection<WantedNodes> wanted, CancellationToken ct)
     {
         // Listing all topics at once needs a permission on all of them, which a user who names only a few may lack.
-        const int SinglyMax = 20;
+        const int TopicsListedSeparatelyMax = 20;
         string?[] topics = [.. wanted.Select(w => w.Topic).Distinct()];
         var replicas = new Dictionary<(string, int), IReadOnlyList<int>>();
-        foreach (string? topic in topics.Length <= SinglyMax ? topics : [null])
+        foreach (string? topic in topics.Length <= TopicsListedSeparatelyMax ? topics : [null])
         {
             try
             {

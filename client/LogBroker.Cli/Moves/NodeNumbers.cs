@@ -22,8 +22,8 @@ internal static class NodeNumbers
     public static int[] ParseList(string text, string option)
     {
         int[] nodes = [.. text.Split(',', StringSplitOptions.TrimEntries).Select(Parse)];
-        return nodes.CountBy(id => id).FirstOrDefault(same => same.Value > 1) is { Value: > 1 } twice
-            ? throw CliException.Usage($"{option}: node {twice.Key} is named twice", "a node has one replica of a partition at most")
+        return nodes.CountBy(id => id).FirstOrDefault(count => count.Value > 1) is { Value: > 1 } duplicate
+            ? throw CliException.Usage($"{option}: node {duplicate.Key} is named twice", "a node has one replica of a partition at most")
             : nodes;
     }
 }

@@ -7,7 +7,7 @@ namespace LogBroker.Cli;
 /// <summary>Builds the command line that starts a newly added node.</summary>
 internal static class StartCommand
 {
-    /// <summary>More than one, so that the node joins while a member is down.</summary>
+    /// <summary>How many peers <c>--join</c> lists: more than one, so that the new node can join while one is down.</summary>
     private const int MembersMax = 3;
 
     private static readonly Dictionary<string, string> ShortFlags = new()
@@ -44,7 +44,10 @@ internal static class StartCommand
         return string.Join(' ', words.Concat(FlagsOf(config, node, peer)).Select(ShellCommand.Quoted));
     }
 
-    /// <summary>The security settings of a member, with the new node's id in paths, and its host if the member names one.</summary>
+    /// <summary>
+    /// Converts an existing node's security settings to flags for the new node. Paths get the new node's id, and <c>--host</c> is added if
+    /// the existing node sets one.
+    /// </summary>
     public static IEnumerable<string> FlagsOf(IReadOnlyList<NodeConfigEntry> config, int node, string peer)
     {
         string member = Regex.Escape(config.FirstOrDefault(entry => entry.Key == "Node:Id")?.Value ?? $"{node}");

@@ -5,7 +5,10 @@ using LogBroker.Protocol;
 
 namespace LogBroker.Cli;
 
-/// <summary>Writes a header and a row per record: its parts, or fields of its JSON value. Null is empty; binary is hex.</summary>
+/// <summary>
+/// Writes a CSV header and a row per record, with its parts (key, offset, …) or fields of its JSON value. Null becomes an empty cell, and
+/// binary data hex.
+/// </summary>
 internal sealed partial class CsvRecordSink : RecordSink
 {
     private const string AllFields = "*";
@@ -83,7 +86,7 @@ internal sealed partial class CsvRecordSink : RecordSink
         }
     }
 
-    /// <summary>Everything up to the next comma that is not in a quoted name.</summary>
+    /// <summary>Matches one entry of <c>--columns</c>: everything up to the next comma that is not in a quoted name.</summary>
     [GeneratedRegex("""(?<=^|,)(?:(?<=^|[,.\[ ])(?:"(?:\\.|[^"\\])*"|'[^']*')(?=$|[,.\[\] ])|[^,])*""")]
     private static partial Regex Column();
 

@@ -49,7 +49,7 @@ internal sealed class JsonOutputWriter(Stream stdout) : OutputWriter
     }
 }
 
-/// <summary>One compact JSON document per line: per item of a list, or one line for a single thing.</summary>
+/// <summary>One compact JSON document per line: one line per item of a list, or one line for a single record.</summary>
 internal sealed class JsonlOutputWriter(Stream stdout) : OutputWriter
 {
     private static readonly JsonWriterOptions Options = new() { Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping };

@@ -12,7 +12,7 @@ internal enum OutputFormat
     /// <summary>One JSON document.</summary>
     Json,
 
-    /// <summary>One JSON document per line and item.</summary>
+    /// <summary>One JSON document per item, each on its own line.</summary>
     Jsonl,
 
     /// <summary>Comma-separated values with a header.</summary>

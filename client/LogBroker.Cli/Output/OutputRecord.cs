@@ -7,18 +7,20 @@ namespace LogBroker.Cli;
 /// <param name="Value">A string, long, int, bool, double, null, binary data, a record, or a list of strings, numbers or records.</param>
 /// <param name="Human">How a table shows it, when that differs from the plain value.</param>
 /// <param name="InTable">False for a field that tables omit.</param>
-/// <param name="InJson">False for a summary of what JSON has in full.</param>
+/// <param name="InJson">False for a field that JSON omits, such as a summary of data that JSON has in full.</param>
 internal sealed record OutputField(string Name, object? Value, string? Human, bool InTable, bool InJson);
 
 /// <summary>
-/// What a command reports about one thing, for every output format: JSON takes the names and values, a table the readable forms, TSV the
-/// plain ones.
+/// The named fields that a command prints about one item, such as a topic or a node; not a Kafka record. JSON uses the names and values, a
+/// table the human-readable forms, and TSV the plain values.
 /// </summary>
 internal sealed class OutputRecord : IEnumerable<OutputField>
 {
     private readonly List<OutputField> _fields = [];
 
-    /// <summary>Adds a value.</summary>
+    /// <summary>
+    /// Adds a field; see <see cref="OutputField"/>. Collection initializers call this: <c>{ name, value, human, inTable }</c>.
+    /// </summary>
     public void Add(string name, object? value, string? human = null, bool inTable = true, bool inJson = true) =>
         _fields.Add(new OutputField(name, value, human, inTable, inJson));
 

@@ -71,14 +71,16 @@ internal abstract class RecordSink(Stream stdout)
     }
 }
 
-/// <summary>One record after another by a <see cref="RecordFormat"/>.</summary>
+/// <summary>Writes each record in a <c>-f</c> format.</summary>
 internal sealed class FormattedRecordSink(Stream stdout, RecordFormat format) : RecordSink(stdout)
 {
     /// <inheritdoc/>
     protected override void Append(in ShownRecord record) => format.Write(Pending, record, Count);
 }
 
-/// <summary>The mirror of <c>produce -D -K</c>: value, or key, delimiter and value; then the record delimiter.</summary>
+/// <summary>
+/// Writes what <c>produce -D -K</c> reads: optionally the key and its delimiter, then the value and the record delimiter.
+/// </summary>
 internal sealed class DelimitedRecordSink(Stream stdout, byte[] recordDelimiter, byte[]? keyDelimiter) : RecordSink(stdout)
 {
     /// <inheritdoc/>

@@ -72,7 +72,8 @@ internal sealed class TableOutputWriter(CliHost host) : OutputWriter
     private static Text Faint(string text) => new(text, new Style(decoration: Decoration.Dim));
 
     /// <summary>
-    /// Drops the unit from the title of a formatted size or duration. If that repeats a title, such as lag, adds the kind.
+    /// Returns a column title, without the unit if the value is formatted. If that duplicates another title, appends SIZE or TIME:
+    /// <c>lagMs</c> next to <c>lag</c> becomes LAG TIME.
     /// </summary>
     private static string Title(OutputField field, OutputRecord record)
     {

@@ -3,8 +3,8 @@ using System.Text;
 namespace LogBroker.Cli;
 
 /// <summary>
-/// For cut, awk and while-read: values between tabs, no header. A list is one line per item. A single thing is one line
-/// <c>name⇥value</c> per value and, for each list in it, lines that begin with the list's name.
+/// Writes tab-separated values without a header, for cut, awk and shell loops. A list is one line per item. A single record is one line
+/// <c>name⇥value</c> per field and, for each list in it, lines that begin with the list's name.
 /// </summary>
 internal sealed class TsvOutputWriter(Stream stdout) : OutputWriter
 {

@@ -6,7 +6,7 @@ namespace LogBroker.Cli;
 /// <summary>One run of <c>produce --atomic</c>: the whole input is one transaction, which any failure or Ctrl-C aborts.</summary>
 internal sealed class AtomicProduceRun(CommandContext context, string topic, IRecordSource source, ProduceInput input, long skipped)
 {
-    /// <summary>The longest that a broker allows by default.</summary>
+    /// <summary>The longest transaction timeout that a broker allows by default.</summary>
     private static readonly TimeSpan TransactionTimeout = TimeSpan.FromMinutes(15);
 
     private long _records;

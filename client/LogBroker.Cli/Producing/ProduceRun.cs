@@ -162,67 +162,67 @@ internal sealed class ProduceRun(
     private ExitCode Report(CliException? badInput, bool isInterrupted)
     {
         TimeSpan elapsed = context.Host.Time.GetElapsedTime(_startedAt);
-        ProduceSummary sum = _tally.Summary();
+        ProduceSummary summary = _tally.Summary();
         if (context.Format is OutputFormat.Json or OutputFormat.Table && context.HasOutputFormat)
         {
-            context.Output.Single(sum.ToRecord(topic, elapsed));
+            context.Output.Single(summary.ToRecord(topic, elapsed));
             context.Host.Stdout.Flush();
         }
 
-        string rate = elapsed.TotalSeconds >= 1 && sum.Acknowledged >= 100
-            ? $", {HumanSize.Count((long)(sum.Acknowledged / elapsed.TotalSeconds))} records/s" : "";
-        if (sum.Acknowledged > 0 || sum.Failure is null)
+        string rate = elapsed.TotalSeconds >= 1 && summary.Acknowledged >= 100
+            ? $", {HumanSize.Count((long)(summary.Acknowledged / elapsed.TotalSeconds))} records/s" : "";
+        if (summary.Acknowledged > 0 || summary.Failure is null)
         {
             context.Info(
-                $"{(_acks == Acks.None ? "sent" : "acknowledged")} {HumanSize.Counted(sum.Acknowledged, "record")} "
-                + $"({HumanSize.Bytes(sum.Bytes)}) in {HumanSize.Duration(elapsed)}{rate}");
+                $"{(_acks == Acks.None ? "sent" : "acknowledged")} {HumanSize.Counted(summary.Acknowledged, "record")} "
+                + $"({HumanSize.Bytes(summary.Bytes)}) in {HumanSize.Duration(elapsed)}{rate}");
         }
 
-        if (sum.Failure is { } failure)
+        if (summary.Failure is { } failure)
         {
-            string which = sum.Acknowledged == 0 && sum.Failed == sum.Enqueued
+            string which = summary.Acknowledged == 0 && summary.Failed == summary.Enqueued
                 ? ""
-                : $"{HumanSize.Count(sum.Failed)} of {HumanSize.Counted(sum.Enqueued, "record")} failed; "
-                    + $"the first was record {sum.FailedRecord}: ";
+                : $"{HumanSize.Count(summary.Failed)} of {HumanSize.Counted(summary.Enqueued, "record")} failed; "
+                    + $"the first was record {summary.FailedRecord}: ";
             context.Error(which + ErrorText.Of(failure, context), ErrorText.HintOf(failure, context));
         }
 
         if (badInput is not null)
         {
             context.Error(badInput.Message, badInput.Hint);
-            if (!isInterrupted && sum is { Failure: null, InFlight: 0, Acknowledged: > 0 })
+            if (!isInterrupted && summary is { Failure: null, InFlight: 0, Acknowledged: > 0 })
             {
-                context.Info("the records before it were written; fix the input, then " + ResumeHint(sum));
+                context.Info("the records before it were written; fix the input, then " + ResumeHint(summary));
             }
         }
 
         if (isInterrupted)
         {
-            WriteResumeHint(sum);
+            WriteResumeHint(summary);
             return ExitCode.Interrupted;
         }
 
-        bool isGood = sum.Failure is null && badInput is null;
+        bool isGood = summary.Failure is null && badInput is null;
         return isGood ? ExitCode.Ok
-            : sum.Acknowledged > 0 ? ExitCode.Partial
-            : sum.Failure is not null ? ErrorText.ExitOf(sum.Failure) : badInput!.Exit;
+            : summary.Acknowledged > 0 ? ExitCode.Partial
+            : summary.Failure is not null ? ErrorText.ExitOf(summary.Failure) : badInput!.Exit;
     }
 
-    private void WriteResumeHint(ProduceSummary sum)
+    private void WriteResumeHint(ProduceSummary summary)
     {
-        if (sum.InFlight > 0)
+        if (summary.InFlight > 0)
         {
-            context.Info($"interrupted: {HumanSize.Counted(sum.InFlight, "record")} not acknowledged and possibly written");
+            context.Info($"interrupted: {HumanSize.Counted(summary.InFlight, "record")} not acknowledged and possibly written");
         }
-        else if (_followed is not null ? !_tally.HasStopped : sum.Failed == 0 && input.IsResumable)
+        else if (_followed is not null ? !_tally.HasStopped : summary.Failed == 0 && input.IsResumable)
         {
-            context.Info("interrupted; " + ResumeHint(sum));
+            context.Info("interrupted; " + ResumeHint(summary));
         }
     }
 
-    private string ResumeHint(ProduceSummary sum)
+    private string ResumeHint(ProduceSummary summary)
     {
-        var changes = new Dictionary<string, string?> { ["--skip"] = OutputText.Plain(skipped + sum.Acknowledged) };
+        var changes = new Dictionary<string, string?> { ["--skip"] = OutputText.Plain(skipped + summary.Acknowledged) };
         if (_followed is { Plan.StatePath: null, Checkpoint: { } position })
         {
             changes = new() { ["--skip"] = OutputText.Plain(position.Records), ["--from"] = null };
@@ -239,12 +239,12 @@ internal sealed class ProduceRun(
 
     private (double? Share, string Text) ProgressState()
     {
-        ProduceSummary sum = _tally.Summary();
+        ProduceSummary summary = _tally.Summary();
         double seconds = Math.Max(0.001, context.Host.Time.GetElapsedTime(_startedAt).TotalSeconds);
         double? share = input.Length is { } length and > 0 ? (double)source.BytesRead / length : null;
-        string waiting = sum.InFlight > 0 ? $", {HumanSize.Count(sum.InFlight)} in flight" : "";
-        string rate = HumanSize.Count((long)(sum.Acknowledged / seconds));
-        return (share, $"{HumanSize.Counted(sum.Acknowledged, "record")} acknowledged{waiting}, {rate}/s");
+        string waiting = summary.InFlight > 0 ? $", {HumanSize.Count(summary.InFlight)} in flight" : "";
+        string rate = HumanSize.Count((long)(summary.Acknowledged / seconds));
+        return (share, $"{HumanSize.Counted(summary.Acknowledged, "record")} acknowledged{waiting}, {rate}/s");
     }
 
     private static int Size(in ProducerRecord record) => (record.Key?.Length ?? 0) + (record.Value?.Length ?? 0);

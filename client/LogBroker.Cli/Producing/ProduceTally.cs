@@ -75,7 +75,7 @@ internal sealed class ProduceTally(CommandContext context)
     /// <summary>Cancelled when a failure means that no record can be written any more.</summary>
     public CancellationTokenSource? StopRequested { get; set; }
 
-    /// <summary>True after such a failure.</summary>
+    /// <summary>True once a failure has stopped the run.</summary>
     public bool HasStopped { get; private set; }
 
     /// <summary>Called for each record that is rejected because the record itself is invalid.</summary>

@@ -20,7 +20,9 @@ internal static class ConnectionResolver
     public static LogBrokerClientOptions Resolve(CommandContext context) =>
         Resolve(context, FromOptions(context), context.Arguments.GetValue(context.Globals.Profile), context.Host.Environment);
 
-    /// <summary>A second cluster, by its servers or profile alone: the credentials of the first must not be sent to it.</summary>
+    /// <summary>
+    /// Resolves a second cluster from its servers or profile only, so that the first one's credentials are not sent to it.
+    /// </summary>
     public static LogBrokerClientOptions OfOtherCluster(CommandContext context, string? servers, string? profile) =>
         servers is not null && string.IsNullOrWhiteSpace(servers)
             ? throw CliException.Usage("--to-servers is empty; give HOST:PORT")
@@ -34,16 +36,16 @@ internal static class ConnectionResolver
         if (chosen is { User: { } user, Password: null, PasswordFile: null, Token: null, TokenFile: null })
         {
             string prompt = $"password of {UserNames.Of(user, "LOGBROKER_USER")}";
-            const string Ways = "set LOGBROKER_PASSWORD_FILE or LOGBROKER_PASSWORD, or keep it in a profile: logbroker profile set --help";
-            chosen = chosen with { Password = PasswordPrompt.Read(context.Host, prompt, Ways) };
+            const string Hint = "set LOGBROKER_PASSWORD_FILE or LOGBROKER_PASSWORD, or keep it in a profile: logbroker profile set --help";
+            chosen = chosen with { Password = PasswordPrompt.Read(context.Host, prompt, Hint) };
         }
 
         return chosen.ToOptions();
     });
 
     /// <summary>
-    /// Ignores a damaged profiles file when servers are given and no profile is named. The file may have required TLS for these
-    /// servers, so it is still an error if records would then cross a network in plaintext without the user having chosen that.
+    /// Completes the settings from the profile. A damaged profiles file is ignored if servers are given and no profile is named. But the
+    /// file may have required TLS, so this still fails if records would then cross a network in plaintext without the user choosing that.
     /// </summary>
     private static ClientProfile ApplyProfile(
         CommandContext context, ClientProfile given, string? profile, Func<string, string?> environment)

@@ -4,8 +4,8 @@ using LogBroker.Protocol;
 namespace LogBroker.Cli;
 
 /// <summary>The arguments of <c>quota</c>, such as <c>user=shop producer_byte_rate=1MiB</c>.</summary>
-/// <param name="Entity">The user, client id or address that they apply to.</param>
-/// <param name="Limits">The keys that they name, each with the text of its value or null.</param>
+/// <param name="Entity">The user, client id or address that the limits apply to.</param>
+/// <param name="Limits">The quota keys given, each with the text of its value or null.</param>
 internal sealed record QuotaArguments(QuotaEntity Entity, IReadOnlyDictionary<string, string?> Limits)
 {
     /// <summary>The default entity: applies to each user, client id or address without its own quota.</summary>
@@ -45,7 +45,7 @@ internal sealed record QuotaArguments(QuotaEntity Entity, IReadOnlyDictionary<st
         IsBytes(key) ? HumanSize.Bytes((long)value) + "/s" : value.ToString(CultureInfo.InvariantCulture);
 
     /// <summary>The limits as numbers.</summary>
-    /// <exception cref="CliException">There is none, or one is not a positive number.</exception>
+    /// <exception cref="CliException">No limit is given, or one is not a positive number.</exception>
     public Dictionary<string, double> Values() => Limits.Count > 0
         ? Limits.ToDictionary(limit => limit.Key, limit => ValueOf(limit.Key, limit.Value ?? ""))
         : throw CliException.Usage($"no limit is named; add KEY=VALUE for some of {string.Join(", ", QuotaKeys.All)}");

@@ -14,7 +14,7 @@ internal sealed class RuleOptions
     private readonly Option<string[]> _transactionalIds = Options.Many(
         "--transactional-id", null, "ID", "A transactional id, or '*' for all.");
     private readonly Option<bool> _cluster = Options.Switch("--cluster", null, "The cluster: its state, users, ACLs and quotas.");
-    private readonly Option<bool> _prefix = Options.Switch("--prefix", null, "All resources whose names start with these.");
+    private readonly Option<bool> _prefix = Options.Switch("--prefix", null, "Treat the given resource names as prefixes.");
     private readonly Option<string?> _host = Options.Text("--host", null, "IP", "Only for calls from this address.");
     private readonly Option<string[]> _operations = Options.Many("--operation", null, "NAME,…", $"Some of: {OperationNames}.");
     private readonly Option<bool> _producer = Options.Switch(
@@ -46,7 +46,7 @@ internal sealed class RuleOptions
     /// <summary>The ACLs that the command line describes.</summary>
     public AccessRule[] Rules(ParseResult given, AccessPermission permission) =>
     [
-        .. Parts(given, AccessPattern.Literal).Select(part => new AccessRule(
+        .. ExpandFilters(given, AccessPattern.Literal).Select(part => new AccessRule(
             part.Principal!,
             part.Operation ?? throw CliException.Usage("no operation is named; add --producer, --consumer or --operation NAME"),
             part.Resource ?? throw CliException.Usage("no resource is named; add --topic TOPIC, --group GROUP or --cluster"),
@@ -62,12 +62,12 @@ internal sealed class RuleOptions
     public AccessRuleFilter[] Filters(ParseResult given, AccessPattern pattern)
     {
         AccessPermission? permission = given.GetValue(_permission) is { } word ? Enum.Parse<AccessPermission>(word, true) : null;
-        return [.. Parts(given, pattern).Select(part => part with { Permission = permission })];
+        return [.. ExpandFilters(given, pattern).Select(part => part with { Permission = permission })];
     }
 
-    private AccessRuleFilter[] Parts(ParseResult given, AccessPattern pattern)
+    private AccessRuleFilter[] ExpandFilters(ParseResult given, AccessPattern pattern)
     {
-        var whole = new AccessRuleFilter
+        var common = new AccessRuleFilter
         {
             Principal = given.GetValue(_user) is { } user ? AccessRule.UserPrefix + UserNames.Bare(user, "USER") : null,
             Host = given.GetValue(_host) is { } host ? NotEmpty(host, _host) : null,
@@ -80,13 +80,13 @@ internal sealed class RuleOptions
         ];
         if (given.GetValue(_cluster))
         {
-            resources.Add(whole with { Resource = AccessResource.Cluster, Name = AccessRule.ClusterName, Pattern = pattern });
+            resources.Add(common with { Resource = AccessResource.Cluster, Name = AccessRule.ClusterName, Pattern = pattern });
         }
 
-        return [.. WithOperations(given, resources.Count > 0 ? resources : [whole]).Distinct()];
+        return [.. WithOperations(given, resources.Count > 0 ? resources : [common]).Distinct()];
 
         IEnumerable<AccessRuleFilter> Named(Option<string[]> option, AccessResource resource) => given.GetRequiredValue(option)
-            .Select(name => whole with { Resource = resource, Name = NotEmpty(name, option), Pattern = whole.Pattern ?? pattern });
+            .Select(name => common with { Resource = resource, Name = NotEmpty(name, option), Pattern = common.Pattern ?? pattern });
     }
 
     private List<AccessRuleFilter> WithOperations(ParseResult given, List<AccessRuleFilter> resources)
@@ -107,7 +107,7 @@ internal sealed class RuleOptions
         foreach (AccessRuleFilter one in resources)
         {
             AccessOperation[] possible = OperationsOn(one.Resource);
-            AccessOperation[] chosen = [.. named.Intersect(possible), .. OfRoles(one.Resource, isProducer, isConsumer)];
+            AccessOperation[] chosen = [.. named.Intersect(possible), .. RoleOperations(one.Resource, isProducer, isConsumer)];
             parts.AddRange(chosen.Length > 0 ? chosen.Select(operation => one with { Operation = operation }) : throw CliException.Usage(
                 $"--{NameOf(one.Resource!.Value)} has none of these operations; it has {string.Join(", ", possible.Select(NameOf))}"));
         }
@@ -116,7 +116,7 @@ internal sealed class RuleOptions
         return unused.Length == 0 ? parts : throw CliException.Usage($"--operation: none of these resources has {unused}; leave it out");
     }
 
-    private static AccessOperation[] OfRoles(AccessResource? resource, bool isProducer, bool isConsumer) => resource switch
+    private static AccessOperation[] RoleOperations(AccessResource? resource, bool isProducer, bool isConsumer) => resource switch
     {
         AccessResource.Topic when isProducer && isConsumer => [Read, Write, Describe, Create],
         AccessResource.Topic when isProducer => [Write, Describe, Create],

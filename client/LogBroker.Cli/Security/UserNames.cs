@@ -5,7 +5,7 @@ namespace LogBroker.Cli;
 /// <summary>Parses user names as typed: <c>orders</c> or <c>User:orders</c>.</summary>
 internal static class UserNames
 {
-    /// <summary>The name of a user with a password. A name with a colon is not echoed, because it may be NAME:PASSWORD.</summary>
+    /// <summary>Parses the name of a password user. A name with a colon is rejected but not echoed: it may be NAME:PASSWORD.</summary>
     public static string Of(string text, string field) => Bare(text, field) is var name && name.Contains(':')
         ? throw CliException.Usage($"{field} has a colon; give the name alone: a password is never taken from the command line")
         : name;

@@ -7,8 +7,9 @@ using LogBroker.Protocol;
 namespace LogBroker.Cli;
 
 /// <summary>
-/// Finds fields of a JSON object, in a time that does not depend on their number. A path is first taken as plain names with dots, so that
-/// a column such as <c>Price [EUR]</c> needs no quotes, and then in the syntax of search. Not thread-safe.
+/// Extracts a set of fields from a JSON object, in a time that does not depend on how many there are. A path is first read as plain names
+/// with dots, so that a column such as <c>Price [EUR]</c> needs no quotes, and then in the path syntax of <c>search --where</c>. Not
+/// thread-safe.
 /// </summary>
 internal sealed class JsonFields
 {
@@ -20,12 +21,12 @@ internal sealed class JsonFields
     private readonly JsonPathTree _dotted = new();
     private readonly JsonPathTree _exact = new();
 
-    /// <summary>The paths that begin with <c>value.</c>, without it. They apply to objects that have no field of that name.</summary>
+    /// <summary>The paths that begin with <c>value.</c>, minus that prefix. Used only for objects without a field named "value".</summary>
     private readonly JsonPathTree _prefixed = new();
     private readonly List<(JsonTokenType Kind, Range Text)> _found = [];
     private readonly ArrayBufferWriter<byte> _text = new();
     private readonly ArrayBufferWriter<char> _name = new();
-    private bool _hasFieldLikePrefix;
+    private bool _hasValueField;
 
     /// <summary>The names of an object's own fields.</summary>
     /// <exception cref="JsonException">It is not a JSON object.</exception>
@@ -86,7 +87,7 @@ internal sealed class JsonFields
     /// <summary>The kind of a field in the last object; <see cref="JsonTokenType.None"/> when it was not there.</summary>
     public JsonTokenType KindOf(int field) => _found[field].Kind;
 
-    /// <summary>A string without its quotes and escapes, nothing for null, and anything else as raw JSON.</summary>
+    /// <summary>Returns a field's text: a string unquoted and unescaped, empty for null, and anything else as raw JSON.</summary>
     public ReadOnlyMemory<byte> TextOf(int field) => _text.WrittenMemory[_found[field].Text];
 
     /// <summary>Extracts all fields from a document.</summary>
@@ -94,7 +95,7 @@ internal sealed class JsonFields
     public void Read(ReadOnlySpan<byte> document)
     {
         _text.ResetWrittenCount();
-        _hasFieldLikePrefix = false;
+        _hasValueField = false;
         for (int field = 0; field < _found.Count; field++)
         {
             _found[field] = default;
@@ -102,7 +103,7 @@ internal sealed class JsonFields
 
         Read(document, _dotted);
         Read(document, _exact);
-        if (!_hasFieldLikePrefix)
+        if (!_hasValueField)
         {
             Read(document, _prefixed);
         }
@@ -162,7 +163,7 @@ internal sealed class JsonFields
         for (int index = 0; json.Read() && json.TokenType is not (JsonTokenType.EndObject or JsonTokenType.EndArray); index++)
         {
             ReadOnlySpan<char> name = NameOf(ref json, index, _name);
-            _hasFieldLikePrefix |= json.CurrentDepth == 1 && name is Prefix;
+            _hasValueField |= json.CurrentDepth == 1 && name is Prefix;
             JsonPathTree? child = paths.Find(name);
             if (json.TokenType == JsonTokenType.PropertyName)
             {

@@ -22,7 +22,7 @@ internal static class OutputText
 
     /// <summary>
     /// Formats a TSV value so that different values never look the same. Backslash, tab and line ends are <c>\\ \t \n \r</c>. An unknown
-    /// value is empty, which none of the broker's own values is.
+    /// (null) value is written as empty, which is unambiguous because the broker's own values are never empty.
     /// </summary>
     public static string Tsv(object? value)
     {
@@ -44,7 +44,7 @@ internal static class OutputText
         : IsText(some.Span) ? Tsv((object)Encoding.UTF8.GetString(some.Span))
         : Hex(some.Span);
 
-    /// <summary>True for UTF-8 without zero bytes. Small binary numbers are valid UTF-8, and shells drop their zeros.</summary>
+    /// <summary>True for UTF-8 without zero bytes. Zeros mean binary: small integers are valid UTF-8, and shells drop zero bytes.</summary>
     public static bool IsText(ReadOnlySpan<byte> bytes) => RecordJson.IsText(bytes) && !bytes.Contains((byte)0);
 
     /// <summary>Formats binary data: <c>0xff006b</c>.</summary>
@@ -55,7 +55,7 @@ internal static class OutputText
         text.StartsWith("0x", StringComparison.Ordinal) && text.Length % 2 == 0 && text.AsSpan(2).IndexOfAnyExcept("0123456789abcdef") < 0
         && !IsText(Convert.FromHexString(text.AsSpan(2)));
 
-    /// <summary>Safe on a terminal: control characters as <c>\n</c>, <c>\t</c> or <c>\xHH</c>, so that data cannot control it.</summary>
+    /// <summary>Escapes control characters as <c>\n</c>, <c>\t</c> or <c>\xHH</c>, so that data cannot control the terminal.</summary>
     public static string Visible(string text)
     {
         if (!text.Any(char.IsControl))
@@ -79,7 +79,7 @@ internal static class OutputText
         return shown.ToString();
     }
 
-    /// <summary><c>logStartOffset</c> as <c>LOG START OFFSET</c>.</summary>
+    /// <summary>Converts a field name to a column title: <c>logStartOffset</c> becomes <c>LOG START OFFSET</c>.</summary>
     public static string Title(string name)
     {
         var title = new StringBuilder(name.Length + 4);

@@ -25,7 +25,7 @@ internal static class Suggestions
         return best;
     }
 
-    /// <summary>Insertions, deletions, replacements and swaps of neighbours that turn one word into the other.</summary>
+    /// <summary>Counts the insertions, deletions, replacements and swaps of neighbours that turn one word into the other.</summary>
     internal static int Distance(string a, string b)
     {
         int[,] cost = new int[a.Length + 1, b.Length + 1];

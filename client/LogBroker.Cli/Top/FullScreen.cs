@@ -24,10 +24,10 @@ internal sealed class FullScreen : IFullScreen
     {
         _stdout = stdout;
 
-        // Ctrl-Z and Ctrl-\ become keys as well, so no key leaves the shell on this screen.
+        // This also turns Ctrl-Z and Ctrl-\ into ordinary keys, so no key can return to the shell with the alternate screen active.
         Console.TreatControlCAsInput = true;
 
-        // The alternate screen, no cursor, and no wrapping: wide characters make a line longer than it was counted.
+        // Switch to the alternate screen, hide the cursor, and turn off wrapping, because wide characters can overflow a line.
         Write("\e[?1049h\e[?25l\e[?7l");
     }
 

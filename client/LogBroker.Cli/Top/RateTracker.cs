@@ -2,7 +2,9 @@ namespace LogBroker.Cli;
 
 /// <summary>Computes growth rates of per-partition values between samples. Drops values that a sample lacks. Thread-safe.</summary>
 /// <param name="time">The clock.</param>
-/// <param name="mayShrink">False for a monotonic value: a lower one is a stale follower's, and its recovery is not growth.</param>
+/// <param name="mayShrink">
+/// False for a monotonic value. A lower reading then comes from a stale follower and is ignored, so the rebound is not counted as growth.
+/// </param>
 internal sealed class RateTracker(TimeProvider time, bool mayShrink)
 {
     private readonly Lock _lock = new();
@@ -10,7 +12,9 @@ internal sealed class RateTracker(TimeProvider time, bool mayShrink)
     private Dictionary<(string, string, int), (long Value, long At)> _current = [];
     private long _sampledAt;
 
-    /// <summary>Starts a sample. Values are timestamped now: leaders respond promptly, even if the sample waits for a dead node.</summary>
+    /// <summary>
+    /// Starts a sample. Its values get the current time, because leaders respond promptly even if a dead node delays the rest.
+    /// </summary>
     public void BeginSample()
     {
         lock (_lock)

@@ -17,7 +17,7 @@ internal sealed class TopPane(string noun, string[] titles, int sortedBy)
 
     private int _sortedBy = sortedBy;
     private bool _isReversed;
-    private int _first;
+    private int _firstRow;
     private int _rowsShown = 1;
 
     /// <summary>Handles the sort and scroll keys, and ignores others.</summary>
@@ -28,14 +28,14 @@ internal sealed class TopPane(string noun, string[] titles, int sortedBy)
             : 0;
         _sortedBy = (_sortedBy + step) % titles.Length;
         _isReversed = step == 0 && _isReversed != (key.KeyChar == 'r');
-        _first = key.Key switch
+        _firstRow = key.Key switch
         {
-            ConsoleKey.DownArrow or ConsoleKey.J => _first + 1,
-            ConsoleKey.UpArrow or ConsoleKey.K => _first - 1,
-            ConsoleKey.PageDown => _first + _rowsShown,
-            ConsoleKey.PageUp => _first - _rowsShown,
+            ConsoleKey.DownArrow or ConsoleKey.J => _firstRow + 1,
+            ConsoleKey.UpArrow or ConsoleKey.K => _firstRow - 1,
+            ConsoleKey.PageDown => _firstRow + _rowsShown,
+            ConsoleKey.PageUp => _firstRow - _rowsShown,
             ConsoleKey.End => int.MaxValue / 2,
-            _ => key.Key == ConsoleKey.Home || step != 0 || key.KeyChar == 'r' ? 0 : _first,
+            _ => key.Key == ConsoleKey.Home || step != 0 || key.KeyChar == 'r' ? 0 : _firstRow,
         };
     }
 
@@ -51,11 +51,11 @@ internal sealed class TopPane(string noun, string[] titles, int sortedBy)
     public List<string> Lines(OutputRecord[] rows, string? failure, int width, int height)
     {
         _rowsShown = Math.Max(1, rows.Length > height && height > 1 ? height - 1 : height);
-        _first = Math.Clamp(_first, 0, Math.Max(0, rows.Length - _rowsShown));
+        _firstRow = Math.Clamp(_firstRow, 0, Math.Max(0, rows.Length - _rowsShown));
         string[][] cells =
         [
             [.. titles.Select((title, i) => i == _sortedBy ? title + (Descends(rows) ? '▼' : '▲') : title)],
-            .. Sorted(rows).Skip(_first).Take(_rowsShown)
+            .. Sorted(rows).Skip(_firstRow).Take(_rowsShown)
                 .Select(r => r.Select(f => OutputText.Visible(f.Human ?? OutputText.Plain(f.Value))).ToArray()),
         ];
         int[] widths = [.. titles.Select((title, i) => cells.Select(c => c[i].Length).Append(title.Length + 1).Append(ColumnsMin).Max())];
@@ -68,7 +68,7 @@ internal sealed class TopPane(string noun, string[] titles, int sortedBy)
         }
         else if (rows.Length > _rowsShown && height > 1)
         {
-            lines.Add($"{noun} {_first + 1} to {_first + _rowsShown} of {HumanSize.Count(rows.Length)}");
+            lines.Add($"{noun} {_firstRow + 1} to {_firstRow + _rowsShown} of {HumanSize.Count(rows.Length)}");
         }
 
         return lines;

@@ -2,9 +2,9 @@ using LogBroker.Client;
 
 namespace LogBroker.Cli;
 
-/// <summary>A list of <c>top</c>.</summary>
+/// <summary>One of the three lists that <c>top</c> shows: topics, groups or nodes.</summary>
 /// <param name="Rows">Its rows, in no order.</param>
-/// <param name="Failure">Why there are none, or null.</param>
+/// <param name="Failure">The error that left the list empty, or null.</param>
 internal sealed record TopList(OutputRecord[] Rows, LogBrokerException? Failure = null);
 
 /// <summary>One sample of a cluster.</summary>
@@ -37,7 +37,7 @@ internal sealed class TopSampler : IAsyncDisposable
     public async Task<TopSample> TakeAsync(CancellationToken ct)
     {
         ClusterHealth? health = null;
-        Array.ForEach([_records, _bytes, _commits], growth => growth.BeginSample());
+        Array.ForEach([_records, _bytes, _commits], tracker => tracker.BeginSample());
         TopList[] lists = await Task.WhenAll(
             ListAsync(() => TopicsAsync(ct)),
             ListAsync(() => GroupsAsync(ct)),

@@ -7,10 +7,10 @@ internal sealed class TopScreen(CommandContext context)
 {
     private const string Keys = "q quit   ←→ sort   r reverse   Tab next list   ↑↓ scroll";
 
-    /// <summary>The health line and the key help line.</summary>
+    /// <summary>The lines outside the panes: the health line and the key help line.</summary>
     private const int FrameLines = 2;
 
-    /// <summary>An empty line and a header.</summary>
+    /// <summary>The lines of a pane above its rows: an empty line and a header.</summary>
     private const int PaneLines = 2;
 
     private readonly TopPane[] _panes =
@@ -48,7 +48,9 @@ internal sealed class TopScreen(CommandContext context)
         }
     }
 
-    /// <summary>Exactly <paramref name="height"/> lines. A terminal that is too short for all lists shows the chosen one.</summary>
+    /// <summary>
+    /// Renders exactly <paramref name="height"/> lines. A terminal that is too short for all lists shows the focused one.
+    /// </summary>
     public List<string> Lines(TopSample sample, int width, int height)
     {
         TopList[] lists = [sample.Topics, sample.Groups, sample.Nodes];
@@ -74,10 +76,10 @@ internal sealed class TopScreen(CommandContext context)
     private static int[] DivideLines(int lines, int[] wanted)
     {
         int[] given = new int[wanted.Length];
-        int waiting = wanted.Length;
+        int listsLeft = wanted.Length;
         foreach (int i in Enumerable.Range(0, wanted.Length).OrderBy(i => wanted[i]))
         {
-            given[i] = Math.Min(wanted[i], Math.Max(1, lines / waiting--));
+            given[i] = Math.Min(wanted[i], Math.Max(1, lines / listsLeft--));
             lines -= given[i];
         }
 
