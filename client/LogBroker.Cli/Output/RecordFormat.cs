@@ -126,15 +126,15 @@ internal sealed class RecordFormat
         if ("kvh".Contains(field) && at < text.Length && text[at] == '{')
         {
             int close = text.IndexOf('}', at);
-            string name = close < 0 ? text[(at + 1)..] : text[(at + 1)..close];
+            string name = close < 0 ? text[at..] : text[at..(close + 1)];
             encoding = name switch
             {
-                "json" => Encoding.Json,
-                "hex" => Encoding.Hex,
-                "base64" => Encoding.Base64,
+                "{json}" => Encoding.Json,
+                "{hex}" => Encoding.Hex,
+                "{base64}" => Encoding.Base64,
                 _ => throw CliException.Usage(
-                    $"--format: unknown encoding '{{{name}}}'",
-                        "expected {json}, {hex} and {base64}; write \\x7b for a brace after a field"),
+                    $"--format: unknown encoding '{name}'",
+                    "expected {json}, {hex} or {base64}; write \\x7b for a brace after a field"),
             };
             at = close + 1;
         }

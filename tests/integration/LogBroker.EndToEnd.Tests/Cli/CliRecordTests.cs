@@ -162,6 +162,7 @@ public sealed class CliRecordTests
     [InlineData("%x")]
     [InlineData("%")]
     [InlineData("%v{yaml}")]
+    [InlineData("%v{json")]
     [InlineData("\\q")]
     public void Bad_formats_are_refused(string format) => Assert.Throws<CliException>(() => RecordFormat.Parse(format));
 
