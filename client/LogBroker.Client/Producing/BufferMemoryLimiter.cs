@@ -4,7 +4,9 @@ namespace LogBroker.Client;
 /// Bounds the memory of batches. Callers wait for it in order of arrival. When nothing is held at all, a request of any size is granted, so
 /// that one batch always fits. Thread-safe.
 /// </summary>
-internal sealed class BufferMemoryLimiter(long bytesMax)
+/// <param name="bytesMax">The bound.</param>
+/// <param name="onChange">Called outside the lock with each amount that is reserved (positive) or released (negative).</param>
+internal sealed class BufferMemoryLimiter(long bytesMax, Action<long>? onChange = null)
 {
     private readonly Lock _lock = new();
     private readonly LinkedList<Waiter> _waiters = new();
@@ -36,8 +38,10 @@ internal sealed class BufferMemoryLimiter(long bytesMax)
             }
 
             _held += bytes;
-            return true;
         }
+
+        onChange?.Invoke(bytes);
+        return true;
     }
 
     /// <summary>Counts memory by which a batch has grown already. It may exceed the bound.</summary>
@@ -47,24 +51,27 @@ internal sealed class BufferMemoryLimiter(long bytesMax)
         {
             _held += bytes;
         }
+
+        onChange?.Invoke(bytes);
     }
 
     /// <summary>Waits for memory.</summary>
     public Task ReserveAsync(long bytes, CancellationToken cancellation)
     {
-        LinkedListNode<Waiter> node;
-        lock (_lock)
+        if (TryReserve(bytes))
         {
-            if (_waiters.Count == 0 && (_held == 0 || _held + bytes <= bytesMax))
-            {
-                _held += bytes;
-                return Task.CompletedTask;
-            }
-
-            node = _waiters.AddLast(new Waiter(bytes));
-            _hasWaiters = true;
+            return Task.CompletedTask;
         }
 
+        LinkedListNode<Waiter> node;
+        List<Waiter>? granted;
+        lock (_lock)
+        {
+            node = _waiters.AddLast(new Waiter(bytes));
+            granted = Grant(); // memory may have been released meanwhile
+        }
+
+        Wake(granted);
         return cancellation.CanBeCanceled ? WaitAsync(node, cancellation) : node.Value.Granted.Task;
     }
 
@@ -77,13 +84,15 @@ internal sealed class BufferMemoryLimiter(long bytesMax)
             granted = Grant();
         }
 
+        onChange?.Invoke(-bytes);
         Wake(granted);
     }
 
-    private static void Wake(List<Waiter>? granted)
+    private void Wake(List<Waiter>? granted)
     {
         foreach (Waiter waiter in granted ?? [])
         {
+            onChange?.Invoke(waiter.Bytes);
             waiter.Granted.TrySetResult();
         }
     }
@@ -110,24 +119,15 @@ internal sealed class BufferMemoryLimiter(long bytesMax)
         }
         catch (OperationCanceledException)
         {
-            List<Waiter>? granted;
+            bool wasGranted;
             lock (_lock)
             {
-                if (node.List is null)
-                {
-                    // Granted at the same moment: give it back.
-                    _held -= node.Value.Bytes;
-                }
-                else
-                {
-                    _waiters.Remove(node);
-                    _hasWaiters = _waiters.Count > 0;
-                }
-
-                granted = Grant();
+                wasGranted = node.List is null;
+                node.List?.Remove(node);
             }
 
-            Wake(granted);
+            // Gives back what was granted at the same moment, and lets the next callers in.
+            Release(wasGranted ? node.Value.Bytes : 0);
             throw;
         }
     }

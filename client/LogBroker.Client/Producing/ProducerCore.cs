@@ -31,7 +31,8 @@ internal sealed class ProducerCore : IAsyncDisposable
         Metadata = client.Metadata;
         Clock = client.Options.TimeProvider;
         ClientId = client.Options.ClientId;
-        Memory = new BufferMemoryLimiter(options.BufferBytes);
+        Memory = new BufferMemoryLimiter(
+            options.BufferBytes, change => Telemetry.Report(client.Calls.Log, change, static bytes => Telemetry.BufferedBytes.Add(bytes)));
         LingerTicks = Ticks(options.Linger);
         DeliveryTicks = Ticks(options.DeliveryTimeout);
         StreamTimeoutTicks = Ticks(options.AckTimeout + StreamTimeoutGrace);

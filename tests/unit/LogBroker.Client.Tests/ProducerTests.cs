@@ -168,8 +168,10 @@ public sealed class ProducerTests
     {
         await using FakeBroker broker = await FakeBroker.StartAsync(("telemetry", 1));
         var counted = new ConcurrentDictionary<string, double>();
+        var bufferSigns = new ConcurrentDictionary<int, bool>();
         using var telemetry = new ClientTelemetry((instrument, value, tags) =>
         {
+            bufferSigns[instrument.Name == "logbroker.client.buffer.usage" ? Math.Sign(value) : 0] = true;
             foreach (KeyValuePair<string, object?> tag in tags)
             {
                 if (tag is { Key: "messaging.destination.name", Value: "telemetry" })
@@ -185,6 +187,7 @@ public sealed class ProducerTests
         }
 
         Assert.Equal(1, await client.ReadAsync("telemetry", Position.Start, Position.End).CountAsync());
+        Assert.Equal([-1, 0, 1], bufferSigns.Keys.Order());
         Assert.Equal(1, counted["messaging.client.sent.messages"]);
         Assert.Equal(1, counted["messaging.client.consumed.messages"]);
         Activity span = Assert.Single(telemetry.Spans, s => s.DisplayName == "send telemetry");

@@ -34,7 +34,8 @@ public sealed class SmallPartsTests
     [Fact]
     public void MemoryIsGivenInOrderOfArrivalAndOneBatchAlwaysGetsIn()
     {
-        var gate = new BufferMemoryLimiter(100);
+        long reported = 0;
+        var gate = new BufferMemoryLimiter(100, change => reported += change);
         Assert.True(gate.TryReserve(500));
         Assert.False(gate.TryReserve(1));
         Task first = gate.ReserveAsync(60, CancellationToken.None);
@@ -48,7 +49,7 @@ public sealed class SmallPartsTests
         Assert.True(second.IsCompletedSuccessfully);
         Assert.False(gate.HasWaiters);
         Assert.True(gate.TryReserve(40));
-        Assert.Equal(100, gate.Held);
+        Assert.Equal((100, 100), (gate.Held, reported));
     }
 
     [Fact]
