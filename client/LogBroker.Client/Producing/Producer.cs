@@ -33,7 +33,7 @@ public sealed class Producer : IProducer, IAsyncDisposable
     private bool IsTraced => Telemetry.Source.HasListeners() && Options.PropagateTraceContext;
 
     /// <summary>Collects the records when an exactly-once handler is the caller. Otherwise null, as in a transaction's producer.</summary>
-    private HandlerResults? Results => _client.HandlerResults is { IsOpen: true } results && _core.TransactionalId is null ? results : null;
+    private HandlerResults? Results => _core.TransactionalId is null ? _client.HandlerResults : null;
 
     /// <summary>
     /// Returns a typed view that writes to one topic. Views share this producer's buffer and connections, are cheap, and need not be

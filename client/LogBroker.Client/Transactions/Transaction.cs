@@ -39,6 +39,9 @@ public sealed class Transaction : IAsyncDisposable
         Aborted,
     }
 
+    /// <summary>True while a commit was requested and its outcome is unknown.</summary>
+    internal bool IsInDoubt => _stage == Stage.Committing;
+
     private bool HasWritten => _hasRecords || _offsets is { HasSent: true };
 
     /// <summary>Buffers a record, as <see cref="Producer.EnqueueAsync(string, ProducerRecord, CancellationToken)"/> does.</summary>

@@ -24,7 +24,10 @@ internal abstract class TransactionOffsets(ConsumerCore consumer)
                 .CallAsync(GroupMethods.CommitOffsets, () => Request(producer, some), TimeSpan.MaxValue, cancellation).ConfigureAwait(false);
             if (response.Offsets.FirstOrDefault(static o => o.Error is { Code: not 0 }) is { } failed)
             {
-                throw CallErrors.ToException(failed.Error, new CallInfo(Topic: failed.Topic, Partition: failed.Partition));
+                // A deleted topic is about to be revoked, so a later transaction can succeed without it.
+                var call = new CallInfo(Topic: failed.Topic, Partition: failed.Partition);
+                LogBrokerException e = CallErrors.ToException(failed.Error, call);
+                throw e.Reason == ErrorCode.UnknownTopicOrPartition ? new LogBrokerException(ErrorCode.NotAssigned, e.Message, e) : e;
             }
         }
     }

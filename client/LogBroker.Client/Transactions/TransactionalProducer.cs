@@ -38,6 +38,9 @@ public sealed class TransactionalProducer : IAsyncDisposable
     /// <summary>The producer id and epoch of the current transaction.</summary>
     internal WireProducer Identity => _identity!;
 
+    /// <summary>True if the last transaction may or may not be committed.</summary>
+    internal bool IsInDoubt => _current is { IsInDoubt: true };
+
     /// <summary>
     /// Begins a transaction. Only the first call waits for the broker: it fences earlier producers of the transactional id, and aborts what
     /// they left open. A later call also waits if the previous transaction could not be ended.

@@ -17,14 +17,11 @@ internal sealed class HandlerResults
 {
     private readonly Lock _lock = new();
     private readonly List<HandlerResult> _results = [];
-    private volatile bool _isClosed;
-
-    /// <summary>False after the attempt. A task that the handler has left running then writes outside the transaction.</summary>
-    public bool IsOpen => !_isClosed;
+    private bool _isClosed;
 
     /// <summary>Adds a record. It is validated now, so that an invalid one fails the handler's call, not the transaction.</summary>
     /// <exception cref="LogBrokerException">The record is too large, or its topic or partition does not exist.</exception>
-    /// <exception cref="InvalidOperationException">The record has a condition.</exception>
+    /// <exception cref="InvalidOperationException">The record has a condition, or the attempt has ended.</exception>
     public async ValueTask<ProduceReceipt> AddAsync(ProducerCore producer, string topic, ProducerRecord record, CancellationToken cancel)
     {
         RecordChecks.Check(record);
@@ -39,7 +36,7 @@ internal sealed class HandlerResults
         var result = new HandlerResult(topic, record.Copy() with { TimestampMs = producer.TimestampMs(record) }, producer.Options);
         lock (_lock)
         {
-            _results.Add(_isClosed ? throw new InvalidOperationException("the handler has returned; await its writes") : result);
+            _results.Add(_isClosed ? throw LateWrite(topic) : result);
         }
 
         try
@@ -77,4 +74,8 @@ internal sealed class HandlerResults
             return [.. _results];
         }
     }
+
+    private static InvalidOperationException LateWrite(string topic) => new(
+        $"a record for {topic} comes from a task that an exactly-once handler has left running, so it belongs to no transaction; "
+        + "await the task in the handler, or let it write through another client");
 }

@@ -29,7 +29,7 @@ internal sealed class HandlerTransactions(LogBrokerClient client, string group, 
         try
         {
             // The last transaction's outcome decides which results are left.
-            await _producer.SettleAsync(either.Token).ConfigureAwait(false);
+            await SettleAsync(either.Token).ConfigureAwait(false);
             List<PendingCommit> left = getOffsets();
             while (left.Count > 0)
             {
@@ -72,6 +72,25 @@ internal sealed class HandlerTransactions(LogBrokerClient client, string group, 
         }
     }
 
+    private async Task SettleAsync(CancellationToken cancel)
+    {
+        try
+        {
+            await _producer.SettleAsync(cancel).ConfigureAwait(false);
+        }
+        catch (ProducerFencedException) when (!_producer.IsInDoubt)
+        {
+            await ReplaceProducerAsync().ConfigureAwait(false);
+        }
+    }
+
+    /// <summary>For a fenced producer: an operator has aborted its transaction, or its id has expired. Nothing was committed.</summary>
+    private async Task ReplaceProducerAsync()
+    {
+        await _producer.DisposeAsync().ConfigureAwait(false);
+        _producer = CreateProducer(client, group);
+    }
+
     /// <summary>Commits one transaction. Returns the offsets whose results did not all fit into it.</summary>
     private async Task<List<PendingCommit>> CommitOneAsync(ConsumerCore consumer, List<PendingCommit> offsets, CancellationToken cancel)
     {
@@ -85,6 +104,7 @@ internal sealed class HandlerTransactions(LogBrokerClient client, string group, 
             reached[i] = offset == wanted.Offset ? wanted : new PendingCommit(wanted.Held, offset, -1);
         }
 
+        using var span = CommitSpan.Start(client.Calls, group, offsets.Count);
         ProducerOptions? options = results.Count > 0 ? ForTransactions(results[0].Options) : null;
         await using Transaction transaction =
             await _producer.BeginAsync(new HandledOffsets(consumer, reached), options, cancel).ConfigureAwait(false);
@@ -94,12 +114,16 @@ internal sealed class HandlerTransactions(LogBrokerClient client, string group, 
             await transaction.CommitAsync(cancel).ConfigureAwait(false);
             return [.. offsets.Where((wanted, i) => wanted != reached[i])];
         }
-        catch (ProducerFencedException)
+        catch (ProducerFencedException e)
         {
-            // An operator has aborted the transaction, or the id has expired. Nothing was committed, so a new producer can retry.
-            await _producer.DisposeAsync().ConfigureAwait(false);
-            _producer = CreateProducer(client, group);
+            span.Fail(e);
+            await ReplaceProducerAsync().ConfigureAwait(false);
             return offsets;
+        }
+        catch (LogBrokerException e)
+        {
+            span.Fail(e);
+            throw;
         }
     }
 

@@ -122,10 +122,50 @@ public sealed class ExactlyOnceTests(HandlerBroker broker)
         Assert.True(await broker.CommittedAsync(from) < 1);
     }
 
-    private Run Start(string topic, HandlerOptions options, Func<Record<string, string>, CancellationToken, Task> handler)
+    [Fact]
+    public async Task A_task_that_outlives_its_handler_cannot_write()
+    {
+        (string from, string to) = (await broker.TopicAsync(1, "a"), await broker.TopicAsync(1));
+        var (go, late) = (new TaskCompletionSource(), Task.CompletedTask);
+        await using Run run = Start(from, Once, (r, _) =>
+        {
+            late = go.Task.ContinueWith(_ => WriteAsync(to, r.Value), TaskScheduler.Default).Unwrap();
+            return Task.CompletedTask;
+        });
+        await broker.UntilCommittedAsync(from, 1);
+        go.SetResult();
+        Assert.Contains("await the task", (await Assert.ThrowsAsync<InvalidOperationException>(() => late)).Message);
+        Assert.Empty(await ValuesAsync(to));
+    }
+
+    [Fact]
+    public async Task A_handler_goes_on_when_one_of_its_topics_is_deleted()
+    {
+        (string from, string gone, string to) = (await broker.TopicAsync(1), await broker.TopicAsync(1, "x"), await broker.TopicAsync(1));
+        var deleted = new TaskCompletionSource();
+        async Task HandleAsync(Record<string, string> record, CancellationToken _)
+        {
+            if (record.Topic == gone)
+            {
+                await broker.Client.Topics.DeleteAsync(gone);
+                deleted.SetResult();
+            }
+
+            await WriteAsync(to, record.Value);
+        }
+
+        await using Run run = Start(from, Once, HandleAsync, gone);
+        await deleted.Task;
+        await broker.WriteAsync(from, "a");
+        await Wait.UntilAsync(async () => run.Running.IsCompleted || (await ValuesAsync(to)).Contains("a"));
+        Assert.False(run.Running.IsCompleted, run.Running.Exception?.ToString());
+    }
+
+    private Run Start(
+        string topic, HandlerOptions options, Func<Record<string, string>, CancellationToken, Task> handler, params string[] more)
     {
         var stop = new CancellationTokenSource();
-        var consumer = new ConsumerOptions { GroupId = topic, Topics = [topic] };
+        var consumer = new ConsumerOptions { GroupId = topic, Topics = [topic, .. more] };
         return new Run(broker.Client.HandleAsync(consumer, handler, options, cancellationToken: stop.Token), stop);
     }
 
