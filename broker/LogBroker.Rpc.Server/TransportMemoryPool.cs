@@ -69,7 +69,7 @@ internal sealed class TransportMemoryPool : MemoryPool<byte>
 
         public void MarkRented() => Volatile.Write(ref _isRented, 1);
 
-        /// <summary>A second return does nothing: the block may serve another connection by then.</summary>
+        /// <summary>Returns the block. A second call does nothing, unless the block has been rented again.</summary>
         public void Dispose()
         {
             if (Interlocked.Exchange(ref _isRented, 0) == 1)

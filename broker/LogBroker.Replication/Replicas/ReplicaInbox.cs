@@ -62,7 +62,7 @@ internal sealed class ReplicaInbox(ReplicaContext replica) : IFlushListener
         replica.Scheduler.Schedule();
     }
 
-    /// <summary>A node that may lead the partition has become unreachable.</summary>
+    /// <summary>A node certainly no longer leads the partition: it has stopped, restarted, left, or said so.</summary>
     public void LeaderGone(NodeId node) => replica.Scheduler.Post(() => replica.Core.LeaderGone(node));
 
     /// <summary>A node reports that it leads the partition.</summary>

@@ -363,7 +363,7 @@ public sealed class PartitionLog : IDisposable
         }
     }
 
-    /// <summary>Reports damage that a compaction found, unless the segment was removed meanwhile. Any thread.</summary>
+    /// <summary>Reports damage that a compaction found, unless the log was closed meanwhile. Any thread.</summary>
     internal void ReportDamage(LogDamage damage)
     {
         if (!IsClosed)

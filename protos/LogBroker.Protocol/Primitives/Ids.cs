@@ -10,7 +10,7 @@ public readonly record struct NodeId(int Value)
     public override string ToString() => Value.ToString(System.Globalization.CultureInfo.InvariantCulture);
 }
 
-/// <summary>Identifies a data directory; a wiped node gets a new id. Written once, in <c>meta.json</c>.</summary>
+/// <summary>Identifies a data directory; a wiped or restored directory gets a new id. Stored in <c>meta.json</c>.</summary>
 public readonly record struct DirectoryId(Guid Value)
 {
     /// <inheritdoc/>
