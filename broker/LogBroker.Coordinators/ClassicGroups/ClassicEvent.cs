@@ -23,7 +23,7 @@ public abstract record ClassicEvent
     /// <summary>Members leave.</summary>
     public sealed record Left(long RequestId, IReadOnlyList<ClassicIdentity> Members) : ClassicEvent;
 
-    /// <summary>The time of <see cref="ClassicEffects.WakeAtMs"/> has come. Too early or too often is harmless.</summary>
+    /// <summary><see cref="ClassicEffects.WakeAtMs"/> was reached. Applying this event early or repeatedly is harmless.</summary>
     public sealed record TimePassed : ClassicEvent;
 }
 
@@ -44,15 +44,15 @@ public abstract record ClassicResponse(long RequestId)
 }
 
 /// <summary>
-/// The actions that a coordinator must carry out after an event. Responses are sent after earlier ones and, if the group's record is
-/// written, once a majority has it. Reusable across events. Not thread-safe.
+/// The actions that a coordinator must carry out after an event. Responses are sent in order. If the group's record is written, they wait
+/// until it is committed. Reusable across events. Not thread-safe.
 /// </summary>
 public sealed class ClassicEffects
 {
     /// <summary>True if the group's record must be written, as <see cref="ClassicGroupMachine.RecordAt"/> returns it now.</summary>
     public bool Writes { get; set; }
 
-    /// <summary>Then send these responses.</summary>
+    /// <summary>The responses to send, after the record if one is written.</summary>
     public List<ClassicResponse> Responses { get; } = [];
 
     /// <summary>When to apply <see cref="ClassicEvent.TimePassed"/> (slightly later is fine); null if no timer is pending.</summary>

@@ -41,7 +41,7 @@ public sealed partial class ClassicGroupMachine
         var records = new List<GroupRecord> { new GroupRecord.EpochSet(_group, _generation, 0) };
         foreach ((ClassicMember member, ConsumerProtocolSubscription subscription, GroupPartitionSet held) in candidates)
         {
-            // Partitions that it owned but was not assigned again are not released until it rejoins.
+            // Partitions that the member still owns but is no longer assigned are not released until it rejoins.
             GroupPartitionSet revoking = GroupPartitionSet.Of(ConsumerProtocol.OwnedBy(subscription, topics).Where(owned.Add));
             GroupMemberState state = revoking.Count > 0 ? GroupMemberState.Revoking : GroupMemberState.Stable;
             records.Add(new GroupRecord.MemberKnown(_group, member.Id, ConsumerProtocol.FactsOf(member, subscription)));

@@ -50,9 +50,9 @@ public sealed partial class ClassicGroupMachine
             return KafkaError.GroupMaxSizeReached;
         }
 
-        bool fits = join.ProtocolType.Length > 0 && join.Protocols.Count > 0 && (_members.Count == 0
+        bool isCompatible = join.ProtocolType.Length > 0 && join.Protocols.Count > 0 && (_members.Count == 0
             || (join.ProtocolType == _protocolType && join.Protocols.Any(p => _supporters.GetValueOrDefault(p.Name) == _members.Count)));
-        return fits ? KafkaError.None : KafkaError.InconsistentGroupProtocol;
+        return isCompatible ? KafkaError.None : KafkaError.InconsistentGroupProtocol;
     }
 
     private void JoinWithoutId(ClassicEvent.Joined e)
@@ -86,7 +86,7 @@ public sealed partial class ClassicGroupMachine
         Rebalance();
     }
 
-    /// <summary>Handles a known member's join. If it only missed the last response, that is resent without a rebalance.</summary>
+    /// <summary>Handles a known member's join. A member that only missed the last response gets it again, with no rebalance.</summary>
     private void Rejoin(ClassicEvent.Joined e, ClassicMember member)
     {
         bool protocolsChanged = !member.HasProtocols(e.Join.Protocols);
@@ -132,7 +132,7 @@ public sealed partial class ClassicGroupMachine
         ClassicJoined joined = JoinResponse(member);
         if (wasLeader)
         {
-            // It must not assign: a newer client gets SkipAssignment, and an older one gets another member's id as the leader.
+            // The leader must not reassign: a newer client gets SkipAssignment, and an older one gets another member's id as the leader.
             joined = e.Join.MaySkipAssignment
                 ? joined with { SkipsAssignment = true }
                 : joined with { Leader = earlier.Id, Members = [] };
@@ -195,17 +195,17 @@ public sealed partial class ClassicGroupMachine
     /// <summary>Applies the leader's assignments. A member that it omitted gets an empty one.</summary>
     private void Assign(IReadOnlyList<(string MemberId, byte[] Assignment)> assignments)
     {
-        Dictionary<string, byte[]> given = new(assignments.Count, StringComparer.Ordinal);
+        Dictionary<string, byte[]> assignmentByMember = new(assignments.Count, StringComparer.Ordinal);
         foreach ((string id, byte[] assignment) in assignments)
         {
-            given[id] = assignment;
+            assignmentByMember[id] = assignment;
         }
 
         State = ClassicGroupState.Stable;
         _effects.Writes = true;
         foreach (ClassicMember member in _members.Values)
         {
-            member.Assignment = given.GetValueOrDefault(member.Id) ?? [];
+            member.Assignment = assignmentByMember.GetValueOrDefault(member.Id) ?? [];
             if (member.SyncRequest != 0)
             {
                 SendAssignment(member, member.SyncRequest);

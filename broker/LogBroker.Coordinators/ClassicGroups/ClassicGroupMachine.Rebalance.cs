@@ -169,7 +169,7 @@ public sealed partial class ClassicGroupMachine
 
         while (_phaseEndsMs <= _nowMs)
         {
-            OnPhaseTimeout(); // the next one may end immediately if no member is left
+            OnPhaseTimeout(); // the next phase may end immediately if no member is left
         }
 
         ScheduleNextCheck();

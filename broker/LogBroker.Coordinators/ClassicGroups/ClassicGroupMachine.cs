@@ -23,9 +23,9 @@ public enum ClassicGroupState
 /// The state machine of one classic-protocol group: events in, effects out; no I/O, clock, thread or logger. In a rebalance all members
 /// join. Once all have, or on timeout, they receive the new generation, the leader assigns partitions, and each member syncs.
 /// <para>
-/// The record is written when a generation gets its assignments, when a static member is replaced, and when the last member leaves. After a
-/// failover the machine is rebuilt from it in the same generation, and all sessions restart with the first event. Owned by one coordinator
-/// loop.
+/// The group's record is written when a generation gets its assignments, when a static member is replaced, and when the last member leaves.
+/// After a failover the machine is rebuilt from that record in the same generation, and all sessions restart with the first event. Used
+/// only from its coordinator's loop.
 /// </para>
 /// </summary>
 public sealed partial class ClassicGroupMachine
@@ -52,10 +52,10 @@ public sealed partial class ClassicGroupMachine
     private long _nowMs;
     private int _joiningCount;
 
-    /// <summary>A group with this record.</summary>
+    /// <summary>Restores a group from its record.</summary>
     /// <param name="groupId">The group's id, already validated.</param>
-    /// <param name="limits">The bounds.</param>
-    /// <param name="record">The newest record; one without members for a new group, whose generation continues from the record's.</param>
+    /// <param name="limits">The limits on group size and timeouts.</param>
+    /// <param name="record">The newest record. For a new group, pass one without members: it sets the initial generation.</param>
     public ClassicGroupMachine(string groupId, GroupLimits limits, GroupMetadataValue record)
     {
         _group = groupId;
@@ -125,7 +125,7 @@ public sealed partial class ClassicGroupMachine
 
     /// <summary>
     /// Validates a commit by Kafka's rules. A non-member may commit only to an empty group. A member may commit in the current generation,
-    /// except while that awaits its assignments. A commit also renews the member's session.
+    /// except while the group waits for the leader's assignments. A commit also renews the member's session.
     /// </summary>
     public KafkaError ValidateCommit(ClassicIdentity member, int generation, long nowMs)
     {
@@ -252,11 +252,11 @@ public sealed partial class ClassicGroupMachine
         (member.JoinRequest, member.SyncRequest) = (0, 0);
     }
 
-    private void CountProtocols(ClassicMember member, int by)
+    private void CountProtocols(ClassicMember member, int delta)
     {
         foreach (string name in member.ProtocolNames)
         {
-            _supporters[name] = _supporters.GetValueOrDefault(name) + by;
+            _supporters[name] = _supporters.GetValueOrDefault(name) + delta;
         }
     }
 

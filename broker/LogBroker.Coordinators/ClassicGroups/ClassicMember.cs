@@ -2,7 +2,7 @@ using LogBroker.Kafka;
 
 namespace LogBroker.Coordinators;
 
-/// <summary>A classic group member. Only the first block is persisted. Owned by its <see cref="ClassicGroupMachine"/>.</summary>
+/// <summary>A member of a <see cref="ClassicGroupMachine"/>. The properties up to <see cref="Assignment"/> are persisted.</summary>
 internal sealed class ClassicMember(string id, string? instanceId)
 {
     public string Id => id;

@@ -6,7 +6,7 @@ namespace LogBroker.Coordinators;
 /// <summary>Encodes subscriptions and assignments of classic groups of type "consumer". Other types are opaque. Pure.</summary>
 internal static class ConsumerProtocol
 {
-    /// <summary>The type whose members read topics.</summary>
+    /// <summary>The protocol type of groups whose members consume topics.</summary>
     public const string Type = "consumer";
 
     /// <summary>Parses a member's subscription and owned partitions; null if malformed.</summary>

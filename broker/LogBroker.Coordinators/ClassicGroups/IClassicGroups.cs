@@ -20,7 +20,7 @@ public interface IClassicGroups
     ValueTask<KafkaError> Heartbeat(string group, ClassicIdentity member, int generation, CancellationToken cancellation);
 
     /// <summary>Removes members from a group.</summary>
-    /// <returns>The request-level error, and a code for each.</returns>
+    /// <returns>The request-level error, and an error code for each member.</returns>
     ValueTask<(KafkaError Error, KafkaError[] Members)> Leave(
         string group, IReadOnlyList<ClassicIdentity> members, CancellationToken cancellation);
 
@@ -55,10 +55,10 @@ public sealed record ClassicJoin(
     string ProtocolType,
     IReadOnlyList<ClassicProtocol> Protocols)
 {
-    /// <summary>True from version 4 on: a member without an id is given one first, by <see cref="KafkaError.MemberIdRequired"/>.</summary>
+    /// <summary>True from JoinGroup v4: a new member first gets its id, with <see cref="KafkaError.MemberIdRequired"/>.</summary>
     public bool RequiresMemberId { get; init; }
 
-    /// <summary>True from version 9 on: a returning leader may be told to skip the assignment.</summary>
+    /// <summary>True from JoinGroup v9: a returning leader may be told to skip the assignment.</summary>
     public bool MaySkipAssignment { get; init; }
 }
 
@@ -99,16 +99,16 @@ public sealed record ClassicSynced(KafkaError Error, string? ProtocolType, strin
 /// <summary>Offsets that a Kafka client commits.</summary>
 /// <param name="Group">The group.</param>
 /// <param name="Member">The member, with the id "" for a commit without membership, which only an empty group accepts.</param>
-/// <param name="Generation">The generation, or the member epoch of a member of the new protocol; -1 without membership.</param>
+/// <param name="Generation">The generation, or the member epoch of a consumer-protocol member; -1 without membership.</param>
 /// <param name="Offsets">At most 10,000.</param>
 public sealed record ClassicCommit(string Group, ClassicIdentity Member, int Generation, IReadOnlyList<OffsetToStore> Offsets)
 {
     /// <summary>
-    /// True from version 9 on: the client knows the errors of members that have epochs. Without it such a member is refused with
+    /// True from OffsetCommit v9: the client understands member epoch errors. If false, a consumer-protocol member is rejected with
     /// <see cref="KafkaError.UnsupportedVersion"/>.
     /// </summary>
     public bool SupportsEpochs { get; init; }
 
-    /// <summary>The transaction that the offsets belong to, or null. They count once it commits.</summary>
+    /// <summary>The transaction that the offsets belong to, or null. They take effect when it commits.</summary>
     public TransactionalWrite? Transaction { get; init; }
 }

@@ -1,8 +1,8 @@
 namespace LogBroker.Coordinators;
 
 /// <summary>
-/// The tagged field by which Kafka marks a classic member in a record of key 5: a 1, i32 session timeout, and an array of name, metadata
-/// and tags. A 0 alone means that the member is not classic. Pure.
+/// Encodes the tagged field that marks a classic member in Kafka's member metadata record (key version 5). Layout: varint 1, i32 session
+/// timeout, and an array of (protocol name, metadata, tags). A single 0 means that the member is not classic. Pure.
 /// </summary>
 internal static class ClassicMemberField
 {

@@ -22,7 +22,7 @@ public static class GroupAssignors
         return range > uniform ? Range : Uniform;
     }
 
-    /// <summary>A set per member, in their order.</summary>
+    /// <summary>Returns each member's partitions, in the order of the input's members.</summary>
     internal static GroupPartitionSet[] Assign(string assignor, GroupAssignorInput input) =>
         assignor == Range ? new GroupRangeAssignor(input).Assign() : new GroupUniformAssignor(input).Assign();
 }
@@ -30,13 +30,13 @@ public static class GroupAssignors
 /// <summary>A member as assignors see it.</summary>
 /// <param name="OrderKey">Its instance id, or else its member id: the range assignor sorts by it.</param>
 /// <param name="Rack">Its rack, or "".</param>
-/// <param name="Class">Which of <see cref="GroupAssignorInput.Classes"/> it belongs to.</param>
+/// <param name="Class">The index of its subscription in <see cref="GroupAssignorInput.Classes"/>.</param>
 /// <param name="Previous">Its previous target assignment.</param>
 internal sealed record GroupAssignorMember(string OrderKey, string Rack, int Class, GroupPartitionSet Previous);
 
 /// <summary>An assignor's input. Immutable.</summary>
 /// <param name="Topics">The topics that any member subscribes to, in order of name.</param>
-/// <param name="Classes">For each different subscription, the indexes of its topics, in order.</param>
+/// <param name="Classes">One entry per distinct subscription (a "class" of members): the indexes of its topics, in order.</param>
 /// <param name="Members">The members, in order of id.</param>
 internal sealed record GroupAssignorInput(
     IReadOnlyList<GroupTopic> Topics,

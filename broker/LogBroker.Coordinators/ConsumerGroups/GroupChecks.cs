@@ -18,9 +18,9 @@ public static class GroupChecks
     /// <summary>Null when a member id is 1 to 64 characters of [a-zA-Z0-9_-], else <see cref="ErrorCode.InvalidArgument"/>.</summary>
     public static BrokerError? MemberId(string memberId)
     {
-        bool isGood = memberId.Length is > 0 and <= GroupLimits.MemberIdCharsMax
+        bool isValid = memberId.Length is > 0 and <= GroupLimits.MemberIdCharsMax
             && memberId.All(c => char.IsAsciiLetterOrDigit(c) || c is '_' or '-');
-        return isGood
+        return isValid
             ? null
             : Error(
                 ErrorCode.InvalidArgument,

@@ -29,7 +29,7 @@ public enum GroupKind
 /// <summary>A group as Kafka's tools show it. Immutable.</summary>
 /// <param name="Kind">Its protocol.</param>
 /// <param name="State">
-/// Empty, PreparingRebalance, CompletingRebalance or Stable of the classic kind; Empty, Assigning, Reconciling or Stable of the other.
+/// Classic groups: Empty, PreparingRebalance, CompletingRebalance or Stable. Consumer groups: Empty, Assigning, Reconciling or Stable.
 /// </param>
 /// <param name="ProtocolType">"consumer", or the classic members' type, such as "connect"; "" if the group only stores offsets.</param>
 /// <param name="Protocol">The protocol that classic members agreed on, or the coordinator's assignor; "" for none.</param>
@@ -74,7 +74,7 @@ public sealed record GroupDescription(
 /// <param name="MemberId">Its id.</param>
 /// <param name="Facts">The metadata that it sent.</param>
 /// <param name="Epoch">Its epoch; 0 before its first assignment, -2 when it left temporarily.</param>
-/// <param name="PreviousEpoch">The epoch before.</param>
+/// <param name="PreviousEpoch">The member's previous epoch.</param>
 /// <param name="State">Its reconciliation state.</param>
 /// <param name="Held">The partitions that it may own, including those being revoked.</param>
 /// <param name="Target">Its target assignment.</param>

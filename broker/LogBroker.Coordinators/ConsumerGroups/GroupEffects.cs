@@ -9,10 +9,10 @@ namespace LogBroker.Coordinators;
 /// </summary>
 public sealed class GroupEffects
 {
-    /// <summary>Append these.</summary>
+    /// <summary>The records to append.</summary>
     public List<GroupRecord> Append { get; } = [];
 
-    /// <summary>Then send these.</summary>
+    /// <summary>The messages to send once the records are committed.</summary>
     public List<MemberMessage> Send { get; } = [];
 
     /// <summary>Set if the event was rejected. The sender's stream must be ended with this error.</summary>
@@ -39,7 +39,7 @@ public abstract record MemberMessage(string MemberId, long Stream)
     /// <summary>The member's full assignment from now on.</summary>
     /// <param name="MemberId">The member.</param>
     /// <param name="Stream">The stream.</param>
-    /// <param name="Number">Counts the assignments of the stream from 1.</param>
+    /// <param name="Number">The assignment's sequence number on this stream, from 1.</param>
     /// <param name="Epoch">The member's epoch.</param>
     /// <param name="Topics">The partitions, in order of topic id.</param>
     /// <param name="HeartbeatIntervalMs">How often it is to send a heartbeat.</param>

@@ -6,7 +6,7 @@ namespace LogBroker.Coordinators;
 public abstract record GroupEvent
 {
     /// <summary>
-    /// A member opened a stream. It is rejected, or receives <see cref="MemberMessage.Assigned"/> no later than the next target
+    /// A member opened a stream. The member is rejected, or receives <see cref="MemberMessage.Assigned"/> no later than the next target
     /// computation. Any earlier stream of the member ends, and both sides ignore its remaining messages.
     /// </summary>
     /// <param name="Stream">The stream.</param>
@@ -14,7 +14,7 @@ public abstract record GroupEvent
     /// <param name="MemberEpoch">0 to join or rejoin with no partitions; else the last epoch that it received.</param>
     public sealed record MemberJoined(long Stream, string MemberId, int MemberEpoch) : GroupEvent
     {
-        /// <summary>Counts the streams that the member has opened, from 1; 0 when it does not count them.</summary>
+        /// <summary>The number of this stream among those the member has opened, from 1; 0 if the client does not number them.</summary>
         public int Attempt { get; init; }
 
         /// <summary>True if it is rejoining. Unlike a newly started member, it does not replace a live one with its instance id.</summary>
@@ -23,7 +23,7 @@ public abstract record GroupEvent
         /// <summary>The protocol that the member uses.</summary>
         public MemberProtocol Protocol { get; init; }
 
-        /// <summary>The fields below, already validated; null if they are not.</summary>
+        /// <summary>Member metadata that is already validated; null to validate and use the properties below.</summary>
         public GroupMemberFacts? Facts { get; init; }
 
         /// <summary>The static membership id, which survives restarts, or "".</summary>
@@ -71,7 +71,7 @@ public abstract record GroupEvent
     /// <summary>A stream closed. The member stays in the group until its session expires.</summary>
     public sealed record StreamClosed(long Stream, string MemberId) : GroupEvent;
 
-    /// <summary>The time of <see cref="GroupEffects.WakeAtMs"/> has come. Too early or too often is harmless.</summary>
+    /// <summary><see cref="GroupEffects.WakeAtMs"/> was reached. Applying this event early or repeatedly is harmless.</summary>
     public sealed record TimePassed : GroupEvent;
 
     /// <summary>Topics were created, deleted or grown. Any other event applied with new topic metadata has the same effect.</summary>

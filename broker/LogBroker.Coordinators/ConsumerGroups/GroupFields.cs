@@ -41,7 +41,7 @@ internal sealed class GroupFieldWriter
         _bytes.Write(bytes);
     }
 
-    /// <summary>A string as in keys: i16 length and UTF-8.</summary>
+    /// <summary>Writes a string as record keys have it: i16 length and UTF-8.</summary>
     public void PlainString(string value)
     {
         byte[] utf8 = Encoding.UTF8.GetBytes(value);
@@ -50,7 +50,7 @@ internal sealed class GroupFieldWriter
         _bytes.Write(utf8);
     }
 
-    /// <summary>A string as in values: its length plus 1, and UTF-8.</summary>
+    /// <summary>Writes a compact string, as record values have it: varint of the length plus 1, and UTF-8.</summary>
     public void String(string value)
     {
         byte[] utf8 = Encoding.UTF8.GetBytes(value);
@@ -58,7 +58,7 @@ internal sealed class GroupFieldWriter
         _bytes.Write(utf8);
     }
 
-    /// <summary>As <see cref="String"/>, and null for "".</summary>
+    /// <summary>Like <see cref="String"/>, but writes "" as null.</summary>
     public void OptionalString(string value)
     {
         if (value.Length == 0)
@@ -70,7 +70,7 @@ internal sealed class GroupFieldWriter
         String(value);
     }
 
-    /// <summary>The count of an array.</summary>
+    /// <summary>Writes the element count of a compact array.</summary>
     public void Count(int count) => Length(count + 1);
 
     /// <summary>An unsigned varint.</summary>
@@ -85,7 +85,7 @@ internal sealed class GroupFieldWriter
         _bytes.WriteByte((byte)rest);
     }
 
-    /// <summary>Bytes as in values: prefixed with their length plus 1.</summary>
+    /// <summary>Writes compact bytes: varint of the length plus 1, then the bytes.</summary>
     public void Bytes(byte[] value)
     {
         Length(value.Length + 1);
@@ -105,7 +105,7 @@ internal sealed class GroupFieldWriter
     public void NoTags() => Length(0);
 }
 
-/// <summary>Reads what <see cref="GroupFieldWriter"/> writes; past the end it reads zeros and remembers that it did.</summary>
+/// <summary>Reads what <see cref="GroupFieldWriter"/> writes; past the end it returns zeros and marks the input malformed.</summary>
 internal ref struct GroupFieldReader(ReadOnlySpan<byte> bytes)
 {
     private ReadOnlySpan<byte> _rest = bytes;
@@ -113,7 +113,7 @@ internal ref struct GroupFieldReader(ReadOnlySpan<byte> bytes)
     /// <summary>True if the input was truncated or malformed.</summary>
     public bool IsMalformed { get; private set; }
 
-    /// <summary>True when all was read and nothing was missing.</summary>
+    /// <summary>True if the whole input was consumed and was well-formed.</summary>
     public readonly bool IsComplete => !IsMalformed && _rest.IsEmpty;
 
     public sbyte Int8() => (sbyte)Take(1)[0];
@@ -132,14 +132,14 @@ internal ref struct GroupFieldReader(ReadOnlySpan<byte> bytes)
         return length < 0 || length > _rest.Length ? MarkMalformed() : Encoding.UTF8.GetString(Take(length));
     }
 
-    /// <summary>A string of a value; null for null.</summary>
+    /// <summary>Reads a nullable compact string.</summary>
     public string? String()
     {
         int length = Length() - 1;
         return length < 0 ? null : length > _rest.Length ? MarkMalformed() : Encoding.UTF8.GetString(Take(length));
     }
 
-    /// <summary>The count of an array, 0 for null: never more than there are bytes left.</summary>
+    /// <summary>Reads a compact array's element count; 0 for a null array. A count above the remaining bytes is malformed.</summary>
     public int Count()
     {
         int count = Length() - 1;
@@ -183,10 +183,10 @@ internal ref struct GroupFieldReader(ReadOnlySpan<byte> bytes)
         return false;
     }
 
-    /// <summary>The header of any tagged field.</summary>
+    /// <summary>Reads the header of a tagged field, whatever its tag.</summary>
     public (int Tag, int BytesCount) TagHead() => (Length(), Length());
 
-    /// <summary>Bytes of a value; none for null.</summary>
+    /// <summary>Reads compact bytes; null is returned as an empty array.</summary>
     public byte[] Bytes() => Raw(Math.Max(Length() - 1, 0)).ToArray();
 
     /// <summary>Reads this many bytes; empty if fewer remain.</summary>

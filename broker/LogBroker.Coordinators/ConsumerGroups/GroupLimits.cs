@@ -10,9 +10,9 @@ public sealed record GroupLimits
     public const int RegexBytesMax = 256;
 
     /// <summary>
-    /// Maximum size of a regular expression, in characters and classes, with its repetition counts expanded. It compiles in a few
-    /// milliseconds. The worst case found, <c>(\w?…){10}</c> with 25 in the parentheses, takes half a second for 200 names of 240
-    /// characters; one of size 900, <c>(\w{1,30}){1,30}b</c>, took 15 seconds.
+    /// Maximum size of a regular expression, in characters and classes, with its repetition counts expanded. That size compiles in a few
+    /// milliseconds. The worst case found, <c>(\w?…){10}</c> with 25 elements in the parentheses, takes half a second to match 200 names of
+    /// 240 characters. An expression of size 900, <c>(\w{1,30}){1,30}b</c>, took 15 seconds.
     /// </summary>
     public const int RegexPartsMax = 256;
 

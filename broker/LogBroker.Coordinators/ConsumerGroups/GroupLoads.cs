@@ -1,8 +1,9 @@
 namespace LogBroker.Coordinators;
 
 /// <summary>
-/// Tracks each member's partition count and finds a topic's least loaded subscriber. Members with the same subscription
-/// (and rack) share a sorted set, so that finding the least loaded one takes one look-up for each distinct subscription.
+/// Tracks each member's partition count and finds a topic's least loaded subscriber. A class is the set of members with the same
+/// subscription. The members of a class (and of a rack within it) share a sorted set, so that finding the least loaded one takes one
+/// look-up for each distinct subscription.
 /// </summary>
 internal sealed class GroupLoads
 {

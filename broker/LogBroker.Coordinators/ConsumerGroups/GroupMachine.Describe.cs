@@ -5,7 +5,7 @@ namespace LogBroker.Coordinators;
 /// <content>Describes the group and what it is waiting for.</content>
 public sealed partial class GroupMachine
 {
-    /// <summary>Since when some member has not been at its target, as far as this coordinator knows.</summary>
+    /// <summary>When the group last stopped being stable, as far as this coordinator knows.</summary>
     private long _unsettledSinceMs;
 
     private bool _isUnsettled;
@@ -58,15 +58,15 @@ public sealed partial class GroupMachine
             return ("members to receive their assignments", _unsettledSinceMs);
         }
 
-        string ends = $"its session ends in {Math.Max(blocker.LastSeenMs + blocker.Facts.SessionTimeoutMs - nowMs, 0)} ms";
+        string sessionEnd = $"its session ends in {Math.Max(blocker.LastSeenMs + blocker.Facts.SessionTimeoutMs - nowMs, 0)} ms";
         if (blocker.Stream == 0)
         {
             string held = blocker.Assigned.Count + blocker.Pending.Count == 0
                 ? ""
                 : $" with {ShowPartitions(blocker.Assigned.Union(blocker.Pending))}";
             return blocker.IsAway
-                ? ($"member {Show(blocker)} to come back: it left temporarily{held}; {ends}", blocker.LastSeenMs)
-                : ($"member {Show(blocker)} to come back: it has no connection{held}; {ends}", blocker.LastSeenMs);
+                ? ($"member {Show(blocker)} to come back: it left temporarily{held}; {sessionEnd}", blocker.LastSeenMs)
+                : ($"member {Show(blocker)} to come back: it has no connection{held}; {sessionEnd}", blocker.LastSeenMs);
         }
 
         long leftMs = Math.Max(blocker.RevokingSinceMs + blocker.Facts.RebalanceTimeoutMs - nowMs, 0);

@@ -79,7 +79,7 @@ public sealed partial class GroupMachine
 
         if (join.Attempt > 0 && join.Attempt <= member.Attempt)
         {
-            // Its owned partitions predate the later stream, on which it may have been assigned more.
+            // This request is stale: the member has opened a later stream, on which it may have been assigned more partitions.
             return Error(ErrorCode.FencedMemberEpoch, $"has a later stream of member {ShownValue.Of(member.Id)}: {member.Attempt}");
         }
 
@@ -107,13 +107,13 @@ public sealed partial class GroupMachine
 
     private BrokerError? ValidateHeld(GroupMember member, GroupPartitionSet held)
     {
-        GroupPartitionSet foreign = held.Except(member.Assigned);
-        foreign = foreign.Count == 0 ? foreign : foreign.Except(member.Pending);
-        return foreign.Count == 0
+        GroupPartitionSet notOwned = held.Except(member.Assigned);
+        notOwned = notOwned.Count == 0 ? notOwned : notOwned.Except(member.Pending);
+        return notOwned.Count == 0
             ? null
             : Error(
                 ErrorCode.FencedMemberEpoch,
-                $"has member {ShownValue.Of(member.Id)} in epoch {member.Epoch} without {ShowPartitions(foreign)}, which it claims to own",
+                $"has member {ShownValue.Of(member.Id)} in epoch {member.Epoch} without {ShowPartitions(notOwned)}, which it claims to own",
                 ("memberEpoch", Text(member.Epoch)));
     }
 
@@ -133,7 +133,7 @@ public sealed partial class GroupMachine
         return member;
     }
 
-    /// <summary>Rejects the newcomer, like Kafka, whose clients do not report whether they were just started.</summary>
+    /// <summary>Rejects the new member, as Kafka does, because Kafka clients do not report whether they were just started.</summary>
     private BrokerError InstanceInUse(GroupMember holder) => Error(
         ErrorCode.UnreleasedInstanceId,
         $"has member {ShownValue.Of(holder.Id)} with instance_id {ShownValue.Of(holder.Facts.InstanceId)}, which is freed when it leaves "
@@ -157,10 +157,10 @@ public sealed partial class GroupMachine
         }
 
         ReleasePartitions(earlier, earlier.Pending);
-        bool wasChanged = _needsNewEpoch;
+        bool neededNewEpoch = _needsNewEpoch;
         Drop(earlier);
         GroupMember member = Add(memberId, earlier.Facts, earlier.Subscription);
-        _needsNewEpoch = wasChanged;
+        _needsNewEpoch = neededNewEpoch;
         member.Assigned = earlier.Assigned;
         member.Target = earlier.Target;
         member.HasTarget = earlier.HasTarget;
@@ -258,7 +258,8 @@ public sealed partial class GroupMachine
 
         if (heartbeat.Held is not null && heartbeat.Seen == member.AssignmentNumber && member.AssignmentNumber > 0)
         {
-            // It has seen the assignment without these, so it cannot reacquire them. An older heartbeat may have crossed an assignment.
+            // Trust the reported partitions only now that the member has seen the latest assignment, and so cannot reacquire revoked ones.
+            // An earlier heartbeat may have been sent while an assignment was in flight.
             ReleasePartitions(member, member.Pending.Except(heartbeat.Held));
             ResendIfIncomplete(member, heartbeat.Held);
         }
@@ -389,9 +390,9 @@ public sealed partial class GroupMachine
 
     private Result<GroupSubscription> SubscriptionOf(GroupMemberFacts facts)
     {
-        if (_subscriptions.TryGetValue(GroupSubscription.KeyOf(facts.Topics, facts.TopicRegex), out GroupSubscription? same))
+        if (_subscriptions.TryGetValue(GroupSubscription.KeyOf(facts.Topics, facts.TopicRegex), out GroupSubscription? existing))
         {
-            return same;
+            return existing;
         }
 
         if (facts.TopicRegex.Length == 0)

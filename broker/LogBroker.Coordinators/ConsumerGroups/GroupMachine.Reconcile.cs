@@ -103,7 +103,7 @@ public sealed partial class GroupMachine
         }
     }
 
-    /// <summary>True if an assignment can be sent now. A classic member gets one per join, so it waits for a pending target.</summary>
+    /// <summary>True if an assignment can be sent now. A classic member gets one per join, so it awaits the new target.</summary>
     private bool CanReceive(GroupMember member) => member.IsListening && !(member.IsClassic && _epoch > _targetEpoch);
 
     /// <summary>

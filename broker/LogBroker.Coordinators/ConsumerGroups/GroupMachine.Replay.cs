@@ -10,9 +10,9 @@ public sealed partial class GroupMachine
     /// Session and revocation timers continue; otherwise no member would be fenced while no target can be written. Members keep their open
     /// streams and get their assignment again, because the last message may be lost.
     /// </summary>
-    /// <param name="earlier">The machine that is ahead of what was written.</param>
+    /// <param name="earlier">The previous machine, whose state includes the event that could not be written.</param>
     /// <param name="streams">Each member's open stream and highest assignment number.</param>
-    /// <param name="nowMs">As with <see cref="Apply"/>.</param>
+    /// <param name="nowMs">Uses the same clock as <see cref="Apply"/>.</param>
     /// <param name="assignNotBeforeMs">No target is computed before this time, unless the group is empty.</param>
     public void ResumeFrom(
         GroupMachine earlier, IReadOnlyDictionary<string, (long Stream, int Number)> streams, long nowMs, long assignNotBeforeMs)

@@ -10,7 +10,7 @@ namespace LogBroker.Coordinators;
 /// never pauses.
 /// <para>
 /// Members are sent only committed state (see <see cref="GroupEffects"/>). After a failover the same machine is rebuilt from the records,
-/// and all sessions restart with the first event. Owned by one coordinator loop.
+/// and all sessions restart with the first event. Used only from its coordinator's loop.
 /// </para>
 /// </summary>
 public sealed partial class GroupMachine
@@ -48,10 +48,10 @@ public sealed partial class GroupMachine
     private bool _needsNewEpoch;
     private bool _mustCheckTopics = true;
 
-    /// <summary>A group with these records, in the order in which they were appended; none for a new group.</summary>
+    /// <summary>Restores a group by replaying its records.</summary>
     /// <param name="groupId">The group's id, already validated.</param>
-    /// <param name="limits">The bounds.</param>
-    /// <param name="records">Its own records only.</param>
+    /// <param name="limits">The limits on group size and timeouts.</param>
+    /// <param name="records">This group's records, in append order; empty for a new group.</param>
     public GroupMachine(string groupId, GroupLimits limits, IEnumerable<GroupRecord> records)
     {
         _group = groupId;
@@ -68,7 +68,7 @@ public sealed partial class GroupMachine
     /// <summary>The group epoch for which the target was computed.</summary>
     public int TargetEpoch => _targetEpoch;
 
-    /// <summary>Members, with those that left temporarily.</summary>
+    /// <summary>The number of members, including those that left temporarily.</summary>
     public int MembersCount => _members.Count;
 
     /// <summary>The ids of the members, in order.</summary>

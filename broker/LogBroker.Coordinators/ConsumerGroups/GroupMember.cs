@@ -1,8 +1,8 @@
 namespace LogBroker.Coordinators;
 
 /// <summary>
-/// A member of a group. The first block is persisted in records; the second is in memory only and resets on failover. Owned by its
-/// <see cref="GroupMachine"/>.
+/// A member of a group. The properties up to <see cref="Recorded"/> are persisted; the others are in memory only and reset on failover.
+/// Owned by its <see cref="GroupMachine"/>.
 /// </summary>
 internal sealed class GroupMember(string group, string id, GroupMemberFacts facts, GroupSubscription subscription)
 {
@@ -42,7 +42,7 @@ internal sealed class GroupMember(string group, string id, GroupMemberFacts fact
     /// <summary>Its open stream, or 0.</summary>
     public long Stream { get; set; }
 
-    /// <summary>The highest attempt that opened a stream.</summary>
+    /// <summary>The <see cref="GroupEvent.MemberJoined.Attempt"/> of its latest stream.</summary>
     public int Attempt { get; set; }
 
     /// <summary>Number of the last assignment that was sent on the stream.</summary>

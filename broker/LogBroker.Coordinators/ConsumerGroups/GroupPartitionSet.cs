@@ -56,7 +56,7 @@ public sealed class GroupPartitionSet : IReadOnlyList<PartitionId>, IEquatable<G
     /// <summary>Returns the partitions in either set.</summary>
     public GroupPartitionSet Union(GroupPartitionSet other) => Merge(other, onlyHere: true, both: true, onlyThere: true);
 
-    /// <summary>The indexes by topic, both in order.</summary>
+    /// <summary>Groups the partition indexes by topic. Topics and indexes are sorted.</summary>
     public IEnumerable<(TopicId Topic, IReadOnlyList<int> Partitions)> ByTopic()
     {
         for (int from = 0; from < _sorted.Length;)

@@ -4,10 +4,10 @@ namespace LogBroker.Coordinators;
 
 /// <summary>
 /// Co-partitions topics: among topics with the same partition count and subscribers, the partitions with one index form a unit. Subscribers
-/// get equal shares of units. The remainder goes to those that owned more, then in order of instance id (or member id). A member keeps, up
-/// to its share, the units that it owned in most of their topics. Unassigned units go first to members with capacity in a replica's rack,
-/// then in order, which gives contiguous ranges if there are no racks or previous owners. Takes O(partitions log members) per set of
-/// topics. Each instance performs one computation.
+/// get equal shares of units. Leftover units go to the members that owned the most before, then in order of instance id (or member id). A
+/// member keeps, up to its share, the units that it owned in most of their topics. Unassigned units go first to members with capacity in a
+/// replica's rack, then in order, which gives contiguous ranges if there are no racks or previous owners. Takes O(partitions log members)
+/// per set of topics. Each instance performs one computation.
 /// </summary>
 internal sealed class GroupRangeAssignor
 {
@@ -89,7 +89,7 @@ internal sealed class GroupRangeAssignor
         }
 
         var capacity = new Dictionary<int, int>(members.Length);
-        foreach (int member in members.OrderByDescending(m => held[m].Count)) // stable: else in order
+        foreach (int member in members.OrderByDescending(m => held[m].Count)) // stable sort: ties keep the member order
         {
             capacity[member] = (units / members.Length) + (capacity.Count < units % members.Length ? 1 : 0);
         }

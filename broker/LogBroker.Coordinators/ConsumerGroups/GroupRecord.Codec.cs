@@ -11,10 +11,10 @@ public abstract partial record GroupRecord
     /// <summary>The highest key version of a group's own records.</summary>
     public const short KeyVersionMax = 8;
 
-    /// <summary>A LogBroker extension to a member's value. In Kafka the session timeout is per group.</summary>
+    /// <summary>A LogBroker extension to the member record. In Kafka the session timeout is per group.</summary>
     private const int SessionTimeoutTag = 100;
 
-    /// <summary>Also an extension: Kafka has only two protocols, and tells them apart by the presence of classic metadata.</summary>
+    /// <summary>A LogBroker extension. Kafka has only two protocols, and tells them apart by the presence of classic metadata.</summary>
     private const int ProtocolTag = 101;
 
     /// <summary>Kafka's tag for classic member metadata.</summary>
@@ -46,7 +46,7 @@ public abstract partial record GroupRecord
         _ => "",
     };
 
-    /// <summary>The version of a key, or -1 when it is too short to have one: tells these records from committed offsets.</summary>
+    /// <summary>Returns a key's version, which identifies the record type, or -1 if the key is too short.</summary>
     public static short VersionOf(ReadOnlySpan<byte> key) => key.Length < 2 ? (short)-1 : (short)((key[0] << 8) | key[1]);
 
     /// <summary>The key of the record.</summary>
@@ -109,7 +109,7 @@ public abstract partial record GroupRecord
         return to.ToArray();
     }
 
-    /// <summary>Reads a record; an empty span of <paramref name="value"/> with <paramref name="isNull"/> is a null value.</summary>
+    /// <summary>Parses a record. For a tombstone, pass <paramref name="isNull"/> and an empty <paramref name="value"/>.</summary>
     /// <returns>
     /// The record; <see cref="ErrorCode.UnsupportedVersion"/> for another key or value version, <see cref="ErrorCode.CorruptBatch"/> for
     /// bytes that do not parse.

@@ -37,8 +37,8 @@ public abstract partial record GroupRecord(string Group)
     /// <summary>Key 8: a member's current assignment.</summary>
     /// <param name="Group">The group's id.</param>
     /// <param name="MemberId">The member.</param>
-    /// <param name="Epoch">Its epoch; -2 of a static member that left temporarily.</param>
-    /// <param name="PreviousEpoch">The epoch before.</param>
+    /// <param name="Epoch">Its epoch; -2 for a static member that left temporarily.</param>
+    /// <param name="PreviousEpoch">The member's previous epoch.</param>
     /// <param name="State">Its reconciliation state.</param>
     /// <param name="Assigned">The partitions that it may read.</param>
     /// <param name="PendingRevocation">The partitions that it has yet to revoke.</param>
@@ -54,8 +54,8 @@ public abstract partial record GroupRecord(string Group)
 
     /// <summary>A tombstone.</summary>
     /// <param name="Group">The group's id.</param>
-    /// <param name="KeyVersion">3 to 8.</param>
-    /// <param name="MemberId">The member, for 5, 7 and 8; else "".</param>
+    /// <param name="KeyVersion">The key version of the deleted record: 3 to 8.</param>
+    /// <param name="MemberId">The member, for key versions 5, 7 and 8; else "".</param>
     public sealed record Tombstone(string Group, short KeyVersion, string MemberId) : GroupRecord(Group);
 }
 

@@ -16,19 +16,19 @@ internal static class GroupRegexSize
             return BoundOf(pattern);
         }
 
-        var outside = new Stack<long>();
+        var enclosingTotals = new Stack<long>();
         (long total, long last) = (0, 0);
         for (int at = 0; at < pattern.Length; at++)
         {
             switch (pattern[at])
             {
                 case '(':
-                    outside.Push(total);
+                    enclosingTotals.Push(total);
                     (total, last) = (0, 0);
                     break;
-                case ')' when outside.Count > 0:
+                case ')' when enclosingTotals.Count > 0:
                     last = Math.Clamp(total, 1, int.MaxValue);
-                    total = Math.Min(outside.Pop() + last, int.MaxValue);
+                    total = Math.Min(enclosingTotals.Pop() + last, int.MaxValue);
                     break;
                 case '{' when CountAt(pattern, at) is var (count, end) && end > at:
                     total = Math.Min(total + (last * (count - 1)), int.MaxValue);
@@ -55,7 +55,7 @@ internal static class GroupRegexSize
             }
         }
 
-        return Math.Min(total + outside.Sum(), int.MaxValue);
+        return Math.Min(total + enclosingTotals.Sum(), int.MaxValue);
     }
 
     /// <summary>
@@ -75,7 +75,7 @@ internal static class GroupRegexSize
         {
             if (pattern.Skip(at + 2).TakeWhile(c => char.IsAsciiLetter(c) || c == '-').Any(c => c is 'x' or 'X'))
             {
-                return true; // comments up to the end of a line
+                return true; // the x option allows end-of-line comments
             }
         }
 
@@ -93,7 +93,7 @@ internal static class GroupRegexSize
         return product;
     }
 
-    /// <summary>The larger number of {n}, {n,} or {n,m}, at least 1, and where it ends; an end of 0 where braces are literal.</summary>
+    /// <summary>Parses {n}, {n,} or {n,m}: its largest number (at least 1) and the index of '}'. End is 0 for a literal brace.</summary>
     private static (long Count, int End) CountAt(string pattern, int open)
     {
         int close = pattern.IndexOf('}', open);
@@ -107,7 +107,7 @@ internal static class GroupRegexSize
         : int.TryParse(digits, NumberStyles.None, CultureInfo.InvariantCulture, out int number) ? Math.Max(number, 1)
         : int.MaxValue;
 
-    /// <summary>The last character of what begins here: a character, or an escaped one.</summary>
+    /// <summary>Returns the last index of the literal character or escape sequence that starts at this index.</summary>
     private static int EndOfPart(string pattern, int at)
     {
         if (pattern[at] != '\\')
@@ -119,7 +119,7 @@ internal static class GroupRegexSize
         return isCategory && pattern.IndexOf('}', at) is var close and > 0 ? close : at + 1;
     }
 
-    /// <summary>The last character of a class; -1 when there may be another one in it.</summary>
+    /// <summary>Returns the last index of a character class; -1 if it may contain a nested class.</summary>
     private static int EndOfClass(string pattern, int open)
     {
         int at = open + 1;

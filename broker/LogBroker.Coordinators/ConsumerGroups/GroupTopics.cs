@@ -5,11 +5,11 @@ namespace LogBroker.Coordinators;
 
 /// <summary>A topic as groups see it.</summary>
 /// <param name="Name">Its name.</param>
-/// <param name="Id">Its id: a topic that was deleted and made again has another one.</param>
+/// <param name="Id">Its id: a topic that was deleted and recreated has a new one.</param>
 /// <param name="PartitionCount">Partitions 0 to this minus 1 exist.</param>
 public sealed record GroupTopic(string Name, TopicId Id, int PartitionCount)
 {
-    /// <summary>By partition, the racks of its replicas; empty, or shorter than the partitions, where they are not known.</summary>
+    /// <summary>The racks of each partition's replicas, by partition index. Partitions with unknown racks may be missing.</summary>
     public IReadOnlyList<IReadOnlyList<string>> Racks { get; init; } = [];
 
     /// <summary>The racks of a partition's replicas; empty when they are not known.</summary>

@@ -3,10 +3,11 @@ using LogBroker.Protocol;
 namespace LogBroker.Coordinators;
 
 /// <summary>
-/// Sticky and balanced, in O(partitions log members) for identical subscriptions. Partitions stay with a still subscribed owner.
-/// Unassigned ones go to the least loaded member, preferably in a replica's rack. Then partitions move from the most to the least loaded
-/// member while that improves the balance. With identical subscriptions, loads differ by at most one, a join moves only the new member's
-/// share, and a leave moves only that member's partitions. Otherwise no single move improves the result. Single use.
+/// A sticky, balanced assignor that runs in O(partitions log members) for identical subscriptions. Partitions stay with their owner if it
+/// is still subscribed. Unassigned ones go to the least loaded member, preferably in a replica's rack. Then partitions move from the most
+/// to the least loaded member while that improves the balance. With identical subscriptions, loads differ by at most one, a join moves only
+/// the new member's share, and a leave moves only that member's partitions. With differing subscriptions, no single move improves the
+/// result. Each instance performs one computation.
 /// </summary>
 internal sealed class GroupUniformAssignor
 {

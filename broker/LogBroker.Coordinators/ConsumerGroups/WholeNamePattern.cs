@@ -2,7 +2,7 @@ using System.Text.RegularExpressions;
 
 namespace LogBroker.Coordinators;
 
-/// <summary>Gives listeners the regular expressions of subscriptions, with their limits, for other names.</summary>
+/// <summary>Compiles name filters, such as for transactional ids, with the limits that apply to subscription regexes.</summary>
 public static class WholeNamePattern
 {
     /// <summary>An expression that must match a whole name, in linear time; null if the pattern is invalid or too large.</summary>

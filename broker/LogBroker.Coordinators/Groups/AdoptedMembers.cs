@@ -67,12 +67,12 @@ internal sealed class AdoptedMembers(CoordinatorRuntime runtime, ServedGroups gr
         byte[] assignment = ConsumerProtocol.Write(member.Assigned, groups.Topics, protocol.Metadata);
         RenewSession(group, member);
 
-        // While waiting for the commit, this member's partitions may have been assigned to others.
+        // Validate again after the commit: this member's partitions may have been assigned to others in the meantime.
         group.Await(failed =>
         {
-            KafkaError now = failed is null ? group.Validate(sync.Member, sync.Generation, out _) : CoordinatorErrors.Of(failed);
-            response(now != KafkaError.None
-                ? new ClassicResponse.Code(0, now)
+            KafkaError latestError = failed is null ? group.Validate(sync.Member, sync.Generation, out _) : CoordinatorErrors.Of(failed);
+            response(latestError != KafkaError.None
+                ? new ClassicResponse.Code(0, latestError)
                 : new ClassicResponse.Synced(0, new ClassicSynced(KafkaError.None, ConsumerProtocol.Type, protocol.Name, assignment)));
         });
     }

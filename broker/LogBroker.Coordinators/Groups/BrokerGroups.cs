@@ -141,7 +141,7 @@ internal sealed class BrokerGroups(
         }
 
         return await coordinators.Host.Call<Result<DescribedGroup>>(
-            response => coordinator.Descriptions.Describe(group, KnownEnd, response), cancellation);
+            response => coordinator.Descriptions.Describe(group, KnownEndOffset, response), cancellation);
     }
 
     /// <inheritdoc/>
@@ -203,11 +203,11 @@ internal sealed class BrokerGroups(
         topic = hosted.Info.Id;
         PartitionReplica? replica = hosted.Partitions[name.Partition].Replica;
         return replica is not null && replica.View.Serves && offset > replica.Log.Bounds.HighWatermark.Value
-            ? BeyondEnd(replica, name, offset)
+            ? RejectIfBeyondEnd(replica, name, offset)
             : ValueTask.FromResult<BrokerError?>(null);
     }
 
-    private async ValueTask<BrokerError?> BeyondEnd(PartitionReplica replica, TopicPartition name, long offset)
+    private async ValueTask<BrokerError?> RejectIfBeyondEnd(PartitionReplica replica, TopicPartition name, long offset)
     {
         Task<bool> confirmed = replica.ConfirmLeadership();
         await threads.Until(confirmed);
@@ -218,7 +218,7 @@ internal sealed class BrokerGroups(
     }
 
     /// <summary>The last stable offset of a partition that this node leads; else -1, because a follower may lag far behind.</summary>
-    private long KnownEnd(TopicPartition name) =>
+    private long KnownEndOffset(TopicPartition name) =>
         cluster.Hosted.Find(name, out HostedPartition partition) is null && partition.Replica is { View.Serves: true } replica
             ? replica.Context.LastStableOffset.Value
             : -1;

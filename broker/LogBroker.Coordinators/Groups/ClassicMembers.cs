@@ -5,7 +5,7 @@ namespace LogBroker.Coordinators;
 
 /// <summary>
 /// Applies the requests of classic members to their group machines, writes the records, and responds after they commit. A request stays
-/// pending here while the group delays it. Owned by the partition's poll.
+/// pending here while the group delays it. Used only from the partition's loop.
 /// </summary>
 internal sealed class ClassicMembers(LocalNode self, CoordinatorRuntime runtime, ServedGroups groups, GroupKinds kinds)
 {

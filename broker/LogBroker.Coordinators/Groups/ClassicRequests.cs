@@ -1,8 +1,8 @@
 namespace LogBroker.Coordinators;
 
 /// <summary>
-/// Routes each classic-protocol request to its group's classic or consumer-protocol machine. Thread-safe; responses are delivered in the
-/// poll.
+/// Routes each classic-protocol request to its group's classic or consumer-protocol machine. Thread-safe; responses are delivered on the
+/// partition's loop.
 /// </summary>
 internal sealed class ClassicRequests(
     LocalNode self,
@@ -10,7 +10,7 @@ internal sealed class ClassicRequests(
     ServedGroups groups,
     GroupKinds kinds,
     ClassicMembers classic,
-    AdoptedMembers adopted)
+    AdoptedMembers adapter)
 {
     public void Join(ClassicJoin join, Action<ClassicResponse> response) => runtime.Post(() =>
     {
@@ -25,7 +25,7 @@ internal sealed class ClassicRequests(
         string id = $"{self.Settings.NewId()}";
         if (group is { Classic: null, MembersCount: > 0 })
         {
-            adopted.Join(group, join, id, response);
+            adapter.Join(group, join, id, response);
             return;
         }
 
@@ -38,19 +38,19 @@ internal sealed class ClassicRequests(
     });
 
     public void Sync(ClassicSync sync, Action<ClassicResponse> response) =>
-        Route(sync.Group, callId => new ClassicEvent.Synced(callId, sync), group => adopted.Sync(group, sync, response), response);
+        Route(sync.Group, callId => new ClassicEvent.Synced(callId, sync), group => adapter.Sync(group, sync, response), response);
 
     public void Heartbeat(string id, ClassicIdentity member, int generation, Action<ClassicResponse> response) => Route(
         id,
         callId => new ClassicEvent.Heartbeat(callId, member, generation),
-        group => adopted.Heartbeat(group, member, generation, response),
+        group => adapter.Heartbeat(group, member, generation, response),
         response);
 
     public void Leave(string id, IReadOnlyList<ClassicIdentity> members, Action<ClassicResponse> response) =>
-        Route(id, callId => new ClassicEvent.Left(callId, members), group => adopted.Leave(group, members, response), response);
+        Route(id, callId => new ClassicEvent.Left(callId, members), group => adapter.Leave(group, members, response), response);
 
     private void Route(
-        string id, Func<long, ClassicEvent> request, Action<CoordinatedGroup> handleAdopted, Action<ClassicResponse> response) =>
+        string id, Func<long, ClassicEvent> request, Action<CoordinatedGroup> handleInConsumerGroup, Action<ClassicResponse> response) =>
             runtime.Post(() =>
     {
         if (runtime.Refusal(id) is { } error)
@@ -62,7 +62,7 @@ internal sealed class ClassicRequests(
         CoordinatedGroup? group = groups.Find(id);
         if (group is { Classic: null, MembersCount: > 0 })
         {
-            handleAdopted(group);
+            handleInConsumerGroup(group);
         }
         else
         {

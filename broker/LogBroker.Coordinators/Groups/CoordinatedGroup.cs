@@ -29,7 +29,7 @@ internal sealed class CoordinatedGroup(string id) : CoordinatedEntity(id)
 
     public PendingOffsets PendingOffsets { get; } = new();
 
-    /// <summary>Time of the last record of the group's epoch: for a group without members, when the last one left. 0 for none.</summary>
+    /// <summary>When the group's epoch was last written, or 0. For an empty group, that is when the last member left.</summary>
     public long EmptySinceMs { get; set; }
 
     /// <summary>Open streams by number.</summary>
@@ -55,8 +55,8 @@ internal sealed class CoordinatedGroup(string id) : CoordinatedEntity(id)
     }
 
     /// <summary>
-    /// Returns a test for whether any member subscribes to a topic. Unknown counts as subscribed: while a classic group rebalances, or when
-    /// its members use a custom protocol type.
+    /// Returns a test for whether any member subscribes to a topic. The test is true for every topic if the subscriptions are unknown:
+    /// while a classic group rebalances, or when its members use a custom protocol type.
     /// </summary>
     public Func<string, bool> Subscriptions()
     {

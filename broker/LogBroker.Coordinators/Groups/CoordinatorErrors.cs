@@ -4,8 +4,8 @@ using LogBroker.Protocol;
 namespace LogBroker.Coordinators;
 
 /// <summary>
-/// Maps coordinator errors to Kafka error codes, for both group protocols. Transient errors get codes that every client retries; the codes
-/// that other requests use for them would stop a consumer or make it revoke its partitions. Pure.
+/// Maps coordinator errors to Kafka error codes, for both group protocols. Transient errors get codes that every client retries; their
+/// usual codes would stop a consumer or make it revoke its partitions. Pure.
 /// </summary>
 public static class CoordinatorErrors
 {

@@ -5,15 +5,15 @@ using LogBroker.Storage;
 namespace LogBroker.Coordinators;
 
 /// <summary>A group's first unread record in a partition. Immutable.</summary>
-/// <param name="AppendedMs">The Unix time, in ms, when it was appended; 0 if none can be read, or the time was not requested.</param>
-/// <param name="OnlyMarkersFollow">True if there is none, because the rest of the log has only markers and aborted records.</param>
+/// <param name="AppendedMs">The Unix time, in ms, when it was appended; 0 if no record can be read, or the time was not requested.</param>
+/// <param name="OnlyMarkersFollow">True if only transaction markers and aborted records are left to read.</param>
 internal readonly record struct FirstRecord(long AppendedMs, bool OnlyMarkersFollow)
 {
-    /// <summary>Bytes of one read.</summary>
+    /// <summary>The maximum size of one log read, in bytes.</summary>
     public const int LookAheadBytes = 64 * 1024;
     private const int LookAheadReadsMax = 16;
 
-    /// <summary>A longer range is assumed to have records, and is read only for their age.</summary>
+    /// <summary>A range with more offsets than this is assumed to have data records, and is read only to find their age.</summary>
     private const int OnlyMarkersOffsetsMax = 10_000;
 
     /// <summary>Looks for the first record in [from, end).</summary>
@@ -48,7 +48,7 @@ internal readonly record struct FirstRecord(long AppendedMs, bool OnlyMarkersFol
         return new FirstRecord(0, mayHaveOnlyMarkers && next >= end);
     }
 
-    /// <summary>False when the batches have no such record.</summary>
+    /// <summary>Finds the first data record at or after an offset that is not aborted; false if the slice has none.</summary>
     private static bool TryFind(LogSlice slice, Offset from, AbortedTransactions aborted, out Offset first, out long timestampMs)
     {
         first = Offset.None;

@@ -4,7 +4,7 @@ namespace LogBroker.Coordinators;
 
 /// <summary>
 /// Coordinates the groups of one <c>__consumer_offsets</c> partition; <see cref="CoordinatorRuntime"/> loads it and writes its records.
-/// Unloading closes the members' streams. They stay in their groups, because the next coordinator reads the same records.
+/// Unloading closes the members' streams. The members stay in their groups, because the next coordinator reads the same records.
 /// </summary>
 internal sealed class GroupCoordinator : ICoordinator, ITransactionParticipant
 {
@@ -52,7 +52,7 @@ internal sealed class GroupCoordinator : ICoordinator, ITransactionParticipant
     /// <inheritdoc/>
     public bool CanLoad => _groups.AreTopicsKnown && _settings.IsReachable();
 
-    /// <summary>Handles a change of topics or partition counts. Any thread.</summary>
+    /// <summary>Handles a change of topics or partition counts. Thread-safe.</summary>
     public void OnTopicsChanged() => Runtime.Post(() =>
     {
         if (Runtime.IsServing)

@@ -3,8 +3,8 @@ using LogBroker.Protocol;
 namespace LogBroker.Coordinators;
 
 /// <summary>
-/// The group coordinators of this node. Notifies them of topic changes and offset expiry. The tick state belongs to the tick thread; any
-/// thread may use the rest.
+/// The group coordinators of this node. Notifies them of topic changes and offset expiry. Only the tick thread calls <see cref="Tick"/>;
+/// the other members are thread-safe.
 /// </summary>
 internal sealed class GroupCoordinators : IReplicaPlugin
 {
@@ -17,7 +17,7 @@ internal sealed class GroupCoordinators : IReplicaPlugin
 
     // Owned by the tick thread.
     private GroupTopics _notifiedTopics = GroupTopics.Empty;
-    private long _expiredMs;
+    private long _lastExpiryCheckMs;
 
     public GroupCoordinators(
         LocalNode self, GroupSettings settings, ClusterMetrics metrics, IBrokerThreads threads, ClusterView cluster,
@@ -78,9 +78,9 @@ internal sealed class GroupCoordinators : IReplicaPlugin
             Host.All.ToList().ForEach(coordinator => coordinator.OnTopicsChanged());
         }
 
-        if (nowMs - _expiredMs >= _settings.OffsetsCheckMs)
+        if (nowMs - _lastExpiryCheckMs >= _settings.OffsetsCheckMs)
         {
-            _expiredMs = nowMs;
+            _lastExpiryCheckMs = nowMs;
             Host.All.ToList().ForEach(coordinator => coordinator.Offsets.Expire());
         }
 
@@ -89,7 +89,7 @@ internal sealed class GroupCoordinators : IReplicaPlugin
 
     /// <summary>
     /// Returns the topics as groups see them, as the same object while nothing changes. Null until they are known, so that a starting node
-    /// does not treat a topic it has not loaded yet as deleted. Any thread.
+    /// does not treat a topic it has not loaded yet as deleted. Thread-safe.
     /// </summary>
     private GroupTopics? Topics()
     {

@@ -11,13 +11,13 @@ internal sealed record GroupSnapshot(string Group, int Members, long Rebalances,
 
 /// <summary>
 /// Lists and describes groups. A response shows the state at request time and is sent once that state is committed: the machines run ahead
-/// of the log, and unwritten state may turn out differently after a failover. Thread-safe; responses are delivered in the poll.
+/// of the log, and unwritten state may turn out differently after a failover. Thread-safe; responses are delivered on the partition's loop.
 /// </summary>
 internal sealed class GroupDescriptions(LocalNode self, CoordinatorRuntime runtime, ServedGroups groups, GroupOffsets offsets)
 {
     private IReadOnlyList<GroupSnapshot> _snapshots = [];
 
-    /// <summary>Recent snapshots of the groups, for metrics. Any thread.</summary>
+    /// <summary>Recent snapshots of the groups, for metrics. Thread-safe.</summary>
     public IReadOnlyList<GroupSnapshot> Snapshots => Volatile.Read(ref _snapshots);
 
     /// <summary>Lists the groups coordinated here; empty until they are loaded.</summary>

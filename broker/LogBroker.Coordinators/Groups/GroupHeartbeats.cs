@@ -4,7 +4,7 @@ namespace LogBroker.Coordinators;
 
 /// <summary>
 /// Serves Kafka's ConsumerGroupHeartbeat. The group machine sees each such member as a stream like any other; the stream lasts across
-/// requests, and its messages become the responses. Thread-safe; responses are delivered in the poll.
+/// requests, and its messages become the responses. Thread-safe; responses are delivered on the partition's loop.
 /// </summary>
 internal sealed class GroupHeartbeats(CoordinatorRuntime runtime, ServedGroups groups, GroupMembers members)
 {
@@ -31,11 +31,12 @@ internal sealed class GroupHeartbeats(CoordinatorRuntime runtime, ServedGroups g
 
         var sink = new HeartbeatSink();
         sink.Await(response, request.IsFull);
-        members.Open(new MemberStream(runtime.Replica, members, request.Group, request.Member, sink), OpeningOf(request, member));
+        members.Open(new MemberStream(runtime.Replica, members, request.Group, request.Member, sink), ToOpenRequest(request, member));
     });
 
     /// <summary>
-    /// Stricter than the machine, like Kafka: a member may lag one epoch (lost response) only if it reports what it owns.
+    /// Validates the epoch as Kafka does, which is stricter than <see cref="GroupMachine"/>: a member may lag by one epoch (after a lost
+    /// response) only if it reports its owned partitions.
     /// </summary>
     private static BrokerError? Validate(MemberHeartbeat request, GroupMember? member)
     {
@@ -55,8 +56,8 @@ internal sealed class GroupHeartbeats(CoordinatorRuntime runtime, ServedGroups g
             : GroupErrors.FencedMember(request.Group, request.Member, request.MemberEpoch, member.Epoch);
     }
 
-    /// <summary>Fields that the request omits keep their stored values.</summary>
-    private static MemberOpening OpeningOf(MemberHeartbeat request, GroupMember? member)
+    /// <summary>Converts a heartbeat to a request that opens a stream. Omitted fields keep their stored values.</summary>
+    private static MemberOpening ToOpenRequest(MemberHeartbeat request, GroupMember? member)
     {
         GroupMemberFacts? known = request.MemberEpoch == 0 ? null : member?.Facts;
         IReadOnlyList<HeldPartitions> all = known is null
@@ -77,24 +78,24 @@ internal sealed class GroupHeartbeats(CoordinatorRuntime runtime, ServedGroups g
         };
     }
 
-    /// <summary>Keeps a member's latest assignment and responds to its request with it. Runs in the poll.</summary>
+    /// <summary>Keeps a member's latest assignment and responds to its request with it. Runs on the partition's loop.</summary>
     private sealed class HeartbeatSink : IMemberSink
     {
         private MemberMessage.Assigned? _assignment;
-        private bool _isNew;
+        private bool _isAssignmentUnsent;
         private Action<Result<MemberHeartbeatResult>>? _respond;
-        private bool _isFull;
+        private bool _wantsFullAssignment;
 
         /// <summary>Makes the next message respond to this request. An earlier pending request was abandoned by its client.</summary>
         public void Await(Action<Result<MemberHeartbeatResult>> response, bool isFull)
         {
             _respond?.Invoke(new BrokerError(ErrorCode.Timeout, "this heartbeat was superseded by a later one from the same member"));
-            (_respond, _isFull) = (response, isFull);
+            (_respond, _wantsFullAssignment) = (response, isFull);
         }
 
         public void Assigned(MemberMessage.Assigned assignment)
         {
-            (_assignment, _isNew) = (assignment, true);
+            (_assignment, _isAssignmentUnsent) = (assignment, true);
             Alive(assignment.Epoch);
         }
 
@@ -104,8 +105,8 @@ internal sealed class GroupHeartbeats(CoordinatorRuntime runtime, ServedGroups g
             {
                 _respond = null;
                 response(new MemberHeartbeatResult(
-                    memberEpoch, assignment.HeartbeatIntervalMs, _isNew || _isFull ? assignment.Topics : null));
-                _isNew = false;
+                    memberEpoch, assignment.HeartbeatIntervalMs, _isAssignmentUnsent || _wantsFullAssignment ? assignment.Topics : null));
+                _isAssignmentUnsent = false;
             }
         }
 

@@ -5,7 +5,7 @@ namespace LogBroker.Coordinators;
 
 /// <summary>
 /// Converts groups between the classic and the consumer protocol. One batch deletes the old records and writes the new ones. The generation
-/// or epoch keeps counting up, so no number is reused. Owned by the partition's poll.
+/// or epoch keeps counting up, so no number is reused. Used only from the partition's loop.
 /// </summary>
 internal sealed class GroupKinds(LocalNode self, CoordinatorRuntime runtime, ServedGroups groups)
 {

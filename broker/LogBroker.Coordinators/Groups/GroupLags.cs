@@ -30,11 +30,11 @@ internal sealed class GroupLags(
             "logbroker_consumer_group_lag", LagsByTopic, null,
             "Records between the committed offset and the end, per topic; counted from the log start for owned partitions with no commit.");
         meter.CreateObservableGauge(
-            "logbroker_consumer_group_lag_max", () => OfEachGroup(g => GreatestOf(LagsOf(g, withAge: false), l => l.Records)), null,
+            "logbroker_consumer_group_lag_max", () => OfEachGroup(g => MaxKnown(LagsOf(g, withAge: false), l => l.Records)), null,
             "Records between the committed offset and the end, for the partition with the largest lag.");
         meter.CreateObservableGauge(
             "logbroker_consumer_group_lag_seconds",
-            () => OfEachGroup(g => GreatestOf(LagsOf(g, withAge: true), l => l.AgeMs / 1000)), "s",
+            () => OfEachGroup(g => MaxKnown(LagsOf(g, withAge: true), l => l.AgeMs / 1000)), "s",
             "Time since the oldest record that the group has not committed was appended.");
     }
 
@@ -60,7 +60,7 @@ internal sealed class GroupLags(
     /// Returns the largest known value, which is a lower bound. Returns null if the result would be 0 while a value is unknown, or if the
     /// group has no partitions (its first commit may be in flight).
     /// </summary>
-    private static long? GreatestOf(IEnumerable<GroupPartitionLag> lags, Func<GroupPartitionLag, long> value)
+    private static long? MaxKnown(IEnumerable<GroupPartitionLag> lags, Func<GroupPartitionLag, long> value)
     {
         long greatest = 0;
         int count = 0;

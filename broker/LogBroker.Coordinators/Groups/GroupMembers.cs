@@ -4,7 +4,7 @@ namespace LogBroker.Coordinators;
 
 /// <summary>
 /// Applies events from member streams to the group machines, writes the changes, and sends the resulting messages after they commit. Any
-/// thread may join and leave; all work runs in the partition's poll.
+/// thread may join and leave; all work runs on the partition's loop.
 /// </summary>
 internal sealed class GroupMembers(
     LocalNode self, GroupSettings settings, CoordinatorRuntime runtime, ServedGroups groups, ClassicMembers classic)
@@ -17,7 +17,7 @@ internal sealed class GroupMembers(
     private readonly GroupEffects _effects = new();
     private long _streamsOpened;
 
-    /// <summary>Opens a member's stream. Results go to the sink. Any thread.</summary>
+    /// <summary>Opens a member's stream. Results go to the sink. Thread-safe.</summary>
     public IMembership Join(MemberOpening opening, IMemberSink sink)
     {
         var stream = new MemberStream(runtime.Replica, this, opening.Group, opening.Member, sink);
@@ -25,7 +25,7 @@ internal sealed class GroupMembers(
         return stream;
     }
 
-    /// <summary>Ends a membership; responds after the commit. Any thread.</summary>
+    /// <summary>Ends a membership; responds after the commit. Thread-safe.</summary>
     public void Leave(string id, string member, int memberEpoch, bool temporarily, Action<BrokerError?> response) => runtime.Post(() =>
     {
         BrokerError? error = runtime.Refusal(id) ?? runtime.Writer.BusyError(id);
@@ -43,21 +43,21 @@ internal sealed class GroupMembers(
         Dispatch(groups.Find(id)!, new GroupEvent.MemberLeft(member, memberEpoch, temporarily), response, response);
     });
 
-    /// <summary>A heartbeat of an open stream; in the poll.</summary>
+    /// <summary>Handles a heartbeat on an open stream. Call it on the partition's loop.</summary>
     public void OnHeartbeat(MemberStream stream, int memberEpoch, int seen, IReadOnlyList<HeldPartitions>? held)
     {
-        if (GroupWith(stream) is { } group)
+        if (GroupOfOpenStream(stream) is { } group)
         {
-            GroupPartitionSet? holds = held is null ? null : SetOf(held);
-            var heartbeat = new GroupEvent.HeartbeatReceived(stream.Number, stream.Member, memberEpoch, seen, holds);
+            GroupPartitionSet? owned = held is null ? null : SetOf(held);
+            var heartbeat = new GroupEvent.HeartbeatReceived(stream.Number, stream.Member, memberEpoch, seen, owned);
             Dispatch(group, heartbeat, CloseOnError(group, stream));
         }
     }
 
-    /// <summary>A stream broke; in the poll.</summary>
+    /// <summary>Handles a stream that broke or was closed. Call it on the partition's loop.</summary>
     public void OnClosed(MemberStream stream)
     {
-        if (GroupWith(stream) is { } group)
+        if (GroupOfOpenStream(stream) is { } group)
         {
             group.Streams.Remove(stream.Number);
             Dispatch(group, new GroupEvent.StreamClosed(stream.Number, stream.Member));
@@ -102,10 +102,10 @@ internal sealed class GroupMembers(
         }
     }
 
-    private CoordinatedGroup? GroupWith(MemberStream stream) =>
+    private CoordinatedGroup? GroupOfOpenStream(MemberStream stream) =>
         stream.Number > 0 && groups.Find(stream.Group) is { } group && group.Streams.ContainsKey(stream.Number) ? group : null;
 
-    /// <summary>Opens a member's stream; in the poll.</summary>
+    /// <summary>Opens a member's stream. Call it on the partition's loop.</summary>
     public void Open(MemberStream stream, MemberOpening opening)
     {
         if ((runtime.Refusal(opening.Group) ?? runtime.Writer.BusyError(opening.Group)) is { } error)
@@ -193,7 +193,7 @@ internal sealed class GroupMembers(
             if (!TryRollBack(group))
             {
                 RefuseOnce(error, ref refused, ref response);
-                runtime.Reload(RetryDelayMs); // it may happen again
+                runtime.Reload(RetryDelayMs); // with a delay, because the failure may repeat
                 return;
             }
 
@@ -237,11 +237,11 @@ internal sealed class GroupMembers(
         }
 
         MemberMessage[] messages = [.. _effects.Send];
-        foreach (MemberMessage.Assigned made in messages.OfType<MemberMessage.Assigned>())
+        foreach (MemberMessage.Assigned assigned in messages.OfType<MemberMessage.Assigned>())
         {
-            if (group.Streams.TryGetValue(made.Stream, out MemberStream? stream))
+            if (group.Streams.TryGetValue(assigned.Stream, out MemberStream? stream))
             {
-                stream.AssignmentsMade = made.Number;
+                stream.AssignmentsMade = assigned.Number;
             }
         }
 
@@ -260,11 +260,11 @@ internal sealed class GroupMembers(
             return null;
         }
 
-        bool isEpoch = _effects.Append.Any(r => r is GroupRecord.EpochSet);
+        bool writesEpoch = _effects.Append.Any(r => r is GroupRecord.EpochSet);
         RecordToWrite[] records = [.. _effects.Append.Select(r => new RecordToWrite(r.WriteKey(), r.WriteValue()))];
         var change = new CoordinatorWrite(group, records)
         {
-            Apply = () => group.EmptySinceMs = isEpoch ? self.WallClockMs : group.EmptySinceMs,
+            Apply = () => group.EmptySinceMs = writesEpoch ? self.WallClockMs : group.EmptySinceMs,
             Callback = response,
             DeadlineMs = response is null ? long.MaxValue : self.RunningMs + settings.CommitMsMax,
         };

@@ -4,8 +4,9 @@ using LogBroker.Protocol;
 namespace LogBroker.Coordinators;
 
 /// <summary>
-/// Stores, fetches, alters and expires committed offsets, and removes groups that have nothing left. Thread-safe: all work runs in the
-/// partition's poll. An offset takes effect when its record is committed.
+/// Stores, fetches, alters and expires committed offsets, and removes groups that have nothing left. Thread-safe: all work runs on the
+/// partition's loop. An offset takes effect when its record is committed. R- and T-numbers are rules in docs/internals/replication.md and
+/// transactions.md.
 /// </summary>
 internal sealed class GroupOffsets(
     LocalNode self, GroupSettings settings, ClusterMetrics metrics, CoordinatorRuntime runtime, ServedGroups groups, OffsetWriter writer,
@@ -13,7 +14,7 @@ internal sealed class GroupOffsets(
 {
     private const int StableWaitMs = 1_000;
 
-    /// <summary>Stores the offsets that have no error, and fills in per-partition errors. Any thread; responds in the poll.</summary>
+    /// <summary>Stores the valid offsets, and fills in errors for the rest. Thread-safe; responds on the partition's loop.</summary>
     /// <param name="commit">The commit, with validated fields.</param>
     /// <param name="topics">The topic's id per offset.</param>
     /// <param name="errors">Per offset, why it must not be stored, or null.</param>
@@ -31,7 +32,7 @@ internal sealed class GroupOffsets(
             Store(commit.Group, admission, EntriesOf(commit.Offsets, topics, errors), response);
         });
 
-    /// <summary>The same for a Kafka client, by Kafka's rules.</summary>
+    /// <summary>Stores a Kafka client's offsets. The member is validated by Kafka's rules.</summary>
     public void Commit(ClassicCommit commit, TopicId[] topics, BrokerError?[] errors, Action<KafkaError> response)
     {
         void Respond(BrokerError? error) => response(CoordinatorErrors.OfCommit(error));
@@ -53,11 +54,11 @@ internal sealed class GroupOffsets(
         });
     }
 
-    /// <summary>Fetches committed offsets. Any thread; responds in the poll.</summary>
+    /// <summary>Fetches committed offsets. Thread-safe; responds on the partition's loop.</summary>
     public void Fetch(OffsetFetch fetch, Action<Result<StoredOffset[]>> response) =>
         runtime.Post(() => FetchNow(fetch, self.RunningMs + StableWaitMs, response));
 
-    /// <summary>Sets or deletes offsets of an empty group, and responds after the commit. Any thread.</summary>
+    /// <summary>Sets or deletes offsets of an empty group, and responds after the commit. Thread-safe.</summary>
     public void Alter(
         string id, IReadOnlyList<OffsetTarget> targets, TopicId[] topics, bool validateOnly,
         Action<Result<OffsetChange[]>> response) => runtime.Post(() =>
@@ -87,11 +88,11 @@ internal sealed class GroupOffsets(
         writer.Write(groups.FindOrAdd(id), entries, e => response(e is null ? changes : e));
     });
 
-    /// <summary>Deletes an empty group, and responds after the commit. Any thread.</summary>
+    /// <summary>Deletes an empty group, and responds after the commit. Thread-safe.</summary>
     public void Delete(string id, bool validateOnly, Action<BrokerError?> response) =>
         runtime.Post(() => DeleteNow(id, validateOnly, response));
 
-    /// <summary>Deletes offsets of topics that no member subscribes to, and responds after the commit. Any thread.</summary>
+    /// <summary>Deletes offsets of topics that no member subscribes to, and responds after the commit. Thread-safe.</summary>
     public void DeleteOffsets(
         string id, IReadOnlyList<TopicPartition> partitions, Action<(KafkaError, KafkaError[])> response) => runtime.Post(() =>
     {
@@ -126,7 +127,7 @@ internal sealed class GroupOffsets(
         writer.Write(group, tombstones, e => response((CoordinatorErrors.Of(e), e is null ? codes : [])));
     });
 
-    /// <summary>Deletes expired offsets, and groups that have nothing left. Any thread.</summary>
+    /// <summary>Deletes expired offsets, and groups that have nothing left. Thread-safe.</summary>
     public void Expire() => runtime.Post(() =>
     {
         if (runtime.IsServing)
@@ -135,7 +136,10 @@ internal sealed class GroupOffsets(
         }
     });
 
-    /// <summary>Runs a commit in the poll. One of a transaction runs once it is admitted, so its member is checked last (T23).</summary>
+    /// <summary>
+    /// Runs a commit on the partition's loop. A transactional commit first waits until the transaction coordinator permits the write, so
+    /// that the group member is validated after that wait (T23).
+    /// </summary>
     private void WhenAdmitted(string group, TransactionalWrite? transaction, Action<BrokerError?> refuse, Action<Admission?> commit) =>
         runtime.Post(() =>
         {
@@ -194,7 +198,7 @@ internal sealed class GroupOffsets(
             return;
         }
 
-        bool isSettling = group?.PendingOffsets.Removals > 0;
+        bool hasUncommittedRemovals = group?.PendingOffsets.Removals > 0;
         IEnumerable<StoredOffset> stored = (fetch.Partitions ?? group?.Offsets.Keys.Union(group.PendingOffsets.Partitions) ?? [])
             .Select(p => StoredOf(group, p) with { IsUnstable = group?.PendingOffsets.Of(p).Count > 0 });
         if (fetch.Partitions is null)
@@ -205,13 +209,13 @@ internal sealed class GroupOffsets(
         }
 
         StoredOffset[] offsets = [.. stored];
-        if ((isSettling || (fetch.WaitsUntilStable && Array.Exists(offsets, o => o.IsUnstable))) && self.RunningMs < deadlineMs)
+        if ((hasUncommittedRemovals || (fetch.WaitsUntilStable && Array.Exists(offsets, o => o.IsUnstable))) && self.RunningMs < deadlineMs)
         {
             writer.RetryLater(deadlineMs, () => FetchNow(fetch, deadlineMs, response));
         }
         else
         {
-            response(isSettling ? OffsetsTopic.Kind.Loading(fetch.Group, runtime.Replica.Name) : offsets);
+            response(hasUncommittedRemovals ? OffsetsTopic.Kind.Loading(fetch.Group, runtime.Replica.Name) : offsets);
         }
     }
 
@@ -310,7 +314,7 @@ internal sealed class GroupOffsets(
             && (groups.IsDeleted(entry.Topic) || (groups.Topics.Find(partition.Topic) is { } topic && topic.Id != entry.Topic));
         return entry is null || isRecreated
             ? StoredOffset.None(partition)
-            : AfterRecoveries(
+            : RewindIfLost(
                 new(partition, entry.Offset, entry.LeaderEpoch, entry.Metadata, entry.CommittedAtMs), groups.TopicOf(entry.Topic));
     }
 
@@ -353,8 +357,11 @@ internal sealed class GroupOffsets(
         }
     }
 
-    /// <summary>Rewinds a committed offset to the first new record if it points into records that a recovery lost (R50).</summary>
-    private static StoredOffset AfterRecoveries(StoredOffset stored, TopicInfo? topic)
+    /// <summary>
+    /// If a recovery from a lost majority dropped the records that a committed offset points to, rewinds the offset to the first record
+    /// written after the recovery (R50).
+    /// </summary>
+    private static StoredOffset RewindIfLost(StoredOffset stored, TopicInfo? topic)
     {
         StoredOffset corrected = stored;
         foreach ((LogPosition position, long atMs) in topic?.RecoveredEnds.GetValueOrDefault(stored.Partition.Partition) ?? [])

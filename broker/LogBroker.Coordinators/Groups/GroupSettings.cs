@@ -30,10 +30,10 @@ public sealed record GroupSettings
     /// <summary>Longest session and rebalance timeout that a member may request, in milliseconds.</summary>
     public int TimeoutMsMax { get; init; } = 1_800_000;
 
-    /// <summary>Default session timeout, in milliseconds; between the two bounds.</summary>
+    /// <summary>Default session timeout, in milliseconds; within the minimum and maximum above.</summary>
     public int SessionTimeoutMsDefault { get; init; } = 45_000;
 
-    /// <summary>Default rebalance timeout, in milliseconds; between the two bounds.</summary>
+    /// <summary>Default rebalance timeout, in milliseconds; within the minimum and maximum above.</summary>
     public int RebalanceTimeoutMsDefault { get; init; } = 300_000;
 
     /// <summary>How long the first member of an empty classic group waits for others, in milliseconds.</summary>
@@ -41,7 +41,7 @@ public sealed record GroupSettings
 
     /// <summary>
     /// False until clients can connect to the node, which may take longer than a session timeout. No session starts before that, because no
-    /// heartbeat could arrive. Any thread.
+    /// heartbeat could arrive. Thread-safe.
     /// </summary>
     public Func<bool> IsReachable { get; init; } = static () => true;
 

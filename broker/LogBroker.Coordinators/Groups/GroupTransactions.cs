@@ -3,9 +3,10 @@ using LogBroker.Protocol;
 namespace LogBroker.Coordinators;
 
 /// <summary>
-/// Lets the groups of one partition take part in transactions (T23). A transaction's offsets are stored as pending, under keys of their
-/// own. Its marker turns them into ordinary offsets, or deletes them. So the partition has no transactional batches, and its store and
-/// compaction need not know of transactions. Owned by the partition's poll.
+/// Lets the groups of one partition take part in transactions (T-numbers are rules in docs/internals/transactions.md; see T23). A
+/// transaction's offsets are stored as pending, under keys of their own. The transaction's marker turns them into ordinary offsets, or
+/// deletes them. So the partition has no transactional batches, and its store and compaction need not know of transactions. Used only from
+/// the partition's loop.
 /// </summary>
 internal sealed class GroupTransactions(
     LocalNode self, CoordinatorRuntime runtime, ServedGroups groups, OffsetWriter offsets, ITransactionRouter router) : IMarkerLog
@@ -20,7 +21,10 @@ internal sealed class GroupTransactions(
 
     private TransactionGate Gate => _gate ??= new TransactionGate(self, runtime.Replica.Id, this, router);
 
-    /// <summary>Calls back with the admission, in the poll that must queue the write, or with an error.</summary>
+    /// <summary>
+    /// Obtains the transaction coordinator's permission to write, or calls <paramref name="refuse"/>. <paramref name="then"/> runs on the
+    /// partition's loop and must queue the write before it returns.
+    /// </summary>
     public void Admit(string group, TransactionalWrite write, Action<BrokerError?> refuse, Action<Admission> then)
     {
         Result<Admission?> admission = runtime.Refusal(group) is { } refusal ? refusal
@@ -42,7 +46,7 @@ internal sealed class GroupTransactions(
         runtime.WakeAt(_gate?.WakeAtMs ?? long.MaxValue);
     }
 
-    /// <summary>Writes offsets as pending. Responds once they are committed and the coordinator knows of them (T10).</summary>
+    /// <summary>Writes offsets as pending. Responds once they and the transaction coordinator's record are committed (T10).</summary>
     public void Store(
         CoordinatedGroup group, Admission admission, List<(TopicPartition Partition, CommittedEntry? Entry)> entries,
         Action<BrokerError?> response)
@@ -67,7 +71,7 @@ internal sealed class GroupTransactions(
         _groupsOf[offset.Producer.Id].Add(group.Id);
     }
 
-    /// <summary>Asks about the transactions whose offsets were loaded.</summary>
+    /// <summary>Registers the transactions of the loaded pending offsets, so that their outcomes are requested.</summary>
     public void OnServing()
     {
         foreach (PendingOffset offset in groups.All.SelectMany(static g => g.PendingOffsets.All).DistinctBy(static o => o.Producer.Id))
@@ -120,10 +124,10 @@ internal sealed class GroupTransactions(
             }
         }
 
-        // Even without offsets something must be committed: a deposed coordinator may not know of them.
+        // Commit a record even if no offsets are pending: this node may be a deposed coordinator that does not know of them.
         long position = ++_lastPosition;
-        var last = new RecordToWrite(PendingOffset.Key("", new TopicPartition("", -1), new ProducerId(0)), null);
-        Invariant.Require(runtime.Writer.Write(new CoordinatorWrite(_markers, [last]) { Apply = () => OnCommitted(position) }) is null);
+        var noOp = new RecordToWrite(PendingOffset.Key("", new TopicPartition("", -1), new ProducerId(0)), null);
+        Invariant.Require(runtime.Writer.Write(new CoordinatorWrite(_markers, [noOp]) { Apply = () => OnCommitted(position) }) is null);
         appended(position);
     }
 

@@ -33,12 +33,13 @@ public interface IGroups
     ValueTask<Result<BrokerError?[]>> Commit(OffsetCommit commit, CancellationToken cancellation);
 
     /// <summary>Returns committed offsets of the given partitions, or of all if null. Confirms leadership, so they are current.</summary>
-    /// <returns>CoordinatorLoading while an open transaction may replace that of a given partition.</returns>
+    /// <returns>The offsets, or CoordinatorLoading while an open transaction may replace the offset of a given partition.</returns>
     ValueTask<Result<StoredOffset[]>> FetchCommitted(
         string group, IReadOnlyList<TopicPartition>? partitions, CancellationToken cancellation);
 
     /// <summary>
-    /// The same, marking unstable offsets instead of failing. Rejects an unknown member or a wrong epoch, except in a classic group.
+    /// Returns committed offsets, and marks those that an open transaction may replace as unstable. Rejects an unknown member or a wrong
+    /// epoch, except in a classic group.
     /// </summary>
     ValueTask<Result<StoredOffset[]>> FetchCommitted(OffsetFetch fetch, CancellationToken cancellation);
 
@@ -59,14 +60,14 @@ public interface IGroups
     ValueTask<BrokerError?> Delete(string group, bool validateOnly, CancellationToken cancellation);
 }
 
-/// <summary>A commit.</summary>
+/// <summary>A request to commit offsets.</summary>
 /// <param name="Group">The group.</param>
 /// <param name="Member">The member, or "" for a commit without membership, which only an empty group accepts.</param>
 /// <param name="MemberEpoch">Its epoch.</param>
 /// <param name="Offsets">At most 10,000.</param>
 public sealed record OffsetCommit(string Group, string Member, int MemberEpoch, IReadOnlyList<OffsetToStore> Offsets)
 {
-    /// <summary>The transaction that the offsets belong to, or null. They count once it commits.</summary>
+    /// <summary>The transaction that the offsets belong to, or null. They take effect when it commits.</summary>
     public TransactionalWrite? Transaction { get; init; }
 }
 
@@ -77,7 +78,7 @@ public sealed record OffsetCommit(string Group, string Member, int MemberEpoch, 
 /// <param name="Partitions">Null for all.</param>
 public sealed record OffsetFetch(string Group, string Member, int MemberEpoch, IReadOnlyList<TopicPartition>? Partitions)
 {
-    /// <summary>True to wait up to a second for open transactions that have offsets of these partitions (T24).</summary>
+    /// <summary>True to wait up to a second for open transactions that have offsets of these partitions.</summary>
     public bool WaitsUntilStable { get; init; }
 }
 
@@ -87,7 +88,7 @@ public readonly record struct StoredOffset(TopicPartition Partition, long Offset
     /// <summary>Nothing is committed.</summary>
     public static StoredOffset None(TopicPartition partition) => new(partition, -1, -1, "", 0);
 
-    /// <summary>The original offset, if a recovery lost those records and <see cref="Offset"/> was moved back (R50); else 0.</summary>
+    /// <summary>The original offset, if <see cref="Offset"/> was rewound after a recovery from a lost majority; else 0.</summary>
     public long LostOffset { get; init; }
 
     /// <summary>True if an open transaction may still replace it.</summary>
@@ -119,5 +120,5 @@ public sealed record DescribedGroup(GroupDescription Group, NodeId Coordinator, 
 /// <summary>A partition as a group sees it.</summary>
 /// <param name="Committed">The committed offset; -1 if there is none.</param>
 /// <param name="Member">The owning member, or "".</param>
-/// <param name="HighWatermark">Its end as the coordinator knows it, or -1.</param>
+/// <param name="HighWatermark">Its last stable offset if the coordinator's node leads it; else -1.</param>
 public readonly record struct DescribedPartition(StoredOffset Committed, string Member, long HighWatermark);

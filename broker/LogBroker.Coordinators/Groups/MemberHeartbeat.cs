@@ -1,8 +1,8 @@
 namespace LogBroker.Coordinators;
 
 /// <summary>
-/// A Kafka ConsumerGroupHeartbeat request. A null field means "unchanged" from the group's records, so it also works after a coordinator
-/// failover.
+/// A Kafka ConsumerGroupHeartbeat request. A null field means "unchanged". Its value is taken from the group's records, so this also works
+/// after a coordinator failover.
 /// </summary>
 /// <param name="Group">The group.</param>
 /// <param name="Member">The member's id.</param>

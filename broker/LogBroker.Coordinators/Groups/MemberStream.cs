@@ -14,7 +14,7 @@ public sealed record HeldPartitions(string Topic, TopicId? Id, IReadOnlyList<int
 /// <param name="MemberEpoch">0 to join; else the epoch it had before its stream broke.</param>
 public sealed record MemberOpening(string Group, string Member, int MemberEpoch)
 {
-    /// <summary>Counts the streams that the member has opened, from 1; 0 when it does not count them.</summary>
+    /// <summary>The number of this stream among those the member has opened, from 1; 0 if the client does not number them.</summary>
     public int Attempt { get; init; }
 
     /// <summary>True if it was in the group before; a newer member with its instance id may have replaced it.</summary>
@@ -58,7 +58,7 @@ public sealed record MemberOpening(string Group, string Member, int MemberEpoch)
 }
 
 /// <summary>
-/// Receives a member's messages. Called in the coordinator's poll, in order, never after <see cref="Ended"/>. Must not block.
+/// Receives a member's messages. Called on the coordinator's loop, in order, never after <see cref="Ended"/>. Must not block.
 /// </summary>
 public interface IMemberSink
 {
@@ -77,7 +77,7 @@ public interface IMembership
 {
     /// <summary>Reports a heartbeat.</summary>
     /// <param name="memberEpoch">The epoch of the last assignment that the member has seen.</param>
-    /// <param name="seen">Its number on this stream; 0 before the first.</param>
+    /// <param name="seen">That assignment's sequence number on this stream; 0 before the first.</param>
     /// <param name="held">All partitions that the member owns, or null if not reported.</param>
     void Heartbeat(int memberEpoch, int seen, IReadOnlyList<HeldPartitions>? held);
 
@@ -99,7 +99,7 @@ internal sealed class RefusedMembership : IMembership
     }
 }
 
-/// <summary>An open stream of a member. Its number and ended flag are owned by the partition's poll.</summary>
+/// <summary>An open stream of a member. Its number and ended flag are used only from the partition's loop.</summary>
 internal sealed class MemberStream(PartitionReplica replica, GroupMembers members, string group, string member, IMemberSink sink)
     : IMembership
 {
@@ -114,10 +114,10 @@ internal sealed class MemberStream(PartitionReplica replica, GroupMembers member
     /// <summary>Its number at the coordinator; 0 until it is accepted.</summary>
     public long Number { get; set; }
 
-    /// <summary>The number of the last assignment that was made for it, sent or not.</summary>
+    /// <summary>The number of the last assignment that was produced for this stream, whether or not it was sent yet.</summary>
     public int AssignmentsMade { get; set; }
 
-    /// <summary>False once a classic join's stream has its single assignment.</summary>
+    /// <summary>True if it can take another assignment. The stream of a classic JoinGroup takes only one.</summary>
     public bool AcceptsMore => AssignmentsMade == 0 || sink is not AdoptedMembers.JoinSink;
 
     public void Heartbeat(int memberEpoch, int seen, IReadOnlyList<HeldPartitions>? held) =>

@@ -7,9 +7,9 @@ namespace LogBroker.Coordinators;
 /// <summary>A committed offset as the coordinator knows it.</summary>
 /// <param name="Offset">The next offset to read.</param>
 /// <param name="LeaderEpoch">The epoch of the preceding record, or -1.</param>
-/// <param name="Metadata">The committer's text.</param>
+/// <param name="Metadata">The metadata string that the client committed.</param>
 /// <param name="CommittedAtMs">Milliseconds since 1970-01-01.</param>
-/// <param name="Topic">The topic that had the name at that time.</param>
+/// <param name="Topic">The topic's id at the time of the commit.</param>
 internal sealed record CommittedEntry(long Offset, int LeaderEpoch, string Metadata, long CommittedAtMs, TopicId Topic);
 
 /// <summary>

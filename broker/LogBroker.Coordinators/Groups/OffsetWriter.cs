@@ -2,12 +2,15 @@ using LogBroker.Protocol;
 
 namespace LogBroker.Coordinators;
 
-/// <summary>Writes committed offsets, and lets fetches wait for those that transactions change. Owned by the partition's poll.</summary>
+/// <summary>
+/// Writes a group's committed offsets, and delays fetches of offsets that a transaction may still change. A pending offset is one that an
+/// open transaction has stored. T-numbers are rules in docs/internals/transactions.md. Used only from the partition's loop.
+/// </summary>
 internal sealed class OffsetWriter(LocalNode self, GroupSettings settings, CoordinatorRuntime runtime, ServedGroups groups)
 {
     private List<(long DeadlineMs, Action Retry)> _fetches = [];
 
-    /// <summary>Writes offsets, or tombstones for null entries. The later record wins, so they replace all pending offsets (T24).</summary>
+    /// <summary>Writes offsets, or tombstones for null entries. They replace pending offsets: the later commit wins (T24).</summary>
     public void Write(
         CoordinatedGroup group, List<(TopicPartition Partition, CommittedEntry? Entry)> entries, Action<BrokerError?>? response) =>
         Write(group, entries, group.PendingOffsets.IsEmpty ? [] : [.. entries.SelectMany(e => group.PendingOffsets.Of(e.Partition))],

@@ -18,9 +18,9 @@ internal sealed class RemoteEndOffsets(LocalNode self, PeerRouter peers)
 
     private readonly Lock _lock = new();
     private readonly Dictionary<(string Group, PartitionId Partition), Report> _reports = [];
-    private readonly Dictionary<NodeId, Round> _rounds = [];
+    private readonly Dictionary<NodeId, Round> _pendingRequests = [];
     private long _requestedMs = -RequestMsMin;
-    private long _round;
+    private long _lastRequestId;
 
     /// <summary>Sends one request to each leader. Positions that do not fit are requested in later rounds.</summary>
     /// <param name="positions">Enumerated only when a request is due.</param>
@@ -35,7 +35,7 @@ internal sealed class RemoteEndOffsets(LocalNode self, PeerRouter peers)
                 return;
             }
 
-            (_requestedMs, _round) = (nowMs, _round + 1);
+            (_requestedMs, _lastRequestId) = (nowMs, _lastRequestId + 1);
             foreach (KeyValuePair<(string, PartitionId), Report> old in _reports.Where(t => nowMs - t.Value.AtMs > ExpiryMs).ToArray())
             {
                 _reports.Remove(old.Key);
@@ -44,8 +44,8 @@ internal sealed class RemoteEndOffsets(LocalNode self, PeerRouter peers)
             foreach (IGrouping<NodeId, RemotePosition> ofLeader in positions.GroupBy(p => p.Leader))
             {
                 RemotePosition[] batch = [.. ofLeader.OrderBy(ReportedAtMs).Take(PartitionEndsQuery.PlacesMax)];
-                _rounds[ofLeader.Key] = new Round(_round, batch);
-                requests.Add((ofLeader.Key, new PartitionEndsQuery(_round, [.. batch.Select(p => p.Position)])));
+                _pendingRequests[ofLeader.Key] = new Round(_lastRequestId, batch);
+                requests.Add((ofLeader.Key, new PartitionEndsQuery(_lastRequestId, [.. batch.Select(p => p.Position)])));
             }
         }
 
@@ -60,12 +60,13 @@ internal sealed class RemoteEndOffsets(LocalNode self, PeerRouter peers)
     {
         lock (_lock)
         {
-            if (!_rounds.TryGetValue(from, out Round? round) || round.Number != report.Round || round.Positions.Length != report.Ends.Count)
+            if (!_pendingRequests.TryGetValue(from, out Round? round)
+                || round.Number != report.Round || round.Positions.Length != report.Ends.Count)
             {
                 return;
             }
 
-            _rounds.Remove(from);
+            _pendingRequests.Remove(from);
             for (int i = 0; i < round.Positions.Length; i++)
             {
                 if (report.Ends[i].LogStart != Offset.None)

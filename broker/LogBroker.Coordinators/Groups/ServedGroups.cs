@@ -2,7 +2,7 @@ using LogBroker.Protocol;
 
 namespace LogBroker.Coordinators;
 
-/// <summary>The groups of one coordinator, and the topics that they may read. Owned by the partition's poll.</summary>
+/// <summary>The groups of one coordinator, and the topics that they may read. Used only from the partition's loop.</summary>
 internal sealed class ServedGroups(GroupSettings settings, ClusterView cluster, Func<GroupTopics?> topicsNow)
 {
     private readonly Dictionary<string, CoordinatedGroup> _groups = new(StringComparer.Ordinal);

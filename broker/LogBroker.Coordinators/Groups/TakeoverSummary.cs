@@ -11,7 +11,7 @@ internal sealed class TakeoverSummary(ILogger log)
     /// <summary>The line is written when no coordinator has started for this long.</summary>
     public const int QuietMs = 1_000;
 
-    private readonly Lock _gate = new();
+    private readonly Lock _lock = new();
     private int _groups;
     private int _partitions;
     private long _lastMs;
@@ -19,7 +19,7 @@ internal sealed class TakeoverSummary(ILogger log)
     /// <summary>Counts a started coordinator and its groups.</summary>
     public void Add(int groups, long nowMs)
     {
-        lock (_gate)
+        lock (_lock)
         {
             _groups += groups;
             _partitions++;
@@ -31,7 +31,7 @@ internal sealed class TakeoverSummary(ILogger log)
     public void Tick(long nowMs)
     {
         int groups, partitions;
-        lock (_gate)
+        lock (_lock)
         {
             if (_partitions == 0 || nowMs - _lastMs < QuietMs)
             {

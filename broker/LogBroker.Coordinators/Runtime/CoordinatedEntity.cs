@@ -2,7 +2,7 @@ using LogBroker.Protocol;
 
 namespace LogBroker.Coordinators;
 
-/// <summary>One thing that a coordinator manages, such as a group, with its uncommitted changes. Owned by the partition's poll.</summary>
+/// <summary>A group or transactional id, with its uncommitted changes. Used only from the partition's loop.</summary>
 internal class CoordinatedEntity(string id)
 {
     public string Id => id;

@@ -3,8 +3,8 @@ using LogBroker.Protocol;
 namespace LogBroker.Coordinators;
 
 /// <summary>
-/// Attaches a coordinator to each local replica of one topic, drives their timers, and routes requests to them. Thread-safe: their state
-/// belongs to their partitions' loops, so this class only posts to them.
+/// Attaches a coordinator to each local replica of one topic, drives their timers, and routes requests to them. An entity is a group or a
+/// transactional id. Thread-safe: a coordinator's state belongs to its partition's loop, so this class only posts to that loop.
 /// </summary>
 internal sealed class CoordinatorHost<T>(
     LocalNode self,

@@ -5,7 +5,7 @@ using static LogBroker.Replication.PartitionErrors;
 namespace LogBroker.Coordinators;
 
 /// <summary>Names a kind of coordinator, and builds the errors that all coordinators have.</summary>
-/// <param name="Noun">The word for one of its entities in messages and error metadata, such as "group".</param>
+/// <param name="Noun">The word for what it coordinates, used in messages and error metadata, such as "group".</param>
 /// <param name="Topic">The compacted topic that holds its records.</param>
 internal sealed record CoordinatorKind(string Noun, string Topic)
 {
@@ -29,7 +29,7 @@ internal sealed record CoordinatorKind(string Noun, string Topic)
     public BrokerError Loading(string id, TopicPartition partition) =>
         About(ErrorCode.CoordinatorLoading, id, $"the coordinator of {Name(id)} is loading partition {partition}");
 
-    /// <summary>Appended, and not known to be committed.</summary>
+    /// <summary>The change was appended, but it is not known whether it was committed.</summary>
     public BrokerError OutcomeUnknown(string id, string why) =>
         About(ErrorCode.OutcomeUnknown, id, $"the change of {Name(id)} was written but {why}: it may or may not survive");
 

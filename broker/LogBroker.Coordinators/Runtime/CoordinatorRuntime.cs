@@ -19,7 +19,7 @@ internal enum CoordinatorStage
 /// Runs a coordinator for one partition while this node leads it, as Kafka's runtime of the same name does. On takeover it advances
 /// <see cref="Store"/> to the high watermark and loads the coordinator from it. After that, every change is a record, and no response is
 /// sent before the record is committed on a majority (<see cref="Writer"/>).
-/// Ownership: only the partition's poll touches the state, so commits take no lock; other threads post commands.
+/// Ownership: only the partition's loop touches the state, so commits take no lock; other threads post commands.
 /// Failure policy: a rejected batch (busy, disk full) is retried. On losing leadership the coordinator is unloaded; the next leader loads
 /// the same records.
 /// </summary>
@@ -29,7 +29,7 @@ internal sealed class CoordinatorRuntime : IReplicaHook
     private const long MaintenanceMsMax = 10 * 60_000;
 
     private readonly PartitionReplica _replica;
-    private BrokerError? _damage; // why the records cannot be read in this leadership
+    private BrokerError? _loadError; // why the records cannot be read in this leadership
     private long _loadNotBeforeMs;
     private long _seenUpTo = -1;
     private long _maintainedMs;
@@ -60,36 +60,39 @@ internal sealed class CoordinatorRuntime : IReplicaHook
 
     public bool IsServing => Stage == CoordinatorStage.Serving;
 
-    /// <summary>The epoch since which this node has been loading or serving; its leader may have renewed it (R33).</summary>
+    /// <summary>
+    /// The leader epoch in which this node began loading. The partition's epoch may be higher, because a leader starts a new epoch without
+    /// losing leadership when it changes the voters (rule R33 in docs/internals/replication.md).
+    /// </summary>
     public Epoch Epoch { get; private set; }
 
-    /// <summary>The next timer deadline, in milliseconds of monotonic time. Any thread.</summary>
+    /// <summary>The next timer deadline, in milliseconds of monotonic time. Thread-safe.</summary>
     public long WakeAtMs { get => Volatile.Read(ref field); set => Volatile.Write(ref field, value); } = long.MaxValue;
 
-    /// <summary>True when something was changed that the store and the metrics do not show yet. Any thread.</summary>
+    /// <summary>True when something was changed that the store and the metrics do not show yet. Thread-safe.</summary>
     public bool IsChanged { get => Volatile.Read(ref field); set => Volatile.Write(ref field, value); }
 
-    /// <summary>True when <see cref="Refresh"/> has something to do. Any thread.</summary>
+    /// <summary>True when <see cref="Refresh"/> has something to do. Thread-safe.</summary>
     public bool NeedsRefresh => IsChanged
         || _replica.Log.Bounds.HighWatermark.Value != Volatile.Read(ref _seenUpTo)
         || NowMs - Volatile.Read(ref _maintainedMs) > MaintenanceMsMax;
 
     private long NowMs => _replica.Self.RunningMs;
 
-    /// <summary>Runs a command in the next poll. Any thread.</summary>
+    /// <summary>Runs a command on the partition's loop. Thread-safe.</summary>
     public void Post(Action command) => _replica.Post(command);
 
     /// <summary>Schedules a timer check no later than this time.</summary>
     public void WakeAt(long atMs) => WakeAtMs = Math.Min(atMs, WakeAtMs);
 
-    /// <summary>Returns null if this node is serving the entity, else the error for its requests.</summary>
+    /// <summary>Returns null if this node is serving the group or transactional id, else the error for its requests.</summary>
     public BrokerError? Refusal(string id) =>
         IsServing && _replica.View is { Serves: true } view && view.ServesSince == Epoch ? null : WhyNotServed(id);
 
     /// <summary>Returns the error for pending requests of an entity that is no longer served.</summary>
-    public BrokerError WhyNotServed(string id) => _damage ?? Redirect(id);
+    public BrokerError WhyNotServed(string id) => _loadError ?? Redirect(id);
 
-    /// <summary>Returns the error that redirects the client or makes it wait. Any thread.</summary>
+    /// <summary>Returns the error that redirects the client or makes it wait. Thread-safe.</summary>
     public BrokerError Redirect(string id) => _replica.View is var view && view.Leader == _replica.Self.Id
         ? Kind.Loading(id, _replica.Name)
         : Kind.NotCoordinator(id, _replica.Name, view, _replica.Context.Env.ClientAddressOf(view.Leader));
@@ -106,9 +109,9 @@ internal sealed class CoordinatorRuntime : IReplicaHook
             Unload();
         }
 
-        _damage = view.Serves ? _damage : null; // retry loading in the next leadership
+        _loadError = view.Serves ? _loadError : null; // retry loading in the next leadership
         // Wait for the in-flight batch first: until it completes, it is unknown what there is to load.
-        if (Stage == CoordinatorStage.Unloaded && view.Serves && _damage is null && !Writer.IsWriting && NowMs >= _loadNotBeforeMs)
+        if (Stage == CoordinatorStage.Unloaded && view.Serves && _loadError is null && !Writer.IsWriting && NowMs >= _loadNotBeforeMs)
         {
             (Stage, Epoch) = (CoordinatorStage.Loading, view.ServesSince);
         }
@@ -169,9 +172,9 @@ internal sealed class CoordinatorRuntime : IReplicaHook
         {
             Store.Refresh();
         }
-        else if (Store.Step(isLeading: false) is null && Store.StepBytes > LogReplayer.StepBytesMax / 2) // a takeover reports errors
+        else if (Store.Step(isLeading: false) is null && Store.StepBytes > LogReplayer.StepBytesMax / 2) // Load reports errors
         {
-            Post(Refresh); // continue in another poll
+            Post(Refresh); // continue in the loop's next iteration
         }
     }
 
@@ -186,9 +189,9 @@ internal sealed class CoordinatorRuntime : IReplicaHook
         {
             WakeAtMs = 0; // check again at the next tick
         }
-        else if ((_damage = error ?? Coordinator.Load(Store.All())) is not null)
+        else if ((_loadError = error ?? Coordinator.Load(Store.All())) is not null)
         {
-            Coordinator.OnLoadFailed(_damage);
+            Coordinator.OnLoadFailed(_loadError);
             Unload();
         }
         else

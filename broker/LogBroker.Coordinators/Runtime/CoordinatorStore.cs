@@ -13,8 +13,9 @@ internal readonly record struct LiveRecord(byte[] Key, byte[] Value, long Timest
 
 /// <summary>
 /// Materializes the live records of a coordinator's partition in the state store. A checkpoint offset is written in the same batch, so a
-/// restart or takeover reads only the log after it. Every replica keeps this view, so a new leader has little to read. It holds only
-/// committed records and is never rolled back; after a crash it resumes from an earlier offset. Owned by the partition's poll.
+/// restart or takeover reads only the log after it. Every replica keeps this materialized view, so a new leader has little to read. The
+/// view holds only committed records and is never rolled back; after a crash it resumes from an earlier offset. Used only from the
+/// partition's loop.
 /// Failure policy: a failed write ends the process; unreadable records are reported at takeover.
 /// </summary>
 internal sealed class CoordinatorStore(PartitionReplica replica)
@@ -73,7 +74,7 @@ internal sealed class CoordinatorStore(PartitionReplica replica)
             return false;
         }
 
-        if (!HasAll(upTo))
+        if (!IsCurrentAt(upTo))
         {
             replica.Consistency.RequestWatermark();
             return false;
@@ -84,8 +85,8 @@ internal sealed class CoordinatorStore(PartitionReplica replica)
         return true;
     }
 
-    /// <summary>True when nothing is known to be committed at or after the offset.</summary>
-    private bool HasAll(Offset upTo) => upTo == replica.Log.Bounds.HighWatermark
+    /// <summary>True if the offset is the high watermark, and that is current: this replica is the leader or is not lagging.</summary>
+    private bool IsCurrentAt(Offset upTo) => upTo == replica.Log.Bounds.HighWatermark
         && (replica.View.Serves || (replica.View.Leader != replica.Self.Id && replica.Lag.BehindMs == 0));
 
     /// <summary>All live records, those of one entity together.</summary>
@@ -177,7 +178,7 @@ internal sealed class CoordinatorStore(PartitionReplica replica)
     /// <summary>Writes without fsync: lost updates are read from the log again.</summary>
     private void Write(Offset upTo)
     {
-        if (upTo == Offset.Zero || HasAll(upTo))
+        if (upTo == Offset.Zero || IsCurrentAt(upTo))
         {
             _asOfMs = replica.Self.WallClockMs; // earlier tombstones were applied, or their keys will not be read
         }

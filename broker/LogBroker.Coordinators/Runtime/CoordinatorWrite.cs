@@ -11,7 +11,7 @@ internal readonly record struct RecordToWrite(byte[] Key, byte[]? Value)
     public long Bytes => OverheadBytes + Key.Length + (Value?.Length ?? 0);
 }
 
-/// <summary>Records of one entity that commit atomically: they are never split across batches. Owned by the coordinator.</summary>
+/// <summary>Records of one group or transactional id that commit atomically, in one batch. Used only from the partition's loop.</summary>
 internal sealed class CoordinatorWrite(CoordinatedEntity entity, IReadOnlyList<RecordToWrite> records)
 {
     public CoordinatedEntity Entity => entity;

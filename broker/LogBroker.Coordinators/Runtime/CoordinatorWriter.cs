@@ -5,7 +5,7 @@ namespace LogBroker.Coordinators;
 
 /// <summary>
 /// Writes a coordinator's changes through the replica's produce path, and calls back when a majority has them. One batch is in flight
-/// at a time: later changes go into the next batch, so a rejected batch leaves no gap. Owned by the partition's poll.
+/// at a time: later changes go into the next batch, so a rejected batch leaves no gap. Used only from the partition's loop.
 /// </summary>
 internal sealed class CoordinatorWriter(CoordinatorRuntime runtime, PartitionReplica replica, long waitingBytesMax) : IProduceCallback
 {
@@ -23,7 +23,7 @@ internal sealed class CoordinatorWriter(CoordinatorRuntime runtime, PartitionRep
     /// <summary>In-flight and queued changes, in order.</summary>
     public IEnumerable<CoordinatorWrite> Uncommitted => _inFlight.Concat(_waiting);
 
-    /// <summary>Handles the result of the in-flight batch. Runs in the partition's poll.</summary>
+    /// <summary>Handles the result of the in-flight batch. Runs on the partition's loop.</summary>
     public void Completed(ulong correlationId, in ProduceOutcome outcome)
     {
         CoordinatorWrite[] changes = [.. _inFlight];

@@ -2,7 +2,10 @@ using LogBroker.Protocol;
 
 namespace LogBroker.Coordinators;
 
-/// <summary>The in-memory state of one partition's entities. <see cref="CoordinatorRuntime"/> calls it on the partition's loop.</summary>
+/// <summary>
+/// The in-memory state of one partition's entities (groups or transactional ids). <see cref="CoordinatorRuntime"/> calls it on the
+/// partition's loop.
+/// </summary>
 internal interface ICoordinator
 {
     /// <summary>False while loading must wait for something else; checked again at each tick.</summary>

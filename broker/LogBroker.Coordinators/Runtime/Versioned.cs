@@ -16,8 +16,8 @@ internal static class Versioned
     }
 
     /// <summary>
-    /// Null for malformed bytes. A version above <paramref name="versionMax"/> is read as that one: newer ones only add
-    /// fields at the end.
+    /// Parses a struct; null if malformed. A version above <paramref name="versionMax"/> is read as that version, because newer ones only
+    /// add fields at the end.
     /// </summary>
     public static T? Read<T>(byte[] bytes, short versionMax)
         where T : class, IKafkaMessage<T>

@@ -4,11 +4,12 @@ namespace LogBroker.Coordinators;
 
 /// <summary>
 /// The transactions of a broker. Each transactional id has one coordinator: the leader of the partition of <c>__transaction_state</c> that
-/// it hashes to. Other nodes return NotCoordinator. A change is durable when its call returns. Thread-safe.
+/// it hashes to. Other nodes return NotCoordinator. A change is durable when its call returns. Thread-safe. T-numbers are rules in
+/// docs/internals/transactions.md.
 /// </summary>
 public interface ITransactions
 {
-    /// <summary>True if the cluster has never had a transactional id. Merely looking for one must not enable the feature.</summary>
+    /// <summary>True if the cluster has never had a transactional id. Lookups check it, so that they do not enable the feature.</summary>
     bool IsUnused { get; }
 
     /// <summary>Finds an id's coordinator. The first call enables the feature and makes the controller create the topic.</summary>
@@ -42,13 +43,13 @@ public interface ITransactions
     ValueTask<Result<ProducerDescription[]>> DescribeProducers(TopicPartition partition, CancellationToken cancellation);
 }
 
-/// <summary>A producer's first request.</summary>
+/// <summary>A transactional producer's first request (Kafka's InitProducerId).</summary>
 /// <param name="Id">The transactional id.</param>
 /// <param name="TimeoutMs">How long each of its transactions may stay open.</param>
 /// <param name="Current">The identity that it had before an error (KIP-360), or null for a new producer.</param>
 public sealed record TransactionInit(string Id, int TimeoutMs, ProducerIdentity? Current)
 {
-    /// <summary>True if the producer is known to end every transaction with a new epoch.</summary>
+    /// <summary>True if the producer is known to bump its epoch at the end of every transaction.</summary>
     public bool BumpsEpochs { get; init; }
 }
 
@@ -60,7 +61,8 @@ public sealed record TransactionCaller(string Id, ProducerIdentity Producer)
     private static long _connections;
 
     /// <summary>
-    /// For Kafka's old protocol, the number of the connection. A request on an older connection than the last is late (T8).
+    /// The connection's number, for version 1 of Kafka's transaction protocol. A client retries on a new connection, so a request that
+    /// arrives on an older connection than the id's latest one is late, and is rejected (T8).
     /// </summary>
     public long? Connection { get; init; }
 
@@ -107,7 +109,7 @@ public enum TransactionPhase
 /// <param name="TimeoutMs">How long a transaction may stay open.</param>
 /// <param name="StartMs">When its last transaction began, in milliseconds since 1970-01-01; -1 in
 /// <see cref="TransactionPhase.Empty"/>.</param>
-/// <param name="Partitions">Those of the open transaction; without one, those that may lack a marker.</param>
+/// <param name="Partitions">The open transaction's partitions. If none is open, the partitions that may lack the last marker.</param>
 public sealed record TransactionDescription(
     string Id, ProducerIdentity Producer, TransactionPhase Phase, int TimeoutMs, long StartMs, IReadOnlyList<TopicPartition> Partitions);
 

@@ -4,12 +4,12 @@ namespace LogBroker.Coordinators;
 
 /// <summary>
 /// Coordinates the transactional ids of one <c>__transaction_state</c> partition; <see cref="CoordinatorRuntime"/> loads it and writes its
-/// records. The rules are in docs/internals/transactions.md. Owned by the partition's poll, except for <see cref="Open"/>.
+/// records. T-numbers are rules in docs/internals/transactions.md. Used only from the partition's loop, except for <see cref="Open"/>.
 /// </summary>
 internal sealed class TransactionCoordinator : ICoordinator, ITransactionParticipant
 {
-    /// <summary>How long the response to an end waits for its markers to be appended (T4).</summary>
-    private const int AppendedMsMax = 20;
+    /// <summary>How long the response to a commit or abort waits for the partitions to append their markers (T4).</summary>
+    private const int MarkerAppendWaitMsMax = 20;
     private const int ExpiryCheckMs = 10 * 60 * 1000;
 
     private readonly LocalNode _self;
@@ -31,7 +31,7 @@ internal sealed class TransactionCoordinator : ICoordinator, ITransactionPartici
 
     public CoordinatorRuntime Runtime { get; }
 
-    /// <summary>When each open transaction began, as of about a second ago. Any thread.</summary>
+    /// <summary>When each open transaction began, as of about a second ago. Thread-safe.</summary>
     public long[] Open { get => Volatile.Read(ref field); private set => Volatile.Write(ref field, value); } = [];
 
     public void Init(TransactionInit init, Action<Result<ProducerIdentity>> response) => _requests.Run(new TransactionRequest(
@@ -169,7 +169,7 @@ internal sealed class TransactionCoordinator : ICoordinator, ITransactionPartici
     /// <inheritdoc/>
     public void Maintain() => Open = [.. _store.Active.Where(static e => !e.State.Open.IsEmpty).Select(static e => e.State.StartMs)];
 
-    /// <summary>A partition repeats its request, so an error that may pass needs no response.</summary>
+    /// <summary>Drops an error. The partition repeats its request, so a transient error needs no response.</summary>
     private static void Ignore(BrokerError error)
     {
     }
@@ -190,7 +190,7 @@ internal sealed class TransactionCoordinator : ICoordinator, ITransactionPartici
         {
             if (state.IsSingle && !request.NeedsLeadershipCheck)
             {
-                _router.Send(from, response with { Name = state.Name }); // T10
+                _router.Send(from, response with { Name = state.Name }); // the partition may write before the record commits (T10)
             }
         }
 
@@ -205,7 +205,10 @@ internal sealed class TransactionCoordinator : ICoordinator, ITransactionPartici
         });
     }
 
-    /// <summary>A partition of a single epoch may have been admitted by a coordinator that then failed. It is enlisted now (T13).</summary>
+    /// <summary>
+    /// Sends a partition the outcome of its open transaction (T13). If each transaction has its own epoch, an earlier coordinator may have
+    /// let the partition write and failed before it recorded that. Such a partition is added to the transaction now.
+    /// </summary>
     private void ReportOutcome(NodeId from, OutcomeRequest request)
     {
         TransactionalId? entity = _store.Find(request.Producer);
@@ -234,7 +237,7 @@ internal sealed class TransactionCoordinator : ICoordinator, ITransactionPartici
             return;
         }
 
-        entity.UntilAppended.Add(new MarkerWaiter(_self.RunningMs + AppendedMsMax, _ => then()));
+        entity.UntilAppended.Add(new MarkerWaiter(_self.RunningMs + MarkerAppendWaitMsMax, _ => then()));
         _store.UpdateTimers(entity);
     }
 

@@ -34,7 +34,8 @@ internal sealed class TransactionCoordinators : IReplicaPlugin
     public void Attach(PartitionReplica replica) => Host.Attach(replica);
 
     /// <summary>
-    /// Raises the directory's format once the cluster has transactions. On a full disk, its first transactional batch does.
+    /// Raises the data directory's format version once the cluster has transactions. If the disk is full, that is left to the first
+    /// transactional batch.
     /// </summary>
     public void OnTopicsKnown() => _ = _cluster.Hosted.Find(TransactionsTopic.Name) is not null && _participants.TryRaiseFormat();
 

@@ -3,7 +3,10 @@ using LogBroker.Protocol;
 
 namespace LogBroker.Coordinators;
 
-/// <summary>What a request leads to: a state, which may be the same one; an error; or neither, to wait for the last markers (T5).</summary>
+/// <summary>
+/// The result of a request: the next state (possibly unchanged), an error, or neither. Neither means that the request must wait until all
+/// partitions have the previous transaction's marker (T5).
+/// </summary>
 internal readonly record struct Decision(TransactionState? State, BrokerError? Error)
 {
     public static Decision Wait => default;
@@ -14,8 +17,8 @@ internal readonly record struct Decision(TransactionState? State, BrokerError? E
 }
 
 /// <summary>
-/// The rules of a transactional id. Pure: it decides, and <see cref="TransactionCoordinator"/> stores the result before anyone learns of
-/// it.
+/// The state machine of a transactional id. Pure: it computes the next state, and <see cref="TransactionCoordinator"/> stores that state
+/// before it responds. T-numbers are rules in docs/internals/transactions.md.
 /// </summary>
 /// <param name="id">The transactional id.</param>
 /// <param name="state">Its state, or null if it is unknown.</param>
@@ -50,17 +53,17 @@ internal readonly struct TransactionMachine(string id, TransactionState? state, 
     }
 
     /// <summary>
-    /// Adds partitions. A partition cannot tell two transactions of one epoch apart, so the second opens only in a record that says that
-    /// the first has all its markers (T5).
+    /// Adds partitions. A partition cannot tell two transactions of one epoch apart, so the second transaction opens only once all markers
+    /// of the first are committed. The record that opens it stores that fact too (T5).
     /// </summary>
     public Decision Add(ProducerIdentity producer, IReadOnlyList<PartitionId> partitions)
     {
-        if (Check(producer) is { } error)
+        if (CheckProducer(producer) is { } error)
         {
             return error;
         }
 
-        if (!state!.AreMarkersDone && IsLast(producer))
+        if (!state!.AreMarkersDone && OwnsLastTransaction(producer))
         {
             return Decision.Wait;
         }
@@ -71,17 +74,18 @@ internal readonly struct TransactionMachine(string id, TransactionState? state, 
             : state with { Open = open, StartMs = state.Open.IsEmpty ? nowMs : state.StartMs, Previous = null };
     }
 
-    /// <summary>Checks that a producer may write to a partition, which is added if its protocol says so (T9).</summary>
+    /// <summary>Checks that a producer may write to a partition. Some protocol versions add the partition implicitly (T9).</summary>
     public Decision Admit(ProducerIdentity producer, PartitionId partition, bool addsPartition) =>
         addsPartition ? Add(producer, [partition])
-        : Check(producer) is { } error ? error
+        : CheckProducer(producer) is { } error ? error
         : state!.Open.Contains(partition) ? state
         : TransactionRefusals.InvalidState(id, "has no open transaction with this partition; add the partition first");
 
-    /// <summary>Ends the open transaction. A repeat of the last end has the same result, in any version of the protocol (T4).</summary>
+    /// <summary>Ends the open transaction. Repeating the last commit or abort gives the same result in any protocol version (T4).</summary>
     public Decision End(ProducerIdentity producer, TransactionEnd how)
     {
-        // With a new epoch, an abort needs no known partition: one may have been admitted by a coordinator that then failed (T10).
+        // An abort that bumps the epoch is accepted even if no partition is recorded: an earlier coordinator may have let a partition write
+        // and failed before it recorded that (T10).
         if (producer == state?.Identity && (!state.Open.IsEmpty || how is { Commits: false, BumpsEpoch: true }))
         {
             return state.AreMarkersDone
@@ -89,7 +93,7 @@ internal readonly struct TransactionMachine(string id, TransactionState? state, 
                 : Decision.Wait;
         }
 
-        if (IsLast(producer) && (state!.Last!.By == EndedBy.Producer || (state.Last.By == EndedBy.Timeout && how.BumpsEpoch)))
+        if (OwnsLastTransaction(producer) && (state!.Last!.By == EndedBy.Producer || (state.Last.By == EndedBy.Timeout && how.BumpsEpoch)))
         {
             return state.Last.Marker.Commits == how.Commits ? state
                 : state.Last.By == EndedBy.Timeout
@@ -97,7 +101,7 @@ internal readonly struct TransactionMachine(string id, TransactionState? state, 
                 : TransactionRefusals.InvalidState(id, $"has {(how.Commits ? "aborted" : "committed")} its last transaction");
         }
 
-        return Check(producer) ?? TransactionRefusals.InvalidState(id, "has no open transaction");
+        return CheckProducer(producer) ?? TransactionRefusals.InvalidState(id, "has no open transaction");
     }
 
     /// <summary>Aborts the open transaction, if there is one, and fences its producer (T6).</summary>
@@ -107,7 +111,7 @@ internal readonly struct TransactionMachine(string id, TransactionState? state, 
         : state.AreMarkersDone ? Decide(commits: false, by, bumpsEpoch: true) with { IsSingle = false }
         : Decision.Wait;
 
-    /// <summary>The response to a partition that has a transaction of this producer open, by a committed state (T13).</summary>
+    /// <summary>Builds the response to a partition that requests its open transaction's outcome, from committed state (T13).</summary>
     public static OutcomeResponse Outcome(TransactionState? state, OutcomeRequest request)
     {
         (ProducerId producer, PartitionId partition, long id, short epoch) = request;
@@ -118,19 +122,20 @@ internal readonly struct TransactionMachine(string id, TransactionState? state, 
 
         if (state?.Identity != new ProducerIdentity(producer, epoch))
         {
-            var over = new TransactionName(epoch, 0);
-            return new OutcomeResponse(producer, partition, id, over, new Marker(Commits: false, over.NextEpoch));
+            var ended = new TransactionName(epoch, 0);
+            return new OutcomeResponse(producer, partition, id, ended, new Marker(Commits: false, ended.NextEpoch));
         }
 
-        // Outside a single epoch, only a recovery from a lost majority leaves a partition open that the coordinator does not know.
+        // If transactions share an epoch, partitions are recorded before they write, so only a recovery from a lost majority can leave the
+        // transaction open in a partition that the coordinator does not know.
         bool isKnown = state.IsSingle || state.Open.Contains(partition);
         return new OutcomeResponse(producer, partition, id, state.Name, isKnown ? null : new Marker(Commits: false, state.Name));
     }
 
-    private bool IsLast(ProducerIdentity producer) =>
+    private bool OwnsLastTransaction(ProducerIdentity producer) =>
         state?.Last is { } last && producer == new ProducerIdentity(last.Producer, last.Name.Epoch);
 
-    private BrokerError? Check(ProducerIdentity producer) =>
+    private BrokerError? CheckProducer(ProducerIdentity producer) =>
         producer == state?.Identity ? null
         : state is not null && (producer.Id == state.Producer || producer.Id == state.Last?.Producer)
             ? TransactionRefusals.Fenced(id, producer.Epoch, state)

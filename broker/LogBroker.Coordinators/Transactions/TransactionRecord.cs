@@ -6,7 +6,7 @@ using LogBroker.Protocol;
 
 namespace LogBroker.Coordinators;
 
-/// <summary>Encodes a <see cref="TransactionState"/> as Kafka's <c>TransactionLog</c>, with the rest in tagged fields. Pure.</summary>
+/// <summary>Encodes a <see cref="TransactionState"/> as Kafka's <c>TransactionLog</c>, with extra state in tagged fields. Pure.</summary>
 internal static class TransactionRecord
 {
     private const short ValueVersion = 1;

@@ -7,7 +7,7 @@ internal static class TransactionRefusals
 {
     public const string LateKey = "lateConnection";
 
-    /// <summary>As in Kafka, whose records have a 16-bit length for it.</summary>
+    /// <summary>The longest transactional id. As in Kafka, record keys store its length in 16 bits.</summary>
     private const int IdBytesMax = short.MaxValue;
 
     public static BrokerError? CheckId(string id) => System.Text.Encoding.UTF8.GetByteCount(id) is var bytes and (0 or > IdBytesMax)

@@ -4,7 +4,7 @@ namespace LogBroker.Coordinators;
 
 /// <summary>One request about a transactional id.</summary>
 /// <param name="Id">The id.</param>
-/// <param name="Decide">Applies the rules; called again after every wait.</param>
+/// <param name="Decide">Applies the request to the state machine. Called again after every wait.</param>
 /// <param name="Succeed">Called with the resulting state, once it is committed.</param>
 /// <param name="Fail">Called instead, with the error.</param>
 internal sealed record TransactionRequest(
@@ -13,7 +13,7 @@ internal sealed record TransactionRequest(
     /// <summary>See <see cref="TransactionCaller.Connection"/>.</summary>
     public long? Connection { get; init; }
 
-    /// <summary>True if the sender recognizes a stale success by itself, so that none needs a leadership check.</summary>
+    /// <summary>True if the sender detects stale responses itself, so that a success needs no leadership check.</summary>
     public bool AcceptsStale { get; init; }
 
     /// <summary>Called with the resulting state while it is uncommitted; null if nothing may be revealed that early.</summary>
@@ -21,8 +21,9 @@ internal sealed record TransactionRequest(
 }
 
 /// <summary>
-/// Carries out requests. No response leaves before the records that it rests on are committed. One that writes nothing needs a leadership
-/// check instead, because a deposed coordinator lacks the newest records (T2). Owned by the partition's poll.
+/// Executes requests about transactional ids. A response is sent only after the records that it depends on are committed. A request that
+/// writes nothing confirms the leadership with a majority instead, because a deposed coordinator lacks the newest records (T2). T-numbers
+/// are rules in docs/internals/transactions.md. Used only from the partition's loop.
 /// </summary>
 internal sealed class TransactionRequests(
     LocalNode self, TransactionSettings settings, CoordinatorRuntime runtime, TransactionStore store, TransactionMetrics metrics)
@@ -34,7 +35,7 @@ internal sealed class TransactionRequests(
 
     public void Run(TransactionRequest request) => Run(request, isConfirmed: false);
 
-    /// <summary>Continues in a later poll, once a majority has confirmed this leadership; or fails.</summary>
+    /// <summary>Continues on the partition's loop once a majority has confirmed this node's leadership, or fails.</summary>
     public void Confirm(string id, Action then, Action<BrokerError> fail) =>
         runtime.Replica.ConfirmLeadership(isConfirmed => runtime.Post(() =>
         {
@@ -79,7 +80,7 @@ internal sealed class TransactionRequests(
         TransactionalId? entity = store.Find(id);
         Decision decision = request.Decide(new TransactionMachine(id, entity?.State, self.WallClockMs, _newProducerId));
         bool writes = decision.State is { } next && !ReferenceEquals(next, entity?.State);
-        if (decision.Error is null && CheckAndTake(request, entity) is { } error)
+        if (decision.Error is null && ValidateAndTrackConnection(request, entity) is { } error)
         {
             request.Fail(error);
         }
@@ -130,8 +131,8 @@ internal sealed class TransactionRequests(
         }
     }
 
-    /// <summary>Refuses a new id beyond the limit, and a request on an older connection than the id's last one (T8).</summary>
-    private BrokerError? CheckAndTake(TransactionRequest request, TransactionalId? entity)
+    /// <summary>Rejects a new id beyond the limit, and a request on a connection older than the id's latest (T8).</summary>
+    private BrokerError? ValidateAndTrackConnection(TransactionRequest request, TransactionalId? entity)
     {
         if (entity is null)
         {

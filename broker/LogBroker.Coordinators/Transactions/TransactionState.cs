@@ -3,7 +3,7 @@ using LogBroker.Protocol;
 
 namespace LogBroker.Coordinators;
 
-/// <summary>Who ended a transaction. The numbers are stored.</summary>
+/// <summary>The cause of a transaction's end. The numbers are stored on disk.</summary>
 internal enum EndedBy
 {
     Producer = 0,
@@ -14,22 +14,22 @@ internal enum EndedBy
 
 /// <summary>A transaction whose outcome is decided.</summary>
 /// <param name="Producer">Its producer id.</param>
-/// <param name="Name">Its name.</param>
+/// <param name="Name">The producer epoch and sequence number that identify it.</param>
 /// <param name="Marker">Its outcome.</param>
-/// <param name="By">Who decided it.</param>
-/// <param name="Successor">The identity that followed it.</param>
+/// <param name="By">What ended it.</param>
+/// <param name="Successor">The producer id and epoch for the next transaction.</param>
 /// <param name="Unmarked">The partitions that may lack its marker.</param>
 internal sealed record EndedTransaction(
     ProducerId Producer, TransactionName Name, Marker Marker, EndedBy By, ProducerIdentity Successor,
     ImmutableHashSet<PartitionId> Unmarked);
 
-/// <summary>All that is stored of a transactional id: one record of its coordinator's partition. Immutable.</summary>
+/// <summary>The persistent state of a transactional id: one record in its coordinator's partition. Immutable.</summary>
 /// <param name="Producer">Its producer id.</param>
-/// <param name="Name">The name of the open transaction, or of the next one.</param>
+/// <param name="Name">The producer epoch and sequence number of the open transaction, or of the next one.</param>
 /// <param name="TimeoutMs">How long a transaction may stay open.</param>
 internal sealed record TransactionState(ProducerId Producer, TransactionName Name, int TimeoutMs)
 {
-    /// <summary>The last epoch that a producer gets. The one after it is only for markers (T7).</summary>
+    /// <summary>The highest epoch that a producer gets. The one above it is reserved for markers.</summary>
     public const short EpochMax = short.MaxValue - 1;
 
     public ProducerIdentity Identity => new(Producer, Name.Epoch);
@@ -47,7 +47,7 @@ internal sealed record TransactionState(ProducerId Producer, TransactionName Nam
 
     public EndedTransaction? Last { get; init; }
 
-    /// <summary>The identity before this one, while the same producer may not know that it was replaced (KIP-360).</summary>
+    /// <summary>The previous producer id and epoch, kept while the producer may not have learned the new ones (KIP-360).</summary>
     public ProducerIdentity? Previous { get; init; }
 
     public bool AreMarkersDone => Last is null || Last.Unmarked.IsEmpty;

@@ -3,8 +3,9 @@ using LogBroker.Protocol;
 namespace LogBroker.Coordinators;
 
 /// <summary>
-/// The transactional ids of one coordinator, their records and their markers. A decision's markers are sent once its record is committed,
-/// and repeated until each partition has committed its own (T2, T3). Owned by the partition's poll.
+/// Holds the transactional ids of one coordinator, writes their records and sends their markers. Markers are sent once the record of the
+/// commit or abort is committed, and resent until each partition has committed its marker (T2, T3). T-numbers are rules in
+/// docs/internals/transactions.md. Used only from the partition's loop.
 /// </summary>
 internal sealed class TransactionStore(
     LocalNode self, CoordinatorRuntime runtime, ClusterView cluster, ITransactionRouter router, TransactionMetrics metrics)
@@ -13,7 +14,7 @@ internal sealed class TransactionStore(
     private const int ResendMs = 200;
     private const int StoreAfterMs = 1_000;
 
-    /// <summary>The least time that a new coordinator leaves an open transaction, so that its producer can find the coordinator.</summary>
+    /// <summary>After a failover, an open transaction gets at least this long, so that its producer can find the new coordinator.</summary>
     private const int TakeoverMsMin = 1_000;
 
     private readonly Dictionary<string, TransactionalId> _byId = new(StringComparer.Ordinal);
@@ -40,7 +41,7 @@ internal sealed class TransactionStore(
         return producer;
     }
 
-    /// <summary>Adds an id from a committed record. Requests on connections that exist already may be late (T8).</summary>
+    /// <summary>Adds an id from a committed record. Requests on connections from before the load count as late (T8).</summary>
     public void Load(string id, TransactionState state, long connection)
     {
         var entity = new TransactionalId(id, state) { Connection = connection };
@@ -66,12 +67,12 @@ internal sealed class TransactionStore(
         TransactionalId? known = Find(id);
         TransactionalId entity = known ?? new TransactionalId(id, next);
         TransactionState before = entity.State;
-        bool decides = next.Last is { } last && (last.Producer, last.Name) != (before.Last?.Producer, before.Last?.Name);
+        bool endsTransaction = next.Last is { } last && (last.Producer, last.Name) != (before.Last?.Producer, before.Last?.Name);
         var record = new RecordToWrite(TransactionRecord.Key(id), TransactionRecord.Value(next, cluster.Hosted.Catalog));
         var change = new CoordinatorWrite(entity, [record])
         {
             DeadlineMs = self.RunningMs + CommitMsMax,
-            Apply = decides ? () => OnDecided(entity, next.Last!) : null,
+            Apply = endsTransaction ? () => OnDecided(entity, next.Last!) : null,
         };
         if (runtime.Writer.Write(change) is { } error)
         {
@@ -105,7 +106,7 @@ internal sealed class TransactionStore(
         }
     }
 
-    /// <summary>Repeats markers, stores that they are done, and ends waits that have lasted too long.</summary>
+    /// <summary>Resends markers, records that all markers are committed, and times out waiting requests.</summary>
     public void CheckTimers(TransactionalId entity, long nowMs)
     {
         if (nowMs >= entity.ResendAtMs)
@@ -121,7 +122,7 @@ internal sealed class TransactionStore(
 
         if (entity.UntilAppended is [var end, ..] && nowMs >= end.DeadlineMs)
         {
-            ResumeEnds(entity);
+            ResumeEndRequests(entity);
         }
 
         while (entity.UntilDone is [var waiter, ..] && nowMs >= waiter.DeadlineMs)
@@ -138,12 +139,12 @@ internal sealed class TransactionStore(
         runtime.WakeAt(entity.WakeAtMs);
     }
 
-    /// <summary>Drops all ids. An end that waits was committed, so it succeeds; other requests are redirected.</summary>
+    /// <summary>Drops all ids. A waiting commit or abort is already durable, so it succeeds; other requests are redirected.</summary>
     public void Clear()
     {
         foreach (TransactionalId entity in _active)
         {
-            ResumeEnds(entity);
+            ResumeEndRequests(entity);
             entity.UntilDone.ForEach(waiter => waiter.Resume(runtime.WhyNotServed(entity.Id)));
         }
 
@@ -152,7 +153,7 @@ internal sealed class TransactionStore(
         _byProducer.Clear();
     }
 
-    private static void ResumeEnds(TransactionalId entity)
+    private static void ResumeEndRequests(TransactionalId entity)
     {
         (List<MarkerWaiter> ends, entity.UntilAppended) = (entity.UntilAppended, []);
         ends.ForEach(static end => end.Resume(null));
@@ -202,7 +203,7 @@ internal sealed class TransactionStore(
     {
         if (entity.Unappended.Remove(partition) && entity.Unappended.Count == 0)
         {
-            ResumeEnds(entity);
+            ResumeEndRequests(entity);
         }
 
         entity.State = isCommitted ? entity.State.WithMarkerDone(partition) : entity.State;

@@ -2,7 +2,10 @@ using LogBroker.Protocol;
 
 namespace LogBroker.Coordinators;
 
-/// <summary>The topic that holds the state of transactional ids, and the producer ids that name its partitions (T1).</summary>
+/// <summary>
+/// The topic that holds the state of transactional ids. A transactional producer id encodes its partition of this topic, so a batch alone
+/// identifies its coordinator (rule T1 in docs/internals/transactions.md).
+/// </summary>
 internal static class TransactionsTopic
 {
     /// <summary>The same name as in Kafka.</summary>

@@ -28,7 +28,7 @@ internal sealed class AccessCommands(ClusterView cluster, Controller controller,
 
             if (!replica.View.Serves && !replica.Lag.HasReachedEnd)
             {
-                // A leader with no new records sends nothing unless requested.
+                // An idle leader does not send its high watermark unless requested.
                 replica.Consistency.RequestWatermark();
             }
             else if (metadata.Applied >= replica.Log.Bounds.End)
@@ -45,7 +45,7 @@ internal sealed class AccessCommands(ClusterView cluster, Controller controller,
     {
         if (!features.InUse.Contains(ClusterFeature.Access))
         {
-            // The first change rules out a downgrade; a rejected or no-op change must not.
+            // Enabling the feature makes a downgrade impossible, so check first that the change is valid and has an effect.
             Result<AccessChange[]> dryRun = await controller.Run(cancellation, () => Task.FromResult(Check(plan)));
             if (!dryRun.IsOk || dryRun.Value.Length == 0)
             {

@@ -46,7 +46,7 @@ internal static class ByteBalance
         bool hasMoved = false;
         foreach (DraftPartition partition in heavy.Movable.ToArray())
         {
-            // A replica nearly as large as the difference would only reverse it, and move back when sizes change a little.
+            // Moving a replica nearly as large as the gap would only reverse the gap, and a small size change would move it back.
             bool helps = partition.Weight * 4 <= (heavy.Weight - light.Weight) * 3 && partition.Weight < 2 * weightToMove(heavy, light);
             hasMoved |= helps
                 && !partition.Nodes.Contains(light)

@@ -9,7 +9,7 @@ internal sealed record ClusterLayout(IReadOnlyList<LayoutNode> Nodes, IReadOnlyL
 /// <param name="Node">The node.</param>
 /// <param name="Rack">Its rack, or "".</param>
 /// <param name="AcceptsReplicas">False when it is unreachable or is being removed: it gets no new replica.</param>
-/// <param name="MayLead">False when it drains: it is the preferred leader only where no other can be.</param>
+/// <param name="MayLead">False while it is draining: it is the preferred leader only if no other replica can be.</param>
 internal sealed record LayoutNode(NodeId Node, string Rack, bool AcceptsReplicas, bool MayLead);
 
 /// <summary>A partition in a plan.</summary>

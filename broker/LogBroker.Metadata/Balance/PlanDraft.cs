@@ -2,7 +2,7 @@ using LogBroker.Protocol;
 
 namespace LogBroker.Metadata;
 
-/// <summary>A mutable layout for planning. Keeps each node's load consistent with the partitions. Ownership: one plan.</summary>
+/// <summary>A mutable layout for planning. Keeps each node's load consistent with the partitions. Not thread-safe.</summary>
 internal sealed class PlanDraft
 {
     /// <summary>A replica weighs its size plus the average size divided by this, so that empty partitions are spread too.</summary>

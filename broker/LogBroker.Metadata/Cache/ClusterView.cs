@@ -56,7 +56,7 @@ internal sealed class ClusterView
     /// <summary>The removed nodes, each with the data directory it had at removal.</summary>
     public IReadOnlyList<RemovedDirectory> Removed => _members.Removed;
 
-    /// <summary>The nodes that new topics can count on; at least 1.</summary>
+    /// <summary>The number of nodes available for new topics' replicas; at least 1.</summary>
     public int NodeCount => Math.Max(1, _members.CountStaying(Nodes));
 
     /// <summary>The reassignment throttle; 0 for none.</summary>
@@ -79,10 +79,10 @@ internal sealed class ClusterView
     /// <summary>This node's health. Set by the tick thread.</summary>
     public BrokerHealth Health { get => Volatile.Read(ref field); set => Volatile.Write(ref field, value); } = BrokerHealth.Good;
 
-    /// <summary>Nodes that this one cannot reach, and that others still follow. Set by the tick thread.</summary>
+    /// <summary>Leaders that this node cannot reach, but that other nodes still follow. Set by the tick thread.</summary>
     public NodeId[] UnreachableLeaders { get => Volatile.Read(ref field); set => Volatile.Write(ref field, value); } = [];
 
-    /// <summary>The reason a topic that is unknown to this node may still exist, or null.</summary>
+    /// <summary>A retriable error if this node's metadata may lack existing topics; else null.</summary>
     public BrokerError? MayMissTopics => NotReady ?? Health.Outdated;
 
     /// <summary>The features whose data may have been written.</summary>
@@ -140,7 +140,7 @@ internal sealed class ClusterView
             return error;
         }
 
-        // Other nodes may already report this node as its leader.
+        // Other nodes may already report this node as the leader of a partition that it is still opening.
         bool isBeingOpened = Volatile.Read(ref _toHost)?.Find(name.Topic) is { } topic && (uint)name.Partition < (uint)topic.PartitionCount;
         return MayMissTopics ?? (isBeingOpened ? PartitionErrors.BeingOpened(name) : error);
     }

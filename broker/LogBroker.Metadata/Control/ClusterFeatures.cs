@@ -5,7 +5,8 @@ namespace LogBroker.Metadata;
 /// <summary>
 /// Gates writes that older versions cannot read. Each node registers the features it supports, so they are known even while it is down.
 /// Before a feature's first use, the controller commits a record that marks it as in use. Only nodes that support the feature can read that
-/// record; all others are rejected from then on. Only tracks what it has required of the transport. Thread-safe.
+/// record; all others are rejected from then on. Its own state is only a cache and the features it has made the transport require of peers.
+/// Thread-safe.
 /// </summary>
 internal sealed class ClusterFeatures(LocalNode self, PeerRouter peers, ClusterView cluster, Controller controller, TickWatches watches)
 {
@@ -154,8 +155,9 @@ internal sealed class ClusterFeatures(LocalNode self, PeerRouter peers, ClusterV
     }
 
     /// <summary>
-    /// Only live nodes count, because a dead machine must be replaceable whatever version it ran (R44). A node that just became
-    /// unreachable may be restarting, so this waits for it rather than lock it out by accident.
+    /// Only live nodes count, because a dead machine must be replaceable whatever version it ran (rule R44 in
+    /// docs/internals/replication.md). A node that just became unreachable may be restarting, so this waits for it rather than lock it out
+    /// by accident.
     /// </summary>
     private BrokerError? CheckMembershipSupport()
     {
@@ -165,7 +167,7 @@ internal sealed class ClusterFeatures(LocalNode self, PeerRouter peers, ClusterV
         }
 
         NodeRecord[] registered = cluster.Nodes;
-        var old = new List<string>();
+        var outdatedNodes = new List<string>();
         BrokerError? unknown = null;
         foreach (NodeId node in cluster.Members.Select(m => m.Node))
         {
@@ -178,7 +180,7 @@ internal sealed class ClusterFeatures(LocalNode self, PeerRouter peers, ClusterV
             long unreachableMs = peers.Liveness!.UnreachableMs(node);
             if (unreachableMs == 0 && record is not null)
             {
-                old.Add($"node {node} runs version {record.Version}");
+                outdatedNodes.Add($"node {node} runs version {record.Version}");
             }
             else if ((unreachableMs < 0 ? self.RunningMs : unreachableMs) < (long)DeadTicks * settings.TickMs)
             {
@@ -186,10 +188,10 @@ internal sealed class ClusterFeatures(LocalNode self, PeerRouter peers, ClusterV
             }
         }
 
-        return old.Count == 0 ? unknown : new BrokerError(
+        return outdatedNodes.Count == 0 ? unknown : new BrokerError(
             ErrorCode.UnsupportedVersion,
-            $"{Describe(ClusterFeature.Membership)} require support on every live node, but {string.Join(", ", old)}: "
-                + $"upgrade {(old.Count == 1 ? "it" : "them")}");
+            $"{Describe(ClusterFeature.Membership)} require support on every live node, but {string.Join(", ", outdatedNodes)}: "
+                + $"upgrade {(outdatedNodes.Count == 1 ? "it" : "them")}");
     }
 
     private static BrokerError NotReported(NodeId node) => new(ErrorCode.Busy, $"node {node} has not reported its features yet; try again");

@@ -3,7 +3,7 @@ using LogBroker.Protocol;
 namespace LogBroker.Metadata;
 
 /// <summary>
-/// Changes the cluster metadata on the leader of the metadata log; other nodes redirect to that leader. Owns nothing.
+/// Changes the cluster metadata on the leader of the metadata log; other nodes redirect to that leader. Stateless.
 /// A change is validated and committed under <see cref="ChangeLock"/>, so nothing can change between the check and the commit.
 /// </summary>
 internal sealed class Controller(LocalNode self, ChangeLock changes, ClusterView cluster, TopicHosting hosting)

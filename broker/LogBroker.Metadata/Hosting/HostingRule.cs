@@ -2,13 +2,16 @@ using LogBroker.Protocol;
 
 namespace LogBroker.Metadata;
 
-/// <summary>Decides from target and current assignments whether a node keeps or deletes its replica (R37, R39). Pure.</summary>
+/// <summary>
+/// Decides from target and current assignments whether a node keeps or deletes its replica (R37, R39). Pure. R-numbers are rules in
+/// docs/internals/replication.md.
+/// </summary>
 internal static class HostingRule
 {
     /// <summary>
-    /// The reassignment id that the replica must be created or kept for: that of the newest target assignment that includes the node. Only
-    /// then does a leader add it to a voter set (R38). None for a node that is in the current assignment and in every later target, because
-    /// it never leaves the voter set; and none for the metadata log, which is never deleted.
+    /// Returns the id of the newest pending reassignment that includes the node. The replica must store this id before a leader adds it to
+    /// a voter set (R38). Returns <see cref="VoterLists.NoChange"/> for a node that is in the current assignment and in every later target,
+    /// because it never leaves the voter set, and for the metadata log, which is never deleted.
     /// </summary>
     public static long RequiredMoveId(PartitionInfo partition, NodeId node)
     {
@@ -21,13 +24,13 @@ internal static class HostingRule
     /// <summary>True if the replica must be deleted. Stale metadata deletes nothing, and every node keeps the metadata log.</summary>
     /// <param name="partition">The partition, as far as this node has read the metadata.</param>
     /// <param name="node">This node.</param>
-    /// <param name="madeFor">The reassignment id in the replica's identity.</param>
+    /// <param name="storedMoveId">The id of the reassignment that the replica was created or last kept for.</param>
     /// <param name="voterSets">
-    /// The voter sets in the replica's last epoch marker, or null. After the loss of a disk or state store, only they show that a later
-    /// reassignment added it back.
+    /// The voter sets in the replica's last epoch marker (the log entry that starts a leader epoch), or null. After the loss of a disk or
+    /// state store, only they show that a later reassignment added the node back.
     /// </param>
-    public static bool MustDelete(PartitionInfo partition, NodeId node, long madeFor, VoterLists? voterSets) => !partition.IsMetadata
-        && partition.Change > madeFor
+    public static bool MustDelete(PartitionInfo partition, NodeId node, long storedMoveId, VoterLists? voterSets) => !partition.IsMetadata
+        && partition.Change > storedMoveId
         && !partition.Includes(node)
         && !(voterSets is not null && voterSets.Change > partition.Change && voterSets.Contains(node));
 }

@@ -4,8 +4,9 @@ using LogBroker.Storage;
 namespace LogBroker.Metadata;
 
 /// <summary>
-/// Opens this node's replica of the metadata log and applies committed records, on voters and learners alike (R43). Runs under
-/// <see cref="ChangeLock"/> or during startup; only <see cref="OnCommitted"/> runs on the log's loop.
+/// Opens this node's replica of the metadata log and applies committed records, on voters and learners alike (rule R43 in
+/// docs/internals/replication.md). Runs under <see cref="ChangeLock"/> or during startup; only <see cref="OnCommitted"/> runs on the log's
+/// loop.
 /// </summary>
 internal sealed class MetadataFollower(
     LocalNode self, LogEnvironment logs, IBrokerThreads threads, DataDirectory directory, ChangeLock changes,

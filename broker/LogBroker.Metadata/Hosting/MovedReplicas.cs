@@ -4,9 +4,9 @@ using LogBroker.Storage;
 namespace LogBroker.Metadata;
 
 /// <summary>
-/// Applies <see cref="HostingRule"/> to this node's replicas: keeps them for a later reassignment, or deletes them (R39). Runs under
-/// <see cref="ChangeLock"/>. Invariant: a replica is closed, then durably gives up its vote, and only then are its files deleted.
-/// After a crash, what remains is opened at startup like any replica and deleted again.
+/// Applies <see cref="HostingRule"/> to this node's replicas: keeps them for a later reassignment, or deletes them (rule R39 in
+/// docs/internals/replication.md). Runs under <see cref="ChangeLock"/>. Invariant: a replica is closed, then durably gives up its voting
+/// rights, and only then are its files deleted. After a crash, what remains is opened at startup like any replica and deleted again.
 /// </summary>
 internal sealed class MovedReplicas(
     LocalNode self, LogEnvironment logs, PeerRouter peers, IBrokerThreads threads, DataDirectory directory, ClusterView cluster,
@@ -34,18 +34,19 @@ internal sealed class MovedReplicas(
     public async Task ApplyAssignments(IEnumerable<PartitionInfo> partitions)
     {
         var kept = new List<Task>();
-        var gone = new List<PartitionInfo>();
+        var toDelete = new List<PartitionInfo>();
         foreach (PartitionInfo partition in partitions)
         {
             if (partition.Topic.Assignments.ContainsKey(partition.Index) && cluster.Hosted.Find(partition) is { RemoteState: null } hosted)
             {
-                long madeFor = _identities.Of(partition).MadeFor;
+                long storedMoveId = _identities.Of(partition).MadeFor;
                 long requiredMoveId = HostingRule.RequiredMoveId(partition, self.Id);
-                if (HostingRule.MustDelete(partition, self.Id, madeFor, hosted.Replica?.VoterConfig))
+                if (HostingRule.MustDelete(partition, self.Id, storedMoveId, hosted.Replica?.VoterConfig))
                 {
-                    gone.Add(partition);
+                    toDelete.Add(partition);
                 }
-                else if (requiredMoveId > madeFor && hosted.Replica is { } replica && TryOrPostpone(partition, _identities.RaiseFormat))
+                else if (requiredMoveId > storedMoveId && hosted.Replica is { } replica
+                    && TryOrPostpone(partition, _identities.RaiseFormat))
                 {
                     kept.Add(replica.KeepFor(requiredMoveId));
                 }
@@ -53,22 +54,22 @@ internal sealed class MovedReplicas(
         }
 
         await threads.UntilAll(kept);
-        if (gone.Count > 0)
+        if (toDelete.Count > 0)
         {
-            await Delete(gone);
+            await Delete(toDelete);
         }
     }
 
-    private async Task Delete(List<PartitionInfo> gone)
+    private async Task Delete(List<PartitionInfo> toDelete)
     {
         HostedTopics hosted = cluster.Hosted;
-        PartitionReplica[] open = [.. gone.Select(p => hosted.Find(p)!.Replica).OfType<PartitionReplica>()];
+        PartitionReplica[] open = [.. toDelete.Select(p => hosted.Find(p)!.Replica).OfType<PartitionReplica>()];
         cluster.Hosted = hosted.With(
-            [.. gone.GroupBy(p => p.Topic.Name, StringComparer.Ordinal).Select(t => Without(hosted.Find(t.Key)!, t))]);
+            [.. toDelete.GroupBy(p => p.Topic.Name, StringComparer.Ordinal).Select(t => Without(hosted.Find(t.Key)!, t))]);
         Array.ForEach(open, peers.Remove);
         await threads.UntilAll([.. open.Select(r => r.Retire("the partition has moved to other nodes"))]);
-        _identities.RevokeVotes(gone);
-        foreach (PartitionInfo partition in gone)
+        _identities.RevokeVotes(toDelete);
+        foreach (PartitionInfo partition in toDelete)
         {
             plugins.ForEach(plugin => plugin.OnDeleted(partition.Id));
             if (TryOrPostpone(
@@ -79,10 +80,10 @@ internal sealed class MovedReplicas(
         }
     }
 
-    private HostedTopic Without(HostedTopic topic, IEnumerable<PartitionInfo> gone)
+    private HostedTopic Without(HostedTopic topic, IEnumerable<PartitionInfo> toDelete)
     {
         HostedPartition[] partitions = [.. topic.Partitions];
-        foreach (PartitionInfo partition in gone)
+        foreach (PartitionInfo partition in toDelete)
         {
             partitions[partition.Index] = HostedPartition.Remote(partition.Id, peers, cluster.ClientAddressOf);
         }

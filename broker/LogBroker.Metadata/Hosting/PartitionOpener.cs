@@ -5,9 +5,10 @@ namespace LogBroker.Metadata;
 
 /// <summary>
 /// Opens this node's partitions: recovers the log, determines the replica's directory id and whether it may vote, and registers it with
-/// <see cref="PeerRouter"/>. Logs are opened in parallel; all shared state is synchronized here.
-/// Invariants: a replica that gives up its vote, or is created for a reassignment, stores that before it is opened; and its hooks
-/// are attached before its first poll.
+/// <see cref="PeerRouter"/>. Logs are opened in parallel; all shared state is synchronized here. R-numbers are rules in
+/// docs/internals/replication.md.
+/// Invariants: a replica that gives up its voting rights, or is created for a reassignment, stores its new identity before it is opened.
+/// Its hooks are attached before its loop first runs it.
 /// </summary>
 internal sealed class PartitionOpener(
     ReplicaEnvironment env, IBrokerThreads threads, DataDirectory directory, List<IReplicaPlugin> plugins)
@@ -55,7 +56,7 @@ internal sealed class PartitionOpener(
         }
 
         LowerHighWatermark(topic, id, log);
-        log.MayUseHeadroom = topic.IsInternal; // a topic can be deleted on a full disk
+        log.MayUseHeadroom = topic.IsInternal; // so that a topic can be deleted even on a full disk
         int number = Interlocked.Increment(ref _opened) - 1;
         IReadOnlyList<NodeId> voters = topic.Placements[index].Nodes;
         var replica = new PartitionReplica(env, threads.SchedulerOf(number), number, topic, index, log, identity, voters);
@@ -165,8 +166,8 @@ internal sealed class PartitionOpener(
     }
 
     /// <summary>
-    /// Opens a log. If it is damaged and other voters exist, the replica first durably gives up its vote under a new directory id, keeps
-    /// the intact prefix and fetches the rest (R21). A single-node cluster leaves the damage to the operator.
+    /// Opens a log. If it is damaged and other voters exist, the replica first durably gives up its voting rights by taking a new directory
+    /// id, keeps the intact prefix and fetches the rest (R21). A single-node cluster leaves the damage to the operator.
     /// </summary>
     public LogOpening OpenLog(
         TopicConfig config, PartitionId id, string path, TopicPartition name, LogDamage? known, ref ReplicaIdentity identity)
@@ -178,17 +179,17 @@ internal sealed class PartitionOpener(
         }
 
         LogOpenOptions options = OptionsOf(id);
-        LogOpening? tried = known is null ? PartitionLog.Open(env.Logs, id, path, config, options) : null;
-        if (tried is { Damage: null } opening)
+        LogOpening? firstAttempt = known is null ? PartitionLog.Open(env.Logs, id, path, config, options) : null;
+        if (firstAttempt is { Damage: null } opening)
         {
             LogTruncation(name, opening);
             return opening;
         }
 
-        LogDamage damage = known ?? tried!.Damage!;
+        LogDamage damage = known ?? firstAttempt!.Damage!;
         if (env.Self.IsStandalone || damage.IsTransient)
         {
-            return tried!;
+            return firstAttempt!;
         }
 
         if (!damage.IsAbandoned)
@@ -196,15 +197,16 @@ internal sealed class PartitionOpener(
             ControlLog.Healing(env.Self.Log, name.ToString(), damage.ToString());
         }
 
-        GiveUpVote(id, ref identity);
+        GiveUpVotingRights(id, ref identity);
         opening = PartitionLog.OpenDamaged(env.Logs, id, path, config, options, damage.IsAbandoned);
         LogTruncation(name, opening);
         return opening;
     }
 
     /// <summary>
-    /// Opens a log that may be the last copy. Healing (R21) deletes data that other replicas are assumed to have, so a damaged log is left
-    /// untouched, unless it only lacks its last segments or has none. That is how an operator repairs it.
+    /// Opens a log that may be the last copy. The usual repair (R21) deletes data that other replicas are assumed to have, so here a
+    /// damaged log is left untouched. The exception is a log that only lacks its last segments or has none, because an operator repairs a
+    /// log by removing them.
     /// </summary>
     public LogOpening OpenLastCopy(TopicConfig config, PartitionId id, string path, TopicPartition name, ref ReplicaIdentity identity)
     {
@@ -217,7 +219,7 @@ internal sealed class PartitionOpener(
         if (opening.Damage is { IsTransient: false } damage && string.CompareOrdinal(damage.File, last) > 0
             && Path.GetExtension(damage.File) == Path.GetExtension(last))
         {
-            GiveUpVote(id, ref identity);
+            GiveUpVotingRights(id, ref identity);
             PartitionLog.ForgetCheckpoint(env.Logs, id);
             opening = PartitionLog.Open(env.Logs, id, path, config, OptionsOf(id));
         }
@@ -226,7 +228,7 @@ internal sealed class PartitionOpener(
         return opening;
     }
 
-    private void GiveUpVote(PartitionId id, ref ReplicaIdentity identity)
+    private void GiveUpVotingRights(PartitionId id, ref ReplicaIdentity identity)
     {
         identity = _identities.NewIdentity(identity.MadeFor);
         var batch = new StateBatch();
@@ -234,7 +236,8 @@ internal sealed class PartitionOpener(
         env.Logs.StoreState(batch, "new identity of a damaged partition");
     }
 
-    // A single node wrote every epoch marker itself: a marker above the stored epoch means that the state store is older than the log.
+    // A single-node cluster wrote every epoch marker (the log entry that starts a leader epoch) itself. There, a marker above the stored
+    // epoch only means that the state store is older than the log.
     private LogOpenOptions OptionsOf(PartitionId id) =>
         new(env.Self.WallClockMs, env.Self.IsStandalone ? null : HardStateStore.Load(env.Logs.State, id)?.Epoch);
 

@@ -4,8 +4,9 @@ using LogBroker.Storage;
 namespace LogBroker.Metadata;
 
 /// <summary>
-/// Writes the identities of replicas that are not open: before one is created for a reassignment (R37) or deleted (R39). Stateless; never
-/// called concurrently for the same partition. Failure policy: a failed write terminates the process.
+/// Writes a closed replica's identity (directory id, voting rights and reassignment id) before the replica is created for a reassignment
+/// (R37) or deleted (R39). R-numbers are rules in docs/internals/replication.md. Stateless; never called concurrently for the same
+/// partition. Failure policy: a failed write terminates the process.
 /// </summary>
 internal sealed class ReplicaIdentities(LocalNode self, LogEnvironment logs, DataDirectory directory)
 {
@@ -16,21 +17,23 @@ internal sealed class ReplicaIdentities(LocalNode self, LogEnvironment logs, Dat
     public bool HasFiles(PartitionInfo partition) =>
         logs.Disk.DirectoryExists(directory.PathOf(partition.Topic.Name, partition.Topic.Id, partition.Index));
 
-    /// <summary>A new identity, for a replica that has promised nothing and has no vote.</summary>
+    /// <summary>
+    /// Returns an identity with a new directory id, which is bound by no earlier vote or acknowledgement and has no voting rights.
+    /// </summary>
     public ReplicaIdentity NewIdentity(long madeFor) => new(new DirectoryId(self.Settings.NewId()), IsReadmitted: false, madeFor);
 
-    /// <summary>Durably stores these replicas' reassignment ids. A new replica has no vote, even if it was an initial voter.</summary>
+    /// <summary>Durably stores these replicas' reassignment ids. A new replica may not vote, even if it was an initial voter.</summary>
     /// <exception cref="DiskException">The disk is full or busy; nothing was stored.</exception>
     public void CreateForTargets(IEnumerable<PartitionInfo> partitions)
     {
         var batch = new StateBatch();
         foreach (PartitionInfo partition in partitions)
         {
-            long change = HostingRule.RequiredMoveId(partition, self.Id);
-            if (change != VoterLists.NoChange && Of(partition) is var identity && identity.MadeFor < change && !HasOnlyFiles(partition))
+            long moveId = HostingRule.RequiredMoveId(partition, self.Id);
+            if (moveId != VoterLists.NoChange && Of(partition) is var identity && identity.MadeFor < moveId && !HasOnlyFiles(partition))
             {
                 bool isNew = !partition.Nodes.Contains(self.Id) && ReplicaIdentityStore.Find(logs.State, partition.Id) is null;
-                ReplicaIdentityStore.Put(batch, partition.Id, isNew ? NewIdentity(change) : identity with { MadeFor = change });
+                ReplicaIdentityStore.Put(batch, partition.Id, isNew ? NewIdentity(moveId) : identity with { MadeFor = moveId });
             }
         }
 
@@ -42,8 +45,8 @@ internal sealed class ReplicaIdentities(LocalNode self, LogEnvironment logs, Dat
     }
 
     /// <summary>
-    /// Durably revokes the votes of replicas that are about to be deleted. Their reassignment ids stay, so that after a crash the same
-    /// assignment deletes the remains.
+    /// Durably revokes the voting rights of replicas that are about to be deleted. Their reassignment ids stay, so that after a crash the
+    /// same assignment deletes the remains.
     /// </summary>
     public void RevokeVotes(IEnumerable<PartitionInfo> partitions)
     {
@@ -56,7 +59,7 @@ internal sealed class ReplicaIdentities(LocalNode self, LogEnvironment logs, Dat
         logs.StoreState(batch, "identity of replicas that have moved away");
     }
 
-    /// <summary>Call before storing an identity with a reassignment id (R44).</summary>
+    /// <summary>Raises the data directory's format version. Call it before storing an identity with a reassignment id (R44).</summary>
     /// <exception cref="DiskException">The disk is full or busy.</exception>
     public void RaiseFormat()
     {
@@ -72,8 +75,8 @@ internal sealed class ReplicaIdentities(LocalNode self, LogEnvironment logs, Dat
     }
 
     /// <summary>
-    /// True if the state store was lost. A stored identity would hide that from a sole voter, which must restore its own vote (R40), so
-    /// such a replica gets its reassignment id after it is opened.
+    /// True if the state store was lost. A stored identity would hide that from a sole voter, which must restore its own voting rights
+    /// (R40), so such a replica gets its reassignment id after it is opened.
     /// </summary>
     private bool HasOnlyFiles(PartitionInfo partition) => ReplicaIdentityStore.Find(logs.State, partition.Id) is null
         && HardStateStore.Load(logs.State, partition.Id) is null

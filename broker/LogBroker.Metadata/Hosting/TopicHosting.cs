@@ -78,32 +78,33 @@ internal sealed class TopicHosting(
         var topics = new List<HostedTopic>(changed.Length);
         foreach (TopicInfo topic in changed)
         {
-            HostedTopic? now = hosted.Find(topic.Name);
-            bool isForAll = !ReferenceEquals(now?.Info.Overrides, topic.Overrides) || now?.Info.PartitionCount != topic.PartitionCount;
-            foreach (HostedPartition partition in now?.Partitions ?? [])
+            HostedTopic? current = hosted.Find(topic.Name);
+            bool affectsAllPartitions = !ReferenceEquals(current?.Info.Overrides, topic.Overrides)
+                || current?.Info.PartitionCount != topic.PartitionCount;
+            foreach (HostedPartition partition in current?.Partitions ?? [])
             {
-                if (isForAll || WasReassigned(now!.Info, topic, partition.Index))
+                if (affectsAllPartitions || WasReassigned(current!.Info, topic, partition.Index))
                 {
                     partition.Replica?.Configure(topic);
                 }
             }
 
             topics.Add(new HostedTopic(
-                topic, [.. PartitionInfo.AllOf(topic).Select(p => opened.GetValueOrDefault(p.Id) ?? now!.Partitions[p.Index])]));
+                topic, [.. PartitionInfo.AllOf(topic).Select(p => opened.GetValueOrDefault(p.Id) ?? current!.Partitions[p.Index])]));
         }
 
         cluster.Hosted = cluster.Hosted.With(topics);
     }
 
-    private static bool IsChanged(TopicInfo topic, HostedTopics hosted) => hosted.Find(topic.Name) is not { } now
-        || !ReferenceEquals(now.Info, topic)
-        || now.Partitions.Any(p => p.IsMissing);
+    private static bool IsChanged(TopicInfo topic, HostedTopics hosted) => hosted.Find(topic.Name) is not { } current
+        || !ReferenceEquals(current.Info, topic)
+        || current.Partitions.Any(p => p.IsMissing);
 
     /// <summary>True for a partition that is new here, could not be opened, or has a new target or current assignment.</summary>
-    private static bool IsTouched(PartitionInfo partition, HostedTopics hosted) => hosted.Find(partition.Topic.Name) is not { } now
-        || partition.Index >= now.Partitions.Length
-        || now.Partitions[partition.Index].IsMissing
-        || WasReassigned(now.Info, partition.Topic, partition.Index);
+    private static bool IsTouched(PartitionInfo partition, HostedTopics hosted) => hosted.Find(partition.Topic.Name) is not { } current
+        || partition.Index >= current.Partitions.Length
+        || current.Partitions[partition.Index].IsMissing
+        || WasReassigned(current.Info, partition.Topic, partition.Index);
 
     private static bool WasReassigned(TopicInfo before, TopicInfo after, int index) =>
         !ReferenceEquals(before.Assignments, after.Assignments)

@@ -14,10 +14,10 @@ internal sealed class AutoBalance(LocalNode self, IBrokerThreads threads, Cluste
     private volatile bool _isChecking;
     private long _checkedMs;
     private long? _stableSinceMs;
-    private TopicPartition? _moved;
+    private TopicPartition? _lastMoved;
 
     /// <summary>True while the last move started here is running. That move does not count as instability.</summary>
-    private bool IsMoving => _moved is { } name && cluster.Hosted.Catalog.Find(name.Topic)?.TargetOf(name.Partition) is not null;
+    private bool IsMoving => _lastMoved is { } name && cluster.Hosted.Catalog.Find(name.Topic)?.TargetOf(name.Partition) is not null;
 
     public void Tick()
     {
@@ -48,7 +48,7 @@ internal sealed class AutoBalance(LocalNode self, IBrokerThreads threads, Cluste
                 && MovePlanner.NextStep(condition.Layout, p => p.Topic != MetadataPartition.TopicName) is { } step)
             {
                 // A rejection (for example because of an older node) changes nothing; retry after the next stable minute.
-                _moved = step.Partition;
+                _lastMoved = step.Partition;
                 _stableSinceMs = (await moves.Reassign([step], validateOnly: false, CancellationToken.None)).IsOk ? _stableSinceMs : null;
             }
         }

@@ -4,8 +4,9 @@ namespace LogBroker.Metadata;
 
 /// <summary>
 /// Validates requests with <see cref="NodeChanges"/> and <see cref="PartitionChanges"/> and commits the resulting records, on the
-/// controller and under its lock. Owns nothing. Thread-safe.
-/// Invariant: the first record rules out a downgrade (R44), so a rejected or no-op request writes none.
+/// controller and under its lock. Stateless. Thread-safe.
+/// Invariant: a rejected or no-op request writes no record, because the first such record makes a downgrade impossible (rule R44 in
+/// docs/internals/replication.md).
 /// </summary>
 internal sealed class BrokerMoves(
     LocalNode self, PeerRouter peers, ClusterView cluster, Controller controller, ClusterFeatures features, LeaderLoads loads,
@@ -50,9 +51,9 @@ internal sealed class BrokerMoves(
             return notReady;
         }
 
-        LoadResponses round = await loads.Query(onlyMoving: false, cancellation);
+        LoadResponses responses = await loads.Query(onlyMoving: false, cancellation);
         ClusterMap map = ClusterMap.Of(self, peers, cluster);
-        ClusterLayout layout = map.Layout(loads.SizesFrom(round));
+        ClusterLayout layout = map.Layout(loads.SizesFrom(responses));
         Result<MoveDecision> decided = PartitionChanges.Plan(map, layout, request);
         return decided.IsOk ? MovePlanner.Describe(layout, decided.Value.Targets) : decided.Error;
     }
@@ -76,11 +77,11 @@ internal sealed class BrokerMoves(
     private async Task<Result<MovePlan>> Move(
         Func<ClusterMap, ClusterLayout, Result<MoveDecision>> decide, bool validateOnly, CancellationToken cancellation)
     {
-        LoadResponses round = cluster.IsController ? await loads.Query(onlyMoving: false, cancellation) : new LoadResponses([], []);
+        LoadResponses responses = cluster.IsController ? await loads.Query(onlyMoving: false, cancellation) : new LoadResponses([], []);
         return await controller.RunReconciled<MovePlan>(cancellation, async () =>
         {
             ClusterMap map = ClusterMap.Of(self, peers, cluster);
-            ClusterLayout layout = map.Layout(loads.SizesFrom(round));
+            ClusterLayout layout = map.Layout(loads.SizesFrom(responses));
             Result<MoveDecision> decided = decide(map, layout);
             return await Commit(map, decided, validateOnly) is { } error ? error : MovePlanner.Describe(layout, decided.Value.Targets);
         });

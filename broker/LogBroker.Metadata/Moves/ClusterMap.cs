@@ -18,7 +18,7 @@ internal sealed record MapNode(NodeId Node, string PeerAddress, NodeRecord? Regi
 /// <param name="Topics">All topics, including the metadata topic.</param>
 /// <param name="Members">The member list.</param>
 /// <param name="Nodes">The members, in order of id.</param>
-/// <param name="MetadataVoters">The maximum number of voters of the metadata log (R43).</param>
+/// <param name="MetadataVoters">The maximum number of voters of the metadata log.</param>
 internal sealed record ClusterMap(TopicCatalog Topics, MemberList Members, IReadOnlyList<MapNode> Nodes, int MetadataVoters)
 {
     /// <summary>All partitions, in order of topic and number.</summary>

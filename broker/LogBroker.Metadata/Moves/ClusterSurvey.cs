@@ -5,30 +5,30 @@ namespace LogBroker.Metadata;
 /// <param name="Trouble">A problem or operation in progress, in one sentence; null if the cluster is healthy and idle.</param>
 internal sealed record ClusterCondition(ClusterLayout Layout, string? Trouble);
 
-/// <summary>Collects the state of the cluster from all partition leaders. Owns nothing. Thread-safe.</summary>
+/// <summary>Collects the state of the cluster from all partition leaders. Stateless. Thread-safe.</summary>
 internal sealed class ClusterSurvey(LocalNode self, PeerRouter peers, ClusterView cluster, LeaderLoads loads)
 {
     /// <summary>Takes one round trip, or a timeout if a node does not respond.</summary>
     public async Task<ClusterCondition> Collect(CancellationToken cancellation)
     {
-        LoadResponses round = await loads.Query(onlyMoving: false, cancellation);
+        LoadResponses responses = await loads.Query(onlyMoving: false, cancellation);
         ClusterMap map = ClusterMap.Of(self, peers, cluster);
-        return new ClusterCondition(map.Layout(loads.SizesFrom(round)), cluster.NotReady?.Message ?? TroubleOf(map, round));
+        return new ClusterCondition(map.Layout(loads.SizesFrom(responses)), cluster.NotReady?.Message ?? TroubleOf(map, responses));
     }
 
-    private static string? TroubleOf(ClusterMap map, LoadResponses round) => map.Nodes.Select(n => TroubleOf(n, round))
-        .Concat(map.Partitions.Select(p => TroubleOf(p, round)))
+    private static string? TroubleOf(ClusterMap map, LoadResponses responses) => map.Nodes.Select(n => TroubleOf(n, responses))
+        .Concat(map.Partitions.Select(p => TroubleOf(p, responses)))
         .FirstOrDefault(t => t is not null);
 
-    private static string? TroubleOf(MapNode node, LoadResponses round) => !node.IsReachable ? $"node {node.Node} is unreachable"
+    private static string? TroubleOf(MapNode node, LoadResponses responses) => !node.IsReachable ? $"node {node.Node} is unreachable"
         : node.IsLeaving ? $"node {node.Node} is being removed"
         : node.IsDraining ? $"node {node.Node} is drained"
-        : !round.Responded.Contains(node.Node) ? $"node {node.Node} has not reported the partitions it leads"
+        : !responses.Responded.Contains(node.Node) ? $"node {node.Node} has not reported the partitions it leads"
         : null;
 
-    private static string? TroubleOf(PartitionInfo partition, LoadResponses round) => partition.Target is not null
+    private static string? TroubleOf(PartitionInfo partition, LoadResponses responses) => partition.Target is not null
         ? $"partition {partition.Name} is moving"
-        : round.Partitions.GetValueOrDefault(partition.Id) switch
+        : responses.Partitions.GetValueOrDefault(partition.Id) switch
         {
             null => $"partition {partition.Name} has no leader",
             { IsInSync: false } => $"partition {partition.Name} has a replica that is not in sync",

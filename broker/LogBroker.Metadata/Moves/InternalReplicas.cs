@@ -3,9 +3,9 @@ using LogBroker.Protocol;
 namespace LogBroker.Metadata;
 
 /// <summary>
-/// Adapts internal partitions to the remaining nodes. The metadata log gets the largest odd number of voters up to its limit (R43).
-/// Other internal partitions grow the same way up to their default replication factor, and shrink only if there are too few
-/// nodes. Replicas stay in place where possible. New ones prefer reachable nodes, then other racks. Pure.
+/// Adapts internal partitions to the remaining nodes. The metadata log gets the largest odd number of voters up to its limit (rule R43 in
+/// docs/internals/replication.md). Other internal partitions grow the same way up to their default replication factor, and shrink only if
+/// there are too few nodes. Replicas stay in place where possible. New ones prefer reachable nodes, then other racks. Pure.
 /// </summary>
 internal static class InternalReplicas
 {
@@ -43,9 +43,9 @@ internal static class InternalReplicas
             return nodes;
         }
 
-        int count = partition.IsMetadata ? Odd(Math.Min(map.MetadataVoters, candidates.Length))
-            : nodes.Count > candidates.Length ? Odd(candidates.Length)
-            : Math.Max(nodes.Count, Odd(Math.Min(ReplicationFactors.Internal, candidates.Length)));
+        int count = partition.IsMetadata ? RoundDownToOdd(Math.Min(map.MetadataVoters, candidates.Length))
+            : nodes.Count > candidates.Length ? RoundDownToOdd(candidates.Length)
+            : Math.Max(nodes.Count, RoundDownToOdd(Math.Min(ReplicationFactors.Internal, candidates.Length)));
         List<MapNode> chosen = [.. nodes.Select(n => Array.Find(candidates, s => s.Node == n)).OfType<MapNode>()];
 
         // An unreachable node that is only in an earlier target has no replica yet: keep it only if there is no better node.
@@ -73,5 +73,5 @@ internal static class InternalReplicas
         return [.. chosen.Skip(first).Concat(chosen.Take(first)).Select(n => n.Node)];
     }
 
-    private static int Odd(int atMost) => atMost % 2 == 0 ? atMost - 1 : atMost;
+    private static int RoundDownToOdd(int atMost) => atMost % 2 == 0 ? atMost - 1 : atMost;
 }

@@ -16,19 +16,19 @@ internal sealed class LeaderLoads(LocalNode self, PeerRouter peers, ClusterView 
     private const int WaitMsMax = 1_500;
 
     private readonly Lock _lock = new();
-    private readonly Dictionary<long, LoadResponses> _rounds = [];
-    private long _round;
+    private readonly Dictionary<long, LoadResponses> _pendingQueries = [];
+    private long _lastQueryId;
 
     /// <summary>Queries all reachable nodes that support the request.</summary>
     public async Task<LoadResponses> Query(bool onlyMoving, CancellationToken cancellation)
     {
         NodeId[] requested = [.. cluster.Nodes.Where(ShouldQuery).Select(n => n.Node)];
-        var round = new LoadResponses(LocalLoads(onlyMoving).ToDictionary(l => l.Partition), [self.Id]);
+        var responses = new LoadResponses(LocalLoads(onlyMoving).ToDictionary(l => l.Partition), [self.Id]);
         long number;
         lock (_lock)
         {
-            number = ++_round;
-            _rounds.Add(number, round);
+            number = ++_lastQueryId;
+            _pendingQueries.Add(number, responses);
         }
 
         try
@@ -38,23 +38,23 @@ internal sealed class LeaderLoads(LocalNode self, PeerRouter peers, ClusterView 
                 peers.Send(node, new LoadsQuery(number, onlyMoving));
             }
 
-            await watches.Until(() => HasAll(round, requested), WaitMsMax).WaitAsync(cancellation);
-            return round;
+            await watches.Until(() => HaveAllResponded(responses, requested), WaitMsMax).WaitAsync(cancellation);
+            return responses;
         }
         finally
         {
             lock (_lock)
             {
-                _rounds.Remove(number);
+                _pendingQueries.Remove(number);
             }
         }
     }
 
     /// <summary>The size of a partition: as reported by its leader, else that of the local replica, else 0.</summary>
-    public Func<PartitionId, long> SizesFrom(LoadResponses round)
+    public Func<PartitionId, long> SizesFrom(LoadResponses responses)
     {
-        Dictionary<PartitionId, long> here = peers.All().ToDictionary(r => r.Id, r => r.Log.SizeBytes);
-        return id => round.Partitions.GetValueOrDefault(id)?.Bytes ?? here.GetValueOrDefault(id);
+        Dictionary<PartitionId, long> localSizes = peers.All().ToDictionary(r => r.Id, r => r.Log.SizeBytes);
+        return id => responses.Partitions.GetValueOrDefault(id)?.Bytes ?? localSizes.GetValueOrDefault(id);
     }
 
     /// <summary>Responds to another node's request.</summary>
@@ -72,19 +72,19 @@ internal sealed class LeaderLoads(LocalNode self, PeerRouter peers, ClusterView 
     {
         lock (_lock)
         {
-            if (!_rounds.TryGetValue(report.Round, out LoadResponses? round))
+            if (!_pendingQueries.TryGetValue(report.Round, out LoadResponses? responses))
             {
                 return;
             }
 
             foreach (PartitionLoad load in report.Loads)
             {
-                round.Partitions[load.Partition] = load;
+                responses.Partitions[load.Partition] = load;
             }
 
             if (report.IsLast)
             {
-                round.Responded.Add(from);
+                responses.Responded.Add(from);
             }
         }
     }
@@ -92,11 +92,11 @@ internal sealed class LeaderLoads(LocalNode self, PeerRouter peers, ClusterView 
     private bool ShouldQuery(NodeRecord node) =>
         node.Node != self.Id && peers.IsReachable(node.Node) && node.Reads(ClusterFeature.Membership);
 
-    private bool HasAll(LoadResponses round, NodeId[] requested)
+    private bool HaveAllResponded(LoadResponses responses, NodeId[] requested)
     {
         lock (_lock)
         {
-            return requested.All(n => round.Responded.Contains(n) || !peers.IsReachable(n));
+            return requested.All(n => responses.Responded.Contains(n) || !peers.IsReachable(n));
         }
     }
 

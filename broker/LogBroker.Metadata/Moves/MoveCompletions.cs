@@ -3,9 +3,10 @@ using LogBroker.Protocol;
 namespace LogBroker.Metadata;
 
 /// <summary>
-/// Completes reassignments on the controller: commits, in batches, the completions that leaders report (R39), and then their consequences
-/// (<see cref="NodeChanges.FollowUp"/>). Everything is either in the metadata or reported again, so a new controller needs no state from
-/// the old one, and failed work is dropped. Thread-safe; one task runs at a time.
+/// Completes reassignments on the controller: commits, in batches, the completions that leaders report (rule R39 in
+/// docs/internals/replication.md), and then the changes that follow from them (<see cref="NodeChanges.FollowUp"/>). Everything is either in
+/// the metadata or reported again, so a new controller needs no state from the old one, and failed work is dropped. Thread-safe; one task
+/// runs at a time.
 /// </summary>
 internal sealed class MoveCompletions(LocalNode self, PeerRouter peers, IBrokerThreads threads, ClusterView cluster, Controller controller)
 {

@@ -3,8 +3,8 @@ using LogBroker.Protocol;
 namespace LogBroker.Metadata;
 
 /// <summary>
-/// Reports completed reassignments from a leader to the controller (R39). Repeated until they are in the metadata log. Sent only if the
-/// cluster uses <see cref="ClusterFeature.Membership"/>.
+/// Reports completed reassignments from a leader to the controller (rule R39 in docs/internals/replication.md). Repeated until they are in
+/// the metadata log. Sent only if the cluster uses <see cref="ClusterFeature.Membership"/>.
 /// </summary>
 /// <param name="Outcomes">At most <see cref="OutcomesMax"/>.</param>
 public sealed record VotersReport(IReadOnlyList<ReportedVoters> Outcomes) : PeerMessage

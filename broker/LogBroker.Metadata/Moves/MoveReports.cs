@@ -4,7 +4,7 @@ namespace LogBroker.Metadata;
 
 /// <summary>
 /// Lists the reassignments that this node knows of. Leaders report their progress; without a report, this node explains what blocks the
-/// reassignment. Works without a controller. Owns nothing. Thread-safe.
+/// reassignment. Works without a controller. Stateless. Thread-safe.
 /// </summary>
 internal sealed class MoveReports(LocalNode self, PeerRouter peers, ClusterView cluster, LeaderLoads loads, TickWatches watches)
 {
@@ -22,14 +22,14 @@ internal sealed class MoveReports(LocalNode self, PeerRouter peers, ClusterView 
         }
 
         bool isMoving = cluster.Hosted.Catalog.Topics.SelectMany(PartitionInfo.MovingOf).Any();
-        LoadResponses round = isMoving ? await loads.Query(onlyMoving: true, cancellation) : new LoadResponses([], []);
+        LoadResponses responses = isMoving ? await loads.Query(onlyMoving: true, cancellation) : new LoadResponses([], []);
         ClusterMap map = ClusterMap.Of(self, peers, cluster);
         long nowMs = self.WallClockMs;
         PartitionMove[] moves =
         [
             .. map.Topics.Topics.SelectMany(t => t.Assignments.Keys.Order().Select(i => new PartitionInfo(t, i)))
                 .Where(p => p.Target is not null || nowMs - p.Assignments.ChangedMs <= EndedMsMax)
-                .Select(p => MoveOf(map, p, round, Math.Max(0, nowMs - p.Assignments.ChangedMs))),
+                .Select(p => MoveOf(map, p, responses, Math.Max(0, nowMs - p.Assignments.ChangedMs))),
         ];
         return new MovesReport(moves, map.Members.Leaving, cluster.MoveBytesPerSecond);
     }
@@ -42,15 +42,15 @@ internal sealed class MoveReports(LocalNode self, PeerRouter peers, ClusterView 
             return cluster.NotReady ?? new BrokerError(ErrorCode.Busy, "the metadata of the cluster is being read; try again");
         }
 
-        bool IsOther() => self.IsStandalone || cluster.Metadata.Replica.View.Leader != self.Id;
-        bool serves = await watches.Until(() => IsOther() || cluster.Metadata.Replica.View.Serves, ViewWaitMs).WaitAsync(cancellation);
+        bool IsFollower() => self.IsStandalone || cluster.Metadata.Replica.View.Leader != self.Id;
+        bool serves = await watches.Until(() => IsFollower() || cluster.Metadata.Replica.View.Serves, ViewWaitMs).WaitAsync(cancellation);
         Offset committed = cluster.Metadata.Replica.Log.Bounds.HighWatermark;
-        return serves && await watches.Until(() => IsOther() || cluster.HostedUpTo >= committed, ViewWaitMs).WaitAsync(cancellation)
+        return serves && await watches.Until(() => IsFollower() || cluster.HostedUpTo >= committed, ViewWaitMs).WaitAsync(cancellation)
             ? null
             : new BrokerError(ErrorCode.Busy, "the controller has not applied all metadata changes yet; try again");
     }
 
-    private PartitionMove MoveOf(ClusterMap map, PartitionInfo partition, LoadResponses round, long sinceMs)
+    private PartitionMove MoveOf(ClusterMap map, PartitionInfo partition, LoadResponses responses, long sinceMs)
     {
         HostedPartition? hosted = cluster.Hosted.Find(partition);
         NodeId leader = hosted?.Leader ?? NodeId.None;
@@ -64,11 +64,11 @@ internal sealed class MoveReports(LocalNode self, PeerRouter peers, ClusterView 
             return new PartitionMove(partition.Name, before, partition.Nodes, leader, ended);
         }
 
-        MoveProgress? fromLeader = round.Partitions.GetValueOrDefault(partition.Id)?.Move;
+        MoveProgress? fromLeader = responses.Partitions.GetValueOrDefault(partition.Id)?.Move;
         MoveProgress progress = fromLeader switch
         {
-            null => new MoveProgress(MoveState.Waiting, WhyUnreported(map, partition, leader, round), sinceMs, 0, 0, -1),
-            { State: MoveState.Waiting } when NeverStarted(map, target) is { } why => fromLeader with { Reason = why },
+            null => new MoveProgress(MoveState.Waiting, WhyUnreported(map, partition, leader, responses), sinceMs, 0, 0, -1),
+            { State: MoveState.Waiting } when WhyNodeNeverJoined(map, target) is { } why => fromLeader with { Reason = why },
             { State: MoveState.Changing } when !HasController =>
                 fromLeader with { Reason = $"{fromLeader.Reason}; no controller is available" },
             _ => fromLeader,
@@ -79,7 +79,7 @@ internal sealed class MoveReports(LocalNode self, PeerRouter peers, ClusterView 
     private bool HasController => cluster.Metadata.Replica.HasLeader;
 
     /// <summary>Explains why no leader has reported a reassignment's progress.</summary>
-    private string WhyUnreported(ClusterMap map, PartitionInfo partition, NodeId leader, LoadResponses round)
+    private string WhyUnreported(ClusterMap map, PartitionInfo partition, NodeId leader, LoadResponses responses)
     {
         if (leader == NodeId.None)
         {
@@ -89,13 +89,13 @@ internal sealed class MoveReports(LocalNode self, PeerRouter peers, ClusterView 
                 : $"the partition has no leader, and {FormatNodes(unreachable)} {(unreachable.Length == 1 ? "is" : "are")} unreachable";
         }
 
-        return !round.Responded.Contains(leader) ? $"its leader, node {leader}, has not reported its progress"
+        return !responses.Responded.Contains(leader) ? $"its leader, node {leader}, has not reported its progress"
             : !HasController ? $"its leader, node {leader}, has not received the reassignment, and no controller is available"
-            : NeverStarted(map, partition.Target!)
+            : WhyNodeNeverJoined(map, partition.Target!)
                 ?? $"its leader, node {leader}, has just taken over or has not read the reassignment yet";
     }
 
-    private static string? NeverStarted(ClusterMap map, ReplicaAssignment target)
+    private static string? WhyNodeNeverJoined(ClusterMap map, ReplicaAssignment target)
     {
         if (target.Nodes.Select(n => map.Find(n)).FirstOrDefault(n => n is { Registered: null, IsReachable: false }) is not { } node)
         {

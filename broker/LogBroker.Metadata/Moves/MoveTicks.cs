@@ -3,8 +3,9 @@ using LogBroker.Protocol;
 namespace LogBroker.Metadata;
 
 /// <summary>
-/// Reports completed reassignments of partitions led by this node to the controller, until they are in the metadata log (R42). Owned by
-/// the tick thread. Checks only replicas with a pending reassignment, so it costs nothing when there is none.
+/// Reports completed reassignments of partitions led by this node to the controller, until they are in the metadata log (rule R42 in
+/// docs/internals/replication.md). Used only from the tick thread. Checks only replicas with a pending reassignment, so it costs nothing
+/// when there is none.
 /// </summary>
 internal sealed class MoveTicks(
     LocalNode self, PeerRouter peers, IBrokerThreads threads, ChangeLock changes, ClusterView cluster, TopicHosting hosting,

@@ -13,6 +13,6 @@ public sealed record MovesReport(IReadOnlyList<PartitionMove> Moves, IReadOnlyLi
 /// <param name="From">The nodes that it had when the move began, the preferred leader first.</param>
 /// <param name="To">The target nodes.</param>
 /// <param name="Leader">Its leader, or none.</param>
-/// <param name="Progress">Its progress, or the reason that is unknown.</param>
+/// <param name="Progress">Its progress, or the reason why the progress is unknown.</param>
 public sealed record PartitionMove(
     TopicPartition Partition, IReadOnlyList<NodeId> From, IReadOnlyList<NodeId> To, NodeId Leader, MoveProgress Progress);

@@ -106,7 +106,7 @@ internal static class NodeChanges
     {
         List<WantedNodes> wanted = InternalReplicas.Fit(
             map, p => (p.Target?.Change ?? p.Change) < map.Members.ChangedAt ? p.FinalNodes : null);
-        return new MoveDecision([.. map.Nodes.Where(n => n.IsLeaving && IsEmpty(map, n)).Select(n => Removal(map, n))], wanted);
+        return new MoveDecision([.. map.Nodes.Where(n => n.IsLeaving && HasNoReplicas(map, n)).Select(n => Removal(map, n))], wanted);
     }
 
     /// <summary>Removes a node from all assignments. <paramref name="by"/> replaces it, except where it already has a replica.</summary>
@@ -135,15 +135,15 @@ internal static class NodeChanges
             wanted.Add(new WantedNodes(partition.Name, nodes));
         }
 
-        MetadataRecord[] nodeRecords = IsEmpty(map, member) ? [Removal(map, member)]
+        MetadataRecord[] nodeRecords = HasNoReplicas(map, member) ? [Removal(map, member)]
             : member.IsLeaving ? []
             : [new MetadataRecord.NodeLeaving(node, IsLeaving: true)];
         return new MoveDecision(nodeRecords, wanted);
     }
 
-    private static bool IsEmpty(ClusterMap map, MapNode node) => !map.Partitions.Any(p => p.Includes(node.Node));
+    private static bool HasNoReplicas(ClusterMap map, MapNode node) => !map.Partitions.Any(p => p.Includes(node.Node));
 
-    /// <summary>A founder that never registered is identified by the directory it had at bootstrap.</summary>
+    /// <summary>Builds the removal record. A bootstrap node that never registered is identified by its directory id at bootstrap.</summary>
     private static MetadataRecord.NodeRemoved Removal(ClusterMap map, MapNode node) => new(
         node.Node,
         node.Registered?.Directory

@@ -4,8 +4,9 @@ namespace LogBroker.Metadata;
 
 /// <summary>
 /// Searches for the cluster while this node has no contact with it, and reports what it waits for in
-/// <see cref="ClusterView.NotServingReason"/>. An empty node probes its join addresses. A member that cannot reach a controller probes
-/// those too, plus the configured nodes missing from its member list, because all the nodes it knows may be gone. Tick thread only.
+/// <see cref="ClusterView.NotServingReason"/>. A node with an empty data directory probes its join addresses. A member that cannot reach a
+/// controller probes those too, plus the configured nodes missing from its member list, because all the nodes it knows may be gone. Tick
+/// thread only.
 /// </summary>
 internal sealed class ClusterDiscovery
 {
@@ -115,15 +116,17 @@ internal sealed class ClusterDiscovery
         }
     }
 
-    /// <summary>Warns of a node that has moved and has not announced that here.</summary>
+    /// <summary>
+    /// Warns of an unreachable node whose configured address differs from the member list, unless it announced a new one.
+    /// </summary>
     private void LogOutdatedAddresses(ClusterMembers members)
     {
         foreach (ClusterNode node in Settings.Nodes.Where(n => !_peers.IsReachable(n.Node) && Nodes.Peers.MovedTo(n.Node) is null))
         {
-            string logged = members.AddressOf(node.Node);
-            if (logged.Length > 0 && logged != node.PeerAddress && _loggedAddresses.Add(node with { PeerAddress = logged }))
+            string listed = members.AddressOf(node.Node);
+            if (listed.Length > 0 && listed != node.PeerAddress && _loggedAddresses.Add(node with { PeerAddress = listed }))
             {
-                MembershipLog.OtherAddress(_self.Log, node.Node.Value, node.PeerAddress, logged);
+                MembershipLog.OtherAddress(_self.Log, node.Node.Value, node.PeerAddress, listed);
             }
         }
     }

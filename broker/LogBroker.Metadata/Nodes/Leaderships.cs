@@ -4,8 +4,8 @@ namespace LogBroker.Metadata;
 
 /// <summary>
 /// Transfers the leadership of this node's partitions: on request, when the node drains or stops, and back to preferred leaders. In each
-/// case the replica stops appends, waits up to a timeout for the successor to catch up, and resigns (R18). Its only state is the tick
-/// count; all but <see cref="Tick"/> may be called on any thread.
+/// case the replica stops appends, waits up to a timeout for the successor to catch up, and resigns (R18). R-numbers are rules in
+/// docs/internals/replication.md. Its only state is the tick count; all but <see cref="Tick"/> may be called on any thread.
 /// </summary>
 internal sealed class Leaderships(LocalNode self, PeerRouter peers, ClusterView cluster, Controller controller, TickWatches watches)
 {
@@ -31,14 +31,14 @@ internal sealed class Leaderships(LocalNode self, PeerRouter peers, ClusterView 
         long startedMs = self.RunningMs;
         peers.AnnounceShutdown();
         PartitionReplica[] led = [.. peers.All().Where(r => r.View.Leader == self.Id)];
-        Task<bool>[] leaving = [.. led.Select(r => r.TransferLeadership(NodeId.None, TransferWaitMs, force: true))];
-        await Waiting.All(leaving).WaitAsync(cancellation);
+        Task<bool>[] transfers = [.. led.Select(r => r.TransferLeadership(NodeId.None, TransferWaitMs, force: true))];
+        await Waiting.All(transfers).WaitAsync(cancellation);
 
         // Wait until the new leaders are known, so that clients can be redirected to them.
         await watches.Until(() => led.All(r => r.View.Leader != NodeId.None), SuccessorWaitMs).WaitAsync(cancellation);
-        if (leaving.Length > 0)
+        if (transfers.Length > 0)
         {
-            ControlLog.LeadershipsTransferred(self.Log, leaving.Length, self.RunningMs - startedMs, leaving.Count(l => !l.Result));
+            ControlLog.LeadershipsTransferred(self.Log, transfers.Length, self.RunningMs - startedMs, transfers.Count(l => !l.Result));
         }
     }
 

@@ -19,7 +19,7 @@ internal sealed class MemberListSync(
     private (object? Members, object? Removed, bool IsInUse) _followed;
     private ClusterMembers? _seen;
     private ClusterMembers? _sent = peers.Nodes?.StoredMembers;
-    private bool _isUnstored;
+    private bool _needsStore;
     private bool _hasReportedRemoval;
     private volatile bool _isBusy;
     private long _ticks;
@@ -57,7 +57,7 @@ internal sealed class MemberListSync(
     public void Tick()
     {
         _ticks++;
-        if (!_isBusy && (HasMetadataChanged || !ReferenceEquals(Nodes.StoredMembers, _seen) || (_isUnstored && _ticks % RetryTicks == 0)))
+        if (!_isBusy && (HasMetadataChanged || !ReferenceEquals(Nodes.StoredMembers, _seen) || (_needsStore && _ticks % RetryTicks == 0)))
         {
             _isBusy = true;
             threads.Start(() => changes.Run(Update));
@@ -88,7 +88,7 @@ internal sealed class MemberListSync(
 
         ClusterMembers members = _seen = Nodes.StoredMembers!;
         bool isChanged = _sent is null || !members.HasSameNodes(_sent);
-        if (isChanged || _isUnstored)
+        if (isChanged || _needsStore)
         {
             TryStore(members);
         }
@@ -113,7 +113,7 @@ internal sealed class MemberListSync(
 
     private void FollowMetadata()
     {
-        cluster.PublishNodes(); // so that the members are those of the offset
+        cluster.PublishNodes(); // so that the member list matches the applied offset used below
         _followed = (cluster.Members, cluster.Removed, IsInUse);
         Nodes.Applied(new ClusterMembers(
             directory.Meta.ClusterId,
@@ -128,11 +128,11 @@ internal sealed class MemberListSync(
         try
         {
             Store(members);
-            _isUnstored = false;
+            _needsStore = false;
         }
         catch (DiskException e) when (e is DiskFullException or DiskBusyException)
         {
-            _isUnstored = true;
+            _needsStore = true;
         }
         catch (DiskException e)
         {
@@ -141,7 +141,9 @@ internal sealed class MemberListSync(
         }
     }
 
-    /// <summary>Most peers also read it from the metadata log, but not one that is waiting for its directory to be confirmed.</summary>
+    /// <summary>
+    /// Sends the list to all peers. A peer whose data directory is not confirmed yet cannot read it from the metadata log.
+    /// </summary>
     private void Broadcast(ClusterMembers members)
     {
         MembershipLog.Members(self.Log, string.Join(", ", members.Members.Select(m => $"{m.Node} at {m.PeerAddress}")));

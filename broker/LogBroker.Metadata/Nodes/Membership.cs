@@ -4,9 +4,10 @@ using LogBroker.Storage;
 namespace LogBroker.Metadata;
 
 /// <summary>
-/// Makes this node a cluster member. If all data directories are empty, the one with the lowest id bootstraps the cluster and the others
-/// join (R27). An added node joins once it receives a member list that includes it. Each node registers with the controller. Peer messages
-/// arrive on any thread and start work under <see cref="ChangeLock"/>, which guards the list of empty peers.
+/// Makes this node a cluster member. If all data directories are empty, the node with the lowest id bootstraps the cluster and the others
+/// join (rule R27 in docs/internals/replication.md). An added node joins once it receives a member list that includes it. Each node
+/// registers with the controller. Peer messages arrive on any thread and start work under <see cref="ChangeLock"/>, which guards the list
+/// of empty peers.
 /// Invariants: a node persists its membership before it hosts any of the cluster's data, and a node that has seen a cluster whose
 /// membership changed after bootstrap never takes part in another bootstrap.
 /// </summary>
@@ -19,8 +20,8 @@ internal sealed class Membership(
     private const int ResponseTicksMax = 40;
 
     private readonly Dictionary<NodeId, (DirectoryId Directory, long Tick)> _emptyPeers = [];
-    private readonly MemberListSync _keeper = new(self, logs, peers, threads, directory, changes, cluster);
-    private readonly ClusterDiscovery _search = new(self, peers, cluster);
+    private readonly MemberListSync _memberListSync = new(self, logs, peers, threads, directory, changes, cluster);
+    private readonly ClusterDiscovery _discovery = new(self, peers, cluster);
     private int _isRegistering;
     private long _ticks;
 
@@ -78,10 +79,10 @@ internal sealed class Membership(
     public void Tick()
     {
         _ticks++;
-        _search.Tick();
+        _discovery.Tick();
         if (cluster.MetadataIfBootstrapped is { } log)
         {
-            _keeper.Tick();
+            _memberListSync.Tick();
             if (_ticks % RegisterTicks == 1)
             {
                 SendRegistration(log.Replica.View.Leader);
@@ -228,13 +229,13 @@ internal sealed class Membership(
     private Task Join(ClusterOffered offer) => changes.Run(async () =>
     {
         NodeId[] configured = [.. Settings.Nodes.Select(n => n.Node).Order(ById)];
-        bool isOurs = offer.FormedWith.Select(v => v.Node).Order(ById).SequenceEqual(configured);
+        bool matchesConfiguration = offer.FormedWith.Select(v => v.Node).Order(ById).SequenceEqual(configured);
         if (Nodes is not { StoredMembers: null, ClusterWithoutThisNode: null })
         {
             return;
         }
 
-        if (!isOurs)
+        if (!matchesConfiguration)
         {
             ControlLog.OtherNodes(
                 self.Log, offer.Cluster.ToString(), string.Join(", ", offer.FormedWith.Select(v => v.Node)), string.Join(", ", configured));
@@ -276,7 +277,7 @@ internal sealed class Membership(
         ClusterMembers members = Nodes.StoredMembers!;
         try
         {
-            _keeper.Store(members);
+            _memberListSync.Store(members);
             directory.Join(members.Cluster, members.FormedWith);
         }
         catch (DiskException e)

@@ -4,7 +4,7 @@ namespace LogBroker.Metadata;
 
 /// <summary>
 /// Reports the leaders and replicas of a topic's partitions. Clients request this often, so it reads published state and never blocks.
-/// A leader is always reported with its epoch, because clients use it for fencing. Owns nothing. Thread-safe.
+/// A leader is always reported with its epoch, because clients use it for fencing. Stateless. Thread-safe.
 /// </summary>
 internal sealed class TopicLocator(LocalNode self, PeerRouter peers, ClusterView cluster)
 {
@@ -27,29 +27,29 @@ internal sealed class TopicLocator(LocalNode self, PeerRouter peers, ClusterView
 
     private PartitionLocation LocationOf(TopicInfo topic, HostedPartition partition)
     {
-        LedBy led = peers.Liveness?.LeaderOf(new PartitionId(topic.Id, partition.Index)) ?? default;
+        LedBy leadership = peers.Liveness?.LeaderOf(new PartitionId(topic.Id, partition.Index)) ?? default;
         if (partition.Replica is not { Log.Damage: null } replica)
         {
-            return LocationOf(topic, partition.Index, led);
+            return LocationOf(topic, partition.Index, leadership);
         }
 
         // The local replica may know of a newer leader, or that there is none, before that leader has announced itself.
         ReplicaView view = replica.AdvertisedView;
         LedBy known = view.Leader == self.Id ? new LedBy(view.Leader, view.Epoch) { Lagging = replica.Lagging }
-            : view.Leader == led.Node && view.Epoch == led.Epoch ? led
+            : view.Leader == leadership.Node && view.Epoch == leadership.Epoch ? leadership
             : new LedBy(view.Leader, view.Epoch);
         return LocationOf(topic, partition.Index, known);
     }
 
-    private PartitionLocation LocationOf(TopicInfo topic, int index, LedBy led)
+    private PartitionLocation LocationOf(TopicInfo topic, int index, LedBy leadership)
     {
-        IReadOnlyList<NodeId> replicas = topic.ReplicasOf(index, led.Node);
-        return new PartitionLocation(led.Node, led.Epoch, replicas, InSync(replicas, led));
+        IReadOnlyList<NodeId> replicas = topic.ReplicasOf(index, leadership.Node);
+        return new PartitionLocation(leadership.Node, leadership.Epoch, replicas, InSync(replicas, leadership));
     }
 
     /// <summary>The leader's in-sync replicas, minus unreachable nodes: this node detects a failed peer sooner.</summary>
-    private IReadOnlyList<NodeId> InSync(IReadOnlyList<NodeId> replicas, LedBy led) =>
-        led.Lagging.Count == 0 && peers.CountReachable(replicas) == replicas.Count
+    private IReadOnlyList<NodeId> InSync(IReadOnlyList<NodeId> replicas, LedBy leadership) =>
+        leadership.Lagging.Count == 0 && peers.CountReachable(replicas) == replicas.Count
             ? replicas
-            : [.. replicas.Where(node => node == led.Node || (!led.Lagging.Contains(node) && peers.IsReachable(node)))];
+            : [.. replicas.Where(node => node == leadership.Node || (!leadership.Lagging.Contains(node) && peers.IsReachable(node)))];
 }

@@ -19,7 +19,7 @@ public abstract record AccessChange
     /// <summary>Sets a quota; null deletes it.</summary>
     public sealed record OfQuota(QuotaEntity Entity, string Key, double? Value) : AccessChange;
 
-    /// <summary>Sets <see cref="AccessState.DecoyKey"/>; part of the first change of a cluster.</summary>
+    /// <summary>Sets <see cref="AccessState.DecoyKey"/>; added to a cluster's first access change.</summary>
     public sealed record OfDecoyKey(byte[] Key) : AccessChange;
 
     /// <inheritdoc/>

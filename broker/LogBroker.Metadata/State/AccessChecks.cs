@@ -68,7 +68,7 @@ public static class AccessChecks
     /// </summary>
     private static string? ProblemOfKafkaRule(AccessRule rule)
     {
-        // The remaining fields are validated in a rule whose accepted fields are replaced by ordinary values.
+        // Replace the Kafka-only values with ordinary ones, so that the normal validation can check the remaining fields.
         AccessRule rest = rule with
         {
             Resource = rule.Resource is DelegationToken or TokenOwner ? AccessResource.Group : rule.Resource,

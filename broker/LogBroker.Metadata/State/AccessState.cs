@@ -47,8 +47,8 @@ public sealed record AccessState
     }
 
     /// <summary>
-    /// Completes changes of one user's credentials. A new password for one mechanism deletes the other credential of a password that
-    /// was set for all mechanisms, because the old password would still work there.
+    /// Returns the changes to a user's credentials, plus the deletions that they imply. If a password was set for all mechanisms and is now
+    /// replaced for only one, the other mechanism's credential is deleted, because the old password would still work there.
     /// </summary>
     public IEnumerable<AccessChange.OfUser> RevokingOldPassword(string user, IReadOnlyList<AccessChange.OfUser> changes) => changes.Concat(
         ScramMechanism.All
@@ -62,11 +62,11 @@ public sealed record AccessState
     /// <summary>The users who have a credential, in order of name.</summary>
     public IEnumerable<string> Users() => Credentials.Keys.Select(key => key.User).Distinct().Order(StringComparer.Ordinal);
 
-    /// <summary>The quotas of each entity, in order of its text.</summary>
+    /// <summary>The quotas grouped by entity, sorted by the entity's string form.</summary>
     public IEnumerable<(QuotaEntity Entity, Dictionary<string, double> Values)> QuotasByEntity() => Quotas
         .GroupBy(quota => quota.Key.Entity)
-        .OrderBy(same => same.Key.ToString(), StringComparer.Ordinal)
-        .Select(same => (same.Key, same.ToDictionary(quota => quota.Key.Key, quota => quota.Value)));
+        .OrderBy(ofEntity => ofEntity.Key.ToString(), StringComparer.Ordinal)
+        .Select(ofEntity => (ofEntity.Key, ofEntity.ToDictionary(quota => quota.Key.Key, quota => quota.Value)));
 
     private AccessState With(AccessChange change) => change switch
     {

@@ -2,12 +2,12 @@ using LogBroker.Protocol;
 
 namespace LogBroker.Metadata;
 
-/// <summary>The cluster's members, from bootstrap and the metadata log. Immutable; an unchanged list keeps its identity.</summary>
+/// <summary>The cluster's members, from bootstrap and the metadata log. Immutable; an unchanged list stays the same object.</summary>
 /// <param name="Members">In order of id. An address is that of the last admission or registration, "" while there is none.</param>
 /// <param name="Founders">The members that bootstrapped the cluster.</param>
 /// <param name="Leaving">The members that are removed as soon as they have no replicas.</param>
 /// <param name="Removed">In order of removal. An entry remains if its id is admitted again: its directory can never rejoin.</param>
-/// <param name="ChangedAt">Offset of the last node join, removal, or start or cancellation of a removal (R43); -1 for none.</param>
+/// <param name="ChangedAt">Offset of the last node join, removal, or start or cancellation of a removal; -1 for none.</param>
 public sealed record MemberList(
     IReadOnlyList<ClusterNode> Members,
     IReadOnlyList<NodeId> Founders,

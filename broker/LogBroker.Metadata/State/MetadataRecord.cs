@@ -11,14 +11,14 @@ namespace LogBroker.Metadata;
 ///   u8 version = 1 | u8 kind, then by kind:
 ///   1 topic created        16 bytes topic id | name | i32 partitions | i16 replication factor | config overrides | request id
 ///   2 config changed       16 bytes topic id | all config overrides from now on
-///   3 partitions added     16 bytes topic id | i32 partitions in sum
+///   3 partitions added     16 bytes topic id | i32 total partitions
 ///   4 topic deleted        16 bytes topic id
 ///   5 producer id block    i64 first id | i32 count
 ///   6 node registered      i32 node | 16 bytes directory id | client address | peer address | rack | about (see NodeRecord)
 ///   7 partitions placed    16 bytes topic id | i32 first partition | i16 count, then per partition i16 voters, and per voter, the
 ///                          preferred leader first: i32 node | 16 bytes directory id
 ///   8 node draining        i32 node | i16 1 or 0
-///   9 feature used         name; no node of version 0.1.0 reads it, and no later one that lacks the feature
+///   9 feature used         name; unreadable for version 0.1.0, and for later versions that lack the feature
 ///  10 access changed       changes of users, ACLs and quotas (see AccessChangeCodec); needs the feature "access"
 ///  11 node admitted        i32 node | peer address; this kind and those up to 16 need the feature "membership"
 ///  12 node leaving         i32 node | i16 1, or 0 when the removal is cancelled
@@ -102,10 +102,10 @@ public abstract record MetadataRecord
     /// <summary>Removes a member. Its data directory can never rejoin.</summary>
     public sealed record NodeRemoved(NodeId Node, DirectoryId Directory) : MetadataRecord;
 
-    /// <summary>Sets a partition's target assignment. The offset of this record is the reassignment id (R42).</summary>
+    /// <summary>Sets a partition's target assignment. The offset of this record is the reassignment id.</summary>
     public sealed record TargetAssigned(PartitionId Partition, IReadOnlyList<NodeId> Nodes) : MetadataRecord;
 
-    /// <summary>Completes the reassignment with this id: its target becomes the current assignment (R39).</summary>
+    /// <summary>Completes the reassignment with this id: its target becomes the current assignment.</summary>
     public sealed record MoveCompleted(PartitionId Partition, IReadOnlyList<NodeId> Nodes, long Change) : MetadataRecord;
 
     /// <summary>Limits each node's reassignment traffic, in bytes per second; 0 for no limit.</summary>
@@ -114,7 +114,7 @@ public abstract record MetadataRecord
     /// <summary>Makes a topic's compression.type take effect.</summary>
     public sealed record RecompressionEnabled(TopicId Id) : MetadataRecord;
 
-    /// <summary>Records that a partition that lost its majority was recovered at this position, on these nodes (R48).</summary>
+    /// <summary>Records that a partition that lost its majority was recovered at this position, on these nodes.</summary>
     public sealed record PartitionRecovered(PartitionId Partition, IReadOnlyList<NodeId> Nodes, long Change, LogPosition At)
         : MetadataRecord;
 
@@ -386,9 +386,9 @@ public abstract record MetadataRecord
     private ref struct Reader(ReadOnlySpan<byte> bytes)
     {
         private ReadOnlySpan<byte> _rest = bytes;
-        private bool _isShort;
+        private bool _isTruncated;
 
-        public readonly bool IsExact => !_isShort && _rest.IsEmpty;
+        public readonly bool IsExact => !_isTruncated && _rest.IsEmpty;
 
         public TopicId Id() => new(Guid());
 
@@ -400,10 +400,10 @@ public abstract record MetadataRecord
         public List<PartitionPlacement> Placements()
         {
             var placements = new List<PartitionPlacement>();
-            for (int left = Int16(); left > 0 && !_isShort; left--)
+            for (int left = Int16(); left > 0 && !_isTruncated; left--)
             {
                 var voters = new List<FormedVoter>();
-                for (int of = Int16(); of > 0 && !_isShort; of--)
+                for (int votersLeft = Int16(); votersLeft > 0 && !_isTruncated; votersLeft--)
                 {
                     voters.Add(new FormedVoter(new NodeId(Int32()), new DirectoryId(Guid())));
                 }
@@ -417,7 +417,7 @@ public abstract record MetadataRecord
         public List<NodeId> Nodes()
         {
             var nodes = new List<NodeId>();
-            for (int left = Int16(); left > 0 && !_isShort; left--)
+            for (int left = Int16(); left > 0 && !_isTruncated; left--)
             {
                 nodes.Add(new NodeId(Int32()));
             }
@@ -434,13 +434,13 @@ public abstract record MetadataRecord
         public string String()
         {
             int length = Int16();
-            return length < 0 || length > _rest.Length ? Short() : Encoding.UTF8.GetString(Take(length));
+            return length < 0 || length > _rest.Length ? MarkTruncated() : Encoding.UTF8.GetString(Take(length));
         }
 
         public Dictionary<string, string> Config()
         {
             var config = new Dictionary<string, string>(StringComparer.Ordinal);
-            for (int left = Int16(); left > 0 && !_isShort; left--)
+            for (int left = Int16(); left > 0 && !_isTruncated; left--)
             {
                 config[String()] = String();
             }
@@ -448,9 +448,9 @@ public abstract record MetadataRecord
             return config;
         }
 
-        private string Short()
+        private string MarkTruncated()
         {
-            _isShort = true;
+            _isTruncated = true;
             return "";
         }
 
@@ -458,7 +458,7 @@ public abstract record MetadataRecord
         {
             if (count > _rest.Length)
             {
-                _isShort = true;
+                _isTruncated = true;
                 return new byte[count];
             }
 

@@ -5,10 +5,10 @@ namespace LogBroker.Metadata;
 
 /// <summary>
 /// The state built from <c>__cluster_metadata</c>. Applying is deterministic: the same records give the same state on every
-/// node. A record that refers to a topic that does not exist changes nothing. Ownership: the metadata log, one thread at a time.
+/// node. A record that refers to a topic that does not exist changes nothing. Not thread-safe: only the metadata log changes it.
 /// </summary>
 /// <param name="topicDefaults">The configuration of topics where they do not override it.</param>
-/// <param name="metadataTopic">The topic of the metadata log itself, placed on the founders of the cluster.</param>
+/// <param name="metadataTopic">The topic of the metadata log itself, placed on the nodes that bootstrapped the cluster.</param>
 public sealed class MetadataState(TopicConfig topicDefaults, TopicInfo metadataTopic)
 {
     private readonly Dictionary<TopicId, TopicInfo> _topics = [];

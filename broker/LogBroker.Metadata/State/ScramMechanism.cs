@@ -6,7 +6,7 @@ namespace LogBroker.Metadata;
 /// <summary>The credential that a server stores for a password (RFC 5802, section 3). Immutable.</summary>
 public sealed record ScramCredential(byte[] Salt, int Iterations, byte[] StoredKey, byte[] ServerKey);
 
-/// <summary>SCRAM with one hash function. Passwords count as their UTF-8 bytes, as in Kafka. Immutable.</summary>
+/// <summary>SCRAM with one hash function. Passwords are hashed as their UTF-8 bytes, as in Kafka. Immutable.</summary>
 /// <param name="Number">Kafka's id of the mechanism. It is written to the metadata log.</param>
 /// <param name="Name">Its name in SASL.</param>
 /// <param name="Algorithm">The hash function.</param>

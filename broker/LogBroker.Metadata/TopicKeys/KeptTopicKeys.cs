@@ -47,10 +47,10 @@ internal static class KeptTopicKeys
     }
 
     private static TopicConfigKey Number(
-        string key, string documentation, long initial, long min, long max, TopicConfigType type) => Kept(
+        string key, string documentation, long defaultValue, long min, long max, TopicConfigType type) => Kept(
         key,
         documentation,
-        initial.ToString(CultureInfo.InvariantCulture),
+        defaultValue.ToString(CultureInfo.InvariantCulture),
         type,
         text =>
         {
@@ -100,7 +100,7 @@ internal static class KeptTopicKeys
         new(ErrorCode.InvalidConfig, $"{key}: {ShownValue.Of(text)} {why}");
 
     private static TopicConfigKey Kept(
-        string key, string documentation, string initial, TopicConfigType type, Func<string, Result<string>> read) => new(
+        string key, string documentation, string defaultValue, TopicConfigType type, Func<string, Result<string>> read) => new(
         key,
         documentation + " Kept for Kafka's tools.",
         (config, text) =>
@@ -111,12 +111,12 @@ internal static class KeptTopicKeys
                 return value.Error;
             }
 
-            ImmutableSortedDictionary<string, string> kept = value.Value == initial
+            ImmutableSortedDictionary<string, string> kept = value.Value == defaultValue
                 ? config.Kept.Remove(key)
                 : config.Kept.SetItem(key, value.Value);
             return config with { Kept = kept };
         },
-        config => config.Kept.GetValueOrDefault(key, initial))
+        config => config.Kept.GetValueOrDefault(key, defaultValue))
         {
             Type = type,
             IsListedOnlyWhenSet = true,

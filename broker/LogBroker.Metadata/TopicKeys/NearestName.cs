@@ -4,8 +4,8 @@ namespace LogBroker.Metadata;
 public static class NearestName
 {
     /// <summary>
-    /// The candidate with the fewest single-character edits from <paramref name="name"/>, or null when none is near: more than a third
-    /// of its characters, but at least two, would have to change.
+    /// The candidate with the fewest single-character edits from <paramref name="name"/>, or null if none is close. A candidate is close if
+    /// it needs at most two edits, or at most a third of its length.
     /// </summary>
     public static string? Of(string name, IEnumerable<string> candidates)
     {

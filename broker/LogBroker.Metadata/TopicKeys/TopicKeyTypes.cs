@@ -25,10 +25,10 @@ internal static class TopicKeyTypes
 
     /// <summary>A compression level. Kafka's default level stands for the codec's own default.</summary>
     public static TopicConfigKey Level(
-        string codec, int initial, int min, int max, Func<TopicConfig, int?> get, Func<TopicConfig, int?, TopicConfig> set) => Integer(
+        string codec, int defaultValue, int min, int max, Func<TopicConfig, int?> get, Func<TopicConfig, int?, TopicConfig> set) => Integer(
         $"compression.{codec}.level",
         $"The level at which the broker compresses with compression.type={codec}.",
-        min, max, c => get(c) ?? initial, (c, v) => set(c, v == initial ? null : v));
+        min, max, c => get(c) ?? defaultValue, (c, v) => set(c, v == defaultValue ? null : v));
 
     /// <summary>Applies a limit of the broker to a number that Kafka accepts in a wider range. The value is shown as it was set.</summary>
     public static TopicConfigKey Clamped(this TopicConfigKey key, long min, long max) => key with

@@ -5,7 +5,7 @@ using LogBroker.Storage;
 
 namespace LogBroker.Metadata;
 
-/// <summary>Validates new and changed topics: inputs 1 to 11 of docs/internals/faults.md. Pure.</summary>
+/// <summary>Validates new and changed topics (bad inputs 1 to 11 in docs/internals/faults.md). Pure.</summary>
 internal static class TopicChecks
 {
     private const int RequestIdBytesMax = 64;
@@ -59,12 +59,12 @@ internal static class TopicChecks
     {
         // Keep keys set by a newer version: both versions run during a rolling upgrade.
         ILookup<bool, KeyValuePair<string, string>> known = topic.Overrides.ToLookup(o => TopicConfigKeys.Find(o.Key) is not null);
-        var foreign = known[false].ToDictionary(o => o.Key, o => o.Value, StringComparer.Ordinal);
+        var unknownKeys = known[false].ToDictionary(o => o.Key, o => o.Value, StringComparer.Ordinal);
         var overrides = known[true].ToDictionary(o => o.Key, o => o.Value, StringComparer.Ordinal);
         var errors = new SortedDictionary<string, string>(StringComparer.Ordinal);
         foreach (string key in command.Unset)
         {
-            if (TopicConfigKeys.Find(key) is null && !foreign.Remove(key))
+            if (TopicConfigKeys.Find(key) is null && !unknownKeys.Remove(key))
             {
                 errors[key] = TopicConfigKeys.UnknownKey(key);
             }
@@ -95,13 +95,13 @@ internal static class TopicChecks
             return TopicConfigKeys.InvalidConfig(errors);
         }
 
-        Dictionary<string, string> normal = Normalize(overrides, config.Value);
-        foreach ((string key, string value) in foreign)
+        Dictionary<string, string> normalized = Normalize(overrides, config.Value);
+        foreach ((string key, string value) in unknownKeys)
         {
-            normal[key] = value;
+            normalized[key] = value;
         }
 
-        return topic with { Overrides = normal, Config = config.Value };
+        return topic with { Overrides = normalized, Config = config.Value };
     }
 
     /// <summary>Null if the name is free; the topic if this same request already created it; otherwise an error.</summary>

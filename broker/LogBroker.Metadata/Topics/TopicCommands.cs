@@ -6,7 +6,7 @@ namespace LogBroker.Metadata;
 
 /// <summary>
 /// Topic administration: create, configure, add partitions, delete, describe. A change is validated, committed to the metadata log and
-/// then carried out, all through <see cref="Controller"/> and under its lock. Owns nothing.
+/// then carried out, all through <see cref="Controller"/> and under its lock. Stateless.
 /// </summary>
 internal sealed class TopicCommands(
     LocalNode self, PeerRouter peers, IBrokerThreads threads, DataDirectory directory, ChangeLock changes, ClusterView cluster,
@@ -22,7 +22,8 @@ internal sealed class TopicCommands(
             return notReady;
         }
 
-        // Version 0.1.0 treats every such name as internal and would reject the records. Newer versions support classic groups.
+        // Version 0.1.0 treats every name with this prefix as internal and would reject the records. Support for classic groups shows that
+        // all nodes are newer.
         if (command.Name.StartsWith(TopicName.InternalPrefix, StringComparison.Ordinal) && !features.Supports(ClusterFeature.ClassicGroups))
         {
             return PartitionErrors.ReservedName(command.Name);
@@ -44,7 +45,7 @@ internal sealed class TopicCommands(
             }
 
             BrokerError? refusal = TopicChecks.Capacity(cluster.Hosted.PartitionCount, topic.PartitionCount)
-                ?? TopicChecks.Replicas(command.Replicas, topic.PartitionCount, topic.ReplicationFactor, IsNode)
+                ?? TopicChecks.Replicas(command.Replicas, topic.PartitionCount, topic.ReplicationFactor, IsStayingMember)
                 ?? Unregistered(command.Replicas);
             Result<TopicInfo> admitted = refusal ?? await _settings.Admit(topic, command.Config, command.ValidateOnly);
             if (!admitted.IsOk)
@@ -55,7 +56,7 @@ internal sealed class TopicCommands(
             topic = admitted.Value;
             if (command.ValidateOnly)
             {
-                return new HostedTopic(topic, []).Describe() with { Partitions = Planned(topic, command.Replicas) };
+                return new HostedTopic(topic, []).Describe() with { Partitions = PlannedPartitions(topic, command.Replicas) };
             }
 
             if (await Add(topic, command.Replicas) is { } error)
@@ -74,7 +75,7 @@ internal sealed class TopicCommands(
     }
 
     /// <summary>The partitions that a topic would have if it were created now, each with the node that would lead it first.</summary>
-    private PartitionDescription[] Planned(TopicInfo topic, IReadOnlyList<IReadOnlyList<NodeId>>? replicas)
+    private PartitionDescription[] PlannedPartitions(TopicInfo topic, IReadOnlyList<IReadOnlyList<NodeId>>? replicas)
     {
         bool hasNodes = !self.IsStandalone && topic.ReplicationFactor <= cluster.Metadata.State.EligibleNodes.Count;
         IReadOnlyList<PartitionPlacement> placed = hasNodes ? Place(topic, topic.PartitionCount, replicas) : [];
@@ -107,7 +108,7 @@ internal sealed class TopicCommands(
         topic = topic with { Id = NewTopicId(topic.Name) };
         var record = new MetadataRecord.TopicCreated(
             topic.Id, topic.Name, topic.PartitionCount, topic.ReplicationFactor, topic.Overrides, topic.RequestId);
-        MetadataRecord[] records = [record, .. Placed(topic, 0, topic.PartitionCount, replicas), .. Recompression(topic)];
+        MetadataRecord[] records = [record, .. PlacementRecord(topic, 0, topic.PartitionCount, replicas), .. RecompressionRecords(topic)];
         if (await controller.CommitAndHost(records) is { } error)
         {
             return error;
@@ -131,11 +132,11 @@ internal sealed class TopicCommands(
         return cluster.Hosted.Find(topic.Name) is { } hosted ? hosted.Describe() : topic;
     }
 
-    private static IEnumerable<MetadataRecord> Recompression(TopicInfo topic) =>
+    private static IEnumerable<MetadataRecord> RecompressionRecords(TopicInfo topic) =>
         topic.IsRecompressionEnabled ? [new MetadataRecord.RecompressionEnabled(topic.Id)] : [];
 
     /// <summary>The record that places new partitions; none in a single-node cluster.</summary>
-    private IEnumerable<MetadataRecord> Placed(
+    private IEnumerable<MetadataRecord> PlacementRecord(
         TopicInfo topic, int first, int count, IReadOnlyList<IReadOnlyList<NodeId>>? replicas) => self.IsStandalone
         ? []
         : [new MetadataRecord.PartitionsPlaced(topic.Id, first, Place(topic, count, replicas))];
@@ -169,7 +170,7 @@ internal sealed class TopicCommands(
             }
 
             var changed = new MetadataRecord.ConfigChanged(topic.Info.Id, planned.Value.Overrides);
-            if (await controller.CommitAndHost([changed, .. Recompression(planned.Value)]) is { } error)
+            if (await controller.CommitAndHost([changed, .. RecompressionRecords(planned.Value)]) is { } error)
             {
                 return error;
             }
@@ -193,7 +194,7 @@ internal sealed class TopicCommands(
             int more = partitions - info.PartitionCount;
             BrokerError? refusal = TopicChecks.Growth(info, partitions)
                 ?? TopicChecks.Capacity(cluster.Hosted.PartitionCount, more)
-                ?? TopicChecks.Replicas(command.Replicas, more, info.ReplicationFactor, IsNode)
+                ?? TopicChecks.Replicas(command.Replicas, more, info.ReplicationFactor, IsStayingMember)
                 ?? Unregistered(command.Replicas)
                 ?? (more > 0 ? TooFewNodes(info) : null);
             if (refusal is not null)
@@ -207,7 +208,7 @@ internal sealed class TopicCommands(
             }
 
             var added = new MetadataRecord.PartitionsAdded(info.Id, partitions);
-            if (await controller.CommitAndHost([added, .. Placed(info, info.PartitionCount, more, command.Replicas)]) is { } error)
+            if (await controller.CommitAndHost([added, .. PlacementRecord(info, info.PartitionCount, more, command.Replicas)]) is { } error)
             {
                 return error;
             }
@@ -286,7 +287,7 @@ internal sealed class TopicCommands(
         return cluster.Hosted.Find(topic) is { } hosted ? hosted : PartitionErrors.UnknownTopic(topic);
     }
 
-    private bool IsNode(NodeId node) => cluster.Metadata.State.Members.IsStaying(node);
+    private bool IsStayingMember(NodeId node) => cluster.Metadata.State.Members.IsStaying(node);
 
     /// <summary>Null if there is a node for each replica. The error is retriable if nodes have yet to register.</summary>
     private BrokerError? TooFewNodes(TopicInfo topic)
@@ -314,7 +315,7 @@ internal sealed class TopicCommands(
         return null;
     }
 
-    /// <summary>A new id, whose directory no topic has or had.</summary>
+    /// <summary>Returns a new topic id whose directory name no existing or deleted topic uses.</summary>
     private TopicId NewTopicId(string name)
     {
         var used = cluster.Hosted.Catalog.Topics.Select(t => DataDirectory.NameOf(t.Name, t.Id))

@@ -11,9 +11,9 @@ internal sealed class TopicSettingsGate(LocalNode self, ClusterFeatures features
     /// <param name="validateOnly">True when nothing is to be committed.</param>
     public async Task<Result<TopicInfo>> Admit(TopicInfo topic, IReadOnlyDictionary<string, string> set, bool validateOnly)
     {
-        string? needing = set.Keys.FirstOrDefault(key => TopicConfigKeys.Find(key)!.NeedsFeature(topic.Config, topic.ReplicationFactor));
+        string? gatedKey = set.Keys.FirstOrDefault(key => TopicConfigKeys.Find(key)!.NeedsFeature(topic.Config, topic.ReplicationFactor));
         bool enablesRecompression = topic.IgnoresCompressionType && set.ContainsKey(TopicConfigKeys.CompressionType);
-        if (needing is null && !enablesRecompression)
+        if (gatedKey is null && !enablesRecompression)
         {
             return topic;
         }
@@ -31,10 +31,10 @@ internal sealed class TopicSettingsGate(LocalNode self, ClusterFeatures features
             return refusal;
         }
 
-        if (needing is not null)
+        if (gatedKey is not null)
         {
             return TopicConfigKeys.InvalidConfig(
-                new Dictionary<string, string> { [needing] = $"{needing}: {ShownValue.Of(set[needing])}: {refusal.Message}" });
+                new Dictionary<string, string> { [gatedKey] = $"{gatedKey}: {ShownValue.Of(set[gatedKey])}: {refusal.Message}" });
         }
 
         // Older versions accept compression.type, so programs that set it must keep working during an upgrade.
