@@ -77,12 +77,12 @@ public class PeerLinkBenchmarks
 
     private static PartitionMessage Fetch(bool wantsItems) => new(Partition, new DirectoryId(Guid.NewGuid()), new FetchRequest(
         new Epoch(7), new LogPosition(new Epoch(7), new Offset(123_456)), new LogPosition(new Epoch(7), new Offset(123_400)),
-        new Offset(123_000), 17, IsReadmitted: true, wantsItems));
+        new Offset(123_000), 17, HasVotingRights: true, wantsItems));
 
     private static PartitionMessage Answer(LogSlice? items) => new(Partition, new DirectoryId(Guid.NewGuid()), new FetchResult(
         new Epoch(7), FetchOutcome.Items, new LogPosition(new Epoch(7), new Offset(123_456)), new DirectoryId(Guid.NewGuid()),
         default, 17, new Offset(123_000), Offset.Zero, false, new NodeId(2)))
-    { Items = items };
+    { Entries = items };
 
     private static GrpcPeerTransport Transport(ClusterNode[] nodes, int self) => new(
         new PeerTransportSettings

@@ -90,7 +90,7 @@ public sealed class Broker : IBroker, IAsyncDisposable
             recovery);
         _gauges = new NodeGauges(self, logs, peers, metrics, env.Budget, threads, cluster, _describer, _reader, groupLags);
         var replicas = new ReplicaTicks(self, logs, peers, threads, _changes, cluster, hosting, renewal);
-        var moves = new MoveTicks(self, peers, threads, _changes, cluster, hosting, completed);
+        var moves = new MoveCompletionReporter(self, peers, threads, _changes, cluster, hosting, completed);
         var balance = new AutoBalance(self, threads, cluster, new ClusterSurvey(self, peers, cluster, loads), Moves);
         _ticks = new NodeTicks(
             self, peers, _changes, membership, recovery, _features, renewal, watches, _leaderships, moves, balance, replicas,
@@ -231,8 +231,8 @@ public sealed class Broker : IBroker, IAsyncDisposable
     public KnownPartition Find(TopicPartition partition) => _lookup.Find(partition);
 
     /// <inheritdoc/>
-    public ValueTask<bool> UntilLed(TopicPartition partition, int waitMs, CancellationToken cancellation) =>
-        _lookup.UntilLed(partition, waitMs, cancellation);
+    public ValueTask<bool> WaitForLeader(TopicPartition partition, int waitMs, CancellationToken cancellation) =>
+        _lookup.WaitForLeader(partition, waitMs, cancellation);
 
     /// <inheritdoc/>
     public ValueTask<Result<TableGetResult>> GetTable(TableGet request, CancellationToken cancellation) =>

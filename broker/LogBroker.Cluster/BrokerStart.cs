@@ -139,7 +139,10 @@ internal sealed class BrokerStart
             : new BrokerThreads(logs, settings.PartitionLoops);
         _owned.Push(new ThreadStopper(threads));
         DirectoryId disk = directory.Meta.DirectoryId;
-        var self = new LocalNode(deps.Time) { Settings = settings, Id = directory.Meta.NodeId, Directory = disk, Disk = disk, Log = log };
+        var self = new LocalNode(deps.Time)
+        {
+            Settings = settings, Id = directory.Meta.NodeId, Directory = disk, ReplicaDirectory = disk, Log = log,
+        };
         var cluster = new ClusterView();
         PeerRouter peers = CreatePeers(deps, directory, state, threads.HardStates, isNewDisk, nodes);
         var env = new ReplicaEnvironment(self, logs, threads, peers, metrics)

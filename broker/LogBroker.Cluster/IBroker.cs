@@ -56,7 +56,7 @@ public interface IBroker
     KnownPartition Find(TopicPartition partition);
 
     /// <summary>Waits for a partition hosted on this node to have a leader; false on timeout.</summary>
-    ValueTask<bool> UntilLed(TopicPartition partition, int waitMs, CancellationToken cancellation);
+    ValueTask<bool> WaitForLeader(TopicPartition partition, int waitMs, CancellationToken cancellation);
 
     /// <summary>Looks up the newest records for keys of a compacted partition in this replica's materialized table.</summary>
     ValueTask<Result<TableGetResult>> GetTable(TableGet request, CancellationToken cancellation);

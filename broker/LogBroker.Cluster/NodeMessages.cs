@@ -58,7 +58,7 @@ internal sealed class NodeMessages(
                 lags.OnEndOffsetsRequest(from.Node, request);
                 break;
             case PartitionEndsReport report:
-                lags.OnEndsResponse(from.Node, report);
+                lags.OnEndOffsetsResponse(from.Node, report);
                 break;
             case ForwardedRequest request:
                 calls.Handle(from.Node, request);

@@ -6,7 +6,8 @@ namespace LogBroker.Cluster;
 /// </summary>
 internal sealed class NodeTicks(
     LocalNode self, PeerRouter peers, ChangeLock changes, Membership membership, SurvivorRecovery recovery, ClusterFeatures features,
-    DiskRenewal renewal, TickWatches watches, Leaderships leaderships, MoveTicks moves, AutoBalance balance, ReplicaTicks replicas,
+    DiskRenewal renewal, TickWatches watches, Leaderships leaderships, MoveCompletionReporter moves, AutoBalance balance,
+    ReplicaTicks replicas,
     List<IReplicaPlugin> plugins, HealthMonitor health)
 {
     private const int SingleNodeTickMs = 100;
@@ -32,7 +33,7 @@ internal sealed class NodeTicks(
                 recovery.Tick();
                 features.Tick();
                 renewal.Tick();
-                peers.Tick(self.RunningMs);
+                peers.Tick(self.MonotonicMs);
                 watches.Tick();
                 leaderships.Tick();
                 moves.Tick();

@@ -49,7 +49,7 @@ internal sealed class ReplicaTicks(
     public void Maintain()
     {
         DropExpiredMappings();
-        long nowMs = self.RunningMs;
+        long nowMs = self.MonotonicMs;
         if (nowMs - _maintainedMs < self.Settings.RetentionCheckMs)
         {
             return;

@@ -33,10 +33,10 @@ internal sealed class Followers
     public IReadOnlyList<Progress> Peers => _peers;
 
     /// <summary>The number of the current leadership check (R22).</summary>
-    public long Round { get; private set; }
+    public long LeadershipCheck { get; private set; }
 
     /// <summary>The latest leadership check that a majority, including the leader, has echoed; 0 for none (R22).</summary>
-    public long ConfirmedRound => _next.Length == 0 ? ConfirmedBy(_old) : Math.Min(ConfirmedBy(_old), ConfirmedBy(_next));
+    public long ConfirmedCheck => _next.Length == 0 ? ConfirmedBy(_old) : Math.Min(ConfirmedBy(_old), ConfirmedBy(_next));
 
     /// <summary>The offset that a majority of each voter set has reached; null until they have the leader's marker (R12, R32).</summary>
     public Offset? QuorumOffset
@@ -64,7 +64,7 @@ internal sealed class Followers
             Offset greatest = Offset.Zero;
             foreach (Progress peer in _peers)
             {
-                greatest = peer.IsVoter && peer.IsReadmitted ? Offset.Max(greatest, peer.LogStart) : greatest;
+                greatest = peer.IsVoter && peer.HasVotingRights ? Offset.Max(greatest, peer.LogStart) : greatest;
             }
 
             return greatest;
@@ -78,23 +78,23 @@ internal sealed class Followers
     /// </summary>
     public void ContinueFrom(Followers previous)
     {
-        Round = previous.Round;
+        LeadershipCheck = previous.LeadershipCheck;
         foreach (Progress peer in previous._peers)
         {
-            if ((peer.IsVoter || peer.HasFetched) && Find(peer.Voter) is null)
+            if ((peer.IsVoter || peer.HasFetched) && Find(peer.Node) is null)
             {
-                _peers.Add(new Progress(peer.Voter) { IsVoter = false });
+                _peers.Add(new Progress(peer.Node) { IsVoter = false });
             }
         }
     }
 
-    public long BeginRound() => ++Round;
+    public long BeginLeadershipCheck() => ++LeadershipCheck;
 
     public Progress? Find(NodeId node)
     {
         foreach (Progress peer in _peers)
         {
-            if (peer.Voter == node)
+            if (peer.Node == node)
             {
                 return peer;
             }
@@ -127,7 +127,7 @@ internal sealed class Followers
         }
 
         bool isKnown = peer.HasFetched;
-        if (isKnown && (peer.IsFormer(from.Directory) || (peer.IsVoter && fetch.IsReadmitted)))
+        if (isKnown && (peer.IsFormer(from.Directory) || (peer.IsVoter && fetch.HasVotingRights)))
         {
             return null;
         }
@@ -137,9 +137,9 @@ internal sealed class Followers
             return null;
         }
 
-        if (!fetch.IsReadmitted)
+        if (!fetch.HasVotingRights)
         {
-            peer.AwaitReadmission(BeginRound(), highWatermark);
+            peer.AwaitReadmission(BeginLeadershipCheck(), highWatermark);
         }
 
         return peer;
@@ -189,13 +189,13 @@ internal sealed class Followers
 
     /// <summary>True when a majority has stored a log start at or after an offset; the leader's own is <paramref name="own"/>.</summary>
     public bool MajorityHasLogStart(Offset offset, Offset own) =>
-        HasMajorities(v => v == Self ? own >= offset : v.IsReadmitted && v.LogStart >= offset);
+        HasMajorities(v => v == Self ? own >= offset : v.HasVotingRights && v.LogStart >= offset);
 
     /// <summary>True when a replica without a vote may be readmitted: R24 for a voter, R37 for a learner.</summary>
     public bool IsReadmissionDue(Progress peer, Epoch epoch, Offset highWatermark, bool commitsBeforeFsync)
     {
         bool hasMarker = peer.Durable.Epoch == epoch; // S40
-        if (peer.IsReadmitted || !hasMarker)
+        if (peer.HasVotingRights || !hasMarker)
         {
             return false;
         }
@@ -211,11 +211,11 @@ internal sealed class Followers
     public List<NodeId> Successors(NodeId chosen) =>
     [
         .. _peers
-            .Where(p => p.IsVoter && p.IsReadmitted && (p.MatchOffset is not null || p.Voter == chosen))
+            .Where(p => p.IsVoter && p.HasVotingRights && (p.MatchOffset is not null || p.Node == chosen))
             .Where(p => chosen != NodeId.None || _old.Contains(p))
-            .OrderByDescending(p => p.Voter == chosen)
+            .OrderByDescending(p => p.Node == chosen)
             .ThenByDescending(p => p.Position)
-            .Select(p => p.Voter),
+            .Select(p => p.Node),
     ];
 
     /// <summary>
@@ -227,7 +227,7 @@ internal sealed class Followers
     {
         foreach (Progress voter in _peers)
         {
-            bool hasEchoed = voter.IsReadmitted && voter.EchoedRound >= peer.ReadmissionRound;
+            bool hasEchoed = voter.HasVotingRights && voter.EchoedCheck >= peer.ReadmissionCheck;
             if (voter.IsVoter && voter != peer && !hasEchoed)
             {
                 return false; // (a)
@@ -243,12 +243,12 @@ internal sealed class Followers
     /// </summary>
     private bool MayAdmitLearner(Progress learner, Offset replicated)
     {
-        bool isEchoed = ConfirmedRound >= learner.ReadmissionRound;
+        bool isEchoed = ConfirmedCheck >= learner.ReadmissionCheck;
         return isEchoed && replicated >= learner.CatchUpOffset;
     }
 
     private bool HasMajorities(Func<Progress, bool> has) =>
         _old.Count(has) >= Quorum.Majority(_old.Length) && (_next.Length == 0 || _next.Count(has) >= Quorum.Majority(_next.Length));
 
-    private long ConfirmedBy(Progress[] voters) => Quorum.MajorityRound(voters, Array.IndexOf(voters, Self), Round);
+    private long ConfirmedBy(Progress[] voters) => Quorum.MajorityCheck(voters, Array.IndexOf(voters, Self), LeadershipCheck);
 }

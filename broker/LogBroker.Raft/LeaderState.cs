@@ -65,17 +65,18 @@ internal sealed class LeaderState(RaftConfig config)
     public LeaderAction Tick(in RaftTick tick, VoterLists lists, Followers followers, bool mayRollBack)
     {
         _bumpWaitTicks = Math.Max(0, _bumpWaitTicks - 1);
-        if ((tick.ReachesOld(lists) && tick.ReachesNext(lists)) || (_checkRound > 0 && followers.ConfirmedRound >= _checkRound))
+        if ((tick.ReachesOldMajority(lists) && tick.ReachesNewMajority(lists))
+            || (_checkRound > 0 && followers.ConfirmedCheck >= _checkRound))
         {
             _noQuorumTicks = 0;
             _checkRound = 0;
         }
         else
         {
-            _checkRound = _checkRound > 0 ? _checkRound : followers.BeginRound(); // R7: so that an old echo proves nothing
+            _checkRound = _checkRound > 0 ? _checkRound : followers.BeginLeadershipCheck(); // R7: so that an old echo proves nothing
             if (++_noQuorumTicks >= config.ElectionTicksMin)
             {
-                return mayRollBack && tick.ReachesOld(lists) ? LeaderAction.RollBack : LeaderAction.Resign;
+                return mayRollBack && tick.ReachesOldMajority(lists) ? LeaderAction.RollBack : LeaderAction.Resign;
             }
         }
 

@@ -15,7 +15,7 @@ public sealed class Progress(NodeId voter)
     private bool _hasWaitedForWatermark;
 
     /// <summary>The node.</summary>
-    public NodeId Voter => voter;
+    public NodeId Node => voter;
 
     /// <summary>False for a learner, which is never counted (R25).</summary>
     public bool IsVoter { get; internal init; } = true;
@@ -24,7 +24,7 @@ public sealed class Progress(NodeId voter)
     public DirectoryId Directory { get; private set; }
 
     /// <summary>True if the peer reports that it has voting rights under this directory id (R23).</summary>
-    public bool IsReadmitted { get; private set; }
+    public bool HasVotingRights { get; private set; }
 
     /// <summary>The voter has all records before this offset; null until it is known to have the leader's marker (R11, R12).</summary>
     public Offset? MatchOffset { get; private set; }
@@ -33,7 +33,7 @@ public sealed class Progress(NodeId voter)
     public LogPosition Position { get; private set; }
 
     /// <summary>True if a fetch for log entries is parked, and no entries for its position are in flight.</summary>
-    public bool WantsItems { get; private set; }
+    public bool WantsEntries { get; private set; }
 
     /// <summary>The high watermark that it knows, or will know when the responses in flight arrive.</summary>
     public Offset SentHighWatermark { get; private set; }
@@ -45,10 +45,10 @@ public sealed class Progress(NodeId voter)
     public Offset LogStart { get; private set; }
 
     /// <summary>The number of the latest leadership check (Raft's ReadIndex) that the peer has echoed (R22).</summary>
-    public long EchoedRound { get; private set; }
+    public long EchoedCheck { get; private set; }
 
     /// <summary>The id of the reassignment that the replica reports it was created for (R38).</summary>
-    public long MadeFor { get; private set; } = VoterLists.NoChange;
+    public long ReassignmentId { get; private set; } = VoterLists.NoChange;
 
     /// <summary>True for a learner that has all that the leader had one election timeout ago (R38).</summary>
     public bool IsKeepingUp => Lag.Ticks != LearnerLag.TooFar;
@@ -62,7 +62,7 @@ public sealed class Progress(NodeId voter)
     internal Offset CatchUpOffset { get; private set; }
 
     /// <summary>The leadership check that it knows, or will know when the responses in flight arrive.</summary>
-    internal long SentRound { get; private set; }
+    internal long SentCheck { get; private set; }
 
     /// <summary>Its last fetch, while the leader could not yet validate it.</summary>
     internal FetchRequest? Unvalidated { get; set; }
@@ -77,13 +77,13 @@ public sealed class Progress(NodeId voter)
     internal LogPosition Durable { get; private set; }
 
     /// <summary>The leadership check that all others must have echoed before the peer regains voting rights (R24 a).</summary>
-    internal long ReadmissionRound { get; private set; }
+    internal long ReadmissionCheck { get; private set; }
 
     /// <summary>True if the peer was sent its voting rights since its last fetch.</summary>
     internal bool IsReadmissionSent { get; private set; }
 
     /// <summary>Raises <see cref="MatchOffset"/>; it never falls within an epoch and a directory id.</summary>
-    public void Count(Offset offset)
+    public void RaiseMatchOffset(Offset offset)
     {
         if (MatchOffset is not { } match || match < offset)
         {
@@ -110,12 +110,12 @@ public sealed class Progress(NodeId voter)
         }
 
         Directory = directory;
-        IsReadmitted = false;
+        HasVotingRights = false;
         MatchOffset = null;
         LogStart = Offset.Zero;
-        EchoedRound = 0;
-        ReadmissionRound = 0;
-        MadeFor = VoterLists.NoChange;
+        EchoedCheck = 0;
+        ReadmissionCheck = 0;
+        ReassignmentId = VoterLists.NoChange;
         Lag = new LearnerLag();
         Unpark();
         return true;
@@ -125,18 +125,18 @@ public sealed class Progress(NodeId voter)
     /// Sets the leadership check from which echoes count for its readmission. Only those echoes prove that the others have moved past
     /// everything that the lost data directory knew (R24).
     /// </summary>
-    internal void AwaitReadmission(long round, Offset highWatermark) => (ReadmissionRound, CatchUpOffset) = (round, highWatermark);
+    internal void AwaitReadmission(long round, Offset highWatermark) => (ReadmissionCheck, CatchUpOffset) = (round, highWatermark);
 
     /// <summary>Records the state reported by any fetch of this epoch, matching or not.</summary>
     internal void OnFetch(FetchRequest fetch)
     {
         HasFetched = true;
-        IsReadmitted |= fetch.IsReadmitted;
-        EchoedRound = Math.Max(EchoedRound, fetch.SeenRound);
-        MadeFor = Math.Max(MadeFor, fetch.MadeFor);
+        HasVotingRights |= fetch.HasVotingRights;
+        EchoedCheck = Math.Max(EchoedCheck, fetch.SeenLeadershipCheck);
+        ReassignmentId = Math.Max(ReassignmentId, fetch.ReassignmentId);
         IsReadmissionSent = false;
         Unvalidated = fetch;
-        _mayDefer = fetch.IsPatient;
+        _mayDefer = fetch.AcceptsDeferredWatermark;
     }
 
     /// <summary>True if a new high watermark needs its own response: immediately, or after a tick if it may be deferred (R13).</summary>
@@ -152,13 +152,13 @@ public sealed class Progress(NodeId voter)
     /// <summary>Parks a matching fetch. A report-only fetch at the same position keeps the request and in-flight state.</summary>
     internal void Park(FetchRequest fetch)
     {
-        if (fetch.WantsItems || !IsParked || fetch.Appended != Position)
+        if (fetch.WantsEntries || !IsParked || fetch.Appended != Position)
         {
-            WantsItems = fetch.WantsItems;
+            WantsEntries = fetch.WantsEntries;
             IsInFlight = false;
             SentHighWatermark = fetch.HighWatermark;
             SentLogStart = fetch.LogStart;
-            SentRound = fetch.SeenRound;
+            SentCheck = fetch.SeenLeadershipCheck;
         }
 
         SentLogStart = Offset.Max(SentLogStart, fetch.LogStart);
@@ -173,7 +173,7 @@ public sealed class Progress(NodeId voter)
     {
         IsParked = false;
         IsInFlight = false;
-        WantsItems = false;
+        WantsEntries = false;
         Unvalidated = null;
     }
 
@@ -183,9 +183,9 @@ public sealed class Progress(NodeId voter)
         SentHighWatermark = highWatermark;
         _hasWaitedForWatermark = false;
         SentLogStart = logStart;
-        SentRound = round;
+        SentCheck = round;
         IsReadmissionSent |= readmit;
-        WantsItems &= !withEntries;
+        WantsEntries &= !withEntries;
         IsInFlight |= withEntries;
     }
 }

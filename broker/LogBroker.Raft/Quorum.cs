@@ -49,7 +49,7 @@ public static class Quorum
     /// The latest leadership check that a majority has echoed (R22). The leader, at index <paramref name="self"/> or -1, counts as having
     /// echoed <paramref name="round"/>. A wiped voter's echo proves nothing, because the votes on its lost disk are unknown (R24).
     /// </summary>
-    public static long MajorityRound(IReadOnlyList<Progress> voters, int self, long round)
+    public static long MajorityCheck(IReadOnlyList<Progress> voters, int self, long round)
     {
         int majority = Majority(voters.Count);
         long confirmed = 0;
@@ -67,6 +67,6 @@ public static class Quorum
 
         return confirmed;
 
-        long EchoOf(int i) => i == self ? round : voters[i].IsReadmitted ? voters[i].EchoedRound : 0;
+        long EchoOf(int i) => i == self ? round : voters[i].HasVotingRights ? voters[i].EchoedCheck : 0;
     }
 }

@@ -7,8 +7,8 @@ namespace LogBroker.Raft;
 /// <param name="SelfDirectory">The directory id of this node's data directory.</param>
 /// <param name="Voters">The voters until a marker has voter sets (R31): distinct, at most <see cref="VotersMax"/>, preferred leader
 /// first.</param>
-/// <param name="IsReadmitted">False for a wiped or new replica until a leader grants it voting rights (R23, R37).</param>
-public sealed record RaftConfig(NodeId Self, DirectoryId SelfDirectory, IReadOnlyList<NodeId> Voters, bool IsReadmitted)
+/// <param name="HasVotingRights">False for a wiped or new replica until a leader grants it voting rights (R23, R37).</param>
+public sealed record RaftConfig(NodeId Self, DirectoryId SelfDirectory, IReadOnlyList<NodeId> Voters, bool HasVotingRights)
 {
     /// <summary>Maximum size of a voter set.</summary>
     public const int VotersMax = VoterLists.NodesMax;
@@ -29,7 +29,7 @@ public sealed record RaftConfig(NodeId Self, DirectoryId SelfDirectory, IReadOnl
     public int EpochBumpTicks { get; init; } = 1200;
 
     /// <summary>The id of the reassignment that this replica was created for (R37).</summary>
-    public long MadeFor { get; init; } = VoterLists.NoChange;
+    public long ReassignmentId { get; init; } = VoterLists.NoChange;
 
     /// <summary>The epoch of the recovery that made this replica a voter. It campaigns only once its log has that epoch (R47).</summary>
     public Epoch RecoveryEpoch { get; init; }

@@ -14,22 +14,22 @@ public sealed partial class RaftCore
     private Ballot _ballot;
 
     /// <summary>True while a leader campaigns for its next epoch. It is a candidate, but has not lost its leadership (R33).</summary>
-    public bool IsRenewing => Role == RaftRole.Candidate && _ballot.IsRenewal;
+    public bool IsRenewingEpoch => Role == RaftRole.Candidate && _ballot.IsRenewal;
 
     /// <summary>R34: true when the configuration is joint, and the old voter set alone may elect a leader for the next epoch.</summary>
-    public bool MayRollBack => Lists.IsJoint && (CommittedEpoch == Table.LastEpoch || Table.MayRollBack(HighWatermark));
+    public bool MayRollBack => VoterConfig.IsJoint && (CommittedEpoch == Epochs.LastEpoch || Epochs.MayRollBack(HighWatermark));
 
     // R4, R23, R35, R47: this voter has voting rights, and its log is neither being changed nor older than a recovery
-    private bool MayCampaign => IsVoter && IsReadmitted && !IsLogChanging && Table.LastEpoch >= _config.RecoveryEpoch;
+    private bool MayCampaign => IsVoter && HasVotingRights && !IsLogChanging && Epochs.LastEpoch >= _config.RecoveryEpoch;
 
     /// <summary>
     /// R33: a leader whose epoch marker (Raft's no-op entry) is committed campaigns for the next epoch, to start that epoch with different
     /// voter sets. They must include the leader. It keeps leading unless it fails to win exactly that epoch.
     /// </summary>
-    public void Renew(VoterLists lists)
+    public void RenewEpoch(VoterLists lists)
     {
         Invariant.Require(IsMarkerCommitted); // S29, S33
-        Invariant.Require(VoterSets.MayFollow(Lists, lists) && lists.Change >= Lists.Change); // S30
+        Invariant.Require(VoterSets.MayFollow(VoterConfig, lists) && lists.Change >= VoterConfig.Change); // S30
         Invariant.Require(lists.Contains(_config.Self)); // S38
         Campaign(Epoch.Next, lists);
     }
@@ -45,8 +45,8 @@ public sealed partial class RaftCore
             BecomeFollower(NodeId.None); // R6: this epoch is given up
         }
 
-        _isPreVoting = IsReadmitted;
-        _ballot = new Ballot(_config.Self, Lists, MayRollBackIn(Epoch.Next));
+        _isPreVoting = HasVotingRights;
+        _ballot = new Ballot(_config.Self, VoterConfig, MayRollBackIn(Epoch.Next));
         if (_mayRetrySoon)
         {
             _mayRetrySoon = false;
@@ -57,7 +57,7 @@ public sealed partial class RaftCore
             _timer.Restart();
         }
 
-        SendToVoters(new VoteRequest(Epoch.Next, AppendedPosition, IsPreVote: true, IsReadmitted));
+        SendToVoters(new VoteRequest(Epoch.Next, AppendedPosition, IsPreVote: true, HasVotingRights));
         CountPreVote(_config.Self, Epoch.Next);
     }
 
@@ -69,16 +69,16 @@ public sealed partial class RaftCore
     {
         Invariant.Require(MayCampaign);
         _leader.KnewHighWatermark = KnowsHighWatermark;
-        _ballot = new Ballot(_config.Self, Lists, MayRollBackIn(next)) { IsRenewal = IsLeader, Plan = plan };
+        _ballot = new Ballot(_config.Self, VoterConfig, MayRollBackIn(next)) { IsRenewal = IsLeader, Plan = plan };
         EnterEpoch(new HardState(next, _config.Self, _config.SelfDirectory));
         Role = RaftRole.Candidate;
         Leader = NodeId.None;
         _timer.Restart();
-        SendToVoters(new VoteRequest(Epoch, AppendedPosition, IsPreVote: false, IsReadmitted: true));
+        SendToVoters(new VoteRequest(Epoch, AppendedPosition, IsPreVote: false, HasVotingRights: true));
     }
 
     /// <summary>R34, S47: in a later epoch another leader may have completed the change already.</summary>
-    private bool MayRollBackIn(Epoch epoch) => epoch == Table.LastEpoch.Next && MayRollBack && Lists.Voters.Contains(_config.Self);
+    private bool MayRollBackIn(Epoch epoch) => epoch == Epochs.LastEpoch.Next && MayRollBack && VoterConfig.Voters.Contains(_config.Self);
 
     /// <summary>R2: the candidate's own vote counts once it is durable.</summary>
     private void CountVote(NodeId voter)

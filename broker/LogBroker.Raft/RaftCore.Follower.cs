@@ -27,7 +27,7 @@ public sealed partial class RaftCore
     private bool _isStoringReadmission;
 
     /// <summary>Set while no consumer reads from this follower, so its leader may defer high watermark updates (R13).</summary>
-    public bool IsPatient { get; set; }
+    public bool AcceptsDeferredWatermark { get; set; }
 
     /// <summary>
     /// True while the driver (the core's caller) changes the log. Until it reports completion, responses are ignored and no fetch is sent.
@@ -60,9 +60,9 @@ public sealed partial class RaftCore
             return false;
         }
 
-        if (result.Round > _seenRound)
+        if (result.LeadershipCheck > _seenRound)
         {
-            _seenRound = result.Round; // R22: even from a response that is dropped for its position
+            _seenRound = result.LeadershipCheck; // R22: even from a response that is dropped for its position
             _fetchDue = true;
         }
 
@@ -71,7 +71,7 @@ public sealed partial class RaftCore
             return false;
         }
 
-        bool matchesPosition = result.Echoed == AppendedPosition;
+        bool matchesPosition = result.RequestedPosition == AppendedPosition;
         if (!matchesPosition)
         {
             // R16, S13: epoch and offset must match. Refetch unless an in-flight response comes first, so duplicates do not multiply.
@@ -95,14 +95,14 @@ public sealed partial class RaftCore
         foreach (EpochRow marker in markers)
         {
             Invariant.Require(marker.Epoch <= Epoch && marker.Start >= before.Offset && marker.Start <= end); // R10: no later epoch, no gap
-            Table.Append(marker);
+            Epochs.Append(marker);
             UpdateVoters();
         }
 
         Invariant.RequireAtMost(End, end);
         End = end;
         RaiseHighWatermark(Offset.Min(result.HighWatermark, End)); // R13: capped at the local log end
-        HasAllCommitted = HighWatermark == result.HighWatermark && Table.LastEpoch == Epoch && HighWatermark >= Table.LastStart;
+        HasAllCommitted = HighWatermark == result.HighWatermark && Epochs.LastEpoch == Epoch && HighWatermark >= Epochs.LastStart;
         _requestsWatermark &= !HasAllCommitted;
         _fetchDue |= AppendedPosition != before;
         if (isRefused)
@@ -121,7 +121,7 @@ public sealed partial class RaftCore
         Invariant.RequireAtMost(HighWatermark, appended.Offset);
         Invariant.RequireAtMost(durable, appended);
         _truncation = null;
-        Table.Truncate(appended);
+        Epochs.Truncate(appended);
         UpdateVoters();
         End = appended.Offset;
         Durable = durable;
@@ -133,7 +133,7 @@ public sealed partial class RaftCore
     public void ResetDone(LogPosition start)
     {
         Invariant.Require(_reset?.Position == start);
-        Table.Reset(_reset!.Value); // S17, S18: the position is the pair
+        Epochs.Reset(_reset!.Value); // S17, S18: the position is the pair
         _reset = null;
         UpdateVoters();
         LogStart = start.Offset;
@@ -144,10 +144,10 @@ public sealed partial class RaftCore
         Refetch();
     }
 
-    /// <summary>A <see cref="RaftReady.StoreReadmitted"/> is durable: from now on this replica votes and counts (R24).</summary>
+    /// <summary>A <see cref="RaftReady.StoreVotingRights"/> is durable: from now on this replica votes and counts (R24).</summary>
     public void ReadmissionStored()
     {
-        IsReadmitted = true;
+        HasVotingRights = true;
         _isStoringReadmission = false;
         _fetchDue = true;
     }
@@ -190,7 +190,7 @@ public sealed partial class RaftCore
 
     private bool ApplyFetchResult(FetchResult result)
     {
-        if (result.Readmit && !IsReadmitted && !_isStoringReadmission)
+        if (result.Readmit && !HasVotingRights && !_isStoringReadmission)
         {
             _isStoringReadmission = true;
             _storeReadmittedNext = true;
@@ -208,7 +208,7 @@ public sealed partial class RaftCore
                 // R26: the reset moves forward, to the high watermark or beyond.
                 Invariant.RequireAtMost(HighWatermark, result.Target.Offset);
                 Invariant.Require(result.Target > AppendedPosition);
-                _reset = new EpochRow(result.Target.Epoch, result.Target.Offset) { Lists = result.TargetLists };
+                _reset = new EpochRow(result.Target.Epoch, result.Target.Offset) { Lists = result.TargetVoters };
                 _resetNext = _reset;
                 return false;
             default:
@@ -227,8 +227,8 @@ public sealed partial class RaftCore
             return;
         }
 
-        Invariant.RequireAtMost(Table.First.Epoch, target.Epoch);
-        LogPosition newEnd = Table.TruncationPoint(target.Epoch, target.Offset, End);
+        Invariant.RequireAtMost(Epochs.First.Epoch, target.Epoch);
+        LogPosition newEnd = Epochs.TruncationPoint(target.Epoch, target.Offset, End);
         if (newEnd.Offset < HighWatermark)
         {
             Invariant.Require(
@@ -245,9 +245,9 @@ public sealed partial class RaftCore
 
     /// <summary>True when truncating there would remove committed records, or reach before the first segment.</summary>
     private bool IsCommittedAfter(LogPosition target) =>
-        target.Epoch < Table.First.Epoch
-        || target.Offset < Table.First.Start
-        || Table.TruncationPoint(target.Epoch, target.Offset, End).Offset < HighWatermark;
+        target.Epoch < Epochs.First.Epoch
+        || target.Offset < Epochs.First.Start
+        || Epochs.TruncationPoint(target.Epoch, target.Offset, End).Offset < HighWatermark;
 
     /// <summary>Abandons the log: other replicas lost memory-only commits in a power failure, and the leader's log wins.</summary>
     private void AbandonLog()
@@ -360,10 +360,10 @@ public sealed partial class RaftCore
         _requestedAt = wantsItems ? AppendedPosition : _requestedAt;
         _fetchDue = false;
         Offset known = _requestsWatermark ? LogStart : HighWatermark; // the leader sends only a high watermark above this
-        Send(Leader, new FetchRequest(Epoch, AppendedPosition, Durable, known, _seenRound, IsReadmitted, wantsItems, LogStart)
+        Send(Leader, new FetchRequest(Epoch, AppendedPosition, Durable, known, _seenRound, HasVotingRights, wantsItems, LogStart)
         {
-            MadeFor = _reassignmentId,
-            IsPatient = IsPatient,
+            ReassignmentId = _reassignmentId,
+            AcceptsDeferredWatermark = AcceptsDeferredWatermark,
         });
     }
 }

@@ -13,7 +13,7 @@ public sealed partial class RaftCore
     public bool IsLeader => Role == RaftRole.Leader;
 
     /// <summary>True when it leads, or is a leader campaigning for its next epoch (R33).</summary>
-    public bool HoldsLeadership => IsLeader || IsRenewing;
+    public bool HoldsLeadership => IsLeader || IsRenewingEpoch;
 
     /// <summary>The newest epoch whose marker this replica has committed as its leader, since it was started.</summary>
     public Epoch CommittedEpoch { get; private set; }
@@ -25,21 +25,21 @@ public sealed partial class RaftCore
     /// True when the leader may accept appends and serve fetches: its epoch marker is in the log (R8). A sole voter's marker must also be
     /// durable, or an epoch that clients or peers have seen could be reused after a loss of the state store (R30, R40, S28, S44).
     /// </summary>
-    public bool MayServe => IsLeader && Table.LastEpoch == Epoch && (!_leader.MustFlushFirst || Durable.Epoch == Epoch);
+    public bool MayServe => IsLeader && Epochs.LastEpoch == Epoch && (!_leader.MustFlushFirst || Durable.Epoch == Epoch);
 
     /// <summary>
     /// True when the high watermark has reached the start of the leader's epoch. Before that it may be below what an earlier leader showed,
     /// so requests for "latest" and for offsets beyond it are not served (R29). A leader that moves straight to its own next epoch still
     /// knows the high watermark (R33).
     /// </summary>
-    public bool KnowsHighWatermark => MayServe && (HighWatermark >= Table.LastStart || _leader.KnewHighWatermark);
+    public bool KnowsHighWatermark => MayServe && (HighWatermark >= Epochs.LastStart || _leader.KnewHighWatermark);
 
     /// <summary>The epoch marker of a <see cref="RaftReady"/> is in the log (R8).</summary>
     public void MarkerAppended(EpochRow marker)
     {
         Invariant.Require(IsLeader && marker.Epoch == Epoch && marker.Start == End);
         Invariant.Require(_persisted.Epoch >= marker.Epoch); // R2: an epoch is stored before its marker is written
-        Table.Append(marker);
+        Epochs.Append(marker);
         UpdateVoters();
         CountSelf();
         StartServing();
@@ -56,10 +56,10 @@ public sealed partial class RaftCore
 
     private void BecomeLeader()
     {
-        VoterLists? markerVoters = _ballot.MarkerVoters(Table.LastVoters);
-        VoterLists lists = markerVoters ?? Lists;
+        VoterLists? markerVoters = _ballot.MarkerVoters(Epochs.LastVoters);
+        VoterLists lists = markerVoters ?? VoterConfig;
         var followers = new Followers(_config.Self, lists); // R8, S15: match offsets are reset at each election
-        var state = new LeaderState(_config) { MustFlushFirst = Lists.IsOnly(_config.Self) || lists.IsOnly(_config.Self) };
+        var state = new LeaderState(_config) { MustFlushFirst = VoterConfig.IsOnly(_config.Self) || lists.IsOnly(_config.Self) };
         if (_ballot.IsRenewal)
         {
             followers.ContinueFrom(_followers);
@@ -87,7 +87,7 @@ public sealed partial class RaftCore
         {
             if ((Peers[i].IsVoter || toLearners) && !Peers[i].HasFetched)
             {
-                Send(Peers[i].Voter, new BeginEpoch(Epoch));
+                Send(Peers[i].Node, new BeginEpoch(Epoch));
             }
         }
     }
@@ -103,7 +103,7 @@ public sealed partial class RaftCore
             return;
         }
 
-        _followers.Self.Count(CommitsBeforeFsync ? End : Durable.Offset);
+        _followers.Self.RaiseMatchOffset(CommitsBeforeFsync ? End : Durable.Offset);
         AdvanceHighWatermark();
     }
 
@@ -111,7 +111,7 @@ public sealed partial class RaftCore
     /// R11: a voter counts by its durable offset, provided that this epoch's marker is durable there. An offset alone proves nothing,
     /// because a marker occupies no offset (S2, S3, S4). For a learner, the same position measures its lag (R38).
     /// </summary>
-    private void CountPeer(Progress peer, FetchRequest fetch)
+    private void UpdatePeerProgress(Progress peer, FetchRequest fetch)
     {
         Epoch durableEpoch = fetch.Durable.Epoch;
         Offset count = CommitsBeforeFsync ? fetch.Appended.Offset : fetch.Durable.Offset;
@@ -119,9 +119,9 @@ public sealed partial class RaftCore
         {
             peer.Lag.Report(new LogPosition(durableEpoch, count), AppendedPosition);
         }
-        else if (peer.IsReadmitted && fetch.IsReadmitted && durableEpoch == Epoch)
+        else if (peer.HasVotingRights && fetch.HasVotingRights && durableEpoch == Epoch)
         {
-            peer.Count(count);
+            peer.RaiseMatchOffset(count);
             AdvanceHighWatermark();
         }
     }

@@ -9,7 +9,7 @@ public sealed partial class RaftCore
     private EndEpoch? _resignation;
 
     /// <summary>A voter with voting rights that has this leader's whole log on disk, and so can take over at once (R18); or none.</summary>
-    public NodeId CaughtUpPeer => Peers.FirstOrDefault(IsCaughtUp)?.Voter ?? NodeId.None;
+    public NodeId CaughtUpPeer => Peers.FirstOrDefault(IsCaughtUp)?.Node ?? NodeId.None;
 
     /// <summary>True when this voter has this leader's whole log on disk (R18).</summary>
     public bool IsCaughtUp(NodeId node) => FindPeer(node) is { } peer && IsCaughtUp(peer);
@@ -35,7 +35,7 @@ public sealed partial class RaftCore
         BecomeFollower(NodeId.None);
     }
 
-    private bool IsCaughtUp(Progress peer) => peer.IsVoter && peer.IsReadmitted && peer.MatchOffset == End;
+    private bool IsCaughtUp(Progress peer) => peer.IsVoter && peer.HasVotingRights && peer.MatchOffset == End;
 
     /// <summary>R18: the first successor campaigns at once, without a pre-vote; the others follow in turn.</summary>
     private void ReceiveEndEpoch(NodeId from, EndEpoch end)
@@ -51,7 +51,7 @@ public sealed partial class RaftCore
             return; // a duplicate
         }
 
-        if (Table.LastEpoch == Epoch && !IsLogChanging)
+        if (Epochs.LastEpoch == Epoch && !IsLogChanging)
         {
             RaiseHighWatermark(Offset.Min(end.HighWatermark, End)); // R13: with this epoch's marker, the log is a prefix of the leader's
         }
@@ -64,7 +64,7 @@ public sealed partial class RaftCore
         }
         else
         {
-            CampaignStaggered(end.Successors.Count > 0 ? end.Successors : Lists.All, except: from);
+            CampaignStaggered(end.Successors.Count > 0 ? end.Successors : VoterConfig.All, except: from);
         }
     }
 }

@@ -84,7 +84,7 @@ public sealed partial class RaftCore
 
     /// <summary>R35: only a voter, a leader or a candidate can raise the epoch. A learner cannot depose a leader (R41).</summary>
     private bool MayRaiseEpoch(NodeId from, RaftMessage message) =>
-        Lists.Contains(from) || from == Leader || message is VoteRequest or BeginEpoch or EndEpoch;
+        VoterConfig.Contains(from) || from == Leader || message is VoteRequest or BeginEpoch or EndEpoch;
 
     private bool IsImplausible(Epoch epoch)
     {

@@ -12,17 +12,17 @@ public sealed partial class RaftCore
     public IReadOnlyList<Progress> Peers => IsLeader ? _followers.Peers : [];
 
     /// <summary>The latest leadership check of this epoch echoed by a majority, including the leader; 0 for none (R22).</summary>
-    public long ConfirmedRound => IsLeader ? _followers.ConfirmedRound : 0;
+    public long ConfirmedCheck => IsLeader ? _followers.ConfirmedCheck : 0;
 
     /// <summary>
-    /// Starts a leadership check (Raft's ReadIndex). Once <see cref="ConfirmedRound"/> reaches it, this replica was still the leader after
+    /// Starts a leadership check (Raft's ReadIndex). Once <see cref="ConfirmedCheck"/> reaches it, this replica was still the leader after
     /// the call (R22). Call only on a leader, which may be campaigning for its next epoch to change the voters (R33). Check numbers
     /// continue into that epoch.
     /// </summary>
-    public long BeginRound()
+    public long BeginLeadershipCheck()
     {
         Invariant.Require(HoldsLeadership);
-        return _followers.BeginRound();
+        return _followers.BeginLeadershipCheck();
     }
 
     /// <summary>
@@ -30,8 +30,8 @@ public sealed partial class RaftCore
     /// by at most this many ticks. A lag above one election timeout never qualifies.
     /// </summary>
     public bool IsReady(NodeId node, long change, int ticksMax) =>
-        FindPeer(node) is { IsReadmitted: true, IsParked: true, IsKeepingUp: true } learner
-        && learner.MadeFor >= change
+        FindPeer(node) is { HasVotingRights: true, IsParked: true, IsKeepingUp: true } learner
+        && learner.ReassignmentId >= change
         && learner.Lag.Ticks <= ticksMax;
 
     /// <summary>The progress of a peer; null if it is unknown, or this replica does not lead.</summary>
@@ -48,13 +48,13 @@ public sealed partial class RaftCore
             return false;
         }
 
-        if (_followers.Round > peer.SentRound)
+        if (_followers.LeadershipCheck > peer.SentCheck)
         {
             return true;
         }
 
         return !peer.IsInFlight
-            && ((peer.WantsItems && peer.Position < AppendedPosition)
+            && ((peer.WantsEntries && peer.Position < AppendedPosition)
                 || peer.IsWatermarkDue(HighWatermark)
                 || IsLogStartNew(peer)
                 || (mayReadmit && MustSendReadmission(peer)));
@@ -88,7 +88,7 @@ public sealed partial class RaftCore
         bool readmit = mayReadmit && outcome == FetchOutcome.Items && IsReadmissionDue(peer);
         if (outcome == FetchOutcome.Items)
         {
-            peer.OnResponseSent(withEntries, HighWatermark, LogStart, _followers.Round, readmit);
+            peer.OnResponseSent(withEntries, HighWatermark, LogStart, _followers.LeadershipCheck, readmit);
         }
 
         FetchResult result = Result(outcome, peer.Position, peer.Directory, target, readmit);
@@ -115,7 +115,8 @@ public sealed partial class RaftCore
             return;
         }
 
-        if (fetch.Durable > fetch.Appended || fetch.SeenRound > _followers.Round || fetch.LogStart > fetch.Durable.Offset)
+        if (fetch.Durable > fetch.Appended || fetch.SeenLeadershipCheck > _followers.LeadershipCheck
+            || fetch.LogStart > fetch.Durable.Offset)
         {
             Violations++;
             return;
@@ -151,17 +152,17 @@ public sealed partial class RaftCore
         if (outcome == FetchOutcome.Items)
         {
             peer.Park(fetch);
-            CountPeer(peer, fetch);
+            UpdatePeerProgress(peer, fetch);
             return;
         }
 
         // R11: a follower that has this epoch's marker (Raft's no-op entry) on disk cannot diverge, so this is a protocol violation.
         Violations += outcome == FetchOutcome.Diverging && fetch.Durable.Epoch == Epoch ? 1 : 0;
         peer.Unpark();
-        Send(peer.Voter, Result(outcome, fetch.Appended, peer.Directory, target, readmit: false));
+        Send(peer.Node, Result(outcome, fetch.Appended, peer.Directory, target, readmit: false));
     }
 
-    private FetchOutcome Validate(LogPosition position, out LogPosition target) => Table.Validate(position, _batchStart, End, out target);
+    private FetchOutcome Validate(LogPosition position, out LogPosition target) => Epochs.Validate(position, _batchStart, End, out target);
 
     /// <summary>The log start moved: peers whose parked fetch is before it are reset (R15 d).</summary>
     private void ResetPeersLeftBehind()
@@ -171,7 +172,7 @@ public sealed partial class RaftCore
             Progress peer = Peers[i];
             if (peer.IsParked && !peer.IsInFlight && Validate(peer.Position, out _) != FetchOutcome.Items)
             {
-                Send(peer.Voter, Respond(peer, withEntries: false));
+                Send(peer.Node, Respond(peer, withEntries: false));
             }
         }
     }
@@ -183,8 +184,8 @@ public sealed partial class RaftCore
 
     private FetchResult Result(
         FetchOutcome outcome, LogPosition echoed, DirectoryId requester, LogPosition target, bool readmit) => new(
-            Epoch, outcome, echoed, requester, target, _followers.Round, HighWatermark, LogStart, readmit, Leader)
+            Epoch, outcome, echoed, requester, target, _followers.LeadershipCheck, HighWatermark, LogStart, readmit, Leader)
         {
-            TargetLists = outcome == FetchOutcome.Reset ? Table.VotersOf(target.Epoch) : null, // R31
+            TargetVoters = outcome == FetchOutcome.Reset ? Epochs.VotersOf(target.Epoch) : null, // R31
         };
 }

@@ -19,7 +19,7 @@ public sealed partial class RaftCore
         {
             if (IsLeader)
             {
-                return Lists.IsJoint || _leader.NeedsTick || _followers.NeedsTick(AppendedPosition, HighWatermark);
+                return VoterConfig.IsJoint || _leader.NeedsTick || _followers.NeedsTick(AppendedPosition, HighWatermark);
             }
 
             bool isIdle = Leader != NodeId.None && _isLeaderReachable && !_timer.IsRunning && !_isPreVoting;
@@ -50,7 +50,7 @@ public sealed partial class RaftCore
             _timer.Stop();
             _isPreVoting = false;
         }
-        else if (Lists.IsOnly(_config.Self))
+        else if (VoterConfig.IsOnly(_config.Self))
         {
             if (MayCampaign && Role == RaftRole.Follower)
             {
@@ -59,7 +59,7 @@ public sealed partial class RaftCore
         }
         else if (Role == RaftRole.Candidate && _ballot.IsWonByOldSet)
         {
-            if (!tick.ReachesNext(Lists) || _timer.Tick())
+            if (!tick.ReachesNewMajority(VoterConfig) || _timer.Tick())
             {
                 BecomeLeader();
             }
@@ -83,7 +83,7 @@ public sealed partial class RaftCore
 
         BecomeFollower(NodeId.None);
         _goneLeader = node;
-        CampaignStaggered(Lists.All, except: node);
+        CampaignStaggered(VoterConfig.All, except: node);
     }
 
     /// <summary>
@@ -94,7 +94,7 @@ public sealed partial class RaftCore
     {
         if (Role == RaftRole.Follower && Epoch == Epoch.None && Leader == NodeId.None)
         {
-            CampaignStaggered(Lists.All, except: NodeId.None);
+            CampaignStaggered(VoterConfig.All, except: NodeId.None);
         }
     }
 
@@ -127,10 +127,10 @@ public sealed partial class RaftCore
     private void TickLeader(in RaftTick tick)
     {
         _followers.Tick(AppendedPosition, HighWatermark, _config.ElectionTicksMin);
-        switch (_leader.Tick(tick, Lists, _followers, mayRollBack: Table.LastEpoch == Epoch && MayRollBack))
+        switch (_leader.Tick(tick, VoterConfig, _followers, mayRollBack: Epochs.LastEpoch == Epoch && MayRollBack))
         {
             case LeaderAction.RollBack when MayRollBackIn(Epoch.Next):
-                Campaign(Epoch.Next, Lists with { Next = [] });
+                Campaign(Epoch.Next, VoterConfig with { Next = [] });
                 break;
             case LeaderAction.RollBack or LeaderAction.Resign:
                 Resign(); // a voter of the old set rolls the change back

@@ -21,7 +21,7 @@ public sealed partial class RaftCore
             _isPreVoting = false;
             _timer.Restart();
         }
-        else if (!isGranted && !IsUpToDate(request.Appended) && KnownLeader == NodeId.None && MayCampaign && !IsRenewing)
+        else if (!isGranted && !IsUpToDate(request.Appended) && KnownLeader == NodeId.None && MayCampaign && !IsRenewingEpoch)
         {
             _timer.Shorten(1); // a candidate needs this log, or a longer one
         }
@@ -30,7 +30,7 @@ public sealed partial class RaftCore
     }
 
     /// <summary>R23: a wiped replica neither votes nor agrees to a pre-vote.</summary>
-    private bool MayVote => IsReadmitted;
+    private bool MayVote => HasVotingRights;
 
     /// <summary>R3: true when a candidate with this position has everything that this log has.</summary>
     private bool IsUpToDate(LogPosition candidate) => candidate >= AppendedPosition;
@@ -41,7 +41,7 @@ public sealed partial class RaftCore
     /// </summary>
     private bool Grants(in RaftSender from, VoteRequest request)
     {
-        if (!MayVote || !request.IsReadmitted || request.Epoch != Epoch || Leader != NodeId.None)
+        if (!MayVote || !request.HasVotingRights || request.Epoch != Epoch || Leader != NodeId.None)
         {
             return false;
         }
@@ -53,6 +53,6 @@ public sealed partial class RaftCore
 
     /// <summary>R5: the pre-vote. Same log comparison, but a leader refuses, and so does a replica with a reachable leader.</summary>
     private bool WouldGrant(VoteRequest request) =>
-        MayVote && request.IsReadmitted && request.Epoch > Epoch && IsUpToDate(request.Appended)
-        && KnownLeader == NodeId.None && !IsRenewing;
+        MayVote && request.HasVotingRights && request.Epoch > Epoch && IsUpToDate(request.Appended)
+        && KnownLeader == NodeId.None && !IsRenewingEpoch;
 }

@@ -38,24 +38,24 @@ public sealed partial class RaftCore
         Invariant.Require(config.Voters.Count > 0);
         Invariant.RequireAtMost(config.Voters.Count, RaftConfig.VotersMax);
         _config = config;
-        IsReadmitted = config.IsReadmitted;
+        HasVotingRights = config.HasVotingRights;
         _timer = new ElectionTimer(config.Seed, config.ElectionTicksMin, config.ElectionTicksMax);
-        _reassignmentId = config.MadeFor;
-        Table = new EpochTable(recovered.Markers);
-        Lists = Table.LastVoters ?? VoterLists.Of(config.Voters);
-        _ballot = new Ballot(config.Self, Lists, mayRollBack: false);
-        _followers = new Followers(config.Self, Lists);
+        _reassignmentId = config.ReassignmentId;
+        Epochs = new EpochTable(recovered.Markers);
+        VoterConfig = Epochs.LastVoters ?? VoterLists.Of(config.Voters);
+        _ballot = new Ballot(config.Self, VoterConfig, mayRollBack: false);
+        _followers = new Followers(config.Self, VoterConfig);
         _leader = new LeaderState(config);
-        Invariant.RequireAtMost(Table.LastStart, recovered.End);
+        Invariant.RequireAtMost(Epochs.LastStart, recovered.End);
         End = recovered.End;
         LogStart = recovered.LogStart;
         _batchStart = recovered.BatchStart ?? LogStart;
         Durable = AppendedPosition; // R20 (4): recovery has flushed what it kept
         HighWatermark = Offset.Max(LogStart, Offset.Min(recovered.HighWatermarkCheckpoint, End)); // R20 (5), S22
-        HardState = InitialHardState(recovered, Table.LastEpoch);
+        HardState = InitialHardState(recovered, Epochs.LastEpoch);
         _persisted = HardState;
         _published = (Role, Leader, Epoch);
-        Invariant.RequireAtMost(Table.LastEpoch, HardState.Epoch); // R20 (2): no marker is newer than what was stored
+        Invariant.RequireAtMost(Epochs.LastEpoch, HardState.Epoch); // R20 (2): no marker is newer than what was stored
         RequireBoundsOrdered();
     }
 
@@ -72,13 +72,13 @@ public sealed partial class RaftCore
     public Epoch Epoch => HardState.Epoch;
 
     /// <summary>The epoch markers of the log.</summary>
-    public EpochTable Table { get; }
+    public EpochTable Epochs { get; }
 
     /// <summary>The voter sets of this log's last marker, committed or not (R31). The same object until a marker changes them.</summary>
-    public VoterLists Lists { get; private set; }
+    public VoterLists VoterConfig { get; private set; }
 
     /// <summary>True when this replica is in one of its voter sets; else it is a learner, as far as it knows.</summary>
-    public bool IsVoter => Lists.Contains(_config.Self);
+    public bool IsVoter => VoterConfig.Contains(_config.Self);
 
     /// <summary>First offset kept.</summary>
     public Offset LogStart { get; private set; }
@@ -87,7 +87,7 @@ public sealed partial class RaftCore
     public Offset End { get; private set; }
 
     /// <summary>The position after all appended log entries.</summary>
-    public LogPosition AppendedPosition => new(Table.LastEpoch, End);
+    public LogPosition AppendedPosition => new(Epochs.LastEpoch, End);
 
     /// <summary>The position after the log entries that are known to be flushed.</summary>
     public LogPosition Durable { get; private set; }
@@ -110,7 +110,7 @@ public sealed partial class RaftCore
     /// <summary>
     /// False for a wiped or new replica until its leader has granted it voting rights, and they are stored (R23, R24, R37).
     /// </summary>
-    public bool IsReadmitted { get; private set; }
+    public bool HasVotingRights { get; private set; }
 
     /// <summary>Messages that were ignored because their epoch is implausibly far ahead: their sender is faulty.</summary>
     public long ImplausibleEpochs { get; private set; }
@@ -134,7 +134,7 @@ public sealed partial class RaftCore
             Reset = _resetNext?.Position,
             ResetVoters = _resetNext?.Lists,
             AbandonLog = _abandonNext,
-            StoreReadmitted = _storeReadmittedNext,
+            StoreVotingRights = _storeReadmittedNext,
             LeaderChanged = _published != (Role, Leader, Epoch),
         };
         _persistNext = null;
@@ -168,7 +168,7 @@ public sealed partial class RaftCore
         Invariant.RequireAtMost(position, AppendedPosition);
         if (position > Durable)
         {
-            Invariant.Require(Table.IsPrefix(position, End)); // the driver does not report a flush that a truncation overtook
+            Invariant.Require(Epochs.IsPrefix(position, End)); // the driver does not report a flush that a truncation overtook
             bool couldServe = MayServe;
             Durable = position;
             _fetchDue |= Role == RaftRole.Follower; // report it to the leader
@@ -194,7 +194,7 @@ public sealed partial class RaftCore
     public LogPosition LogStartFor(Offset wanted)
     {
         Offset start = Offset.Min(wanted, Offset.Min(HighWatermark, Durable.Offset));
-        return Table.StartPosition(Offset.Max(start, LogStart));
+        return Epochs.StartPosition(Offset.Max(start, LogStart));
     }
 
     /// <summary>The log start is stored (R26).</summary>
@@ -209,7 +209,7 @@ public sealed partial class RaftCore
         LogStart = start.Offset;
         _batchStart = batchStart ?? LogStart;
         Invariant.RequireAtMost(_batchStart, LogStart);
-        Table.DropBefore(firstMarker);
+        Epochs.DropBefore(firstMarker);
         RequireBoundsOrdered();
         ResetPeersLeftBehind();
     }
@@ -222,7 +222,7 @@ public sealed partial class RaftCore
         }
 
         // R30, R40: a sole voter that lost its state store continues above every epoch in its log; R23 otherwise.
-        Epoch epoch = IsReadmitted && Lists.IsOnly(_config.Self) && lastEpoch > Epoch.None ? lastEpoch.Next : lastEpoch;
+        Epoch epoch = HasVotingRights && VoterConfig.IsOnly(_config.Self) && lastEpoch > Epoch.None ? lastEpoch.Next : lastEpoch;
         return new HardState(epoch, NodeId.None, default);
     }
 
@@ -231,7 +231,7 @@ public sealed partial class RaftCore
 
     private void SendToVoters(RaftMessage message)
     {
-        foreach (NodeId voter in Lists.All.Where(v => v != _config.Self))
+        foreach (NodeId voter in VoterConfig.All.Where(v => v != _config.Self))
         {
             Send(voter, message);
         }
@@ -240,10 +240,10 @@ public sealed partial class RaftCore
     /// <summary>R31: updates the voter sets after markers were added or removed.</summary>
     private void UpdateVoters()
     {
-        VoterLists lists = Table.LastVoters ?? VoterLists.Of(_config.Voters);
-        if (lists != Lists)
+        VoterLists lists = Epochs.LastVoters ?? VoterLists.Of(_config.Voters);
+        if (lists != VoterConfig)
         {
-            Lists = lists;
+            VoterConfig = lists;
             _isPreVoting = false;
         }
     }

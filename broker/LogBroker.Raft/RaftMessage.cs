@@ -16,8 +16,8 @@ public abstract record RaftMessage(Epoch Epoch);
 /// <param name="Epoch">The epoch to lead.</param>
 /// <param name="Appended">The candidate's appended position.</param>
 /// <param name="IsPreVote">True for a pre-vote, which changes no epoch and no vote.</param>
-/// <param name="IsReadmitted">True if the candidate has voting rights; otherwise it gets no vote (R3).</param>
-public sealed record VoteRequest(Epoch Epoch, LogPosition Appended, bool IsPreVote, bool IsReadmitted) : RaftMessage(Epoch);
+/// <param name="HasVotingRights">True if the candidate has voting rights; otherwise it gets no vote (R3).</param>
+public sealed record VoteRequest(Epoch Epoch, LogPosition Appended, bool IsPreVote, bool HasVotingRights) : RaftMessage(Epoch);
 
 /// <summary>The response to a <see cref="VoteRequest"/>.</summary>
 /// <param name="Epoch">The epoch of the voter.</param>
@@ -37,25 +37,25 @@ public sealed record BeginEpoch(Epoch Epoch) : RaftMessage(Epoch);
 /// <param name="Appended">Its appended position.</param>
 /// <param name="Durable">The position up to which its log is on disk; at most the appended position.</param>
 /// <param name="HighWatermark">The high watermark it knows.</param>
-/// <param name="SeenRound">The latest leadership check (Raft's ReadIndex) that it has seen in this epoch (R22).</param>
-/// <param name="IsReadmitted">False while it has no voting rights, because it is new or lost its data (R23).</param>
-/// <param name="WantsItems">False for a report only: entries for this position are in flight, or cannot be appended now.</param>
+/// <param name="SeenLeadershipCheck">The latest leadership check (Raft's ReadIndex) that it has seen in this epoch (R22).</param>
+/// <param name="HasVotingRights">False while it has no voting rights, because it is new or lost its data (R23).</param>
+/// <param name="WantsEntries">False for a report only: entries for this position are in flight, or cannot be appended now.</param>
 /// <param name="LogStart">First offset it keeps; 0 also if not sent.</param>
 public sealed record FetchRequest(
     Epoch Epoch,
     LogPosition Appended,
     LogPosition Durable,
     Offset HighWatermark,
-    long SeenRound,
-    bool IsReadmitted,
-    bool WantsItems,
+    long SeenLeadershipCheck,
+    bool HasVotingRights,
+    bool WantsEntries,
     Offset LogStart = default) : RaftMessage(Epoch)
 {
     /// <summary>The id of the reassignment that the replica was created for (R37, R38).</summary>
-    public long MadeFor { get; init; } = VoterLists.NoChange;
+    public long ReassignmentId { get; init; } = VoterLists.NoChange;
 
     /// <summary>True when a new high watermark may wait for the next log entries, or the next tick (R13).</summary>
-    public bool IsPatient { get; init; }
+    public bool AcceptsDeferredWatermark { get; init; }
 }
 
 /// <summary>The kind of a <see cref="FetchResult"/>.</summary>
@@ -77,10 +77,10 @@ public enum FetchOutcome
 /// <summary>A leader's response to a <see cref="FetchRequest"/>.</summary>
 /// <param name="Epoch">The leader's epoch.</param>
 /// <param name="Outcome">The kind of response.</param>
-/// <param name="Echoed">The appended position from the request (R16).</param>
+/// <param name="RequestedPosition">The appended position from the request (R16).</param>
 /// <param name="RequesterDirectory">The directory id of the requester (R16).</param>
 /// <param name="Target">The position of <see cref="FetchOutcome.Diverging"/> and <see cref="FetchOutcome.Reset"/>.</param>
-/// <param name="Round">The leader's current leadership check (R22).</param>
+/// <param name="LeadershipCheck">The leader's current leadership check (R22).</param>
 /// <param name="HighWatermark">The leader's high watermark.</param>
 /// <param name="LogStart">First offset the leader keeps.</param>
 /// <param name="Readmit">True to grant the requester voting rights (R24).</param>
@@ -88,17 +88,17 @@ public enum FetchOutcome
 public sealed record FetchResult(
     Epoch Epoch,
     FetchOutcome Outcome,
-    LogPosition Echoed,
+    LogPosition RequestedPosition,
     DirectoryId RequesterDirectory,
     LogPosition Target,
-    long Round,
+    long LeadershipCheck,
     Offset HighWatermark,
     Offset LogStart,
     bool Readmit,
     NodeId Leader) : RaftMessage(Epoch)
 {
     /// <summary>With <see cref="FetchOutcome.Reset"/>: the voter sets of the epoch of <see cref="Target"/>, if it has any (R31).</summary>
-    public VoterLists? TargetLists { get; init; }
+    public VoterLists? TargetVoters { get; init; }
 }
 
 /// <summary>The sender gives up its leadership; the first of <paramref name="Successors"/> campaigns at once (R18).</summary>

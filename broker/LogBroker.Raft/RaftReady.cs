@@ -65,7 +65,7 @@ public readonly record struct RaftReady
     public bool AbandonLog { get; init; }
 
     /// <summary>Store, synced, that this replica has voting rights, then report <see cref="RaftCore.ReadmissionStored"/> (R24).</summary>
-    public bool StoreReadmitted { get; init; }
+    public bool StoreVotingRights { get; init; }
 
     /// <summary>Role, leader or epoch changed: publish the new leader state.</summary>
     public bool LeaderChanged { get; init; }
@@ -73,5 +73,5 @@ public readonly record struct RaftReady
     /// <summary>True when there is nothing to do.</summary>
     public bool IsEmpty =>
         Persist is null && AppendMarker is null && HighWatermark is null && !LeadershipLost && Messages.Count == 0
-        && Truncate is null && Reset is null && !AbandonLog && !StoreReadmitted && !LeaderChanged;
+        && Truncate is null && Reset is null && !AbandonLog && !StoreVotingRights && !LeaderChanged;
 }

@@ -27,9 +27,9 @@ public static class CallContext
         /// Exempts the call from <see cref="GrpcServerOptions.StreamIdleTimeout"/>: its client may just read responses and send nothing
         /// more.
         /// </summary>
-        public void AllowIdleRequests() => context.Call.MayIdle = true;
+        public void AllowIdleRequests() => context.Call.AllowsIdleRequests = true;
 
         /// <summary>Disposes an object after the call has ended, for any reason, and its response was written.</summary>
-        public void DisposeAtEnd(IDisposable owned) => context.Call.Owned = owned;
+        public void DisposeAtEnd(IDisposable owned) => context.Call.DisposedAtEnd = owned;
     }
 }

@@ -143,7 +143,7 @@ internal sealed class CallGuard(
                     TrailersOf(context).Append(entry.Key, MetadataCoding.Encode(entry));
                 }
 
-                return refusal.ForServer().Status;
+                return refusal.ToGrpcCoreException().Status;
             default:
                 Log.HandlerFailed(logger, call.Method.FullName, exception);
                 return new(Grpc.Core.StatusCode.Unknown, "The handler failed; see the server's log.");

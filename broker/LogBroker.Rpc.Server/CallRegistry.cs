@@ -162,7 +162,7 @@ internal sealed class CallRegistry : IDisposable
     {
         if (call.Forced is { } forced)
         {
-            return HasTimedOut(forced.At, _options.CancelledCallGrace, now) ? Overdue.Handler : null;
+            return HasTimedOut(forced.Timestamp, _options.CancelledCallGrace, now) ? Overdue.Handler : null;
         }
 
         if (HasTimedOut(call.Waits.MessageSince, _options.MessageReadTimeout, now))
@@ -175,7 +175,7 @@ internal sealed class CallRegistry : IDisposable
             return Overdue.Flush;
         }
 
-        return !call.MayIdle && HasTimedOut(call.Waits.IdleSince, _options.StreamIdleTimeout, now) ? Overdue.Stream : null;
+        return !call.AllowsIdleRequests && HasTimedOut(call.Waits.IdleSince, _options.StreamIdleTimeout, now) ? Overdue.Stream : null;
     }
 
     private bool HasTimedOut(long since, TimeSpan timeout, long now) =>

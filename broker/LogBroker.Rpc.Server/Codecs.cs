@@ -46,7 +46,7 @@ internal static class Codecs
             }
             catch (RpcException e)
             {
-                throw e.ForServer();
+                throw e.ToGrpcCoreException();
             }
         });
 

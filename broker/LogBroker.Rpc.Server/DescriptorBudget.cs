@@ -25,10 +25,10 @@ public sealed partial class DescriptorBudget
     }
 
     /// <summary>The budget for client connections: it reserves an eighth of the limit, from 64 to 4096 descriptors.</summary>
-    public static DescriptorBudget Ordinary { get; } = new(1);
+    public static DescriptorBudget ForClients { get; } = new(1);
 
     /// <summary>The budget for peers and probes. It reserves half as many, so that clients cannot starve them.</summary>
-    public static DescriptorBudget Preferred { get; } = new(2);
+    public static DescriptorBudget ForPeersAndProbes { get; } = new(2);
 
     /// <summary>False skips reading the limit from Linux: connections are then unlimited, as on other systems.</summary>
     public static bool ReadsLimit { get; set; } = true;

@@ -97,7 +97,7 @@ public sealed class GrpcServer : IAsyncDisposable
     private WebApplication Build(GrpcServices services, ILoggerFactory loggers)
     {
         var builder = WebApplication.CreateEmptyBuilder(new WebApplicationOptions());
-        builder.Services.AddSingleton<ILoggerFactory>(new PackageLoggers(loggers));
+        builder.Services.AddSingleton<ILoggerFactory>(new GrpcMutingLoggerFactory(loggers));
         AddGrpc(builder.Services, services);
         var guard = new PrefaceGuard(_options, _direct, _logger);
         builder.WebHost.UseKestrelCore().ConfigureKestrel(kestrel =>
@@ -108,7 +108,7 @@ public sealed class GrpcServer : IAsyncDisposable
                 kestrel.Listen(endPoint, listen =>
                 {
                     listen.Protocols = HttpProtocols.Http2;
-                    _options.Guard?.Invoke(listen);
+                    _options.ConfigureListener?.Invoke(listen);
                     listen.Use(guard.Wrap);
                     _listenOptions.Add(listen);
                 });

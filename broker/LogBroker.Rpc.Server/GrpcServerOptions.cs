@@ -28,9 +28,9 @@ public sealed record GrpcServerOptions
     public int ConnectionsMax { get; init; } = 4096;
 
     /// <summary>
-    /// The descriptors that connections may use; default <see cref="DescriptorBudget.Ordinary"/>. Excess connections are closed.
+    /// The descriptors that connections may use; default <see cref="DescriptorBudget.ForClients"/>. Excess connections are closed.
     /// </summary>
-    public DescriptorBudget Descriptors { get; init; } = DescriptorBudget.Ordinary;
+    public DescriptorBudget Descriptors { get; init; } = DescriptorBudget.ForClients;
 
     /// <summary>Streams on one connection, advertised to the client in SETTINGS; default 100.</summary>
     public int StreamsPerConnectionMax { get; init; } = 100;
@@ -94,7 +94,7 @@ public sealed record GrpcServerOptions
     public bool OffersDirectConnections { get; init; }
 
     /// <summary>Puts connection middleware, such as TLS, in front of each address; null for none.</summary>
-    public Action<ListenOptions>? Guard { get; init; }
+    public Action<ListenOptions>? ConfigureListener { get; init; }
 
     /// <summary>
     /// Admits or rejects a call before any of its messages is read: returns null, or the error status. A call that it admits without an

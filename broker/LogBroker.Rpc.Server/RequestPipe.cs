@@ -196,7 +196,7 @@ internal sealed class RequestPipe(PipeReader http2, ServerCall call) : PipeReade
             }
             catch (RpcException e)
             {
-                throw e.ForServer();
+                throw e.ToGrpcCoreException();
             }
         }
 

@@ -64,13 +64,13 @@ internal sealed class ServerCall : IHttpRequestLifetimeFeature, IDisposable
     public DirectConnection? Direct => _direct;
 
     /// <summary>True when the call has no timeout for idle requests.</summary>
-    public bool MayIdle { get; set; }
+    public bool AllowsIdleRequests { get; set; }
 
     /// <summary>The call's pending waits: set by its pipes, read by the timeout check of <see cref="CallRegistry"/>.</summary>
     public CallWaits Waits { get; } = new();
 
     /// <summary>Disposed when the call ends.</summary>
-    public IDisposable? Owned { get; set; }
+    public IDisposable? DisposedAtEnd { get; set; }
 
     /// <summary>The end that was forced on the call, if any; it replaces the handler's status.</summary>
     public ForcedEnd? Forced => Volatile.Read(ref _forced);
@@ -179,7 +179,7 @@ internal sealed class ServerCall : IHttpRequestLifetimeFeature, IDisposable
         _aborted.Unregister();
         Request.ReleaseBuffer();
         _direct?.Release(Response.HasEndedDirectly);
-        Owned?.Dispose();
+        DisposedAtEnd?.Dispose();
     }
 
     private CancellationTokenSource CreateTokenSource()
@@ -225,5 +225,5 @@ internal sealed class ServerCall : IHttpRequestLifetimeFeature, IDisposable
 
 /// <summary>The end of a call that the server cancelled, for example on a timeout or at shutdown.</summary>
 /// <param name="Status">The status sent to the client.</param>
-/// <param name="At">The timestamp of the cancellation.</param>
-internal sealed record ForcedEnd(Grpc.Core.Status Status, long At);
+/// <param name="Timestamp">The timestamp of the cancellation.</param>
+internal sealed record ForcedEnd(Grpc.Core.Status Status, long Timestamp);

@@ -19,6 +19,6 @@ public static class ServerErrors
         new Grpc.Core.Metadata { { GrpcProtocol.StatusDetailsHeader, status.ToByteArray() } });
 
     /// <summary>Converts the exception of a codec that refused its input.</summary>
-    internal static Grpc.Core.RpcException ForServer(this RpcException refusal) =>
+    internal static Grpc.Core.RpcException ToGrpcCoreException(this RpcException refusal) =>
         new(new((Grpc.Core.StatusCode)refusal.StatusCode, refusal.Status.Detail, refusal.InnerException));
 }

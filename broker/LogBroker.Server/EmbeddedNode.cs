@@ -106,7 +106,7 @@ internal sealed class EmbeddedNode : IAsyncDisposable
             return;
         }
 
-        var facts = new NodeFacts(_options.Config, () => Volatile.Read(ref _advertised), () => _metrics.Uptime)
+        var facts = new LocalNodeInfo(_options.Config, () => Volatile.Read(ref _advertised), () => _metrics.Uptime)
         {
             InsecurePorts = _options.InsecurePortsWith(() => _peers?.BoundEndPoints ?? []),
         };

@@ -36,7 +36,7 @@ internal static class ServerNode
     public static Task<int> RunAsync(BrokerOptions options)
     {
         RocksLibrary.LoadInBackground();
-        HostSystem.Choose(isPortable: options.Config.Text(ConfigTable.Disk) == HostSystem.Portable);
+        HostSystem.SetPortable(isPortable: options.Config.Text(ConfigTable.Disk) == HostSystem.Portable);
         DescriptorBudget.ReadsLimit = HostSystem.UsesLinuxCalls;
         return ServeAsync(options);
     }
@@ -88,9 +88,9 @@ internal static class ServerNode
 
         await using var broker = opened.Value;
         metrics.Observe(broker);
-        fatal.Started();
+        fatal.OnStartupComplete();
 
-        var facts = new NodeFacts(options.Config, () => Volatile.Read(ref advertised), () => metrics.Uptime);
+        var facts = new LocalNodeInfo(options.Config, () => Volatile.Read(ref advertised), () => metrics.Uptime);
         facts = facts with { InsecurePorts = options.InsecurePortsWith(() => peers?.BoundEndPoints ?? []) };
         await using var grpc = new GrpcServer(
             GrpcOptions(options, broker, ports, metrics), Services(broker, facts, options, grpcHealth), loggers);
@@ -191,14 +191,14 @@ internal static class ServerNode
     /// assemblies after the partitions open.
     /// </summary>
     private static int OpenFilesMax => HostSystem.UsesLinuxCalls
-        ? (int)Math.Clamp((DescriptorBudget.Ordinary.Limit - DescriptorsMin) / 2, 8, OpenFilesCap)
+        ? (int)Math.Clamp((DescriptorBudget.ForClients.Limit - DescriptorsMin) / 2, 8, OpenFilesCap)
         : OpenFilesPortable;
 
     /// <summary>Logs the file descriptor limit. Returns an error if it is too low to start, else null.</summary>
     private static string? CheckDescriptors(BrokerOptions options, ILogger log)
     {
         long connections = options.Config.Number(ConfigTable.MaxConnections);
-        var descriptors = DescriptorBudget.Ordinary;
+        var descriptors = DescriptorBudget.ForClients;
         if (descriptors.Limit < DescriptorsMin)
         {
             return $"the process may have {descriptors.Limit} open files (RLIMIT_NOFILE), and needs at least {DescriptorsMin}: "
@@ -324,13 +324,13 @@ internal static class ServerNode
         StreamIdleTimeout = options.Config.Duration(ConfigTable.StreamIdleTimeout),
         OffersDirectConnections = true,
         Observer = metrics,
-        Guard = ports.Guard,
+        ConfigureListener = ports.SecurePort,
         Admit = (context, method) => AuthorizedCall.AdmitAsync(context, method, broker),
     };
 
     /// <summary>The public API.</summary>
     internal static GrpcServices Services(
-        IBroker broker, NodeFacts facts, BrokerOptions options, HealthServiceImpl health)
+        IBroker broker, LocalNodeInfo facts, BrokerOptions options, HealthServiceImpl health)
     {
         var stop = options.Config.Duration(ConfigTable.NodeStopTimeout);
         var limits = new StreamLimits(
@@ -357,7 +357,7 @@ internal static class ServerNode
         http.AddProbe("/healthz/live", health.Live);
         http.AddProbe("/healthz/ready", health.Ready);
         http.AddProbe("/healthz/startup", health.Startup);
-        http.AddProbe("/healthz/" + SafeToStop.Name, health.MayStop);
+        http.AddProbe("/healthz/" + SafeToStop.Name, health.SafeToStopProbe);
         http.Add("/metrics", pages.Overview);
         http.Add("/metrics/detail", pages.Detail);
     }

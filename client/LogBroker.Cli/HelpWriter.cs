@@ -41,14 +41,14 @@ internal static class HelpWriter
         }
 
         Section(output, "Arguments:", command.Arguments.Select(a => (a.HelpName ?? a.Name, a.Description ?? "")));
-        Section(output, "Options:", command.Options.Where(o => !globals.All.Contains(o) && !IsBuiltIn(o)).Select(Shown));
+        Section(output, "Options:", command.Options.Where(o => !globals.All.Contains(o) && !IsBuiltIn(o)).Select(DescribeOption));
         if ((command as CliCommand)?.Details is { } details)
         {
             output.WriteLine(details);
             output.WriteLine();
         }
 
-        Section(output, "Options of every command:", [.. globals.All.Select(Shown), ("-h, --help", "Show this help.")]);
+        Section(output, "Options of every command:", [.. globals.All.Select(DescribeOption), ("-h, --help", "Show this help.")]);
         if (command is RootCommand)
         {
             output.WriteLine("Exit codes: " + string.Join(output.NewLine + new string(' ', 12), Wrapped(ExitCodes, 95)));
@@ -87,7 +87,7 @@ internal static class HelpWriter
     private static bool IsBuiltIn(Option option) => option is HelpOption or VersionOption || option.Hidden;
 
     /// <summary>Returns an option's names and description, as the help shows them.</summary>
-    public static (string Name, string Description) Shown(Option option)
+    public static (string Name, string Description) DescribeOption(Option option)
     {
         string aliases = string.Join(", ", option.Aliases.Where(a => a.Length == 2).Append(option.Name));
         return ((aliases.StartsWith("--", StringComparison.Ordinal) ? "    " : "") + aliases

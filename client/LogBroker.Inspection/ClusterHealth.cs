@@ -209,10 +209,10 @@ internal sealed record ClusterHealth(IReadOnlyList<ClusterFinding> Findings, str
         .GroupBy(p => p.ReplicaNodeIds.Count)
         .OrderBy(g => g.Key)
         .Select(g => new ClusterFinding(
-            Severity.Note, $"{Tolerance(g.Key)}: {Names([.. g.Select(p => p.Name)])}", "logbroker cluster partitions"));
+            Severity.Note, $"{DescribeFaultTolerance(g.Key)}: {Names([.. g.Select(p => p.Name)])}", "logbroker cluster partitions"));
 
     /// <summary>Describes how many node failures an even number of replicas survives, which is fewer than Kafka users expect.</summary>
-    internal static string Tolerance(int replicas) => replicas == 2
+    internal static string DescribeFaultTolerance(int replicas) => replicas == 2
         ? "a partition with 2 replicas is unavailable when either node fails"
         : $"a partition with {replicas} replicas survives the failure of only {HumanSize.Counted((replicas - 1) / 2, "node")}";
 

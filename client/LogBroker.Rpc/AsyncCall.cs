@@ -25,11 +25,11 @@ public abstract class AsyncCall : IDisposable
 
     /// <summary>Returns the final status.</summary>
     /// <exception cref="InvalidOperationException">The call has not ended, or its end was not read yet.</exception>
-    public Status GetStatus() => _call.Ended().Status;
+    public Status GetStatus() => _call.RequireEnd().Status;
 
     /// <summary>The trailers of the ended call.</summary>
     /// <exception cref="InvalidOperationException">The call has not ended, or its end was not read yet.</exception>
-    public Metadata GetTrailers() => _call.Ended().Trailers;
+    public Metadata GetTrailers() => _call.RequireEnd().Trailers;
 
     /// <summary>Cancels the call unless it has ended.</summary>
     public void Dispose()

@@ -65,7 +65,7 @@ internal abstract class ClientCall : IDisposable
     /// <summary>True when the trailers have another status than OK. Only after the body was read to its end.</summary>
     public bool HasFailureInTrailers => ResponseHead.StatusOf(_response!.TrailingHeaders) is { IsOk: false };
 
-    public CallEnd Ended() =>
+    public CallEnd RequireEnd() =>
         CurrentEnd ?? throw new InvalidOperationException("The call has not ended, or its end was not read yet.");
 
     public void Dispose() => End(new Status(StatusCode.Cancelled, "The call was disposed before its end."));
@@ -117,9 +117,9 @@ internal abstract class ClientCall : IDisposable
     public async ValueTask<Stream?> ResponseStreamAsync()
     {
         await _started.ConfigureAwait(false);
-        if (_responseStream is null && !Ended().Status.IsOk)
+        if (_responseStream is null && !RequireEnd().Status.IsOk)
         {
-            throw Ended().ToException();
+            throw RequireEnd().ToException();
         }
 
         return _responseStream;
@@ -139,7 +139,7 @@ internal abstract class ClientCall : IDisposable
                 ?? new Status(StatusCode.Unknown, "The response ended without a grpc-status.");
             End(status, ResponseHead.MetadataOf(trailers), byServer: true);
         }
-        return Ended();
+        return RequireEnd();
     }
 
     protected void Begin(in CallOptions options)

@@ -35,7 +35,7 @@ internal sealed class RequestStreamWriter<T>(ClientCall call, Marshaller<T> mars
             marshaller.Release(message);
             return ValueTask.FromException(_completed
                 ? new InvalidOperationException("The request stream is complete.")
-                : CallEndedError(call.Ended()));
+                : CallEndedError(call.RequireEnd()));
         }
         var tail = MessageWriting.Write(_buffer, marshaller, message, bytesMax);
         if (tail.Length <= CopiedTailBytesMax)

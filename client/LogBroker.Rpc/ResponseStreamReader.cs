@@ -103,7 +103,7 @@ internal sealed class ResponseStreamReader<T>(ClientCall call, Marshaller<T> mar
         catch (Exception exception) when (exception is InvalidProtocolBufferException or OverflowException)
         {
             call.End(new Status(StatusCode.Internal, $"A response of {call.Method.FullName} does not parse: {exception.Message}"));
-            throw call.Ended().ToException();
+            throw call.RequireEnd().ToException();
         }
     }
 

@@ -82,7 +82,7 @@ public sealed class LogBrokerTestNode
 
     internal Broker? Broker => _node?.Broker;
 
-    internal string Condition => _node is not { } node ? $"has ended{(_failure is null ? "" : ": " + _failure)}"
+    internal string StatusText => _node is not { } node ? $"has ended{(_failure is null ? "" : ": " + _failure)}"
         : node.Broker.NotReady?.Message ?? $"has {node.Broker.Status.PartitionsLeaderless} partitions without a leader";
 
     /// <summary>Starts the node with the data of its previous run. Does nothing if it is running.</summary>

@@ -190,7 +190,7 @@ public sealed class LogBrokerTestServer : IAsyncDisposable
         catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested)
         {
             throw new TimeoutException($"the test server was not ready within {_options.StartTimeout.TotalSeconds} s: "
-                + string.Join("; ", Nodes.Select(n => $"node {n.Id} {n.Condition}")));
+                + string.Join("; ", Nodes.Select(n => $"node {n.Id} {n.StatusText}")));
         }
     }
 }

@@ -172,7 +172,7 @@ internal sealed class NodeDisk(IDisk disk) : IDisk, IDisposable
     {
         public string Path => file.Path;
 
-        public bool TookLastDescriptors => file.TookLastDescriptors;
+        public bool IsNearDescriptorLimit => file.IsNearDescriptorLimit;
 
         public long Length
         {
@@ -227,7 +227,7 @@ internal sealed class NodeDisk(IDisk disk) : IDisk, IDisposable
             return file.FindData(from);
         }
 
-        public void WillNeed(long at, long bytes) => file.WillNeed(at, bytes);
+        public void Prefetch(long at, long bytes) => file.Prefetch(at, bytes);
 
         public bool? IsInMemory(long at, long bytes) => file.IsInMemory(at, bytes);
 

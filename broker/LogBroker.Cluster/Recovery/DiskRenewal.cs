@@ -65,15 +65,15 @@ internal sealed class DiskRenewal(
     {
         OwnDisk disk = peers.Disks!.Own;
         RecoveryLog.StaleDirectory(self.Log, disk.StaleReporter.Value);
-        directory.RenewIdentity(logs.State);
-        self.Disk = directory.Meta.DirectoryId;
+        directory.ReplaceDirectoryId(logs.State);
+        self.ReplicaDirectory = directory.Meta.DirectoryId;
         foreach (PartitionReplica replica in cluster.Hosted.Replicas.ToArray())
         {
             HostedTopic topic = cluster.Hosted.Find(replica.Topic.Name)!;
             await Reopen(topic, replica, "the data directory is stale: reopening the replica under a new directory id", damage: null);
         }
 
-        disk.Renew(self.Disk);
+        disk.Renew(self.ReplicaDirectory);
     });
 
     /// <summary>Reopens a damaged replica under a new directory id and without voting rights, to be rebuilt from peers (R21).</summary>

@@ -104,7 +104,7 @@ public sealed class OfflineRecovery(IDisk disk, string path)
 
     private static PartitionPreview PreviewOf(PartitionInfo partition, LogTail? tail, NodeId[] survivors)
     {
-        VoterLists sets = tail?.Lists is { } own && own.Change >= partition.Change ? own : VoterLists.Of(partition.Nodes);
+        VoterLists sets = tail?.VoterSets is { } own && own.Change >= partition.ReassignmentId ? own : VoterLists.Of(partition.Nodes);
         RecoveryOutlook outlook = RecoveryPlanner.AreMajority(survivors, sets.Voters, sets.Next) ? RecoveryOutlook.Complete
             : tail is not null || survivors.Any(partition.Includes) ? RecoveryOutlook.TailAtRisk
             : RecoveryOutlook.Empty;

@@ -88,7 +88,7 @@ internal sealed class SurvivingLogs
         TopicInfo? topic = Metadata.Topic(id.Topic);
         string path = _paths.GetValueOrDefault(id)
             ?? _directory.CreatePartition(topic?.Name ?? throw new RecoveryException($"the files of {id} are gone"), id.Topic, id.Index);
-        ReplicaIdentity identity = ReplicaIdentityStore.Load(_logs.State, id, _self.Id, _self.Disk, BootstrapVoters(id));
+        ReplicaIdentity identity = ReplicaIdentityStore.Load(_logs.State, id, _self.Id, _self.ReplicaDirectory, BootstrapVoters(id));
         LogOpening opening = _opener.OpenLastCopy(topic?.Config ?? _self.Settings.TopicDefaults, id, path, NameOf(id), ref identity);
         using PartitionLog log = opening.Log ?? throw new RecoveryException(DamageMessage(opening.Damage!, path));
         log.MayUseHeadroom = true;
@@ -112,7 +112,7 @@ internal sealed class SurvivingLogs
         {
             Epoch = ReplicaRecovery.MarkersOf(log)[^1].Epoch.Value,
             End = log.Bounds.End.Value,
-            HasVote = identity.IsReadmitted,
+            HasVote = identity.HasVotingRights,
             Voters = { sets.Voters.Select(voter => voter.Value) },
             NextVoters = { sets.Next.Select(voter => voter.Value) },
         };

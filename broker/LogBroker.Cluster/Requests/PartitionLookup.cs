@@ -20,8 +20,8 @@ internal sealed class PartitionLookup(PeerRouter peers, ClusterView cluster, Tic
         return new KnownPartition(isReachable ? view.Leader : NodeId.None, view.Epoch, logStart);
     }
 
-    /// <summary>See <see cref="IBroker.UntilLed"/>.</summary>
-    public ValueTask<bool> UntilLed(TopicPartition name, int waitMs, CancellationToken cancellation)
+    /// <summary>See <see cref="IBroker.WaitForLeader"/>.</summary>
+    public ValueTask<bool> WaitForLeader(TopicPartition name, int waitMs, CancellationToken cancellation)
     {
         bool isLed = !IsInElection(name);
         return isLed || waitMs <= 0 ? ValueTask.FromResult(isLed) : new ValueTask<bool>(Wait(name, waitMs, cancellation));

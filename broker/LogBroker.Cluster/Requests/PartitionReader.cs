@@ -25,10 +25,10 @@ internal sealed class PartitionReader(LocalNode self, PeerRouter peers, IBrokerT
 
         command = Clamp(command);
         FetchAttempt attempt = await ReadOnce(command);
-        long deadlineMs = self.RunningMs + command.WaitMsMax;
+        long deadlineMs = self.MonotonicMs + command.WaitMsMax;
         while (!attempt.IsFinal && attempt.Bytes < command.BytesMin)
         {
-            long waitMs = deadlineMs - self.RunningMs;
+            long waitMs = deadlineMs - self.MonotonicMs;
             if (waitMs <= 0 || changes.IsStopping)
             {
                 break;

@@ -31,10 +31,10 @@ public abstract record ClassicEvent
 public abstract record ClassicResponse(long RequestId)
 {
     /// <summary>A JoinGroup response.</summary>
-    public sealed record Joined(long RequestId, ClassicJoined Value) : ClassicResponse(RequestId);
+    public sealed record Joined(long RequestId, ClassicJoinResponse Value) : ClassicResponse(RequestId);
 
     /// <summary>A SyncGroup response.</summary>
-    public sealed record Synced(long RequestId, ClassicSynced Value) : ClassicResponse(RequestId);
+    public sealed record Synced(long RequestId, ClassicSyncResponse Value) : ClassicResponse(RequestId);
 
     /// <summary>A LeaveGroup response, with a code for each member.</summary>
     public sealed record Left(long RequestId, KafkaError[] Members) : ClassicResponse(RequestId);
@@ -50,7 +50,7 @@ public abstract record ClassicResponse(long RequestId)
 public sealed class ClassicEffects
 {
     /// <summary>True if the group's record must be written, as <see cref="ClassicGroupMachine.RecordAt"/> returns it now.</summary>
-    public bool Writes { get; set; }
+    public bool MustWriteRecord { get; set; }
 
     /// <summary>The responses to send, after the record if one is written.</summary>
     public List<ClassicResponse> Responses { get; } = [];
@@ -62,7 +62,7 @@ public sealed class ClassicEffects
     public void Clear()
     {
         Responses.Clear();
-        Writes = false;
+        MustWriteRecord = false;
         WakeAtMs = null;
     }
 }

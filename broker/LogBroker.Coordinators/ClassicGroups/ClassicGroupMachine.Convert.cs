@@ -38,18 +38,18 @@ public sealed partial class ClassicGroupMachine
             candidates.Add((member, subscription, held));
         }
 
-        var records = new List<GroupRecord> { new GroupRecord.EpochSet(_group, _generation, 0) };
+        var records = new List<GroupRecord> { new GroupRecord.GroupEpochRecord(_group, _generation, 0) };
         foreach ((ClassicMember member, ConsumerProtocolSubscription subscription, GroupPartitionSet held) in candidates)
         {
             // Partitions that the member still owns but is no longer assigned are not released until it rejoins.
             GroupPartitionSet revoking = GroupPartitionSet.Of(ConsumerProtocol.OwnedBy(subscription, topics).Where(owned.Add));
             GroupMemberState state = revoking.Count > 0 ? GroupMemberState.Revoking : GroupMemberState.Stable;
-            records.Add(new GroupRecord.MemberKnown(_group, member.Id, ConsumerProtocol.FactsOf(member, subscription)));
-            records.Add(new GroupRecord.TargetSet(_group, member.Id, held));
-            records.Add(new GroupRecord.CurrentSet(_group, member.Id, _generation, _generation, state, held, revoking));
+            records.Add(new GroupRecord.MemberMetadataRecord(_group, member.Id, ConsumerProtocol.MetadataOf(member, subscription)));
+            records.Add(new GroupRecord.TargetAssignmentRecord(_group, member.Id, held));
+            records.Add(new GroupRecord.CurrentAssignmentRecord(_group, member.Id, _generation, _generation, state, held, revoking));
         }
 
-        records.Add(new GroupRecord.TargetEpochSet(_group, _generation));
+        records.Add(new GroupRecord.TargetEpochRecord(_group, _generation));
         return records;
     }
 }

@@ -27,7 +27,7 @@ public sealed partial class ClassicGroupMachine
     }
 
     /// <summary>The group as Kafka's tools show it.</summary>
-    public KafkaGroupFacts Kafka => new(GroupKind.Classic, State.ToString(), _protocolType, _protocol ?? "");
+    public KafkaGroupInfo Kafka => new(GroupKind.Classic, State.ToString(), _protocolType, _protocol ?? "");
 
     /// <summary>The group's state, mapped to the consumer protocol's phases.</summary>
     public GroupPhase Phase => State switch
@@ -47,7 +47,7 @@ public sealed partial class ClassicGroupMachine
             : GroupPartitionSet.Empty;
         GroupTopicPartitions[] named =
             [.. held.ByTopic().Select(t => new GroupTopicPartitions(topics.Find(t.Topic)!.Name, t.Topic, t.Partitions))];
-        var facts = new GroupMemberFacts(
+        var facts = new GroupMemberMetadata(
             member.InstanceId ?? "",
             "",
             member.ClientId,
@@ -72,7 +72,7 @@ public sealed partial class ClassicGroupMachine
             member.IsWaiting || member.HasSynced,
             _isStarted ? Math.Max(nowMs - member.LastSeenMs, 0) : 0)
         {
-            Classic = isStable ? new ClassicMemberFacts(member.MetadataFor(_protocol), member.Assignment) : new ClassicMemberFacts([], []),
+            Classic = isStable ? new ClassicMemberData(member.MetadataFor(_protocol), member.Assignment) : new ClassicMemberData([], []),
         };
     }
 

@@ -67,7 +67,7 @@ public sealed partial class ClassicGroupMachine
             // If the response is lost, the client rejoins without the id. So only a client that has seen its id becomes a member.
             _pendingIds[e.NewId] = _nowMs + join.SessionTimeoutMs;
             WakeAt(_nowMs + join.SessionTimeoutMs);
-            _effects.Responses.Add(new ClassicResponse.Joined(e.RequestId, new ClassicJoined(KafkaError.MemberIdRequired, e.NewId)));
+            _effects.Responses.Add(new ClassicResponse.Joined(e.RequestId, new ClassicJoinResponse(KafkaError.MemberIdRequired, e.NewId)));
         }
         else
         {
@@ -128,8 +128,8 @@ public sealed partial class ClassicGroupMachine
         }
 
         RenewSession(member);
-        _effects.Writes = true;
-        ClassicJoined joined = JoinResponse(member);
+        _effects.MustWriteRecord = true;
+        ClassicJoinResponse joined = JoinResponse(member);
         if (wasLeader)
         {
             // The leader must not reassign: a newer client gets SkipAssignment, and an older one gets another member's id as the leader.
@@ -149,7 +149,7 @@ public sealed partial class ClassicGroupMachine
         RenewSession(member);
     }
 
-    private ClassicJoined JoinResponse(ClassicMember member) => new(KafkaError.None, member.Id)
+    private ClassicJoinResponse JoinResponse(ClassicMember member) => new(KafkaError.None, member.Id)
     {
         Generation = _generation,
         ProtocolType = _protocolType,
@@ -202,7 +202,7 @@ public sealed partial class ClassicGroupMachine
         }
 
         State = ClassicGroupState.Stable;
-        _effects.Writes = true;
+        _effects.MustWriteRecord = true;
         foreach (ClassicMember member in _members.Values)
         {
             member.Assignment = assignmentByMember.GetValueOrDefault(member.Id) ?? [];
@@ -216,7 +216,7 @@ public sealed partial class ClassicGroupMachine
     }
 
     private void SendAssignment(ClassicMember member, long requestId) => _effects.Responses.Add(
-        new ClassicResponse.Synced(requestId, new ClassicSynced(KafkaError.None, _protocolType, _protocol, member.Assignment)));
+        new ClassicResponse.Synced(requestId, new ClassicSyncResponse(KafkaError.None, _protocolType, _protocol, member.Assignment)));
 
     private KafkaError OnHeartbeat(ClassicEvent.Heartbeat heartbeat)
     {

@@ -83,7 +83,7 @@ public sealed partial class ClassicGroupMachine
         if (_members.Count == 0)
         {
             (State, _protocol, _leaderId, _phaseEndsMs) = (ClassicGroupState.Empty, null, null, long.MaxValue);
-            _effects.Writes = true;
+            _effects.MustWriteRecord = true;
             return;
         }
 

@@ -19,7 +19,7 @@ internal static class ConsumerProtocol
         : Versioned.Read<ConsumerProtocolAssignment>(assignment, ConsumerProtocolAssignment.VersionMax);
 
     /// <summary>Converts a classic member's metadata to the consumer protocol's form.</summary>
-    public static GroupMemberFacts FactsOf(ClassicMember member, ConsumerProtocolSubscription subscription) => new(
+    public static GroupMemberMetadata MetadataOf(ClassicMember member, ConsumerProtocolSubscription subscription) => new(
         member.InstanceId ?? "",
         subscription.RackId ?? "",
         member.ClientId,

@@ -11,10 +11,10 @@ namespace LogBroker.Coordinators;
 public interface IClassicGroups
 {
     /// <summary>Joins a group or rejoins it; returns when the members of the next generation are known.</summary>
-    ValueTask<ClassicJoined> Join(ClassicJoin join, CancellationToken cancellation);
+    ValueTask<ClassicJoinResponse> Join(ClassicJoin join, CancellationToken cancellation);
 
     /// <summary>Submits the assignments (group leader) or waits for them, and returns the member's own.</summary>
-    ValueTask<ClassicSynced> Sync(ClassicSync sync, CancellationToken cancellation);
+    ValueTask<ClassicSyncResponse> Sync(ClassicSync sync, CancellationToken cancellation);
 
     /// <summary>Keeps a member alive, and tells it to rejoin by <see cref="KafkaError.RebalanceInProgress"/>.</summary>
     ValueTask<KafkaError> Heartbeat(string group, ClassicIdentity member, int generation, CancellationToken cancellation);
@@ -63,7 +63,7 @@ public sealed record ClassicJoin(
 }
 
 /// <summary>A JoinGroup response. Only the leader receives the member list.</summary>
-public sealed record ClassicJoined(KafkaError Error, string MemberId)
+public sealed record ClassicJoinResponse(KafkaError Error, string MemberId)
 {
     /// <summary>The generation, or -1 with an error.</summary>
     public int Generation { get; init; } = -1;
@@ -94,7 +94,7 @@ public sealed record ClassicSync(
     IReadOnlyList<(string MemberId, byte[] Assignment)> Assignments);
 
 /// <summary>A member's assignment.</summary>
-public sealed record ClassicSynced(KafkaError Error, string? ProtocolType, string? Protocol, byte[] Assignment);
+public sealed record ClassicSyncResponse(KafkaError Error, string? ProtocolType, string? Protocol, byte[] Assignment);
 
 /// <summary>Offsets that a Kafka client commits.</summary>
 /// <param name="Group">The group.</param>

@@ -6,10 +6,10 @@ namespace LogBroker.Coordinators;
 /// </summary>
 internal static class ClassicMemberField
 {
-    public static byte[] Write(GroupMemberFacts facts)
+    public static byte[] Write(GroupMemberMetadata facts)
     {
         var to = new GroupFieldWriter();
-        to.Length(1);
+        to.UnsignedVarint(1);
         to.Int32(facts.SessionTimeoutMs);
         to.Count(facts.ClassicProtocols.Length);
         foreach (ClassicProtocol protocol in facts.ClassicProtocols)
@@ -28,7 +28,7 @@ internal static class ClassicMemberField
     {
         protocols = [];
         var reader = new GroupFieldReader(field);
-        if (reader.Length() != 1)
+        if (reader.UnsignedVarint() != 1)
         {
             return false;
         }

@@ -17,8 +17,8 @@ public static class GroupAssignors
     /// <summary>Returns the assignor that most members prefer; uniform on a tie or if none has a preference.</summary>
     internal static string PreferredBy(IReadOnlyCollection<GroupMember> members)
     {
-        int range = members.Count(m => m.Facts.Assignor == Range);
-        int uniform = members.Count(m => m.Facts.Assignor == Uniform);
+        int range = members.Count(m => m.Metadata.Assignor == Range);
+        int uniform = members.Count(m => m.Metadata.Assignor == Uniform);
         return range > uniform ? Range : Uniform;
     }
 
@@ -65,6 +65,6 @@ internal sealed record GroupAssignorInput(
             topics,
             [.. classes.Select(s => s.Topics.Select(t => indexOf[t.Id]).ToArray())],
             [.. members.Select(m => new GroupAssignorMember(
-                m.IsStatic ? m.Facts.InstanceId : m.Id, m.Facts.Rack, classOf[m.Subscription], m.Target))]);
+                m.IsStatic ? m.Metadata.InstanceId : m.Id, m.Metadata.Rack, classOf[m.Subscription], m.Target))]);
     }
 }

@@ -36,7 +36,7 @@ public static class GroupChecks
             : null;
 
     /// <summary>Validates a member's metadata and fills in defaults, or returns the first error.</summary>
-    internal static Result<GroupMemberFacts> Facts(GroupEvent.MemberJoined join, GroupLimits limits)
+    internal static Result<GroupMemberMetadata> ValidateMetadata(GroupEvent.MemberJoined join, GroupLimits limits)
     {
         bool isNative = join.Protocol == MemberProtocol.LogBroker;
         if ((isNative ? MemberId(join.MemberId) : KafkaMemberId(join.MemberId)) is { } badId)
@@ -81,7 +81,7 @@ public static class GroupChecks
             ?? (isNative ? Timeout("rebalance_timeout_ms", rebalanceMs, limits) : null); // Kafka's clients may work on a record for days
         return badTimeout is not null
             ? badTimeout
-            : new GroupMemberFacts(
+            : new GroupMemberMetadata(
                 join.InstanceId,
                 join.Rack,
                 join.ClientId,

@@ -33,17 +33,17 @@ public enum GroupKind
 /// </param>
 /// <param name="ProtocolType">"consumer", or the classic members' type, such as "connect"; "" if the group only stores offsets.</param>
 /// <param name="Protocol">The protocol that classic members agreed on, or the coordinator's assignor; "" for none.</param>
-public sealed record KafkaGroupFacts(GroupKind Kind, string State, string ProtocolType, string Protocol)
+public sealed record KafkaGroupInfo(GroupKind Kind, string State, string ProtocolType, string Protocol)
 {
     /// <summary>Describes a consumer-protocol group.</summary>
-    public static KafkaGroupFacts Of(GroupPhase phase, string assignor = "") =>
+    public static KafkaGroupInfo Of(GroupPhase phase, string assignor = "") =>
         new(GroupKind.Consumer, phase.ToString(), "consumer", assignor);
 }
 
 /// <summary>A member's classic-protocol data. Immutable.</summary>
 /// <param name="Metadata">Its metadata for the group's protocol; empty while a rebalance is under way.</param>
 /// <param name="Assignment">Its assignment from the leader; empty while a rebalance is under way.</param>
-public sealed record ClassicMemberFacts(byte[] Metadata, byte[] Assignment);
+public sealed record ClassicMemberData(byte[] Metadata, byte[] Assignment);
 
 /// <summary>Describes a group and what it is waiting for. Immutable.</summary>
 /// <param name="Group">Its id.</param>
@@ -67,12 +67,12 @@ public sealed record GroupDescription(
     long Rebalances)
 {
     /// <summary>The group as Kafka's tools show it.</summary>
-    public KafkaGroupFacts Kafka { get; init; } = KafkaGroupFacts.Of(Phase, Assignor);
+    public KafkaGroupInfo Kafka { get; init; } = KafkaGroupInfo.Of(Phase, Assignor);
 }
 
 /// <summary>A member of a group. Immutable.</summary>
 /// <param name="MemberId">Its id.</param>
-/// <param name="Facts">The metadata that it sent.</param>
+/// <param name="Metadata">The metadata that it sent.</param>
 /// <param name="Epoch">Its epoch; 0 before its first assignment, -2 when it left temporarily.</param>
 /// <param name="PreviousEpoch">The member's previous epoch.</param>
 /// <param name="State">Its reconciliation state.</param>
@@ -83,7 +83,7 @@ public sealed record GroupDescription(
 /// <param name="SilentMs">Milliseconds since its last heartbeat.</param>
 public sealed record GroupMemberDescription(
     string MemberId,
-    GroupMemberFacts Facts,
+    GroupMemberMetadata Metadata,
     int Epoch,
     int PreviousEpoch,
     GroupMemberState State,
@@ -94,5 +94,5 @@ public sealed record GroupMemberDescription(
     long SilentMs)
 {
     /// <summary>Its classic-protocol data; null for a consumer-protocol member.</summary>
-    public ClassicMemberFacts? Classic { get; init; }
+    public ClassicMemberData? Classic { get; init; }
 }

@@ -18,13 +18,13 @@ public abstract record GroupEvent
         public int Attempt { get; init; }
 
         /// <summary>True if it is rejoining. Unlike a newly started member, it does not replace a live one with its instance id.</summary>
-        public bool HadPlace { get; init; }
+        public bool WasMember { get; init; }
 
         /// <summary>The protocol that the member uses.</summary>
         public MemberProtocol Protocol { get; init; }
 
         /// <summary>Member metadata that is already validated; null to validate and use the properties below.</summary>
-        public GroupMemberFacts? Facts { get; init; }
+        public GroupMemberMetadata? ValidatedMetadata { get; init; }
 
         /// <summary>The static membership id, which survives restarts, or "".</summary>
         public string InstanceId { get; init; } = "";
@@ -61,9 +61,10 @@ public abstract record GroupEvent
     /// <param name="Stream">The stream that it came on.</param>
     /// <param name="MemberId">The member.</param>
     /// <param name="MemberEpoch">The last epoch that it received.</param>
-    /// <param name="Seen">Number of the last assignment on this stream that it has acted on; 0 before the first.</param>
+    /// <param name="SeenAssignmentNumber">Number of the last assignment on this stream that it has acted on; 0 before the first.</param>
     /// <param name="Held">All partitions that it owns, or null if not reported.</param>
-    public sealed record HeartbeatReceived(long Stream, string MemberId, int MemberEpoch, int Seen, GroupPartitionSet? Held) : GroupEvent;
+    public sealed record HeartbeatReceived(
+        long Stream, string MemberId, int MemberEpoch, int SeenAssignmentNumber, GroupPartitionSet? Held) : GroupEvent;
 
     /// <summary>A member left. A static member that leaves temporarily keeps its assignment until its session expires.</summary>
     public sealed record MemberLeft(string MemberId, int MemberEpoch, bool IsTemporary) : GroupEvent;

@@ -54,7 +54,7 @@ internal sealed class GroupFieldWriter
     public void String(string value)
     {
         byte[] utf8 = Encoding.UTF8.GetBytes(value);
-        Length(utf8.Length + 1);
+        UnsignedVarint(utf8.Length + 1);
         _bytes.Write(utf8);
     }
 
@@ -63,7 +63,7 @@ internal sealed class GroupFieldWriter
     {
         if (value.Length == 0)
         {
-            Length(0);
+            UnsignedVarint(0);
             return;
         }
 
@@ -71,10 +71,10 @@ internal sealed class GroupFieldWriter
     }
 
     /// <summary>Writes the element count of a compact array.</summary>
-    public void Count(int count) => Length(count + 1);
+    public void Count(int count) => UnsignedVarint(count + 1);
 
     /// <summary>An unsigned varint.</summary>
-    public void Length(int value)
+    public void UnsignedVarint(int value)
     {
         uint rest = (uint)value;
         for (; rest >= 0x80; rest >>= 7)
@@ -88,7 +88,7 @@ internal sealed class GroupFieldWriter
     /// <summary>Writes compact bytes: varint of the length plus 1, then the bytes.</summary>
     public void Bytes(byte[] value)
     {
-        Length(value.Length + 1);
+        UnsignedVarint(value.Length + 1);
         _bytes.Write(value);
     }
 
@@ -98,11 +98,11 @@ internal sealed class GroupFieldWriter
     /// <summary>The header of a tagged field.</summary>
     public void Tag(int tag, int bytesCount)
     {
-        Length(tag);
-        Length(bytesCount);
+        UnsignedVarint(tag);
+        UnsignedVarint(bytesCount);
     }
 
-    public void NoTags() => Length(0);
+    public void NoTags() => UnsignedVarint(0);
 }
 
 /// <summary>Reads what <see cref="GroupFieldWriter"/> writes; past the end it returns zeros and marks the input malformed.</summary>
@@ -135,14 +135,14 @@ internal ref struct GroupFieldReader(ReadOnlySpan<byte> bytes)
     /// <summary>Reads a nullable compact string.</summary>
     public string? String()
     {
-        int length = Length() - 1;
+        int length = UnsignedVarint() - 1;
         return length < 0 ? null : length > _rest.Length ? MarkMalformed() : Encoding.UTF8.GetString(Take(length));
     }
 
     /// <summary>Reads a compact array's element count; 0 for a null array. A count above the remaining bytes is malformed.</summary>
     public int Count()
     {
-        int count = Length() - 1;
+        int count = UnsignedVarint() - 1;
         if (count > _rest.Length)
         {
             MarkMalformed();
@@ -153,7 +153,7 @@ internal ref struct GroupFieldReader(ReadOnlySpan<byte> bytes)
     }
 
     /// <summary>An unsigned varint of 31 bits.</summary>
-    public int Length()
+    public int UnsignedVarint()
     {
         uint value = 0;
         for (int shift = 0; shift < 35; shift += 7)
@@ -173,7 +173,7 @@ internal ref struct GroupFieldReader(ReadOnlySpan<byte> bytes)
     /// <summary>Reads a tagged field's header. Skips the field and returns false unless its tag and size match.</summary>
     public bool Tag(int tag, int bytesCount)
     {
-        (int found, int length) = TagHead();
+        (int found, int length) = TagHeader();
         if (found == tag && length == bytesCount)
         {
             return true;
@@ -184,10 +184,10 @@ internal ref struct GroupFieldReader(ReadOnlySpan<byte> bytes)
     }
 
     /// <summary>Reads the header of a tagged field, whatever its tag.</summary>
-    public (int Tag, int BytesCount) TagHead() => (Length(), Length());
+    public (int Tag, int BytesCount) TagHeader() => (UnsignedVarint(), UnsignedVarint());
 
     /// <summary>Reads compact bytes; null is returned as an empty array.</summary>
-    public byte[] Bytes() => Raw(Math.Max(Length() - 1, 0)).ToArray();
+    public byte[] Bytes() => Raw(Math.Max(UnsignedVarint() - 1, 0)).ToArray();
 
     /// <summary>Reads this many bytes; empty if fewer remain.</summary>
     public ReadOnlySpan<byte> Raw(int bytesCount)
@@ -216,7 +216,7 @@ internal ref struct GroupFieldReader(ReadOnlySpan<byte> bytes)
     /// <summary>Skips unknown tagged fields.</summary>
     public void SkipTags()
     {
-        for (int left = Length(); left > 0 && !IsMalformed; left--)
+        for (int left = UnsignedVarint(); left > 0 && !IsMalformed; left--)
         {
             Tag(-1, 0);
         }

@@ -28,13 +28,13 @@ public sealed partial class GroupMachine
 
     private GroupMemberDescription Describe(GroupMember member, long nowMs) => new(
         member.Id,
-        member.Facts,
+        member.Metadata,
         member.Epoch,
         member.PreviousEpoch,
         member.State,
-        WithNames(member.Assigned.Union(member.Pending)),
+        WithNames(member.Assigned.Union(member.PendingRevocation)),
         WithNames(member.Target),
-        WithNames(member.Pending),
+        WithNames(member.PendingRevocation),
         member.Stream != 0 || member.IsClassic,
         _isStarted ? Math.Max(nowMs - member.LastSeenMs, 0) : 0);
 
@@ -51,27 +51,27 @@ public sealed partial class GroupMachine
             return ($"the target of epoch {_epoch} is computed in {Math.Max(_assignNotBeforeMs - nowMs, 0)} ms", _unsettledSinceMs);
         }
 
-        GroupMember? blocker = _members.Values.Where(m => m.Pending.Count > 0).MinBy(m => m.RevokingSinceMs)
+        GroupMember? blocker = _members.Values.Where(m => m.PendingRevocation.Count > 0).MinBy(m => m.RevokingSinceMs)
             ?? _members.Values.Where(m => !IsAtTarget(m) && m.Stream == 0).MinBy(m => m.LastSeenMs);
         if (blocker is null)
         {
             return ("members to receive their assignments", _unsettledSinceMs);
         }
 
-        string sessionEnd = $"its session ends in {Math.Max(blocker.LastSeenMs + blocker.Facts.SessionTimeoutMs - nowMs, 0)} ms";
+        string sessionEnd = $"its session ends in {Math.Max(blocker.LastSeenMs + blocker.Metadata.SessionTimeoutMs - nowMs, 0)} ms";
         if (blocker.Stream == 0)
         {
-            string held = blocker.Assigned.Count + blocker.Pending.Count == 0
+            string held = blocker.Assigned.Count + blocker.PendingRevocation.Count == 0
                 ? ""
-                : $" with {ShowPartitions(blocker.Assigned.Union(blocker.Pending))}";
-            return blocker.IsAway
+                : $" with {ShowPartitions(blocker.Assigned.Union(blocker.PendingRevocation))}";
+            return blocker.HasLeftTemporarily
                 ? ($"member {Show(blocker)} to come back: it left temporarily{held}; {sessionEnd}", blocker.LastSeenMs)
                 : ($"member {Show(blocker)} to come back: it has no connection{held}; {sessionEnd}", blocker.LastSeenMs);
         }
 
-        long leftMs = Math.Max(blocker.RevokingSinceMs + blocker.Facts.RebalanceTimeoutMs - nowMs, 0);
+        long leftMs = Math.Max(blocker.RevokingSinceMs + blocker.Metadata.RebalanceTimeoutMs - nowMs, 0);
         return (
-            $"member {Show(blocker)} at {ShownValue.Of(blocker.Facts.Host)} to revoke {ShowPartitions(blocker.Pending)}; "
+            $"member {Show(blocker)} at {ShownValue.Of(blocker.Metadata.Host)} to revoke {ShowPartitions(blocker.PendingRevocation)}; "
             + $"it is fenced in {leftMs} ms",
             blocker.RevokingSinceMs);
     }

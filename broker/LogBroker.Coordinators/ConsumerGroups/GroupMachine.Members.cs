@@ -12,13 +12,15 @@ public sealed partial class GroupMachine
     /// </summary>
     private BrokerError? Join(GroupEvent.MemberJoined join)
     {
-        Result<GroupMemberFacts> checkedFacts = join.Facts is { } known ? known : GroupChecks.Facts(join, _limits);
-        if (!checkedFacts.IsOk)
+        Result<GroupMemberMetadata> metadata = join.ValidatedMetadata is { } known
+            ? known
+            : GroupChecks.ValidateMetadata(join, _limits);
+        if (!metadata.IsOk)
         {
-            return checkedFacts.Error;
+            return metadata.Error;
         }
 
-        GroupMemberFacts facts = checkedFacts.Value;
+        GroupMemberMetadata facts = metadata.Value;
         Result<GroupSubscription> subscription = SubscriptionOf(facts);
         if (!subscription.IsOk)
         {
@@ -41,14 +43,14 @@ public sealed partial class GroupMachine
         return null;
     }
 
-    private BrokerError? ValidateNew(GroupEvent.MemberJoined join, GroupMemberFacts facts)
+    private BrokerError? ValidateNew(GroupEvent.MemberJoined join, GroupMemberMetadata facts)
     {
-        if (_instances.TryGetValue(facts.InstanceId, out GroupMember? holder) && !holder.IsAway)
+        if (_instances.TryGetValue(facts.InstanceId, out GroupMember? holder) && !holder.HasLeftTemporarily)
         {
             // A newly started member replaces its predecessor, which was presumably killed. A member that was in the group before is itself
             // the predecessor: letting it reclaim the instance id would make the two fence each other forever.
             return facts.Protocol == MemberProtocol.Consumer && !holder.IsClassic ? InstanceInUse(holder)
-                : join.MemberEpoch > 0 || join.HadPlace ? Replaced(join.MemberId, holder.Id, facts.InstanceId)
+                : join.MemberEpoch > 0 || join.WasMember ? Replaced(join.MemberId, holder.Id, facts.InstanceId)
                 : null;
         }
 
@@ -67,13 +69,13 @@ public sealed partial class GroupMachine
             : Error(ErrorCode.GroupFull, $"has {_members.Count} members; the limit is {_limits.MembersMax}");
     }
 
-    private BrokerError? ValidateRejoin(GroupMember member, GroupEvent.MemberJoined join, GroupMemberFacts facts)
+    private BrokerError? ValidateRejoin(GroupMember member, GroupEvent.MemberJoined join, GroupMemberMetadata facts)
     {
-        if (facts.InstanceId != member.Facts.InstanceId)
+        if (facts.InstanceId != member.Metadata.InstanceId)
         {
             return Error(
                 ErrorCode.InvalidArgument,
-                $"has member {ShownValue.Of(member.Id)} with instance_id {ShownValue.Of(member.Facts.InstanceId)}, which cannot become "
+                $"has member {ShownValue.Of(member.Id)} with instance_id {ShownValue.Of(member.Metadata.InstanceId)}, which cannot become "
                 + ShownValue.Of(facts.InstanceId));
         }
 
@@ -88,7 +90,7 @@ public sealed partial class GroupMachine
             return null;
         }
 
-        return member.IsAway
+        return member.HasLeftTemporarily
             ? Error(ErrorCode.FencedMemberEpoch, $"recorded that {ShownValue.Of(member.Id)} left; it must rejoin with epoch 0")
             : ValidateEpoch(member, join.MemberEpoch) ?? ValidateHeld(member, join.Held);
     }
@@ -108,7 +110,7 @@ public sealed partial class GroupMachine
     private BrokerError? ValidateHeld(GroupMember member, GroupPartitionSet held)
     {
         GroupPartitionSet notOwned = held.Except(member.Assigned);
-        notOwned = notOwned.Count == 0 ? notOwned : notOwned.Except(member.Pending);
+        notOwned = notOwned.Count == 0 ? notOwned : notOwned.Except(member.PendingRevocation);
         return notOwned.Count == 0
             ? null
             : Error(
@@ -117,7 +119,7 @@ public sealed partial class GroupMachine
                 ("memberEpoch", Text(member.Epoch)));
     }
 
-    private GroupMember Add(string memberId, GroupMemberFacts facts, GroupSubscription subscription)
+    private GroupMember Add(string memberId, GroupMemberMetadata facts, GroupSubscription subscription)
     {
         var member = new GroupMember(_group, memberId, facts, subscription);
         subscription.MembersCount++;
@@ -136,8 +138,9 @@ public sealed partial class GroupMachine
     /// <summary>Rejects the new member, as Kafka does, because Kafka clients do not report whether they were just started.</summary>
     private BrokerError InstanceInUse(GroupMember holder) => Error(
         ErrorCode.UnreleasedInstanceId,
-        $"has member {ShownValue.Of(holder.Id)} with instance_id {ShownValue.Of(holder.Facts.InstanceId)}, which is freed when it leaves "
-        + $"or sends no heartbeat for {holder.Facts.SessionTimeoutMs} ms");
+        $"has member {ShownValue.Of(holder.Id)} with instance_id {ShownValue.Of(holder.Metadata.InstanceId)}, "
+        + "which is freed when it leaves "
+        + $"or sends no heartbeat for {holder.Metadata.SessionTimeoutMs} ms");
 
     private BrokerError Replaced(string memberId, string newerId, string instanceId) => Error(
         ErrorCode.UnreleasedInstanceId,
@@ -148,7 +151,7 @@ public sealed partial class GroupMachine
     /// Replaces a static member that returned under a new id. It inherits the assignment and the target, so nothing else moves. The old
     /// member is fenced if still connected, and its partitions pending revocation are released.
     /// </summary>
-    private GroupMember ReplaceStatic(GroupMember earlier, string memberId, GroupMemberFacts facts, GroupSubscription subscription)
+    private GroupMember ReplaceStatic(GroupMember earlier, string memberId, GroupMemberMetadata facts, GroupSubscription subscription)
     {
         if (earlier.Stream != 0)
         {
@@ -156,10 +159,10 @@ public sealed partial class GroupMachine
             _effects.Send.Add(new MemberMessage.Fenced(earlier.Id, earlier.Stream, error));
         }
 
-        ReleasePartitions(earlier, earlier.Pending);
+        ReleasePartitions(earlier, earlier.PendingRevocation);
         bool neededNewEpoch = _needsNewEpoch;
         Drop(earlier);
-        GroupMember member = Add(memberId, earlier.Facts, earlier.Subscription);
+        GroupMember member = Add(memberId, earlier.Metadata, earlier.Subscription);
         _needsNewEpoch = neededNewEpoch;
         member.Assigned = earlier.Assigned;
         member.Target = earlier.Target;
@@ -176,13 +179,13 @@ public sealed partial class GroupMachine
 
         if (member.HasTarget)
         {
-            _effects.Append.Add(new GroupRecord.TargetSet(_group, memberId, member.Target));
+            _effects.Append.Add(new GroupRecord.TargetAssignmentRecord(_group, memberId, member.Target));
         }
 
         return member;
     }
 
-    private void Update(GroupMember member, GroupMemberFacts facts, GroupSubscription subscription)
+    private void Update(GroupMember member, GroupMemberMetadata facts, GroupSubscription subscription)
     {
         if (member.Subscription.Key != subscription.Key)
         {
@@ -194,9 +197,9 @@ public sealed partial class GroupMachine
             _needsNewEpoch = true;
         }
 
-        _needsNewEpoch |= facts.Rack != member.Facts.Rack || facts.Assignor != member.Facts.Assignor;
-        member.Facts = facts;
-        _effects.Append.Add(new GroupRecord.MemberKnown(_group, member.Id, facts));
+        _needsNewEpoch |= facts.Rack != member.Metadata.Rack || facts.Assignor != member.Metadata.Assignor;
+        member.Metadata = facts;
+        _effects.Append.Add(new GroupRecord.MemberMetadataRecord(_group, member.Id, facts));
     }
 
     private void Open(GroupMember member, long stream, GroupPartitionSet held)
@@ -207,7 +210,7 @@ public sealed partial class GroupMachine
             _effects.Send.Add(new MemberMessage.Fenced(member.Id, member.Stream, error));
         }
 
-        if (member.IsAway)
+        if (member.HasLeftTemporarily)
         {
             member.MoveTo(0);
         }
@@ -219,14 +222,14 @@ public sealed partial class GroupMachine
         (member.HasRequest, member.MustRejoin) = (true, false);
         member.LastSeenMs = _nowMs;
         Schedule(member);
-        ReleasePartitions(member, member.Pending.Except(held));
+        ReleasePartitions(member, member.PendingRevocation.Except(held));
         MarkDirty(member);
     }
 
     private BrokerError? OnHeartbeat(GroupEvent.HeartbeatReceived heartbeat)
     {
         GroupMember? member = _members.GetValueOrDefault(heartbeat.MemberId);
-        if (member is null || member.IsAway)
+        if (member is null || member.HasLeftTemporarily)
         {
             return Unknown(heartbeat.MemberId);
         }
@@ -256,11 +259,11 @@ public sealed partial class GroupMachine
             MarkDirty(member);
         }
 
-        if (heartbeat.Held is not null && heartbeat.Seen == member.AssignmentNumber && member.AssignmentNumber > 0)
+        if (heartbeat.Held is not null && heartbeat.SeenAssignmentNumber == member.AssignmentNumber && member.AssignmentNumber > 0)
         {
             // Trust the reported partitions only now that the member has seen the latest assignment, and so cannot reacquire revoked ones.
             // An earlier heartbeat may have been sent while an assignment was in flight.
-            ReleasePartitions(member, member.Pending.Except(heartbeat.Held));
+            ReleasePartitions(member, member.PendingRevocation.Except(heartbeat.Held));
             ResendIfIncomplete(member, heartbeat.Held);
         }
 
@@ -272,7 +275,7 @@ public sealed partial class GroupMachine
     {
         if (!member.MustRejoin && MustRejoin(member))
         {
-            member.RevokingSinceMs = member.Pending.Count > 0 ? member.RevokingSinceMs : _nowMs;
+            member.RevokingSinceMs = member.PendingRevocation.Count > 0 ? member.RevokingSinceMs : _nowMs;
             member.MustRejoin = true;
             Schedule(member);
         }
@@ -306,12 +309,12 @@ public sealed partial class GroupMachine
     private BrokerError? Leave(GroupEvent.MemberLeft left)
     {
         GroupMember? member = _members.GetValueOrDefault(left.MemberId);
-        if (member is null || (member.IsAway && left.IsTemporary))
+        if (member is null || (member.HasLeftTemporarily && left.IsTemporary))
         {
             return Unknown(left.MemberId);
         }
 
-        if (!member.IsAway && ValidateEpoch(member, left.MemberEpoch) is { } refusal)
+        if (!member.HasLeftTemporarily && ValidateEpoch(member, left.MemberEpoch) is { } refusal)
         {
             return refusal;
         }
@@ -328,12 +331,12 @@ public sealed partial class GroupMachine
         }
 
         // It owns nothing now: partitions pending revocation are released, and assigned ones are reserved for it.
-        member.MoveTo(GroupMember.AwayEpoch);
+        member.MoveTo(GroupMember.LeftTemporarilyEpoch);
         member.State = GroupMemberState.Stable;
         member.Stream = 0;
         member.HeldAtOpen = null;
         member.LastSeenMs = _nowMs;
-        ReleasePartitions(member, member.Pending);
+        ReleasePartitions(member, member.PendingRevocation);
         MarkDirty(member);
         return null;
     }
@@ -351,7 +354,7 @@ public sealed partial class GroupMachine
     private void Remove(GroupMember member)
     {
         Drop(member);
-        Free(member.Assigned.Union(member.Pending));
+        Free(member.Assigned.Union(member.PendingRevocation));
         _needsNewEpoch = true;
     }
 
@@ -362,7 +365,7 @@ public sealed partial class GroupMachine
         _dropped.Add(member);
         _members.Remove(member.Id);
         _dirty.Remove(member.Id);
-        _instances.Remove(member.Facts.InstanceId);
+        _instances.Remove(member.Metadata.InstanceId);
         Release(member.Subscription);
         foreach (PartitionId partition in member.Target)
         {
@@ -388,7 +391,7 @@ public sealed partial class GroupMachine
         _mustCheckTopics = true;
     }
 
-    private Result<GroupSubscription> SubscriptionOf(GroupMemberFacts facts)
+    private Result<GroupSubscription> SubscriptionOf(GroupMemberMetadata facts)
     {
         if (_subscriptions.TryGetValue(GroupSubscription.KeyOf(facts.Topics, facts.TopicRegex), out GroupSubscription? existing))
         {

@@ -41,7 +41,7 @@ public sealed partial class GroupMachine
         HashSet<TopicId> held = [.. _owners.Keys.Select(p => p.Topic)];
         _formerTopics = [.. _formerTopics.Concat(_knownTopics).Where(t => held.Contains(t.Id)).DistinctBy(t => t.Id)];
         _knownTopics = [.. subscribed.Values.Select(t => t with { Racks = [] })];
-        _effects.Append.Add(new GroupRecord.TopicsKnown(_group, _knownTopics));
+        _effects.Append.Add(new GroupRecord.SubscribedTopicsRecord(_group, _knownTopics));
         _needsNewEpoch = true;
     }
 
@@ -51,7 +51,7 @@ public sealed partial class GroupMachine
         {
             _needsNewEpoch = false;
             _epoch++;
-            _effects.Append.Add(new GroupRecord.EpochSet(_group, _epoch, _topicsHash));
+            _effects.Append.Add(new GroupRecord.GroupEpochRecord(_group, _epoch, _topicsHash));
         }
     }
 
@@ -70,7 +70,7 @@ public sealed partial class GroupMachine
                 member.HasTarget = true;
                 member.Target = targets[i];
                 targetChanged = true;
-                _effects.Append.Add(new GroupRecord.TargetSet(_group, member.Id, member.Target));
+                _effects.Append.Add(new GroupRecord.TargetAssignmentRecord(_group, member.Id, member.Target));
             }
 
             foreach (PartitionId partition in member.Target)
@@ -86,7 +86,7 @@ public sealed partial class GroupMachine
         }
 
         _targetEpoch = _epoch;
-        _effects.Append.Add(new GroupRecord.TargetEpochSet(_group, _targetEpoch));
+        _effects.Append.Add(new GroupRecord.TargetEpochRecord(_group, _targetEpoch));
         _assignNotBeforeMs = _nowMs + _limits.AssignmentIntervalMs + (members.Length / 4);
         Rebalances += targetChanged ? 1 : 0;
     }
@@ -112,19 +112,19 @@ public sealed partial class GroupMachine
     /// </summary>
     private bool MustRejoin(GroupMember member) =>
         member.Epoch != _targetEpoch
-        || member.Pending.Count > 0
+        || member.PendingRevocation.Count > 0
         || (member.State == GroupMemberState.Waiting && member.Target.Except(member.Assigned).Any(p => !_owners.ContainsKey(p)));
 
     private void Reconcile(GroupMember member)
     {
-        if (member.IsAway)
+        if (member.HasLeftTemporarily)
         {
             // It owns nothing, so partitions outside its target are released immediately.
             ReleasePartitions(member, member.Assigned.Except(member.Target));
             return;
         }
 
-        if (!CanReceive(member) || member.Pending.Count > 0)
+        if (!CanReceive(member) || member.PendingRevocation.Count > 0)
         {
             return; // it cannot receive an assignment now, or has not revoked yet
         }
@@ -140,7 +140,7 @@ public sealed partial class GroupMachine
         if (revoking.Count > 0)
         {
             member.Assigned = member.Assigned.Intersect(member.Target);
-            member.Pending = revoking;
+            member.PendingRevocation = revoking;
             member.State = GroupMemberState.Revoking;
             member.RevokingSinceMs = _nowMs;
             Schedule(member);
@@ -175,7 +175,7 @@ public sealed partial class GroupMachine
         }
 
         member.Assigned = member.Assigned.Except(partitions);
-        member.Pending = member.Pending.Except(partitions);
+        member.PendingRevocation = member.PendingRevocation.Except(partitions);
         MarkDirty(member);
         Free(partitions);
     }
@@ -215,8 +215,8 @@ public sealed partial class GroupMachine
     {
         foreach (GroupMember member in _dirty.Values)
         {
-            var current = new GroupRecord.CurrentSet(
-                _group, member.Id, member.Epoch, member.PreviousEpoch, member.State, member.Assigned, member.Pending);
+            var current = new GroupRecord.CurrentAssignmentRecord(
+                _group, member.Id, member.Epoch, member.PreviousEpoch, member.State, member.Assigned, member.PendingRevocation);
             if (current != member.Recorded)
             {
                 member.Recorded = current;
@@ -240,8 +240,8 @@ public sealed partial class GroupMachine
         member.HeldAtOpen = null;
         member.HasRequest = false;
         // A polling member learns of partitions only from heartbeat responses, so it polls faster while it waits for some.
-        bool pollsFast = member.Facts.Protocol == MemberProtocol.Consumer && !IsAtTarget(member);
-        int heartbeatMs = Math.Min(_limits.HeartbeatMsMax, member.Facts.SessionTimeoutMs / 3);
+        bool pollsFast = member.Metadata.Protocol == MemberProtocol.Consumer && !IsAtTarget(member);
+        int heartbeatMs = Math.Min(_limits.HeartbeatMsMax, member.Metadata.SessionTimeoutMs / 3);
         heartbeatMs = pollsFast ? Math.Min(heartbeatMs, _limits.HeartbeatMsWaiting + _members.Count) : heartbeatMs;
         _effects.Send.Add(new MemberMessage.Assigned(
             member.Id, member.Stream, member.AssignmentNumber, member.Epoch, WithNames(member.Assigned), heartbeatMs));

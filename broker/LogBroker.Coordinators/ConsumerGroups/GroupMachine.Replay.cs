@@ -29,7 +29,7 @@ public sealed partial class GroupMachine
             member.LastSeenMs = before?.LastSeenMs ?? nowMs;
             member.RevokingSinceMs = before?.RevokingSinceMs ?? nowMs;
             Schedule(member);
-            if (!member.IsAway && streams.TryGetValue(member.Id, out (long Stream, int Number) open))
+            if (!member.HasLeftTemporarily && streams.TryGetValue(member.Id, out (long Stream, int Number) open))
             {
                 (member.Stream, member.AssignmentNumber, member.HasRequest) = (open.Stream, open.Number, true);
                 MarkDirty(member);
@@ -39,29 +39,29 @@ public sealed partial class GroupMachine
 
     private void Replay(IEnumerable<GroupRecord> records)
     {
-        var facts = new Dictionary<string, GroupMemberFacts>(StringComparer.Ordinal);
+        var facts = new Dictionary<string, GroupMemberMetadata>(StringComparer.Ordinal);
         var targets = new Dictionary<string, GroupPartitionSet>(StringComparer.Ordinal);
-        var currents = new Dictionary<string, GroupRecord.CurrentSet>(StringComparer.Ordinal);
+        var currents = new Dictionary<string, GroupRecord.CurrentAssignmentRecord>(StringComparer.Ordinal);
         foreach (GroupRecord record in records)
         {
             switch (record)
             {
-                case GroupRecord.EpochSet set:
+                case GroupRecord.GroupEpochRecord set:
                     (_epoch, _topicsHash) = (set.Epoch, set.TopicsHash);
                     break;
-                case GroupRecord.TopicsKnown known:
+                case GroupRecord.SubscribedTopicsRecord known:
                     _knownTopics = known.Topics;
                     break;
-                case GroupRecord.MemberKnown known:
-                    facts[known.MemberId] = known.Facts;
+                case GroupRecord.MemberMetadataRecord known:
+                    facts[known.MemberId] = known.Metadata;
                     break;
-                case GroupRecord.TargetEpochSet set:
+                case GroupRecord.TargetEpochRecord set:
                     _targetEpoch = set.Epoch;
                     break;
-                case GroupRecord.TargetSet target:
+                case GroupRecord.TargetAssignmentRecord target:
                     targets[target.MemberId] = target.Partitions;
                     break;
-                case GroupRecord.CurrentSet current:
+                case GroupRecord.CurrentAssignmentRecord current:
                     currents[current.MemberId] = current;
                     break;
                 case GroupRecord.Tombstone tombstone:
@@ -76,7 +76,7 @@ public sealed partial class GroupMachine
             }
         }
 
-        foreach ((string id, GroupMemberFacts metadata) in facts)
+        foreach ((string id, GroupMemberMetadata metadata) in facts)
         {
             Restore(id, metadata, targets.GetValueOrDefault(id), currents.GetValueOrDefault(id));
         }
@@ -90,7 +90,7 @@ public sealed partial class GroupMachine
         return true;
     }
 
-    private void Restore(string id, GroupMemberFacts facts, GroupPartitionSet? target, GroupRecord.CurrentSet? current)
+    private void Restore(string id, GroupMemberMetadata facts, GroupPartitionSet? target, GroupRecord.CurrentAssignmentRecord? current)
     {
         // If this version rejects a regex that was accepted earlier, the topic names are kept and the regex matches nothing.
         Result<GroupSubscription> found = SubscriptionOf(facts);
@@ -117,7 +117,7 @@ public sealed partial class GroupMachine
         if (current is not null)
         {
             member.Restore(current);
-            foreach (PartitionId partition in member.Assigned.Concat(member.Pending))
+            foreach (PartitionId partition in member.Assigned.Concat(member.PendingRevocation))
             {
                 _owners[partition] = member;
             }

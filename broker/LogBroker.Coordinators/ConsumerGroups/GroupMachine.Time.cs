@@ -74,16 +74,18 @@ public sealed partial class GroupMachine
 
     private void Fence(GroupMember member)
     {
-        BrokerError error = member.LastSeenMs + member.Facts.SessionTimeoutMs <= _nowMs
+        BrokerError error = member.LastSeenMs + member.Metadata.SessionTimeoutMs <= _nowMs
             ? Error(
                 ErrorCode.UnknownMember,
-                $"ended the session of member {ShownValue.Of(member.Id)}: no heartbeat for {member.Facts.SessionTimeoutMs} ms "
+                $"ended the session of member {ShownValue.Of(member.Id)}: no heartbeat for {member.Metadata.SessionTimeoutMs} ms "
                 + "(session_timeout_ms)")
             : Error(
                 ErrorCode.FencedMemberEpoch,
-                $"reassigned {ShowPartitions(member.MustRejoin ? member.Assigned.Union(member.Pending) : member.Pending)}: member "
+                "reassigned "
+                + ShowPartitions(member.MustRejoin ? member.Assigned.Union(member.PendingRevocation) : member.PendingRevocation)
+                + ": member "
                 + $"{ShownValue.Of(member.Id)} did not {(member.MustRejoin ? "rejoin" : "revoke them")} within "
-                + $"{member.Facts.RebalanceTimeoutMs} ms (rebalance_timeout_ms)");
+                + $"{member.Metadata.RebalanceTimeoutMs} ms (rebalance_timeout_ms)");
         if (member.Stream != 0)
         {
             _effects.Send.Add(new MemberMessage.Fenced(member.Id, member.Stream, error));

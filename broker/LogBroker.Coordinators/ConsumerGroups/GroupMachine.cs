@@ -167,7 +167,7 @@ public sealed partial class GroupMachine
         }
 
         GroupMember? member = _members.GetValueOrDefault(memberId);
-        if (member is null || member.IsAway)
+        if (member is null || member.HasLeftTemporarily)
         {
             return Unknown(memberId);
         }
@@ -242,5 +242,5 @@ public sealed partial class GroupMachine
     }
 
     private static string Show(GroupMember member) =>
-        ShownValue.Of(member.Id) + (member.IsStatic ? $" (instance {ShownValue.Of(member.Facts.InstanceId)})" : "");
+        ShownValue.Of(member.Id) + (member.IsStatic ? $" (instance {ShownValue.Of(member.Metadata.InstanceId)})" : "");
 }

@@ -4,14 +4,14 @@ namespace LogBroker.Coordinators;
 /// A member of a group. The properties up to <see cref="Recorded"/> are persisted; the others are in memory only and reset on failover.
 /// Owned by its <see cref="GroupMachine"/>.
 /// </summary>
-internal sealed class GroupMember(string group, string id, GroupMemberFacts facts, GroupSubscription subscription)
+internal sealed class GroupMember(string group, string id, GroupMemberMetadata facts, GroupSubscription subscription)
 {
     /// <summary>The epoch of a static member that left temporarily.</summary>
-    public const int AwayEpoch = -2;
+    public const int LeftTemporarilyEpoch = -2;
 
     public string Id { get; } = id;
 
-    public GroupMemberFacts Facts { get; set; } = facts;
+    public GroupMemberMetadata Metadata { get; set; } = facts;
 
     /// <summary>0 until it has its first assignment.</summary>
     public int Epoch { get; private set; }
@@ -24,7 +24,7 @@ internal sealed class GroupMember(string group, string id, GroupMemberFacts fact
     public GroupPartitionSet Assigned { get; set; } = GroupPartitionSet.Empty;
 
     /// <summary>Partitions pending revocation.</summary>
-    public GroupPartitionSet Pending { get; set; } = GroupPartitionSet.Empty;
+    public GroupPartitionSet PendingRevocation { get; set; } = GroupPartitionSet.Empty;
 
     public GroupPartitionSet Target { get; set; } = GroupPartitionSet.Empty;
 
@@ -32,7 +32,7 @@ internal sealed class GroupMember(string group, string id, GroupMemberFacts fact
     public bool HasTarget { get; set; }
 
     /// <summary>The last persisted state. A member without a record is in epoch 0 and owns nothing.</summary>
-    public GroupRecord.CurrentSet Recorded { get; set; } =
+    public GroupRecord.CurrentAssignmentRecord Recorded { get; set; } =
         new(group, id, 0, 0, GroupMemberState.Stable, GroupPartitionSet.Empty, GroupPartitionSet.Empty);
 
     // In-memory state, not persisted.
@@ -58,9 +58,9 @@ internal sealed class GroupMember(string group, string id, GroupMemberFacts fact
     public bool HasRequest { get; set; }
 
     /// <summary>True if it can receive a message now.</summary>
-    public bool IsListening => Stream != 0 && (HasRequest || Facts.Protocol == MemberProtocol.LogBroker);
+    public bool IsListening => Stream != 0 && (HasRequest || Metadata.Protocol == MemberProtocol.LogBroker);
 
-    public bool IsClassic => Facts.Protocol == MemberProtocol.Classic;
+    public bool IsClassic => Metadata.Protocol == MemberProtocol.Classic;
 
     /// <summary>True when a classic member was told to join again, and has not yet.</summary>
     public bool MustRejoin { get; set; }
@@ -84,14 +84,14 @@ internal sealed class GroupMember(string group, string id, GroupMemberFacts fact
 
     public bool IsQueued { get; set; }
 
-    public bool IsAway => Epoch == AwayEpoch;
+    public bool HasLeftTemporarily => Epoch == LeftTemporarilyEpoch;
 
-    public bool IsStatic => Facts.InstanceId.Length > 0;
+    public bool IsStatic => Metadata.InstanceId.Length > 0;
 
     /// <summary>When it is fenced, unless it sends a heartbeat or completes its revocation first.</summary>
     public long DeadlineMs => Math.Min(
-        LastSeenMs + Facts.SessionTimeoutMs,
-        Pending.Count > 0 || MustRejoin ? RevokingSinceMs + Facts.RebalanceTimeoutMs : long.MaxValue);
+        LastSeenMs + Metadata.SessionTimeoutMs,
+        PendingRevocation.Count > 0 || MustRejoin ? RevokingSinceMs + Metadata.RebalanceTimeoutMs : long.MaxValue);
 
     /// <summary>Moves to another epoch; the same one again changes nothing.</summary>
     public void MoveTo(int epoch)
@@ -103,13 +103,13 @@ internal sealed class GroupMember(string group, string id, GroupMemberFacts fact
         }
     }
 
-    public void Restore(GroupRecord.CurrentSet current)
+    public void Restore(GroupRecord.CurrentAssignmentRecord current)
     {
         Epoch = current.Epoch;
         PreviousEpoch = current.PreviousEpoch;
         State = current.State;
         Assigned = current.Assigned;
-        Pending = current.PendingRevocation;
+        PendingRevocation = current.PendingRevocation;
         Recorded = current;
     }
 }

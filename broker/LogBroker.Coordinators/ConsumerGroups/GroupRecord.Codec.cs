@@ -26,12 +26,12 @@ public abstract partial record GroupRecord
     /// <summary>The version of the key: 3 to 8.</summary>
     public short Version => this switch
     {
-        EpochSet => 3,
-        TopicsKnown => 4,
-        MemberKnown => 5,
-        TargetEpochSet => 6,
-        TargetSet => 7,
-        CurrentSet => 8,
+        GroupEpochRecord => 3,
+        SubscribedTopicsRecord => 4,
+        MemberMetadataRecord => 5,
+        TargetEpochRecord => 6,
+        TargetAssignmentRecord => 7,
+        CurrentAssignmentRecord => 8,
         Tombstone tombstone => tombstone.KeyVersion,
         _ => throw new InvariantViolationException($"a record of kind {GetType().Name} has no key"),
     };
@@ -39,9 +39,9 @@ public abstract partial record GroupRecord
     /// <summary>The member that the record is about, or "".</summary>
     public string Member => this switch
     {
-        MemberKnown known => known.MemberId,
-        TargetSet target => target.MemberId,
-        CurrentSet current => current.MemberId,
+        MemberMetadataRecord known => known.MemberId,
+        TargetAssignmentRecord target => target.MemberId,
+        CurrentAssignmentRecord current => current.MemberId,
         Tombstone tombstone => tombstone.MemberId,
         _ => "",
     };
@@ -70,9 +70,9 @@ public abstract partial record GroupRecord
         to.Int16(ValueVersion);
         switch (this)
         {
-            case EpochSet set:
+            case GroupEpochRecord set:
                 to.Int32(set.Epoch);
-                to.Length(set.TopicsHash == 0 ? 0 : 1);
+                to.UnsignedVarint(set.TopicsHash == 0 ? 0 : 1);
                 if (set.TopicsHash != 0)
                 {
                     to.Tag(TopicsHashTag, 8);
@@ -80,21 +80,21 @@ public abstract partial record GroupRecord
                 }
 
                 break;
-            case TopicsKnown known:
+            case SubscribedTopicsRecord known:
                 WriteTopics(to, known.Topics);
                 break;
-            case MemberKnown known:
-                WriteFacts(to, known.Facts);
+            case MemberMetadataRecord known:
+                WriteFacts(to, known.Metadata);
                 break;
-            case TargetEpochSet set:
+            case TargetEpochRecord set:
                 to.Int32(set.Epoch);
                 to.NoTags();
                 break;
-            case TargetSet target:
+            case TargetAssignmentRecord target:
                 WritePartitions(to, target.Partitions);
                 to.NoTags();
                 break;
-            case CurrentSet current:
+            case CurrentAssignmentRecord current:
                 to.Int32(current.Epoch);
                 to.Int32(current.PreviousEpoch);
                 to.Int8((sbyte)current.State);
@@ -161,26 +161,26 @@ public abstract partial record GroupRecord
             case 3:
                 int epoch = reader.Int32();
                 long hash = 0;
-                for (int left = reader.Length(); left > 0 && !reader.IsMalformed; left--)
+                for (int left = reader.UnsignedVarint(); left > 0 && !reader.IsMalformed; left--)
                 {
                     hash = reader.Tag(TopicsHashTag, 8) ? reader.Int64() : hash;
                 }
 
-                return new EpochSet(group, epoch, hash);
+                return new GroupEpochRecord(group, epoch, hash);
             case 4:
-                return new TopicsKnown(group, ReadTopics(ref reader));
+                return new SubscribedTopicsRecord(group, ReadTopics(ref reader));
             case 5:
-                return new MemberKnown(group, member, ReadFacts(ref reader));
+                return new MemberMetadataRecord(group, member, ReadFacts(ref reader));
             case 6:
-                var set = new TargetEpochSet(group, reader.Int32());
+                var set = new TargetEpochRecord(group, reader.Int32());
                 reader.SkipTags();
                 return set;
             case 7:
-                var target = new TargetSet(group, member, ReadPartitions(ref reader));
+                var target = new TargetAssignmentRecord(group, member, ReadPartitions(ref reader));
                 reader.SkipTags();
                 return target;
             default:
-                var current = new CurrentSet(
+                var current = new CurrentAssignmentRecord(
                     group,
                     member,
                     reader.Int32(),
@@ -233,7 +233,7 @@ public abstract partial record GroupRecord
         return topics;
     }
 
-    private static void WriteFacts(GroupFieldWriter to, GroupMemberFacts facts)
+    private static void WriteFacts(GroupFieldWriter to, GroupMemberMetadata facts)
     {
         to.OptionalString(facts.InstanceId);
         to.OptionalString(facts.Rack);
@@ -249,7 +249,7 @@ public abstract partial record GroupRecord
         to.Int32(facts.RebalanceTimeoutMs);
         to.OptionalString(facts.Assignor);
         bool hasProtocol = facts.Protocol is not (MemberProtocol.LogBroker or MemberProtocol.Classic);
-        to.Length(hasProtocol || facts.Protocol == MemberProtocol.Classic ? 2 : 1);
+        to.UnsignedVarint(hasProtocol || facts.Protocol == MemberProtocol.Classic ? 2 : 1);
         if (facts.Protocol == MemberProtocol.Classic)
         {
             byte[] classic = ClassicMemberField.Write(facts);
@@ -266,7 +266,7 @@ public abstract partial record GroupRecord
         }
     }
 
-    private static GroupMemberFacts ReadFacts(ref GroupFieldReader reader)
+    private static GroupMemberMetadata ReadFacts(ref GroupFieldReader reader)
     {
         string instanceId = reader.String() ?? "";
         string rack = reader.String() ?? "";
@@ -284,9 +284,9 @@ public abstract partial record GroupRecord
         int sessionTimeoutMs = new GroupLimits().SessionTimeoutMsDefault;
         MemberProtocol protocol = MemberProtocol.LogBroker;
         ClassicProtocol[] classic = [];
-        for (int left = reader.Length(); left > 0 && !reader.IsMalformed; left--)
+        for (int left = reader.UnsignedVarint(); left > 0 && !reader.IsMalformed; left--)
         {
-            switch (reader.TagHead())
+            switch (reader.TagHeader())
             {
                 case (SessionTimeoutTag, 4):
                     sessionTimeoutMs = reader.Int32();
@@ -307,7 +307,7 @@ public abstract partial record GroupRecord
             }
         }
 
-        return new GroupMemberFacts(
+        return new GroupMemberMetadata(
             instanceId, rack, clientId, host, topics, regex, assignor, sessionTimeoutMs, rebalanceTimeoutMs)
         {
             Protocol = protocol,

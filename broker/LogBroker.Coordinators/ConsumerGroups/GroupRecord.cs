@@ -20,19 +20,19 @@ namespace LogBroker.Coordinators;
 public abstract partial record GroupRecord(string Group)
 {
     /// <summary>Key 3: the group's epoch, and a hash of the topics that its members subscribe to.</summary>
-    public sealed record EpochSet(string Group, int Epoch, long TopicsHash) : GroupRecord(Group);
+    public sealed record GroupEpochRecord(string Group, int Epoch, long TopicsHash) : GroupRecord(Group);
 
     /// <summary>Key 4: the subscribed topics, kept for log dumps and for the names of deleted topics.</summary>
-    public sealed record TopicsKnown(string Group, IReadOnlyList<GroupTopic> Topics) : GroupRecord(Group);
+    public sealed record SubscribedTopicsRecord(string Group, IReadOnlyList<GroupTopic> Topics) : GroupRecord(Group);
 
     /// <summary>Key 5: a member's metadata and subscription.</summary>
-    public sealed record MemberKnown(string Group, string MemberId, GroupMemberFacts Facts) : GroupRecord(Group);
+    public sealed record MemberMetadataRecord(string Group, string MemberId, GroupMemberMetadata Metadata) : GroupRecord(Group);
 
     /// <summary>Key 6: the group epoch for which the targets were computed. Follows the targets in the same append.</summary>
-    public sealed record TargetEpochSet(string Group, int Epoch) : GroupRecord(Group);
+    public sealed record TargetEpochRecord(string Group, int Epoch) : GroupRecord(Group);
 
     /// <summary>Key 7: a member's target assignment.</summary>
-    public sealed record TargetSet(string Group, string MemberId, GroupPartitionSet Partitions) : GroupRecord(Group);
+    public sealed record TargetAssignmentRecord(string Group, string MemberId, GroupPartitionSet Partitions) : GroupRecord(Group);
 
     /// <summary>Key 8: a member's current assignment.</summary>
     /// <param name="Group">The group's id.</param>
@@ -42,7 +42,7 @@ public abstract partial record GroupRecord(string Group)
     /// <param name="State">Its reconciliation state.</param>
     /// <param name="Assigned">The partitions that it may read.</param>
     /// <param name="PendingRevocation">The partitions that it has yet to revoke.</param>
-    public sealed record CurrentSet(
+    public sealed record CurrentAssignmentRecord(
         string Group,
         string MemberId,
         int Epoch,
@@ -69,7 +69,7 @@ public abstract partial record GroupRecord(string Group)
 /// <param name="Assignor">The preferred assignor, or "".</param>
 /// <param name="SessionTimeoutMs">In milliseconds.</param>
 /// <param name="RebalanceTimeoutMs">In milliseconds.</param>
-public sealed record GroupMemberFacts(
+public sealed record GroupMemberMetadata(
     string InstanceId,
     string Rack,
     string ClientId,

@@ -7,27 +7,27 @@ namespace LogBroker.Coordinators;
 internal sealed class BrokerClassicGroups(ClusterView cluster, ClusterFeatures features, GroupCoordinators coordinators) : IClassicGroups
 {
     /// <inheritdoc/>
-    public async ValueTask<ClassicJoined> Join(ClassicJoin join, CancellationToken cancellation)
+    public async ValueTask<ClassicJoinResponse> Join(ClassicJoin join, CancellationToken cancellation)
     {
         if (await features.Use(ClusterFeature.ClassicGroups, cancellation) is not null)
         {
             // Clients retry until the last node is upgraded.
-            return new ClassicJoined(KafkaError.CoordinatorNotAvailable, join.Member.MemberId);
+            return new ClassicJoinResponse(KafkaError.CoordinatorNotAvailable, join.Member.MemberId);
         }
 
         ClassicResponse response = coordinators.Find(join.Group, out GroupCoordinator coordinator) is { } error
             ? Refusal(error)
             : await coordinators.Host.CallAndWait<ClassicResponse>(completed => coordinator.Classic.Join(join, completed), cancellation);
-        return response is ClassicResponse.Joined joined ? joined.Value : new ClassicJoined(CodeOf(response), join.Member.MemberId);
+        return response is ClassicResponse.Joined joined ? joined.Value : new ClassicJoinResponse(CodeOf(response), join.Member.MemberId);
     }
 
     /// <inheritdoc/>
-    public async ValueTask<ClassicSynced> Sync(ClassicSync sync, CancellationToken cancellation)
+    public async ValueTask<ClassicSyncResponse> Sync(ClassicSync sync, CancellationToken cancellation)
     {
         ClassicResponse response = coordinators.Find(sync.Group, out GroupCoordinator coordinator) is { } error
             ? Refusal(error)
             : await coordinators.Host.CallAndWait<ClassicResponse>(completed => coordinator.Classic.Sync(sync, completed), cancellation);
-        return response is ClassicResponse.Synced synced ? synced.Value : new ClassicSynced(CodeOf(response), null, null, []);
+        return response is ClassicResponse.Synced synced ? synced.Value : new ClassicSyncResponse(CodeOf(response), null, null, []);
     }
 
     /// <inheritdoc/>
@@ -52,7 +52,8 @@ internal sealed class BrokerClassicGroups(ClusterView cluster, ClusterFeatures f
     /// <inheritdoc/>
     public async ValueTask<(KafkaError Error, KafkaError[] Offsets)> Commit(ClassicCommit commit, CancellationToken cancellation)
     {
-        if ((coordinators.FindAny(commit.Group, out GroupCoordinator coordinator) ?? BrokerGroups.TooMany("offsets", commit.Offsets.Count))
+        if ((coordinators.FindAllowingEmptyId(commit.Group, out GroupCoordinator coordinator)
+            ?? BrokerGroups.TooMany("offsets", commit.Offsets.Count))
             is { } error)
         {
             return (CoordinatorErrors.OfCommit(error), []);

@@ -23,7 +23,7 @@ internal sealed class BrokerGroups(
             : offsetsTopic.FindCoordinator(group, cancellation);
 
     /// <inheritdoc/>
-    public IMembership Join(MemberOpening opening, IMemberSink sink)
+    public IMembership Join(OpenMemberStreamRequest opening, IMemberSink sink)
     {
         if (coordinators.Find(opening.Group, out GroupCoordinator coordinator) is { } error)
         {
@@ -93,7 +93,7 @@ internal sealed class BrokerGroups(
         Result<StoredOffset[]> stored = await FetchCommitted(
             new OffsetFetch(group, "", -1, partitions) { WaitsUntilStable = partitions is not null }, cancellation);
         return partitions is not null && stored.IsOk && Array.Find(stored.Value, o => o.IsUnstable) is { IsUnstable: true } unstable
-            ? OffsetsTopic.Kind.About(
+            ? OffsetsTopic.Kind.ErrorFor(
                 ErrorCode.CoordinatorLoading, group,
                 $"an open transaction has an offset of group {ShownValue.Of(group)} for {unstable.Partition}")
             : stored;
@@ -103,7 +103,8 @@ internal sealed class BrokerGroups(
     public async ValueTask<Result<StoredOffset[]>> FetchCommitted(OffsetFetch fetch, CancellationToken cancellation)
     {
         (string group, _, _, IReadOnlyList<TopicPartition>? partitions) = fetch;
-        if ((coordinators.FindAny(group, out GroupCoordinator coordinator) ?? TooMany("partitions", partitions?.Count ?? 0)) is { } error)
+        if ((coordinators.FindAllowingEmptyId(group, out GroupCoordinator coordinator) ?? TooMany("partitions", partitions?.Count ?? 0))
+            is { } error)
         {
             return error;
         }
@@ -135,7 +136,7 @@ internal sealed class BrokerGroups(
     /// <inheritdoc/>
     public async ValueTask<Result<DescribedGroup>> Describe(string group, CancellationToken cancellation)
     {
-        if (coordinators.FindAny(group, out GroupCoordinator coordinator) is { } error)
+        if (coordinators.FindAllowingEmptyId(group, out GroupCoordinator coordinator) is { } error)
         {
             return error;
         }
@@ -170,7 +171,7 @@ internal sealed class BrokerGroups(
     /// <inheritdoc/>
     public async ValueTask<BrokerError?> Delete(string group, bool validateOnly, CancellationToken cancellation)
     {
-        if (coordinators.FindAny(group, out GroupCoordinator coordinator) is { } error)
+        if (coordinators.FindAllowingEmptyId(group, out GroupCoordinator coordinator) is { } error)
         {
             return error;
         }

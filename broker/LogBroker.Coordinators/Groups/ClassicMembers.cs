@@ -7,7 +7,7 @@ namespace LogBroker.Coordinators;
 /// Applies the requests of classic members to their group machines, writes the records, and responds after they commit. A request stays
 /// pending here while the group delays it. Used only from the partition's loop.
 /// </summary>
-internal sealed class ClassicMembers(LocalNode self, CoordinatorRuntime runtime, ServedGroups groups, GroupKinds kinds)
+internal sealed class ClassicMembers(LocalNode self, CoordinatorRuntime runtime, ServedGroups groups, GroupProtocolConverter kinds)
 {
     private static readonly ClassicEvent TimePassed = new ClassicEvent.TimePassed();
 
@@ -71,12 +71,12 @@ internal sealed class ClassicMembers(LocalNode self, CoordinatorRuntime runtime,
     {
         ClassicGroupMachine machine = group.Classic!;
         _effects.Clear();
-        machine.Apply(input, self.RunningMs, _effects);
+        machine.Apply(input, self.MonotonicMs, _effects);
         group.WakeAtMs = _effects.WakeAtMs ?? long.MaxValue;
         runtime.WakeAt(group.WakeAtMs);
         runtime.IsChanged = true;
         ClassicResponse[] responses = [.. _effects.Responses];
-        if (!_effects.Writes)
+        if (!_effects.MustWriteRecord)
         {
             if (responses.Length > 0)
             {

@@ -8,9 +8,9 @@ internal sealed class ClassicRequests(
     LocalNode self,
     CoordinatorRuntime runtime,
     ServedGroups groups,
-    GroupKinds kinds,
+    GroupProtocolConverter kinds,
     ClassicMembers classic,
-    AdoptedMembers adapter)
+    ClassicMemberAdapter adapter)
 {
     public void Join(ClassicJoin join, Action<ClassicResponse> response) => runtime.Post(() =>
     {

@@ -20,9 +20,9 @@ internal sealed class CoordinatedGroup(string id) : CoordinatedEntity(id)
     public long Rebalances => Classic?.Rebalances ?? Machine.Rebalances;
 
     /// <summary>The group as Kafka's tools show it.</summary>
-    public KafkaGroupFacts Kafka => Classic is not null ? Classic.Kafka
-        : Machine.Epoch > 0 ? KafkaGroupFacts.Of(Machine.Phase)
-        : new KafkaGroupFacts(GroupKind.Classic, nameof(ClassicGroupState.Empty), "", "");
+    public KafkaGroupInfo Kafka => Classic is not null ? Classic.Kafka
+        : Machine.Epoch > 0 ? KafkaGroupInfo.Of(Machine.Phase)
+        : new KafkaGroupInfo(GroupKind.Classic, nameof(ClassicGroupState.Empty), "", "");
 
     /// <summary>Committed offsets by topic name. The topic id is checked on read, in case the topic was recreated.</summary>
     public Dictionary<TopicPartition, CommittedEntry> Offsets { get; } = [];
@@ -83,7 +83,7 @@ internal sealed class CoordinatedGroup(string id) : CoordinatedEntity(id)
             return Classic.ValidateCommit(commit.Member, commit.Generation, nowMs);
         }
 
-        bool isTooOld = !commit.SupportsEpochs && Machine.Find(commit.Member.MemberId) is { Facts.Protocol: MemberProtocol.Consumer };
+        bool isTooOld = !commit.SupportsEpochs && Machine.Find(commit.Member.MemberId) is { Metadata.Protocol: MemberProtocol.Consumer };
         return commit.Generation < 0 && Machine.MembersCount == 0 ? KafkaError.None
             : isTooOld ? KafkaError.UnsupportedVersion
             : Validate(commit.Member, commit.Generation, out _);
@@ -117,7 +117,7 @@ internal sealed class CoordinatedGroup(string id) : CoordinatedEntity(id)
             return KafkaError.FencedInstanceId;
         }
 
-        if (Machine.Find(identity.MemberId) is not { IsAway: false } found)
+        if (Machine.Find(identity.MemberId) is not { HasLeftTemporarily: false } found)
         {
             return KafkaError.UnknownMemberId;
         }

@@ -21,10 +21,10 @@ internal sealed class GroupCoordinator : ICoordinator, ITransactionParticipant
         TakeoverSummary takeovers, ITransactionRouter router)
     {
         (_self, _settings, Runtime, _groups, _takeovers) = (self, settings, runtime, groups, takeovers);
-        var kinds = new GroupKinds(self, runtime, groups);
+        var kinds = new GroupProtocolConverter(self, runtime, groups);
         _classic = new ClassicMembers(self, runtime, groups, kinds);
         Members = new GroupMembers(self, settings, runtime, groups, _classic);
-        Classic = new ClassicRequests(self, runtime, groups, kinds, _classic, new AdoptedMembers(runtime, groups, Members));
+        Classic = new ClassicRequests(self, runtime, groups, kinds, _classic, new ClassicMemberAdapter(runtime, groups, Members));
         Heartbeats = new GroupHeartbeats(runtime, groups, Members);
         _offsetWriter = new OffsetWriter(self, settings, runtime, groups);
         _transactions = new GroupTransactions(self, runtime, groups, _offsetWriter, router);
@@ -100,7 +100,7 @@ internal sealed class GroupCoordinator : ICoordinator, ITransactionParticipant
             }
 
             ofGroup.Add(record.Value);
-            group.EmptySinceMs = record.Value is GroupRecord.EpochSet ? live.TimestampMs : group.EmptySinceMs;
+            group.EmptySinceMs = record.Value is GroupRecord.GroupEpochRecord ? live.TimestampMs : group.EmptySinceMs;
         }
 
         foreach (CoordinatedGroup group in _groups.All)
@@ -111,7 +111,7 @@ internal sealed class GroupCoordinator : ICoordinator, ITransactionParticipant
         if (count > 0)
         {
             GroupLog.GroupsLoaded(_self.Log, Runtime.Replica.Name.ToString(), _groups.All.Count, count);
-            _takeovers.Add(_groups.All.Count, _self.RunningMs);
+            _takeovers.Add(_groups.All.Count, _self.MonotonicMs);
         }
 
         return null;

@@ -35,12 +35,12 @@ internal sealed class GroupCoordinators : IReplicaPlugin
     /// <summary>Finds a group's coordinator, or returns an error if it is not on this node.</summary>
     public BrokerError? Find(string group, out GroupCoordinator coordinator)
     {
-        BrokerError? error = FindAny(group, out coordinator);
+        BrokerError? error = FindAllowingEmptyId(group, out coordinator);
         return group.Length == 0 ? GroupChecks.GroupId(group) : error;
     }
 
     /// <summary>As <see cref="Find"/>, also for the empty group id. As in Kafka, that group has offsets and never members.</summary>
-    public BrokerError? FindAny(string group, out GroupCoordinator coordinator)
+    public BrokerError? FindAllowingEmptyId(string group, out GroupCoordinator coordinator)
     {
         coordinator = null!;
         return GroupChecks.GroupIdLength(group) ?? Host.Find(group, out coordinator);
@@ -70,7 +70,7 @@ internal sealed class GroupCoordinators : IReplicaPlugin
             return;
         }
 
-        long nowMs = _self.RunningMs;
+        long nowMs = _self.MonotonicMs;
         _takeovers.Tick(nowMs);
         if (Topics() is { } topics && !ReferenceEquals(topics, _notifiedTopics))
         {

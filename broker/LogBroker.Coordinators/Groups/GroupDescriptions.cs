@@ -56,7 +56,7 @@ internal sealed class GroupDescriptions(LocalNode self, CoordinatorRuntime runti
             return;
         }
 
-        GroupDescription description = group.DescribeAt(self.RunningMs, groups.Topics);
+        GroupDescription description = group.DescribeAt(self.MonotonicMs, groups.Topics);
         var described = new DescribedGroup(
             description,
             self.Id,
@@ -93,6 +93,6 @@ internal sealed class GroupDescriptions(LocalNode self, CoordinatorRuntime runti
             g.Id,
             g.MembersCount,
             g.Rebalances,
-            [.. PartitionsOf(g, g.DescribeAt(self.RunningMs, groups.Topics)).Select(p => p.Stored)])),
+            [.. PartitionsOf(g, g.DescribeAt(self.MonotonicMs, groups.Topics)).Select(p => p.Stored)])),
     ]);
 }

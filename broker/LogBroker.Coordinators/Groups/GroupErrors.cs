@@ -62,7 +62,7 @@ internal static class GroupErrors
             },
         };
 
-    private static BrokerError About(ErrorCode code, string group, string message) => OffsetsTopic.Kind.About(code, group, message);
+    private static BrokerError About(ErrorCode code, string group, string message) => OffsetsTopic.Kind.ErrorFor(code, group, message);
 
     private static string Text(long value) => value.ToString(CultureInfo.InvariantCulture);
 }

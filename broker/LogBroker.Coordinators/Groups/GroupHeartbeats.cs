@@ -22,7 +22,7 @@ internal sealed class GroupHeartbeats(CoordinatorRuntime runtime, ServedGroups g
         }
 
         MemberStream? stream = member is null ? null : group!.Streams.GetValueOrDefault(member.Stream);
-        if (request.MemberEpoch > 0 && !request.HasFacts && stream?.Sink is HeartbeatSink open)
+        if (request.MemberEpoch > 0 && !request.HasMemberMetadata && stream?.Sink is HeartbeatSink open)
         {
             open.Await(response, request.IsFull);
             members.OnHeartbeat(stream, request.MemberEpoch, member!.AssignmentNumber, request.Held);
@@ -45,7 +45,7 @@ internal sealed class GroupHeartbeats(CoordinatorRuntime runtime, ServedGroups g
             return null;
         }
 
-        if (member is null || member.IsAway)
+        if (member is null || member.HasLeftTemporarily)
         {
             return GroupErrors.UnknownMember(request.Group, request.Member);
         }
@@ -57,13 +57,13 @@ internal sealed class GroupHeartbeats(CoordinatorRuntime runtime, ServedGroups g
     }
 
     /// <summary>Converts a heartbeat to a request that opens a stream. Omitted fields keep their stored values.</summary>
-    private static MemberOpening ToOpenRequest(MemberHeartbeat request, GroupMember? member)
+    private static OpenMemberStreamRequest ToOpenRequest(MemberHeartbeat request, GroupMember? member)
     {
-        GroupMemberFacts? known = request.MemberEpoch == 0 ? null : member?.Facts;
+        GroupMemberMetadata? known = request.MemberEpoch == 0 ? null : member?.Metadata;
         IReadOnlyList<HeldPartitions> all = known is null
             ? []
-            : [.. member!.Assigned.Union(member.Pending).ByTopic().Select(t => new HeldPartitions("", t.Topic, t.Partitions))];
-        return new MemberOpening(request.Group, request.Member, request.MemberEpoch)
+            : [.. member!.Assigned.Union(member.PendingRevocation).ByTopic().Select(t => new HeldPartitions("", t.Topic, t.Partitions))];
+        return new OpenMemberStreamRequest(request.Group, request.Member, request.MemberEpoch)
         {
             Protocol = MemberProtocol.Consumer,
             InstanceId = request.InstanceId ?? known?.InstanceId ?? "",

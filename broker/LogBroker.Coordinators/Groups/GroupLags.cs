@@ -143,14 +143,14 @@ internal sealed class GroupLags(
         threads.Start(() =>
         {
             HostedTopics hosted = cluster.Hosted;
-            peers.Send(to, new PartitionEndsReport(request.Round, [.. request.Places.Select(p => EndAt(hosted, p))]));
+            peers.Send(to, new PartitionEndsReport(request.Round, [.. request.Positions.Select(p => EndAt(hosted, p))]));
             _ = _responding.TryRemove(to, out _);
             return Task.CompletedTask;
         });
     }
 
     /// <summary>Handles another node's report on the partitions that it leads.</summary>
-    public void OnEndsResponse(NodeId from, PartitionEndsReport response) => _remoteEnds.OnResponse(from, response);
+    public void OnEndOffsetsResponse(NodeId from, PartitionEndsReport response) => _remoteEnds.OnResponse(from, response);
 
     private static PartitionEnd EndAt(HostedTopics hosted, LagPosition position) =>
         hosted.Catalog.Find(position.Partition.Topic) is { } topic

@@ -18,7 +18,7 @@ internal sealed class GroupMembers(
     private long _streamsOpened;
 
     /// <summary>Opens a member's stream. Results go to the sink. Thread-safe.</summary>
-    public IMembership Join(MemberOpening opening, IMemberSink sink)
+    public IMembership Join(OpenMemberStreamRequest opening, IMemberSink sink)
     {
         var stream = new MemberStream(runtime.Replica, this, opening.Group, opening.Member, sink);
         runtime.Post(() => Open(stream, opening));
@@ -106,7 +106,7 @@ internal sealed class GroupMembers(
         stream.Number > 0 && groups.Find(stream.Group) is { } group && group.Streams.ContainsKey(stream.Number) ? group : null;
 
     /// <summary>Opens a member's stream. Call it on the partition's loop.</summary>
-    public void Open(MemberStream stream, MemberOpening opening)
+    public void Open(MemberStream stream, OpenMemberStreamRequest opening)
     {
         if ((runtime.Refusal(opening.Group) ?? runtime.Writer.BusyError(opening.Group)) is { } error)
         {
@@ -134,14 +134,14 @@ internal sealed class GroupMembers(
     private BrokerError? TryConvert(CoordinatedGroup group, GroupEvent.MemberJoined joined) =>
         joined.MemberEpoch > 0
             ? GroupErrors.UnknownMember(group.Id, joined.MemberId)
-            : GroupChecks.Facts(joined, groups.Limits).Error ?? classic.ConvertToConsumer(group);
+            : GroupChecks.ValidateMetadata(joined, groups.Limits).Error ?? classic.ConvertToConsumer(group);
 
-    private GroupEvent.MemberJoined EventOf(long stream, MemberOpening opening) =>
+    private GroupEvent.MemberJoined EventOf(long stream, OpenMemberStreamRequest opening) =>
         new(stream, opening.Member, opening.MemberEpoch)
         {
-            Facts = opening.Facts,
+            ValidatedMetadata = opening.ValidatedMetadata,
             Attempt = opening.Attempt,
-            HadPlace = opening.HadPlace,
+            WasMember = opening.WasMember,
             Protocol = opening.Protocol,
             InstanceId = opening.InstanceId,
             Rack = opening.Rack,
@@ -226,7 +226,7 @@ internal sealed class GroupMembers(
         CoordinatedGroup group, GroupEvent input, ref Action<BrokerError>? refused, ref Action<BrokerError?>? response)
     {
         _effects.Clear();
-        group.Machine.Apply(input, self.RunningMs, groups.Topics, _effects);
+        group.Machine.Apply(input, self.MonotonicMs, groups.Topics, _effects);
         group.WakeAtMs = _effects.WakeAtMs ?? long.MaxValue;
         runtime.WakeAt(group.WakeAtMs);
         runtime.IsChanged = true;
@@ -241,7 +241,7 @@ internal sealed class GroupMembers(
         {
             if (group.Streams.TryGetValue(assigned.Stream, out MemberStream? stream))
             {
-                stream.AssignmentsMade = assigned.Number;
+                stream.LastAssignmentNumber = assigned.Number;
             }
         }
 
@@ -260,13 +260,13 @@ internal sealed class GroupMembers(
             return null;
         }
 
-        bool writesEpoch = _effects.Append.Any(r => r is GroupRecord.EpochSet);
+        bool writesEpoch = _effects.Append.Any(r => r is GroupRecord.GroupEpochRecord);
         RecordToWrite[] records = [.. _effects.Append.Select(r => new RecordToWrite(r.WriteKey(), r.WriteValue()))];
         var change = new CoordinatorWrite(group, records)
         {
             Apply = () => group.EmptySinceMs = writesEpoch ? self.WallClockMs : group.EmptySinceMs,
             Callback = response,
-            DeadlineMs = response is null ? long.MaxValue : self.RunningMs + settings.CommitMsMax,
+            DeadlineMs = response is null ? long.MaxValue : self.MonotonicMs + settings.CommitMsMax,
         };
         change.Notifications.Add(() => Send(group, messages));
         return change;
@@ -283,12 +283,12 @@ internal sealed class GroupMembers(
             return false;
         }
 
-        long nowMs = self.RunningMs;
+        long nowMs = self.MonotonicMs;
         var machine = new GroupMachine(group.Id, groups.Limits, records);
         var streams = new Dictionary<string, (long Stream, int Number)>(StringComparer.Ordinal);
         foreach (MemberStream stream in group.Streams.Values.Where(s => s.AcceptsMore).OrderBy(s => s.Number))
         {
-            streams[stream.Member] = (stream.Number, stream.AssignmentsMade); // the newer stream wins; the older one is being closed
+            streams[stream.Member] = (stream.Number, stream.LastAssignmentNumber); // the newer stream wins; the older one is being closed
         }
 
         machine.ResumeFrom(group.Machine, streams, nowMs, nowMs + RetryDelayMs);

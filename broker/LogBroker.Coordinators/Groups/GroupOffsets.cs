@@ -41,8 +41,8 @@ internal sealed class GroupOffsets(
             KafkaError refused = groups.Find(commit.Group) switch
             {
                 null => commit.Generation < 0 ? KafkaError.None : KafkaError.GroupIdNotFound,
-                var group when admission is null => group.ValidateCommit(commit, self.RunningMs),
-                var group => group.ValidateTransactionalCommit(commit, self.RunningMs),
+                var group when admission is null => group.ValidateCommit(commit, self.MonotonicMs),
+                var group => group.ValidateTransactionalCommit(commit, self.MonotonicMs),
             };
             if (refused != KafkaError.None || errors.All(e => e is not null))
             {
@@ -56,7 +56,7 @@ internal sealed class GroupOffsets(
 
     /// <summary>Fetches committed offsets. Thread-safe; responds on the partition's loop.</summary>
     public void Fetch(OffsetFetch fetch, Action<Result<StoredOffset[]>> response) =>
-        runtime.Post(() => FetchNow(fetch, self.RunningMs + StableWaitMs, response));
+        runtime.Post(() => FetchNow(fetch, self.MonotonicMs + StableWaitMs, response));
 
     /// <summary>Sets or deletes offsets of an empty group, and responds after the commit. Thread-safe.</summary>
     public void Alter(
@@ -198,7 +198,7 @@ internal sealed class GroupOffsets(
             return;
         }
 
-        bool hasUncommittedRemovals = group?.PendingOffsets.Removals > 0;
+        bool hasUncommittedRemovals = group?.PendingOffsets.UncommittedRemovals > 0;
         IEnumerable<StoredOffset> stored = (fetch.Partitions ?? group?.Offsets.Keys.Union(group.PendingOffsets.Partitions) ?? [])
             .Select(p => StoredOf(group, p) with { IsUnstable = group?.PendingOffsets.Of(p).Count > 0 });
         if (fetch.Partitions is null)
@@ -209,7 +209,8 @@ internal sealed class GroupOffsets(
         }
 
         StoredOffset[] offsets = [.. stored];
-        if ((hasUncommittedRemovals || (fetch.WaitsUntilStable && Array.Exists(offsets, o => o.IsUnstable))) && self.RunningMs < deadlineMs)
+        if ((hasUncommittedRemovals || (fetch.WaitsUntilStable && Array.Exists(offsets, o => o.IsUnstable)))
+            && self.MonotonicMs < deadlineMs)
         {
             writer.RetryLater(deadlineMs, () => FetchNow(fetch, deadlineMs, response));
         }
@@ -262,7 +263,7 @@ internal sealed class GroupOffsets(
         var change = new CoordinatorWrite(group, records)
         {
             Callback = response,
-            DeadlineMs = response is null ? long.MaxValue : self.RunningMs + settings.CommitMsMax,
+            DeadlineMs = response is null ? long.MaxValue : self.MonotonicMs + settings.CommitMsMax,
         };
         if (records.Length == 0)
         {

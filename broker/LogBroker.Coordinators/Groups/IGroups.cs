@@ -20,7 +20,7 @@ public interface IGroups
     /// time, and must not block.
     /// </summary>
     /// <returns>The handle for the member's stream.</returns>
-    IMembership Join(MemberOpening opening, IMemberSink sink);
+    IMembership Join(OpenMemberStreamRequest opening, IMemberSink sink);
 
     /// <summary>Starts or renews the membership of a member that polls instead of streaming. It leaves with <see cref="Leave"/>.</summary>
     ValueTask<Result<MemberHeartbeatResult>> Heartbeat(MemberHeartbeat heartbeat, CancellationToken cancellation);
@@ -108,7 +108,7 @@ public readonly record struct OffsetChange(TopicPartition Partition, long Before
 public sealed record GroupListing(string Group, GroupPhase Phase, int Members, int Epoch)
 {
     /// <summary>The group as Kafka's tools show it.</summary>
-    public KafkaGroupFacts Kafka { get; init; } = KafkaGroupFacts.Of(Phase);
+    public KafkaGroupInfo Kafka { get; init; } = KafkaGroupInfo.Of(Phase);
 }
 
 /// <summary>A group with its partitions.</summary>

@@ -40,7 +40,7 @@ public sealed record MemberHeartbeat(string Group, string Member, int MemberEpoc
     public bool IsFull => RebalanceTimeoutMs is not null && (Topics is not null || TopicRegex is not null) && Held is not null;
 
     /// <summary>True if the request carries member metadata, not just liveness and owned partitions.</summary>
-    internal bool HasFacts =>
+    internal bool HasMemberMetadata =>
         Rack is not null || Topics is not null || TopicRegex is not null || Assignor is not null || RebalanceTimeoutMs is not null;
 }
 

@@ -12,19 +12,19 @@ public sealed record HeldPartitions(string Topic, TopicId? Id, IReadOnlyList<int
 /// <param name="Group">The group.</param>
 /// <param name="Member">The member's id, chosen by the client.</param>
 /// <param name="MemberEpoch">0 to join; else the epoch it had before its stream broke.</param>
-public sealed record MemberOpening(string Group, string Member, int MemberEpoch)
+public sealed record OpenMemberStreamRequest(string Group, string Member, int MemberEpoch)
 {
     /// <summary>The number of this stream among those the member has opened, from 1; 0 if the client does not number them.</summary>
     public int Attempt { get; init; }
 
     /// <summary>True if it was in the group before; a newer member with its instance id may have replaced it.</summary>
-    public bool HadPlace { get; init; }
+    public bool WasMember { get; init; }
 
     /// <summary>The protocol that the member uses.</summary>
     public MemberProtocol Protocol { get; init; }
 
     /// <summary>Member metadata that is already validated; null to use the fields below.</summary>
-    internal GroupMemberFacts? Facts { get; init; }
+    internal GroupMemberMetadata? ValidatedMetadata { get; init; }
 
     /// <summary>The static membership id, which survives restarts, or "".</summary>
     public string InstanceId { get; init; } = "";
@@ -115,10 +115,10 @@ internal sealed class MemberStream(PartitionReplica replica, GroupMembers member
     public long Number { get; set; }
 
     /// <summary>The number of the last assignment that was produced for this stream, whether or not it was sent yet.</summary>
-    public int AssignmentsMade { get; set; }
+    public int LastAssignmentNumber { get; set; }
 
     /// <summary>True if it can take another assignment. The stream of a classic JoinGroup takes only one.</summary>
-    public bool AcceptsMore => AssignmentsMade == 0 || sink is not AdoptedMembers.JoinSink;
+    public bool AcceptsMore => LastAssignmentNumber == 0 || sink is not ClassicMemberAdapter.JoinSink;
 
     public void Heartbeat(int memberEpoch, int seen, IReadOnlyList<HeldPartitions>? held) =>
         replica.Post(() => members.OnHeartbeat(this, memberEpoch, seen, held));

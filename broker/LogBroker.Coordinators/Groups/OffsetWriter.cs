@@ -30,7 +30,7 @@ internal sealed class OffsetWriter(LocalNode self, GroupSettings settings, Coord
         if (TryWrite(group, records, response, () => Apply(group, entries, removed.Length)))
         {
             Array.ForEach(removed, group.PendingOffsets.Remove);
-            group.PendingOffsets.Removals += removed.Length;
+            group.PendingOffsets.UncommittedRemovals += removed.Length;
         }
     }
 
@@ -40,7 +40,7 @@ internal sealed class OffsetWriter(LocalNode self, GroupSettings settings, Coord
         var change = new CoordinatorWrite(group, records)
         {
             Callback = response,
-            DeadlineMs = response is null ? long.MaxValue : self.RunningMs + settings.CommitMsMax,
+            DeadlineMs = response is null ? long.MaxValue : self.MonotonicMs + settings.CommitMsMax,
             Apply = apply,
         };
         BrokerError? error = runtime.Writer.Write(change);
@@ -90,8 +90,8 @@ internal sealed class OffsetWriter(LocalNode self, GroupSettings settings, Coord
             }
         }
 
-        group.PendingOffsets.Removals -= removed;
-        if (removed > 0 && group.PendingOffsets.Removals == 0 && _fetches.Count > 0)
+        group.PendingOffsets.UncommittedRemovals -= removed;
+        if (removed > 0 && group.PendingOffsets.UncommittedRemovals == 0 && _fetches.Count > 0)
         {
             RetryFetches();
         }

@@ -61,7 +61,7 @@ internal sealed class PendingOffsets
     public bool IsEmpty => _byPartition.Count == 0;
 
     /// <summary>Counts pending offsets whose removal is not committed yet. Until it is, the group's offsets are out of date.</summary>
-    public int Removals { get; set; }
+    public int UncommittedRemovals { get; set; }
 
     public IEnumerable<TopicPartition> Partitions => _byPartition.Keys;
 

@@ -29,7 +29,7 @@ internal sealed class RemoteEndOffsets(LocalNode self, PeerRouter peers)
         var requests = new List<(NodeId Leader, PartitionEndsQuery Message)>();
         lock (_lock)
         {
-            long nowMs = self.RunningMs;
+            long nowMs = self.MonotonicMs;
             if (nowMs - _requestedMs < RequestMsMin)
             {
                 return;
@@ -43,7 +43,7 @@ internal sealed class RemoteEndOffsets(LocalNode self, PeerRouter peers)
 
             foreach (IGrouping<NodeId, RemotePosition> ofLeader in positions.GroupBy(p => p.Leader))
             {
-                RemotePosition[] batch = [.. ofLeader.OrderBy(ReportedAtMs).Take(PartitionEndsQuery.PlacesMax)];
+                RemotePosition[] batch = [.. ofLeader.OrderBy(ReportedAtMs).Take(PartitionEndsQuery.PositionsMax)];
                 _pendingRequests[ofLeader.Key] = new Round(_lastRequestId, batch);
                 requests.Add((ofLeader.Key, new PartitionEndsQuery(_lastRequestId, [.. batch.Select(p => p.Position)])));
             }
@@ -72,7 +72,8 @@ internal sealed class RemoteEndOffsets(LocalNode self, PeerRouter peers)
                 if (report.Ends[i].LogStart != Offset.None)
                 {
                     RemotePosition remote = round.Positions[i];
-                    _reports[(remote.Group, remote.Position.Partition)] = new Report(remote.Position.Next, report.Ends[i], self.RunningMs);
+                    _reports[(remote.Group, remote.Position.Partition)] =
+                        new Report(remote.Position.Next, report.Ends[i], self.MonotonicMs);
                 }
             }
         }
@@ -83,7 +84,7 @@ internal sealed class RemoteEndOffsets(LocalNode self, PeerRouter peers)
     {
         lock (_lock)
         {
-            return _reports.TryGetValue((group, partition), out Report report) && self.RunningMs - report.AtMs <= ExpiryMs
+            return _reports.TryGetValue((group, partition), out Report report) && self.MonotonicMs - report.AtMs <= ExpiryMs
                 ? (report.Next, report.End)
                 : null;
         }

@@ -36,7 +36,7 @@ internal sealed class CoordinatorHost<T>(
     /// <inheritdoc/>
     public void Tick()
     {
-        long nowMs = self.RunningMs;
+        long nowMs = self.MonotonicMs;
         bool refreshes = nowMs - _refreshedMs >= RefreshMs;
         _refreshedMs = refreshes ? nowMs : _refreshedMs;
         foreach (HostedPartition partition in Partitions)

@@ -14,7 +14,7 @@ internal sealed record CoordinatorKind(string Noun, string Topic)
     {
         string where = view.Leader == NodeId.None ? view.Detail : $"node {view.Leader} leads it";
         BrokerError error =
-            About(ErrorCode.NotCoordinator, id, $"this node does not coordinate {Name(id)}, whose partition is {partition}: {where}");
+            ErrorFor(ErrorCode.NotCoordinator, id, $"this node does not coordinate {Name(id)}, whose partition is {partition}: {where}");
         return view.Leader == NodeId.None ? error : With(
             error,
             ("coordinatorNodeId", view.Leader.ToString()),
@@ -24,14 +24,14 @@ internal sealed record CoordinatorKind(string Noun, string Topic)
 
     /// <summary>The topic does not exist yet.</summary>
     public BrokerError NoCoordinatorYet(string id) =>
-        About(ErrorCode.NotCoordinator, id, $"{Name(id)} has no coordinator yet: call FindCoordinator first");
+        ErrorFor(ErrorCode.NotCoordinator, id, $"{Name(id)} has no coordinator yet: call FindCoordinator first");
 
     public BrokerError Loading(string id, TopicPartition partition) =>
-        About(ErrorCode.CoordinatorLoading, id, $"the coordinator of {Name(id)} is loading partition {partition}");
+        ErrorFor(ErrorCode.CoordinatorLoading, id, $"the coordinator of {Name(id)} is loading partition {partition}");
 
     /// <summary>The change was appended, but it is not known whether it was committed.</summary>
     public BrokerError OutcomeUnknown(string id, string why) =>
-        About(ErrorCode.OutcomeUnknown, id, $"the change of {Name(id)} was written but {why}: it may or may not survive");
+        ErrorFor(ErrorCode.OutcomeUnknown, id, $"the change of {Name(id)} was written but {why}: it may or may not survive");
 
     /// <summary>The write queue is full.</summary>
     public BrokerError Busy(string id, long bytes, long bytesMax) => OverLimit(
@@ -44,11 +44,11 @@ internal sealed record CoordinatorKind(string Noun, string Topic)
         $"the change of {Name(id)} has {bytes} bytes, at most {bytesMax} fit into a batch; nothing was stored");
 
     /// <summary>An error with the entity's id in its metadata.</summary>
-    public BrokerError About(ErrorCode code, string id, string message) =>
+    public BrokerError ErrorFor(ErrorCode code, string id, string message) =>
         new(code, message) { Metadata = new Dictionary<string, string> { [Noun] = ShownValue.Of(id)[1..^1] } };
 
     private BrokerError OverLimit(ErrorCode code, string id, long bytes, long bytesMax, string message) => With(
-        About(code, id, message),
+        ErrorFor(code, id, message),
         ("bytes", bytes.ToString(CultureInfo.InvariantCulture)),
         ("max", bytesMax.ToString(CultureInfo.InvariantCulture)));
 

@@ -77,7 +77,7 @@ internal sealed class CoordinatorRuntime : IReplicaHook
         || _replica.Log.Bounds.HighWatermark.Value != Volatile.Read(ref _seenUpTo)
         || NowMs - Volatile.Read(ref _maintainedMs) > MaintenanceMsMax;
 
-    private long NowMs => _replica.Self.RunningMs;
+    private long NowMs => _replica.Self.MonotonicMs;
 
     /// <summary>Runs a command on the partition's loop. Thread-safe.</summary>
     public void Post(Action command) => _replica.Post(command);

@@ -70,7 +70,7 @@ internal sealed class CoordinatorWriter(CoordinatorRuntime runtime, PartitionRep
     /// <summary>Submits the next batch if changes are queued and none is in flight.</summary>
     public void Append()
     {
-        if (_inFlight.Count > 0 || _waiting.Count == 0 || replica.Self.RunningMs < _retryAtMs)
+        if (_inFlight.Count > 0 || _waiting.Count == 0 || replica.Self.MonotonicMs < _retryAtMs)
         {
             return;
         }
@@ -131,7 +131,7 @@ internal sealed class CoordinatorWriter(CoordinatorRuntime runtime, PartitionRep
 
         _waitingBytes += changes.Sum(c => c.Bytes);
 
-        _retryAtMs = replica.Self.RunningMs + RetryMs;
+        _retryAtMs = replica.Self.MonotonicMs + RetryMs;
         runtime.WakeAt(_retryAtMs);
     }
 

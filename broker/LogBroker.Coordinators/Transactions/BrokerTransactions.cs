@@ -22,7 +22,8 @@ internal sealed class BrokerTransactions(
 
     /// <inheritdoc/>
     public async ValueTask<Result<ProducerIdentity>> Init(TransactionInit init, CancellationToken cancellation) =>
-        (TransactionRefusals.CheckId(init.Id) ?? TransactionRefusals.CheckTimeout(init.TimeoutMs, settings.TimeoutMsMax)) is { } error
+        (TransactionCoordinatorErrors.CheckId(init.Id) ?? TransactionCoordinatorErrors.CheckTimeout(init.TimeoutMs, settings.TimeoutMsMax))
+            is { } error
             ? error
             : await Call<ProducerIdentity>(init.Id, (coordinator, response) => coordinator.Init(init, response), cancellation);
 
@@ -49,12 +50,12 @@ internal sealed class BrokerTransactions(
 
     /// <inheritdoc/>
     public ValueTask<Result<TransactionDescription>> Abort(string id, CancellationToken cancellation) => IsUnused
-        ? ValueTask.FromResult<Result<TransactionDescription>>(TransactionRefusals.Unknown(id))
+        ? ValueTask.FromResult<Result<TransactionDescription>>(TransactionCoordinatorErrors.Unknown(id))
         : Call<TransactionDescription>(id, (coordinator, response) => coordinator.Abort(id, response), cancellation);
 
     /// <inheritdoc/>
     public ValueTask<Result<TransactionDescription>> Describe(string id, CancellationToken cancellation) => IsUnused
-        ? ValueTask.FromResult<Result<TransactionDescription>>(TransactionRefusals.Unknown(id))
+        ? ValueTask.FromResult<Result<TransactionDescription>>(TransactionCoordinatorErrors.Unknown(id))
         : Call<TransactionDescription>(id, (coordinator, response) => coordinator.Describe(id, response), cancellation);
 
     /// <inheritdoc/>
@@ -123,13 +124,13 @@ internal sealed class BrokerTransactions(
 
     private Result<ProducerDescription[]> ProducersOf(PartitionReplica replica)
     {
-        if (replica.Context.RefusalOfLeader(replica.View, Epoch.None) is { } error)
+        if (replica.Context.CheckServesAsLeader(replica.View, Epoch.None) is { } error)
         {
             return error;
         }
 
         Dictionary<ProducerId, OpenTransaction> open = (PartitionTransactions.Of(replica)?.Open ?? []).ToDictionary(static t => t.Producer);
-        long startMs = self.WallClockMs - self.RunningMs;
+        long startMs = self.WallClockMs - self.MonotonicMs;
         List<ProducerDescription> producers =
         [
             .. replica.Producers.Table.OldestFirst.Where(static p => p.Count > 0).Select(p => new ProducerDescription(
@@ -145,7 +146,7 @@ internal sealed class BrokerTransactions(
         string id, Action<TransactionCoordinator, Action<Result<T>>> request, CancellationToken cancellation)
     {
         TransactionCoordinator coordinator = null!;
-        return (TransactionRefusals.CheckId(id) ?? host.Find(id, out coordinator)) is { } error
+        return (TransactionCoordinatorErrors.CheckId(id) ?? host.Find(id, out coordinator)) is { } error
             ? error
             : await host.CallAndWait<Result<T>>(response => coordinator.Runtime.Post(() => request(coordinator, response)), cancellation);
     }

@@ -72,7 +72,7 @@ public sealed record TransactionCaller(string Id, ProducerIdentity Producer)
     /// <summary>
     /// True for the error of a late request. Its connection must be closed, so that a client that is still there repeats it.
     /// </summary>
-    public static bool IsLate(BrokerError? error) => error?.Metadata.ContainsKey(TransactionRefusals.LateKey) == true;
+    public static bool IsLate(BrokerError? error) => error?.Metadata.ContainsKey(TransactionCoordinatorErrors.LateKey) == true;
 }
 
 /// <summary>How a producer ends its transaction.</summary>

@@ -4,7 +4,8 @@ namespace LogBroker.Coordinators;
 
 /// <summary>
 /// Coordinates the transactional ids of one <c>__transaction_state</c> partition; <see cref="CoordinatorRuntime"/> loads it and writes its
-/// records. T-numbers are rules in docs/internals/transactions.md. Used only from the partition's loop, except for <see cref="Open"/>.
+/// records. T-numbers are rules in docs/internals/transactions.md. Used only from the partition's loop, except for
+/// <see cref="OpenStartTimesMs"/>.
 /// </summary>
 internal sealed class TransactionCoordinator : ICoordinator, ITransactionParticipant
 {
@@ -32,7 +33,7 @@ internal sealed class TransactionCoordinator : ICoordinator, ITransactionPartici
     public CoordinatorRuntime Runtime { get; }
 
     /// <summary>When each open transaction began, as of about a second ago. Thread-safe.</summary>
-    public long[] Open { get => Volatile.Read(ref field); private set => Volatile.Write(ref field, value); } = [];
+    public long[] OpenStartTimesMs { get => Volatile.Read(ref field); private set => Volatile.Write(ref field, value); } = [];
 
     public void Init(TransactionInit init, Action<Result<ProducerIdentity>> response) => _requests.Run(new TransactionRequest(
         init.Id,
@@ -40,7 +41,7 @@ internal sealed class TransactionCoordinator : ICoordinator, ITransactionPartici
         (entity, state) =>
         {
             // The new epoch fences every late request, so any connection may be used again.
-            entity.Connection = entity.State is { Open.IsEmpty: true, Name.Number: 0 } ? 0 : entity.Connection;
+            entity.Connection = entity.State is { OpenPartitions.IsEmpty: true, Name.Number: 0 } ? 0 : entity.Connection;
             _requests.AfterMarkers(entity, error => response(error is null ? state.Identity : error));
         },
         error => response(error)));
@@ -81,7 +82,7 @@ internal sealed class TransactionCoordinator : ICoordinator, ITransactionPartici
         {
             TransactionalId? entity = _store.Find(id);
             found = entity is null ? null : Describe(entity);
-            return entity is null ? TransactionRefusals.Unknown(id) : entity.State;
+            return entity is null ? TransactionCoordinatorErrors.Unknown(id) : entity.State;
         }
 
         _requests.Run(new TransactionRequest(id, Decide, (_, _) => response(found!), error => response(error)));
@@ -137,7 +138,7 @@ internal sealed class TransactionCoordinator : ICoordinator, ITransactionPartici
     public void Unload()
     {
         _store.Clear();
-        Open = [];
+        OpenStartTimesMs = [];
     }
 
     /// <inheritdoc/>
@@ -167,7 +168,8 @@ internal sealed class TransactionCoordinator : ICoordinator, ITransactionPartici
     }
 
     /// <inheritdoc/>
-    public void Maintain() => Open = [.. _store.Active.Where(static e => !e.State.Open.IsEmpty).Select(static e => e.State.StartMs)];
+    public void Maintain() =>
+        OpenStartTimesMs = [.. _store.Active.Where(static e => !e.State.OpenPartitions.IsEmpty).Select(static e => e.State.StartMs)];
 
     /// <summary>Drops an error. The partition repeats its request, so a transient error needs no response.</summary>
     private static void Ignore(BrokerError error)
@@ -188,7 +190,7 @@ internal sealed class TransactionCoordinator : ICoordinator, ITransactionPartici
 
         void AdmitEarly(TransactionState state)
         {
-            if (state.IsSingle && !request.NeedsLeadershipCheck)
+            if (state.HasEpochPerTransaction && !request.NeedsLeadershipCheck)
             {
                 _router.Send(from, response with { Name = state.Name }); // the partition may write before the record commits (T10)
             }
@@ -201,7 +203,7 @@ internal sealed class TransactionCoordinator : ICoordinator, ITransactionPartici
             Refuse)
         {
             AcceptsStale = !request.NeedsLeadershipCheck,
-            Early = AdmitEarly,
+            BeforeCommit = AdmitEarly,
         });
     }
 
@@ -213,7 +215,8 @@ internal sealed class TransactionCoordinator : ICoordinator, ITransactionPartici
     {
         TransactionalId? entity = _store.Find(request.Producer);
         var producer = new ProducerIdentity(request.Producer, request.Epoch);
-        if (entity is { State.IsSingle: true } && entity.State.Identity == producer && !entity.State.Open.Contains(request.Partition))
+        if (entity is { State.HasEpochPerTransaction: true } && entity.State.Identity == producer
+            && !entity.State.OpenPartitions.Contains(request.Partition))
         {
             _requests.Run(
                 new TransactionRequest(entity.Id, machine => machine.Add(producer, [request.Partition]), static (_, _) => { }, Ignore));
@@ -225,19 +228,19 @@ internal sealed class TransactionCoordinator : ICoordinator, ITransactionPartici
 
     private void AbortIf(TransactionalId entity, EndedBy by, Func<TransactionState, bool> applies) => _requests.Run(new TransactionRequest(
         entity.Id,
-        machine => applies(entity.State) ? machine.Abort(by) : TransactionRefusals.Unknown(entity.Id),
+        machine => applies(entity.State) ? machine.Abort(by) : TransactionCoordinatorErrors.Unknown(entity.Id),
         static (_, _) => { },
         Ignore));
 
     private void AfterAppended(TransactionalId entity, Action then)
     {
-        if (entity.Unappended.Count == 0 || !Runtime.IsServing)
+        if (entity.AwaitingMarkerAppend.Count == 0 || !Runtime.IsServing)
         {
             then();
             return;
         }
 
-        entity.UntilAppended.Add(new MarkerWaiter(_self.RunningMs + MarkerAppendWaitMsMax, _ => then()));
+        entity.MarkerAppendWaiters.Add(new MarkerWaiter(_self.MonotonicMs + MarkerAppendWaitMsMax, _ => then()));
         _store.UpdateTimers(entity);
     }
 
@@ -246,7 +249,7 @@ internal sealed class TransactionCoordinator : ICoordinator, ITransactionPartici
         TransactionState state = entity.State;
         TopicCatalog topics = _cluster.Hosted.Catalog;
         IEnumerable<TopicPartition> partitions =
-            from partition in state.Open.IsEmpty ? state.Last?.Unmarked ?? [] : state.Open
+            from partition in state.OpenPartitions.IsEmpty ? state.Last?.AwaitingMarker ?? [] : state.OpenPartitions
             let topic = topics.Find(partition.Topic)
             where topic is not null
             select new TopicPartition(topic.Name, partition.Index);

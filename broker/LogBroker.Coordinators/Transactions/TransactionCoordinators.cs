@@ -20,11 +20,13 @@ internal sealed class TransactionCoordinators : IReplicaPlugin
             self, threads, cluster, TransactionsTopic.Kind, WaitingBytesMax,
             runtime => new TransactionCoordinator(self, settings, runtime, cluster, participants.Router, metrics));
         meter.CreateObservableGauge(
-            "logbroker_transactions_open", () => (long)Host.All.Sum(static c => c.Open.Length), null,
+            "logbroker_transactions_open", () => (long)Host.All.Sum(static c => c.OpenStartTimesMs.Length), null,
             "Open transactions that this node coordinates.");
         meter.CreateObservableGauge(
             "logbroker_transaction_oldest_seconds",
-            () => Host.All.SelectMany(static c => c.Open).Select(startMs => (self.WallClockMs - startMs) / 1000).Append(0).Max(), "s",
+            () => Host.All.SelectMany(static c => c.OpenStartTimesMs).Select(startMs => (self.WallClockMs - startMs) / 1000)
+                .Append(0).Max(),
+            "s",
             "Age of the oldest open transaction that this node coordinates; 0 without one.");
     }
 

@@ -33,23 +33,23 @@ internal readonly struct TransactionMachine(string id, TransactionState? state, 
     {
         if (state is null)
         {
-            return new TransactionState(newProducerId(), default, init.TimeoutMs) { IsSingle = init.BumpsEpochs };
+            return new TransactionState(newProducerId(), default, init.TimeoutMs) { HasEpochPerTransaction = init.BumpsEpochs };
         }
 
         if (init.Current is { } current && current != state.Identity)
         {
-            return current == state.Previous ? state : TransactionRefusals.Fenced(id, current.Epoch, state);
+            return current == state.Previous ? state : TransactionCoordinatorErrors.Fenced(id, current.Epoch, state);
         }
 
-        if (!state.Open.IsEmpty && !state.AreMarkersDone)
+        if (!state.OpenPartitions.IsEmpty && !state.AreMarkersDone)
         {
             return Decision.Wait;
         }
 
-        TransactionState next = state.Open.IsEmpty
+        TransactionState next = state.OpenPartitions.IsEmpty
             ? state.WithNextEpoch(newProducerId)
             : Decide(commits: false, EndedBy.NewProducer, bumpsEpoch: true);
-        return next with { TimeoutMs = init.TimeoutMs, IsSingle = init.BumpsEpochs, Previous = init.Current, StartMs = -1 };
+        return next with { TimeoutMs = init.TimeoutMs, HasEpochPerTransaction = init.BumpsEpochs, Previous = init.Current, StartMs = -1 };
     }
 
     /// <summary>
@@ -68,28 +68,29 @@ internal readonly struct TransactionMachine(string id, TransactionState? state, 
             return Decision.Wait;
         }
 
-        ImmutableHashSet<PartitionId> open = state.Open.Union(partitions);
-        return open.Count == state.Open.Count ? state
-            : open.Count > PartitionsMax ? TransactionRefusals.TooManyPartitions(id, PartitionsMax)
-            : state with { Open = open, StartMs = state.Open.IsEmpty ? nowMs : state.StartMs, Previous = null };
+        ImmutableHashSet<PartitionId> open = state.OpenPartitions.Union(partitions);
+        return open.Count == state.OpenPartitions.Count ? state
+            : open.Count > PartitionsMax ? TransactionCoordinatorErrors.TooManyPartitions(id, PartitionsMax)
+            : state with { OpenPartitions = open, StartMs = state.OpenPartitions.IsEmpty ? nowMs : state.StartMs, Previous = null };
     }
 
     /// <summary>Checks that a producer may write to a partition. Some protocol versions add the partition implicitly (T9).</summary>
     public Decision Admit(ProducerIdentity producer, PartitionId partition, bool addsPartition) =>
         addsPartition ? Add(producer, [partition])
         : CheckProducer(producer) is { } error ? error
-        : state!.Open.Contains(partition) ? state
-        : TransactionRefusals.InvalidState(id, "has no open transaction with this partition; add the partition first");
+        : state!.OpenPartitions.Contains(partition) ? state
+        : TransactionCoordinatorErrors.InvalidState(id, "has no open transaction with this partition; add the partition first");
 
     /// <summary>Ends the open transaction. Repeating the last commit or abort gives the same result in any protocol version (T4).</summary>
     public Decision End(ProducerIdentity producer, TransactionEnd how)
     {
         // An abort that bumps the epoch is accepted even if no partition is recorded: an earlier coordinator may have let a partition write
         // and failed before it recorded that (T10).
-        if (producer == state?.Identity && (!state.Open.IsEmpty || how is { Commits: false, BumpsEpoch: true }))
+        if (producer == state?.Identity && (!state.OpenPartitions.IsEmpty || how is { Commits: false, BumpsEpoch: true }))
         {
             return state.AreMarkersDone
-                ? Decide(how.Commits, EndedBy.Producer, how.BumpsEpoch || state.IsSingle) with { IsSingle = how.BumpsEpoch }
+                ? Decide(how.Commits, EndedBy.Producer, how.BumpsEpoch || state.HasEpochPerTransaction)
+                    with { HasEpochPerTransaction = how.BumpsEpoch }
                 : Decision.Wait;
         }
 
@@ -97,25 +98,25 @@ internal readonly struct TransactionMachine(string id, TransactionState? state, 
         {
             return state.Last.Marker.Commits == how.Commits ? state
                 : state.Last.By == EndedBy.Timeout
-                    ? TransactionRefusals.InvalidState(id, "has a transaction that timed out, and was aborted")
-                : TransactionRefusals.InvalidState(id, $"has {(how.Commits ? "aborted" : "committed")} its last transaction");
+                    ? TransactionCoordinatorErrors.InvalidState(id, "has a transaction that timed out, and was aborted")
+                : TransactionCoordinatorErrors.InvalidState(id, $"has {(how.Commits ? "aborted" : "committed")} its last transaction");
         }
 
-        return CheckProducer(producer) ?? TransactionRefusals.InvalidState(id, "has no open transaction");
+        return CheckProducer(producer) ?? TransactionCoordinatorErrors.InvalidState(id, "has no open transaction");
     }
 
     /// <summary>Aborts the open transaction, if there is one, and fences its producer (T6).</summary>
     public Decision Abort(EndedBy by) =>
-        state is null ? TransactionRefusals.Unknown(id)
-        : state.Open.IsEmpty ? state
-        : state.AreMarkersDone ? Decide(commits: false, by, bumpsEpoch: true) with { IsSingle = false }
+        state is null ? TransactionCoordinatorErrors.Unknown(id)
+        : state.OpenPartitions.IsEmpty ? state
+        : state.AreMarkersDone ? Decide(commits: false, by, bumpsEpoch: true) with { HasEpochPerTransaction = false }
         : Decision.Wait;
 
     /// <summary>Builds the response to a partition that requests its open transaction's outcome, from committed state (T13).</summary>
     public static OutcomeResponse Outcome(TransactionState? state, OutcomeRequest request)
     {
         (ProducerId producer, PartitionId partition, long id, short epoch) = request;
-        if (state?.Last is { } last && (last.Producer, last.Name.Epoch) == (producer, epoch) && last.Unmarked.Contains(partition))
+        if (state?.Last is { } last && (last.Producer, last.Name.Epoch) == (producer, epoch) && last.AwaitingMarker.Contains(partition))
         {
             return new OutcomeResponse(producer, partition, id, last.Name, last.Marker);
         }
@@ -128,7 +129,7 @@ internal readonly struct TransactionMachine(string id, TransactionState? state, 
 
         // If transactions share an epoch, partitions are recorded before they write, so only a recovery from a lost majority can leave the
         // transaction open in a partition that the coordinator does not know.
-        bool isKnown = state.IsSingle || state.Open.Contains(partition);
+        bool isKnown = state.HasEpochPerTransaction || state.OpenPartitions.Contains(partition);
         return new OutcomeResponse(producer, partition, id, state.Name, isKnown ? null : new Marker(Commits: false, state.Name));
     }
 
@@ -138,8 +139,8 @@ internal readonly struct TransactionMachine(string id, TransactionState? state, 
     private BrokerError? CheckProducer(ProducerIdentity producer) =>
         producer == state?.Identity ? null
         : state is not null && (producer.Id == state.Producer || producer.Id == state.Last?.Producer)
-            ? TransactionRefusals.Fenced(id, producer.Epoch, state)
-        : TransactionRefusals.OtherProducer(id, producer.Id);
+            ? TransactionCoordinatorErrors.Fenced(id, producer.Epoch, state)
+        : TransactionCoordinatorErrors.OtherProducer(id, producer.Id);
 
     private TransactionState Decide(bool commits, EndedBy by, bool bumpsEpoch)
     {
@@ -148,8 +149,8 @@ internal readonly struct TransactionMachine(string id, TransactionState? state, 
         var marker = new Marker(commits, bumpsEpoch ? name.NextEpoch : name.NextNumber);
         return next with
         {
-            Open = [],
-            Last = new EndedTransaction(state.Producer, name, marker, by, next.Identity, state.Open),
+            OpenPartitions = [],
+            Last = new EndedTransaction(state.Producer, name, marker, by, next.Identity, state.OpenPartitions),
             Previous = bumpsEpoch && by != EndedBy.Operator ? state.Identity : null,
         };
     }

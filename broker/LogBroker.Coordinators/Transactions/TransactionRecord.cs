@@ -28,13 +28,13 @@ internal static class TransactionRecord
             ProducerEpoch = state.Name.Epoch,
             TransactionTimeoutMs = state.TimeoutMs,
             TransactionStatus = (sbyte)state.Phase,
-            TransactionPartitions = ByTopic(state.Open, topics),
+            TransactionPartitions = ByTopic(state.OpenPartitions, topics),
             TransactionLastUpdateTimestampMs = state.UpdatedMs,
             TransactionStartTimestampMs = state.StartMs,
             PreviousProducerId = state.Previous?.Id.Value ?? -1,
             PreviousProducerEpoch = state.Previous?.Epoch ?? -1,
             Number = state.Name.Number,
-            IsSingle = state.IsSingle,
+            IsSingle = state.HasEpochPerTransaction,
             Last = state.Last is { } last ? [Write(last, topics)] : [],
         },
         ValueVersion);
@@ -45,8 +45,8 @@ internal static class TransactionRecord
         : new TransactionState(
             new ProducerId(value.ProducerId), new TransactionName(value.ProducerEpoch, value.Number), value.TransactionTimeoutMs)
         {
-            IsSingle = value.IsSingle,
-            Open = PartitionsOf(value.TransactionPartitions ?? []),
+            HasEpochPerTransaction = value.IsSingle,
+            OpenPartitions = PartitionsOf(value.TransactionPartitions ?? []),
             StartMs = value.TransactionStartTimestampMs,
             UpdatedMs = value.TransactionLastUpdateTimestampMs,
             Previous = value.PreviousProducerId < 0
@@ -66,7 +66,7 @@ internal static class TransactionRecord
         EndedBy = (sbyte)last.By,
         SuccessorId = last.Successor.Id.Value,
         SuccessorEpoch = last.Successor.Epoch,
-        Unmarked = ByTopic(last.Unmarked, topics),
+        Unmarked = ByTopic(last.AwaitingMarker, topics),
     };
 
     private static EndedTransaction Read(TransactionLogValue.Ended last) => new(

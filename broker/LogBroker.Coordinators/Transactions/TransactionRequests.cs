@@ -17,7 +17,7 @@ internal sealed record TransactionRequest(
     public bool AcceptsStale { get; init; }
 
     /// <summary>Called with the resulting state while it is uncommitted; null if nothing may be revealed that early.</summary>
-    public Action<TransactionState>? Early { get; init; }
+    public Action<TransactionState>? BeforeCommit { get; init; }
 }
 
 /// <summary>
@@ -58,13 +58,13 @@ internal sealed class TransactionRequests(
             return;
         }
 
-        if (entity.State.AreMarkersDone || entity.UntilDone.Count >= WaitingPerIdMax)
+        if (entity.State.AreMarkersDone || entity.MarkerCommitWaiters.Count >= WaitingPerIdMax)
         {
-            resume(entity.State.AreMarkersDone ? null : TransactionRefusals.TooManyWaiting(entity.Id, WaitingPerIdMax));
+            resume(entity.State.AreMarkersDone ? null : TransactionCoordinatorErrors.TooManyWaiting(entity.Id, WaitingPerIdMax));
             return;
         }
 
-        entity.UntilDone.Add(new MarkerWaiter(self.RunningMs + WaitMsMax, resume));
+        entity.MarkerCommitWaiters.Add(new MarkerWaiter(self.MonotonicMs + WaitMsMax, resume));
         store.UpdateTimers(entity);
     }
 
@@ -113,7 +113,7 @@ internal sealed class TransactionRequests(
         (TransactionalId entity, TransactionState state) = (written.Value, written.Value.Written);
         if (entity.Pending.Count > 0)
         {
-            request.Early?.Invoke(state);
+            request.BeforeCommit?.Invoke(state);
         }
 
         entity.Await(error => Continue(error, request.Fail, () => request.Succeed(entity, state)));
@@ -137,13 +137,13 @@ internal sealed class TransactionRequests(
         if (entity is null)
         {
             return store.All.Count < settings.IdsPerPartitionMax
-                ? null : TransactionRefusals.TooManyIds(request.Id, settings.IdsPerPartitionMax);
+                ? null : TransactionCoordinatorErrors.TooManyIds(request.Id, settings.IdsPerPartitionMax);
         }
 
         if (request.Connection < entity.Connection)
         {
             metrics.LateRequests.Add(1);
-            return TransactionRefusals.Late(request.Id);
+            return TransactionCoordinatorErrors.Late(request.Id);
         }
 
         entity.Connection = request.Connection ?? entity.Connection;

@@ -18,10 +18,10 @@ internal enum EndedBy
 /// <param name="Marker">Its outcome.</param>
 /// <param name="By">What ended it.</param>
 /// <param name="Successor">The producer id and epoch for the next transaction.</param>
-/// <param name="Unmarked">The partitions that may lack its marker.</param>
+/// <param name="AwaitingMarker">The partitions that may lack its marker.</param>
 internal sealed record EndedTransaction(
     ProducerId Producer, TransactionName Name, Marker Marker, EndedBy By, ProducerIdentity Successor,
-    ImmutableHashSet<PartitionId> Unmarked);
+    ImmutableHashSet<PartitionId> AwaitingMarker);
 
 /// <summary>The persistent state of a transactional id: one record in its coordinator's partition. Immutable.</summary>
 /// <param name="Producer">Its producer id.</param>
@@ -35,10 +35,10 @@ internal sealed record TransactionState(ProducerId Producer, TransactionName Nam
     public ProducerIdentity Identity => new(Producer, Name.Epoch);
 
     /// <summary>True if this epoch holds one transaction at most, so that a partition can tell it from any other by the epoch.</summary>
-    public bool IsSingle { get; init; }
+    public bool HasEpochPerTransaction { get; init; }
 
     /// <summary>The partitions of the open transaction; empty if none is open.</summary>
-    public ImmutableHashSet<PartitionId> Open { get; init; } = [];
+    public ImmutableHashSet<PartitionId> OpenPartitions { get; init; } = [];
 
     /// <summary>When the open or last transaction began, in milliseconds since 1970-01-01; -1 before the first.</summary>
     public long StartMs { get; init; } = -1;
@@ -50,18 +50,18 @@ internal sealed record TransactionState(ProducerId Producer, TransactionName Nam
     /// <summary>The previous producer id and epoch, kept while the producer may not have learned the new ones (KIP-360).</summary>
     public ProducerIdentity? Previous { get; init; }
 
-    public bool AreMarkersDone => Last is null || Last.Unmarked.IsEmpty;
+    public bool AreMarkersDone => Last is null || Last.AwaitingMarker.IsEmpty;
 
     public TransactionPhase Phase => this switch
     {
-        { Open.IsEmpty: false } => TransactionPhase.Ongoing,
+        { OpenPartitions.IsEmpty: false } => TransactionPhase.Ongoing,
         { AreMarkersDone: false } => Last!.Marker.Commits ? TransactionPhase.PrepareCommit : TransactionPhase.PrepareAbort,
         { Last: null } or { StartMs: < 0 } => TransactionPhase.Empty,
         _ => Last.Marker.Commits ? TransactionPhase.CompleteCommit : TransactionPhase.CompleteAbort,
     };
 
     public TransactionState WithMarkerDone(PartitionId partition) =>
-        this with { Last = Last! with { Unmarked = Last.Unmarked.Remove(partition) } };
+        this with { Last = Last! with { AwaitingMarker = Last.AwaitingMarker.Remove(partition) } };
 
     public TransactionState WithNextEpoch(Func<ProducerId> newProducerId) => Name.Epoch < EpochMax
         ? this with { Name = Name.NextEpoch }

@@ -46,15 +46,15 @@ internal sealed class TransactionStore(
     {
         var entity = new TransactionalId(id, state) { Connection = connection };
         Index(entity);
-        if (!state.Open.IsEmpty)
+        if (!state.OpenPartitions.IsEmpty)
         {
             long leftMs = state.StartMs + state.TimeoutMs - self.DeletionClockMs;
-            entity.TimeoutAtMs = self.RunningMs + Math.Min(state.TimeoutMs, Math.Max(leftMs, TakeoverMsMin));
+            entity.TimeoutAtMs = self.MonotonicMs + Math.Min(state.TimeoutMs, Math.Max(leftMs, TakeoverMsMin));
         }
 
         if (!state.AreMarkersDone)
         {
-            (entity.Unappended, entity.ResendAtMs) = ([.. state.Last!.Unmarked], 0);
+            (entity.AwaitingMarkerAppend, entity.ResendAtMs) = ([.. state.Last!.AwaitingMarker], 0);
         }
 
         UpdateTimers(entity);
@@ -71,7 +71,7 @@ internal sealed class TransactionStore(
         var record = new RecordToWrite(TransactionRecord.Key(id), TransactionRecord.Value(next, cluster.Hosted.Catalog));
         var change = new CoordinatorWrite(entity, [record])
         {
-            DeadlineMs = self.RunningMs + CommitMsMax,
+            DeadlineMs = self.MonotonicMs + CommitMsMax,
             Apply = endsTransaction ? () => OnDecided(entity, next.Last!) : null,
         };
         if (runtime.Writer.Write(change) is { } error)
@@ -82,7 +82,9 @@ internal sealed class TransactionStore(
         Unindex(entity);
         (entity.State, entity.Written, entity.StoreAtMs) = (next, next, long.MaxValue);
         Index(entity);
-        entity.TimeoutAtMs = next.Open.IsEmpty ? long.MaxValue : before.Open.IsEmpty ? self.RunningMs + next.TimeoutMs : entity.TimeoutAtMs;
+        entity.TimeoutAtMs = next.OpenPartitions.IsEmpty ? long.MaxValue
+            : before.OpenPartitions.IsEmpty ? self.MonotonicMs + next.TimeoutMs
+            : entity.TimeoutAtMs;
         UpdateTimers(entity);
         return entity;
     }
@@ -120,15 +122,15 @@ internal sealed class TransactionStore(
             Write(entity.Id, entity.State);
         }
 
-        if (entity.UntilAppended is [var end, ..] && nowMs >= end.DeadlineMs)
+        if (entity.MarkerAppendWaiters is [var end, ..] && nowMs >= end.DeadlineMs)
         {
             ResumeEndRequests(entity);
         }
 
-        while (entity.UntilDone is [var waiter, ..] && nowMs >= waiter.DeadlineMs)
+        while (entity.MarkerCommitWaiters is [var waiter, ..] && nowMs >= waiter.DeadlineMs)
         {
-            entity.UntilDone.RemoveAt(0);
-            waiter.Resume(TransactionRefusals.MarkersPending(entity.Id, entity.State.Last!.Unmarked.Count));
+            entity.MarkerCommitWaiters.RemoveAt(0);
+            waiter.Resume(TransactionCoordinatorErrors.MarkersPending(entity.Id, entity.State.Last!.AwaitingMarker.Count));
         }
     }
 
@@ -145,7 +147,7 @@ internal sealed class TransactionStore(
         foreach (TransactionalId entity in _active)
         {
             ResumeEndRequests(entity);
-            entity.UntilDone.ForEach(waiter => waiter.Resume(runtime.WhyNotServed(entity.Id)));
+            entity.MarkerCommitWaiters.ForEach(waiter => waiter.Resume(runtime.WhyNotServed(entity.Id)));
         }
 
         _active.Clear();
@@ -155,7 +157,7 @@ internal sealed class TransactionStore(
 
     private static void ResumeEndRequests(TransactionalId entity)
     {
-        (List<MarkerWaiter> ends, entity.UntilAppended) = (entity.UntilAppended, []);
+        (List<MarkerWaiter> ends, entity.MarkerAppendWaiters) = (entity.MarkerAppendWaiters, []);
         ends.ForEach(static end => end.Resume(null));
     }
 
@@ -174,9 +176,9 @@ internal sealed class TransactionStore(
     private void OnDecided(TransactionalId entity, EndedTransaction decided)
     {
         metrics.OnEnded(decided);
-        if (!decided.Unmarked.IsEmpty)
+        if (!decided.AwaitingMarker.IsEmpty)
         {
-            entity.Unappended = [.. decided.Unmarked];
+            entity.AwaitingMarkerAppend = [.. decided.AwaitingMarker];
             SendMarkers(entity);
             UpdateTimers(entity);
         }
@@ -184,9 +186,9 @@ internal sealed class TransactionStore(
 
     private void SendMarkers(TransactionalId entity)
     {
-        entity.ResendAtMs = self.RunningMs + ResendMs;
+        entity.ResendAtMs = self.MonotonicMs + ResendMs;
         EndedTransaction last = entity.State.Last!;
-        foreach (PartitionId partition in last.Unmarked)
+        foreach (PartitionId partition in last.AwaitingMarker)
         {
             if (cluster.IsDeleted(partition.Topic))
             {
@@ -201,7 +203,7 @@ internal sealed class TransactionStore(
 
     private void OnMarked(TransactionalId entity, PartitionId partition, bool isCommitted)
     {
-        if (entity.Unappended.Remove(partition) && entity.Unappended.Count == 0)
+        if (entity.AwaitingMarkerAppend.Remove(partition) && entity.AwaitingMarkerAppend.Count == 0)
         {
             ResumeEndRequests(entity);
         }
@@ -209,8 +211,8 @@ internal sealed class TransactionStore(
         entity.State = isCommitted ? entity.State.WithMarkerDone(partition) : entity.State;
         if (entity.State.AreMarkersDone)
         {
-            (entity.ResendAtMs, entity.StoreAtMs) = (long.MaxValue, self.RunningMs + StoreAfterMs);
-            (List<MarkerWaiter> waiters, entity.UntilDone) = (entity.UntilDone, []);
+            (entity.ResendAtMs, entity.StoreAtMs) = (long.MaxValue, self.MonotonicMs + StoreAfterMs);
+            (List<MarkerWaiter> waiters, entity.MarkerCommitWaiters) = (entity.MarkerCommitWaiters, []);
             waiters.ForEach(static waiter => waiter.Resume(null));
         }
 

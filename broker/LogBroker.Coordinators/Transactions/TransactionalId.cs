@@ -32,17 +32,17 @@ internal sealed class TransactionalId(string id, TransactionState state) : Coord
     public long StoreAtMs { get; set; } = long.MaxValue;
 
     /// <summary>The partitions that have not reported that they appended the marker.</summary>
-    public HashSet<PartitionId> Unappended { get; set; } = [];
+    public HashSet<PartitionId> AwaitingMarkerAppend { get; set; } = [];
 
     /// <summary>Commit and abort requests whose response waits until all partitions have appended the marker (T4).</summary>
-    public List<MarkerWaiter> UntilAppended { get; set; } = [];
+    public List<MarkerWaiter> MarkerAppendWaiters { get; set; } = [];
 
     /// <summary>Requests that wait until all partitions have committed the marker (T5).</summary>
-    public List<MarkerWaiter> UntilDone { get; set; } = [];
+    public List<MarkerWaiter> MarkerCommitWaiters { get; set; } = [];
 
     /// <summary>The earliest timer; <see cref="long.MaxValue"/> for an idle id.</summary>
     public long WakeAtMs => Math.Min(
         Math.Min(TimeoutAtMs, Math.Min(ResendAtMs, StoreAtMs)),
-        Math.Min(UntilAppended is [var end, ..] ? end.DeadlineMs : long.MaxValue,
-            UntilDone is [var next, ..] ? next.DeadlineMs : long.MaxValue));
+        Math.Min(MarkerAppendWaiters is [var end, ..] ? end.DeadlineMs : long.MaxValue,
+            MarkerCommitWaiters is [var next, ..] ? next.DeadlineMs : long.MaxValue));
 }

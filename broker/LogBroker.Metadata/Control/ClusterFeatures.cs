@@ -142,7 +142,7 @@ internal sealed class ClusterFeatures(LocalNode self, PeerRouter peers, ClusterV
                 return NotReported(node.Node);
             }
 
-            if (!record.Reads(feature))
+            if (!record.Supports(feature))
             {
                 return new BrokerError(
                     feature == ClusterFeature.Codecs ? ErrorCode.UnsupportedCompression : ErrorCode.UnsupportedVersion,
@@ -172,7 +172,7 @@ internal sealed class ClusterFeatures(LocalNode self, PeerRouter peers, ClusterV
         foreach (NodeId node in cluster.Members.Select(m => m.Node))
         {
             NodeRecord? record = Array.Find(registered, r => r.Node == node);
-            if (record?.Reads(ClusterFeature.Membership) == true)
+            if (record?.Supports(ClusterFeature.Membership) == true)
             {
                 continue;
             }
@@ -182,7 +182,7 @@ internal sealed class ClusterFeatures(LocalNode self, PeerRouter peers, ClusterV
             {
                 outdatedNodes.Add($"node {node} runs version {record.Version}");
             }
-            else if ((unreachableMs < 0 ? self.RunningMs : unreachableMs) < (long)DeadTicks * settings.TickMs)
+            else if ((unreachableMs < 0 ? self.MonotonicMs : unreachableMs) < (long)DeadTicks * settings.TickMs)
             {
                 unknown = NotReported(node);
             }

@@ -18,7 +18,7 @@ internal static class HostingRule
         IReadOnlyList<ReplicaAssignment> pending = partition.Assignments.Pending;
         bool staysVoter = partition.Nodes.Contains(node) && pending.All(w => w.Nodes.Contains(node));
         ReplicaAssignment? newest = staysVoter || partition.IsMetadata ? null : pending.LastOrDefault(w => w.Nodes.Contains(node));
-        return newest?.Change ?? VoterLists.NoChange;
+        return newest?.ReassignmentId ?? VoterLists.NoChange;
     }
 
     /// <summary>True if the replica must be deleted. Stale metadata deletes nothing, and every node keeps the metadata log.</summary>
@@ -30,7 +30,7 @@ internal static class HostingRule
     /// state store, only they show that a later reassignment added the node back.
     /// </param>
     public static bool MustDelete(PartitionInfo partition, NodeId node, long storedMoveId, VoterLists? voterSets) => !partition.IsMetadata
-        && partition.Change > storedMoveId
+        && partition.ReassignmentId > storedMoveId
         && !partition.Includes(node)
-        && !(voterSets is not null && voterSets.Change > partition.Change && voterSets.Contains(node));
+        && !(voterSets is not null && voterSets.Change > partition.ReassignmentId && voterSets.Contains(node));
 }

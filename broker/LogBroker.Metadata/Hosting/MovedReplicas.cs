@@ -39,7 +39,7 @@ internal sealed class MovedReplicas(
         {
             if (partition.Topic.Assignments.ContainsKey(partition.Index) && cluster.Hosted.Find(partition) is { RemoteState: null } hosted)
             {
-                long storedMoveId = _identities.Of(partition).MadeFor;
+                long storedMoveId = _identities.Of(partition).ReassignmentId;
                 long requiredMoveId = HostingRule.RequiredMoveId(partition, self.Id);
                 if (HostingRule.MustDelete(partition, self.Id, storedMoveId, hosted.Replica?.VoterConfig))
                 {
@@ -48,7 +48,7 @@ internal sealed class MovedReplicas(
                 else if (requiredMoveId > storedMoveId && hosted.Replica is { } replica
                     && TryOrPostpone(partition, _identities.RaiseFormat))
                 {
-                    kept.Add(replica.KeepFor(requiredMoveId));
+                    kept.Add(replica.StoreReassignmentId(requiredMoveId));
                 }
             }
         }

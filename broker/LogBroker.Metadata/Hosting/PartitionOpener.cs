@@ -131,7 +131,7 @@ internal sealed class PartitionOpener(
             }
             else
             {
-                replica.BeginWithoutLeader();
+                replica.CampaignIfNeverLed();
             }
         }
 
@@ -147,7 +147,7 @@ internal sealed class PartitionOpener(
     /// </summary>
     private bool IsHostedHere(PartitionInfo partition) => partition.IsMetadata
         || partition.Includes(env.Self.Id)
-        || ((partition.Change != VoterLists.NoChange || _identities.Of(partition).MadeFor != VoterLists.NoChange)
+        || ((partition.ReassignmentId != VoterLists.NoChange || _identities.Of(partition).ReassignmentId != VoterLists.NoChange)
             && _identities.HasFiles(partition));
 
     /// <summary>
@@ -230,7 +230,7 @@ internal sealed class PartitionOpener(
 
     private void GiveUpVotingRights(PartitionId id, ref ReplicaIdentity identity)
     {
-        identity = _identities.NewIdentity(identity.MadeFor);
+        identity = _identities.NewIdentity(identity.ReassignmentId);
         var batch = new StateBatch();
         ReplicaIdentityStore.Put(batch, id, identity);
         env.Logs.StoreState(batch, "new identity of a damaged partition");

@@ -12,7 +12,7 @@ internal sealed class ReplicaIdentities(LocalNode self, LogEnvironment logs, Dat
 {
     /// <summary>The identity of this node's replica: the stored one, or else the one from the partition's initial voters.</summary>
     public ReplicaIdentity Of(PartitionInfo partition) =>
-        ReplicaIdentityStore.Load(logs.State, partition.Id, self.Id, self.Disk, partition.Topic.VotersOf(partition.Index));
+        ReplicaIdentityStore.Load(logs.State, partition.Id, self.Id, self.ReplicaDirectory, partition.Topic.VotersOf(partition.Index));
 
     public bool HasFiles(PartitionInfo partition) =>
         logs.Disk.DirectoryExists(directory.PathOf(partition.Topic.Name, partition.Topic.Id, partition.Index));
@@ -20,7 +20,7 @@ internal sealed class ReplicaIdentities(LocalNode self, LogEnvironment logs, Dat
     /// <summary>
     /// Returns an identity with a new directory id, which is bound by no earlier vote or acknowledgement and has no voting rights.
     /// </summary>
-    public ReplicaIdentity NewIdentity(long madeFor) => new(new DirectoryId(self.Settings.NewId()), IsReadmitted: false, madeFor);
+    public ReplicaIdentity NewIdentity(long madeFor) => new(new DirectoryId(self.Settings.NewId()), HasVotingRights: false, madeFor);
 
     /// <summary>Durably stores these replicas' reassignment ids. A new replica may not vote, even if it was an initial voter.</summary>
     /// <exception cref="DiskException">The disk is full or busy; nothing was stored.</exception>
@@ -30,10 +30,11 @@ internal sealed class ReplicaIdentities(LocalNode self, LogEnvironment logs, Dat
         foreach (PartitionInfo partition in partitions)
         {
             long moveId = HostingRule.RequiredMoveId(partition, self.Id);
-            if (moveId != VoterLists.NoChange && Of(partition) is var identity && identity.MadeFor < moveId && !HasOnlyFiles(partition))
+            if (moveId != VoterLists.NoChange && Of(partition) is var identity && identity.ReassignmentId < moveId
+                && !HasOnlyFiles(partition))
             {
                 bool isNew = !partition.Nodes.Contains(self.Id) && ReplicaIdentityStore.Find(logs.State, partition.Id) is null;
-                ReplicaIdentityStore.Put(batch, partition.Id, isNew ? NewIdentity(moveId) : identity with { MadeFor = moveId });
+                ReplicaIdentityStore.Put(batch, partition.Id, isNew ? NewIdentity(moveId) : identity with { ReassignmentId = moveId });
             }
         }
 
@@ -53,7 +54,7 @@ internal sealed class ReplicaIdentities(LocalNode self, LogEnvironment logs, Dat
         var batch = new StateBatch();
         foreach (PartitionInfo partition in partitions)
         {
-            ReplicaIdentityStore.Put(batch, partition.Id, NewIdentity(Of(partition).MadeFor));
+            ReplicaIdentityStore.Put(batch, partition.Id, NewIdentity(Of(partition).ReassignmentId));
         }
 
         logs.StoreState(batch, "identity of replicas that have moved away");

@@ -21,12 +21,12 @@ internal sealed class AutoBalance(LocalNode self, IBrokerThreads threads, Cluste
 
     public void Tick()
     {
-        if (self.Settings.Cluster is not { AutoBalance: true } || _isChecking || self.RunningMs - _checkedMs < CheckMs)
+        if (self.Settings.Cluster is not { AutoBalance: true } || _isChecking || self.MonotonicMs - _checkedMs < CheckMs)
         {
             return;
         }
 
-        _checkedMs = self.RunningMs;
+        _checkedMs = self.MonotonicMs;
         if (!cluster.IsController)
         {
             _stableSinceMs = null;
@@ -43,8 +43,8 @@ internal sealed class AutoBalance(LocalNode self, IBrokerThreads threads, Cluste
         try
         {
             ClusterCondition condition = await survey.Collect(CancellationToken.None);
-            _stableSinceMs = condition.Trouble is null ? _stableSinceMs ?? self.RunningMs : null;
-            if (self.RunningMs - _stableSinceMs >= StableMsMin
+            _stableSinceMs = condition.Problem is null ? _stableSinceMs ?? self.MonotonicMs : null;
+            if (self.MonotonicMs - _stableSinceMs >= StableMsMin
                 && MovePlanner.NextStep(condition.Layout, p => p.Topic != MetadataPartition.TopicName) is { } step)
             {
                 // A rejection (for example because of an older node) changes nothing; retry after the next stable minute.

@@ -2,8 +2,8 @@ namespace LogBroker.Metadata;
 
 /// <summary>The partition layout, and whether it is safe to rebalance now. Immutable.</summary>
 /// <param name="Layout">All nodes and partitions, including internal ones, with their sizes.</param>
-/// <param name="Trouble">A problem or operation in progress, in one sentence; null if the cluster is healthy and idle.</param>
-internal sealed record ClusterCondition(ClusterLayout Layout, string? Trouble);
+/// <param name="Problem">A problem or operation in progress, in one sentence; null if the cluster is healthy and idle.</param>
+internal sealed record ClusterCondition(ClusterLayout Layout, string? Problem);
 
 /// <summary>Collects the state of the cluster from all partition leaders. Stateless. Thread-safe.</summary>
 internal sealed class ClusterSurvey(LocalNode self, PeerRouter peers, ClusterView cluster, LeaderLoads loads)

@@ -90,7 +90,7 @@ internal sealed class LeaderLoads(LocalNode self, PeerRouter peers, ClusterView 
     }
 
     private bool ShouldQuery(NodeRecord node) =>
-        node.Node != self.Id && peers.IsReachable(node.Node) && node.Reads(ClusterFeature.Membership);
+        node.Node != self.Id && peers.IsReachable(node.Node) && node.Supports(ClusterFeature.Membership);
 
     private bool HaveAllResponded(LoadResponses responses, NodeId[] requested)
     {

@@ -36,7 +36,7 @@ internal sealed class MoveCompletions(LocalNode self, PeerRouter peers, IBrokerT
         {
             foreach ((PartitionId partition, SettledVoters settled) in completions)
             {
-                if (!_reported.TryGetValue(partition, out ReplicaAssignment? known) || known.Change < settled.Voters.Change)
+                if (!_reported.TryGetValue(partition, out ReplicaAssignment? known) || known.ReassignmentId < settled.Voters.ReassignmentId)
                 {
                     _reported[partition] = settled.Voters;
                 }
@@ -63,9 +63,9 @@ internal sealed class MoveCompletions(LocalNode self, PeerRouter peers, IBrokerT
 
     /// <summary>The record for a reported completion; null unless it matches a pending reassignment.</summary>
     internal static MetadataRecord? RecordOf(MetadataState state, PartitionId id, ReplicaAssignment reported) =>
-        state.Find(id)?.Assignments.Pending.FirstOrDefault(w => w.Change == reported.Change) is { } target
+        state.Find(id)?.Assignments.Pending.FirstOrDefault(w => w.ReassignmentId == reported.ReassignmentId) is { } target
             && target.Nodes.ToHashSet().SetEquals(reported.Nodes)
-            ? new MetadataRecord.MoveCompleted(id, target.Nodes, target.Change)
+            ? new MetadataRecord.MoveCompleted(id, target.Nodes, target.ReassignmentId)
             : null;
 
     private async Task Work()

@@ -13,7 +13,7 @@ internal static class MoveErrors
             + "where HOST:PORT is the address at which it will accept them");
 
     /// <summary>Null for a member that may get replicas; otherwise the error.</summary>
-    public static BrokerError? NotStaying(ClusterMap map, NodeId node) => map.Find(node) switch
+    public static BrokerError? CheckAcceptsReplicas(ClusterMap map, NodeId node) => map.Find(node) switch
     {
         null => NotAMember(map, node),
         { IsLeaving: true } leaving => Invalid(

@@ -88,7 +88,7 @@ internal static class NodeChanges
             return MoveErrors.Invalid($"node {node} cannot replace itself; a node that lost its disk is started with an empty directory");
         }
 
-        if (MoveErrors.NotStaying(map, by) is { } refusal)
+        if (MoveErrors.CheckAcceptsReplicas(map, by) is { } refusal)
         {
             return refusal;
         }
@@ -105,7 +105,7 @@ internal static class NodeChanges
     public static MoveDecision FollowUp(ClusterMap map)
     {
         List<WantedNodes> wanted = InternalReplicas.Fit(
-            map, p => (p.Target?.Change ?? p.Change) < map.Members.ChangedAt ? p.FinalNodes : null);
+            map, p => (p.Target?.ReassignmentId ?? p.ReassignmentId) < map.Members.ChangedAt ? p.FinalNodes : null);
         return new MoveDecision([.. map.Nodes.Where(n => n.IsLeaving && HasNoReplicas(map, n)).Select(n => Removal(map, n))], wanted);
     }
 

@@ -113,7 +113,7 @@ internal static class PartitionChanges
             return MoveErrors.Invalid($"the nodes {string.Join(", ", nodes)} of partition {partition.Name} name a node twice");
         }
 
-        return nodes.All(staying.Contains) ? null : MoveErrors.NotStaying(map, nodes.First(n => !staying.Contains(n)));
+        return nodes.All(staying.Contains) ? null : MoveErrors.CheckAcceptsReplicas(map, nodes.First(n => !staying.Contains(n)));
     }
 
     /// <summary>

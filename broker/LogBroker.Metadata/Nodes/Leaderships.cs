@@ -28,7 +28,7 @@ internal sealed class Leaderships(LocalNode self, PeerRouter peers, ClusterView 
             return;
         }
 
-        long startedMs = self.RunningMs;
+        long startedMs = self.MonotonicMs;
         peers.AnnounceShutdown();
         PartitionReplica[] led = [.. peers.All().Where(r => r.View.Leader == self.Id)];
         Task<bool>[] transfers = [.. led.Select(r => r.TransferLeadership(NodeId.None, TransferWaitMs, force: true))];
@@ -38,7 +38,7 @@ internal sealed class Leaderships(LocalNode self, PeerRouter peers, ClusterView 
         await watches.Until(() => led.All(r => r.View.Leader != NodeId.None), SuccessorWaitMs).WaitAsync(cancellation);
         if (transfers.Length > 0)
         {
-            ControlLog.LeadershipsTransferred(self.Log, transfers.Length, self.RunningMs - startedMs, transfers.Count(l => !l.Result));
+            ControlLog.LeadershipsTransferred(self.Log, transfers.Length, self.MonotonicMs - startedMs, transfers.Count(l => !l.Result));
         }
     }
 

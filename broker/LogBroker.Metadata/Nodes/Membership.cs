@@ -138,7 +138,8 @@ internal sealed class Membership(
             clients,
             peerAddress,
             settings.Rack,
-            NodeRecord.Describe(settings.Version, self.Settings.KafkaAddress(), settings.Reads) + self.Settings.Listeners().Words);
+            NodeRecord.Describe(settings.Version, self.Settings.KafkaAddress(), settings.SupportedFeatures)
+                + self.Settings.Listeners().Words);
         if (cluster.Nodes.FirstOrDefault(n => n.Node == self.Id) == record)
         {
             return;
@@ -260,7 +261,7 @@ internal sealed class Membership(
     private void LogJoined(ClusterMembers members)
     {
         ControlLog.Joined(self.Log, members.Cluster.ToString(), string.Join(", ", members.Members.Select(m => m.Node)));
-        if (members.FormedWith.Any(v => v.Node == self.Id && v.Directory != self.Disk))
+        if (members.FormedWith.Any(v => v.Node == self.Id && v.Directory != self.ReplicaDirectory))
         {
             ControlLog.JoinedWiped(self.Log, members.Cluster.ToString());
         }

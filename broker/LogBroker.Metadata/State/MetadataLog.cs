@@ -35,7 +35,7 @@ internal sealed class MetadataLog(PartitionReplica replica, IBrokerThreads threa
         LogBounds bounds = replica.Log.Bounds;
         _applied = Offset.Max(_applied, bounds.LogStart);
         return MetadataReplay.Apply(
-            State, replica.Log, ref _applied, bounds.HighWatermark, settings.Cluster?.Reads ?? ClusterFeatureName.All);
+            State, replica.Log, ref _applied, bounds.HighWatermark, settings.Cluster?.SupportedFeatures ?? ClusterFeatureName.All);
     }
 
     /// <summary>Appends records as one batch, waits until they are committed, and applies them.</summary>

@@ -106,7 +106,7 @@ public abstract record MetadataRecord
     public sealed record TargetAssigned(PartitionId Partition, IReadOnlyList<NodeId> Nodes) : MetadataRecord;
 
     /// <summary>Completes the reassignment with this id: its target becomes the current assignment.</summary>
-    public sealed record MoveCompleted(PartitionId Partition, IReadOnlyList<NodeId> Nodes, long Change) : MetadataRecord;
+    public sealed record MoveCompleted(PartitionId Partition, IReadOnlyList<NodeId> Nodes, long ReassignmentId) : MetadataRecord;
 
     /// <summary>Limits each node's reassignment traffic, in bytes per second; 0 for no limit.</summary>
     public sealed record MovesThrottled(long BytesPerSecond) : MetadataRecord;
@@ -115,7 +115,7 @@ public abstract record MetadataRecord
     public sealed record RecompressionEnabled(TopicId Id) : MetadataRecord;
 
     /// <summary>Records that a partition that lost its majority was recovered at this position, on these nodes.</summary>
-    public sealed record PartitionRecovered(PartitionId Partition, IReadOnlyList<NodeId> Nodes, long Change, LogPosition At)
+    public sealed record PartitionRecovered(PartitionId Partition, IReadOnlyList<NodeId> Nodes, long ReassignmentId, LogPosition At)
         : MetadataRecord;
 
     /// <summary>Serializes the record.</summary>
@@ -212,12 +212,12 @@ public abstract record MetadataRecord
             case MoveCompleted ended:
                 bytes.WriteByte((byte)Kind.MoveCompleted);
                 WriteNodesOf(bytes, ended.Partition, ended.Nodes);
-                WriteInt64(bytes, ended.Change);
+                WriteInt64(bytes, ended.ReassignmentId);
                 break;
             case PartitionRecovered recovered:
                 bytes.WriteByte((byte)Kind.PartitionRecovered);
                 WriteNodesOf(bytes, recovered.Partition, recovered.Nodes);
-                WriteInt64(bytes, recovered.Change);
+                WriteInt64(bytes, recovered.ReassignmentId);
                 WriteInt32(bytes, recovered.At.Epoch.Value);
                 WriteInt64(bytes, recovered.At.Offset.Value);
                 break;

@@ -97,12 +97,13 @@ public sealed class MetadataState(TopicConfig topicDefaults, TopicInfo metadataT
             case MetadataRecord.TargetAssigned wanted when Find(wanted.Partition) is { } partition:
                 Put(partition.WithTarget(new ReplicaAssignment(wanted.Nodes, offset), timeMs));
                 break;
-            case MetadataRecord.MoveCompleted ended when Find(ended.Partition) is { } partition && ended.Change > partition.Change:
-                Put(partition.WithCompleted(new ReplicaAssignment(ended.Nodes, ended.Change), timeMs));
+            case MetadataRecord.MoveCompleted ended when Find(ended.Partition) is { } partition
+                && ended.ReassignmentId > partition.ReassignmentId:
+                Put(partition.WithCompleted(new ReplicaAssignment(ended.Nodes, ended.ReassignmentId), timeMs));
                 break;
             case MetadataRecord.PartitionRecovered recovered when Find(recovered.Partition) is { } partition:
                 Put(partition.WithRecovery(
-                    new ReplicaAssignment(recovered.Nodes, recovered.Change), new RecoveredEnd(recovered.At, timeMs)));
+                    new ReplicaAssignment(recovered.Nodes, recovered.ReassignmentId), new RecoveredEnd(recovered.At, timeMs)));
                 break;
             case MetadataRecord.MovesThrottled throttled:
                 MoveBytesPerSecond = throttled.BytesPerSecond;

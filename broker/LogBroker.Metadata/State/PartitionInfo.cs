@@ -20,7 +20,7 @@ internal readonly record struct PartitionInfo(TopicInfo Topic, int Index)
     public IReadOnlyList<NodeId> Nodes => Topic.NodesOf(Index);
 
     /// <summary>The reassignment id of <see cref="Nodes"/>.</summary>
-    public long Change => Assignments.Current?.Change ?? VoterLists.NoChange;
+    public long ReassignmentId => Assignments.Current?.ReassignmentId ?? VoterLists.NoChange;
 
     /// <summary>The newest pending target assignment, or null.</summary>
     public ReplicaAssignment? Target => Topic.TargetOf(Index);
@@ -56,7 +56,7 @@ internal readonly record struct PartitionInfo(TopicInfo Topic, int Index)
     /// <summary>The topic after a reassignment of this partition completes; later ones stay pending.</summary>
     public TopicInfo WithCompleted(ReplicaAssignment current, long timeMs)
     {
-        var after = new PartitionAssignments(current, [.. Assignments.Pending.Where(w => w.Change > current.Change)])
+        var after = new PartitionAssignments(current, [.. Assignments.Pending.Where(w => w.ReassignmentId > current.ReassignmentId)])
         {
             Before = Nodes,
             ChangedMs = timeMs,

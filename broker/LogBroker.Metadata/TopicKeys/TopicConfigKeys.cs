@@ -155,7 +155,7 @@ public static class TopicConfigKeys
     /// <summary>All keys in order of name.</summary>
     public static IReadOnlyList<TopicConfigKey> All { get; } =
     [
-        .. Supported.Concat(OptIn.Select(k => k with { IsListedOnlyWhenSet = true })).Concat(KeptTopicKeys.All)
+        .. Supported.Concat(OptIn.Select(k => k with { IsListedOnlyWhenSet = true })).Concat(NoEffectTopicKeys.All)
             .OrderBy(k => k.Key, StringComparer.Ordinal),
     ];
 
@@ -194,7 +194,7 @@ public static class TopicConfigKeys
                 $"min.compaction.lag.ms {config.CompactionLagMsMin} is above max.compaction.lag.ms {config.CompactionLagMsMax}";
         }
 
-        if (errors.Count == 0 && KeptTopicKeys.FindViolation(config) is { } violation)
+        if (errors.Count == 0 && NoEffectTopicKeys.FindViolation(config) is { } violation)
         {
             errors[violation.Key] = violation.Fault;
         }

@@ -45,12 +45,14 @@ internal static class TopicKeyTypes
             string effective = Math.Clamp(long.Parse(given, CultureInfo.InvariantCulture), min, max).ToString(CultureInfo.InvariantCulture);
             return Keep(key.Apply(config, effective).Value, key.Key, given, effective);
         },
-        Show = config => config.Kept.GetValueOrDefault(key.Key) ?? key.Show(config),
-        NeedsFeature = (config, _) => config.Kept.ContainsKey(key.Key),
+        Show = config => config.VerbatimSettings.GetValueOrDefault(key.Key) ?? key.Show(config),
+        NeedsFeature = (config, _) => config.VerbatimSettings.ContainsKey(key.Key),
     };
 
-    private static TopicConfig Keep(TopicConfig config, string key, string given, string effective) =>
-        config with { Kept = given == effective ? config.Kept.Remove(key) : config.Kept.SetItem(key, given) };
+    private static TopicConfig Keep(TopicConfig config, string key, string given, string effective) => config with
+    {
+        VerbatimSettings = given == effective ? config.VerbatimSettings.Remove(key) : config.VerbatimSettings.SetItem(key, given),
+    };
 
     private static bool TryParseInteger(ReadOnlySpan<char> text, out long value) =>
         long.TryParse(text, NumberStyles.Integer, CultureInfo.InvariantCulture, out value);
@@ -110,7 +112,7 @@ internal static class TopicKeyTypes
 
             return Keep(config with { Cleanup = cleanup }, key, string.Join(',', words.Distinct()), NameOf(cleanup));
         },
-        config => config.Kept.GetValueOrDefault(key) ?? NameOf(config.Cleanup))
+        config => config.VerbatimSettings.GetValueOrDefault(key) ?? NameOf(config.Cleanup))
     {
         Type = TopicConfigType.List,
         NeedsFeature = (config, _) => config.Cleanup == TopicCleanup.None,
@@ -142,7 +144,8 @@ internal static class TopicKeyTypes
                 : new BrokerError(ErrorCode.InvalidConfig, $"{key}: {ShownValue.Of(text)} is out of range: a number from 0 to 1");
         }
 
-        string Show(TopicConfig config) => config.Kept.GetValueOrDefault(key) ?? get(config).ToString(CultureInfo.InvariantCulture);
+        string Show(TopicConfig config) =>
+            config.VerbatimSettings.GetValueOrDefault(key) ?? get(config).ToString(CultureInfo.InvariantCulture);
     }
 
     public static TopicConfigKey Choice<T>(

@@ -105,7 +105,7 @@ internal static class TopicChecks
     }
 
     /// <summary>Null if the name is free; the topic if this same request already created it; otherwise an error.</summary>
-    public static Result<TopicInfo>? Existing(TopicInfo topic, TopicCatalog catalog)
+    public static Result<TopicInfo>? FindExisting(TopicInfo topic, TopicCatalog catalog)
     {
         if (catalog.Find(topic.Name) is { } existing)
         {
@@ -132,7 +132,7 @@ internal static class TopicChecks
     }
 
     /// <summary>Validates a topic's new partition count; null if it is allowed.</summary>
-    public static BrokerError? Growth(TopicInfo topic, int partitions)
+    public static BrokerError? CheckPartitionCount(TopicInfo topic, int partitions)
     {
         return partitions < topic.PartitionCount || partitions > Limits.PartitionsPerTopicMax
             ? OutOfRange(

@@ -39,7 +39,7 @@ internal sealed class TopicCommands(
         Result<TopicDescription> created = await controller.Run<TopicDescription>(cancellation, async () =>
         {
             TopicInfo topic = planned.Value;
-            if (TopicChecks.Existing(topic, cluster.Hosted.Catalog) is { } existing)
+            if (TopicChecks.FindExisting(topic, cluster.Hosted.Catalog) is { } existing)
             {
                 return existing.IsOk ? cluster.Hosted.Find(topic.Name)!.Describe() : existing.Error;
             }
@@ -192,7 +192,7 @@ internal sealed class TopicCommands(
 
             TopicInfo info = found.Value.Info;
             int more = partitions - info.PartitionCount;
-            BrokerError? refusal = TopicChecks.Growth(info, partitions)
+            BrokerError? refusal = TopicChecks.CheckPartitionCount(info, partitions)
                 ?? TopicChecks.Capacity(cluster.Hosted.PartitionCount, more)
                 ?? TopicChecks.Replicas(command.Replicas, more, info.ReplicationFactor, IsStayingMember)
                 ?? Unregistered(command.Replicas)

@@ -31,9 +31,9 @@ internal sealed class Cleaning(
             return;
         }
 
-        if (self.RunningMs - _checkedMs >= self.Settings.CleanerIntervalMs)
+        if (self.MonotonicMs - _checkedMs >= self.Settings.CleanerIntervalMs)
         {
-            _checkedMs = self.RunningMs;
+            _checkedMs = self.MonotonicMs;
             foreach (PartitionReplica replica in replicas().Where(r => r.Topic.Config.IsCompacted))
             {
                 ReplicaCompaction.Of(replica).Check();
@@ -41,7 +41,7 @@ internal sealed class Cleaning(
         }
 
         if (Interlocked.Exchange(ref _mayBeDue, 0) != 0
-            && replicas().Select(ReplicaCompaction.Of).Where(c => c.Dirt.IsDue).MaxBy(c => c.Dirt.Ratio) is { } dirtiest
+            && replicas().Select(ReplicaCompaction.Of).Where(c => c.DirtyStats.IsDue).MaxBy(c => c.DirtyStats.Ratio) is { } dirtiest
             && Interlocked.Exchange(ref _isBusy, 1) == 0)
         {
             MarkDue(); // it may not be the only one

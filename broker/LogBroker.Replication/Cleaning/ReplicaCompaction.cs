@@ -21,7 +21,7 @@ internal sealed class ReplicaCompaction(PartitionReplica replica, Cleaning clean
     private sealed record PublishedDirtyStats(DirtyStats Dirt);
 
     /// <summary>The uncompacted part of the log as of the last check.</summary>
-    public DirtyStats Dirt => Volatile.Read(ref _dirtyStats).Dirt;
+    public DirtyStats DirtyStats => Volatile.Read(ref _dirtyStats).Dirt;
 
     public static ReplicaCompaction Of(PartitionReplica replica) => replica.Hooks.Find<ReplicaCompaction>()!;
 
@@ -45,7 +45,7 @@ internal sealed class ReplicaCompaction(PartitionReplica replica, Cleaning clean
         }));
     });
 
-    private bool CanCompact => replica.Context.Life == ReplicaLifecycle.Running && replica.Log.Damage is null;
+    private bool CanCompact => replica.Context.Lifecycle == ReplicaLifecycle.Running && replica.Log.Damage is null;
 
     private CompactionPlan? Plan()
     {
@@ -91,7 +91,7 @@ internal sealed class ReplicaCompaction(PartitionReplica replica, Cleaning clean
         }
 
         _pauseMs = Math.Clamp(2 * _pauseMs, PauseMsMin, PauseMsMax);
-        _retryAtMs = replica.Self.RunningMs + _pauseMs;
+        _retryAtMs = replica.Self.MonotonicMs + _pauseMs;
         ReplicationLog.CompactionAborted(replica.Self.Log, replica.Name.ToString(), _pauseMs / 1000);
     }
 
@@ -109,9 +109,9 @@ internal sealed class ReplicaCompaction(PartitionReplica replica, Cleaning clean
             replica.Context.RequestFlush(); // a closed segment must be flushed before compaction, and an idle log requests no flush
         }
 
-        bool isPaused = replica.Self.RunningMs < _retryAtMs;
+        bool isPaused = replica.Self.MonotonicMs < _retryAtMs;
         Volatile.Write(ref _dirtyStats, new PublishedDirtyStats(stats with { IsDue = stats.IsDue && !isPaused }));
-        if (Dirt.IsDue)
+        if (DirtyStats.IsDue)
         {
             cleaning.MarkDue();
         }

@@ -11,7 +11,7 @@ internal sealed class CopySlots
 
     private readonly Lock _lock = new();
     private readonly SortedSet<CopySlot> _requests = new(
-        Comparer<CopySlot>.Create(static (a, b) => (a.Change, a.Number).CompareTo((b.Change, b.Number))));
+        Comparer<CopySlot>.Create(static (a, b) => (a.ReassignmentId, a.Number).CompareTo((b.ReassignmentId, b.Number))));
 
     private CopySlot[] _granted = [];
 
@@ -56,7 +56,7 @@ internal sealed class CopySlot(long change, int number, Action wake)
     private volatile bool _isGranted;
     private long _writtenBytesPerSecond;
 
-    public long Change => change;
+    public long ReassignmentId => change;
 
     public int Number => number;
 

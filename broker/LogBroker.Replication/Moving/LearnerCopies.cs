@@ -56,15 +56,15 @@ internal sealed class LearnerCopies(ReplicaContext replica)
         bool wantsSlot = false;
         for (int i = 0; i < targetLearners.Count; i++)
         {
-            if (replica.Core.FindPeer(targetLearners[i]) is { HasFetched: true } learner && replica.Env.Peers.IsReachable(learner.Voter))
+            if (replica.Core.FindPeer(targetLearners[i]) is { HasFetched: true } learner && replica.Env.Peers.IsReachable(learner.Node))
             {
-                LearnerCopy copy = CopyOf(learner.Voter);
+                LearnerCopy copy = CopyOf(learner.Node);
                 copy.Observe(learner, isServed: _rates is not null && !IsWaitingForThrottle(copy, nowMs), nowMs);
                 wantsSlot |= !learner.IsKeepingUp && !copy.IsStalled;
             }
         }
 
-        if (!wantsSlot || _slot?.Change != reassignmentId)
+        if (!wantsSlot || _slot?.ReassignmentId != reassignmentId)
         {
             ReleaseSlot();
         }
@@ -96,9 +96,9 @@ internal sealed class LearnerCopies(ReplicaContext replica)
         }
 
         // A learner outside the target is left over from a reassignment, or belongs to one that this node has not read yet.
-        bool isServed = _targetLearners.Contains(peer.Voter)
-            ? HasSlot || peer.IsKeepingUp || IsStalled(peer.Voter)
-            : peer.MadeFor <= replica.Core.Lists.Change;
+        bool isServed = _targetLearners.Contains(peer.Node)
+            ? HasSlot || peer.IsKeepingUp || IsStalled(peer.Node)
+            : peer.ReassignmentId <= replica.Core.VoterConfig.Change;
         long rate = replica.Env.MoveBytesPerSecond();
         if (!isServed || rate == 0)
         {
@@ -106,8 +106,8 @@ internal sealed class LearnerCopies(ReplicaContext replica)
         }
 
         MoveThrottle throttle = replica.Env.Learners.Sent;
-        long nowMs = replica.Self.RunningMs;
-        LearnerCopy copy = CopyOf(peer.Voter);
+        long nowMs = replica.Self.MonotonicMs;
+        LearnerCopy copy = CopyOf(peer.Node);
         copy.Ticket ??= throttle.Charge(0, rate, nowMs);
         if (throttle.IsPaid(copy.Ticket.Value, rate, nowMs))
         {
@@ -130,7 +130,7 @@ internal sealed class LearnerCopies(ReplicaContext replica)
         _sentBytes += bytes;
         if (!replica.IsMetadata && replica.Env.MoveBytesPerSecond() is > 0 and var rate)
         {
-            CopyOf(peer.Voter).Ticket = replica.Env.Learners.Sent.Charge(bytes, rate, replica.Self.RunningMs);
+            CopyOf(peer.Node).Ticket = replica.Env.Learners.Sent.Charge(bytes, rate, replica.Self.MonotonicMs);
         }
     }
 
@@ -162,7 +162,7 @@ internal sealed class LearnerCopies(ReplicaContext replica)
     {
         if (!_copies.TryGetValue(node, out LearnerCopy? copy))
         {
-            _copies.Add(node, copy = new LearnerCopy { ProgressAtMs = replica.Self.RunningMs });
+            _copies.Add(node, copy = new LearnerCopy { ProgressAtMs = replica.Self.MonotonicMs });
         }
 
         return copy;

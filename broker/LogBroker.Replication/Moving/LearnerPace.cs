@@ -19,7 +19,7 @@ internal sealed class LearnerPace(ReplicaContext replica)
         long rate = Rate();
         if (rate > 0)
         {
-            _ticket = replica.Env.Learners.Fetched.Charge(bytes, rate, replica.Self.RunningMs);
+            _ticket = replica.Env.Learners.Fetched.Charge(bytes, rate, replica.Self.MonotonicMs);
             IsWaiting = true;
         }
     }
@@ -30,7 +30,7 @@ internal sealed class LearnerPace(ReplicaContext replica)
         if (IsWaiting)
         {
             long rate = Rate();
-            IsWaiting = rate > 0 && !replica.Env.Learners.Fetched.IsPaid(_ticket, rate, replica.Self.RunningMs);
+            IsWaiting = rate > 0 && !replica.Env.Learners.Fetched.IsPaid(_ticket, rate, replica.Self.MonotonicMs);
         }
     }
 
@@ -46,7 +46,7 @@ internal sealed class LearnerPace(ReplicaContext replica)
             return 0;
         }
 
-        bool mayBeVoter = (core.IsReadmitted && (core.IsVoter || core.Table.LastEpoch < core.Epoch))
+        bool mayBeVoter = (core.HasVotingRights && (core.IsVoter || core.Epochs.LastEpoch < core.Epoch))
             || replica.Topic.NodesOf(replica.Index).Contains(replica.Self.Id);
         return mayBeVoter ? 0 : replica.Env.MoveBytesPerSecond();
     }

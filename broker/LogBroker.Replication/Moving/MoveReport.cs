@@ -40,7 +40,7 @@ internal sealed class MoveReport(ReplicaContext replica, LearnerCopies copies)
 
     /// <summary>Null while nothing moves. Any thread.</summary>
     public MoveProgress? Progress =>
-        _published is { } published ? published.Progress with { StateMs = replica.Self.RunningMs - published.SinceMs } : null;
+        _published is { } published ? published.Progress with { StateMs = replica.Self.MonotonicMs - published.SinceMs } : null;
 
     /// <summary>True while there is a move to show. Any thread.</summary>
     public bool IsPublished => _published is not null;
@@ -57,7 +57,7 @@ internal sealed class MoveReport(ReplicaContext replica, LearnerCopies copies)
     public void Publish(MoveCause cause, NodeId node, ReplicaAssignment target, long nowMs)
     {
         PublishedProgress? before = _published;
-        if (before is not null && _publishedFor == (cause, node, target.Change) && nowMs - _publishedMs < PublishIntervalMs)
+        if (before is not null && _publishedFor == (cause, node, target.ReassignmentId) && nowMs - _publishedMs < PublishIntervalMs)
         {
             return;
         }
@@ -72,10 +72,10 @@ internal sealed class MoveReport(ReplicaContext replica, LearnerCopies copies)
         long rate = state == MoveState.Copying ? SustainedRate : 0;
         long netBytesPerSecond = ThrottleTooLow() is null ? rate - copies.WrittenBytesPerSecond : 0;
         long timeLeftMs = state == MoveState.Changing ? 0 : netBytesPerSecond > 0 ? (long)(bytesLeft * 1000.0 / netBytesPerSecond) : -1;
-        bool isSameState = before?.Progress.State == state && _publishedFor.Change == target.Change;
+        bool isSameState = before?.Progress.State == state && _publishedFor.Change == target.ReassignmentId;
         var progress = new MoveProgress(state, ReasonOf(cause, node, target), 0, bytesLeft, rate, timeLeftMs);
         _published = new PublishedProgress(progress, isSameState ? before!.SinceMs : nowMs);
-        (_publishedFor, _publishedMs) = ((cause, node, target.Change), nowMs);
+        (_publishedFor, _publishedMs) = ((cause, node, target.ReassignmentId), nowMs);
     }
 
     private string ReasonOf(MoveCause cause, NodeId node, ReplicaAssignment target) => cause switch

@@ -22,7 +22,7 @@ internal static class NextLeader
                 continue;
             }
 
-            if (replica.Core.Lists.Contains(node))
+            if (replica.Core.VoterConfig.Contains(node))
             {
                 return node;
             }

@@ -28,7 +28,7 @@ internal sealed class ProducersFirst(ReplicaContext replica)
             _wait = (core.Epoch, areProducersExpected ? nowMs + WaitMsMax : nowMs);
         }
 
-        return nowMs < _wait.UntilMs && core.HighWatermark <= core.Table.LastStart;
+        return nowMs < _wait.UntilMs && core.HighWatermark <= core.Epochs.LastStart;
     }
 
     private bool WasWrittenRecently() =>

@@ -27,12 +27,12 @@ internal sealed class TargetReadiness(ReplicaContext replica, LearnerCopies copi
 
     /// <summary>True if this instance was created for the given voter set and target.</summary>
     public bool Matches(VoterLists otherSets, ReplicaAssignment otherTarget) =>
-        ReferenceEquals(voterSets, otherSets) && target.Change == otherTarget.Change;
+        ReferenceEquals(voterSets, otherSets) && target.ReassignmentId == otherTarget.ReassignmentId;
 
     /// <summary>Updates the copies to learners. Returns null if the change may start, else the obstacle and its node.</summary>
     public (MoveCause Cause, NodeId Node)? FindObstacle(long nowMs)
     {
-        copies.Update(_learners, target.Change, nowMs);
+        copies.Update(_learners, target.ReassignmentId, nowMs);
         (MoveCause Cause, NodeId Node)? obstacle = null;
         foreach (NodeId learner in _learners)
         {
@@ -48,12 +48,12 @@ internal sealed class TargetReadiness(ReplicaContext replica, LearnerCopies copi
 
     /// <summary>True for a voter that is reachable, has voting rights and is in sync.</summary>
     public bool IsInSync(NodeId voter) => voter == replica.Self.Id
-        || (replica.Env.Peers.IsReachable(voter) && replica.Core.FindPeer(voter) is { IsReadmitted: true } peer
+        || (replica.Env.Peers.IsReachable(voter) && replica.Core.FindPeer(voter) is { HasVotingRights: true } peer
             && peer.MatchOffset >= _sampledWatermark);
 
     /// <summary>A learner of the metadata partition is never deleted, so its reassignment id does not matter.</summary>
     private bool IsReady(NodeId learner, int ticksMax) =>
-        replica.Core.IsReady(learner, replica.IsMetadata ? VoterLists.NoChange : target.Change, ticksMax);
+        replica.Core.IsReady(learner, replica.IsMetadata ? VoterLists.NoChange : target.ReassignmentId, ticksMax);
 
     private MoveCause? ObstacleOfLearner(NodeId learner)
     {

@@ -53,14 +53,14 @@ internal sealed class VoterChange
         RaftCore core = _replica.Core;
         TopicInfo topic = _replica.Topic;
         (Epoch, bool, bool) leaderState = (core.Epoch, core.HoldsLeadership, core.IsMarkerCommitted);
-        if (!IsMoving && ReferenceEquals(topic, _seenTopic) && leaderState == _seenLeaderState && !core.Lists.IsJoint)
+        if (!IsMoving && ReferenceEquals(topic, _seenTopic) && leaderState == _seenLeaderState && !core.VoterConfig.IsJoint)
         {
             return false;
         }
 
         (_seenTopic, _seenLeaderState) = (topic, leaderState);
-        ReplicaAssignment? target = core.HoldsLeadership && _replica.Life == ReplicaLifecycle.Running
-            ? LatestTarget(topic, core.Lists) : null;
+        ReplicaAssignment? target = core.HoldsLeadership && _replica.Lifecycle == ReplicaLifecycle.Running
+            ? LatestTarget(topic, core.VoterConfig) : null;
         if (target is null)
         {
             Reset();
@@ -70,7 +70,7 @@ internal sealed class VoterChange
 
         _settled = SettledVotersIfReached(target);
         _replica.NextLeader = NextLeader.Of(_replica, target);
-        long nowMs = _replica.Self.RunningMs;
+        long nowMs = _replica.Self.MonotonicMs;
         bool wasLeader = core.IsLeader;
         (MoveCause cause, NodeId node) = _settled is null ? Advance(target, nowMs) : (MoveCause.Reporting, NodeId.None);
         _report.Publish(cause, node, target, nowMs);
@@ -98,7 +98,7 @@ internal sealed class VoterChange
 
     /// <summary>The target with the highest reassignment id, including the one in a joint configuration's marker.</summary>
     private ReplicaAssignment? LatestTarget(TopicInfo topic, VoterLists sets) =>
-        topic.TargetOf(_replica.Index) is { } target && target.Change >= sets.Change ? target
+        topic.TargetOf(_replica.Index) is { } target && target.ReassignmentId >= sets.Change ? target
         : sets.IsJoint ? new ReplicaAssignment(sets.Next, sets.Change)
         : null;
 
@@ -110,8 +110,9 @@ internal sealed class VoterChange
     private SettledVoters? SettledVotersIfReached(ReplicaAssignment? target)
     {
         RaftCore core = _replica.Core;
-        VoterLists sets = core.Lists;
-        if (!core.IsMarkerCommitted || sets.IsJoint || target?.Change != sets.Change || !VoterSets.AreSame(sets.Voters, target.Nodes))
+        VoterLists sets = core.VoterConfig;
+        if (!core.IsMarkerCommitted || sets.IsJoint || target?.ReassignmentId != sets.Change
+            || !VoterSets.AreSame(sets.Voters, target.Nodes))
         {
             return null;
         }
@@ -122,7 +123,7 @@ internal sealed class VoterChange
     private (MoveCause, NodeId) Advance(ReplicaAssignment target, long nowMs)
     {
         RaftCore core = _replica.Core;
-        VoterLists sets = core.Lists;
+        VoterLists sets = core.VoterConfig;
         bool keepsNodes = !sets.IsJoint && VoterSets.AreSame(sets.Voters, target.Nodes);
         if (!core.IsMarkerCommitted || sets.IsJoint || keepsNodes)
         {
@@ -140,7 +141,7 @@ internal sealed class VoterChange
             return (sets.IsJoint || keepsNodes || _replica.HasServed ? MoveCause.Changing : MoveCause.NoMajority, NodeId.None);
         }
 
-        return keepsNodes ? Renew(VoterLists.Of(target.Nodes, target.Change))
+        return keepsNodes ? Renew(VoterLists.Of(target.Nodes, target.ReassignmentId))
             : sets.IsJoint ? LeaveJoint(sets, target, nowMs)
             : EnterJoint(sets, target, nowMs);
     }
@@ -161,7 +162,9 @@ internal sealed class VoterChange
 
         bool transfers = !target.Nodes.Contains(_replica.Self.Id) && _lastTransfer.Epoch != _replica.Core.Epoch;
         NodeId successor = transfers ? target.Nodes.FirstOrDefault(n => readiness.IsInSync(n) && MayLead(n), NodeId.None) : NodeId.None;
-        return successor != NodeId.None ? TransferTo(successor, nowMs) : Renew(new VoterLists(sets.Voters, target.Nodes, target.Change));
+        return successor != NodeId.None
+            ? TransferTo(successor, nowMs)
+            : Renew(new VoterLists(sets.Voters, target.Nodes, target.ReassignmentId));
     }
 
     /// <summary>Leaves a joint configuration for the target, or else for the old set. The leader must be in that set (R33).</summary>
@@ -173,7 +176,7 @@ internal sealed class VoterChange
         }
 
         bool isOneOfThem = VoterSets.AreSame(sets.Next, target.Nodes) || VoterSets.AreSame(sets.Voters, target.Nodes);
-        VoterLists next = isOneOfThem ? VoterLists.Of(target.Nodes, target.Change) : sets with { Next = [] };
+        VoterLists next = isOneOfThem ? VoterLists.Of(target.Nodes, target.ReassignmentId) : sets with { Next = [] };
         if (next.Contains(_replica.Self.Id))
         {
             return Renew(next);
@@ -206,7 +209,7 @@ internal sealed class VoterChange
 
     private (MoveCause, NodeId) Renew(VoterLists sets)
     {
-        _replica.Core.Renew(sets);
+        _replica.Core.RenewEpoch(sets);
         return (MoveCause.Changing, NodeId.None);
     }
 }

@@ -47,7 +47,7 @@ public sealed record ClusterSettings
     public string Version { get; init; } = "";
 
     /// <summary>The features this node supports and advertises; a subset only to simulate an older version.</summary>
-    public IReadOnlyList<ClusterFeature> Reads { get; init; } = ClusterFeatureName.All;
+    public IReadOnlyList<ClusterFeature> SupportedFeatures { get; init; } = ClusterFeatureName.All;
 
     /// <summary>Milliseconds per tick, the time unit of elections, heartbeats and fetch retries.</summary>
     public int TickMs { get; init; } = 50;

@@ -23,7 +23,7 @@ internal sealed class LocalNode(TimeProvider time)
     /// <summary>
     /// The directory id that replicas use: <see cref="Directory"/>, or a new id if the directory proved to be an old copy.
     /// </summary>
-    public required DirectoryId Disk { get; set; }
+    public required DirectoryId ReplicaDirectory { get; set; }
 
     public required ILogger Log { get; init; }
 
@@ -42,10 +42,10 @@ internal sealed class LocalNode(TimeProvider time)
                 () => new DeletionClock(
                     _wallAtStartMs, Settings.ClockJumpHoldMs,
                     (byMs, heldMs) => ReplicationLog.ClockJumped(Log, byMs / 1000, heldMs / 1000)));
-            return clock.At(WallClockMs, RunningMs);
+            return clock.At(WallClockMs, MonotonicMs);
         }
     }
 
     /// <summary>Monotonic time in milliseconds, for deadlines and expiry, which clock jumps must not affect.</summary>
-    public long RunningMs => Time.GetElapsedTime(_started).Ticks / TimeSpan.TicksPerMillisecond;
+    public long MonotonicMs => Time.GetElapsedTime(_started).Ticks / TimeSpan.TicksPerMillisecond;
 }

@@ -29,7 +29,7 @@ public sealed record NodeRecord(
     public ListenerAddresses Listeners => new(About);
 
     /// <summary>True if the node can read a feature's data.</summary>
-    public bool Reads(ClusterFeature feature) => Find(ReadsWord).Split(',').Contains(ClusterFeatureName.Of(feature));
+    public bool Supports(ClusterFeature feature) => Find(ReadsWord).Split(',').Contains(ClusterFeatureName.Of(feature));
 
     /// <summary>The text that a node registers with.</summary>
     public static string Describe(string version, string kafkaAddress, IEnumerable<ClusterFeature> reads)

@@ -20,7 +20,7 @@ internal sealed class TickWatches(LocalNode self, ChangeLock changes)
 
         lock (_watches)
         {
-            _watches.Add(new Watch(holds, self.RunningMs + waitMs, done));
+            _watches.Add(new Watch(holds, self.MonotonicMs + waitMs, done));
         }
 
         return done.Task;
@@ -34,7 +34,7 @@ internal sealed class TickWatches(LocalNode self, ChangeLock changes)
             {
                 Watch watch = _watches[i];
                 bool holds = watch.Holds();
-                if (holds || self.RunningMs >= watch.UntilMs || changes.IsStopping)
+                if (holds || self.MonotonicMs >= watch.UntilMs || changes.IsStopping)
                 {
                     watch.Done.TrySetResult(holds);
                     _watches.RemoveAt(i--);

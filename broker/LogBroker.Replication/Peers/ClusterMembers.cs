@@ -97,8 +97,8 @@ public readonly record struct RemovedDirectory(NodeId Node, DirectoryId Director
 
 /// <summary>The data that a node sends in a handshake, after both nodes have authenticated. Immutable.</summary>
 /// <param name="Address">Its peer HOST:PORT according to its own configuration, or "".</param>
-/// <param name="Roster">Its cluster's member list; null while it has none.</param>
-public sealed record HandshakeData(string Address, ClusterMembers? Roster)
+/// <param name="Members">Its cluster's member list; null while it has none.</param>
+public sealed record HandshakeData(string Address, ClusterMembers? Members)
 {
     /// <summary>The id of its pending recovery request, else null.</summary>
     public Guid? RecoveryRequest { get; init; }

@@ -44,7 +44,7 @@ public interface IPeerTransport : IAsyncDisposable
 public interface IPeerReceiver
 {
     /// <summary>The data that this node sends in a handshake.</summary>
-    HandshakeData Card => HandshakeData.Blank;
+    HandshakeData Handshake => HandshakeData.Blank;
 
     /// <summary>
     /// Called on both nodes in each handshake with an authenticated node that is not from another cluster, even if one rejects the other.

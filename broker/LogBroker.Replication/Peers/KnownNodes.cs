@@ -56,7 +56,7 @@ internal sealed class KnownNodes
         set => _recovery = value;
     }
 
-    public HandshakeData Card
+    public HandshakeData Handshake
     {
         get
         {
@@ -97,7 +97,7 @@ internal sealed class KnownNodes
                 return recoveryRefusal;
             }
 
-            if (handshake.Roster is { } offered)
+            if (handshake.Members is { } offered)
             {
                 if (_members?.ConflictWith(offered, _self, peer.Node) is { } conflict)
                 {
@@ -175,13 +175,13 @@ internal sealed class KnownNodes
         if (_members is not { } own)
         {
             // An empty node joins when the recovery is over, and bootstraps no cluster meanwhile.
-            _clusterWithoutThisNode ??= handshake.RecoveryRequest is null ? null : handshake.Roster;
+            _clusterWithoutThisNode ??= handshake.RecoveryRequest is null ? null : handshake.Members;
             return handshake.RecoveryRequest is null ? null : RecoveryState.WaitingMessage(peer);
         }
 
-        if (handshake.Roster?.Cluster == own.Cluster && _recovery.IsFencedBy(own, handshake))
+        if (handshake.Members?.Cluster == own.Cluster && _recovery.IsFencedBy(own, handshake))
         {
-            Set(own with { FencedAt = handshake.Roster.Recovery.Epoch });
+            Set(own with { FencedAt = handshake.Members.Recovery.Epoch });
         }
 
         return _recovery.RefusalOf(_self, own, peer, handshake);

@@ -25,7 +25,7 @@ public sealed record PartitionMessage(PartitionId Partition, DirectoryId Directo
     /// log or grants it voting rights carries the producer snapshot instead. The transport disposes it after writing or dropping the
     /// message.
     /// </summary>
-    public LogSlice? Items { get; init; }
+    public LogSlice? Entries { get; init; }
 
     /// <summary>When the first of the entries was appended, milliseconds since 1970-01-01; 0 if not sent.</summary>
     public long AppendedMs { get; init; }
@@ -84,7 +84,7 @@ public sealed record BootstrapReport(bool IsEmpty, ClusterId? Cluster) : PeerMes
 public sealed record ClusterOffered(ClusterId Cluster, IReadOnlyList<FormedVoter> FormedWith) : PeerMessage;
 
 /// <summary>The current member list. Sent only if the cluster uses <see cref="ClusterFeature.Membership"/>.</summary>
-public sealed record MemberListUpdate(ClusterMembers Roster) : PeerMessage;
+public sealed record MemberListUpdate(ClusterMembers Members) : PeerMessage;
 
 /// <summary>Registers a node with the controller; repeated until the metadata contains the registration.</summary>
 public sealed record NodeRegistration(NodeRecord Node) : PeerMessage;
@@ -105,11 +105,11 @@ public sealed record FeatureRequest(ClusterFeature Feature) : PeerMessage;
 /// <see cref="LedPartitionsQuery"/>, so older nodes respond to it as to that message.
 /// </summary>
 /// <param name="Round">Chosen by the sender; the response echoes it.</param>
-/// <param name="Places">The groups' positions; at most <see cref="PlacesMax"/>.</param>
-public sealed record PartitionEndsQuery(long Round, IReadOnlyList<LagPosition> Places) : PeerMessage
+/// <param name="Positions">The groups' positions; at most <see cref="PositionsMax"/>.</param>
+public sealed record PartitionEndsQuery(long Round, IReadOnlyList<LagPosition> Positions) : PeerMessage
 {
     /// <summary>Maximum positions in one message: the receiver may read a piece of a log for each.</summary>
-    public const int PlacesMax = 2_000;
+    public const int PositionsMax = 2_000;
 }
 
 /// <summary>A group's position in a partition.</summary>

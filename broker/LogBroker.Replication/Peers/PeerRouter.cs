@@ -58,7 +58,7 @@ internal sealed class PeerRouter : IPeerReceiver
     /// <summary>False until the data directory is known not to be stale. Until then all partition messages are dropped.</summary>
     public bool MayParticipate => Disks is null || Disks.Own.MayParticipate;
 
-    public HandshakeData Card => Nodes?.Card ?? HandshakeData.Blank;
+    public HandshakeData Handshake => Nodes?.Handshake ?? HandshakeData.Blank;
 
     /// <summary>Starts the transport. Node-level messages go to <paramref name="node"/>.</summary>
     public void Start(PeerIdentity self, ClusterId? cluster, INodeMessages node)
@@ -125,7 +125,7 @@ internal sealed class PeerRouter : IPeerReceiver
 
     public void Send(NodeId to, PeerMessage message)
     {
-        if (message is PartitionMessage { Items: var items } && !MayParticipate)
+        if (message is PartitionMessage { Entries: var items } && !MayParticipate)
         {
             items?.Dispose();
             return;
@@ -212,7 +212,7 @@ internal sealed class PeerRouter : IPeerReceiver
                 Received(from, led);
                 break;
             case MemberListUpdate update:
-                Nodes?.Receive(update.Roster);
+                Nodes?.Receive(update.Members);
                 break;
             default:
                 _node?.Received(from, message);

@@ -61,7 +61,7 @@ internal sealed record RecoveryState(RecoveryRequest? Request, RecoveryDecision?
 
     /// <summary>True if a peer shows that the cluster was recovered without this node's directory.</summary>
     public bool IsFencedBy(ClusterMembers own, HandshakeData peer) =>
-        Request is null && peer is { RecoveryRequest: null, Roster: { } theirs } && theirs.Recovery.Epoch > own.Recovery.Epoch;
+        Request is null && peer is { RecoveryRequest: null, Members: { } theirs } && theirs.Recovery.Epoch > own.Recovery.Epoch;
 
     /// <summary>The error and remedy for a rejected peer; null if no recovery separates the two nodes.</summary>
     public string? RefusalOf(NodeId self, ClusterMembers own, NodeId peer, HandshakeData handshake)
@@ -69,7 +69,7 @@ internal sealed record RecoveryState(RecoveryRequest? Request, RecoveryDecision?
         if (Request is not null)
         {
             return !Request.Survivors.Contains(peer.Value) ? WaitingMessage(self)
-                : handshake.RecoveryRequest is not null || handshake.Roster?.Recovery.Epoch > own.Recovery.Epoch ? null
+                : handshake.RecoveryRequest is not null || handshake.Members?.Recovery.Epoch > own.Recovery.Epoch ? null
                 : NotRequested(self, peer);
         }
 
@@ -78,7 +78,7 @@ internal sealed record RecoveryState(RecoveryRequest? Request, RecoveryDecision?
             return Decision?.IsFor(request.ToBytes()) == true ? null : NotRequested(peer, self);
         }
 
-        return handshake.Roster is not { } theirs || theirs.Recovery == own.Recovery ? null
+        return handshake.Members is not { } theirs || theirs.Recovery == own.Recovery ? null
             : theirs.Recovery.Epoch != own.Recovery.Epoch ? FencedMessage(theirs.Recovery.Epoch < own.Recovery.Epoch ? peer : self)
             : $"nodes {self} and {peer} were recovered without each other: keep one, and start the other with an empty data directory";
     }

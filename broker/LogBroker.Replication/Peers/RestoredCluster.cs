@@ -35,7 +35,7 @@ internal static class RestoredCluster
                 MembersFile.Write(disk, directory, members);
             }
 
-            directory.RestoreDone();
+            directory.RemoveRestoreSignal();
         }
 
         if (state.Get(InProgressKey) is not null)

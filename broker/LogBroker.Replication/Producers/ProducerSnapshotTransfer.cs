@@ -18,31 +18,31 @@ internal sealed class ProducerSnapshotTransfer(ReplicaContext replica, ReplicaPr
     private byte[]? _received; // from a fetch response; kept until the current poll ends
 
     /// <summary>True for responses that carry a snapshot instead of entries.</summary>
-    public static bool AreCarriedBy(FetchResult result) => result.Outcome == FetchOutcome.Reset || result.Readmit;
+    public static bool CarriesSnapshot(FetchResult result) => result.Outcome == FetchOutcome.Reset || result.Readmit;
 
     /// <summary>
     /// True if this leader's stored snapshot reaches the start of its epoch. No replica's log starts after that, unless it starts where
     /// this leader's does.
     /// </summary>
-    public bool MayReadmit() => producers.EnsureSnapshotCovers(replica.Core.Table.LastStart);
+    public bool MayReadmit() => producers.EnsureSnapshotCovers(replica.Core.Epochs.LastStart);
 
     /// <summary>Attaches the snapshot if the message is a reset or a readmission.</summary>
     public PartitionMessage With(PartitionMessage message)
     {
-        bool carries = message is { Items: null, Message: FetchResult result } && AreCarriedBy(result);
+        bool carries = message is { Entries: null, Message: FetchResult result } && CarriesSnapshot(result);
         if (!carries || producers.Stored is not { } snapshot)
         {
             return message;
         }
 
         byte[] sent = ProducerSnapshot.Shorten(snapshot, SentBytesMax);
-        return sent.Length == 0 ? message : message with { Items = new SnapshotSlice(sent) };
+        return sent.Length == 0 ? message : message with { Entries = new SnapshotSlice(sent) };
     }
 
     /// <summary>Keeps the snapshot that came with a fetch response, if any.</summary>
     public void Receive(FetchResult result, BatchBuffer? received)
     {
-        if (AreCarriedBy(result) && received is { Length: > 0 } bytes)
+        if (CarriesSnapshot(result) && received is { Length: > 0 } bytes)
         {
             _received = bytes.Span.ToArray();
         }

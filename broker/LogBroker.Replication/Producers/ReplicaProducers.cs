@@ -80,7 +80,7 @@ internal sealed class ReplicaProducers(ReplicaContext replica)
             if (_upTo is { } covered && batch.BaseOffset >= covered)
             {
                 _table.Append(
-                    batch.Producer, batch.BaseOffset, batch.NextOffset, batch.LeaderEpoch, batch.AppendTimeMs, replica.Self.RunningMs);
+                    batch.Producer, batch.BaseOffset, batch.NextOffset, batch.LeaderEpoch, batch.AppendTimeMs, replica.Self.MonotonicMs);
             }
         }
 
@@ -153,7 +153,7 @@ internal sealed class ReplicaProducers(ReplicaContext replica)
     }
 
     /// <summary>Removes producers that have been idle for the expiry time.</summary>
-    public void Expire() => _table.Expire(replica.Self.RunningMs);
+    public void Expire() => _table.Expire(replica.Self.MonotonicMs);
 
     /// <summary>
     /// Snapshots everything that the table covers, and stores it once the log is committed and durable that far. An earlier offset cannot
@@ -198,7 +198,7 @@ internal sealed class ReplicaProducers(ReplicaContext replica)
         Offset? covered = hasServed ? bounds.End : _upTo;
         if (covered is { } upTo && replica.Log.Damage is null && bounds.Flushed >= upTo && bounds.HighWatermark >= upTo)
         {
-            Store(ProducerSnapshot.Write(_table, upTo, replica.Self.RunningMs), upTo);
+            Store(ProducerSnapshot.Write(_table, upTo, replica.Self.MonotonicMs), upTo);
         }
     }
 
@@ -224,7 +224,7 @@ internal sealed class ReplicaProducers(ReplicaContext replica)
     }
 
     /// <summary>True if records were deleted that the snapshot does not cover.</summary>
-    public bool MissesDeleted(byte[]? snapshot) =>
+    public bool LacksDeletedRecords(byte[]? snapshot) =>
         (snapshot is null ? Offset.Zero : ProducerSnapshot.UpToOf(snapshot)) < replica.Core.LogStart;
 
     /// <summary>True when the table covers the log up to the high watermark, after reading what it lacks.</summary>
@@ -246,12 +246,12 @@ internal sealed class ReplicaProducers(ReplicaContext replica)
             return null; // it covers records that this replica does not yet know to be committed; usable later
         }
 
-        if (!replica.Core.IsReadmitted && MissesDeleted(snapshot))
+        if (!replica.Core.HasVotingRights && LacksDeletedRecords(snapshot))
         {
             return null; // the leader sends a snapshot when it grants voting rights; until then this replica cannot lead
         }
 
-        long nowMs = replica.Self.RunningMs;
+        long nowMs = replica.Self.MonotonicMs;
         Offset? covered = snapshot is null ? null : ProducerSnapshot.Read(snapshot, _table, bounds.HighWatermark, nowMs);
         _storedUpTo = covered ?? Offset.None;
         Offset at = Offset.Max(covered ?? Offset.Zero, bounds.LogStart);
@@ -286,7 +286,7 @@ internal sealed class ReplicaProducers(ReplicaContext replica)
         if (_snapshot is null && Recover() is null && _upTo is { } covered)
         {
             _snapshotUpTo = replica.HasServed ? replica.Core.End : covered;
-            _snapshot = ProducerSnapshot.Write(_table, _snapshotUpTo, replica.Self.RunningMs);
+            _snapshot = ProducerSnapshot.Write(_table, _snapshotUpTo, replica.Self.MonotonicMs);
             _bytesSinceSnapshot = 0;
         }
     }

@@ -36,7 +36,7 @@ internal sealed class FollowerAppender(
         }
 
         logStart.OnLeaderLogStart(result.LogStart);
-        if (received is not { Length: > 0 } entries || ProducerSnapshotTransfer.AreCarriedBy(result))
+        if (received is not { Length: > 0 } entries || ProducerSnapshotTransfer.CarriesSnapshot(result))
         {
             replica.Core.EntriesAppended(result, NoMarkers, replica.Core.End, isRefused: false);
             lag.OnResponse(result.HighWatermark);
@@ -52,7 +52,7 @@ internal sealed class FollowerAppender(
     public void Truncate(LogPosition at)
     {
         LogPosition before = replica.Log.Bounds.Appended;
-        Offset end = replica.Core.Table.TruncationPoint(at.Epoch, at.Offset, before.Offset).Offset;
+        Offset end = replica.Core.Epochs.TruncationPoint(at.Epoch, at.Offset, before.Offset).Offset;
         if (replica.Core.CommitsBeforeFsync && !TryPrepareTruncatingCommitted(end))
         {
             ReopenAfterDataLoss(isWhole: true);
@@ -121,7 +121,7 @@ internal sealed class FollowerAppender(
         }
 
         // The leader may defer high watermark updates unless this follower has readers: consumers, or hooks.
-        replica.Core.IsPatient = !reads.HasServedAsFollower && !replica.Hooks.ReadCommittedRecords;
+        replica.Core.AcceptsDeferredWatermark = !reads.HasServedAsFollower && !replica.Hooks.ReadCommittedRecords;
         Offset end = outcome.Position.Offset;
         bool hasMarker = markers.Length > before.Length;
         replica.Core.EntriesAppended(result, hasMarker ? [.. markers.Skip(before.Length)] : NoMarkers, end, outcome.Error is not null);

@@ -24,9 +24,9 @@ internal sealed class FollowerLag(ReplicaContext replica)
     /// deposed without knowing it, so it counts from its last confirmed contact with a majority (R7).
     /// </summary>
     public long BehindMs => replica.View.Leader == replica.Self.Id
-        ? MajorityContactAgeMs(replica.VoterConfig, replica.Self.RunningMs)
+        ? MajorityContactAgeMs(replica.VoterConfig, replica.Self.MonotonicMs)
         : Volatile.Read(ref _isAtEnd) && replica.HasLeader ? 0
-        : Math.Max(1, replica.Self.RunningMs - Volatile.Read(ref _lastAtEndMs));
+        : Math.Max(1, replica.Self.MonotonicMs - Volatile.Read(ref _lastAtEndMs));
 
     /// <summary>Records the high watermark of a fetch response.</summary>
     public void OnResponse(Offset highWatermark)
@@ -41,7 +41,7 @@ internal sealed class FollowerLag(ReplicaContext replica)
         if (isAtEnd)
         {
             Volatile.Write(ref _hasReachedEnd, true);
-            Volatile.Write(ref _lastAtEndMs, replica.Self.RunningMs);
+            Volatile.Write(ref _lastAtEndMs, replica.Self.MonotonicMs);
         }
     }
 
@@ -59,7 +59,7 @@ internal sealed class FollowerLag(ReplicaContext replica)
     {
         if (_isAtEnd && replica.HasLeader)
         {
-            Volatile.Write(ref _lastAtEndMs, replica.Self.RunningMs);
+            Volatile.Write(ref _lastAtEndMs, replica.Self.MonotonicMs);
         }
     }
 
@@ -68,7 +68,7 @@ internal sealed class FollowerLag(ReplicaContext replica)
     {
         Volatile.Write(ref _isAtEnd, false);
         Volatile.Write(ref _hasReachedEnd, true);
-        Volatile.Write(ref _lastAtEndMs, replica.Self.RunningMs);
+        Volatile.Write(ref _lastAtEndMs, replica.Self.MonotonicMs);
     }
 
     /// <summary>Called after the log was reset.</summary>

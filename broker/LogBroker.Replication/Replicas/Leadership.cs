@@ -34,7 +34,7 @@ internal sealed class Leadership(
 
     /// <summary>True while batches must wait in the queue, for a successor or for this leader's next epoch.</summary>
     public bool IsHolding() => Transfer.IsHolding()
-        || (!replica.Core.MayServe && replica.Core.HoldsLeadership && replica.View.Serves && replica.Life == ReplicaLifecycle.Running);
+        || (!replica.Core.MayServe && replica.Core.HoldsLeadership && replica.View.Serves && replica.Lifecycle == ReplicaLifecycle.Running);
 
     /// <summary>Called when the core has won an election, with the marker that starts its epoch.</summary>
     public void Begin(EpochRow marker) => _pendingMarker = marker;
@@ -62,7 +62,7 @@ internal sealed class Leadership(
     public void AdvanceTransfer(Action applyReady)
     {
         bool hasEnded = Transfer.TryComplete(applyReady);
-        if (hasEnded && replica.Core.IsLeader && replica.Core.KnowsHighWatermark && replica.Life == ReplicaLifecycle.Running)
+        if (hasEnded && replica.Core.IsLeader && replica.Core.KnowsHighWatermark && replica.Lifecycle == ReplicaLifecycle.Running)
         {
             StartServing();
         }
@@ -140,7 +140,7 @@ internal sealed class Leadership(
             return;
         }
 
-        logStart.Follow();
+        logStart.AdoptReportedStart();
         _mustAdvanceLogStart = logStart.IsBehindOthers;
         if (_mustAdvanceLogStart)
         {

@@ -24,7 +24,7 @@ internal sealed class LeadershipChecks(ReplicaContext replica)
     public void Request(Action<bool> done)
     {
         bool leads = replica.Core.MayServe || (replica.Core.HoldsLeadership && replica.HasServed); // R33: also between epochs
-        if (replica.Life == ReplicaLifecycle.Stopped || !leads)
+        if (replica.Lifecycle == ReplicaLifecycle.Stopped || !leads)
         {
             done(false);
         }
@@ -34,7 +34,7 @@ internal sealed class LeadershipChecks(ReplicaContext replica)
         }
         else
         {
-            _waiting.Add((replica.Core.BeginRound(), done));
+            _waiting.Add((replica.Core.BeginLeadershipCheck(), done));
         }
     }
 
@@ -44,8 +44,8 @@ internal sealed class LeadershipChecks(ReplicaContext replica)
         for (int i = 0; i < _waiting.Count; i++)
         {
             (long round, Action<bool> done) = _waiting[i];
-            bool isStillLeader = replica.Core.HoldsLeadership && replica.Life != ReplicaLifecycle.Stopped;
-            if (!isStillLeader || replica.Core.ConfirmedRound >= round)
+            bool isStillLeader = replica.Core.HoldsLeadership && replica.Lifecycle != ReplicaLifecycle.Stopped;
+            if (!isStillLeader || replica.Core.ConfirmedCheck >= round)
             {
                 done(isStillLeader);
                 _waiting.RemoveAt(i--);

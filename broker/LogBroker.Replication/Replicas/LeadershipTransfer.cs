@@ -37,23 +37,23 @@ internal sealed class LeadershipTransfer(ReplicaContext replica)
         var done = new TaskCompletionSource<bool>(TaskCreationOptions.RunContinuationsAsynchronously);
         replica.Scheduler.Post(() =>
         {
-            if (replica.Life == ReplicaLifecycle.Stopped || !replica.Core.HoldsLeadership || _pending is not null
+            if (replica.Lifecycle == ReplicaLifecycle.Stopped || !replica.Core.HoldsLeadership || _pending is not null
                 || replica.Voters.Count == 1)
             {
                 done.SetResult(false);
                 return;
             }
 
-            Start(new Request(to, replica.Self.RunningMs + waitMs, force, done));
+            Start(new Request(to, replica.Self.MonotonicMs + waitMs, force, done));
         });
         return done.Task;
     }
 
     /// <summary>Like <see cref="Begin"/>, for a serving leader, on its loop. It stays leader if the successor is too slow.</summary>
-    public void BeginNow(NodeId to, int waitMs) => Start(new Request(to, replica.Self.RunningMs + waitMs, Force: false, Done: null));
+    public void BeginNow(NodeId to, int waitMs) => Start(new Request(to, replica.Self.MonotonicMs + waitMs, Force: false, Done: null));
 
     /// <summary>Holds incoming batches for a short time, because this replica was elected but does not serve yet.</summary>
-    public void HoldUntilServing() => _holdUntilMs = replica.Self.RunningMs + HoldMsMax;
+    public void HoldUntilServing() => _holdUntilMs = replica.Self.MonotonicMs + HoldMsMax;
 
     /// <summary>True while batches must wait in the queue.</summary>
     public bool IsHolding()
@@ -65,7 +65,7 @@ internal sealed class LeadershipTransfer(ReplicaContext replica)
 
         bool isNewLeaderNotServing = replica.Core.IsLeader && !replica.HasServed;
         bool isSettled = _pending is null && replica.Core.Leader != NodeId.None && !isNewLeaderNotServing;
-        if (isSettled || replica.Self.RunningMs >= untilMs || replica.Life != ReplicaLifecycle.Running)
+        if (isSettled || replica.Self.MonotonicMs >= untilMs || replica.Lifecycle != ReplicaLifecycle.Running)
         {
             _holdUntilMs = null;
         }
@@ -90,7 +90,7 @@ internal sealed class LeadershipTransfer(ReplicaContext replica)
         {
             NodeId to = transfer.To != NodeId.None ? transfer.To : replica.Core.CaughtUpPeer;
             isSuccessorCaughtUp = to != NodeId.None && replica.Core.IsCaughtUp(to) && replica.Core.HighWatermark == replica.Core.End;
-            if (!isSuccessorCaughtUp && replica.Self.RunningMs < transfer.UntilMs)
+            if (!isSuccessorCaughtUp && replica.Self.MonotonicMs < transfer.UntilMs)
             {
                 return false;
             }

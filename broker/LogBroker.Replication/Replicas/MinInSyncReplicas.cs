@@ -40,5 +40,5 @@ internal static class MinInSyncReplicas
         : replica.Core.FindPeer(voter)?.MatchOffset >= next;
 
     private static bool IsAvailable(ReplicaContext replica, NodeId voter) => voter == replica.Self.Id
-        || (replica.Env.Peers.IsReachable(voter) && replica.Core.FindPeer(voter) is not { HasFetched: true, IsReadmitted: false });
+        || (replica.Env.Peers.IsReachable(voter) && replica.Core.FindPeer(voter) is not { HasFetched: true, HasVotingRights: false });
 }

@@ -107,7 +107,7 @@ internal sealed class PartitionReplica
     public bool IsMoving => _move.Change.IsMoving;
 
     /// <summary>True once it has released its log. Any thread.</summary>
-    public bool IsStopped => _replica.Life == ReplicaLifecycle.Stopped;
+    public bool IsStopped => _replica.Lifecycle == ReplicaLifecycle.Stopped;
 
     public PartitionLog Log => _replica.Log;
 
@@ -170,7 +170,7 @@ internal sealed class PartitionReplica
     public Task Served => _leadership.Served;
 
     /// <summary>True while produce or delete requests are pending; they have deadlines. Any thread.</summary>
-    public bool HasPending => _acks.Count > 0 || LogStart.TrimsCount > 0;
+    public bool HasPending => _acks.Count > 0 || LogStart.PendingDeletionCount > 0;
 
     /// <summary>True if the next tick may change something, regardless of which peers are reachable. Any thread.</summary>
     public bool NeedsTick => _needsTick;
@@ -195,10 +195,10 @@ internal sealed class PartitionReplica
     public void Tick(bool isLeaderReachable) => Inbox.Tick(isLeaderReachable);
 
     /// <summary>Durably stores the id of a later reassignment that includes this replica (R39). Any thread.</summary>
-    public Task KeepFor(long change) => _vote.KeepFor(change);
+    public Task StoreReassignmentId(long change) => _vote.StoreReassignmentId(change);
 
     /// <summary>If there has never been a leader, lets the preferred one campaign before the election timeout. Any thread.</summary>
-    public void BeginWithoutLeader() => Scheduler.Post(Core.CampaignSoon);
+    public void CampaignIfNeverLed() => Scheduler.Post(Core.CampaignSoon);
 
     /// <summary>Resends the current fetch, to recover from silently lost messages. Any thread.</summary>
     public void Refresh() => Scheduler.Post(() =>
@@ -256,7 +256,7 @@ internal sealed class PartitionReplica
     {
         Scheduler.Post(() =>
         {
-            _replica.Life = _replica.Life == ReplicaLifecycle.Running ? ReplicaLifecycle.Stopping : _replica.Life;
+            _replica.Lifecycle = _replica.Lifecycle == ReplicaLifecycle.Running ? ReplicaLifecycle.Stopping : _replica.Lifecycle;
             if (IsStopped)
             {
                 _drained.TrySetResult();
@@ -362,7 +362,7 @@ internal sealed class PartitionReplica
 
         _checks.CompleteReady();
         _acks.CompleteReady();
-        if (_replica.Life == ReplicaLifecycle.Stopping && _acks.Count == 0)
+        if (_replica.Lifecycle == ReplicaLifecycle.Stopping && _acks.Count == 0)
         {
             _drained.TrySetResult();
         }
@@ -450,7 +450,7 @@ internal sealed class PartitionReplica
                 _appender.ReopenAfterDataLoss(isWhole: Log.Bounds.HighWatermark == Log.Bounds.LogStart);
             }
 
-            if (ready.StoreReadmitted)
+            if (ready.StoreVotingRights)
             {
                 _vote.StoreReadmission();
             }
@@ -480,7 +480,7 @@ internal sealed class PartitionReplica
 
     private void Stop(string why)
     {
-        _replica.Life = ReplicaLifecycle.Stopped;
+        _replica.Lifecycle = ReplicaLifecycle.Stopped;
         _replica.Publish(View with { Leader = NodeId.None, Serves = false, Detail = why });
         LogStart.Stop();
         _checks.CompleteReady();

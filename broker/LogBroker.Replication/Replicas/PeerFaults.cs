@@ -33,12 +33,12 @@ internal sealed class PeerFaults(ReplicaContext replica)
         bool isImplausible = core.ImplausibleEpochs != _implausibleEpochs;
         (_implausibleEpochs, _violations) = (core.ImplausibleEpochs, core.Violations);
         replica.Env.Metrics.PeerViolations.Add(1);
-        if (replica.Self.RunningMs < _nextViolationLogMs)
+        if (replica.Self.MonotonicMs < _nextViolationLogMs)
         {
             return;
         }
 
-        _nextViolationLogMs = replica.Self.RunningMs + ViolationLogIntervalMs;
+        _nextViolationLogMs = replica.Self.MonotonicMs + ViolationLogIntervalMs;
         if (isImplausible)
         {
             ReplicationLog.ImplausibleEpoch(replica.Self.Log, from.Value, replica.Name.ToString());
@@ -53,14 +53,14 @@ internal sealed class PeerFaults(ReplicaContext replica)
     public void OnEntriesRefused(NodeId leader, BrokerError error)
     {
         EntriesRefused++;
-        if (_refusal == (leader, error.Code) && replica.Self.RunningMs < _nextRefusalLogMs)
+        if (_refusal == (leader, error.Code) && replica.Self.MonotonicMs < _nextRefusalLogMs)
         {
             _refusalsUnlogged++;
             return;
         }
 
         _refusal = (leader, error.Code);
-        _nextRefusalLogMs = replica.Self.RunningMs + RefusalLogIntervalMs;
+        _nextRefusalLogMs = replica.Self.MonotonicMs + RefusalLogIntervalMs;
         ReplicationLog.EntriesRefused(replica.Self.Log, replica.Name.ToString(), leader.Value, error.Message, _refusalsUnlogged);
         _refusalsUnlogged = 0;
     }

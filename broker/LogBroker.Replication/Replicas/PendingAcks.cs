@@ -28,8 +28,8 @@ internal sealed class PendingAcks(ReplicaContext replica)
             ReachedDurability? reached = ack.Error is null ? DurabilityReachedFor(ack) : null;
             if (ack.Error is null ? reached is null : !IsConfirmed(ack))
             {
-                nowMs = nowMs < 0 ? replica.Self.RunningMs : nowMs;
-                bool isStopped = replica.Life == ReplicaLifecycle.Stopped;
+                nowMs = nowMs < 0 ? replica.Self.MonotonicMs : nowMs;
+                bool isStopped = replica.Lifecycle == ReplicaLifecycle.Stopped;
                 bool lacksReplicas = ack is { Error: null, Acks: RequiredAcks.Quorum } && !MinInSyncReplicas.AreAvailable(replica);
                 if (nowMs < ack.DeadlineMs && !isStopped && !lacksReplicas)
                 {
@@ -124,7 +124,7 @@ internal sealed class PendingAcks(ReplicaContext replica)
     }
 
     /// <summary>True if the error may be sent. A sequence error needs a leadership check that started after the validation (R22).</summary>
-    private bool IsConfirmed(in PendingAck ack) => ack.Round == 0 || replica.Core.ConfirmedRound >= ack.Round;
+    private bool IsConfirmed(in PendingAck ack) => ack.LeadershipCheck == 0 || replica.Core.ConfirmedCheck >= ack.LeadershipCheck;
 
     private BrokerError LeadershipNotConfirmedError() => PartitionErrors.NotLeader(
         replica.Name, replica.View with { Detail = "its leader could not confirm its leadership; nothing was written" });

@@ -59,13 +59,13 @@ internal sealed class ProgressWatch(ReplicaContext replica)
             return;
         }
 
-        if (core.IsRenewing)
+        if (core.IsRenewingEpoch)
         {
             return;
         }
 
-        long nowMs = replica.Self.RunningMs;
-        var progress = new List<ReplicaProgress>(replica.Voters.Count) { new(self, true, 0, 0, core.IsReadmitted) };
+        long nowMs = replica.Self.MonotonicMs;
+        var progress = new List<ReplicaProgress>(replica.Voters.Count) { new(self, true, 0, 0, core.HasVotingRights) };
         foreach (Progress peer in core.Peers.Where(p => p.IsVoter))
         {
             progress.Add(ProgressOf(peer, nowMs));
@@ -90,7 +90,7 @@ internal sealed class ProgressWatch(ReplicaContext replica)
         for (int i = 0; i < peers.Count; i++)
         {
             Progress peer = peers[i];
-            if (peer.IsVoter && !(peer.MatchOffset == core.End && peer.IsReadmitted && replica.Env.Peers.IsReachable(peer.Voter)))
+            if (peer.IsVoter && !(peer.MatchOffset == core.End && peer.HasVotingRights && replica.Env.Peers.IsReachable(peer.Node)))
             {
                 return false;
             }
@@ -104,29 +104,29 @@ internal sealed class ProgressWatch(ReplicaContext replica)
         RaftCore core = replica.Core;
 
         // If a replica has not fetched from this leader, all that is known is that it lacks this epoch's records.
-        Offset epochStart = core.Table.LastEpoch == core.Epoch ? core.Table.LastStart : core.End;
+        Offset epochStart = core.Epochs.LastEpoch == core.Epoch ? core.Epochs.LastStart : core.End;
         Offset reached = peer.MatchOffset
             ?? (peer.Directory == default ? epochStart : Offset.Min(peer.Position.Offset, core.HighWatermark));
         long lag = Math.Max(0, core.End - reached);
         bool lags = lag > 0 || peer.MatchOffset is null;
         if (!lags)
         {
-            _ = _laggingSinceMs.Remove(peer.Voter);
+            _ = _laggingSinceMs.Remove(peer.Node);
         }
         else
         {
-            _ = _laggingSinceMs.TryAdd(peer.Voter, nowMs);
+            _ = _laggingSinceMs.TryAdd(peer.Node, nowMs);
         }
 
-        long lagMs = lags ? Math.Max(1, nowMs - _laggingSinceMs[peer.Voter]) : 0;
+        long lagMs = lags ? Math.Max(1, nowMs - _laggingSinceMs[peer.Node]) : 0;
         bool isLagSmall = core.End - (peer.MatchOffset ?? Offset.Zero) <= InSyncLagRecords;
-        bool isInSync = replica.Env.Peers.IsReachable(peer.Voter) && peer.IsReadmitted && peer.MatchOffset is not null
+        bool isInSync = replica.Env.Peers.IsReachable(peer.Node) && peer.HasVotingRights && peer.MatchOffset is not null
             && (isLagSmall || lagMs < InSyncLagMs)
-            && !(lags && replica.Env.Peers.Liveness?.ConditionOf(peer.Voter) == NodeCondition.Unhealthy);
+            && !(lags && replica.Env.Peers.Liveness?.ConditionOf(peer.Node) == NodeCondition.Unhealthy);
 
         // A replica that has not made contact in this epoch is not known to be wiped.
-        bool isWiped = peer.Directory != default && !peer.IsReadmitted;
-        return new ReplicaProgress(peer.Voter, isInSync, lag, lagMs, !isWiped);
+        bool isWiped = peer.Directory != default && !peer.HasVotingRights;
+        return new ReplicaProgress(peer.Node, isInSync, lag, lagMs, !isWiped);
     }
 }
 

@@ -36,7 +36,7 @@ internal sealed class ReplicaAppends(ReplicaContext replica, ReplicaProducers pr
             LeaderEpoch = command.LeaderEpoch,
             ExpectedOffset = command.ExpectedOffset,
             ExpectedKeyVersion = command.ExpectedKeyVersion,
-            DeadlineMs = replica.Self.RunningMs + command.TimeoutMs,
+            DeadlineMs = replica.Self.MonotonicMs + command.TimeoutMs,
             Producer = ProducerBatch.None,
             Transactional = command.Transactional,
         };
@@ -178,7 +178,7 @@ internal sealed class ReplicaAppends(ReplicaContext replica, ReplicaProducers pr
         int bytes = 0;
         int records = 0;
         Offset next = replica.Core.End;
-        long nowMs = replica.Self.RunningMs;
+        long nowMs = replica.Self.MonotonicMs;
         long wallClockMs = replica.Self.WallClockMs;
         foreach (ref ProduceEntry entry in CollectionsMarshal.AsSpan(_dequeued))
         {
@@ -281,7 +281,7 @@ internal sealed class ReplicaAppends(ReplicaContext replica, ReplicaProducers pr
 
     private BrokerError? CheckReplicaState(in ProduceEntry entry, long nowMs)
     {
-        if (replica.Life != ReplicaLifecycle.Running)
+        if (replica.Lifecycle != ReplicaLifecycle.Running)
         {
             return replica.IsTopicDeleted
                 ? PartitionErrors.Unknown(replica.Name, isTopicKnown: false)
@@ -379,8 +379,8 @@ internal sealed class ReplicaAppends(ReplicaContext replica, ReplicaProducers pr
     {
         if (replica.Voters.Count > 1)
         {
-            _groupLeadershipCheck = _groupLeadershipCheck > 0 ? _groupLeadershipCheck : replica.Core.BeginRound();
-            ack.Round = _groupLeadershipCheck;
+            _groupLeadershipCheck = _groupLeadershipCheck > 0 ? _groupLeadershipCheck : replica.Core.BeginLeadershipCheck();
+            ack.LeadershipCheck = _groupLeadershipCheck;
         }
     }
 

@@ -21,7 +21,7 @@ internal sealed class ReplicaConsistency(ReplicaContext replica)
     /// <summary>Requests the leader's high watermark if this follower does not know that it has all committed records.</summary>
     public void RequestWatermark() => replica.Scheduler.Post(() =>
     {
-        if (replica.Life == ReplicaLifecycle.Running && !replica.Core.IsLeader && _consistentFrom == long.MaxValue)
+        if (replica.Lifecycle == ReplicaLifecycle.Running && !replica.Core.IsLeader && _consistentFrom == long.MaxValue)
         {
             replica.Core.RequestWatermark();
         }

@@ -16,8 +16,8 @@ internal sealed class ReplicaContext(
     private TopicInfo _topic = null!;
     private string? _stateName;
     private volatile ReplicaLifecycle _life;
-    private volatile VoterLists _voterConfig = core.Lists;
-    private volatile IReadOnlyList<NodeId> _voters = AllVoters(core.Lists);
+    private volatile VoterLists _voterConfig = core.VoterConfig;
+    private volatile IReadOnlyList<NodeId> _voters = AllVoters(core.VoterConfig);
 
     public ReplicaEnvironment Env => env;
 
@@ -95,7 +95,7 @@ internal sealed class ReplicaContext(
     /// <summary>See <see cref="PartitionReplica.CorrectedView"/>; written by the tick thread.</summary>
     public ReplicaView? CorrectedView { get => Volatile.Read(ref field); set => Volatile.Write(ref field, value); }
 
-    public ReplicaLifecycle Life
+    public ReplicaLifecycle Lifecycle
     {
         get => _life;
         set => _life = value;
@@ -130,10 +130,10 @@ internal sealed class ReplicaContext(
     /// <summary>Publishes the core's voter sets if an epoch marker has changed them.</summary>
     public void PublishVoters()
     {
-        if (!ReferenceEquals(core.Lists, _voterConfig))
+        if (!ReferenceEquals(core.VoterConfig, _voterConfig))
         {
-            _voters = AllVoters(core.Lists);
-            _voterConfig = core.Lists;
+            _voters = AllVoters(core.VoterConfig);
+            _voterConfig = core.VoterConfig;
         }
     }
 
@@ -158,7 +158,7 @@ internal sealed class ReplicaContext(
     /// <summary>The error for a leader-only request, or null if this replica may serve it.</summary>
     /// <param name="view">The leader state on which the response is based.</param>
     /// <param name="requested">The leader epoch that the caller expects, or none.</param>
-    public BrokerError? RefusalOfLeader(ReplicaView view, Epoch requested)
+    public BrokerError? CheckServesAsLeader(ReplicaView view, Epoch requested)
     {
         if (log.Damage is not null)
         {
@@ -172,10 +172,12 @@ internal sealed class ReplicaContext(
     /// The error for a read, or null. Records below any replica's high watermark are committed (R29), so a new leader serves them
     /// immediately, and a follower does if the caller allows it.
     /// </summary>
-    public BrokerError? RefusalOfRead(ReplicaView view, Epoch requested, bool allowsFollower)
+    public BrokerError? CheckReadable(ReplicaView view, Epoch requested, bool allowsFollower)
     {
-        bool mayRead = view.Serves || view.Leader == env.Self.Id || (allowsFollower && Life == ReplicaLifecycle.Running);
-        return !mayRead || log.Damage is not null ? RefusalOfLeader(view, requested) : PartitionErrors.CheckEpoch(Name, requested, view);
+        bool mayRead = view.Serves || view.Leader == env.Self.Id || (allowsFollower && Lifecycle == ReplicaLifecycle.Running);
+        return !mayRead || log.Damage is not null
+            ? CheckServesAsLeader(view, requested)
+            : PartitionErrors.CheckEpoch(Name, requested, view);
     }
 
     public BrokerError NotLeader(ReplicaView view) => PartitionErrors.NotLeader(Name, view, env.ClientAddressOf(view.Leader));

@@ -6,9 +6,9 @@ namespace LogBroker.Replication;
 
 /// <summary>A replica's directory id, and whether it may vote with it (R22 to R25).</summary>
 /// <param name="Directory">The directory id.</param>
-/// <param name="IsReadmitted">True when it has voting rights.</param>
-/// <param name="MadeFor">The id of the reassignment that created the replica, or of a later one that includes it (R37, R39).</param>
-internal readonly record struct ReplicaIdentity(DirectoryId Directory, bool IsReadmitted, long MadeFor = VoterLists.NoChange);
+/// <param name="HasVotingRights">True when it has voting rights.</param>
+/// <param name="ReassignmentId">The id of the reassignment that created the replica, or of a later one that includes it (R37, R39).</param>
+internal readonly record struct ReplicaIdentity(DirectoryId Directory, bool HasVotingRights, long ReassignmentId = VoterLists.NoChange);
 
 /// <summary>
 /// A replica's identity in the state store, written only if it differs from the partition's initial voters: after a readmission (the leader
@@ -48,14 +48,14 @@ internal static class ReplicaIdentityStore
     /// <summary>Serializes in the oldest version that can represent the identity.</summary>
     private static byte[] ValueOf(ReplicaIdentity identity)
     {
-        bool hasReassignmentId = identity.MadeFor != VoterLists.NoChange;
+        bool hasReassignmentId = identity.ReassignmentId != VoterLists.NoChange;
         var value = new byte[hasReassignmentId ? Version2Bytes : Version1Bytes];
         value[0] = hasReassignmentId ? (byte)2 : (byte)1;
         identity.Directory.Value.TryWriteBytes(value.AsSpan(1), bigEndian: true, out _);
-        value[17] = identity.IsReadmitted ? (byte)1 : (byte)0;
+        value[17] = identity.HasVotingRights ? (byte)1 : (byte)0;
         if (hasReassignmentId)
         {
-            BinaryPrimitives.WriteInt64BigEndian(value.AsSpan(Version1Bytes), identity.MadeFor);
+            BinaryPrimitives.WriteInt64BigEndian(value.AsSpan(Version1Bytes), identity.ReassignmentId);
         }
 
         return value;

@@ -118,7 +118,7 @@ internal sealed class ReplicaInbox(ReplicaContext replica) : IFlushListener
             return null;
         }
 
-        VoterLists lists = replica.Core.Lists;
+        VoterLists lists = replica.Core.VoterConfig;
         PeerRouter peers = replica.Env.Peers;
         return new RaftTick(Volatile.Read(ref _isLeaderReachable), peers.CountReachable(lists.Voters), peers.CountReachable(lists.Next));
     }

@@ -29,7 +29,7 @@ internal sealed class ReplicaLogStart(ReplicaContext replica, ReplicaProducers p
     private sealed record PendingDeletion(Offset Before, long DeadlineMs, TaskCompletionSource<Result<Offset>> Done);
 
     /// <summary>Number of pending deletions. Any thread; may be slightly stale.</summary>
-    public int TrimsCount => _deletions.Count;
+    public int PendingDeletionCount => _deletions.Count;
 
     /// <summary>True while this replica still exposes committed records that other replicas have deleted.</summary>
     public bool IsBehindOthers => replica.Core.LogStart < Offset.Min(HighestReportedStart, replica.Core.HighWatermark);
@@ -55,7 +55,7 @@ internal sealed class ReplicaLogStart(ReplicaContext replica, ReplicaProducers p
                 return;
             }
 
-            _deletions.Add(new PendingDeletion(wanted, replica.Self.RunningMs + DeletionTimeoutMs, done));
+            _deletions.Add(new PendingDeletion(wanted, replica.Self.MonotonicMs + DeletionTimeoutMs, done));
             if (wanted > replica.Core.Durable.Offset)
             {
                 replica.RequestFlush();
@@ -71,7 +71,7 @@ internal sealed class ReplicaLogStart(ReplicaContext replica, ReplicaProducers p
     public bool TryMove()
     {
         Offset start = replica.Core.LogStart;
-        Follow();
+        AdoptReportedStart();
         ApplyDeletions();
         return replica.Core.LogStart > start;
     }
@@ -80,7 +80,7 @@ internal sealed class ReplicaLogStart(ReplicaContext replica, ReplicaProducers p
     /// Advances a follower's log start to its leader's, and a leader's to the highest among its voters, as far as the log is committed and
     /// locally durable.
     /// </summary>
-    public void Follow()
+    public void AdoptReportedStart()
     {
         Offset reported = HighestReportedStart;
         if (reported <= replica.Core.LogStart || replica.Log.Damage is not null)
@@ -101,7 +101,7 @@ internal sealed class ReplicaLogStart(ReplicaContext replica, ReplicaProducers p
     }
 
     /// <summary>Advances the log start as far as retention requires.</summary>
-    public void Retain()
+    public void ApplyRetention()
     {
         Offset start = Offset.Min(replica.Log.RetentionStart(replica.Self.DeletionClockMs), replica.Stable.StableLimit);
         if (start > replica.Core.LogStart)
@@ -127,7 +127,7 @@ internal sealed class ReplicaLogStart(ReplicaContext replica, ReplicaProducers p
         {
             done.TrySetResult(before > replica.Core.LogStart
                 ? replica.NotLeader(view)
-                : PartitionErrors.TrimUnknown(replica.Name, before, "leadership was lost before a majority had it"));
+                : PartitionErrors.DeletionOutcomeUnknown(replica.Name, before, "leadership was lost before a majority had it"));
         }
 
         _deletions.Clear();
@@ -146,8 +146,8 @@ internal sealed class ReplicaLogStart(ReplicaContext replica, ReplicaProducers p
 
     private BrokerError? RefusalOf(Offset wanted, bool validateOnly)
     {
-        BrokerError? error = replica.Life == ReplicaLifecycle.Running
-            ? replica.RefusalOfLeader(replica.View, Epoch.None)
+        BrokerError? error = replica.Lifecycle == ReplicaLifecycle.Running
+            ? replica.CheckServesAsLeader(replica.View, Epoch.None)
             : PartitionErrors.ShuttingDown(replica.Name);
         if (error is not null)
         {
@@ -159,7 +159,7 @@ internal sealed class ReplicaLogStart(ReplicaContext replica, ReplicaProducers p
             return PartitionErrors.OutOfRange(replica.Name, wanted.Value, replica.Core.LogStart, replica.Core.HighWatermark);
         }
 
-        return !validateOnly && _deletions.Count >= DeletionsMax ? PartitionErrors.BusyTrims(replica.Name, DeletionsMax) : null;
+        return !validateOnly && _deletions.Count >= DeletionsMax ? PartitionErrors.TooManyDeletions(replica.Name, DeletionsMax) : null;
     }
 
     /// <summary>Applies pending deletions as far as the log is durable, and completes those that a majority has stored.</summary>
@@ -173,11 +173,11 @@ internal sealed class ReplicaLogStart(ReplicaContext replica, ReplicaProducers p
             {
                 done.SetResult(replica.Core.LogStart);
             }
-            else if (replica.Self.RunningMs >= deadlineMs)
+            else if (replica.Self.MonotonicMs >= deadlineMs)
             {
                 done.SetResult(isAppliedLocally
-                    ? PartitionErrors.TrimUnknown(replica.Name, before, "a majority did not have it in time")
-                    : PartitionErrors.TrimTimedOut(replica.Name, before));
+                    ? PartitionErrors.DeletionOutcomeUnknown(replica.Name, before, "a majority did not have it in time")
+                    : PartitionErrors.DeletionTimedOut(replica.Name, before));
             }
             else
             {

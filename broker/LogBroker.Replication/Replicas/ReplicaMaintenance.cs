@@ -7,7 +7,7 @@ internal sealed class ReplicaMaintenance(ReplicaContext replica, ReplicaProducer
 {
     public void Maintain()
     {
-        if (replica.Life != ReplicaLifecycle.Running || replica.Log.Damage is not null)
+        if (replica.Lifecycle != ReplicaLifecycle.Running || replica.Log.Damage is not null)
         {
             return;
         }
@@ -15,10 +15,10 @@ internal sealed class ReplicaMaintenance(ReplicaContext replica, ReplicaProducer
         producers.Expire();
         if (replica.View.Serves)
         {
-            logStart.Retain();
+            logStart.ApplyRetention();
         }
 
-        if (replica.Log.RemoveDeleted())
+        if (replica.Log.DeleteSegmentsBeforeLogStart())
         {
             logStart.SyncLogStart();
         }
@@ -36,7 +36,7 @@ internal sealed class ReplicaMaintenance(ReplicaContext replica, ReplicaProducer
     /// <summary>Stores the high watermark, a hint for the next start.</summary>
     public void StoreHighWatermark()
     {
-        if (replica.Life != ReplicaLifecycle.Stopped)
+        if (replica.Lifecycle != ReplicaLifecycle.Stopped)
         {
             var batch = new StateBatch();
             HardStateStore.PutHighWatermark(batch, replica.Id, replica.Core.HighWatermark);

@@ -39,7 +39,7 @@ internal sealed class ReplicaOutbox(ReplicaContext replica, ProducerSnapshotTran
     public void ServeFollowers()
     {
         copies.IsThrottled = false;
-        if (!replica.Core.IsLeader || replica.Life == ReplicaLifecycle.Stopped)
+        if (!replica.Core.IsLeader || replica.Lifecycle == ReplicaLifecycle.Stopped)
         {
             return;
         }
@@ -64,9 +64,9 @@ internal sealed class ReplicaOutbox(ReplicaContext replica, ProducerSnapshotTran
     {
         _isColdReading = false;
         NodeId to = request.To;
-        bool isStillLeader = replica.Core.IsLeader && replica.Core.Epoch == request.Epoch && replica.Life != ReplicaLifecycle.Stopped;
+        bool isStillLeader = replica.Core.IsLeader && replica.Core.Epoch == request.Epoch && replica.Lifecycle != ReplicaLifecycle.Stopped;
         Progress? peer = isStillLeader ? replica.Core.FindPeer(to) : null;
-        if (peer is { WantsItems: true } && peer.Position == request.Position)
+        if (peer is { WantsEntries: true } && peer.Position == request.Position)
         {
             SendEntries(peer, read);
         }
@@ -78,7 +78,7 @@ internal sealed class ReplicaOutbox(ReplicaContext replica, ProducerSnapshotTran
 
     private void Serve(Progress peer)
     {
-        bool hasEntries = peer.WantsItems && peer.Position < replica.Core.AppendedPosition;
+        bool hasEntries = peer.WantsEntries && peer.Position < replica.Core.AppendedPosition;
         if (!hasEntries)
         {
             Respond(peer, null);
@@ -94,16 +94,16 @@ internal sealed class ReplicaOutbox(ReplicaContext replica, ProducerSnapshotTran
             return;
         }
 
-        if (!replica.Env.Peers.HasCapacity(peer.Voter, isCatchUp))
+        if (!replica.Env.Peers.HasCapacity(peer.Node, isCatchUp))
         {
-            replica.Env.Peers.WaitForCapacity(peer.Voter, replica.Scheduler);
+            replica.Env.Peers.WaitForCapacity(peer.Node, replica.Scheduler);
             return;
         }
 
         if (isCatchUp && bytesMax == settings.FetchBytesMax)
         {
             // Only after the capacity check, so that a follower that must wait takes no share.
-            bytesMax = copies.BytesAllowed(peer, replica.Env.CatchUps.BytesMax(peer.Voter, replica.Id, settings, replica.Self.RunningMs));
+            bytesMax = copies.BytesAllowed(peer, replica.Env.CatchUps.BytesMax(peer.Node, replica.Id, settings, replica.Self.MonotonicMs));
         }
 
         if (isCatchUp && replica.Env.Threads.Cold is { } cold)
@@ -123,7 +123,7 @@ internal sealed class ReplicaOutbox(ReplicaContext replica, ProducerSnapshotTran
         }
 
         _isColdReading = true;
-        var request = new ColdRead(peer.Voter, peer.Position, replica.Core.Epoch);
+        var request = new ColdRead(peer.Node, peer.Position, replica.Core.Epoch);
         _ = cold.Run(() =>
         {
             Action completion;
@@ -179,10 +179,10 @@ internal sealed class ReplicaOutbox(ReplicaContext replica, ProducerSnapshotTran
             entries = null;
         }
 
-        Send(peer.Voter, new PartitionMessage(replica.Id, replica.Identity.Directory, result)
+        Send(peer.Node, new PartitionMessage(replica.Id, replica.Identity.Directory, result)
         {
-            Items = entries,
-            AppendedMs = entries is null ? 0 : replica.Log.AppendedMsOf(result.Echoed.Offset, timestampMs: 0),
+            Entries = entries,
+            AppendedMs = entries is null ? 0 : replica.Log.AppendedMsOf(result.RequestedPosition.Offset, timestampMs: 0),
         });
     }
 

@@ -28,7 +28,7 @@ internal sealed class ReplicaReads(ReplicaContext replica)
     public FetchedItem Fetch(in FetchItem item, int bytesMax, FetchCommand command, bool isConfirmed)
     {
         (ReplicaView view, LogBounds bounds) = ConsistentState();
-        BrokerError? error = replica.RefusalOfRead(view, item.LeaderEpoch, command.AllowsFollower);
+        BrokerError? error = replica.CheckReadable(view, item.LeaderEpoch, command.AllowsFollower);
         if (error is null && view.Leader != replica.Self.Id && view.Leader != NodeId.None)
         {
             _hasServedAsFollower = true;
@@ -84,7 +84,7 @@ internal sealed class ReplicaReads(ReplicaContext replica)
     public Result<FoundOffset> FindOffset(LogQuery query)
     {
         ReplicaView view = replica.View;
-        if (replica.RefusalOfLeader(view, query.LeaderEpoch) is { } error)
+        if (replica.CheckServesAsLeader(view, query.LeaderEpoch) is { } error)
         {
             return error;
         }
@@ -104,7 +104,7 @@ internal sealed class ReplicaReads(ReplicaContext replica)
         while (true)
         {
             ReplicaView view = replica.View;
-            if (replica.RefusalOfLeader(view, leaderEpoch) is { } error)
+            if (replica.CheckServesAsLeader(view, leaderEpoch) is { } error)
             {
                 return error;
             }
@@ -235,6 +235,6 @@ internal sealed class ReplicaReads(ReplicaContext replica)
         }
 
         // A log that was closed meanwhile also finds nothing, so check that this replica still serves.
-        return replica.RefusalOfLeader(replica.View, Epoch.None) is { } error ? error : new FoundOffset(end, -1, view.Epoch);
+        return replica.CheckServesAsLeader(replica.View, Epoch.None) is { } error ? error : new FoundOffset(end, -1, view.Epoch);
     }
 }

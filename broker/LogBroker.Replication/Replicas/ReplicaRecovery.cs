@@ -16,19 +16,19 @@ internal static class ReplicaRecovery
         ReplicaEnvironment env, PartitionLog log, ReplicaIdentity identity, IReadOnlyList<NodeId> voters, TopicInfo topic)
     {
         VoterLists lists = log.Epochs.LastVoters ?? VoterLists.Of(voters);
-        if (identity.IsReadmitted || log.Epochs.Last == Epoch.None || !lists.IsOnly(env.Self.Id))
+        if (identity.HasVotingRights || log.Epochs.Last == Epoch.None || !lists.IsOnly(env.Self.Id))
         {
             return identity;
         }
 
         IStateStore state = env.Logs.State;
         bool isStateLost = HardStateStore.Load(state, log.Id) is null && state.Get(StateKey.Of(log.Id, StateKind.ReplicaIdentity)) is null;
-        if (!isStateLost || (topic.Id != MetadataPartition.TopicId && topic.AssignmentOf(log.Id.Index).Change > lists.Change))
+        if (!isStateLost || (topic.Id != MetadataPartition.TopicId && topic.AssignmentOf(log.Id.Index).ReassignmentId > lists.Change))
         {
             return identity;
         }
 
-        identity = identity with { IsReadmitted = true };
+        identity = identity with { HasVotingRights = true };
         var batch = new StateBatch();
         ReplicaIdentityStore.Put(batch, log.Id, identity);
         env.Logs.StoreState(batch, "vote of the only voter of a partition");
@@ -68,7 +68,8 @@ internal static class ReplicaRecovery
 
     private static RaftConfig ConfigOf(ReplicaEnvironment env, PartitionId id, ReplicaIdentity identity, IReadOnlyList<NodeId> voters)
     {
-        var config = new RaftConfig(env.Self.Id, identity.Directory, voters, identity.IsReadmitted) { MadeFor = identity.MadeFor };
+        var config =
+            new RaftConfig(env.Self.Id, identity.Directory, voters, identity.HasVotingRights) { ReassignmentId = identity.ReassignmentId };
         return env.Self.Settings.Cluster is not { } cluster ? config : config with
         {
             ElectionTicksMin = cluster.ElectionTicksMin,

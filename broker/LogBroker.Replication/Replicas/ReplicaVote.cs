@@ -10,7 +10,7 @@ namespace LogBroker.Replication;
 internal sealed class ReplicaVote(ReplicaContext replica, ReplicaProducers producers, ProducerSnapshotTransfer snapshotTransfer)
 {
     private ReplicaIdentity _written = replica.Identity;
-    private long _durableReassignmentId = replica.Identity.MadeFor; // _written may already hold a newer one
+    private long _durableReassignmentId = replica.Identity.ReassignmentId; // _written may already hold a newer one
 
     /// <summary>
     /// Stores the voting rights that the leader granted, together with any producer state that the local log cannot provide.
@@ -18,9 +18,9 @@ internal sealed class ReplicaVote(ReplicaContext replica, ReplicaProducers produ
     public void StoreReadmission()
     {
         var batch = new StateBatch();
-        _written = _written with { IsReadmitted = true };
+        _written = _written with { HasVotingRights = true };
         ReplicaIdentityStore.Put(batch, replica.Id, _written);
-        if (producers.MissesDeleted(producers.Stored) && snapshotTransfer.TakeReceived(replica.Core.LogStart) is { } sent)
+        if (producers.LacksDeletedRecords(producers.Stored) && snapshotTransfer.TakeReceived(replica.Core.LogStart) is { } sent)
         {
             producers.Replace(sent, batch);
         }
@@ -34,18 +34,18 @@ internal sealed class ReplicaVote(ReplicaContext replica, ReplicaProducers produ
     /// Stores a higher reassignment id. One reassignment may cover thousands of replicas, so they share an fsync. Completes when it is
     /// durable, or immediately if the replica has stopped. Any thread.
     /// </summary>
-    public Task KeepFor(long reassignmentId)
+    public Task StoreReassignmentId(long reassignmentId)
     {
         var done = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         replica.Scheduler.Post(() =>
         {
-            if (replica.Life == ReplicaLifecycle.Stopped || reassignmentId <= _durableReassignmentId)
+            if (replica.Lifecycle == ReplicaLifecycle.Stopped || reassignmentId <= _durableReassignmentId)
             {
                 done.SetResult();
                 return;
             }
 
-            Write(Math.Max(reassignmentId, _written.MadeFor));
+            Write(Math.Max(reassignmentId, _written.ReassignmentId));
             replica.Env.Threads.HardStates.RequestSync(() => replica.Scheduler.Post(() =>
             {
                 _durableReassignmentId = Math.Max(reassignmentId, _durableReassignmentId);
@@ -64,7 +64,7 @@ internal sealed class ReplicaVote(ReplicaContext replica, ReplicaProducers produ
         }
 
         var batch = new StateBatch();
-        _written = _written with { MadeFor = reassignmentId };
+        _written = _written with { ReassignmentId = reassignmentId };
         ReplicaIdentityStore.Put(batch, replica.Id, _written);
         replica.WriteState(batch, sync: false);
     }

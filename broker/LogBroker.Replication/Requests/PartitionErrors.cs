@@ -79,15 +79,15 @@ internal static class PartitionErrors
         $"too few replicas of partition {partition} are available for min.insync.replicas={inSyncMin}; nothing was written: "
             + "start the missing nodes, or lower that setting of the topic");
 
-    public static BrokerError BusyTrims(TopicPartition partition, int waitingMax) => Named(
+    public static BrokerError TooManyDeletions(TopicPartition partition, int waitingMax) => Named(
         partition, ErrorCode.Busy, $"{waitingMax} record deletions are already pending on partition {partition}; nothing was deleted");
 
-    public static BrokerError TrimUnknown(TopicPartition partition, Offset before, string why) => Named(
+    public static BrokerError DeletionOutcomeUnknown(TopicPartition partition, Offset before, string why) => Named(
         partition,
         ErrorCode.OutcomeUnknown,
         $"the log start of partition {partition} was moved to {before} here, and {why}");
 
-    public static BrokerError TrimTimedOut(TopicPartition partition, Offset before) => Named(
+    public static BrokerError DeletionTimedOut(TopicPartition partition, Offset before) => Named(
         partition,
         ErrorCode.Timeout,
         $"timed out waiting for the records of {partition} before offset {before} to be flushed; nothing was deleted");

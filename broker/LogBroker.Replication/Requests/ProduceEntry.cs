@@ -57,7 +57,7 @@ internal struct PendingAck
     public Offset ValidatedAt;
 
     /// <summary>The leadership check that must succeed before the error is sent (R22); 0 if none is needed.</summary>
-    public long Round;
+    public long LeadershipCheck;
 
     /// <summary>Gets the result instead of the callback, or null.</summary>
     public IAckRelay? Relay;

@@ -4,9 +4,9 @@ namespace LogBroker.Replication;
 
 /// <summary>A partition's replica assignment (target or current), with its reassignment id.</summary>
 /// <param name="Nodes">The nodes, the preferred leader first.</param>
-/// <param name="Change">The reassignment id: the metadata offset of the target; <see cref="VoterLists.NoChange"/> for the initial
+/// <param name="ReassignmentId">The reassignment id: the metadata offset of the target; <see cref="VoterLists.NoChange"/> for the initial
 /// one.</param>
-public sealed record ReplicaAssignment(IReadOnlyList<NodeId> Nodes, long Change);
+public sealed record ReplicaAssignment(IReadOnlyList<NodeId> Nodes, long ReassignmentId);
 
 /// <summary>The reassignments of one partition, as recorded in the metadata log. Immutable.</summary>
 /// <param name="Current">The last completed reassignment; null while the partition has its initial placement.</param>

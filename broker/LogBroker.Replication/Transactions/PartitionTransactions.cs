@@ -21,7 +21,7 @@ internal sealed class PartitionTransactions : IReplicaHook, IAppendCheck, IAppen
     public PartitionTransactions(PartitionReplica replica, TransactionParticipants participants)
     {
         (_replica, _participants) = (replica, participants);
-        _index = new ReplicaTransactionIndex(replica.Context, () => participants.HasFormat);
+        _index = new ReplicaTransactionIndex(replica.Context, () => participants.FormatHasTransactions);
         Publish();
     }
 
@@ -47,7 +47,7 @@ internal sealed class PartitionTransactions : IReplicaHook, IAppendCheck, IAppen
             OnCommitted();
         }
 
-        if ((_gate ?? (Open.Count > 0 ? Gate : null)) is { } gate && _replica.Self.RunningMs is var nowMs && nowMs >= gate.WakeAtMs)
+        if ((_gate ?? (Open.Count > 0 ? Gate : null)) is { } gate && _replica.Self.MonotonicMs is var nowMs && nowMs >= gate.WakeAtMs)
         {
             gate.CheckTimers(nowMs);
         }
@@ -104,7 +104,7 @@ internal sealed class PartitionTransactions : IReplicaHook, IAppendCheck, IAppen
     /// <inheritdoc/>
     public void Maintain()
     {
-        if (_participants.HasFormat && _replica.Log.Damage is null)
+        if (_participants.FormatHasTransactions && _replica.Log.Damage is null)
         {
             _isStoreDue = !_index.TryStore();
             Publish();
@@ -230,8 +230,9 @@ internal sealed class PartitionTransactions : IReplicaHook, IAppendCheck, IAppen
         return gate;
     }
 
-    private BrokerError NoGateError(ProducerId producer) => _replica.Context.RefusalOfLeader(_replica.View, Epoch.None)
-        ?? TransactionErrors.NotAdmitted(producer, _participants.HasFormat ? "the leader is still reading its log" : "the disk is full");
+    private BrokerError NoGateError(ProducerId producer) => _replica.Context.CheckServesAsLeader(_replica.View, Epoch.None)
+        ?? TransactionErrors.NotAdmitted(
+            producer, _participants.FormatHasTransactions ? "the leader is still reading its log" : "the disk is full");
 
     private void Hold(TransactionGate gate, TransactionalWrite write, ProduceEntry entry) => gate.Hold(new HeldWrite(
         write,
@@ -260,7 +261,7 @@ internal sealed class PartitionTransactions : IReplicaHook, IAppendCheck, IAppen
         _replica.Context.Stable = new StableLog(stable, readable, _index.Index.Aborted)
         {
             UnindexedFrom = unindexed,
-            MayHaveMarkers = _participants.HasFormat,
+            MayHaveMarkers = _participants.FormatHasTransactions,
             MarkersCommitted = _markers?.AllCommitted ?? Task.CompletedTask,
         };
 

@@ -19,7 +19,7 @@ internal sealed partial class TransactionGate
     private void AskOutcome(GateProducer producer)
     {
         bool isUrgent = producer.IsNumberUnknown || producer.Held.Count > 0;
-        producer.AskOutcomeAtMs = WakeAt(self.RunningMs + (isUrgent ? ResendMs : OutcomeIntervalMs));
+        producer.AskOutcomeAtMs = WakeAt(self.MonotonicMs + (isUrgent ? ResendMs : OutcomeIntervalMs));
         producer.OutcomeRequestId = producer.OutcomeRequestId == 0 ? ++_lastRequestId : producer.OutcomeRequestId;
         router.Send(new OutcomeRequest(producer.Id, partition, producer.OutcomeRequestId, producer.Floor.Epoch));
     }

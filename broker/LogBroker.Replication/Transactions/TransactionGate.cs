@@ -80,7 +80,7 @@ internal sealed partial class TransactionGate(LocalNode self, PartitionId partit
         }
         else if (producer is { Held.Count: 1, Request: null })
         {
-            producer.DeadlineMs = WakeAt(self.RunningMs + HoldMsMax);
+            producer.DeadlineMs = WakeAt(self.MonotonicMs + HoldMsMax);
             if (IsAdmitted(producer, held.Write))
             {
                 AskOutcome(producer); // it waits for the marker of the previous epoch
@@ -106,7 +106,7 @@ internal sealed partial class TransactionGate(LocalNode self, PartitionId partit
 
         if (!producer.IsOpen)
         {
-            producer.AskOutcomeAtMs = WakeAt(self.RunningMs + OutcomeIntervalMs);
+            producer.AskOutcomeAtMs = WakeAt(self.MonotonicMs + OutcomeIntervalMs);
         }
 
         (producer.IsOpen, producer.IsNumberUnknown) = (true, false);
@@ -169,7 +169,7 @@ internal sealed partial class TransactionGate(LocalNode self, PartitionId partit
 
     private GateProducer GetOrAddProducer(ProducerId id)
     {
-        long nowMs = self.RunningMs;
+        long nowMs = self.MonotonicMs;
         if (!_producers.TryGetValue(id, out GateProducer? producer))
         {
             _producers.Add(id, producer = new GateProducer(id));
@@ -188,7 +188,7 @@ internal sealed partial class TransactionGate(LocalNode self, PartitionId partit
 
     private void SendRequest(GateProducer producer)
     {
-        producer.ResendAtMs = WakeAt(self.RunningMs + ResendMs);
+        producer.ResendAtMs = WakeAt(self.MonotonicMs + ResendMs);
         router.Send(producer.Request!);
     }
 

@@ -21,7 +21,7 @@ internal sealed class TransactionParticipants(
     public ITransactionRouter Router => router;
 
     /// <summary>True once the data directory may hold transactions.</summary>
-    public bool HasFormat => directory.Meta.FormatVersion >= MetaFile.TransactionsFormatVersion;
+    public bool FormatHasTransactions => directory.Meta.FormatVersion >= MetaFile.TransactionsFormatVersion;
 
     /// <inheritdoc/>
     public void Attach(PartitionReplica replica)
@@ -38,7 +38,7 @@ internal sealed class TransactionParticipants(
     /// <inheritdoc/>
     public void Tick()
     {
-        long nowMs = self.RunningMs;
+        long nowMs = self.MonotonicMs;
         lock (_ticking)
         {
             foreach ((PartitionTransactions transactions, PartitionReplica replica) in _ticking)
@@ -73,14 +73,14 @@ internal sealed class TransactionParticipants(
     /// </summary>
     public bool TryRaiseFormat()
     {
-        if (HasFormat)
+        if (FormatHasTransactions)
         {
             return true;
         }
 
         lock (_formatLock)
         {
-            return HasFormat || TryRaiseFormatNow();
+            return FormatHasTransactions || TryRaiseFormatNow();
         }
     }
 

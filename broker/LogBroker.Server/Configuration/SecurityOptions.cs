@@ -160,7 +160,7 @@ internal sealed record SecurityOptions
 
     private static (TlsFiles, TlsMaterial)? Read(EffectiveConfig config, ConfigKey key, TlsFiles files, List<ConfigError> errors)
     {
-        if (files.Key.Length == 0 || (files.Node is not null && files.Authority.Length == 0))
+        if (files.Key.Length == 0 || (files.Node is not null && files.CaFile.Length == 0))
         {
             errors.Add(files.Key.Length == 0
                 ? config.Error(key, "has no private key", "set it with --tls-key")
@@ -184,7 +184,7 @@ internal sealed record SecurityOptions
         string? ProblemOf(string method) => method switch
         {
             Identity.ByPassword => null,
-            Identity.ByCertificate => files?.Authority.Length > 0 ? null : "needs Tls:AuthorityFile",
+            Identity.ByCertificate => files?.CaFile.Length > 0 ? null : "needs Tls:AuthorityFile",
             Identity.ByToken => config.Text(SecurityKeys.TokenIssuer).Length > 0 ? null : "needs Auth:TokenIssuer",
             _ => "is not an authentication method",
         };

@@ -62,7 +62,7 @@ internal sealed class ConsoleHost(BrokerOptions options, Authenticator auth, Fun
     private string OwnAuthority()
     {
         var (files, material) = (options.Security.Tls!.Value.Files, auth.Certificates!.Current);
-        return material.Path.IsTrusted ? files.Authority : files.Certificate;
+        return material.Path.IsTrusted ? files.CaFile : files.Certificate;
     }
 
     private sealed class User(Caller caller, Authenticator auth) : IConsoleUser

@@ -51,7 +51,7 @@ internal sealed class HttpServer : IHttpApplication<IFeatureCollection>, IAsyncD
             {
                 listen.Protocols = HttpProtocols.Http1;
                 listen.Use(next => connection => _limit.ServeAsync(connection, next));
-                auth.Guard(listen, ListenerKind.Http);
+                auth.SecurePort(listen, ListenerKind.Http);
                 if (!options.Security.EncryptsClients)
                 {
                     TlsPort.RefuseTls(listen, ListenerKind.Http, options.Security.HandshakeTimeout, _logger);
@@ -61,7 +61,7 @@ internal sealed class HttpServer : IHttpApplication<IFeatureCollection>, IAsyncD
             });
         }
 
-        var transport = new SocketListeners(DescriptorBudget.Preferred, null, TimeProvider.System, loggers);
+        var transport = new SocketListeners(DescriptorBudget.ForPeersAndProbes, null, TimeProvider.System, loggers);
         _kestrel = new KestrelServer(Options.Create(kestrel), transport, loggers);
     }
 

@@ -15,7 +15,8 @@ internal sealed class MetricsPages(MetricsCollector collector)
     {
         var text = new StringBuilder();
         collector.WriteTo(text, withPartitions, series =>
-            (series.Topic is null || caller.SeesTopic(series.Topic)) && (series.Group is null || caller.SeesGroup(series.Group)));
+            (series.Topic is null || caller.MayDescribeTopic(series.Topic))
+                && (series.Group is null || caller.MayDescribeGroup(series.Group)));
         return new HttpPage(200, PrometheusText.ContentType, text.ToString());
     }
 }

@@ -13,7 +13,7 @@ internal sealed class KafkaClient(ClientConnection connection, TlsPeer? tls, Nam
     public string Host { get; } = "/" + connection.Host;
 
     /// <summary>The connection's number, in the order in which connections were accepted.</summary>
-    public long Number { get; } = TransactionCaller.NextConnection();
+    public long ConnectionNumber { get; } = TransactionCaller.NextConnection();
 
     /// <summary>The authentication state.</summary>
     public KafkaAuthentication Auth { get; } = new(connection, tls);
@@ -22,7 +22,7 @@ internal sealed class KafkaClient(ClientConnection connection, TlsPeer? tls, Nam
     public NameCache Names => names;
 
     /// <summary>The Produce requests in flight.</summary>
-    public ProduceRequests Produces { get; } = new();
+    public ProduceRequests PendingProduces { get; } = new();
 
     /// <summary>True once the client has sent a Produce request.</summary>
     public bool HasProduced { get; set; }

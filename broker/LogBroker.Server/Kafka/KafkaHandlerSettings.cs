@@ -21,5 +21,5 @@ internal sealed record KafkaHandlerSettings
     public TimeProvider Time { get; init; } = TimeProvider.System;
 
     /// <summary>True when a requested topic that does not exist is created automatically.</summary>
-    public bool CreatesTopics => Config.Number(ConfigTable.KafkaAutoCreateTopics) != 0;
+    public bool AutoCreatesTopics => Config.Number(ConfigTable.KafkaAutoCreateTopics) != 0;
 }

@@ -15,6 +15,6 @@ internal static class KafkaHandlers
             new SaslHandshakeHandler(),
             new SaslAuthenticateHandler(),
         ];
-        return [.. handlers.Select(handler => CaughtUpHandler.Guard(handler, settings.Broker)), new ApiVersionsHandler(handlers)];
+        return [.. handlers.Select(handler => MetadataReadyGuard.Guard(handler, settings.Broker)), new ApiVersionsHandler(handlers)];
     }
 }

@@ -62,7 +62,7 @@ internal readonly record struct KafkaPermissions(
 
     /// <summary>Create on the cluster also satisfies Create on a topic.</summary>
     public BrokerError? CheckTopic(Caller caller, string topic) =>
-        Topic == Create ? caller.CheckCreation(topic) : caller.CheckTopic(Topic!.Value, topic);
+        Topic == Create ? caller.CheckCreateTopic(topic) : caller.CheckTopic(Topic!.Value, topic);
 
     public BrokerError? CheckTopics(Caller caller, string[] topics) => caller.CheckTopics(Topic!.Value, topics);
 

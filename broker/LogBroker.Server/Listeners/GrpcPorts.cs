@@ -22,10 +22,11 @@ internal sealed class GrpcPorts(BrokerOptions options, Authenticator auth)
     public IReadOnlyList<IPEndPoint> EndPoints => [.. Default, .. _named.SelectMany(port => port.EndPoints)];
 
     /// <summary>Secures one of <see cref="EndPoints"/>. Endpoints are compared by reference, because several may use port 0.</summary>
-    public void Guard(ListenOptions listen)
+    public void SecurePort(ListenOptions listen)
     {
         bool ContainsPort(IReadOnlyList<IPEndPoint> endPoints) => endPoints.Any(at => ReferenceEquals(at, listen.EndPoint));
-        auth.Guard(listen, ListenerKind.Grpc, ContainsPort(Default) ? null : _named.Single(port => ContainsPort(port.EndPoints)).Listener);
+        auth.SecurePort(
+            listen, ListenerKind.Grpc, ContainsPort(Default) ? null : _named.Single(port => ContainsPort(port.EndPoints)).Listener);
     }
 
     /// <summary>Starts a server that was made with <see cref="EndPoints"/>, and records the addresses that it has bound.</summary>

@@ -83,7 +83,7 @@ internal sealed class GrpcPeerTransport : IPeerTransport
         lock (_lock)
         {
             _peers = peers;
-            _port.MoveTo(peers.OwnAddress);
+            _port.SetAddress(peers.OwnAddress);
             if (_connections is { } connections && !_isStopped)
             {
                 DialNewPeers(connections);
@@ -184,7 +184,9 @@ internal sealed class GrpcPeerTransport : IPeerTransport
     private GrpcServerOptions ServerOptions(PeerTransportSettings settings, IReadOnlyList<IPEndPoint> endPoints) => new()
     {
         EndPoints = endPoints,
-        Guard = settings.Tls is not { } tls ? null : new TlsPort(ListenerKind.Peer, tls.Certificates, settings.HandshakeTimeout, _log)
+        ConfigureListener = settings.Tls is not { } tls
+            ? null
+            : new TlsPort(ListenerKind.Peer, tls.Certificates, settings.HandshakeTimeout, _log)
         {
             RequestsCertificate = true,
             AllowsPlaintext = tls.Mode != PeerTlsMode.Require,
@@ -193,7 +195,7 @@ internal sealed class GrpcPeerTransport : IPeerTransport
         SendBytesMax = settings.ResponseBytesMax,
         CallsMax = LinksMax,
         ConnectionsMax = LinksMax,
-        Descriptors = DescriptorBudget.Preferred,
+        Descriptors = DescriptorBudget.ForPeersAndProbes,
         StreamsPerConnectionMax = 4,
         HandshakeTimeout = settings.HandshakeTimeout,
         ConnectionIdleTimeout = TimeSpan.FromMinutes(1),

@@ -15,7 +15,7 @@ internal static class MemberListTranslation
     public static Wire.Card ToWire(HandshakeData card) => new()
     {
         Address = card.Address,
-        Roster = card.Roster is { } members ? ToWire(members) : null,
+        Roster = card.Members is { } members ? ToWire(members) : null,
         RecoveryRequest = card.RecoveryRequest is { } request ? PeerTranslation.ToWire(request) : ByteString.Empty,
     };
 
@@ -57,10 +57,10 @@ internal static class MemberListTranslation
                 .. PeerChecks.AtMost(wire.Removed, "removed", ClusterMembers.NodesMax)
                     .Select(r => new RemovedDirectory(PeerChecks.RequiredNode(r.NodeId), DirectoryOf(r))),
             ],
-            PeerChecks.Count(wire.Version, "version"))
+            PeerChecks.NonNegative(wire.Version, "version"))
         {
-            Restores = PeerChecks.Count(wire.History, "history") == 0 ? null : wire.History - 1,
-            Recovery = PeerChecks.Count(wire.RecoveryEpoch, "recovery_epoch") == 0
+            Restores = PeerChecks.NonNegative(wire.History, "history") == 0 ? null : wire.History - 1,
+            Recovery = PeerChecks.NonNegative(wire.RecoveryEpoch, "recovery_epoch") == 0
                 ? default
                 : new RecoveryMark(new Epoch(wire.RecoveryEpoch), PeerTranslation.Id(wire.RecoveryId, "recovery_id")),
         };

@@ -22,7 +22,7 @@ internal static class MoveTranslation
                 Partition = o.Partition.Index,
                 Epoch = o.Settled.Epoch.Value,
                 Nodes = { o.Settled.Voters.Nodes.Select(n => n.Value) },
-                Change = o.Settled.Voters.Change,
+                Change = o.Settled.Voters.ReassignmentId,
             }),
         },
     };
@@ -31,7 +31,7 @@ internal static class MoveTranslation
     [
         .. PeerChecks.AtMost(report.Outcomes, "outcomes", VotersReport.OutcomesMax).Select(o => new ReportedVoters(
             PeerTranslation.Partition(o.TopicId, o.Partition),
-            new SettledVoters(PeerChecks.Epoch(o.Epoch), new ReplicaAssignment(VotersOf(o.Nodes), PeerChecks.ChangeId(o.Change))))),
+            new SettledVoters(PeerChecks.Epoch(o.Epoch), new ReplicaAssignment(VotersOf(o.Nodes), PeerChecks.ReassignmentId(o.Change))))),
     ]);
 
     public static Wire.LoadsTold ToWire(LoadsReport report) => new()

@@ -18,7 +18,9 @@ internal static class PeerChecks
     public static NodeId RequiredNode(int node) => node > 0 ? new NodeId(node) : throw PeerViolation.Create($"node {node}");
 
     /// <summary>A reassignment id, or the initial value from cluster bootstrap.</summary>
-    public static long ChangeId(long change) => change >= VoterLists.NoChange ? change : throw PeerViolation.Create($"change {change}");
+    public static long ReassignmentId(long change) => change >= VoterLists.NoChange
+        ? change
+        : throw PeerViolation.Create($"change {change}");
 
     /// <summary>Validates a log position: neither its epoch nor its offset may be negative.</summary>
     public static LogPosition Position(int epoch, long offset) => Position(new LogPosition(new Epoch(epoch), new Offset(offset)));
@@ -37,7 +39,7 @@ internal static class PeerChecks
         : throw PeerViolation.Create($"partition {partition}");
 
     /// <summary>A number that cannot be negative.</summary>
-    public static long Count(long count, string field) => count >= 0 ? count : throw PeerViolation.Create($"{field} {count}");
+    public static long NonNegative(long count, string field) => count >= 0 ? count : throw PeerViolation.Create($"{field} {count}");
 
     /// <summary>A collection of at most <paramref name="max"/> entries.</summary>
     public static IReadOnlyCollection<T> AtMost<T>(IReadOnlyCollection<T> items, string field, int max) => items.Count <= max

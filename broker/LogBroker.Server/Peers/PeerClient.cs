@@ -19,13 +19,13 @@ internal sealed class PeerClient(PeerNode node, PeerConnections connections, Pee
     /// <summary>Dials until the token fires.</summary>
     public async Task RunAsync(CancellationToken stop)
     {
-        var inboundLink = node.NextAccepted;
+        var inboundLink = node.NextInboundLink;
         while (!stop.IsCancellationRequested)
         {
             try
             {
                 await WaitAsync(inboundLink, stop);
-                inboundLink = node.NextAccepted;
+                inboundLink = node.NextInboundLink;
                 foreach (string address in node.Addresses)
                 {
                     if (await ConnectAndRunAsync(address, stop))
@@ -56,7 +56,7 @@ internal sealed class PeerClient(PeerNode node, PeerConnections connections, Pee
         }
 
         var doubled = _backoff * 2;
-        var longest = connections.HasDynamicMembership ? settings.BackoffMaxDynamic : settings.BackoffMax;
+        var longest = connections.HasDynamicMembership ? settings.BackoffMaxWithAddedNodes : settings.BackoffMax;
         _backoff = doubled < settings.BackoffMin ? settings.BackoffMin : doubled < longest ? doubled : longest;
     }
 
@@ -102,7 +102,7 @@ internal sealed class PeerClient(PeerNode node, PeerConnections connections, Pee
     private bool MayDial(string address)
     {
         string? refusal = dialer.RefusalOf(address);
-        if (refusal is not null && node.Refused.TryAcquire(out long suppressed))
+        if (refusal is not null && node.RefusalLogLimiter.TryAcquire(out long suppressed))
         {
             PeerLog.DialRefused(log, node.Node.Value, address, refusal, suppressed);
         }
@@ -124,21 +124,21 @@ internal sealed class PeerClient(PeerNode node, PeerConnections connections, Pee
     {
         if (PeerViolation.Describe(e) is { } what)
         {
-            if (node.Violations.TryAcquire(out long suppressed))
+            if (node.ViolationLogLimiter.TryAcquire(out long suppressed))
             {
                 PeerLog.Violation(log, node.Node.Value, address, PeerLog.Sanitize(what), suppressed);
             }
         }
         else if (e is RpcException { StatusCode: not (StatusCode.Unavailable or StatusCode.Cancelled) } refused)
         {
-            if (node.Refused.TryAcquire(out long suppressed))
+            if (node.RefusalLogLimiter.TryAcquire(out long suppressed))
             {
                 PeerLog.DialRefused(log, node.Node.Value, address, PeerLog.Sanitize(refused.Message), suppressed);
             }
         }
         else if (e.GetBaseException() is AuthenticationException untrusted)
         {
-            if (node.Refused.TryAcquire(out long suppressed))
+            if (node.RefusalLogLimiter.TryAcquire(out long suppressed))
             {
                 PeerLog.DialRefused(log, node.Node.Value, address, PeerLog.Sanitize(untrusted.Message), suppressed);
             }

@@ -44,7 +44,7 @@ internal sealed class PeerConnections
     }
 
     /// <summary>The last frame of a handshake.</summary>
-    public static PeerFrame Accepted { get; } = new(PeerFrameKind.Accepted, null, new Wire.Accepted());
+    public static PeerFrame AcceptedFrame { get; } = new(PeerFrameKind.Accepted, null, new Wire.Accepted());
 
     /// <summary>Identifies and authenticates both nodes.</summary>
     public PeerHandshake Handshake { get; }
@@ -137,7 +137,7 @@ internal sealed class PeerConnections
     public async Task OnClosedAsync(PeerNode node, PeerLink link, Exception? end)
     {
         string? violation = link.CloseReason is null ? PeerViolation.Describe(end) : null;
-        if (violation is not null && node.Violations.TryAcquire(out long suppressed))
+        if (violation is not null && node.ViolationLogLimiter.TryAcquire(out long suppressed))
         {
             PeerLog.Violation(_log, node.Node.Value, node.Address, PeerLog.Sanitize(violation), suppressed);
         }
@@ -212,7 +212,7 @@ internal sealed class PeerConnections
     private void CloseOtherCluster(PeerLink link, ClusterId theirs, ClusterId ours)
     {
         link.Close(PeerRefusals.Cluster(link.Peer.Node, theirs, _self.Node, ours));
-        if (NodeOf(link.Peer.Node) is { } node && node.Refused.TryAcquire(out _))
+        if (NodeOf(link.Peer.Node) is { } node && node.RefusalLogLimiter.TryAcquire(out _))
         {
             PeerLog.OtherCluster(_log, link.Peer.Node.Value, theirs.ToString(), ours.ToString());
         }

@@ -15,7 +15,7 @@ namespace LogBroker.Server;
 internal sealed record PeerFrame(PeerFrameKind Kind, PeerMessage? Message, IMessage? Body)
 {
     /// <summary>Bytes of log entries to send.</summary>
-    public int EntryBytes => (Message as PartitionMessage)?.Items?.Length ?? 0;
+    public int EntryBytes => (Message as PartitionMessage)?.Entries?.Length ?? 0;
 
     /// <summary>
     /// True for responses to fetches, forwarded requests (<c>DoorAnswered</c>) and votes. A node sends those on the stream that it
@@ -38,7 +38,7 @@ internal sealed record PeerFrame(PeerFrameKind Kind, PeerMessage? Message, IMess
     {
         if (Message is PartitionMessage message)
         {
-            message.Items?.Dispose();
+            message.Entries?.Dispose();
             message.Received?.Return();
         }
     }

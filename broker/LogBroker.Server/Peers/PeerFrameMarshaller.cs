@@ -40,7 +40,7 @@ internal sealed class PeerFrameMarshaller : Marshaller<PeerFrame>
         // Only the dialing side writes synchronously, and it sends no log entries.
         var message = (PartitionMessage)frame.Message!;
         WriteResponseHead(frame, output);
-        SliceWriting.Write(message.Items!, output);
+        SliceWriting.Write(message.Entries!, output);
         WriteResponseTail(frame, isIntact: true, output);
     }
 
@@ -141,12 +141,12 @@ internal sealed class PeerFrameMarshaller : Marshaller<PeerFrame>
         var message = (PartitionMessage)frame.Message!;
         WriteResponseHead(frame, output);
         bool isIntact = true;
-        for (int at = 0; at < message.Items!.Length;)
+        for (int at = 0; at < message.Entries!.Length;)
         {
             await SliceWriting.FlushIfFullAsync(output, cancellationToken);
             try
             {
-                at += isIntact ? SliceWriting.WriteChunk(message.Items, at, output) : WriteZeros(message.Items.Length - at, output);
+                at += isIntact ? SliceWriting.WriteChunk(message.Entries, at, output) : WriteZeros(message.Entries.Length - at, output);
             }
             catch (IOException e)
             {
@@ -184,7 +184,7 @@ internal sealed class PeerFrameMarshaller : Marshaller<PeerFrame>
 
     private static void WriteResponseVoters(PeerFrame frame, IBufferWriter<byte> output)
     {
-        if (frame.Message is PartitionMessage { Message: FetchResult { TargetLists: not null } })
+        if (frame.Message is PartitionMessage { Message: FetchResult { TargetVoters: not null } })
         {
             var response = ResponseOf(frame);
             int bytes = PeerFetchAnswerCodec.ListsBytes(response);
@@ -213,11 +213,12 @@ internal sealed class PeerFrameMarshaller : Marshaller<PeerFrame>
         var message = (PartitionMessage)frame.Message!;
         var fetch = (FetchRequest)message.Message;
         return new PeerFetch(
-            message.Partition, message.Directory, fetch.Epoch, fetch.Appended, fetch.Durable, fetch.HighWatermark, fetch.SeenRound,
-            fetch.IsReadmitted, fetch.WantsItems, fetch.LogStart)
+            message.Partition, message.Directory, fetch.Epoch, fetch.Appended, fetch.Durable, fetch.HighWatermark,
+            fetch.SeenLeadershipCheck,
+            fetch.HasVotingRights, fetch.WantsEntries, fetch.LogStart)
         {
-            MadeFor = fetch.MadeFor,
-            IsPatient = fetch.IsPatient,
+            MadeFor = fetch.ReassignmentId,
+            IsPatient = fetch.AcceptsDeferredWatermark,
         };
     }
 
@@ -226,11 +227,12 @@ internal sealed class PeerFrameMarshaller : Marshaller<PeerFrame>
         var message = (PartitionMessage)frame.Message!;
         var result = (FetchResult)message.Message;
         return new PeerFetchAnswer(
-            message.Partition, message.Directory, result.Epoch, (Wire.FetchAnswer.Types.Outcome)result.Outcome, result.Echoed,
-            result.RequesterDirectory, result.Target, result.Round, result.HighWatermark, result.LogStart, result.Leader, result.Readmit)
+            message.Partition, message.Directory, result.Epoch, (Wire.FetchAnswer.Types.Outcome)result.Outcome, result.RequestedPosition,
+            result.RequesterDirectory, result.Target, result.LeadershipCheck, result.HighWatermark, result.LogStart, result.Leader,
+            result.Readmit)
         {
             AppendedMs = message.AppendedMs,
-            TargetLists = BytesOf(result.TargetLists),
+            TargetLists = BytesOf(result.TargetVoters),
         };
     }
 
@@ -275,13 +277,13 @@ internal sealed class PeerFrameMarshaller : Marshaller<PeerFrame>
             PeerChecks.Position(fetch.Appended),
             PeerChecks.Position(fetch.Durable),
             PeerChecks.Offset(fetch.HighWatermark),
-            PeerChecks.Count(fetch.SeenRound, "seen_round"),
+            PeerChecks.NonNegative(fetch.SeenRound, "seen_round"),
             fetch.IsReadmitted,
             fetch.WantsItems,
             PeerChecks.Offset(fetch.LogStart))
         {
-            MadeFor = PeerChecks.ChangeId(fetch.MadeFor),
-            IsPatient = fetch.IsPatient,
+            ReassignmentId = PeerChecks.ReassignmentId(fetch.MadeFor),
+            AcceptsDeferredWatermark = fetch.IsPatient,
         });
     }
 
@@ -309,13 +311,13 @@ internal sealed class PeerFrameMarshaller : Marshaller<PeerFrame>
             PeerChecks.Position(response.Echoed),
             response.RequesterDirectory,
             PeerChecks.Position(response.Target),
-            PeerChecks.Count(response.Round, "round"),
+            PeerChecks.NonNegative(response.Round, "round"),
             PeerChecks.Offset(response.HighWatermark),
             PeerChecks.Offset(response.LogStart),
             response.Readmit,
             PeerChecks.Node(response.Leader.Value))
         {
-            TargetLists = voters,
+            TargetVoters = voters,
         });
         if (items.IsEmpty)
         {
@@ -333,16 +335,16 @@ internal sealed class PeerFrameMarshaller : Marshaller<PeerFrame>
         }
 
         return new Heartbeat(
-            PeerChecks.Count(heartbeat.Sequence, "sequence"),
+            PeerChecks.NonNegative(heartbeat.Sequence, "sequence"),
             new BootId(heartbeat.EchoBoot),
-            PeerChecks.Count(heartbeat.EchoSequence, "echo_sequence"),
+            PeerChecks.NonNegative(heartbeat.EchoSequence, "echo_sequence"),
             heartbeat.LedDigest,
-            (int)PeerChecks.Count(heartbeat.LedCount, "led_count"),
+            (int)PeerChecks.NonNegative(heartbeat.LedCount, "led_count"),
             heartbeat.IsLeaving)
         {
-            Disk = new DiskGeneration(new DirectoryId(heartbeat.Disk), PeerChecks.Count(heartbeat.DiskAge, "disk_age")),
+            Disk = new DiskGeneration(new DirectoryId(heartbeat.Disk), PeerChecks.NonNegative(heartbeat.DiskAge, "disk_age")),
             EchoDisk = new StoredGeneration(
-                new DiskGeneration(new DirectoryId(heartbeat.NotedDisk), PeerChecks.Count(heartbeat.NotedAge, "noted_age")),
+                new DiskGeneration(new DirectoryId(heartbeat.NotedDisk), PeerChecks.NonNegative(heartbeat.NotedAge, "noted_age")),
                 heartbeat.IsOldCopy),
             Condition = (NodeCondition)Math.Clamp(heartbeat.Condition, 0, (int)NodeCondition.Unhealthy),
             LaggingDigest = heartbeat.LaggingDigest,

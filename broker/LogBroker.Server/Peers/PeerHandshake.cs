@@ -64,7 +64,7 @@ internal sealed class PeerHandshake(
         {
             CheckDiscoveryId(remote);
             allowCards();
-            var own = isProven ? receiver.Card : new HandshakeData("", receiver.Card.Roster?.ForNonMember(claimed));
+            var own = isProven ? receiver.Handshake : new HandshakeData("", receiver.Handshake.Members?.ForNonMember(claimed));
             await WriteAsync(responses, own, cancellationToken);
             card = MemberListTranslation.ToCard(await NextAsync<Wire.Card>(requests, cancellationToken), remote.Cluster);
         }
@@ -126,7 +126,7 @@ internal sealed class PeerHandshake(
         if (exchangesCards)
         {
             // Sent even to a rejected peer: that is how a node learns that it was removed.
-            await WriteAsync(requests, receiver.Card, cancellationToken);
+            await WriteAsync(requests, receiver.Handshake, cancellationToken);
         }
 
         await NextAsync<Wire.Accepted>(responses, cancellationToken);
@@ -134,7 +134,8 @@ internal sealed class PeerHandshake(
     }
 
     /// <summary>The error for a node that is not a peer.</summary>
-    public RpcException Unknown(NodeId node) => PeerRefusals.Unknown(node, self.Node, peers().Select(n => n.Node).Append(self.Node));
+    public RpcException UnknownNodeError(NodeId node) =>
+        PeerRefusals.Unknown(node, self.Node, peers().Select(n => n.Node).Append(self.Node));
 
     private static ValueTask WriteAsync(IAsyncStreamWriter<PeerFrame> frames, HandshakeData card, CancellationToken cancellationToken) =>
         frames.WriteAsync(new PeerFrame(PeerFrameKind.Card, null, MemberListTranslation.ToWire(card)), WriteHint.Flush, cancellationToken);
@@ -180,13 +181,15 @@ internal sealed class PeerHandshake(
         }
 
         // An unknown node that sends a card may have a newer member list that includes it.
-        return ExchangesCards(remote.Features) || NodeOf(remote.Identity.Node) is not null ? remote : throw Unknown(remote.Identity.Node);
+        return ExchangesCards(remote.Features) || NodeOf(remote.Identity.Node) is not null
+            ? remote
+            : throw UnknownNodeError(remote.Identity.Node);
     }
 
     /// <summary>Rejects a joining node, whose data directory is empty, if a running node already has its id.</summary>
     private void CheckDiscoveryId(PeerInfo remote)
     {
-        if (remote.IsDiscovery && NodeOf(remote.Identity.Node)?.OtherDirectory(remote.Identity.Directory) is { } other)
+        if (remote.IsDiscovery && NodeOf(remote.Identity.Node)?.FindConflictingDirectory(remote.Identity.Directory) is { } other)
         {
             throw PeerRefusals.Duplicate(remote.Identity.Node, other, remote.Identity.Directory);
         }
@@ -202,7 +205,7 @@ internal sealed class PeerHandshake(
     /// <summary>Returns the secret to prove, or null for none. Older versions neither send nor accept that proof over TLS.</summary>
     private PeerSecret? SecretFor(NodeId node, IReadOnlyCollection<string> features, bool hasTls) =>
         !hasTls || BothSupport(ClusterFeature.PeerSecretOverTls, features) ? settings.Secret?.Newest()
-        : settings is { Secret: not null, Tls: { Mode: PeerTlsMode.Require } tls } && tls.AllProveSecret()
+        : settings is { Secret: not null, Tls: { Mode: PeerTlsMode.Require } tls } && tls.AllMembersProveSecretOverTls()
             ? throw PeerRefusals.Unauthenticated(
             $"node {node} is too old to prove the peer secret over TLS: upgrade it, or start node {self.Node} with --peer-tls prefer")
         : null;

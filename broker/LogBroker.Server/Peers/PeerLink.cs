@@ -175,7 +175,7 @@ internal sealed class PeerLink
             {
                 int entryBytes = frame.EntryBytes;
                 await output.WriteAsync(frame, WriteHint.Buffer, token);
-                if (_outbox.Written(entryBytes, _settings.EntryBytesMax))
+                if (_outbox.OnWritten(entryBytes, _settings.EntryBytesMax))
                 {
                     _receiver.Drained(Peer.Node);
                 }

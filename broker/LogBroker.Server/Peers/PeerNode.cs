@@ -38,13 +38,13 @@ internal sealed class PeerNode(ClusterNode node, PeerTransportSettings settings)
     public CancellationToken Stopped => _stopped.Token;
 
     /// <summary>Rate-limits log lines about attempts that either side rejected.</summary>
-    public LogRateLimiter Refused { get; } = new(settings.LogPeriod, settings.Time);
+    public LogRateLimiter RefusalLogLimiter { get; } = new(settings.LogPeriod, settings.Time);
 
     /// <summary>Rate-limits log lines about protocol violations.</summary>
-    public LogRateLimiter Violations { get; } = new(settings.LogPeriod, settings.Time);
+    public LogRateLimiter ViolationLogLimiter { get; } = new(settings.LogPeriod, settings.Time);
 
     /// <summary>Completes when the peer dials this node. That proves it is up, so the dial backoff can end.</summary>
-    public Task NextAccepted => Volatile.Read(ref _nextAccepted).Task;
+    public Task NextInboundLink => Volatile.Read(ref _nextAccepted).Task;
 
     public IEnumerable<PeerLink> Links
     {
@@ -66,7 +66,7 @@ internal sealed class PeerNode(ClusterNode node, PeerTransportSettings settings)
     public PeerLink? LinkOf(LinkSide side) => side is LinkSide.Dialed ? Volatile.Read(ref _dialed) : Volatile.Read(ref _accepted);
 
     /// <summary>Returns the id of another data directory that is connected under this node id, or null.</summary>
-    public DirectoryId? OtherDirectory(DirectoryId directory) =>
+    public DirectoryId? FindConflictingDirectory(DirectoryId directory) =>
         Links.FirstOrDefault(live => live.IsOpen && live.Peer.Directory != directory)?.Peer.Directory;
 
     /// <summary>Installs a new link, replacing any older one in its direction. Fails if a live link has another data directory.</summary>
@@ -75,7 +75,7 @@ internal sealed class PeerNode(ClusterNode node, PeerTransportSettings settings)
     {
         lock (_lock)
         {
-            if (OtherDirectory(link.Peer.Directory) is { } other)
+            if (FindConflictingDirectory(link.Peer.Directory) is { } other)
             {
                 return other;
             }

@@ -74,7 +74,7 @@ internal sealed class PeerOutbox(int messagesMax)
         }
     }
 
-    /// <summary>Takes the next frame, if any. The caller owns it and must call <see cref="Written"/> afterwards.</summary>
+    /// <summary>Takes the next frame, if any. The caller owns it and must call <see cref="OnWritten"/> afterwards.</summary>
     public bool TryTake([MaybeNullWhen(false)] out PeerFrame frame)
     {
         lock (_lock)
@@ -87,7 +87,7 @@ internal sealed class PeerOutbox(int messagesMax)
     /// Records written bytes of log entries. True when senders may resume: the backlog is empty, or has just dropped below half of
     /// <paramref name="entryBytesMax"/> or below an eighth of it, the limit for replicas that are catching up.
     /// </summary>
-    public bool Written(int entryBytes, long entryBytesMax)
+    public bool OnWritten(int entryBytes, long entryBytesMax)
     {
         if (entryBytes == 0)
         {

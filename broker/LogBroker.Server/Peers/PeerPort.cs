@@ -33,7 +33,7 @@ internal sealed class PeerPort(PeerTransportSettings settings, Func<IReadOnlyLis
         IsConfigured ? BindAsync(settings.EndPoints, cancellationToken) : Task.CompletedTask;
 
     /// <summary>Sets this node's address from the member list; "" if there is none yet.</summary>
-    public void MoveTo(string address)
+    public void SetAddress(string address)
     {
         if (!IsConfigured && address != _targetAddress)
         {
@@ -42,7 +42,7 @@ internal sealed class PeerPort(PeerTransportSettings settings, Func<IReadOnlyLis
         }
     }
 
-    /// <summary>Follows <see cref="MoveTo"/> until the token fires.</summary>
+    /// <summary>Follows <see cref="SetAddress"/> until the token fires.</summary>
     public async Task RunAsync(CancellationToken stop)
     {
         string bound = "";

@@ -65,11 +65,11 @@ internal sealed class PeerService(PeerTransportSettings settings, PeerFrameMarsh
             RaiseFrameLimit();
             if (!peer.IsDiscovery)
             {
-                var node = connections.NodeOf(peer.Identity.Node) ?? throw connections.Handshake.Unknown(peer.Identity.Node);
+                var node = connections.NodeOf(peer.Identity.Node) ?? throw connections.Handshake.UnknownNodeError(peer.Identity.Node);
                 registered = (node, connections.Register(node, LinkSide.Accepted, peer));
             }
 
-            await stream.WriteAsync(PeerConnections.Accepted, WriteHint.Flush, linked.Token);
+            await stream.WriteAsync(PeerConnections.AcceptedFrame, WriteHint.Flush, linked.Token);
             return registered;
         }
         catch (Exception e)

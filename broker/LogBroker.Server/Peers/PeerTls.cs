@@ -22,7 +22,7 @@ internal enum PeerTlsMode
 internal sealed record PeerTls(TlsCertificates Certificates, PeerTlsMode Mode)
 {
     /// <summary>True once all members can prove the shared secret over TLS. A peer that claims to be too old is then rejected.</summary>
-    public Func<bool> AllProveSecret { get; init; } = () => false;
+    public Func<bool> AllMembersProveSecretOverTls { get; init; } = () => false;
 
     /// <summary>Returns why the certificate does not identify the node, or null. Without an address, any host is accepted.</summary>
     public static string? ProblemOf(TlsPeer peer, NodeId node, string? address) =>

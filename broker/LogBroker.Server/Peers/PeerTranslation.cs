@@ -47,7 +47,7 @@ internal static class PeerTranslation
         }),
         ClusterOffered offered => new PeerFrame(PeerFrameKind.ClusterOffered, message, ToWire(offered)),
         NodeRegistration registration => new PeerFrame(PeerFrameKind.Registration, message, ToWire(registration.Node)),
-        MemberListUpdate report => new PeerFrame(PeerFrameKind.Roster, message, MemberListTranslation.ToWire(report.Roster)),
+        MemberListUpdate report => new PeerFrame(PeerFrameKind.Roster, message, MemberListTranslation.ToWire(report.Members)),
         VotersReport report => new PeerFrame(PeerFrameKind.VotersTold, message, MoveTranslation.ToWire(report)),
         LoadsQuery request => new PeerFrame(
             PeerFrameKind.LoadsAsked, message, new Wire.LoadsAsked { Round = request.Round, OnlyMoving = request.OnlyMoving }),
@@ -140,7 +140,7 @@ internal static class PeerTranslation
                     AppendedEpoch = vote.Appended.Epoch.Value,
                     AppendedOffset = vote.Appended.Offset.Value,
                     PreVote = vote.IsPreVote,
-                    Readmitted = vote.IsReadmitted,
+                    Readmitted = vote.HasVotingRights,
                 };
                 break;
             case VoteResult result:
@@ -218,7 +218,7 @@ internal static class PeerTranslation
         Round = request.Round,
         Places =
         {
-            request.Places.Select(p => new Wire.LedAsked.Types.Place
+            request.Positions.Select(p => new Wire.LedAsked.Types.Place
             {
                 TopicId = ToWire(p.Partition.Topic.Value),
                 Partition = p.Partition.Index,
@@ -228,9 +228,9 @@ internal static class PeerTranslation
     };
 
     private static PartitionEndsQuery ToMessage(Wire.LedAsked request) => new(
-        PeerChecks.Count(request.Round, "round"),
+        PeerChecks.NonNegative(request.Round, "round"),
         [
-            .. PeerChecks.AtMost(request.Places, "places", PartitionEndsQuery.PlacesMax).Select(p => new LagPosition(
+            .. PeerChecks.AtMost(request.Places, "places", PartitionEndsQuery.PositionsMax).Select(p => new LagPosition(
                 Partition(p.TopicId, p.Partition), PeerChecks.Offset(new Offset(p.Next)))),
         ]);
 
@@ -249,9 +249,9 @@ internal static class PeerTranslation
     };
 
     private static PartitionEndsReport ToMessage(Wire.EndsTold report) => new(
-        PeerChecks.Count(report.Round, "round"),
+        PeerChecks.NonNegative(report.Round, "round"),
         [
-            .. PeerChecks.AtMost(report.Ends, "ends", PartitionEndsQuery.PlacesMax).Select(e => new PartitionEnd(
+            .. PeerChecks.AtMost(report.Ends, "ends", PartitionEndsQuery.PositionsMax).Select(e => new PartitionEnd(
                 PeerChecks.Offset(new Offset(e.LogStart)),
                 PeerChecks.Offset(new Offset(e.HighWatermark)),
                 Math.Max(0, e.FirstMs))),

@@ -63,7 +63,7 @@ internal sealed record PeerTransportSettings
     /// not know the added nodes, so one of them must dial it before it bootstraps a second cluster
     /// (<see cref="ClusterSettings.BootstrapWaitTicks"/>).
     /// </summary>
-    public TimeSpan BackoffMaxDynamic { get; init; } = TimeSpan.FromMilliseconds(250);
+    public TimeSpan BackoffMaxWithAddedNodes { get; init; } = TimeSpan.FromMilliseconds(250);
 
     /// <summary>A link that lasted this long is redialed without backoff when it is lost.</summary>
     public TimeSpan StableAfter { get; init; } = TimeSpan.FromSeconds(1);

@@ -9,7 +9,7 @@ internal static class PeerWiring
 {
     /// <summary>
     /// How long a node with an empty data directory waits to be dialed by an existing cluster before it bootstraps a new one. At 50 ms per
-    /// tick, this is three times <see cref="PeerTransportSettings.BackoffMaxDynamic"/>.
+    /// tick, this is three times <see cref="PeerTransportSettings.BackoffMaxWithAddedNodes"/>.
     /// </summary>
     private const int BootstrapWaitTicks = 15;
 
@@ -59,11 +59,11 @@ internal static class PeerWiring
                 EndPoints = cluster.EndPoints,
                 Secret = cluster.Secret,
                 Tls = cluster.Tls is { } mode
-                    ? new PeerTls(auth.PeerCertificates!, mode) { AllProveSecret = () => auth.PeersProveSecretOverTls }
+                    ? new PeerTls(auth.PeerCertificates!, mode) { AllMembersProveSecretOverTls = () => auth.PeersProveSecretOverTls }
                     : null,
                 IsLoopbackOnly = cluster.IsLoopbackOnly,
                 EntryBytesMax = settings.PeerBytesMax,
-                Features = settings.Reads,
+                Features = settings.SupportedFeatures,
             },
             loggers);
         try

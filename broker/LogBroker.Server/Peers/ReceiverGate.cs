@@ -7,7 +7,7 @@ namespace LogBroker.Server;
 internal sealed class ReceiverGate(IPeerReceiver receiver, CancellationToken stop) : IPeerReceiver
 {
     /// <inheritdoc/>
-    public HandshakeData Card => receiver.Card;
+    public HandshakeData Handshake => receiver.Handshake;
 
     /// <inheritdoc/>
     public string? OnHandshake(PeerIdentity peer, HandshakeData card) =>

@@ -13,7 +13,7 @@ internal sealed class ServerFatalFailure(TimeSpan backoff, CancellationToken sto
     private volatile bool _isStarted;
 
     /// <summary>Marks startup as complete: later failures exit immediately.</summary>
-    public void Started() => _isStarted = true;
+    public void OnStartupComplete() => _isStarted = true;
 
     /// <inheritdoc/>
     public void Fail(string what, Exception cause)

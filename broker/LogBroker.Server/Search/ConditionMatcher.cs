@@ -48,10 +48,10 @@ internal sealed class ConditionMatcher : IRecordMatcher
     };
 
     /// <summary>Tests the raw text of one JSON value. Negation is left to <see cref="Matches"/>.</summary>
-    public bool HoldsForField(ReadOnlySpan<byte> json) => (_operator, IsString(json)) switch
+    public bool MatchesField(ReadOnlySpan<byte> json) => (_operator, IsString(json)) switch
     {
-        (SearchOperator.Equal, true) => _text.IsString(json[1..^1]),
-        (SearchOperator.Equal, false) => _digits is null ? _text.Is(json) : CompareNumber(json) == 0,
+        (SearchOperator.Equal, true) => _text.EqualsJsonString(json[1..^1]),
+        (SearchOperator.Equal, false) => _digits is null ? _text.EqualsBytes(json) : CompareNumber(json) == 0,
         (SearchOperator.Contains, true) => _text.OccursInString(json[1..^1]),
         _ => HoldsForBytes(json),
     };
@@ -72,12 +72,12 @@ internal sealed class ConditionMatcher : IRecordMatcher
     }
 
     private bool HoldsForPart(OptionalBytes part) =>
-        !part.IsNull && (_path.Length == 0 ? HoldsForBytes(part.Span) : JsonWalk.Finds(part.Span, _path, this));
+        !part.IsNull && (_path.Length == 0 ? HoldsForBytes(part.Span) : JsonWalk.AnyFieldMatches(part.Span, _path, this));
 
     private bool HoldsForBytes(ReadOnlySpan<byte> bytes) => _operator switch
     {
         SearchOperator.Exists => true,
-        SearchOperator.Equal => _text.Is(bytes) || (IsString(bytes) && _text.IsString(bytes[1..^1])),
+        SearchOperator.Equal => _text.EqualsBytes(bytes) || (IsString(bytes) && _text.EqualsJsonString(bytes[1..^1])),
         SearchOperator.Contains => _text.OccursIn(bytes),
         SearchOperator.Less => CompareNumber(bytes) < 0,
         SearchOperator.LessOrEqual => CompareNumber(bytes) <= 0,

@@ -11,7 +11,7 @@ internal static class JsonEscapes
         [.. Enumerable.Range(0, 256).Select(static b => (sbyte)"0123456789abcdef".IndexOf(char.ToLowerInvariant((char)b)))];
 
     /// <summary>The characters that have an escape of two bytes.</summary>
-    public static ReadOnlySpan<byte> Short => "\"\\/\b\f\n\r\t"u8;
+    public static ReadOnlySpan<byte> ShortEscapeChars => "\"\\/\b\f\n\r\t"u8;
 
     /// <summary>Reads the escape at the leading backslash. Returns its length, or 0 if invalid. A lone surrogate is U+FFFD.</summary>
     public static int Read(ReadOnlySpan<byte> bytes, out Rune rune)
@@ -28,7 +28,7 @@ internal static class JsonEscapes
         }
 
         int known = bytes.Length < 2 ? -1 : "\"\\/bfnrt"u8.IndexOf(bytes[1]);
-        rune = known < 0 ? default : new Rune(Short[known]);
+        rune = known < 0 ? default : new Rune(ShortEscapeChars[known]);
         return known < 0 ? 0 : 2;
     }
 

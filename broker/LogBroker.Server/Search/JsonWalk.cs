@@ -34,7 +34,7 @@ internal ref struct JsonWalk
     }
 
     /// <summary>True when the condition holds for any field at the end of the path.</summary>
-    public static bool Finds(ReadOnlySpan<byte> json, JsonStep[] path, ConditionMatcher condition) =>
+    public static bool AnyFieldMatches(ReadOnlySpan<byte> json, JsonStep[] path, ConditionMatcher condition) =>
         new JsonWalk(json, path, condition).Visit(0, expandsArray: true);
 
     /// <summary>Visits the next value. When it returns false, the position is after that value.</summary>
@@ -47,7 +47,7 @@ internal ref struct JsonWalk
         if (step == _path.Length)
         {
             SkipValue();
-            if (_at > start && _condition.HoldsForField(_json[start.._at]))
+            if (_at > start && _condition.MatchesField(_json[start.._at]))
             {
                 return true;
             }
@@ -130,7 +130,7 @@ internal ref struct JsonWalk
             }
 
             _at++;
-            if (!(isEscaped ? name.IsString(_json[start..end]) : name.Is(_json[start..end])))
+            if (!(isEscaped ? name.EqualsJsonString(_json[start..end]) : name.EqualsBytes(_json[start..end])))
             {
                 SkipValue();
             }

@@ -23,7 +23,8 @@ internal sealed class TextPattern
         _bytes = (_ignoresCase ? UpperCase.Of(bytes, new byte[UpperCase.BytesMax(bytes.Length)]) : bytes).ToArray();
         _isAscii = Ascii.IsValid(_bytes);
         _matchesTurkishI = _ignoresCase && _bytes.Contains((byte)'I');
-        _escapeStart = (bytes.ContainsAny(JsonEscapes.Short) ? "\\"u8 : _isAscii && !_matchesTurkishI ? "\\u00"u8 : "\\u"u8).ToArray();
+        _escapeStart =
+            (bytes.ContainsAny(JsonEscapes.ShortEscapeChars) ? "\\"u8 : _isAscii && !_matchesTurkishI ? "\\u00"u8 : "\\u"u8).ToArray();
         if (!isBinary)
         {
             _runes.UnionWith(Encoding.UTF8.GetString(_bytes).EnumerateRunes().Select(static rune => rune.Value));
@@ -52,11 +53,11 @@ internal sealed class TextPattern
         Compare(bytes, isWhole: false) || (MayBeEscapedIn(bytes) && CompareUnescaped(bytes, isWhole: false));
 
     /// <summary>True when the bytes equal the pattern.</summary>
-    public bool Is(ReadOnlySpan<byte> bytes) => _ignoresCase ? Compare(bytes, isWhole: true) : bytes.SequenceEqual(_bytes);
+    public bool EqualsBytes(ReadOnlySpan<byte> bytes) => _ignoresCase ? Compare(bytes, isWhole: true) : bytes.SequenceEqual(_bytes);
 
     /// <summary>True when the unescaped content of a JSON string equals the pattern.</summary>
-    public bool IsString(ReadOnlySpan<byte> content) =>
-        content.Contains((byte)'\\') ? CompareUnescaped(content, isWhole: true) : Is(content);
+    public bool EqualsJsonString(ReadOnlySpan<byte> content) =>
+        content.Contains((byte)'\\') ? CompareUnescaped(content, isWhole: true) : EqualsBytes(content);
 
     /// <summary>True when the pattern occurs in the unescaped content of a JSON string.</summary>
     public bool OccursInString(ReadOnlySpan<byte> content) =>

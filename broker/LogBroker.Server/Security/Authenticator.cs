@@ -89,7 +89,7 @@ internal sealed class Authenticator : IDisposable
     }
 
     /// <summary>Adds per-address quotas and TLS to a port of a listener; null is the default listener.</summary>
-    public void Guard(ListenOptions listen, ListenerKind kind, Listener? listener = null)
+    public void SecurePort(ListenOptions listen, ListenerKind kind, Listener? listener = null)
     {
         listener ??= Options.DefaultListener;
         listen.Use(next => connection => AcceptAsync(connection, kind, listener, next));
@@ -120,7 +120,7 @@ internal sealed class Authenticator : IDisposable
         connection.Features.Set(client);
 
         // HTTP is exempt: a health probe rejected by a quota would get the node restarted.
-        if (kind == ListenerKind.Http || await client.CountAddressAsync() is null)
+        if (kind == ListenerKind.Http || await client.ApplyAddressQuotasAsync() is null)
         {
             await next(connection);
         }

@@ -63,16 +63,16 @@ internal sealed class Caller(ClientConnection connection, Identity identity)
         (OperationsOn(resource, name) & AccessRules.BitOf(operation)) != 0;
 
     /// <summary>True when the caller may describe a topic.</summary>
-    public bool SeesTopic(string topic) => May(AccessOperation.Describe, AccessResource.Topic, topic);
+    public bool MayDescribeTopic(string topic) => May(AccessOperation.Describe, AccessResource.Topic, topic);
 
     /// <summary>True when the caller may describe the topic, or it is an internal topic that every cluster has.</summary>
-    public bool MayList(string topic) => SeesTopic(topic) || TopicName.IsInternal(topic);
+    public bool MayList(string topic) => MayDescribeTopic(topic) || TopicName.IsInternal(topic);
 
     /// <summary>True when the caller may describe a group.</summary>
-    public bool SeesGroup(string group) => May(AccessOperation.Describe, AccessResource.Group, group);
+    public bool MayDescribeGroup(string group) => May(AccessOperation.Describe, AccessResource.Group, group);
 
     /// <summary>True when the caller may describe a transactional id.</summary>
-    public bool SeesTransactionalId(string id) => May(AccessOperation.Describe, AccessResource.TransactionalId, id);
+    public bool MayDescribeTransactionalId(string id) => May(AccessOperation.Describe, AccessResource.TransactionalId, id);
 
     /// <summary>Returns null when the operation is allowed; otherwise audits the denial and returns it.</summary>
     public BrokerError? Check(AccessOperation operation, AccessResource resource, string name) =>
@@ -110,7 +110,7 @@ internal sealed class Caller(ClientConnection connection, Identity identity)
         : Deny(AccessOperation.Describe, AccessResource.Topic, AccessRule.Any, "all topics");
 
     /// <summary>Requires the Create permission on the cluster or on the topic.</summary>
-    public BrokerError? CheckCreation(string topic) =>
+    public BrokerError? CheckCreateTopic(string topic) =>
         May(AccessOperation.Create, AccessResource.Cluster, AccessRule.ClusterName) ? null : CheckTopic(AccessOperation.Create, topic);
 
     /// <summary>Requires Write on at least one topic, or IdempotentWrite on the cluster.</summary>

@@ -31,7 +31,7 @@ internal sealed class ClientConnection(Authenticator auth, ListenerKind listener
     public string Methods => string.Join(", ", Listener.Security.Accepted(auth.Options.Methods));
 
     /// <summary>The last <c>authorization</c> header that was accepted, so that it is not checked for each call.</summary>
-    public AcceptedHeader? Accepted { get; set; }
+    public AcceptedHeader? LastAcceptedHeader { get; set; }
 
     /// <summary>Authenticates a client that sent no password or token, by its certificate.</summary>
     public AuthResult Authenticate(TlsPeer? peer)
@@ -79,10 +79,10 @@ internal sealed class ClientConnection(Authenticator auth, ListenerKind listener
     }
 
     /// <summary>Counts the connection against the quotas of its IP address. Returns the reason to reject it, or null.</summary>
-    public Task<string?> CountAddressAsync() => CountAsync(key => auth.Quotas.Find(key, host));
+    public Task<string?> ApplyAddressQuotasAsync() => CountAsync(key => auth.Quotas.Find(key, host));
 
     /// <summary>Applies the connection quotas of the first user and client id. Returns the reason to reject it for now, or null.</summary>
-    public Task<string?> CountClientAsync(Caller caller, string clientId) =>
+    public Task<string?> ApplyClientQuotasAsync(Caller caller, string clientId) =>
         _clientAdmission is { IsCompletedSuccessfully: true, Result: null } counted ? counted : BeginCount(caller.Identity.User, clientId);
 
     /// <summary>True when a quota limits the connections of this address, or of a user with a client id.</summary>

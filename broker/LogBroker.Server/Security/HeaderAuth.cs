@@ -29,7 +29,7 @@ internal static class HeaderAuth
         string header = connection.Authenticator.Options.Authenticates
             ? request.GetRequiredFeature<IHttpRequestFeature>().Headers.Authorization.ToString()
             : "";
-        return connection.Accepted?.CallerOf(header) is { } known ? new(known) : AuthenticateAsync(request, connection, header);
+        return connection.LastAcceptedHeader?.CallerOf(header) is { } known ? new(known) : AuthenticateAsync(request, connection, header);
     }
 
     /// <summary>Verifies a header without the cache. The console builds one from its sign-in form.</summary>
@@ -41,7 +41,7 @@ internal static class HeaderAuth
         Result<Caller> caller = connection.Admit(result);
         if (caller.IsOk)
         {
-            connection.Accepted = new AcceptedHeader(header, caller.Value);
+            connection.LastAcceptedHeader = new AcceptedHeader(header, caller.Value);
         }
 
         return caller;

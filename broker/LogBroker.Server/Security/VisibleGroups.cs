@@ -24,7 +24,7 @@ internal static class VisibleGroups
         GroupDescription full = found.Value.Group;
         return found.Value with
         {
-            Partitions = [.. found.Value.Partitions.Where(partition => caller.SeesTopic(partition.Committed.Partition.Topic))],
+            Partitions = [.. found.Value.Partitions.Where(partition => caller.MayDescribeTopic(partition.Committed.Partition.Topic))],
             Group = full.Members.All(member => SeesAll(caller, member)) ? full : full with
             {
                 Members = [.. full.Members.Select(member => SeesAll(caller, member) ? member : Redact(caller, member))],
@@ -35,17 +35,17 @@ internal static class VisibleGroups
 
     /// <summary>Filters an assignment for the caller, because the coordinator matches a regular expression against all topics.</summary>
     public static IReadOnlyList<GroupTopicPartitions> Visible(this Caller caller, IReadOnlyList<GroupTopicPartitions> topics) =>
-        caller.IsUnrestricted ? topics : [.. topics.Where(topic => caller.SeesTopic(topic.Name))];
+        caller.IsUnrestricted ? topics : [.. topics.Where(topic => caller.MayDescribeTopic(topic.Name))];
 
     private static bool SeesAll(Caller caller, GroupMemberDescription member) =>
-        member.Held.Concat(member.Target).Select(topic => topic.Name).Concat(member.Facts.Topics).All(caller.SeesTopic);
+        member.Held.Concat(member.Target).Select(topic => topic.Name).Concat(member.Metadata.Topics).All(caller.MayDescribeTopic);
 
     private static GroupMemberDescription Redact(Caller caller, GroupMemberDescription member) => member with
     {
-        Facts = member.Facts with { Topics = [.. member.Facts.Topics.Where(caller.SeesTopic)] },
+        Metadata = member.Metadata with { Topics = [.. member.Metadata.Topics.Where(caller.MayDescribeTopic)] },
         Held = caller.Visible(member.Held),
         Target = caller.Visible(member.Target),
         Revoking = caller.Visible(member.Revoking),
-        Classic = member.Classic is null ? null : new ClassicMemberFacts([], []),
+        Classic = member.Classic is null ? null : new ClassicMemberData([], []),
     };
 }

@@ -45,7 +45,7 @@ internal sealed class AuthorizedCall(Caller caller, string clientId) : IAuthoriz
         }
 
         string clientId = Uri.UnescapeDataString(context.Request.Headers[AccessMessages.ClientIdHeader].ToString());
-        if (await caller.Value.Connection.CountClientAsync(caller.Value, clientId) is { } tooMany)
+        if (await caller.Value.Connection.ApplyClientQuotasAsync(caller.Value, clientId) is { } tooMany)
         {
             return Unavailable(tooMany);
         }

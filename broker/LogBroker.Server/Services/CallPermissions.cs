@@ -20,7 +20,7 @@ internal static class CallPermissions
         GetMetadataRequest r => caller.CheckTopics(Describe, r.Topics),
         InitProducerRequest => caller.CheckProducerId(),
 
-        CreateTopicRequest r => caller.CheckCreation(r.Name),
+        CreateTopicRequest r => caller.CheckCreateTopic(r.Name),
         GetTopicRequest r => caller.CheckTopic(Describe, r.Name),
         UpdateTopicRequest r => caller.CheckTopic(AlterConfigs, r.Name),
         AddPartitionsRequest r => caller.CheckTopic(Alter, r.Name),

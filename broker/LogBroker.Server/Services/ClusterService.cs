@@ -9,13 +9,13 @@ using LogBroker.Rpc.Server;
 namespace LogBroker.Server;
 
 /// <summary>The gRPC service logbroker.v1.Cluster. Only translates between messages and broker calls.</summary>
-internal sealed class ClusterService(IBroker broker, NodeFacts facts)
+internal sealed class ClusterService(IBroker broker, LocalNodeInfo facts)
 {
     private const int TopicsPerRequestMax = 1_000;
     private const int PageSizeDefault = 10_000;
     private const int PageSizeMax = 20_000;
 
-    private readonly RecentDescription _recent = new(broker, TimeProvider.System);
+    private readonly ClusterDescriptionCache _recent = new(broker, TimeProvider.System);
 
     /// <summary>Registers the methods.</summary>
     public void AddTo(GrpcServices services)
@@ -246,7 +246,7 @@ internal sealed class ClusterService(IBroker broker, NodeFacts facts)
 /// <param name="Config">The effective configuration.</param>
 /// <param name="Advertised">HOST:PORT for clients; known once the port is bound.</param>
 /// <param name="Uptime">Time since the process started.</param>
-internal sealed record NodeFacts(EffectiveConfig Config, Func<string> Advertised, Func<TimeSpan> Uptime)
+internal sealed record LocalNodeInfo(EffectiveConfig Config, Func<string> Advertised, Func<TimeSpan> Uptime)
 {
     /// <summary>See <see cref="BrokerOptions.InsecurePorts"/>; evaluated on each read.</summary>
     public IEnumerable<string> InsecurePorts { get; init; } = [];

@@ -46,7 +46,7 @@ internal sealed class ConsumerService(IBroker broker, StreamLimits limits)
     private static FetchCommand CommandOf(FetchRequest request, Throttle throttle) => new(
         request.Partitions.Select(FetchRequests.ItemOf).ToArray(),
         FetchRequests.BytesMinOf(request.MinBytes),
-        throttle.FetchBytesOf(FetchRequests.BytesMaxOf(request.MaxBytes)),
+        throttle.CapFetchBytes(FetchRequests.BytesMaxOf(request.MaxBytes)),
         request.MaxWaitMs)
     {
         AllowsFollower = request.AllowFollower,

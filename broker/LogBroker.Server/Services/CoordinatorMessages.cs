@@ -10,7 +10,7 @@ namespace LogBroker.Server;
 internal static class CoordinatorMessages
 {
     public static Wire.FindCoordinatorResponse ResponseOf(
-        Result<CoordinatorLocation> location, IBroker broker, NodeFacts facts, ServerCallContext context)
+        Result<CoordinatorLocation> location, IBroker broker, LocalNodeInfo facts, ServerCallContext context)
     {
         if (!location.IsOk)
         {

@@ -81,7 +81,7 @@ internal sealed class ReadOut
 
     public FetchedSlices? Fetched { get; init; }
 
-    public ReadEvent? Other { get; init; }
+    public ReadEvent? ControlEvent { get; init; }
 
     public LogSlice Slice => Fetched!.Items[0].Slice;
 }
@@ -90,13 +90,13 @@ internal sealed class ReadOut
 internal sealed class ReadOutMarshaller : Marshaller<ReadOut>
 {
     public override int GetSize(ReadOut message) =>
-        message.Other?.CalculateSize() ?? ReadFrameCodec.SizeOf(message.Head, message.Slice.Length);
+        message.ControlEvent?.CalculateSize() ?? ReadFrameCodec.SizeOf(message.Head, message.Slice.Length);
 
     public override void Serialize(ReadOut message, IBufferWriter<byte> output)
     {
-        if (message.Other is not null)
+        if (message.ControlEvent is not null)
         {
-            message.Other.WriteTo(output);
+            message.ControlEvent.WriteTo(output);
             return;
         }
 
@@ -106,9 +106,9 @@ internal sealed class ReadOutMarshaller : Marshaller<ReadOut>
 
     public override ValueTask SerializeAsync(ReadOut message, PipeWriter output, CancellationToken cancellationToken)
     {
-        if (message.Other is not null)
+        if (message.ControlEvent is not null)
         {
-            message.Other.WriteTo(output);
+            message.ControlEvent.WriteTo(output);
             return ValueTask.CompletedTask;
         }
 

@@ -9,13 +9,13 @@ namespace LogBroker.Server;
 internal static class GroupMessages
 {
     /// <summary>Parses the first message of a member's stream, or returns the invalid field.</summary>
-    public static Result<MemberOpening> OpeningOf(Wire.JoinOpen open, string address)
+    public static Result<OpenMemberStreamRequest> OpeningOf(Wire.JoinOpen open, string address)
     {
         var held = HeldOf(open.Held, "open.held");
-        return !held.IsOk ? held.Error : new MemberOpening(open.Group, open.MemberId, open.MemberEpoch)
+        return !held.IsOk ? held.Error : new OpenMemberStreamRequest(open.Group, open.MemberId, open.MemberEpoch)
         {
             Attempt = open.Attempt,
-            HadPlace = open.HadPlace,
+            WasMember = open.HadPlace,
             InstanceId = open.InstanceId,
             Rack = open.Rack,
             ClientId = open.ClientId,
@@ -125,10 +125,10 @@ internal static class GroupMessages
         var message = new Wire.GroupMember
         {
             MemberId = member.MemberId,
-            InstanceId = member.Facts.InstanceId,
-            ClientId = member.Facts.ClientId,
-            Rack = member.Facts.Rack,
-            Address = member.Facts.Host,
+            InstanceId = member.Metadata.InstanceId,
+            ClientId = member.Metadata.ClientId,
+            Rack = member.Metadata.Rack,
+            Address = member.Metadata.Host,
             MemberEpoch = member.Epoch,
             State = member.State switch
             {
@@ -136,18 +136,18 @@ internal static class GroupMessages
                 GroupMemberState.Revoking => Wire.GroupMember.Types.State.Revoking,
                 _ => Wire.GroupMember.Types.State.Waiting,
             },
-            TopicRegex = member.Facts.TopicRegex,
+            TopicRegex = member.Metadata.TopicRegex,
             SilentMs = member.SilentMs,
-            SessionTimeoutMs = member.Facts.SessionTimeoutMs,
-            Protocol = member.Facts.Protocol switch
+            SessionTimeoutMs = member.Metadata.SessionTimeoutMs,
+            Protocol = member.Metadata.Protocol switch
             {
                 MemberProtocol.Classic => Wire.GroupMember.Types.Protocol.Classic,
                 MemberProtocol.Consumer => Wire.GroupMember.Types.Protocol.Consumer,
                 _ => Wire.GroupMember.Types.Protocol.Logbroker,
             },
         };
-        message.Topics.Add(member.Facts.Topics);
-        message.MissingTopics.Add(member.Facts.Topics.Where(topic => topics.Find(topic) is null));
+        message.Topics.Add(member.Metadata.Topics);
+        message.MissingTopics.Add(member.Metadata.Topics.Where(topic => topics.Find(topic) is null));
         message.Disconnected = !member.IsConnected && message.Protocol == Wire.GroupMember.Types.Protocol.Logbroker;
         message.Held.Add(member.Held.Select(ToMessage));
         message.Target.Add(member.Target.Select(ToMessage));
@@ -156,7 +156,7 @@ internal static class GroupMessages
     }
 
     /// <summary>Kafka calls a group with only committed offsets classic; this API leaves its kind unspecified.</summary>
-    private static Wire.GroupKind KindOf(KafkaGroupFacts group) => group switch
+    private static Wire.GroupKind KindOf(KafkaGroupInfo group) => group switch
     {
         { ProtocolType.Length: 0 } => Wire.GroupKind.Unspecified,
         { Kind: GroupKind.Classic } => Wire.GroupKind.Classic,

@@ -8,7 +8,7 @@ using Wire = LogBroker.Protocol.V1;
 namespace LogBroker.Server;
 
 /// <summary>The gRPC service logbroker.v1.Groups. Only translates between messages and broker calls.</summary>
-internal sealed class GroupsService(IBroker broker, NodeFacts facts)
+internal sealed class GroupsService(IBroker broker, LocalNodeInfo facts)
 {
     private const int DescribeConcurrency = 64;
     private const int PageBytes = 1024 * 1024;
@@ -56,7 +56,7 @@ internal sealed class GroupsService(IBroker broker, NodeFacts facts)
             return;
         }
 
-        var stream = new JoinStream(requests, responses, context, context.Stopping) { Visible = context.Caller.Visible };
+        var stream = new JoinStream(requests, responses, context, context.Stopping) { FilterVisibleTopics = context.Caller.Visible };
         await stream.RunAsync(sink => broker.Groups.Join(opening.Value, sink));
     }
 
@@ -114,7 +114,7 @@ internal sealed class GroupsService(IBroker broker, NodeFacts facts)
         }
 
         var response = new Wire.FetchCommittedResponse();
-        response.Offsets.Add(stored.Value.Where(o => context.Caller.SeesTopic(o.Partition.Topic)).Select(GroupMessages.ToMessage));
+        response.Offsets.Add(stored.Value.Where(o => context.Caller.MayDescribeTopic(o.Partition.Topic)).Select(GroupMessages.ToMessage));
         return response;
     }
 
@@ -131,7 +131,7 @@ internal sealed class GroupsService(IBroker broker, NodeFacts facts)
 
         // Leaves out the group with the empty id too, which only Kafka's protocol can name.
         var groups = (await broker.Groups.List(context.CancellationToken))
-            .Where(g => string.CompareOrdinal(g.Group, request.PageToken) > 0 && caller.SeesGroup(g.Group));
+            .Where(g => string.CompareOrdinal(g.Group, request.PageToken) > 0 && caller.MayDescribeGroup(g.Group));
         foreach (var chunk in groups.Select(GroupMessages.ToMessage).Chunk(DescribeConcurrency))
         {
             Result<DescribedGroup>[] described = !request.WithDescriptions ? []

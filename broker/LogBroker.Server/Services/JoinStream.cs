@@ -26,7 +26,8 @@ internal sealed class JoinStream(
     private bool _hasEnded;
 
     /// <summary>Filters an assignment to the topics that the member may describe.</summary>
-    public Func<IReadOnlyList<GroupTopicPartitions>, IReadOnlyList<GroupTopicPartitions>> Visible { get; init; } = topics => topics;
+    public Func<IReadOnlyList<GroupTopicPartitions>, IReadOnlyList<GroupTopicPartitions>> FilterVisibleTopics { get; init; } =
+        topics => topics;
 
     /// <summary>Runs until the client or the coordinator ends it, or the node stops.</summary>
     public async Task RunAsync(Func<IMemberSink, IMembership> join)
@@ -147,7 +148,7 @@ internal sealed class JoinStream(
 
             if (assignment is not null)
             {
-                await responses.WriteAsync(GroupMessages.ToMessage(assignment with { Topics = Visible(assignment.Topics) }));
+                await responses.WriteAsync(GroupMessages.ToMessage(assignment with { Topics = FilterVisibleTopics(assignment.Topics) }));
             }
 
             if (heartbeatEpoch is { } epoch)

@@ -125,7 +125,7 @@ internal sealed class ProduceStream : IProduceCallback, IDisposable
             _isIdle = false;
             while (_responses.TryDequeue(out var response))
             {
-                (message.Ack, message.Other) = (response.Ack, response.Other);
+                (message.Ack, message.Other) = (response.Ack, response.ControlMessage);
                 await responses.WriteAsync(message, WriteHint.Buffer, cancellationToken);
 
                 // Free the slot only now, so that a client that does not read its acks gets backpressure instead of filling memory.
@@ -222,7 +222,7 @@ internal sealed class ProduceStream : IProduceCallback, IDisposable
 }
 
 /// <summary>An ack or a control message, and the slot to free once it is written.</summary>
-internal readonly record struct QueuedResponse(ProduceAckView Ack, ProduceResponse? Other, int Slot);
+internal readonly record struct QueuedResponse(ProduceAckView Ack, ProduceResponse? ControlMessage, int Slot);
 
 /// <summary>The limits of one stream, and its clock.</summary>
 internal sealed record StreamLimits(

@@ -208,5 +208,5 @@ internal sealed class ReadStream(
         return null;
     }
 
-    private Task SendEvent(ReadEvent readEvent) => responses.WriteAsync(new ReadOut { Other = readEvent });
+    private Task SendEvent(ReadEvent readEvent) => responses.WriteAsync(new ReadOut { ControlEvent = readEvent });
 }

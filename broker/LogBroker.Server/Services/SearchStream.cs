@@ -143,7 +143,7 @@ internal sealed class SearchStream : IDisposable
         await _limiter.WaitAsync(cancellation);
         try
         {
-            using LogSlice? slice = await partition.ReadAsync(_throttle.FetchBytesOf(StepBytes), cancellation);
+            using LogSlice? slice = await partition.ReadAsync(_throttle.CapFetchBytes(StepBytes), cancellation);
             if (slice is null)
             {
                 return null;

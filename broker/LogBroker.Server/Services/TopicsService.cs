@@ -19,7 +19,7 @@ internal sealed class TopicsService(IBroker broker)
 
     private static readonly TopicConfig BuiltIn = new();
 
-    private readonly RecentDescription _cluster = new(broker, TimeProvider.System);
+    private readonly ClusterDescriptionCache _cluster = new(broker, TimeProvider.System);
 
     /// <summary>Registers the methods.</summary>
     public void AddTo(GrpcServices services)
@@ -60,7 +60,7 @@ internal sealed class TopicsService(IBroker broker)
         int size = request.PageSize == 0 ? PageSizeDefault : Math.Min(request.PageSize, PageSizeMax);
         var response = new ListTopicsResponse();
         var rest = broker.Topics.Topics
-            .Where(topic => (request.IncludeInternal || !topic.IsInternal) && context.Caller.SeesTopic(topic.Name))
+            .Where(topic => (request.IncludeInternal || !topic.IsInternal) && context.Caller.MayDescribeTopic(topic.Name))
             .SkipWhile(topic => string.CompareOrdinal(topic.Name, request.PageToken) <= 0 && request.PageToken.Length > 0);
         foreach (var topic in rest)
         {

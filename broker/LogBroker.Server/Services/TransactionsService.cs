@@ -10,7 +10,7 @@ using Wire = LogBroker.Protocol.V1;
 namespace LogBroker.Server;
 
 /// <summary>The gRPC service logbroker.v1.Transactions. Only translates between messages and broker calls.</summary>
-internal sealed class TransactionsService(IBroker broker, NodeFacts facts)
+internal sealed class TransactionsService(IBroker broker, LocalNodeInfo facts)
 {
     private const int TimeoutMsDefault = 60_000;
     private const int PageBytes = 1024 * 1024;
@@ -98,7 +98,7 @@ internal sealed class TransactionsService(IBroker broker, NodeFacts facts)
         int bytes = 0;
         foreach (TransactionDescription transaction in all.Value.Where(t => string.CompareOrdinal(t.Id, request.PageToken) > 0
             && (!request.OnlyOpen || t.Phase is TransactionPhase.Ongoing or TransactionPhase.PrepareCommit or TransactionPhase.PrepareAbort)
-            && context.Caller.SeesTransactionalId(t.Id)))
+            && context.Caller.MayDescribeTransactionalId(t.Id)))
         {
             response.Transactions.Add(InfoOf(transaction, context.Caller));
             if ((bytes += response.Transactions[^1].CalculateSize()) >= PageBytes)

@@ -20,7 +20,7 @@ internal sealed class CompactedPart
         IStateStore state = log.Env.State;
         _tombstonesDroppedUpTo = RecoveryCheckpoint.LoadTombstonesDropped(state, log.Id).Value;
         _cleanedUpto = RecoveryCheckpoint.LoadCleanedUpto(state, log.Id).Value;
-        _tombstonesExpireMs = RecoveryCheckpoint.LoadTombstonesEnd(state, log.Id) is { } known && known.CleanedUpto == CleanedUpto
+        _tombstonesExpireMs = RecoveryCheckpoint.LoadTombstonesExpiry(state, log.Id) is { } known && known.CleanedUpto == CleanedUpto
             ? known.EndMs
             : CleanedUpto > Offset.Zero ? TombstonesEndUnknownMs : 0;
         _supersededUpto = Math.Max(_cleanedUpto, RecoveryCheckpoint.LoadSupersededUpto(state, log.Id).Value);
@@ -60,7 +60,7 @@ internal sealed class CompactedPart
         Volatile.Write(ref _cleanedUpto, Math.Max(_cleanedUpto, cleanedUpto.Value));
         _tombstonesExpireMs = tombstonesExpireMs;
         RecoveryCheckpoint.StoreCleanedUpto(batch, _log.Id, CleanedUpto);
-        RecoveryCheckpoint.StoreTombstonesEnd(batch, _log.Id, CleanedUpto, tombstonesExpireMs);
+        RecoveryCheckpoint.StoreTombstonesExpiry(batch, _log.Id, CleanedUpto, tombstonesExpireMs);
     }
 
     /// <summary>Shortens the compacted part after a truncation: later appends are not compacted.</summary>

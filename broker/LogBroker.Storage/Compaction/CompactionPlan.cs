@@ -35,7 +35,7 @@ public sealed class CompactionPlan
     public PartitionLog Log { get; }
 
     /// <summary>The offset after the last record that may be compacted.</summary>
-    public Offset End => Segments[^1].Next;
+    public Offset End => Segments[^1].NextOffset;
 
     internal TopicConfig Config { get; }
 

@@ -166,7 +166,7 @@ public sealed class LogCleaner(LogEnvironment env, long mapBytes)
     {
         foreach (Segment segment in plan.Segments)
         {
-            if (segment.Next <= plan.FirstDirty)
+            if (segment.NextOffset <= plan.FirstDirty)
             {
                 continue;
             }
@@ -245,7 +245,7 @@ public sealed class LogCleaner(LogEnvironment env, long mapBytes)
             bool fits = group.Count == 0
                 || (bytes + segment.Bytes <= plan.Config.SegmentBytesMax
                     && entries + entriesMax < SegmentIndex.EntriesMax
-                    && segment.Next - group[0].Base <= int.MaxValue);
+                    && segment.NextOffset - group[0].Base <= int.MaxValue);
             if (!fits)
             {
                 yield return group.ToImmutable();

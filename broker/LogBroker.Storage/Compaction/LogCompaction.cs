@@ -41,7 +41,7 @@ internal sealed class LogCompaction(
         long oldestMs = -1;
         foreach (Segment segment in Cleanable(nowMs))
         {
-            if (segment.Next <= firstDirty)
+            if (segment.NextOffset <= firstDirty)
             {
                 clean += segment.Bytes;
                 continue;
@@ -69,8 +69,9 @@ internal sealed class LogCompaction(
         }
 
         Offset firstDirty = FirstDirty();
-        ImmutableArray<Segment> segments = [.. Cleanable(nowMs).TakeWhile(s => transactions is null || s.Next <= transactions.StableLimit)];
-        if (segments.IsEmpty || (segments[^1].Next <= firstDirty && !compacted.MayDropTombstones(nowMs)))
+        ImmutableArray<Segment> segments =
+            [.. Cleanable(nowMs).TakeWhile(s => transactions is null || s.NextOffset <= transactions.StableLimit)];
+        if (segments.IsEmpty || (segments[^1].NextOffset <= firstDirty && !compacted.MayDropTombstones(nowMs)))
         {
             return null;
         }
@@ -102,7 +103,7 @@ internal sealed class LogCompaction(
             return false;
         }
 
-        Replacement[] valid = [.. result.Replacements.Where(r => log.Map.Holds(r.Old))];
+        Replacement[] valid = [.. result.Replacements.Where(r => log.Map.ContainsConsecutive(r.Old))];
         Replacement[] unused = [.. result.Replacements.Except(valid)];
         LogCleaner.Discard(result.Log, unused);
         Offset cleanedUpto = CleanedUptoWithout(unused, result.CleanedUpto);
@@ -158,7 +159,7 @@ internal sealed class LogCompaction(
             bool isYoung = log.Config.CompactionLagMsMin > 0 && nowMs - segment.LastAppendMs < log.Config.CompactionLagMsMin;
 
             // The stored checkpoint may still point into the segment of the last flush, or into a later one.
-            if (!segment.IsClosed || segment.Next > limit || segment.Base >= flush.LastMark.TailBase || isYoung)
+            if (!segment.IsClosed || segment.NextOffset > limit || segment.Base >= flush.LastMark.TailBase || isYoung)
             {
                 yield break;
             }
@@ -175,7 +176,7 @@ internal sealed class LogCompaction(
     {
         HashSet<Offset> old = [.. replacements.SelectMany(r => r.Old).Select(s => s.Base)];
         var batch = new StateBatch();
-        checkpoint.AddWithout(old, batch, flush.LastMark);
+        checkpoint.AddOmittingSegments(old, batch, flush.LastMark);
         compacted.OnRemoved(result, batch);
         log.Env.State.Write(batch, sync: true);
     }

@@ -87,7 +87,7 @@ internal sealed class SegmentRewrite : IDisposable
         }
 
         FlushEmpty();
-        Invariant.Require(_next == _group[^1].Next && _endsWithRecord);
+        Invariant.Require(_next == _group[^1].NextOffset && _endsWithRecord);
         if (!_hasChanged)
         {
             return null;
@@ -95,7 +95,7 @@ internal sealed class SegmentRewrite : IDisposable
 
         _throttle.Throttle(_buffered);
         FlushBuffer();
-        Segment.Recovered(_bytes, _next, endsWithRecord: true);
+        Segment.OnRecovered(_bytes, _next, endsWithRecord: true);
         Segment.SetFileBytes(_bytes);
         _file.Sync();
         Segment.FirstAppendMs = _group.Min(s => s.FirstAppendMs);

@@ -10,11 +10,11 @@ public sealed partial class DataDirectory
     /// <summary>Creation time of the topics directory, or 0 if unknown. Only for comparison: a copy has a different one.</summary>
     public long CreationTime => _disk.CreationTimeOf(TopicsPath);
 
-    /// <summary>True when an operator has signalled that all nodes start from backups: see <see cref="RestoreDone"/>.</summary>
+    /// <summary>True when an operator has signalled that all nodes start from backups: see <see cref="RemoveRestoreSignal"/>.</summary>
     public bool IsRestored => _disk.FileExists(Path + "/" + RestoreSignalName);
 
     /// <summary>Removes the restore signal. Call after all changes of the restore are durable.</summary>
-    public void RestoreDone()
+    public void RemoveRestoreSignal()
     {
         _disk.DeleteFile(Path + "/" + RestoreSignalName);
         _disk.SyncDirectory(Path);
@@ -25,7 +25,7 @@ public sealed partial class DataDirectory
     /// but lose their voting rights, as after a lost state store (R23 in docs/internals/replication.md). Durable on return; after a crash
     /// the next <see cref="Attach"/> sees the whole change or none.
     /// </summary>
-    public void RenewIdentity(IStateStore state)
+    public void ReplaceDirectoryId(IStateStore state)
     {
         Invariant.Require(!IsNew && !Meta.IsSingleNode);
         state.Write(new StateBatch().Delete(DirectoryIdKey), sync: true);

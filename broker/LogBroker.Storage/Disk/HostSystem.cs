@@ -25,7 +25,7 @@ public static class HostSystem
     public static IDisk Disk => UsesLinuxCalls ? new OsDisk() : new PortableDisk();
 
     /// <summary>Overrides the environment's setting. Call before any file is opened.</summary>
-    public static void Choose(bool isPortable) => _isPortable = isPortable;
+    public static void SetPortable(bool isPortable) => _isPortable = isPortable;
 
     /// <summary>Ends the process with as little clean-up as the system allows.</summary>
     public static void ExitNow(int code)

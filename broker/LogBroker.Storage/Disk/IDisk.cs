@@ -89,7 +89,7 @@ public interface IDiskFile : IDisposable
     long Length { get; }
 
     /// <summary>True when the process is near its descriptor limit. .NET needs the rest, so the caller should close other files.</summary>
-    bool TookLastDescriptors => false;
+    bool IsNearDescriptorLimit => false;
 
     /// <summary>Reads until <paramref name="destination"/> is full or the file ends; returns the number of bytes.</summary>
     /// <exception cref="DiskReadException">The disk could not be read.</exception>
@@ -131,7 +131,7 @@ public interface IDiskFile : IDisposable
     long FindData(long from);
 
     /// <summary>Hints that a range will be read soon. Does not wait for it to load.</summary>
-    void WillNeed(long at, long bytes)
+    void Prefetch(long at, long bytes)
     {
     }
 

@@ -34,11 +34,11 @@ internal sealed class OpenFiles(IDisk disk, IFatalFailure fatal, int filesMax)
     }
 
     /// <summary>Opens a file, or creates it.</summary>
-    public SegmentFile Open(string path, DiskAccess access) => new(this, path, OpenNow(path, access));
+    public SegmentFile Open(string path, DiskAccess access) => new(this, path, OpenUntracked(path, access));
 
     /// <summary>Opens a file that is not open yet.</summary>
     /// <exception cref="DiskBusyException">The descriptor limit is reached, and no segment file can be closed.</exception>
-    internal IDiskFile OpenNow(string path, DiskAccess access)
+    internal IDiskFile OpenUntracked(string path, DiskAccess access)
     {
         while (Count >= filesMax && TryCloseOne())
         {
@@ -56,7 +56,7 @@ internal sealed class OpenFiles(IDisk disk, IFatalFailure fatal, int filesMax)
             file = disk.Open(path, access);
         }
 
-        if (file.TookLastDescriptors)
+        if (file.IsNearDescriptorLimit)
         {
             FreeDescriptors(file, isNew: access == DiskAccess.CreateNew);
         }
@@ -76,7 +76,7 @@ internal sealed class OpenFiles(IDisk disk, IFatalFailure fatal, int filesMax)
         {
             file.Dispose();
             disk.DeleteFile(file.Path);
-            string reason = HostSystem.UsesLinuxCalls ? OsDisk.Text(LinuxErrno.Emfile) : "too many open files";
+            string reason = HostSystem.UsesLinuxCalls ? OsDisk.DescribeErrno(LinuxErrno.Emfile) : "too many open files";
             throw new DiskBusyException("open", file.Path, LinuxErrno.Emfile, reason);
         }
     }
@@ -114,7 +114,7 @@ internal sealed class OpenFiles(IDisk disk, IFatalFailure fatal, int filesMax)
         {
             _clockHand = _clockHand < _open.Count ? _clockHand : 0;
             SegmentFile file = _open[_clockHand];
-            if (!file.TryClearUsed() && TryClose(file, evenUnsynced))
+            if (!file.ClearRecentlyUsed() && TryClose(file, evenUnsynced))
             {
                 RemoveSlot(file);
                 return true;

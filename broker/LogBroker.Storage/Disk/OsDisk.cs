@@ -131,15 +131,15 @@ public sealed class OsDisk : IDisk
     internal static DiskException Failure(string operation, string path, int errno) => errno switch
     {
         LinuxErrno.Enospc or LinuxErrno.Edquot => new DiskFullException(operation, path, errno),
-        LinuxErrno.Emfile or LinuxErrno.Enfile or LinuxErrno.Enomem => new DiskBusyException(operation, path, errno, Text(errno)),
-        _ => new DiskFailedException(operation, path, errno, Text(errno)),
+        LinuxErrno.Emfile or LinuxErrno.Enfile or LinuxErrno.Enomem => new DiskBusyException(operation, path, errno, DescribeErrno(errno)),
+        _ => new DiskFailedException(operation, path, errno, DescribeErrno(errno)),
     };
 
     /// <summary>A failed sync is final whatever the errno, a full disk included.</summary>
     internal static DiskFailedException SyncFailure(string operation, string path, int errno) =>
-        new(operation, path, errno, Text(errno));
+        new(operation, path, errno, DescribeErrno(errno));
 
-    internal static string Text(int errno) => errno == LinuxErrno.Emfile
+    internal static string DescribeErrno(int errno) => errno == LinuxErrno.Emfile
         ? $"too many open files, the process may have {Posix.DescriptorsMax} (RLIMIT_NOFILE: ulimit -n, or LimitNOFILE of its unit)"
         : Marshal.GetPInvokeErrorMessage(errno);
 

@@ -18,7 +18,7 @@ internal sealed unsafe class OsDiskFile(string path, int handle) : IDiskFile
     public string Path { get; } = path;
 
     /// <summary>The kernel gives the lowest free number, so a high one means that few are left.</summary>
-    public bool TookLastDescriptors => _handle >= Posix.DescriptorsMax - OpenFiles.KeptForRuntime;
+    public bool IsNearDescriptorLimit => _handle >= Posix.DescriptorsMax - OpenFiles.KeptForRuntime;
 
     public long Length
     {
@@ -187,7 +187,7 @@ internal sealed unsafe class OsDiskFile(string path, int handle) : IDiskFile
         };
     }
 
-    public void WillNeed(long at, long bytes) => PageLoader.Load(_handle, at, bytes);
+    public void Prefetch(long at, long bytes) => PageLoader.Load(_handle, at, bytes);
 
     /// <summary>
     /// Probes single bytes with non-blocking reads, at both ends of the range and at steps in between. The result is unknown if the file
@@ -299,5 +299,5 @@ internal sealed unsafe class OsDiskFile(string path, int handle) : IDiskFile
         }
     }
 
-    private DiskReadException ReadFailure(string operation, int errno) => new(operation, Path, errno, OsDisk.Text(errno));
+    private DiskReadException ReadFailure(string operation, int errno) => new(operation, Path, errno, OsDisk.DescribeErrno(errno));
 }

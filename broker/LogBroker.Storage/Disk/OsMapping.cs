@@ -21,8 +21,8 @@ internal sealed unsafe class OsMapping : MemoryManager<byte>, IDiskMapping
         {
             int errno = Marshal.GetLastPInvokeError();
             throw errno is LinuxErrno.Enomem or LinuxErrno.Enfile or LinuxErrno.Eagain
-                ? new DiskBusyException("mmap", path, errno, OsDisk.Text(errno))
-                : new NotSupportedException($"mmap {path}: {OsDisk.Text(errno)} (errno {errno})");
+                ? new DiskBusyException("mmap", path, errno, OsDisk.DescribeErrno(errno))
+                : new NotSupportedException($"mmap {path}: {OsDisk.DescribeErrno(errno)} (errno {errno})");
         }
 
         Length = bytes;

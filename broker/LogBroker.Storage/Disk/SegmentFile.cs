@@ -152,12 +152,12 @@ internal sealed class SegmentFile : IDiskFile
         }
     }
 
-    public void WillNeed(long at, long bytes)
+    public void Prefetch(long at, long bytes)
     {
         IDiskFile file = Enter();
         try
         {
-            file.WillNeed(at, bytes);
+            file.Prefetch(at, bytes);
         }
         finally
         {
@@ -192,7 +192,7 @@ internal sealed class SegmentFile : IDiskFile
             {
                 try
                 {
-                    _file = _files.OpenNow(Path, DiskAccess.ReadWrite);
+                    _file = _files.OpenUntracked(Path, DiskAccess.ReadWrite);
                     Volatile.Write(ref _callsInFlight, 0);
                     isOpened = true;
                 }
@@ -231,7 +231,7 @@ internal sealed class SegmentFile : IDiskFile
     }
 
     /// <summary>True when the file was used since the last call.</summary>
-    internal bool TryClearUsed()
+    internal bool ClearRecentlyUsed()
     {
         bool wasUsed = _wasUsed;
         _wasUsed = false;
@@ -321,7 +321,7 @@ internal sealed class SegmentFile : IDiskFile
 
             try
             {
-                file = _file = _files.OpenNow(Path, DiskAccess.ReadWrite);
+                file = _file = _files.OpenUntracked(Path, DiskAccess.ReadWrite);
             }
             catch (DiskFailedException e) when (e.Errno != 0 && !toChange)
             {

@@ -17,7 +17,7 @@ internal static class StateSpace
 
     /// <summary>Checks that there is enough space to open the store in a directory, and returns the size that its logs may have.</summary>
     /// <exception cref="DiskFullException">There is too little.</exception>
-    public static ulong Require(string directory)
+    public static ulong EnsureSpaceToOpen(string directory)
     {
         IDisk disk = HostSystem.Disk;
         string at = disk.DirectoryExists(directory) ? directory : Path.GetDirectoryName(Path.GetFullPath(directory))!;

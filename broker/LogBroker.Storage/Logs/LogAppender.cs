@@ -77,7 +77,7 @@ internal sealed class LogAppender(
                 log.RaiseFormat();
             }
 
-            tail = log.Map.Tail is not { } active ? roller.Begin() : active.IsClosed ? roller.Roll() : active;
+            tail = log.Map.Tail is not { } active ? roller.StartSegment() : active.IsClosed ? roller.Roll() : active;
             tailWriter.Write(tail, bytes);
         }
         catch (DiskFullException)
@@ -90,7 +90,7 @@ internal sealed class LogAppender(
         }
 
         tail.EndsWithRecord = false;
-        tail.Appended(tail.Bytes + bytes.Length, marker.Start);
+        tail.OnAppended(tail.Bytes + bytes.Length, marker.Start);
         log.Publish(log.Epochs.Add(marker));
         log.PublishAppended(tail, marker.Start);
         return null;
@@ -122,7 +122,7 @@ internal sealed class LogAppender(
         {
             BrokerError refusal = RefuseDiskFull();
             return new AppendOutcome(
-                done, first, tailWriter.HasLeftover && !log.MayUseHeadroom ? LogErrors.NotErased(log.Directory) : refusal);
+                done, first, tailWriter.HasLeftover && !log.MayUseHeadroom ? LogErrors.RollbackFailed(log.Directory) : refusal);
         }
         catch (DiskBusyException e)
         {
@@ -133,7 +133,7 @@ internal sealed class LogAppender(
             if (done > 0)
             {
                 appendTimes.OnAppended(first, sinceMs, nowMs);
-                log.PublishAppended(log.Map.Tail!, log.Map.Tail!.Next);
+                log.PublishAppended(log.Map.Tail!, log.Map.Tail!.NextOffset);
             }
         }
 
@@ -147,7 +147,7 @@ internal sealed class LogAppender(
     {
         if (log.Map.Tail is not { } tail)
         {
-            return roller.Begin();
+            return roller.StartSegment();
         }
 
         if (tail.IsClosed)
@@ -182,7 +182,7 @@ internal sealed class LogAppender(
     private void OnAppended(Segment tail, ReadOnlySpan<Memory<byte>> batches, long nowMs)
     {
         long position = tail.Bytes;
-        Offset next = tail.Next;
+        Offset next = tail.NextOffset;
         foreach (Memory<byte> bytes in batches)
         {
             var batch = new RecordBatch(bytes.Span);
@@ -200,7 +200,7 @@ internal sealed class LogAppender(
 
         tail.LastAppendMs = Math.Max(tail.LastAppendMs, nowMs);
         tail.EndsWithRecord = true;
-        tail.Appended(position, next);
+        tail.OnAppended(position, next);
     }
 
     private BrokerError RefuseDiskFull()

@@ -52,7 +52,7 @@ internal sealed class LogCheckpoint(PublishedLog log, AppendTimes appendTimes)
         RecoveryCheckpoint.StoreSegments(batch, log.Id, DescribeSegments(mark.TailBase));
 
     /// <summary>Adds a full checkpoint that omits some segments' lengths, so that recovery accepts their files as they are.</summary>
-    public void AddWithout(HashSet<Offset> omitted, StateBatch batch, FlushMark mark)
+    public void AddOmittingSegments(HashSet<Offset> omitted, StateBatch batch, FlushMark mark)
     {
         AddMark(batch, mark);
         _storedEpochs = log.Epochs.TruncateTo(mark.Position); // a newer flush may have stored more epoch markers
@@ -64,7 +64,7 @@ internal sealed class LogCheckpoint(PublishedLog log, AppendTimes appendTimes)
     /// Durably stores a lower checkpoint, together with the batch, before a truncation; otherwise recovery would report it as damage. The
     /// stored checkpoint may be above the known durable position if the log's writer has not seen the latest flush yet.
     /// </summary>
-    public void Lower(StateBatch batch, LogPosition newEnd, LogEpochs epochs, Offset fileBase, long fileBytes)
+    public void StoreBeforeTruncation(StateBatch batch, LogPosition newEnd, LogEpochs epochs, Offset fileBase, long fileBytes)
     {
         bool isAbove = newEnd < log.Bounds.Durable || newEnd < _storedMark;
         if (isAbove)

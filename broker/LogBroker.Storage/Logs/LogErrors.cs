@@ -36,11 +36,11 @@ internal static class LogErrors
     public static BrokerError DiskFull(string directory) =>
         new(ErrorCode.DiskFull, $"the disk of {directory} has no free space beyond the headroom; nothing was written");
 
-    public static BrokerError NotErased(string directory) => new(
+    public static BrokerError RollbackFailed(string directory) => new(
         ErrorCode.OutcomeUnknown,
         $"the disk of {directory} is too full to roll back the partly written batch: it may or may not survive a crash");
 
-    public static BrokerError NotOpened(DiskException cause) =>
+    public static BrokerError SegmentOpenFailed(DiskException cause) =>
         new(ErrorCode.Busy, $"the process is at a limit of the system, the segment cannot be opened: {cause.Message}");
 
     public static BrokerError OutOfResources(DiskException cause) =>

@@ -43,7 +43,7 @@ internal sealed class LogFlush(PublishedLog log)
         bool isDirectoryUnsynced = false;
         foreach (Segment segment in map.Segments)
         {
-            isDirectoryUnsynced |= segment.TryClearNameUnsynced();
+            isDirectoryUnsynced |= segment.TryClearDirectoryUnsynced();
         }
 
         if (isDirectoryUnsynced)
@@ -99,7 +99,7 @@ internal sealed class LogFlush(PublishedLog log)
             // Nothing was synced: the directory could not even be opened.
             foreach (Segment segment in map.Segments)
             {
-                segment.MarkNameUnsynced();
+                segment.MarkDirectoryUnsynced();
             }
 
             throw;

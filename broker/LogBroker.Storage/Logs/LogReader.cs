@@ -180,7 +180,7 @@ internal sealed class LogReader(PublishedLog log, LogIndexes indexes)
         }
         catch (DiskBusyException e)
         {
-            return LogErrors.NotOpened(e);
+            return LogErrors.SegmentOpenFailed(e);
         }
         finally
         {

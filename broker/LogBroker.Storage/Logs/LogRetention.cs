@@ -32,10 +32,10 @@ internal sealed class LogRetention(PublishedLog log, SegmentRoller roller, LogFl
             BackUpLogStart(start);
             log.Publish(log.Bounds.With(start: start.Position));
         });
-        _ = RemoveDeleted();
+        _ = DeleteSegmentsBeforeLogStart();
     }
 
-    public bool RemoveDeleted()
+    public bool DeleteSegmentsBeforeLogStart()
     {
         log.RequireUsable();
         Offset start = log.Bounds.LogStart;
@@ -67,7 +67,7 @@ internal sealed class LogRetention(PublishedLog log, SegmentRoller roller, LogFl
     public Offset RetentionStart(long nowMs)
     {
         log.RequireUsable();
-        if (log.Damage is not null || log.Map.Tail is null || !log.Config.IsDeleted)
+        if (log.Damage is not null || log.Map.Tail is null || !log.Config.HasDeletePolicy)
         {
             return log.Bounds.LogStart;
         }
@@ -81,7 +81,7 @@ internal sealed class LogRetention(PublishedLog log, SegmentRoller roller, LogFl
         {
             Segment segment = map.Segments[dropCount];
             bool isBeyondSize = log.Config.RetentionBytes >= 0 && totalBytes - segment.Bytes >= log.Config.RetentionBytes;
-            if (segment.Next > limit || !(isBeyondSize || segment.HasExpired(log.Config.RetentionMs, nowMs)))
+            if (segment.NextOffset > limit || !(isBeyondSize || segment.HasExpired(log.Config.RetentionMs, nowMs)))
             {
                 break;
             }
@@ -128,7 +128,7 @@ internal sealed class LogRetention(PublishedLog log, SegmentRoller roller, LogFl
 
         Offset first = old.Segments[dropCount].Base;
         log.Publish(log.Epochs.StartingWith(log.Epochs.RepeatedMarkerAt(first)));
-        log.Publish(old.From(dropCount));
+        log.Publish(old.DropFirst(dropCount));
         for (int i = 0; i < dropCount; i++)
         {
             log.Delete(old.Segments[i]);

@@ -48,13 +48,13 @@ internal sealed class LogTruncator(
                 LogEpochs epochs = log.Epochs.TruncateTo(newEnd);
                 var batch = new StateBatch();
                 compacted.TruncateTo(newEnd.Offset, batch);
-                checkpoint.Lower(batch, newEnd, epochs, target.Base, position);
+                checkpoint.StoreBeforeTruncation(batch, newEnd, epochs, target.Base, position);
                 int kept = log.Map.Segments.IndexOf(target);
                 RemoveAfter(kept);
                 Segment shortened = TruncateFile(target, position);
                 log.Publish(epochs);
                 indexes.Cursors.Clear();
-                log.Publish(log.Map.Upto(kept).Add(shortened));
+                log.Publish(log.Map.TakeFirst(kept).Add(shortened));
                 LogPosition durable = bounds.Durable < newEnd ? bounds.Durable : newEnd;
                 if (flush.LastMark.Position > newEnd)
                 {
@@ -192,7 +192,7 @@ internal sealed class LogTruncator(
         string path = old.Path;
         bool isHeld = old.TryHold();
         Invariant.Require(isHeld);
-        bool hasNoReaders = !old.Retire() && old.IsHeldOnce;
+        bool hasNoReaders = !old.Retire() && old.HasSingleHolder;
         SegmentFile file;
         if (hasNoReaders)
         {
@@ -216,7 +216,7 @@ internal sealed class LogTruncator(
             LastAppendMs = old.LastAppendMs,
         };
         Reindex(segment, position);
-        if (segment.Next == segment.Base)
+        if (segment.NextOffset == segment.Base)
         {
             segment.FirstAppendMs = segment.LastAppendMs = -1;
         }
@@ -280,7 +280,7 @@ internal sealed class LogTruncator(
                 segment.Index.Add(batch, scanner.Position, log.Config.IndexIntervalBytes);
             }
 
-            segment.Recovered(scanner.NextPosition, batch.NextOffset, !batch.IsEpochRow);
+            segment.OnRecovered(scanner.NextPosition, batch.NextOffset, !batch.IsEpochRow);
         }
     }
 }

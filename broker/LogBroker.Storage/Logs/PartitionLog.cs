@@ -283,7 +283,7 @@ public sealed class PartitionLog : IDisposable
 
     /// <summary>
     /// Advances the log start (R26), at most to what is both committed and durable. The new start is durable before files are deleted, as
-    /// <see cref="RemoveDeleted"/> does. A lower offset changes nothing.
+    /// <see cref="DeleteSegmentsBeforeLogStart"/> does. A lower offset changes nothing.
     /// </summary>
     public void AdvanceLogStart(Offset offset) => _retention.Advance(offset);
 
@@ -292,7 +292,7 @@ public sealed class PartitionLog : IDisposable
     /// slice, a flush or a full disk is deleted by a later call.
     /// </summary>
     /// <returns>True when a file was deleted.</returns>
-    public bool RemoveDeleted() => _retention.RemoveDeleted();
+    public bool DeleteSegmentsBeforeLogStart() => _retention.DeleteSegmentsBeforeLogStart();
 
     /// <summary>Deletes the oldest segments by retention.bytes and retention.ms: see <see cref="RetentionStart"/>.</summary>
     /// <param name="nowMs">The broker's clock.</param>

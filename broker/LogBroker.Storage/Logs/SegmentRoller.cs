@@ -16,7 +16,7 @@ internal sealed class SegmentRoller(PublishedLog log, TailWriter tailWriter, Log
             SyncFirstSegmentName();
         }
 
-        Segment created = Begin();
+        Segment created = StartSegment();
         if (!previous.IsClosed)
         {
             log.RunOrExit("closing of a segment", previous.Close);
@@ -27,12 +27,12 @@ internal sealed class SegmentRoller(PublishedLog log, TailWriter tailWriter, Log
     }
 
     /// <summary>Creates the file for the end of the log, with its repeated epoch marker unless the base is 0.</summary>
-    public Segment Begin()
+    public Segment StartSegment()
     {
-        Offset baseOffset = log.Map.Tail is { } tail ? tail.Next : log.Bounds.End;
+        Offset baseOffset = log.Map.Tail is { } tail ? tail.NextOffset : log.Bounds.End;
         EpochRow[] markers = baseOffset > Offset.Zero ? [new(log.Epochs.Last, baseOffset) { Lists = log.Epochs.LastVoters }] : [];
         Segment segment = CreateSegment(SegmentName.PathOf(log.Directory, baseOffset, SegmentName.Log), baseOffset, markers);
-        segment.MarkNameUnsynced();
+        segment.MarkDirectoryUnsynced();
         checkpoint.OnSegmentsChanged();
         log.Publish(log.Map.Add(segment));
         return segment;
@@ -45,7 +45,7 @@ internal sealed class SegmentRoller(PublishedLog log, TailWriter tailWriter, Log
     public bool TryRollIdle()
     {
         Segment tail = log.Map.Tail!;
-        if (tail.IsClosed || tail.Next == tail.Base || !tailWriter.TryEraseLeftover())
+        if (tail.IsClosed || tail.NextOffset == tail.Base || !tailWriter.TryEraseLeftover())
         {
             return false;
         }
@@ -58,7 +58,7 @@ internal sealed class SegmentRoller(PublishedLog log, TailWriter tailWriter, Log
             }
 
             Segment created = Roll();
-            log.PublishAppended(created, created.Next);
+            log.PublishAppended(created, created.NextOffset);
             return true;
         }
         catch (DiskException e) when (e is DiskFullException or DiskBusyException)
@@ -76,7 +76,7 @@ internal sealed class SegmentRoller(PublishedLog log, TailWriter tailWriter, Log
         TopicConfig config = log.Config;
         bool isOld = tail.FirstAppendMs >= 0 && nowMs - tail.FirstAppendMs >= config.RollMsMax
             && (tail.EndsWithRecord || config.IsCompacted); // a roll after markers syncs, which pays off only for compaction
-        if (isOld || (config.IsDeleted && tail.HasExpired(config.RetentionMs, nowMs)))
+        if (isOld || (config.HasDeletePolicy && tail.HasExpired(config.RetentionMs, nowMs)))
         {
             _ = TryRollIdle();
         }
@@ -101,7 +101,7 @@ internal sealed class SegmentRoller(PublishedLog log, TailWriter tailWriter, Log
 
             try
             {
-                Offset next = previous.Next;
+                Offset next = previous.NextOffset;
                 EpochRow[] markers = [.. log.Epochs.Markers.Where(r => r.Start == next)];
                 Segment created = CreateAtomically(next, [log.Epochs.RepeatedMarkerAt(next), .. markers]);
                 log.RunOrExit(
@@ -169,7 +169,7 @@ internal sealed class SegmentRoller(PublishedLog log, TailWriter tailWriter, Log
                 log.Env.Disk.DeleteFile(temporary);
                 log.Env.Disk.DeleteFile(path);
             });
-            log.Map.Tail!.MarkNameUnsynced(); // the next flush makes that durable before it syncs data
+            log.Map.Tail!.MarkDirectoryUnsynced(); // the next flush makes that durable before it syncs data
             throw;
         }
         catch (DiskFailedException e)
@@ -198,7 +198,7 @@ internal sealed class SegmentRoller(PublishedLog log, TailWriter tailWriter, Log
                 }
 
                 file.Write(0, bytes);
-                segment.Appended(bytes.Length, baseOffset);
+                segment.OnAppended(bytes.Length, baseOffset);
             }
 
             return segment;

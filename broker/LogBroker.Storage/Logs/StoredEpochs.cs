@@ -22,7 +22,7 @@ internal static class StoredEpochs
     /// </summary>
     public static LogEpochs? Load(IStateStore state, PartitionId partition)
     {
-        byte[]? value = state.Get(StateKey.Of(partition, StateKind.EpochRows));
+        byte[]? value = state.Get(StateKey.Of(partition, StateKind.EpochMarkers));
         if (value is not [WithoutVoters or WithVoters, ..] || (value.Length - 1) % MarkerBytes != 0)
         {
             return null;
@@ -59,7 +59,7 @@ internal static class StoredEpochs
             BinaryPrimitives.WriteInt64BigEndian(at[4..], epochs.Markers[i].Start.Value);
         }
 
-        batch.Put(StateKey.Of(partition, StateKind.EpochRows), value);
+        batch.Put(StateKey.Of(partition, StateKind.EpochMarkers), value);
         if (epochs.LastVoters is not null)
         {
             batch.Put(StateKey.Of(partition, StateKind.VoterLists), EncodeChanges(epochs));

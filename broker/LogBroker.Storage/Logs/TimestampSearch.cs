@@ -72,7 +72,8 @@ internal sealed class TimestampSearch(PublishedLog log, LogIndexes indexes)
         limit = Offset.Min(limit, bounds.HighWatermark);
         foreach (Segment segment in log.Map.Segments)
         {
-            bool mayContainMatch = segment.Index.MaxTimestampMs >= timestampMs && segment.Next > bounds.LogStart && segment.Base < limit;
+            bool mayContainMatch =
+                segment.Index.MaxTimestampMs >= timestampMs && segment.NextOffset > bounds.LogStart && segment.Base < limit;
             if (!mayContainMatch)
             {
                 continue;
@@ -112,7 +113,7 @@ internal sealed class TimestampSearch(PublishedLog log, LogIndexes indexes)
             }
             catch (DiskBusyException e)
             {
-                return LogErrors.NotOpened(e);
+                return LogErrors.SegmentOpenFailed(e);
             }
             finally
             {
@@ -124,7 +125,7 @@ internal sealed class TimestampSearch(PublishedLog log, LogIndexes indexes)
     }
 
     /// <summary>True for a segment entirely before the log start; other released segments were truncated or compacted.</summary>
-    private bool IsDeleted(Segment segment) => segment.Next <= log.Bounds.LogStart;
+    private bool IsDeleted(Segment segment) => segment.NextOffset <= log.Bounds.LogStart;
 
     private TimestampHit? FindIn(Segment segment, long timestampMs, Offset start, Offset limit)
     {

@@ -95,7 +95,7 @@ public sealed record TopicConfig
     public bool IsCompacted => (Cleanup & TopicCleanup.Compact) != 0;
 
     /// <summary>True when old segments are deleted.</summary>
-    public bool IsDeleted => (Cleanup & TopicCleanup.Delete) != 0;
+    public bool HasDeletePolicy => (Cleanup & TopicCleanup.Delete) != 0;
 
     /// <summary>Age of a segment at which it is rolled: segment.ms, or less when its records must be compacted earlier.</summary>
     public long RollMsMax => IsCompacted ? Math.Min(SegmentAgeMsMax, Math.Max(1, CompactionLagMsMax)) : SegmentAgeMsMax;
@@ -131,5 +131,5 @@ public sealed record TopicConfig
     /// The original text of settings that no property reflects, by key: Kafka's keys that have no effect, values beyond a broker limit, and
     /// values in another spelling.
     /// </summary>
-    public ImmutableSortedDictionary<string, string> Kept { get; init; } = ImmutableSortedDictionary<string, string>.Empty;
+    public ImmutableSortedDictionary<string, string> VerbatimSettings { get; init; } = ImmutableSortedDictionary<string, string>.Empty;
 }

@@ -49,7 +49,7 @@ public sealed class PortableDisk : IDisk
             return
             [
                 .. new DirectoryInfo(SystemPath(directory)).EnumerateFileSystemInfos()
-                    .Where(entry => !WindowsNames.IsAside(entry.Name))
+                    .Where(entry => !WindowsNames.IsMovedAside(entry.Name))
                     .Select(entry => new DiskEntry(entry.Name, entry is DirectoryInfo))
                     .OrderBy(entry => entry.Name, StringComparer.Ordinal),
             ];
@@ -160,7 +160,7 @@ public sealed class PortableDisk : IDisk
         }
     }
 
-    private static string SystemPath(string path) => OperatingSystem.IsWindows() ? WindowsNames.Literal(path) : path;
+    private static string SystemPath(string path) => OperatingSystem.IsWindows() ? WindowsNames.ToExtendedLengthPath(path) : path;
 
     private static void Change(string operation, string path, Action<string> change) => Change(operation, path, at =>
     {

@@ -18,7 +18,7 @@ internal sealed class WindowsNames(Action<string, string> move)
     private const int WaitMsMax = 1024;
 
     /// <summary>True for the name of a file that was moved aside.</summary>
-    public static bool IsAside(string name) =>
+    public static bool IsMovedAside(string name) =>
         name.Length > PrefixChars && name[0] == '.' && name[PrefixChars - 1] == '.'
         && Guid.TryParseExact(name.AsSpan(1, PrefixChars - 2), "N", out _)
         && Path.GetExtension(name) is ReplacedSuffix or DeletedSuffix;
@@ -27,7 +27,7 @@ internal sealed class WindowsNames(Action<string, string> move)
     /// Adds the prefix that makes Windows take a full path literally, because a topic may be named like a device (<c>con.orders</c>,
     /// <c>aux.1</c>), and the path may be longer than 260 characters. Other paths stay as they are.
     /// </summary>
-    public static string Literal(string path)
+    public static string ToExtendedLengthPath(string path)
     {
         string[] names = path.Split(['/', '\\'], StringSplitOptions.RemoveEmptyEntries);
         return path is [_, ':', '/' or '\\', _, ..] && !names.Any(name => name is "." or "..") ? @"\\?\" + string.Join('\\', names) : path;
@@ -63,7 +63,7 @@ internal sealed class WindowsNames(Action<string, string> move)
     public void Repair(string directory)
     {
         var everywhere = new EnumerationOptions { RecurseSubdirectories = true, AttributesToSkip = FileAttributes.ReparsePoint };
-        foreach (string aside in Directory.GetFiles(directory, ".*", everywhere).Where(path => IsAside(Path.GetFileName(path))))
+        foreach (string aside in Directory.GetFiles(directory, ".*", everywhere).Where(path => IsMovedAside(Path.GetFileName(path))))
         {
             string original = Path.Join(Path.GetDirectoryName(aside), Path.GetFileNameWithoutExtension(aside)[PrefixChars..]);
             if (aside.EndsWith(ReplacedSuffix, StringComparison.Ordinal) && !File.Exists(original))
@@ -132,7 +132,7 @@ internal sealed class WindowsNames(Action<string, string> move)
     private void MoveEntries(string from, string to)
     {
         Directory.CreateDirectory(to);
-        foreach (string entry in Directory.GetFileSystemEntries(from).Where(path => !IsAside(Path.GetFileName(path))))
+        foreach (string entry in Directory.GetFileSystemEntries(from).Where(path => !IsMovedAside(Path.GetFileName(path))))
         {
             Rename(entry, Path.Join(to, Path.GetFileName(entry)));
         }

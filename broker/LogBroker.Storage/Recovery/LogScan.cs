@@ -24,7 +24,7 @@ internal sealed class LogScan(RecoveringLog log, TailTruncation truncation, LogO
         for (int i = first; i < bases.Count; i++)
         {
             Segment segment = log.OpenSegment(bases[i]);
-            segment.MarkNameUnsynced();
+            segment.MarkDirectoryUnsynced();
             log.Segments.Add(segment);
             if (i == 0)
             {
@@ -65,7 +65,7 @@ internal sealed class LogScan(RecoveringLog log, TailTruncation truncation, LogO
                 break;
             }
 
-            segment.Recovered(scanner.NextPosition, log.End, endsWithRecord: !batch.IsEpochRow);
+            segment.OnRecovered(scanner.NextPosition, log.End, endsWithRecord: !batch.IsEpochRow);
             records = batch.IsEpochRow ? records : (scanner.NextPosition, log.Epochs);
             CheckAgainstCheckpoint(segment, scanner.NextPosition);
             ReportProgress(segment, scanner.NextPosition, at, bases.Count);
@@ -113,7 +113,7 @@ internal sealed class LogScan(RecoveringLog log, TailTruncation truncation, LogO
     private void EndAfterRecords(Segment segment, long recordsEnd, LogEpochs epochs)
     {
         log.Epochs = epochs;
-        segment.Recovered(recordsEnd, log.End, endsWithRecord: true);
+        segment.OnRecovered(recordsEnd, log.End, endsWithRecord: true);
         segment.SetFileBytes(recordsEnd);
         segment.File.Sync();
     }
@@ -254,7 +254,7 @@ internal sealed class LogScan(RecoveringLog log, TailTruncation truncation, LogO
 
     private void RestoreAppendTimes(Segment segment)
     {
-        if (segment.Next == segment.Base)
+        if (segment.NextOffset == segment.Base)
         {
             return;
         }

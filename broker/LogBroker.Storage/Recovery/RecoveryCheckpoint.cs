@@ -74,11 +74,11 @@ internal sealed record RecoveryCheckpoint(LogPosition Position, Offset FileBase,
     /// <summary>Deletes the checkpoint: recovery will then scan all files.</summary>
     public static void Clear(StateBatch batch, PartitionId partition) => batch
         .Delete(StateKey.Of(partition, StateKind.Checkpoint))
-        .Delete(StateKey.Of(partition, StateKind.EpochRows))
+        .Delete(StateKey.Of(partition, StateKind.EpochMarkers))
         .Delete(StateKey.Of(partition, StateKind.VoterLists))
         .Delete(StateKey.Of(partition, StateKind.Segments))
         .Delete(StateKey.Of(partition, StateKind.CleanedUpto))
-        .Delete(StateKey.Of(partition, StateKind.TombstonesEnd))
+        .Delete(StateKey.Of(partition, StateKind.TombstonesExpiry))
         .Delete(StateKey.Of(partition, StateKind.AppendTimes));
 
     /// <summary>Up to which offset the log is known to be compacted. 0 when that is unknown, which costs one more compaction.</summary>
@@ -98,18 +98,18 @@ internal sealed record RecoveryCheckpoint(LogPosition Position, Offset FileBase,
     /// When the last tombstone before an offset expires, in milliseconds since 1970-01-01, 0 without one; null when that is not known.
     /// The time is valid only while the log is compacted up to exactly the returned offset.
     /// </summary>
-    public static (Offset CleanedUpto, long EndMs)? LoadTombstonesEnd(IStateStore state, PartitionId partition) =>
-        state.Get(StateKey.Of(partition, StateKind.TombstonesEnd)) is { Length: 1 + 8 + 8 } value && value[0] == Version
+    public static (Offset CleanedUpto, long EndMs)? LoadTombstonesExpiry(IStateStore state, PartitionId partition) =>
+        state.Get(StateKey.Of(partition, StateKind.TombstonesExpiry)) is { Length: 1 + 8 + 8 } value && value[0] == Version
             ? (new Offset(ReadInt64(value, 1)), ReadInt64(value, 9))
             : null;
 
-    public static void StoreTombstonesEnd(StateBatch batch, PartitionId partition, Offset cleanedUpto, long endMs)
+    public static void StoreTombstonesExpiry(StateBatch batch, PartitionId partition, Offset cleanedUpto, long endMs)
     {
         var value = new byte[1 + 8 + 8];
         value[0] = Version;
         BinaryPrimitives.WriteInt64BigEndian(value.AsSpan(1), cleanedUpto.Value);
         BinaryPrimitives.WriteInt64BigEndian(value.AsSpan(9), endMs);
-        batch.Put(StateKey.Of(partition, StateKind.TombstonesEnd), value);
+        batch.Put(StateKey.Of(partition, StateKind.TombstonesExpiry), value);
     }
 
     /// <summary>The offset after the newest record that superseded others in a compaction; 0 when none did.</summary>

@@ -68,7 +68,7 @@ internal sealed class TrustedSegments(RecoveringLog log)
             return false;
         }
 
-        segment.Recovered(info.Bytes, bases[at + 1], endsWithRecord: true);
+        segment.OnRecovered(info.Bytes, bases[at + 1], endsWithRecord: true);
         segment.FirstAppendMs = info.FirstAppendMs;
         segment.LastAppendMs = info.LastAppendMs;
         segment.Index.MarkClosed(info.MaxTimestampMs);
@@ -95,7 +95,7 @@ internal sealed class TrustedSegments(RecoveringLog log)
         log.Epochs = checkpoint.Epochs;
         log.End = checkpoint.Position.Offset;
         bool endsWithRecord = log.End > checkpoint.FileBase && log.Epochs.Markers[^1].Start < log.End;
-        segment.Recovered(info.Bytes, log.End, endsWithRecord);
+        segment.OnRecovered(info.Bytes, log.End, endsWithRecord);
         segment.FirstAppendMs = info.FirstAppendMs;
         segment.LastAppendMs = info.LastAppendMs;
         log.Segments.Add(segment);

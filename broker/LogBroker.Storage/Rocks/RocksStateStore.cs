@@ -110,7 +110,7 @@ public sealed class RocksStateStore : IStateStore
         }
         catch (RocksDbException e)
         {
-            throw _open.Store.Failed("read", e);
+            throw _open.Store.ToDiskException("read", e);
         }
         finally
         {
@@ -186,7 +186,7 @@ public sealed class RocksStateStore : IStateStore
     {
         public static OpenState In(string directory)
         {
-            ulong logBytesMax = StateSpace.Require(directory);
+            ulong logBytesMax = StateSpace.EnsureSpaceToOpen(directory);
             SyncedMark.Content? expected = SyncedMark.Load(directory);
             if (expected is { } files && SyncedMark.CheckManifest(directory, files) is { } fault)
             {

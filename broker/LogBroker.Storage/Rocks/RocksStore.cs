@@ -55,7 +55,7 @@ internal sealed class RocksStore : IDisposable
         }
         catch (RocksDbException e)
         {
-            throw Failed("read", e);
+            throw ToDiskException("read", e);
         }
     }
 
@@ -89,7 +89,7 @@ internal sealed class RocksStore : IDisposable
         }
         catch (RocksDbException e)
         {
-            throw Failed("write", e);
+            throw ToDiskException("write", e);
         }
     }
 
@@ -123,12 +123,12 @@ internal sealed class RocksStore : IDisposable
         }
         catch (RocksDbException e)
         {
-            throw Failed("read", e);
+            throw ToDiskException("read", e);
         }
     }
 
     /// <summary>Maps a failure to an exception. Damage is recorded for the next open.</summary>
-    public DiskException Failed(string operation, RocksDbException e)
+    public DiskException ToDiskException(string operation, RocksDbException e)
     {
         if (e.IsCorruption())
         {

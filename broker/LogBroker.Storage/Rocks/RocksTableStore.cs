@@ -29,7 +29,7 @@ public sealed class RocksTableStore : ITableStore
         }
         catch (RocksDbException e)
         {
-            throw _store.Failed("read", e);
+            throw _store.ToDiskException("read", e);
         }
     }
 
@@ -48,7 +48,7 @@ public sealed class RocksTableStore : ITableStore
         }
         catch (RocksDbException e)
         {
-            throw _store.Failed("write", e);
+            throw _store.ToDiskException("write", e);
         }
     }
 
@@ -78,7 +78,7 @@ public sealed class RocksTableStore : ITableStore
         }
         catch (RocksDbException e)
         {
-            throw _store.Failed("read", e);
+            throw _store.ToDiskException("read", e);
         }
     }
 

@@ -70,7 +70,7 @@ internal sealed class Segment
     public long Bytes => Volatile.Read(ref _bytes);
 
     /// <summary>Offset after the last record.</summary>
-    public Offset Next => new(Volatile.Read(ref _next));
+    public Offset NextOffset => new(Volatile.Read(ref _next));
 
     /// <summary>Length of the file, including the unwritten tail. Exact only for the owner.</summary>
     public long FileBytes { get; private set; }
@@ -95,7 +95,7 @@ internal sealed class Segment
     public bool IsDirty => Volatile.Read(ref _dirty) != 0 || Volatile.Read(ref _nameUnsynced) != 0;
 
     /// <summary>Publishes that bytes were appended.</summary>
-    public void Appended(long bytes, Offset next)
+    public void OnAppended(long bytes, Offset next)
     {
         _recent.OnAppend(_bytes, Env.Time);
         Volatile.Write(ref _dirty, 1);
@@ -104,18 +104,18 @@ internal sealed class Segment
     }
 
     /// <summary>Sets the state that recovery found.</summary>
-    public void Recovered(long bytes, Offset next, bool endsWithRecord)
+    public void OnRecovered(long bytes, Offset next, bool endsWithRecord)
     {
         Volatile.Write(ref _next, next.Value);
         Volatile.Write(ref _bytes, bytes);
         EndsWithRecord = endsWithRecord;
     }
 
-    public void MarkNameUnsynced() => Volatile.Write(ref _nameUnsynced, 1);
+    public void MarkDirectoryUnsynced() => Volatile.Write(ref _nameUnsynced, 1);
 
     public void MarkDirty() => Volatile.Write(ref _dirty, 1);
 
-    public bool TryClearNameUnsynced() => Interlocked.Exchange(ref _nameUnsynced, 0) != 0;
+    public bool TryClearDirectoryUnsynced() => Interlocked.Exchange(ref _nameUnsynced, 0) != 0;
 
     public bool TryClearDirty() => Interlocked.Exchange(ref _dirty, 0) != 0;
 
@@ -167,7 +167,7 @@ internal sealed class Segment
         Index.Close(Env.Disk);
         IsClosed = true;
         MarkDirty();
-        MarkNameUnsynced();
+        MarkDirectoryUnsynced();
     }
 
     /// <summary>
@@ -298,7 +298,7 @@ internal sealed class Segment
     }
 
     /// <summary>True when only the caller's hold is left.</summary>
-    public bool IsHeldOnce
+    public bool HasSingleHolder
     {
         get
         {
@@ -356,7 +356,7 @@ internal sealed class Segment
         Volatile.Write(ref _readAheadEnd, end);
         if (from < end && !(_file.IsInMemory(from, 1) is true && _file.IsInMemory(end - 1, 1) is true))
         {
-            _file.WillNeed(from, end - from);
+            _file.Prefetch(from, end - from);
         }
     }
 

@@ -56,7 +56,7 @@ internal sealed class SegmentMap(ImmutableArray<Segment> segments)
     }
 
     /// <summary>True when it contains exactly these segment instances, consecutively.</summary>
-    public bool Holds(ImmutableArray<Segment> neighbours)
+    public bool ContainsConsecutive(ImmutableArray<Segment> neighbours)
     {
         int at = Segments.IndexOf(neighbours[0]);
         return at >= 0 && at + neighbours.Length <= Segments.Length
@@ -66,14 +66,15 @@ internal sealed class SegmentMap(ImmutableArray<Segment> segments)
     /// <summary>Replaces adjacent segments with one.</summary>
     public SegmentMap Replace(ImmutableArray<Segment> neighbours, Segment segment)
     {
-        Invariant.Require(Holds(neighbours) && segment.Base == neighbours[0].Base && segment.Next == neighbours[^1].Next);
+        Invariant.Require(
+            ContainsConsecutive(neighbours) && segment.Base == neighbours[0].Base && segment.NextOffset == neighbours[^1].NextOffset);
         int at = Segments.IndexOf(neighbours[0]);
         return new SegmentMap(Segments.RemoveRange(at, neighbours.Length).Insert(at, segment));
     }
 
     /// <summary>Drops the first segments.</summary>
-    public SegmentMap From(int first) => new(Segments.RemoveRange(0, first));
+    public SegmentMap DropFirst(int first) => new(Segments.RemoveRange(0, first));
 
     /// <summary>Keeps only the first segments.</summary>
-    public SegmentMap Upto(int count) => new(Segments.RemoveRange(count, Segments.Length - count));
+    public SegmentMap TakeFirst(int count) => new(Segments.RemoveRange(count, Segments.Length - count));
 }

@@ -67,7 +67,7 @@ public enum StateKind : byte
     Checkpoint = (byte)'c',
 
     /// <summary>Epoch markers up to the checkpoint. Written by the log, in one batch with it.</summary>
-    EpochRows = (byte)'e',
+    EpochMarkers = (byte)'e',
 
     /// <summary>Voter sets of the stored epoch markers, where they have any. Written by the log, in one batch with them.</summary>
     VoterLists = (byte)'v',
@@ -82,7 +82,7 @@ public enum StateKind : byte
     TombstonesDropped = (byte)'t',
 
     /// <summary>When the compacted part's last tombstone expires, a hint. Written by the log, with that part's end offset.</summary>
-    TombstonesEnd = (byte)'x',
+    TombstonesExpiry = (byte)'x',
 
     /// <summary>The offset after the newest record that superseded others. Written by the log, synced before they are removed.</summary>
     SupersededUpto = (byte)'u',

@@ -4,9 +4,9 @@ namespace LogBroker.Storage;
 
 /// <summary>Where a log ends, read offline from its last segment, which is self-contained (R9 in docs/internals/replication.md).</summary>
 /// <param name="End">The position after the last intact entry.</param>
-/// <param name="Lists">The voter sets of its last epoch marker, if that has any.</param>
+/// <param name="VoterSets">The voter sets of its last epoch marker, if that has any.</param>
 /// <param name="LastTimestampMs">The largest timestamp of the segment's last batch of records, or -1.</param>
-public sealed record LogTail(LogPosition End, VoterLists? Lists, long LastTimestampMs)
+public sealed record LogTail(LogPosition End, VoterLists? VoterSets, long LastTimestampMs)
 {
     /// <summary>Reads the directory of a partition; changes nothing.</summary>
     public static LogTail Read(IDisk disk, string partition)
@@ -20,7 +20,7 @@ public sealed record LogTail(LogPosition End, VoterLists? Lists, long LastTimest
             {
                 RecordBatch batch = scanner.Current;
                 tail = batch.IsEpochRow && EpochRow.TryRead(batch.Bytes, out EpochRow marker) == BatchFault.None
-                    ? tail with { End = marker.Position, Lists = marker.Lists }
+                    ? tail with { End = marker.Position, VoterSets = marker.Lists }
                     : tail with { End = new LogPosition(batch.LeaderEpoch, batch.NextOffset), LastTimestampMs = batch.MaxTimestampMs };
             }
         }

@@ -52,7 +52,7 @@ internal sealed class ReplicaTable(PartitionReplica replica, TableHost host) : I
         }
 
         ReplicaView view = replica.View;
-        BrokerError? error = replica.Context.RefusalOfRead(view, Epoch.None, allowsFollower);
+        BrokerError? error = replica.Context.CheckReadable(view, Epoch.None, allowsFollower);
         if (error is not null || view.Leader == replica.Self.Id || replica.Lag.HasReachedEnd)
         {
             return error;

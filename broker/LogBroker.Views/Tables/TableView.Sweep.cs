@@ -33,7 +33,7 @@ internal sealed partial class TableView
         }
     }
 
-    private bool IsSweepDue => Entries > 0 && replica.Self.RunningMs >= Volatile.Read(ref _sweepDueMs)
+    private bool IsSweepDue => Entries > 0 && replica.Self.MonotonicMs >= Volatile.Read(ref _sweepDueMs)
         && (replica.Topic.Config.TableTtlMs >= 0 || replica.Log.Bounds.LogStart > _sweptFrom);
 
     /// <summary>Sweeps the next page. Returns true if there are more pages.</summary>
@@ -89,7 +89,7 @@ internal sealed partial class TableView
         }
 
         _sweptFrom = replica.Log.Bounds.LogStart;
-        _sweepBeganMs = replica.Self.RunningMs;
+        _sweepBeganMs = replica.Self.MonotonicMs;
         _sweepAfter = [];
         return true;
     }
@@ -97,8 +97,8 @@ internal sealed partial class TableView
     private void EndSweep()
     {
         _sweepAfter = null;
-        long tookMs = replica.Self.RunningMs - _sweepBeganMs;
-        Volatile.Write(ref _sweepDueMs, replica.Self.RunningMs + Math.Max(SweepPauseMsMin, tookMs * SweepPauseFactor));
+        long tookMs = replica.Self.MonotonicMs - _sweepBeganMs;
+        Volatile.Write(ref _sweepDueMs, replica.Self.MonotonicMs + Math.Max(SweepPauseMsMin, tookMs * SweepPauseFactor));
     }
 
     /// <summary>True if this TTL makes swept records visible again, so that the view must be rebuilt from the log.</summary>

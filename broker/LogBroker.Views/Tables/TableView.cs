@@ -60,7 +60,7 @@ internal sealed partial class TableView(PartitionReplica replica, TableHost host
             Offset applied = Offset.Max(Applied, Offset.Zero);
             long sinceMs = Volatile.Read(ref _behindSinceMs);
             Offset end = StableEnd;
-            long behindMs = applied >= end ? 0 : Math.Max(1, sinceMs == 0 ? 1 : replica.Self.RunningMs - sinceMs);
+            long behindMs = applied >= end ? 0 : Math.Max(1, sinceMs == 0 ? 1 : replica.Self.MonotonicMs - sinceMs);
             return new TableFreshness(applied, end, Math.Max(behindMs, replica.Lag.BehindMs));
         }
     }
@@ -278,7 +278,8 @@ internal sealed partial class TableView(PartitionReplica replica, TableHost host
     }
 
     private DirectoryId CheckpointReplica =>
-        replica.Context.Identity is { MadeFor: not VoterLists.NoChange } identity && identity.Directory != replica.Self.Disk
+        replica.Context.Identity is { ReassignmentId: not VoterLists.NoChange } identity
+            && identity.Directory != replica.Self.ReplicaDirectory
             ? identity.Directory : default;
 
     /// <summary>
@@ -415,7 +416,7 @@ internal sealed partial class TableView(PartitionReplica replica, TableHost host
     {
         if (Applied < StableEnd)
         {
-            Interlocked.CompareExchange(ref _behindSinceMs, Math.Max(1, replica.Self.RunningMs), 0);
+            Interlocked.CompareExchange(ref _behindSinceMs, Math.Max(1, replica.Self.MonotonicMs), 0);
         }
     }
 }

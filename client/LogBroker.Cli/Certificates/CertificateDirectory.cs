@@ -41,7 +41,7 @@ internal sealed class CertificateDirectory(string root)
     /// <summary>
     /// Returns null if the wanted certificate is complete. Otherwise returns the subject to issue, keeping its old hosts.
     /// </summary>
-    public CertificateHolder? MissingOf(CertificateHolder wanted)
+    public CertificateHolder? SubjectToIssue(CertificateHolder wanted)
     {
         if (!HasCertificate(wanted.Name))
         {

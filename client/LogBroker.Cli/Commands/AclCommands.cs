@@ -27,7 +27,7 @@ internal static class AclCommands
     private static CliCommand Add(AccessPermission permission, string description, params (string, string)[] examples)
     {
         var options = new RuleOptions();
-        var command = new CliCommand(RuleOptions.NameOf(permission), description)
+        var command = new CliCommand(RuleOptions.KebabCaseName(permission), description)
         {
             Examples = examples,
             Run = async (context, ct) =>
@@ -36,8 +36,8 @@ internal static class AclCommands
                 Array.ForEach(rules, RequireNoWildcard);
                 await using LogBrokerClient client = await UserCommands.ConnectAsync(context, ct);
                 await client.Access.CreateRulesAsync(rules, ct);
-                UserNames.WarnOf(context, rules[0].Principal[AccessRule.UserPrefix.Length..]);
-                Array.ForEach(rules, rule => TopicChange.DiffLine(context, '+', Describe(rule)));
+                UserNames.WarnIfUnmatchable(context, rules[0].Principal[AccessRule.UserPrefix.Length..]);
+                Array.ForEach(rules, rule => ChangeConfirmation.DiffLine(context, '+', Describe(rule)));
                 return Report(context, rules, $"added {HumanSize.Counted(rules.Length, "rule")}");
             },
         };
@@ -68,7 +68,7 @@ internal static class AclCommands
     private static CliCommand Delete()
     {
         var options = new RuleOptions();
-        var change = new TopicChange();
+        var change = new ChangeConfirmation();
         Option<bool> dryRun = Options.Switch("--dry-run", null, "Show the matching rules without deleting them.");
         Option<bool> all = Options.Switch("--all", null, "Delete every rule; required when no filter is given.");
         var command = new CliCommand("delete", "Delete ACL rules.")
@@ -94,7 +94,7 @@ internal static class AclCommands
                     throw new CliException(ExitCode.NotFound, "no rule matches", "a prefix needs --prefix; see: logbroker acl list");
                 }
 
-                Array.ForEach(found, rule => TopicChange.DiffLine(context, '-', Describe(rule)));
+                Array.ForEach(found, rule => ChangeConfirmation.DiffLine(context, '-', Describe(rule)));
                 if (context.Arguments.GetValue(dryRun))
                 {
                     return Report(context, found, "nothing was deleted (dry run)");
@@ -115,7 +115,8 @@ internal static class AclCommands
         if (rule.Name.EndsWith('*') && (rule.Name != AccessRule.Any || rule.Pattern == AccessPattern.Prefixed))
         {
             throw CliException.Usage(
-                $"--{RuleOptions.NameOf(rule.Resource)} {ShownValue.Of(rule.Name)}: write '*' alone, or use --prefix and leave out the *");
+                $"--{RuleOptions.KebabCaseName(rule.Resource)} {ShownValue.Of(rule.Name)}: "
+                + "write '*' alone, or use --prefix and leave out the *");
         }
     }
 
@@ -140,21 +141,21 @@ internal static class AclCommands
     private static string Describe(AccessRule rule)
     {
         string what = rule.Resource == AccessResource.Cluster ? "the cluster"
-            : rule.Pattern == AccessPattern.Prefixed ? $"{RuleOptions.NameOf(rule.Resource)}s that begin with {rule.Name}"
-            : $"{RuleOptions.NameOf(rule.Resource)} {rule.Name}";
+            : rule.Pattern == AccessPattern.Prefixed ? $"{RuleOptions.KebabCaseName(rule.Resource)}s that begin with {rule.Name}"
+            : $"{RuleOptions.KebabCaseName(rule.Resource)} {rule.Name}";
         string from = rule.Host == AccessRule.Any ? "" : $" from {rule.Host}";
-        return OutputText.Visible(
-            $"{RuleOptions.NameOf(rule.Permission)} {rule.Principal}{from}: {RuleOptions.NameOf(rule.Operation)} on {what}");
+        return OutputText.EscapeControlChars(
+            $"{RuleOptions.KebabCaseName(rule.Permission)} {rule.Principal}{from}: {RuleOptions.KebabCaseName(rule.Operation)} on {what}");
     }
 
     private static OutputRecord RecordOf(AccessRule rule) => new()
     {
         { "principal", rule.Principal },
-        { "permission", RuleOptions.NameOf(rule.Permission) },
-        { "operation", RuleOptions.NameOf(rule.Operation) },
-        { "resource", RuleOptions.NameOf(rule.Resource) },
+        { "permission", RuleOptions.KebabCaseName(rule.Permission) },
+        { "operation", RuleOptions.KebabCaseName(rule.Operation) },
+        { "resource", RuleOptions.KebabCaseName(rule.Resource) },
         { "name", rule.Name },
-        { "pattern", RuleOptions.NameOf(rule.Pattern) },
+        { "pattern", RuleOptions.KebabCaseName(rule.Pattern) },
         { "host", rule.Host },
     };
 }

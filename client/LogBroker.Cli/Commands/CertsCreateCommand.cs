@@ -10,8 +10,9 @@ internal static class CertsCreateCommand
     {
         var options = new CertificateOptions();
         Option<string?> nodes = Options.Text("--nodes", "-n", "ID@HOST,…", "As the broker's --cluster; plain hosts are numbered from 1.");
-        Option<string[]> aliases = Options.Many("--alias", null, "ID@HOST,…", "Additional names or addresses of these nodes.");
-        Option<string[]> clients = Options.Many("--clients", null, "NAME,…", "Users who get a client certificate, in addition to admin.");
+        Option<string[]> aliases = Options.Repeatable("--alias", null, "ID@HOST,…", "Additional names or addresses of these nodes.");
+        Option<string[]> clients =
+            Options.Repeatable("--clients", null, "NAME,…", "Users who get a client certificate, in addition to admin.");
         return new CliCommand("create", "Create a CA, and certificates for nodes, the administrator and clients.")
         {
             Options = { nodes, aliases, clients, options.Out, options.Days },
@@ -34,7 +35,7 @@ internal static class CertsCreateCommand
                 }
 
                 CertificateHolder[] wanted = HoldersOf(cluster, aliasEntries, users);
-                CertificateHolder[] missing = [.. wanted.Select(directory.MissingOf).OfType<CertificateHolder>()];
+                CertificateHolder[] missing = [.. wanted.Select(directory.SubjectToIssue).OfType<CertificateHolder>()];
                 bool isNew = directory.IsNew;
                 options.Issue(context, directory, missing);
                 string verb = isNew ? "made" : "kept";
@@ -87,11 +88,11 @@ internal static class CertsCreateCommand
         }
 
         context.Info(cluster.Length == 1 ? "\nStart the node:" : "\nStart each node on its machine:");
-        string list = ShellCommand.Quoted(string.Join(',', cluster.AsEnumerable()));
+        string list = ShellCommandLine.Quoted(string.Join(',', cluster.AsEnumerable()));
         foreach (NodeEntry node in cluster)
         {
             string nodeFlags = cluster.Length > 1 ? $" --node-id {node.Id} --cluster {list}" : node.Id != 1 ? $" --node-id {node.Id}" : "";
-            string files = ShellCommand.Quoted(directory.PathOf(CertificateHolder.OfNode(node.Id, []).Name));
+            string files = ShellCommandLine.Quoted(directory.PathOf(CertificateHolder.OfNode(node.Id, []).Name));
             context.Info($"  logbrokerd{nodeFlags} --host {node.Host} --tls-dir {files} --super-user {CertificateHolder.Admin}");
         }
 
@@ -101,8 +102,8 @@ internal static class CertsCreateCommand
             context.Info("Nodes on one host also need client ports and data directories of their own.");
         }
 
-        string admin = ShellCommand.Quoted(directory.PathOf(CertificateHolder.Admin));
+        string admin = ShellCommandLine.Quoted(directory.PathOf(CertificateHolder.Admin));
         context.Info("Then, as the administrator:");
-        context.Info($"  logbroker profile set admin -s {ShellCommand.Quoted(string.Join(',', hosts))} --tls-dir {admin}");
+        context.Info($"  logbroker profile set admin -s {ShellCommandLine.Quoted(string.Join(',', hosts))} --tls-dir {admin}");
     }
 }

@@ -24,7 +24,7 @@ internal static class CertsReplaceCommand
             Run = options.InDirectory((context, directory) =>
             {
                 var replacement = new AuthorityReplacement(directory);
-                string then = $"Then run: logbroker certs replace-ca --out {ShellCommand.Quoted(directory.Root)}";
+                string then = $"Then run: logbroker certs replace-ca --out {ShellCommandLine.Quoted(directory.Root)}";
                 switch (context.Arguments.GetRequiredValue(step))
                 {
                     case "prepare":

@@ -94,8 +94,9 @@ internal static class ClusterCommands
             Severity.Warning => "WARNING: ",
             _ => "",
         };
-        string line = $"{(at is null ? "" : at + " ")}{word}{OutputText.Visible(health.Summary)}\n"
-            + string.Concat(ClusterRecords.OpenPorts(view).Select(p => $"open on node {p.NodeId}: {OutputText.Visible(p.Sentence)}\n"));
+        string line = $"{(at is null ? "" : at + " ")}{word}{OutputText.EscapeControlChars(health.Summary)}\n"
+            + string.Concat(
+                ClusterRecords.OpenPorts(view).Select(p => $"open on node {p.NodeId}: {OutputText.EscapeControlChars(p.Sentence)}\n"));
         context.Host.Stdout.Write(System.Text.Encoding.UTF8.GetBytes(line));
     }
 }

@@ -42,7 +42,7 @@ internal static class ClusterLeaderCommands
 
     public static CliCommand Drain()
     {
-        Argument<string> node = NodeNumbers.Argument();
+        Argument<string> node = NodeIdArguments.Argument();
         Option<bool> wait = Options.Switch("--wait", null, "Wait until it leads no partitions, up to --timeout (default 60s).");
         return new CliCommand("drain", "Move all partition leaders off a node, for example before maintenance.")
         {
@@ -57,7 +57,7 @@ internal static class ClusterLeaderCommands
                 + "A partition with one replica keeps its leader, and --wait does not wait for it.",
             Run = async (context, ct) =>
             {
-                int id = NodeNumbers.Parse(context.Arguments.GetRequiredValue(node));
+                int id = NodeIdArguments.Parse(context.Arguments.GetRequiredValue(node));
                 await using LogBrokerClient client = context.CreateClient();
                 await client.Cluster.SetDrainingAsync(id, isDraining: true, ct);
                 int? leads = null;
@@ -81,14 +81,14 @@ internal static class ClusterLeaderCommands
 
     public static CliCommand Undrain()
     {
-        Argument<string> node = NodeNumbers.Argument();
+        Argument<string> node = NodeIdArguments.Argument();
         return new CliCommand("undrain", "Let a drained node lead again.")
         {
             Arguments = { node },
             Examples = [("cluster undrain 2", "leadership moves back to it gradually")],
             Run = async (context, ct) =>
             {
-                int id = NodeNumbers.Parse(context.Arguments.GetRequiredValue(node));
+                int id = NodeIdArguments.Parse(context.Arguments.GetRequiredValue(node));
                 await using LogBrokerClient client = context.CreateClient();
                 await client.Cluster.SetDrainingAsync(id, isDraining: false, ct);
                 context.ReportResult(new OutputRecord { { "nodeId", id }, { "draining", false } }, $"node {id} may lead again");

@@ -28,7 +28,7 @@ internal static class ClusterMoveCommands
                 await using LogBrokerClient client = context.CreateClient();
                 if (context.Arguments.GetValue(watch))
                 {
-                    Options.Refuse(context.Arguments, [wait], "does not go with --watch, which never ends");
+                    Options.RejectIfGiven(context.Arguments, [wait], "does not go with --watch, which never ends");
                     return await WatchAsync(context, client, ct);
                 }
 
@@ -46,7 +46,7 @@ internal static class ClusterMoveCommands
     public static CliCommand Cancel()
     {
         Option<string?> topic = Options.Text("--topic", "-t", "TOPIC", "Only the moves of this topic. Default: all.");
-        Option<string[]> partitions = Options.Many("--partition", "-p", "N", "Only these partitions of --topic: 0, 0,2 or 0-5.");
+        Option<string[]> partitions = Options.Repeatable("--partition", "-p", "N", "Only these partitions of --topic: 0, 0,2 or 0-5.");
         Option<bool> wait = MoveWait.Option("they are rolled back");
         return new CliCommand("cancel-moves", "Cancel reassignments, keeping the partitions on their original nodes.")
         {

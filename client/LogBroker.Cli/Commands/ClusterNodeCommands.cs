@@ -10,7 +10,7 @@ internal static class ClusterNodeCommands
 {
     public static CliCommand Add()
     {
-        Argument<string> node = NodeNumbers.Argument("ID", "The id of the new node.");
+        Argument<string> node = NodeIdArguments.Argument("ID", "The id of the new node.");
         var address = new Argument<string>("address")
         {
             HelpName = "HOST:PORT",
@@ -28,11 +28,11 @@ internal static class ClusterNodeCommands
                 + "Add the node's own settings to the printed command: --data-dir, client addresses and rack.",
             Run = async (context, ct) =>
             {
-                int id = NodeNumbers.Parse(context.Arguments.GetRequiredValue(node));
+                int id = NodeIdArguments.Parse(context.Arguments.GetRequiredValue(node));
                 string peer = context.Arguments.GetRequiredValue(address);
                 await using LogBrokerClient client = context.CreateClient();
                 await client.Cluster.AddNodeAsync(id, peer, ct);
-                string start = await StartCommand.OfAsync(context, client, id, peer, ct);
+                string start = await NodeStartCommandLine.OfAsync(context, client, id, peer, ct);
                 context.ReportResult(
                     new OutputRecord { { "nodeId", id }, { "peerAddress", peer }, { "command", start } },
                     $"node {id} is admitted; start it with an empty --data-dir and its own addresses for clients:");
@@ -48,8 +48,8 @@ internal static class ClusterNodeCommands
 
     public static CliCommand Replace()
     {
-        Argument<string> old = NodeNumbers.Argument("OLD", "The node to remove; it may be down.", "old");
-        Argument<string> replacement = NodeNumbers.Argument("NEW", "The node that takes over its replicas; add it first.", "new");
+        Argument<string> old = NodeIdArguments.Argument("OLD", "The node to remove; it may be down.", "old");
+        Argument<string> replacement = NodeIdArguments.Argument("NEW", "The node that takes over its replicas; add it first.", "new");
         var removal = new Removal();
         return new CliCommand("replace-node", "Move all replicas of a node to another node, then remove the old node.")
         {
@@ -63,8 +63,8 @@ internal static class ClusterNodeCommands
             Details = "The new node copies from the leaders, so the old one need not run. A removed node never rejoins automatically.",
             Run = (context, ct) =>
             {
-                int id = NodeNumbers.Parse(context.Arguments.GetRequiredValue(old));
-                int next = NodeNumbers.Parse(context.Arguments.GetRequiredValue(replacement));
+                int id = NodeIdArguments.Parse(context.Arguments.GetRequiredValue(old));
+                int next = NodeIdArguments.Parse(context.Arguments.GetRequiredValue(replacement));
                 return removal.RunAsync(
                     context,
                     id,
@@ -77,7 +77,7 @@ internal static class ClusterNodeCommands
 
     public static CliCommand Remove()
     {
-        Argument<string> node = NodeNumbers.Argument("ID");
+        Argument<string> node = NodeIdArguments.Argument("ID");
         Option<bool> move = Options.Switch("--move", null, "First spread its replicas over the other nodes.");
         var removal = new Removal();
         return new CliCommand("remove-node", "Remove a node from the cluster permanently.")
@@ -93,7 +93,7 @@ internal static class ClusterNodeCommands
                 + "A removed node never rejoins automatically: it must be added again, and start with an empty data directory.",
             Run = (context, ct) =>
             {
-                int id = NodeNumbers.Parse(context.Arguments.GetRequiredValue(node));
+                int id = NodeIdArguments.Parse(context.Arguments.GetRequiredValue(node));
                 return removal.RunAsync(
                     context,
                     id,
@@ -109,7 +109,7 @@ internal static class ClusterNodeCommands
     {
         public Option<bool> Wait { get; } = MoveWait.Option("the node is removed");
 
-        public TopicChange Change { get; } = new();
+        public ChangeConfirmation Change { get; } = new();
 
         public async Task<ExitCode> RunAsync(
             CommandContext context, int node, string prompt, Func<ClusterAdmin, bool, Task<MovePlan>> change, CancellationToken ct)
@@ -142,11 +142,11 @@ internal static class ClusterNodeCommands
         private static void ShowChange(CommandContext context, int node, MovePlan plan)
         {
             NodeLoad held = plan.Nodes.FirstOrDefault(n => n.NodeId == node)?.Before ?? default;
-            TopicChange.DiffLine(context, '-', $"node {node}: {Load(held.Replicas, held.SizeBytes)}");
+            ChangeConfirmation.DiffLine(context, '-', $"node {node}: {Load(held.Replicas, held.SizeBytes)}");
             foreach (NodeShare other in plan.Nodes.Where(n => n.After.Replicas > n.Before.Replicas))
             {
                 string more = Load(other.After.Replicas - other.Before.Replicas, other.After.SizeBytes - other.Before.SizeBytes);
-                TopicChange.DiffLine(context, '+', $"node {other.NodeId}: {more}");
+                ChangeConfirmation.DiffLine(context, '+', $"node {other.NodeId}: {more}");
             }
         }
 

@@ -48,7 +48,7 @@ internal static class CompletionCommand
     {
         string text = words.FirstOrDefault() ?? host.Environment("LOGBROKER_COMPLETE_LINE") ?? "";
         var line = TypedLine.Parse(text, shell == "powershell" ? '`' : '\\', host.Environment("HOME"));
-        Offer offer = await new Completer(new CommandTree(), host).CompleteAsync(line, ct);
+        CompletionResponse offer = await new Completer(new CommandTree(), host).CompleteAsync(line, ct);
         var response = new StringBuilder(offer.Kind).Append('\n');
         foreach ((string word, string description) in offer.Candidates)
         {

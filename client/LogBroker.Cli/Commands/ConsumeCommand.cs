@@ -141,8 +141,8 @@ internal static class ConsumeCommand
         return hasDelimiter || (!context.HasOutputFormat && !context.Host.StdoutIsTerminal)
             ? new DelimitedRecordSink(
                 stdout,
-                Escapes.Delimiter(delimiter ?? "\\n", "-D"),
-                keyDelimiter is null ? null : Escapes.Delimiter(keyDelimiter, "-K"))
+                Escapes.ParseDelimiter(delimiter ?? "\\n", "-D"),
+                keyDelimiter is null ? null : Escapes.ParseDelimiter(keyDelimiter, "-K"))
             : RecordSink.For(context, showsTopic);
     }
 

@@ -50,7 +50,7 @@ internal static class DeadLetterCommands
     private static CliCommand Replay()
     {
         var args = new SourceOptions();
-        var change = new TopicChange();
+        var change = new ChangeConfirmation();
         Option<string?> format = Options.Text("--format", "-f", "FORMAT", "The output format of a record, as in consume.");
         return new CliCommand("replay", "Write a group's dead letters to stdout, and mark them as replayed.")
         {

@@ -56,7 +56,7 @@ internal static class GroupChangeCommands
             await using LogBrokerClient client = context.CreateClient();
             OffsetPlan planned = await plan(client);
             GroupDescription? described = await FindAsync(client, group, ct);
-            context.Output.List("changes", planned.Changes.Select(GroupRecords.Change));
+            context.Output.List("changes", planned.Changes.Select(GroupRecords.OffsetChangeRecord));
             int deleted = planned.Changes.Count(c => c.DeletedOffset is not null);
             if (deleted > 0)
             {
@@ -108,7 +108,7 @@ internal static class GroupChangeCommands
             Arity = ArgumentArity.OneOrMore,
         };
         Option<bool> ifExists = Options.Switch("--if-exists", null, "Do not fail if a group does not exist.");
-        var change = new TopicChange();
+        var change = new ChangeConfirmation();
         return new CliCommand("delete", "Delete groups without members, and their committed offsets.")
         {
             Arguments = { names },
@@ -134,7 +134,7 @@ internal static class GroupChangeCommands
                     }
 
                     found.Add(described.Members.Count == 0 ? described : throw GroupNotEmpty(described));
-                    TopicChange.DiffLine(
+                    ChangeConfirmation.DiffLine(
                         context, '-', $"group {name}: offsets of {HumanSize.Counted(described.Partitions.Count, "partition")}");
                 }
 

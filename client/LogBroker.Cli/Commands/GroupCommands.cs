@@ -120,7 +120,7 @@ internal static class GroupCommands
         GroupLag lag = await client.Groups.GetLagAsync(group, withTime: true, ct);
         context.Output.Single(GroupRecords.Details(described, lag, at: null));
         context.Host.Stdout.Flush();
-        await TransactionCommands.NoteBlockersAsync(context, client, described, ct);
+        await TransactionCommands.ReportBlockingTransactionsAsync(context, client, described, ct);
     }
 
     private static Task<ExitCode> WatchAsync(CommandContext context, LogBrokerClient client, string group, CancellationToken ct) =>

@@ -48,7 +48,7 @@ internal sealed class GroupConsumeRun(
 
         context.Info(
             $"stopped after {HumanSize.Counted(sink.Count, "record")}; resume with: "
-            + ShellCommand.Of(context, [.. options.Topics], new Dictionary<string, string?>()));
+            + ShellCommandLine.Of(context, [.. options.Topics], new Dictionary<string, string?>()));
         return ExitCode.Interrupted;
     }
 

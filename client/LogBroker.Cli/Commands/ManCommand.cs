@@ -47,7 +47,7 @@ internal static class ManCommand
         page.WriteLine("Data goes to stdout, everything else to stderr.");
         Examples(page, CommandTree.Examples);
         page.WriteLine(".SH OPTIONS\nEvery command takes these, anywhere on the line.");
-        Terms(page, tree.Globals.All.Select(HelpWriter.Shown));
+        Terms(page, tree.Globals.All.Select(HelpWriter.DescribeOption));
         page.WriteLine(".SH COMMANDS");
         foreach (CliCommand command in HelpWriter.Leaves(tree.Root).Cast<CliCommand>())
         {
@@ -63,7 +63,7 @@ internal static class ManCommand
     {
         page.WriteLine($".SS \"{Escaped(HelpWriter.Usage(command))}\"\n{Text(command.Description ?? "")}");
         Terms(page, command.Arguments.Select(a => (a.HelpName ?? a.Name, a.Description ?? "")));
-        Terms(page, command.Options.Where(o => !o.Hidden).Select(HelpWriter.Shown));
+        Terms(page, command.Options.Where(o => !o.Hidden).Select(HelpWriter.DescribeOption));
         if (command.Details is { } details)
         {
             page.WriteLine(".PP");

@@ -40,7 +40,7 @@ internal sealed class ProduceCommand
         "--key-field", null, "FIELD", "Takes the key from a field of a JSON value, such as customer.id, or from a column of CSV.");
 
     private readonly Option<string?> _key = Options.Text("--key", "-k", "KEY", "The key of every record.");
-    private readonly Option<string[]> _headers = Options.Many("--header", "-H", "KEY:VALUE", "A header of every record.");
+    private readonly Option<string[]> _headers = Options.Repeatable("--header", "-H", "KEY:VALUE", "A header of every record.");
     private readonly Option<long?> _partition = Options.Number("--partition", "-p", "N", "The partition of every record.", 0, int.MaxValue);
     private readonly Option<bool> _tombstone = Options.Switch(
         "--tombstone", null, "Send null values, which delete keys: of -k alone if there is no input; else each record is a key.");
@@ -178,12 +178,13 @@ internal sealed class ProduceCommand
     {
         if (!arguments.GetValue(_atomic))
         {
-            Options.Refuse(arguments, [_transactionalId], "needs --atomic");
+            Options.RejectIfGiven(arguments, [_transactionalId], "needs --atomic");
             return;
         }
 
-        Options.Refuse(arguments, _follow.All, "is for input without an end, which --atomic could never commit");
-        Options.Refuse(arguments, arguments.GetValue(_acks) == "quorum" ? [] : [_acks], "is always quorum with --atomic; leave it out");
+        Options.RejectIfGiven(arguments, _follow.All, "is for input without an end, which --atomic could never commit");
+        Options.RejectIfGiven(
+            arguments, arguments.GetValue(_acks) == "quorum" ? [] : [_acks], "is always quorum with --atomic; leave it out");
         TransactionCommands.CheckedId(arguments.GetValue(_transactionalId) ?? "random");
     }
 
@@ -198,16 +199,17 @@ internal sealed class ProduceCommand
 
         if (keys > 0)
         {
-            Options.Refuse(arguments, [_keyField], "excludes -k, -K and --key-regex");
+            Options.RejectIfGiven(arguments, [_keyField], "excludes -k, -K and --key-regex");
         }
 
         if (arguments.GetValue(_input) != "csv")
         {
-            Options.Refuse(arguments, _csv.All, "needs -i csv");
+            Options.RejectIfGiven(arguments, _csv.All, "needs -i csv");
         }
         else
         {
-            Options.Refuse(arguments, [_delimiter, _keyDelimiter, _keyRegex], "is not for -i csv, which has --separator and --key-field");
+            Options.RejectIfGiven(
+                arguments, [_delimiter, _keyDelimiter, _keyRegex], "is not for -i csv, which has --separator and --key-field");
             if (template is { IsTombstone: true, Key: null } && arguments.GetValue(_keyField) is null)
             {
                 throw CliException.Usage("--tombstone with -i csv needs the column of the keys", "add --key-field COLUMN");
@@ -254,7 +256,8 @@ internal sealed class ProduceCommand
 
             // Decompress lines only if the file is also named .gz: otherwise it may hold records that an application compressed itself.
             string inputFormat = context.Arguments.GetValue(_input) ?? "lines";
-            bool isGzip = (inputFormat is "csv" or "jsonl" || (inputFormat == "lines" && GzipInput.IsNamed(path))) && GzipInput.IsIn(file);
+            bool isGzip = (inputFormat is "csv" or "jsonl" || (inputFormat == "lines" && GzipInput.HasGzipExtension(path)))
+                && GzipInput.StartsWithGzipMagic(file);
             return new ProduceInput(isGzip ? new GzipInput(file) : file, file.CanSeek && !isGzip ? file.Length : null)
             {
                 // The path of a <(command) substitution no longer exists after the command ends.
@@ -276,7 +279,7 @@ internal sealed class ProduceCommand
         // With --key-field, the inner source must keep the value: KeyFieldSource extracts the key, and only then drops the value.
         RecordTemplate withValue = keyField is null ? template : template with { IsTombstone = false };
         Func<Stream, IRecordSource> read = context.Arguments.GetValue(_input) == "csv"
-            ? _csv.Reader(context, withValue)
+            ? _csv.CreateSourceFactory(context, withValue)
             : input => Lines(context, withValue, input);
         return keyField is null ? read : input => new KeyFieldSource(read(input), keyField, template.IsTombstone);
     }
@@ -285,14 +288,14 @@ internal sealed class ProduceCommand
     {
         ParseResult arguments = context.Arguments;
         string inputFormat = arguments.GetValue(_input) ?? "lines";
-        byte[] delimiter = Escapes.Delimiter(arguments.GetValue(_delimiter) ?? "\\n", "-D");
+        byte[] delimiter = Escapes.ParseDelimiter(arguments.GetValue(_delimiter) ?? "\\n", "-D");
         var text = new TextFileInput(input, isJson: inputFormat == "jsonl", keepsCr: delimiter.Contains((byte)'\r'));
         if (inputFormat == "jsonl")
         {
             return new JsonlRecordSource(
                 new ChunkReader(text, delimiter, JsonlRecordSource.LineBytesMax), template, arguments.GetValue(_keepPartitions))
             {
-                Note = context.Info,
+                OnWarning = context.Info,
             };
         }
 
@@ -302,7 +305,7 @@ internal sealed class ProduceCommand
         return new DelimitedRecordSource(
             new ChunkReader(isBytes ? input : text, delimiter),
             template,
-            keyDelimiter is null ? null : Escapes.Delimiter(keyDelimiter, "-K"),
+            keyDelimiter is null ? null : Escapes.ParseDelimiter(keyDelimiter, "-K"),
             keyRegex is null ? null : DelimitedRecordSource.CompileKeyRegex(keyRegex),
             isBytes ? null : new InputWarnings(context, text, delimiter) { WritesEmptyLines = arguments.GetValue(_keyField) is null });
     }

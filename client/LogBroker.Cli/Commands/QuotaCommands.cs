@@ -36,7 +36,7 @@ internal static class QuotaCommands
                 var quota = new QuotaDescription(parsed.Entity, parsed.Values());
                 await using LogBrokerClient client = context.CreateClient();
                 await client.Access.AlterQuotasAsync(quota.Entity, quota.Values, [], ct);
-                UserNames.WarnOf(context, quota.Entity.User);
+                UserNames.WarnIfUnmatchable(context, quota.Entity.User);
                 context.ReportResult(new OutputRecord { { "quotas", RecordsOf(quota) } }, "set " + Describe(quota));
                 return ExitCode.Ok;
             },

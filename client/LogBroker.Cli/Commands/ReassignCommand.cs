@@ -14,8 +14,9 @@ internal sealed class ReassignCommand
         for each, so that leaders are spread; with --replicas N each partition uses only the first N nodes.
         """;
 
-    private readonly Option<string[]> _topics = Options.Many("--topic", "-t", "TOPIC", "Only this topic may move. Default: all.");
-    private readonly Option<string[]> _partitions = Options.Many("--partition", "-p", "N", "With --to: these partitions: 0,2 or 0-5.");
+    private readonly Option<string[]> _topics = Options.Repeatable("--topic", "-t", "TOPIC", "Only this topic may move. Default: all.");
+    private readonly Option<string[]> _partitions =
+        Options.Repeatable("--partition", "-p", "N", "With --to: these partitions: 0,2 or 0-5.");
     private readonly Option<string?> _to = Options.Text("--to", null, "N,…", "The target nodes, such as 4,5,6.");
     private readonly Option<long?> _replicas =
         Options.Number("--replicas", "-r", "N", "The target replication factor. Default: unchanged.", 1, int.MaxValue);
@@ -52,7 +53,7 @@ internal sealed class ReassignCommand
         ParseResult given = context.Arguments;
         string[] topics = [.. given.GetRequiredValue(_topics).Distinct()];
         int[]? partitions = ConsumePlan.ParsePartitions(given.GetRequiredValue(_partitions));
-        int[]? to = given.GetValue(_to) is { } list ? NodeNumbers.ParseList(list, "--to") : null;
+        int[]? to = given.GetValue(_to) is { } list ? NodeIdArguments.ParseList(list, "--to") : null;
         int replicas = (int)(given.GetValue(_replicas) ?? 0);
         bool isApplied = given.GetValue(_apply);
         Check(topics, partitions, to, replicas, waitsWithoutApply: given.GetValue(_wait) && !isApplied);

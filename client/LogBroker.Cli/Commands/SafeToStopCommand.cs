@@ -15,7 +15,7 @@ internal static class SafeToStopCommand
     /// <summary>The command.</summary>
     public static CliCommand Create()
     {
-        Argument<string> node = NodeNumbers.Argument();
+        Argument<string> node = NodeIdArguments.Argument();
         Option<bool> wait = Options.Switch("--wait", null, "Wait until it is safe, at most --timeout (default 60s).");
         return new CliCommand("safe-to-stop", "Check that every partition keeps its majority without a node.")
         {
@@ -30,7 +30,7 @@ internal static class SafeToStopCommand
                 + "Partitions with one or two replicas need every one, so they only cause a warning.\n"
                 + "The check reserves nothing: stop one node at a time.",
             Run = (context, ct) =>
-                RunAsync(context, NodeNumbers.Parse(context.Arguments.GetRequiredValue(node)), context.Arguments.GetValue(wait), ct),
+                RunAsync(context, NodeIdArguments.Parse(context.Arguments.GetRequiredValue(node)), context.Arguments.GetValue(wait), ct),
         };
     }
 
@@ -119,7 +119,8 @@ internal static class SafeToStopCommand
         }
 
         string text = $"node {node} is {(verdict.IsSafe ? "" : "not ")}safe to stop\n"
-            + string.Concat(verdict.Risks.Take(ShownMax).Select(risk => $"  {OutputText.Visible(risk.Partition)} {risk.Reason}\n"))
+            + string.Concat(
+                verdict.Risks.Take(ShownMax).Select(risk => $"  {OutputText.EscapeControlChars(risk.Partition)} {risk.Reason}\n"))
             + (verdict.Risks.Length > ShownMax ? $"  and {verdict.Risks.Length - ShownMax} more; -o json lists all\n" : "");
         context.Host.Stdout.Write(Encoding.UTF8.GetBytes(text));
     }

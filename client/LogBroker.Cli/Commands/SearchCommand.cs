@@ -63,7 +63,9 @@ internal static class SearchCommand
             From = plan.From,
             FromOffsets = plan.Offsets,
             Until = plan.Until ?? Position.End,
-            Partitions = plan.ReadsOthers ? plan.Partitions : [.. plan.Offsets.Keys.Where(p => plan.Partitions?.Contains(p) ?? true)],
+            Partitions = plan.ReadsUnlistedPartitions
+                ? plan.Partitions
+                : [.. plan.Offsets.Keys.Where(p => plan.Partitions?.Contains(p) ?? true)],
             Limit = arguments.GetValue(args.Count),
         };
         RecordSink sink = ConsumeCommand.Sink(
@@ -82,7 +84,7 @@ internal static class SearchCommand
         {
             throw CliException.Usage(
                 "nothing to search for: give a text or --where",
-                $"all records are shown by: logbroker consume {ShellCommand.Quoted(topic)}");
+                $"all records are shown by: logbroker consume {ShellCommandLine.Quoted(topic)}");
         }
 
         if (text.Length > Limits.SearchTextCharsMax)
@@ -105,9 +107,10 @@ internal static class SearchCommand
         }
         catch (SearchSyntaxException e)
         {
-            string before = OutputText.Visible(e.Index > ShownChars ? "…" + where[(e.Index - ShownChars)..e.Index] : where[..e.Index]);
+            string before =
+                OutputText.EscapeControlChars(e.Index > ShownChars ? "…" + where[(e.Index - ShownChars)..e.Index] : where[..e.Index]);
             string rest = where[e.Index..];
-            string after = OutputText.Visible(rest.Length > ShownChars ? rest[..ShownChars] + "…" : rest);
+            string after = OutputText.EscapeControlChars(rest.Length > ShownChars ? rest[..ShownChars] + "…" : rest);
             throw CliException.Usage($"--where: {e.Problem}\n  {before}{after}\n  {new string(' ', before.Length)}^");
         }
     }
@@ -123,7 +126,7 @@ internal static class SearchCommand
             Arity = ArgumentArity.ZeroOrOne,
         };
 
-        public Option<string[]> Where { get; } = Options.Many("--where", "-w", "CONDITION", "Must hold for a record; see below.");
+        public Option<string[]> Where { get; } = Options.Repeatable("--where", "-w", "CONDITION", "Must hold for a record; see below.");
 
         public Option<bool> IgnoreCase { get; } = Options.Switch("--ignore-case", "-i", "Match case-insensitively.");
 

@@ -128,7 +128,7 @@ internal sealed class SearchRun(CommandContext context, string topic, SearchQuer
             + (progress.IsLimitReached ? "; --count is reached, and there may be more" : ""));
         if (progress.Matches == 0 && IsCondition(query.Text))
         {
-            context.Info($"hint: this was searched as plain text; for a condition use --where {ShellCommand.Quoted(query.Text)}");
+            context.Info($"hint: this was searched as plain text; for a condition use --where {ShellCommandLine.Quoted(query.Text)}");
         }
     }
 }

@@ -36,7 +36,7 @@ internal static class StorageCommands
                 StoredPartition[] partitions = filter.Find(context, context.Arguments.GetRequiredValue(directory));
                 OutputWriter output = context.Output;
                 output.BeginList("segments");
-                var walk = new StorageWalk(context);
+                var walk = new SegmentVerifier(context);
                 foreach ((StoredPartition partition, SegmentReport segment) in walk.Verify(partitions, ct))
                 {
                     output.Item(ToRecord(partition, segment));
@@ -73,7 +73,7 @@ internal static class StorageCommands
 
     private static ExitCode RunVerify(CommandContext context, StoredPartition[] partitions, CancellationToken ct)
     {
-        var walk = new StorageWalk(context);
+        var walk = new SegmentVerifier(context);
         var findings = new List<OutputRecord>();
         bool isDamaged = false;
         bool isDocument = context.Format == OutputFormat.Json;

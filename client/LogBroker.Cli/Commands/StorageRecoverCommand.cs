@@ -35,7 +35,7 @@ internal sealed class StorageRecoverCommand
     }
 
     private static NodeId[]? NodesOf(ParseResult given, Option<string?> option) =>
-        given.GetValue(option) is { } list ? [.. NodeNumbers.ParseList(list, option.Name).Select(id => new NodeId(id))] : null;
+        given.GetValue(option) is { } list ? [.. NodeIdArguments.ParseList(list, option.Name).Select(id => new NodeId(id))] : null;
 
     private static OutputRecord ToRecord(PartitionPreview partition, bool isOnlySurvivor)
     {

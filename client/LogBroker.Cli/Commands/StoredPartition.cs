@@ -31,7 +31,7 @@ internal sealed class StorageFilter
 {
     public Option<string?> Topic { get; } = Options.Text("--topic", "-t", "TOPIC", "Only this topic.");
 
-    public Option<string[]> Partitions { get; } = Options.Many("--partition", "-p", "N", "Only these partitions: 0, 0,2 or 0-5.");
+    public Option<string[]> Partitions { get; } = Options.Repeatable("--partition", "-p", "N", "Only these partitions: 0, 0,2 or 0-5.");
 
     public Option<bool> Internal { get; } = Options.Switch("--internal", null, "Include internal topics, whose names begin with __.");
 

@@ -11,9 +11,9 @@ internal static class TopicAlterCommands
     public static CliCommand Alter()
     {
         Argument<string> name = Options.Topic();
-        Option<string[]> set = Options.Many("--set", "-c", "KEY=VALUE", "A new value.");
-        Option<string[]> unset = Options.Many("--unset", null, "KEY", "Reset to the default.");
-        var change = new TopicChange();
+        Option<string[]> set = Options.Repeatable("--set", "-c", "KEY=VALUE", "A new value.");
+        Option<string[]> unset = Options.Repeatable("--unset", null, "KEY", "Reset to the default.");
+        var change = new ChangeConfirmation();
         return new CliCommand("alter", "Change a topic's configuration.")
         {
             Arguments = { name },
@@ -27,7 +27,7 @@ internal static class TopicAlterCommands
             Run = async (context, ct) =>
             {
                 string topic = context.Arguments.GetRequiredValue(name);
-                Dictionary<string, string> values = TopicChange.ParsePairs(context.Arguments.GetRequiredValue(set), "--set");
+                Dictionary<string, string> values = ChangeConfirmation.ParsePairs(context.Arguments.GetRequiredValue(set), "--set");
                 string[] keys = context.Arguments.GetRequiredValue(unset);
                 if (values.Count == 0 && keys.Length == 0)
                 {
@@ -37,7 +37,7 @@ internal static class TopicAlterCommands
                 await using LogBrokerClient client = context.CreateClient();
                 TopicDescription before = await client.Topics.GetAsync(topic, ct);
                 TopicDescription planned = await client.Topics.UpdateAsync(topic, values, keys, validateOnly: true, ct);
-                bool differs = TopicChange.ConfigDiff(context, before, planned) || EnablesRecompression(context, before, planned);
+                bool differs = ChangeConfirmation.ConfigDiff(context, before, planned) || EnablesRecompression(context, before, planned);
                 await MessageSizeWarning.WriteAsync(context, client, values, ct);
                 if (!differs || context.Arguments.GetValue(change.DryRun))
                 {
@@ -76,7 +76,7 @@ internal static class TopicAlterCommands
     {
         Argument<string> name = Options.Topic();
         var total = new Argument<string>("total") { HelpName = "TOTAL|+N", Description = "The new total, or +N for N more." };
-        var change = new TopicChange();
+        var change = new ChangeConfirmation();
         return new CliCommand("add-partitions", "Raise the number of partitions.")
         {
             Arguments = { name, total },
@@ -101,8 +101,8 @@ internal static class TopicAlterCommands
                 TopicDescription before = await client.Topics.GetAsync(topic, ct);
                 int partitions = text.StartsWith('+') ? before.Partitions.Count + number : number;
                 TopicDescription planned = await client.Topics.AddPartitionsAsync(topic, partitions, validateOnly: true, ct);
-                TopicChange.DiffLine(context, '-', $"partitions={before.Partitions.Count}");
-                TopicChange.DiffLine(context, '+', $"partitions={partitions}");
+                ChangeConfirmation.DiffLine(context, '-', $"partitions={before.Partitions.Count}");
+                ChangeConfirmation.DiffLine(context, '+', $"partitions={partitions}");
                 if (context.Arguments.GetValue(change.DryRun))
                 {
                     context.ReportResult(TopicRecords.Details(planned), "nothing was changed (dry run)");

@@ -28,9 +28,9 @@ internal static class TopicCommands
         Option<long?> replicas = Options.Number(
             "--replication-factor", "-r", "N", "Replicas of each partition; default: 3, or the number of nodes if there are fewer.", 1,
                 int.MaxValue);
-        Option<string[]> config = Options.Many("--config", "-c", "KEY=VALUE", "Configuration, such as retention.ms=86400000.");
+        Option<string[]> config = Options.Repeatable("--config", "-c", "KEY=VALUE", "Configuration, such as retention.ms=86400000.");
         Option<bool> ifNotExists = Options.Switch("--if-not-exists", null, "Do not fail if the topic exists; leave it as it is.");
-        Option<bool> dryRun = new TopicChange().DryRun;
+        Option<bool> dryRun = new ChangeConfirmation().DryRun;
         return new CliCommand("create", "Create a topic.")
         {
             Arguments = { name },
@@ -45,7 +45,7 @@ internal static class TopicCommands
             Run = async (context, ct) =>
             {
                 string topic = context.Arguments.GetRequiredValue(name);
-                Dictionary<string, string> pairs = TopicChange.ParsePairs(context.Arguments.GetRequiredValue(config), "--config");
+                Dictionary<string, string> pairs = ChangeConfirmation.ParsePairs(context.Arguments.GetRequiredValue(config), "--config");
                 bool isDry = context.Arguments.GetValue(dryRun);
                 await using LogBrokerClient client = context.CreateClient();
                 TopicDescription created;
@@ -89,11 +89,12 @@ internal static class TopicCommands
     {
         if (actual > 0 && actual % 2 == 0)
         {
-            context.Info($"warning: {ClusterHealth.Tolerance(actual)}; add a node, and raise the replicas to {actual + 1}");
+            context.Info($"warning: {ClusterHealth.DescribeFaultTolerance(actual)}; add a node, and raise the replicas to {actual + 1}");
         }
         else if (requested > 0 && requested < actual)
         {
-            context.Info($"the replication factor is raised from {requested} to {actual}: {ClusterHealth.Tolerance(requested)}");
+            context.Info(
+                $"the replication factor is raised from {requested} to {actual}: {ClusterHealth.DescribeFaultTolerance(requested)}");
         }
     }
 

@@ -76,7 +76,7 @@ internal sealed class TopicCopyCommand
         };
         CommandContext targetContext = (given.GetValue(_toServers) ?? given.GetValue(_toProfile)) is null
             ? context
-            : context.For(ConnectionResolver.OfOtherCluster(context, given.GetValue(_toServers), given.GetValue(_toProfile)));
+            : context.WithConnection(ConnectionResolver.OfOtherCluster(context, given.GetValue(_toServers), given.GetValue(_toProfile)));
 
         await using LogBrokerClient client = context.CreateRetryingClient();
         await using LogBrokerClient targetClient = targetContext.CreateRetryingClient();
@@ -105,7 +105,7 @@ internal sealed class TopicCopyCommand
     {
         var saved = ConsumePlan.Parse(state.From, null, [], follows: false, context.Host.Time);
         return plan.Partitions is null || plan.Partitions.SequenceEqual(saved.Offsets.Keys.Order())
-            ? plan with { From = saved.From, Offsets = saved.Offsets, ReadsOthers = saved.ReadsOthers }
+            ? plan with { From = saved.From, Offsets = saved.Offsets, ReadsUnlistedPartitions = saved.ReadsUnlistedPartitions }
             : throw CliException.Usage("--state: the file's partitions differ from those of --partition", StateFile.OtherFileHint);
     }
 }

@@ -14,8 +14,8 @@ internal static class TopicDeleteCommands
         Option<string?> before =
             Options.Text("--before", "-b", "POSITION", "Delete the records before this: end, an offset, -1000, @-1h or 2026-02-14.");
         before.Required = true;
-        Option<string[]> partitions = Options.Many("--partition", "-p", "N", "Only this partition.");
-        var change = new TopicChange();
+        Option<string[]> partitions = Options.Repeatable("--partition", "-p", "N", "Only this partition.");
+        var change = new ChangeConfirmation();
         return new CliCommand("trim", "Delete a topic's oldest records.")
         {
             Arguments = { name },
@@ -45,7 +45,8 @@ internal static class TopicDeleteCommands
                     {
                         plan[partition] = offset;
                         records += offset - current.LogStartOffset;
-                        TopicChange.DiffLine(context, '-', $"partition {partition}: offsets {current.LogStartOffset} to {offset - 1}");
+                        ChangeConfirmation.DiffLine(
+                            context, '-', $"partition {partition}: offsets {current.LogStartOffset} to {offset - 1}");
                     }
                 }
 
@@ -80,7 +81,7 @@ internal static class TopicDeleteCommands
     {
         Argument<string[]> names = Options.Topics();
         Option<bool> ifExists = Options.Switch("--if-exists", null, "Do not fail if a topic does not exist.");
-        var change = new TopicChange();
+        var change = new ChangeConfirmation();
         return new CliCommand("delete", "Delete topics with all their records.")
         {
             Arguments = { names },
@@ -112,7 +113,7 @@ internal static class TopicDeleteCommands
                 foreach (TopicDescription topic in found)
                 {
                     long records = topic.Partitions.Sum(p => p.HighWatermark - p.LogStartOffset);
-                    TopicChange.DiffLine(
+                    ChangeConfirmation.DiffLine(
                         context,
                         '-',
                         $"topic {topic.Name}: {HumanSize.Counted(topic.Partitions.Count, "partition")}, "

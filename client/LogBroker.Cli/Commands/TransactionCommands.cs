@@ -18,7 +18,8 @@ internal static class TransactionCommands
         : id;
 
     /// <summary>Reports on stderr the open transactions that block a group's read-committed consumers.</summary>
-    public static async Task NoteBlockersAsync(CommandContext context, LogBrokerClient client, GroupDescription group, CancellationToken ct)
+    public static async Task ReportBlockingTransactionsAsync(
+        CommandContext context, LogBrokerClient client, GroupDescription group, CancellationToken ct)
     {
         try
         {
@@ -120,7 +121,7 @@ internal static class TransactionCommands
         return new OutputRecord
         {
             { "transactionalId", transaction.TransactionalId },
-            { "state", RuleOptions.NameOf(transaction.State) },
+            { "state", RuleOptions.KebabCaseName(transaction.State) },
             { "producerId", OutputText.Plain(transaction.ProducerId) }, // as text, because it is too large for JavaScript's numbers
             { "producerEpoch", transaction.ProducerEpoch },
             { "openMs", (long?)age?.TotalMilliseconds, age is null ? "" : HumanSize.Duration(age.Value) },

@@ -102,7 +102,7 @@ internal static class UserCommands
     private static CliCommand Delete()
     {
         Argument<string> name = Name();
-        Option<bool> yes = new TopicChange().Yes;
+        Option<bool> yes = new ChangeConfirmation().Yes;
         return new CliCommand("delete", "Delete a user's password, and end the calls authenticated with it.")
         {
             Arguments = { name },
@@ -116,7 +116,7 @@ internal static class UserCommands
                 await client.Access.DeleteUserAsync(user, ct);
                 context.ReportResult(
                     new OutputRecord { { "name", user } },
-                    $"deleted user {user}; remove the ACLs with: logbroker acl delete {ShellCommand.Quoted(user)}");
+                    $"deleted user {user}; remove the ACLs with: logbroker acl delete {ShellCommandLine.Quoted(user)}");
                 return ExitCode.Ok;
             },
         };

@@ -13,7 +13,7 @@ internal sealed class Completer(CommandTree tree, CliHost host)
     private bool _hasOptionsEnded;
 
     /// <summary>Returns the candidates that start with the word at the cursor. Call once per instance.</summary>
-    public async Task<Offer> CompleteAsync(TypedLine line, CancellationToken ct)
+    public async Task<CompletionResponse> CompleteAsync(TypedLine line, CancellationToken ct)
     {
         foreach (string word in line.Words)
         {
@@ -27,7 +27,7 @@ internal sealed class Completer(CommandTree tree, CliHost host)
             (_pendingOption, head) = (Find(name), name + "=");
         }
 
-        Offer offer = _pendingOption is { } option ? await Values().OfAsync(option, option.HelpName, ct)
+        CompletionResponse offer = _pendingOption is { } option ? await Values().OfAsync(option, option.HelpName, ct)
             : IsOption(current) ? OptionNames()
             : _command.Subcommands.Count > 0 ? CommandNames()
             : await ArgumentValuesAsync(current, ct);
@@ -88,29 +88,32 @@ internal sealed class Completer(CommandTree tree, CliHost host)
         }
     }
 
-    private async Task<Offer> ArgumentValuesAsync(string current, CancellationToken ct)
+    private async Task<CompletionResponse> ArgumentValuesAsync(string current, CancellationToken ct)
     {
         Argument? argument = _arguments.Count < _command.Arguments.Count
             ? _command.Arguments[_arguments.Count]
             : _command.Arguments.LastOrDefault(a => a.Arity.MaximumNumberOfValues > 1);
         if (argument is null)
         {
-            return current.Length == 0 ? OptionNames() : Offer.Nothing;
+            return current.Length == 0 ? OptionNames() : CompletionResponse.Nothing;
         }
 
         // Do not suggest existing names for something that is being created.
-        Offer offer = _command.Name == "create" ? Offer.Nothing : await Values().OfAsync(argument, argument.HelpName, ct);
+        CompletionResponse offer = _command.Name == "create"
+            ? CompletionResponse.Nothing
+            : await Values().OfAsync(argument, argument.HelpName, ct);
         bool isList = argument.Arity.MaximumNumberOfValues > 1;
         return offer with { Candidates = [.. offer.Candidates.Where(c => !isList || !_arguments.Contains(c.Word))] };
     }
 
     private ValueCompletion Values() => new(host, tree, _command, _connectionArgs);
 
-    private Offer CommandNames() => _arguments.Count > 0
-        ? Offer.Nothing
-        : new Offer("words", [.. _command.Subcommands.Where(c => !c.Hidden).Select(c => new Candidate(c.Name, c.Description ?? ""))]);
+    private CompletionResponse CommandNames() => _arguments.Count > 0
+        ? CompletionResponse.Nothing
+        : new CompletionResponse(
+            "words", [.. _command.Subcommands.Where(c => !c.Hidden).Select(c => new Candidate(c.Name, c.Description ?? ""))]);
 
-    private Offer OptionNames() => new(
+    private CompletionResponse OptionNames() => new(
         "words",
         [
             .. AvailableOptions().Where(o => !o.Hidden && (!_given.Contains(o) || o.Arity.MaximumNumberOfValues > 1))

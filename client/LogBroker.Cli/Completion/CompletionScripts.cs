@@ -2,7 +2,8 @@ namespace LogBroker.Cli;
 
 /// <summary>
 /// The completion script of each shell. A script has no list of commands: it passes the line to <c>logbroker __complete</c>, so it
-/// stays valid after an upgrade. The response is an <see cref="Offer"/>: its kind on the first line, then one candidate per line.
+/// stays valid after an upgrade. The response is a <see cref="CompletionResponse"/>: its kind on the first line, then one
+/// candidate per line.
 /// </summary>
 internal static class CompletionScripts
 {

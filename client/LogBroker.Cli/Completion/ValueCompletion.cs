@@ -17,23 +17,23 @@ internal sealed class ValueCompletion(CliHost host, CommandTree tree, Command co
     private static readonly TimeSpan FetchTimeout = TimeSpan.FromSeconds(1);
 
     /// <summary>Returns the values for a symbol with the given <paramref name="helpName"/>.</summary>
-    public async Task<Offer> OfAsync(Symbol symbol, string? helpName, CancellationToken ct)
+    public async Task<CompletionResponse> OfAsync(Symbol symbol, string? helpName, CancellationToken ct)
     {
         string? group = command.Parents.FirstOrDefault()?.Name;
         bool isProfile = symbol.Name.EndsWith("-profile", StringComparison.Ordinal) || (symbol is Argument && group == "profile");
         return helpName switch
         {
-            "FILE" or "FILE|-" => new Offer("files", []),
-            "DIR" => new Offer(command.Name == "dump" ? "files" : "directories", []),
-            "POSITION" => Offer.Of(["start", "end"]),
-            "NAME" when isProfile => Offer.Of(Profiles()),
-            "NAME" when symbol is Argument && group == "user" => Offer.Of(await FetchAsync(UsersAsync, ct)),
-            "TOPIC" or "SOURCE" or "TARGET" when group != "storage" => Offer.Of(await FetchAsync(TopicsAsync, ct)),
-            "GROUP" => Offer.Of(await FetchAsync(GroupsAsync, ct)),
+            "FILE" or "FILE|-" => new CompletionResponse("files", []),
+            "DIR" => new CompletionResponse(command.Name == "dump" ? "files" : "directories", []),
+            "POSITION" => CompletionResponse.Of(["start", "end"]),
+            "NAME" when isProfile => CompletionResponse.Of(Profiles()),
+            "NAME" when symbol is Argument && group == "user" => CompletionResponse.Of(await FetchAsync(UsersAsync, ct)),
+            "TOPIC" or "SOURCE" or "TARGET" when group != "storage" => CompletionResponse.Of(await FetchAsync(TopicsAsync, ct)),
+            "GROUP" => CompletionResponse.Of(await FetchAsync(GroupsAsync, ct)),
             "KEY=VALUE" when group == "topic" =>
-                Offer.Of((await FetchAsync(TopicKeysAsync, ct)).Select(k => k + "=")) with { Kind = "keys" },
-            "KEY" when group is "topic" or "config" => Offer.Of(await FetchAsync(TopicKeysAsync, ct)),
-            _ => Offer.Of(symbol.GetCompletions(CompletionContext.Empty).Select(c => c.Label)),
+                CompletionResponse.Of((await FetchAsync(TopicKeysAsync, ct)).Select(k => k + "=")) with { Kind = "keys" },
+            "KEY" when group is "topic" or "config" => CompletionResponse.Of(await FetchAsync(TopicKeysAsync, ct)),
+            _ => CompletionResponse.Of(symbol.GetCompletions(CompletionContext.Empty).Select(c => c.Label)),
         };
     }
 

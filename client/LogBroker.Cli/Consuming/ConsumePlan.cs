@@ -25,7 +25,7 @@ internal sealed record ConsumePlan
     public IReadOnlyList<int>? Partitions { get; init; }
 
     /// <summary>True when partitions that <see cref="Offsets"/> does not name are read too.</summary>
-    public bool ReadsOthers { get; init; } = true;
+    public bool ReadsUnlistedPartitions { get; init; } = true;
 
     /// <summary>Builds a plan from the options.</summary>
     /// <exception cref="CliException">An option is malformed, or two contradict each other.</exception>
@@ -117,7 +117,7 @@ internal sealed record ConsumePlan
             }
         }
 
-        return plan with { Offsets = offsets, From = others ?? Position.Start, ReadsOthers = others is not null };
+        return plan with { Offsets = offsets, From = others ?? Position.Start, ReadsUnlistedPartitions = others is not null };
     }
 
     private static bool TryNumber(string text, out int number) =>

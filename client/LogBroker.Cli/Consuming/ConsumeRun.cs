@@ -27,7 +27,7 @@ internal sealed class ConsumeRun(
         await using var watch = new StdoutWatch(context.Host, stop);
         try
         {
-            string[] watched = plan is { Until: null, Partitions: null, ReadsOthers: true } ? topics : [];
+            string[] watched = plan is { Until: null, Partitions: null, ReadsUnlistedPartitions: true } ? topics : [];
             await Task.WhenAll(Readers(client, stop.Token).Select(r => ReadAsync(r, stop))
                 .Concat(watched.Select(topic => ReadNewPartitionsAsync(client, topic, _partitionCounts[topic], stop))));
             ct.ThrowIfCancellationRequested(); // readers with buffered records return without throwing
@@ -108,7 +108,8 @@ internal sealed class ConsumeRun(
                 }
             }
 
-            _partitionCounts[topic] = plan.Partitions?.Count ?? (plan.ReadsOthers ? found.Partitions.Count : plan.Offsets.Count);
+            _partitionCounts[topic] =
+                plan.Partitions?.Count ?? (plan.ReadsUnlistedPartitions ? found.Partitions.Count : plan.Offsets.Count);
         }
     }
 
@@ -127,7 +128,7 @@ internal sealed class ConsumeRun(
         {
             yield return client.ReadEventsAsync(topics, plan.From, plan.Until, plan.Partitions, options, ct);
         }
-        else if (plan.ReadsOthers)
+        else if (plan.ReadsUnlistedPartitions)
         {
             foreach (string topic in topics)
             {
@@ -243,7 +244,7 @@ internal sealed class ConsumeRun(
                 };
                 context.Info(
                     $"stopped after {HumanSize.Counted(sink.Count, "record")}; resume with: "
-                    + ShellCommand.Of(context, [topic], changes));
+                    + ShellCommandLine.Of(context, [topic], changes));
             }
         }
     }

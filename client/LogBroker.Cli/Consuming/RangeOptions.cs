@@ -10,7 +10,7 @@ internal sealed class RangeOptions(string untilDefault = "the end as it is now")
 
     public Option<string?> Until { get; } = Options.Text("--until", null, "POSITION", $"Where to end. Default: {untilDefault}.");
 
-    public Option<string[]> Partitions { get; } = Options.Many("--partition", "-p", "N", "Only these partitions: 0, 0,2 or 0-5.");
+    public Option<string[]> Partitions { get; } = Options.Repeatable("--partition", "-p", "N", "Only these partitions: 0, 0,2 or 0-5.");
 
     /// <summary>Builds the plan, and tells the user in which time zone a time was interpreted.</summary>
     /// <exception cref="CliException">An option is malformed, or two contradict each other.</exception>

@@ -37,7 +37,7 @@ internal sealed class CopyRun(CommandContext context, LogBrokerClient client, To
     private bool IsBetweenTimes => EndsAtTime && plan.From.Kind == PositionKind.Timestamp;
 
     /// <summary>True when no partition is left out. Then partitions that are added later are copied too.</summary>
-    private bool CopiesAll => plan.Partitions is null && (plan.ReadsOthers || plan.Offsets.Count == source.Partitions.Count);
+    private bool CopiesAll => plan.Partitions is null && (plan.ReadsUnlistedPartitions || plan.Offsets.Count == source.Partitions.Count);
 
     private string Topic => source.Name;
 
@@ -55,7 +55,8 @@ internal sealed class CopyRun(CommandContext context, LogBrokerClient client, To
             context.Info($"warning: only {plan.Offsets.Count} of the {count} partitions are named and copied; add ',start' for the others");
         }
 
-        int[] read = [.. (plan.Partitions ?? Enumerable.Range(0, count)).Where(p => plan.ReadsOthers || plan.Offsets.ContainsKey(p))];
+        int[] read =
+            [.. (plan.Partitions ?? Enumerable.Range(0, count)).Where(p => plan.ReadsUnlistedPartitions || plan.Offsets.ContainsKey(p))];
         async Task<Dictionary<int, long>> OffsetsAt(Position position) =>
             (await client.ListOffsetsAsync(Topic, position, plan.Partitions, ct)).ToDictionary(o => o.Partition, o => o.Offset);
         Dictionary<int, long> starts = await OffsetsAt(Position.Start);
@@ -246,11 +247,11 @@ internal sealed class CopyRun(CommandContext context, LogBrokerClient client, To
                 : new() { ["--from"] = from, ["--until"] = plan.GivenUntil?.ToString(), ["--alter-target"] = target.MayAlter ? "" : null };
             context.Info(
                 (isExact ? "" : "some records may be copied twice when you ")
-                + $"resume with: {ShellCommand.Of(context, [Topic, target.Name], changes)}");
+                + $"resume with: {ShellCommandLine.Of(context, [Topic, target.Name], changes)}");
         }
         else if (EndsAtTime)
         {
-            context.Info($"the later records begin at --from {ShellCommand.Quoted($"{plan.Until}")}");
+            context.Info($"the later records begin at --from {ShellCommandLine.Quoted($"{plan.Until}")}");
         }
 
         return isInterrupted ? ExitCode.Interrupted : failures.Length == 0 ? ExitCode.Ok : copied > 0 ? ExitCode.Partial : failures[0].Exit;

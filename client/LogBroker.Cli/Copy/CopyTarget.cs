@@ -63,7 +63,7 @@ internal sealed class CopyTarget(CommandContext context, LogBrokerClient client,
         }
         catch (LogBrokerException e)
         {
-            throw Failure(e, "");
+            throw WrapFailure(e, "");
         }
     }
 
@@ -83,12 +83,12 @@ internal sealed class CopyTarget(CommandContext context, LogBrokerClient client,
         }
         catch (LogBrokerException e)
         {
-            throw Failure(e, "");
+            throw WrapFailure(e, "");
         }
     }
 
     /// <summary>Prefixes a failure with the target's name, so that it is not mistaken for a failure of the source.</summary>
-    public CliException Failure(LogBrokerException failure, string what) => new(
+    public CliException WrapFailure(LogBrokerException failure, string what) => new(
         ErrorText.ExitOf(failure),
         $"target {name}: {what}{ErrorText.Of(failure, context)}",
         failure is OutcomeUnknownException { Partition: not null }

@@ -132,7 +132,7 @@ internal sealed class CopyWriter(string source, CopyTarget target, Producer prod
             progress.Complete(pending, isWritten: false);
         }
 
-        CliException failure = target.Failure(error, NameOf(pending) + ": ");
+        CliException failure = target.WrapFailure(error, NameOf(pending) + ": ");
         string skip = $"to skip the record, resume with {pending.Partition}={pending.Offset + 1} in place of its offset";
         bool canBeLifted = TargetLimits.SettingsFor(error.Reason).Count > 0;
         string? hint = canBeLifted && !target.MayAlter ? "--alter-target lifts this limit while the copy runs; " + skip

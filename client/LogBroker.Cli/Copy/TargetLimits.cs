@@ -88,7 +88,7 @@ internal sealed class TargetLimits(CommandContext context, LogBrokerClient clien
         catch (LogBrokerException e)
         {
             IEnumerable<string> options =
-                Originals.Select(o => o.Value is null ? $"--unset {o.Key}" : "--set " + ShellCommand.Quoted($"{o.Key}={o.Value}"));
+                Originals.Select(o => o.Value is null ? $"--unset {o.Key}" : "--set " + ShellCommandLine.Quoted($"{o.Key}={o.Value}"));
             return new CliException(
                 ErrorText.ExitOf(e),
                 $"target {topic}: cannot restore its settings: {ErrorText.Of(e, context)}",

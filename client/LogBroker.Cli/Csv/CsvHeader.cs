@@ -7,17 +7,18 @@ namespace LogBroker.Cli;
 internal sealed record CsvHeader(string Row, char Separator, bool IsInherited)
 {
     /// <summary>True if a row is a header too: it has most of this header's names, in any order and with any usual separator.</summary>
-    public bool Resembles(string row)
+    public bool IsSimilarHeader(string row)
     {
         HashSet<string> names = Words(Row);
         return 2 * Words(row).Count(names.Contains) > names.Count;
     }
 
     /// <summary>True when a row has as many cells as the header, and text after the first cell, unlike a title.</summary>
-    public bool Fits(string row) =>
+    public bool FitsDataRow(string row) =>
         CsvSeparator.Unquoted(row).AsSpan().Count(Separator) == CsvSeparator.Unquoted(Row).AsSpan().Count(Separator)
         && row.TrimEnd(Separator).Contains(Separator);
 
     private HashSet<string> Words(string row) =>
-        [.. row.Split([.. CsvSeparator.Usual, Separator, '"'], StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries)];
+        [.. row.Split(
+            [.. CsvSeparator.CommonSeparators, Separator, '"'], StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries)];
 }

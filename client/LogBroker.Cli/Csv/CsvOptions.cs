@@ -20,7 +20,7 @@ internal sealed class CsvInputOptions
 
     /// <summary>Validates the options, and returns a factory of record sources.</summary>
     /// <exception cref="CliException">An option is invalid.</exception>
-    public Func<Stream, IRecordSource> Reader(CommandContext context, RecordTemplate template)
+    public Func<Stream, IRecordSource> CreateSourceFactory(CommandContext context, RecordTemplate template)
     {
         ParseResult given = context.Arguments;
         var dialect = new CsvDialect(
@@ -29,7 +29,7 @@ internal sealed class CsvInputOptions
             given.GetValue(_quoting) switch { "on" => true, "off" => false, _ => null });
         Encoding? encoding = given.GetValue(_encoding) is { } name ? CsvDecoder.EncodingOf(name) : null;
         return input => new CsvRecordSource(
-            new CsvText(
+            new CsvTextReader(
                 encoding is null ? new TextFileInput(input, isJson: true, keepsCr: true) : input,
                 new CsvDecoder(encoding ?? Encoding.UTF8, context.Info)),
             template,
@@ -56,7 +56,7 @@ internal sealed class CsvOutputOptions
         ParseResult given = context.Arguments;
         if (context.Format != OutputFormat.Csv)
         {
-            Options.Refuse(given, All, "needs -o csv");
+            Options.RejectIfGiven(given, All, "needs -o csv");
             return null;
         }
 

@@ -13,7 +13,7 @@ namespace LogBroker.Cli;
 /// Skips empty rows and repeated headers. With <c>--follow</c>, a file without a header uses that of the file it replaced.
 /// </summary>
 internal sealed class CsvRecordSource(
-    CsvText text, RecordTemplate template, CsvDialect dialect, Action<string> note, FollowedFile? followed = null) : IRecordSource
+    CsvTextReader text, RecordTemplate template, CsvDialect dialect, Action<string> note, FollowedFile? followed = null) : IRecordSource
 {
     private const string TitleHint = "if there is a title above the header, give the header's line with --header-line N";
     private const string QuotingHint = "if the file does not quote its cells, add --quoting off";
@@ -94,7 +94,7 @@ internal sealed class CsvRecordSource(
             {
                 chosen ??= row[4]; // Excel's convention
             }
-            else if ((_linesAbove + 1 >= headerLine || inherited?.Fits(row) == true) && !CsvTitle.IsEmptyOrComment(row))
+            else if ((_linesAbove + 1 >= headerLine || inherited?.FitsDataRow(row) == true) && !CsvTitleDetector.IsEmptyOrComment(row))
             {
                 break;
             }
@@ -117,29 +117,29 @@ internal sealed class CsvRecordSource(
             throw CliException.Usage("the input is compressed with gzip", GzipInput.PipeHint);
         }
 
-        (row, string[] below) = await SkipTitleAsync(row, new CsvTitle(dialect with { Separator = chosen })).ConfigureAwait(false);
-        if (inherited?.Resembles(row) == false)
+        (row, string[] below) = await SkipTitleAsync(row, new CsvTitleDetector(dialect with { Separator = chosen })).ConfigureAwait(false);
+        if (inherited?.IsSimilarHeader(row) == false)
         {
             return await StartParserAsync(inherited, row).ConfigureAwait(false);
         }
 
-        chosen ??= CsvSeparator.Of(row, below, dialect.HasQuotes);
+        chosen ??= CsvSeparator.Detect(row, below, dialect.HasQuotes);
         _isSeparatorUnknown = chosen is null;
         _linesAbove += LinesOf(row);
         return await StartParserAsync(new CsvHeader(row, chosen ?? ',', IsInherited: false), null).ConfigureAwait(false);
     }
 
     /// <summary>Skips title rows above the header. Returns the header, and some rows below it.</summary>
-    private async ValueTask<(string Header, string[] Below)> SkipTitleAsync(string first, CsvTitle title)
+    private async ValueTask<(string Header, string[] Below)> SkipTitleAsync(string first, CsvTitleDetector title)
     {
         int? Find(List<string> next) =>
-            dialect.HeaderLine is null ? title.FindHeader([first, .. next]) : next.TrueForAll(CsvTitle.IsEmptyOrComment) ? null : 0;
+            dialect.HeaderLine is null ? title.FindHeader([first, .. next]) : next.TrueForAll(CsvTitleDetector.IsEmptyOrComment) ? null : 0;
 
         // In a rotated file the first row may be a record, which must be sent without waiting for another row.
         CsvHeader? inherited = followed?.Header;
         List<string> rows = await text.PeekRowsAsync(dialect.HasQuotes, next => inherited is not null || Find(next) is not null)
             .ConfigureAwait(false);
-        int skipped = Find(rows) is > 0 and int found && inherited?.Resembles(rows[found - 1]) != false ? found : 0;
+        int skipped = Find(rows) is > 0 and int found && inherited?.IsSimilarHeader(rows[found - 1]) != false ? found : 0;
         string header = first;
         for (int i = 0; i < skipped; i++)
         {
@@ -152,7 +152,7 @@ internal sealed class CsvRecordSource(
             note($"the header is in line {_linesAbove + 1}, below the title {ShownValue.Of(first)}; --header-line names another line");
         }
 
-        return (header, [.. rows.Skip(skipped).Where(row => !CsvTitle.IsEmptyOrComment(row)).Take(CsvTitle.RowsMax)]);
+        return (header, [.. rows.Skip(skipped).Where(row => !CsvTitleDetector.IsEmptyOrComment(row)).Take(CsvTitleDetector.RowsMax)]);
     }
 
     private static int LinesOf(string row) => 1 + row.Count(c => c == '\n');
@@ -200,7 +200,7 @@ internal sealed class CsvRecordSource(
             throw CliException.Usage($"the header in line {_line} has zero bytes", "name its encoding, such as --encoding utf-32");
         }
 
-        if (dialect.HeaderLine is null && _activeHeader is null && Array.Find(names, CsvTitle.IsNumeric) is { } number)
+        if (dialect.HeaderLine is null && _activeHeader is null && Array.Find(names, CsvTitleDetector.IsNumeric) is { } number)
         {
             note($"warning: line {_line} is the header, although it has {ShownValue.Of(number)}; --header-line {_line} confirms it");
         }

@@ -7,7 +7,7 @@ namespace LogBroker.Cli;
 internal static class CsvSeparator
 {
     /// <summary>The separators that spreadsheets and databases write.</summary>
-    public const string Usual = ",;\t|";
+    public const string CommonSeparators = ",;\t|";
 
     /// <summary><c>--separator</c>.</summary>
     public static Option<string?> Option(string description) => Options.Text("--separator", null, "CHAR", description);
@@ -24,7 +24,7 @@ internal static class CsvSeparator
 
     /// <summary>Detects a header's separator, using the rows below it if there are several candidates. Null when it has none.</summary>
     /// <exception cref="CliException">Two separators fit equally well.</exception>
-    public static char? Of(string header, IEnumerable<string> rows, bool hasQuotes)
+    public static char? Detect(string header, IEnumerable<string> rows, bool hasQuotes)
     {
         int Width(string row, char separator) => Cells(row, separator, hasQuotes).Count;
         (int Rows, int Preference) Rank(char separator)
@@ -36,7 +36,7 @@ internal static class CsvSeparator
             return (fitting, fitting == 0 ? width : separator == '\t' ? 2 : IsSpaced(header, separator) ? 0 : 1);
         }
 
-        char[] found = [.. Usual.Where(c => Width(header, c) > 1).OrderByDescending(Rank)];
+        char[] found = [.. CommonSeparators.Where(c => Width(header, c) > 1).OrderByDescending(Rank)];
         return found.Length == 0 ? null
             : found.Length == 1 || Rank(found[0]) != Rank(found[1]) ? found[0]
             : throw CliException.Usage(
@@ -75,5 +75,5 @@ internal static class CsvSeparator
     public static string Unquoted(string row) => string.Concat(row.Split('"').Where((_, i) => i % 2 == 0));
 
     /// <summary>Formats a separator for a message: in quotes, with control characters escaped.</summary>
-    public static string Shown(char separator) => $"'{OutputText.Visible(separator.ToString())}'";
+    public static string Shown(char separator) => $"'{OutputText.EscapeControlChars(separator.ToString())}'";
 }

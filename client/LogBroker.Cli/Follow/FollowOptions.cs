@@ -14,7 +14,7 @@ internal sealed record FollowPlan(string Topic, string Path)
     public bool BeginsAtEnd { get; init; }
 
     /// <summary>Records to skip in the first file.</summary>
-    public long Skipped { get; init; }
+    public long RecordsToSkip { get; init; }
 
     /// <summary>False when the input is binary and no byte may be dropped.</summary>
     public bool IsText { get; init; }
@@ -40,7 +40,7 @@ internal sealed class FollowOptions
     {
         if (!given.GetValue(_follow))
         {
-            Options.Refuse(given, All[1..], "needs --follow");
+            Options.RejectIfGiven(given, All[1..], "needs --follow");
             return null;
         }
 
@@ -49,19 +49,19 @@ internal sealed class FollowOptions
             throw CliException.Usage("--follow needs a FILE", "a pipe is read until it ends, without --follow");
         }
 
-        if (GzipInput.IsNamed(path))
+        if (GzipInput.HasGzipExtension(path))
         {
             throw CliException.Usage($"--follow: {path} is compressed, and cannot be followed", "leave out --follow to read it once");
         }
 
         if (skipped is not null)
         {
-            Options.Refuse(given, All[1..], "and --skip exclude each other");
+            Options.RejectIfGiven(given, All[1..], "and --skip exclude each other");
         }
 
         string? state = given.GetValue(_state);
         return state is not null && (state.Length == 0 || Path.GetFullPath(state) == Path.GetFullPath(path))
             ? throw CliException.Usage("--state needs a file of its own", $"for example --state {Path.GetFileName(path)}.state")
-            : new FollowPlan(topic, path) { StatePath = state, BeginsAtEnd = given.GetValue(_from) == "end", Skipped = skipped ?? 0 };
+            : new FollowPlan(topic, path) { StatePath = state, BeginsAtEnd = given.GetValue(_from) == "end", RecordsToSkip = skipped ?? 0 };
     }
 }

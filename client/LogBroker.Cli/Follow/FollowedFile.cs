@@ -37,7 +37,7 @@ internal sealed class FollowedFile : InputStream
     }
 
     /// <summary>The fingerprint of what was read so far.</summary>
-    public FileFingerprint Mark { get; private set; } = FileFingerprint.Empty;
+    public FileFingerprint Fingerprint { get; private set; } = FileFingerprint.Empty;
 
     /// <summary>The file's size when <c>--from end</c> began; otherwise 0.</summary>
     public long OldBytes { get; }
@@ -86,7 +86,7 @@ internal sealed class FollowedFile : InputStream
     }
 
     /// <summary>Lists the rotated files written after this one, which the reader has missed. Call it at the end of the file.</summary>
-    public string[] MissedRotations() => _isCopy || !Mark.Matches(_file) ? [] :
+    public string[] MissedRotations() => _isCopy || !Fingerprint.Matches(_file) ? [] :
     [
         .. Siblings(_path).Where(f => f.LastWriteTimeUtc > File.GetLastWriteTimeUtc(_file)).Select(f => f.Name)
             .Where(name => IsNumbered(name, _path)).Order(),
@@ -113,12 +113,12 @@ internal sealed class FollowedFile : InputStream
         for (int polls = 0; !_hasEnded;)
         {
             cancellationToken.ThrowIfCancellationRequested();
-            IsPastOldBytes |= Mark.Bytes >= OldBytes;
-            int wanted = IsPastOldBytes ? buffer.Length : (int)Math.Min(buffer.Length, OldBytes - Mark.Bytes);
-            int read = RandomAccess.Read(_file, buffer.Span[..wanted], Mark.Bytes);
+            IsPastOldBytes |= Fingerprint.Bytes >= OldBytes;
+            int wanted = IsPastOldBytes ? buffer.Length : (int)Math.Min(buffer.Length, OldBytes - Fingerprint.Bytes);
+            int read = RandomAccess.Read(_file, buffer.Span[..wanted], Fingerprint.Bytes);
 
             // Order matters: if the old fingerprint still matches afterwards, the bytes and the new one come from the same file.
-            if (FileFingerprint.Of(_file, Mark.Bytes + read) is not { } next || !Mark.Matches(_file))
+            if (FileFingerprint.Of(_file, Fingerprint.Bytes + read) is not { } next || !Fingerprint.Matches(_file))
             {
                 if (!await IsRewrittenAsync(cancellationToken).ConfigureAwait(false))
                 {
@@ -128,7 +128,7 @@ internal sealed class FollowedFile : InputStream
             else if (read > 0)
             {
                 int zeros = LeadingZeros(buffer.Span[..read]);
-                Mark = next;
+                Fingerprint = next;
                 if (zeros < read)
                 {
                     buffer[zeros..read].CopyTo(buffer);
@@ -169,7 +169,7 @@ internal sealed class FollowedFile : InputStream
     /// <summary>Counts the leading zero bytes to skip. Fewer than four at the file's start are kept, as UTF-16 text may have one.</summary>
     private int LeadingZeros(ReadOnlySpan<byte> bytes)
     {
-        _isInLeadingZeros &= Mark.Bytes > 0 || bytes is [0, 0, 0, 0, ..];
+        _isInLeadingZeros &= Fingerprint.Bytes > 0 || bytes is [0, 0, 0, 0, ..];
         int zeros = !_isInLeadingZeros ? 0 : bytes.IndexOfAnyExcept((byte)0) is >= 0 and var first ? first : bytes.Length;
         _isInLeadingZeros &= zeros == bytes.Length;
         return zeros;
@@ -182,7 +182,7 @@ internal sealed class FollowedFile : InputStream
     private bool TryContinueInReplacement()
     {
         SafeFileHandle? atPath = Open(_path);
-        if (atPath is null || Mark.Bytes == 0 || !Mark.Matches(atPath) || WasRotated())
+        if (atPath is null || Fingerprint.Bytes == 0 || !Fingerprint.Matches(atPath) || WasRotated())
         {
             atPath?.Dispose();
             return false;
@@ -197,17 +197,17 @@ internal sealed class FollowedFile : InputStream
     private async Task<bool> IsRewrittenAsync(CancellationToken ct)
     {
         // A short file may well receive the same lines again as new records.
-        if (Mark.Bytes < RewrittenBytesMin || WasRotated())
+        if (Fingerprint.Bytes < RewrittenBytesMin || WasRotated())
         {
             return false;
         }
 
-        for (int polls = 0; polls < QuietPolls && RandomAccess.GetLength(_file) < Mark.Bytes; polls++)
+        for (int polls = 0; polls < QuietPolls && RandomAccess.GetLength(_file) < Fingerprint.Bytes; polls++)
         {
             await PauseAsync(_context, ct).ConfigureAwait(false);
         }
 
-        return Mark.Matches(_file);
+        return Fingerprint.Matches(_file);
     }
 
     /// <summary>
@@ -215,7 +215,7 @@ internal sealed class FollowedFile : InputStream
     /// </summary>
     private bool WasRotated()
     {
-        (SafeFileHandle File, string Name)? rotated = OpenRotated(_path, Mark);
+        (SafeFileHandle File, string Name)? rotated = OpenRotated(_path, Fingerprint);
         rotated?.File.Dispose();
         return rotated?.Name.Count(char.IsDigit) > Path.GetFileName(_path).Count(char.IsDigit);
     }
@@ -223,7 +223,7 @@ internal sealed class FollowedFile : InputStream
     /// <summary>Handles truncation. If the file was copied first (copytruncate), continues with the unread rest in the copy.</summary>
     private void ContinueInCopy()
     {
-        if (!_isCopy && OpenRotated(_path, Mark) is var (copy, name))
+        if (!_isCopy && OpenRotated(_path, Fingerprint) is var (copy, name))
         {
             _context.Info($"{_path} was truncated; its rest is read from {name}");
             _file.Dispose();
@@ -245,7 +245,8 @@ internal sealed class FollowedFile : InputStream
         {
             using SafeFileHandle? atPath = Open(_path);
             return atPath is not null && RandomAccess.GetLength(atPath) is > 0 and var length
-                && (length != Mark.Bytes || !Mark.Matches(atPath) || File.GetLastWriteTimeUtc(atPath) != File.GetLastWriteTimeUtc(_file));
+                && (length != Fingerprint.Bytes || !Fingerprint.Matches(atPath)
+                    || File.GetLastWriteTimeUtc(atPath) != File.GetLastWriteTimeUtc(_file));
         }
         catch (UnauthorizedAccessException) when (new FileInfo(_path) is { Exists: true, Length: 0 })
         {

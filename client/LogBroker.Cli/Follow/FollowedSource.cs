@@ -14,7 +14,7 @@ internal sealed class FollowedSource(CommandContext context, FollowPlan plan, Fu
     private FollowedFile? _file;
     private IRecordSource? _records;
     private long _count;
-    private long _skipped = plan.Skipped;
+    private long _skipped = plan.RecordsToSkip;
     private bool _hasGoodRecord;
     private (FollowedFile? File, FileFingerprint Mark, long Records, CsvHeader? Header) _enqueued;
     private FollowState? _saved;
@@ -45,7 +45,7 @@ internal sealed class FollowedSource(CommandContext context, FollowPlan plan, Fu
     {
         lock (_lock)
         {
-            _enqueued = (_file, _file!.Mark, _count, _file.Header);
+            _enqueued = (_file, _file!.Fingerprint, _count, _file.Header);
         }
     }
 

@@ -62,7 +62,7 @@ internal static partial class GroupRecords
     };
 
     /// <summary>A line of the plan of <c>group reset</c>.</summary>
-    public static OutputRecord Change(OffsetChange change) => new()
+    public static OutputRecord OffsetChangeRecord(OffsetChange change) => new()
     {
         { "topic", change.Topic },
         { "partition", change.Partition },

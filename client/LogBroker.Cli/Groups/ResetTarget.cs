@@ -14,7 +14,7 @@ internal sealed class ResetTarget
 
     public Option<string?> ToFile { get; } = Options.Text("--to-file", null, "FILE", "The output of group export; - is stdin.");
 
-    public Option<string[]> Partitions { get; } = Options.Many("--partition", "-p", "N", "Only these partitions: 0, 0,2 or 0-5.");
+    public Option<string[]> Partitions { get; } = Options.Repeatable("--partition", "-p", "N", "Only these partitions: 0, 0,2 or 0-5.");
 
     /// <summary>Builds the plan without changing anything.</summary>
     public async Task<OffsetPlan> PlanAsync(
@@ -90,7 +90,7 @@ internal sealed class ResetTarget
     {
         string topic = topics is [var one] ? one : SingleTopic(await client.Groups.PlanResetAsync(group, wanted.From, topics, ct));
         var offsets = wanted.Offsets.ToDictionary(o => new TopicPartition(topic, o.Key), o => o.Value);
-        if (wanted.ReadsOthers)
+        if (wanted.ReadsUnlistedPartitions)
         {
             foreach (OffsetChange other in (await client.Groups.PlanResetAsync(group, wanted.From, [topic], ct)).Changes)
             {

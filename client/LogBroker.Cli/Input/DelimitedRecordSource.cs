@@ -96,7 +96,7 @@ internal sealed class DelimitedRecordSource(
     /// <summary>The beginning of a record, for a message.</summary>
     public static string Preview(ReadOnlySpan<byte> piece)
     {
-        string text = OutputText.Visible(Encoding.UTF8.GetString(piece[..Math.Min(64, piece.Length)]));
+        string text = OutputText.EscapeControlChars(Encoding.UTF8.GetString(piece[..Math.Min(64, piece.Length)]));
         return $"'{text}{(piece.Length > 64 ? "…" : "")}'";
     }
 }

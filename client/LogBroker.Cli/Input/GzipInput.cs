@@ -27,10 +27,10 @@ internal sealed class GzipInput : InputStream
     public static ReadOnlySpan<byte> Magic => [0x1f, 0x8b, 0x08];
 
     /// <summary>True for a name that ends in .gz.</summary>
-    public static bool IsNamed(string path) => path.EndsWith(".gz", StringComparison.OrdinalIgnoreCase);
+    public static bool HasGzipExtension(string path) => path.EndsWith(".gz", StringComparison.OrdinalIgnoreCase);
 
     /// <summary>True for a regular file that begins with the gzip magic bytes.</summary>
-    public static bool IsIn(FileStream file)
+    public static bool StartsWithGzipMagic(FileStream file)
     {
         Span<byte> start = stackalloc byte[Magic.Length];
         return file.CanSeek && RandomAccess.Read(file.SafeFileHandle, start, 0) == start.Length && start.SequenceEqual(Magic);

@@ -22,7 +22,7 @@ internal sealed class JsonlRecordSource(ChunkReader chunks, RecordTemplate templ
     private bool _hasWarnedOfSeconds;
 
     /// <summary>Receives warnings.</summary>
-    public Action<string>? Note { get; init; }
+    public Action<string>? OnWarning { get; init; }
 
     /// <inheritdoc/>
     public long BytesRead => chunks.BytesRead;
@@ -211,7 +211,8 @@ internal sealed class JsonlRecordSource(ChunkReader chunks, RecordTemplate templ
         if (timestampMs is >= 1_000_000_000 and < 4_000_000_000 && !_hasWarnedOfSeconds)
         {
             _hasWarnedOfSeconds = true;
-            Note?.Invoke($"warning: timestampMs {timestampMs} in line {chunks.Count} is {TimestampText.Of(timestampMs)}: is it seconds?");
+            OnWarning?.Invoke(
+                $"warning: timestampMs {timestampMs} in line {chunks.Count} is {TimestampText.Of(timestampMs)}: is it seconds?");
         }
 
         return timestampMs;

@@ -71,5 +71,6 @@ internal sealed class KeyFieldSource(IRecordSource source, string path, bool isT
 
     private string FieldsHint(List<string> names) => Suggestions.Nearest(path, names) is { } near
         ? $"did you mean {ShownValue.Of(near)}?"
-        : "it has: " + OutputText.Visible(string.Join(", ", names.Take(NamesShownMax))) + (names.Count > NamesShownMax ? ", …" : "");
+        : "it has: " + OutputText.EscapeControlChars(string.Join(", ", names.Take(NamesShownMax)))
+            + (names.Count > NamesShownMax ? ", …" : "");
 }

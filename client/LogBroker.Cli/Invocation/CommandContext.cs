@@ -36,7 +36,7 @@ internal sealed class CommandContext
             : null;
         if (Format != OutputFormat.Csv)
         {
-            Options.Refuse(arguments, [globals.Spreadsheet], "needs -o csv");
+            Options.RejectIfGiven(arguments, [globals.Spreadsheet], "needs -o csv");
         }
 
         if (arguments.GetValue(globals.NoColor))
@@ -101,7 +101,7 @@ internal sealed class CommandContext
     public void UseServers(string servers) => _connection = new LogBrokerClientOptions { Servers = servers };
 
     /// <summary>Returns a copy of this context that connects to another cluster.</summary>
-    public CommandContext For(LogBrokerClientOptions connection) => new(Host, Arguments, Globals) { _connection = connection };
+    public CommandContext WithConnection(LogBrokerClientOptions connection) => new(Host, Arguments, Globals) { _connection = connection };
 
     /// <summary>Creates a client; the caller disposes of it.</summary>
     /// <exception cref="CliException">The server list is invalid.</exception>

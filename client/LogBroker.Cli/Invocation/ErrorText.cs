@@ -127,10 +127,12 @@ internal static class ErrorText
             (AccessOperation.Describe, "consume" or "search" or "get" or "scan") => AccessOperation.Read,
             _ => operation,
         };
-        string what = resource == AccessResource.Cluster ? "--cluster" : $"--{RuleOptions.NameOf(resource)} {ShellCommand.Quoted(name)}";
+        string what = resource == AccessResource.Cluster
+            ? "--cluster"
+            : $"--{RuleOptions.KebabCaseName(resource)} {ShellCommandLine.Quoted(name)}";
         return operation == AccessOperation.IdempotentWrite
-            ? $"logbroker acl allow {ShellCommand.Quoted(principal)} --producer --topic TOPIC"
-            : $"logbroker acl allow {ShellCommand.Quoted(principal)} --operation {RuleOptions.NameOf(operation)} {what}";
+            ? $"logbroker acl allow {ShellCommandLine.Quoted(principal)} --producer --topic TOPIC"
+            : $"logbroker acl allow {ShellCommandLine.Quoted(principal)} --operation {RuleOptions.KebabCaseName(operation)} {what}";
     }
 
     private static string? Hint(LogBrokerException failure, CommandContext context) => failure.Reason switch

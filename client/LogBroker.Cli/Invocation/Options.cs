@@ -16,7 +16,7 @@ internal static class Options
     }
 
     /// <summary>An option that may be given many times.</summary>
-    public static Option<string[]> Many(string name, string? alias, string helpName, string description) =>
+    public static Option<string[]> Repeatable(string name, string? alias, string helpName, string description) =>
         new(name, alias is null ? [] : [alias])
         {
             Description = description + " May be repeated.",
@@ -68,7 +68,7 @@ internal static class Options
 
     /// <summary>Rejects options that do not apply. The message is the first given option's name, then <paramref name="why"/>.</summary>
     /// <exception cref="CliException">One of the options is given.</exception>
-    public static void Refuse(ParseResult arguments, Option[] options, string why)
+    public static void RejectIfGiven(ParseResult arguments, Option[] options, string why)
     {
         if (Array.Find(options, o => arguments.GetResult(o) is { Implicit: false }) is { } given)
         {

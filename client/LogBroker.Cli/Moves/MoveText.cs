@@ -38,7 +38,7 @@ internal static class MoveText
         {
             PartitionMove oldest = open.OrderBy(move => move.State != MoveState.Copying).ThenByDescending(move => move.TimeInState).First();
             return $"{count}; {oldest.Topic}/{oldest.Partition} for {HumanSize.Duration(oldest.TimeInState)}: "
-                + OutputText.Visible(oldest.Reason);
+                + OutputText.EscapeControlChars(oldest.Reason);
         }
 
         long left = open.Sum(move => move.BytesLeft);

@@ -5,7 +5,7 @@ namespace LogBroker.Cli;
 /// <summary>Writes a header with the JSON field names, and a row of plain values per item. Nested lists are omitted.</summary>
 internal sealed class CsvOutputWriter(CliHost host, bool isForSpreadsheet) : OutputWriter
 {
-    private readonly CsvRows _rows = new(',', isForSpreadsheet);
+    private readonly CsvRowWriter _rows = new(',', isForSpreadsheet);
     private readonly ArrayBufferWriter<byte> _bytes = new();
     private string[] _header = [];
 

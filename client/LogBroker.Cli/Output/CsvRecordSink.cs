@@ -26,7 +26,7 @@ internal sealed partial class CsvRecordSink : RecordSink
     };
 
     private readonly CommandContext _context;
-    private readonly CsvRows _rows;
+    private readonly CsvRowWriter _rows;
     private readonly string[] _requested;
     private readonly HashSet<string> _warned = [];
     private readonly HashSet<string> _unseen;
@@ -43,7 +43,7 @@ internal sealed partial class CsvRecordSink : RecordSink
         : base(context.Host.Stdout)
     {
         _context = context;
-        _rows = new CsvRows(separator, context.IsForSpreadsheet);
+        _rows = new CsvRowWriter(separator, context.IsForSpreadsheet);
         _requested = [.. Column().Matches(columns ?? "%t,%p,%o,%d,%k,%v,%h").Select(m => m.Value.Trim())];
         _unseen = [.. _requested.Where(c => c != AllFields && !Parts.ContainsKey(c))];
         if (_unseen.FirstOrDefault(c => c is "" or ['%', _]) is { } wrong)

@@ -49,7 +49,7 @@ internal sealed class RecordFormat
             endsInEscape = text[i] == '\\';
             if (text[i] == '\\')
             {
-                literal.Add(Escapes.One(text, ref i, "--format"));
+                literal.Add(Escapes.ParseEscape(text, ref i, "--format"));
             }
             else if (text[i] == '%' && !text[i..].StartsWith("%%", StringComparison.Ordinal))
             {

@@ -178,14 +178,14 @@ internal sealed class TableRecordSink(CliHost host, bool showsTopic) : RecordSin
     {
         null => "(null)",
         { Length: 0 } => "",
-        { } some when OutputText.IsText(some.Span) => OutputText.Visible(Encoding.UTF8.GetString(some.Span)),
+        { } some when OutputText.IsText(some.Span) => OutputText.EscapeControlChars(Encoding.UTF8.GetString(some.Span)),
         { } some => "0x" + Convert.ToHexStringLower(some.Span[..Math.Min(64, some.Length)]),
     };
 
     private static string Headers(in ShownRecord record) =>
         record.Headers.Count == 0
             ? ""
-            : "  [" + string.Join(", ", record.Headers.Select(h => OutputText.Visible(h.Key) + "=" + Shown(h.Value))) + "]";
+            : "  [" + string.Join(", ", record.Headers.Select(h => OutputText.EscapeControlChars(h.Key) + "=" + Shown(h.Value))) + "]";
 
     private void Put(string line) => Encoding.UTF8.GetBytes(line.TrimEnd() + "\n", Pending);
 }

@@ -89,7 +89,7 @@ internal sealed class TableOutputWriter(CliHost host) : OutputWriter
         return record.Scalars.Any(f => OutputText.Title(f.Name) == bare) ? bare + kind : bare;
     }
 
-    private static string Shown(OutputField field) => OutputText.Visible(field.Human ?? OutputText.Plain(field.Value));
+    private static string Shown(OutputField field) => OutputText.EscapeControlChars(field.Human ?? OutputText.Plain(field.Value));
 
     private void WriteLine(string text) => host.Stdout.Write(Encoding.UTF8.GetBytes(text + "\n"));
 

@@ -232,8 +232,8 @@ internal sealed class ProduceRun(
             changes = [];
         }
 
-        string command = ShellCommand.Of(context, input.Path is { } path ? [topic, path] : [topic], changes);
-        return input.RedirectedPath is { } file ? $"resume with: {command} < {ShellCommand.Quoted(file)}"
+        string command = ShellCommandLine.Of(context, input.Path is { } path ? [topic, path] : [topic], changes);
+        return input.RedirectedPath is { } file ? $"resume with: {command} < {ShellCommandLine.Quoted(file)}"
             : (input.Path is null ? "pass the same input again and resume with: " : "resume with: ") + command;
     }
 

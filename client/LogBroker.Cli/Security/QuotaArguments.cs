@@ -24,7 +24,8 @@ internal sealed record QuotaArguments(QuotaEntity Entity, IReadOnlyDictionary<st
         }
 
         string? user = Take("user");
-        var entity = new QuotaEntity(string.IsNullOrEmpty(user) ? user : UserNames.Bare(user, "user"), Take("client-id"), Take("ip"));
+        var entity =
+            new QuotaEntity(string.IsNullOrEmpty(user) ? user : UserNames.WithoutPrefix(user, "user"), Take("client-id"), Take("ip"));
         if (pairs.Keys.Except(QuotaKeys.All).FirstOrDefault() is { } unknown)
         {
             throw CliException.Usage($"{ShownValue.Of(unknown)} is not one of user, client-id, ip, {string.Join(", ", QuotaKeys.All)}");

@@ -9,24 +9,24 @@ namespace LogBroker.Cli;
 internal sealed class RuleOptions
 {
     private readonly Argument<string?> _user = new("user") { HelpName = "USER", Description = "A user, or '*' for every user." };
-    private readonly Option<string[]> _topics = Options.Many("--topic", "-t", "TOPIC", "A topic, or '*' for every topic.");
-    private readonly Option<string[]> _groups = Options.Many("--group", "-g", "GROUP", "A group, or '*' for every group.");
-    private readonly Option<string[]> _transactionalIds = Options.Many(
+    private readonly Option<string[]> _topics = Options.Repeatable("--topic", "-t", "TOPIC", "A topic, or '*' for every topic.");
+    private readonly Option<string[]> _groups = Options.Repeatable("--group", "-g", "GROUP", "A group, or '*' for every group.");
+    private readonly Option<string[]> _transactionalIds = Options.Repeatable(
         "--transactional-id", null, "ID", "A transactional id, or '*' for all.");
     private readonly Option<bool> _cluster = Options.Switch("--cluster", null, "The cluster: its state, users, ACLs and quotas.");
     private readonly Option<bool> _prefix = Options.Switch("--prefix", null, "Treat the given resource names as prefixes.");
     private readonly Option<string?> _host = Options.Text("--host", null, "IP", "Only for calls from this address.");
-    private readonly Option<string[]> _operations = Options.Many("--operation", null, "NAME,…", $"Some of: {OperationNames}.");
+    private readonly Option<string[]> _operations = Options.Repeatable("--operation", null, "NAME,…", $"Some of: {OperationNames}.");
     private readonly Option<bool> _producer = Options.Switch(
         "--producer", null, "write, describe and create on the topics, write on the transactional ids.");
     private readonly Option<bool> _consumer = Options.Switch("--consumer", null, "read and describe on the topics, read on the groups.");
     private readonly Option<string?> _permission =
         Options.Choice("--permission", null, "WHICH", "Only ACLs that allow, or only those that deny.", "allow", "deny");
 
-    private static string OperationNames => string.Join(", ", Enum.GetValues<AccessOperation>().Select(NameOf));
+    private static string OperationNames => string.Join(", ", Enum.GetValues<AccessOperation>().Select(KebabCaseName));
 
     /// <summary>A value as it is typed and shown: <c>describe-configs</c>.</summary>
-    public static string NameOf<T>(T value)
+    public static string KebabCaseName<T>(T value)
         where T : struct, Enum => JsonNamingPolicy.KebabCaseLower.ConvertName(value.ToString());
 
     /// <summary>Gives a command the options of <see cref="Rules"/> or of <see cref="Filters"/>.</summary>
@@ -69,7 +69,7 @@ internal sealed class RuleOptions
     {
         var common = new AccessRuleFilter
         {
-            Principal = given.GetValue(_user) is { } user ? AccessRule.UserPrefix + UserNames.Bare(user, "USER") : null,
+            Principal = given.GetValue(_user) is { } user ? AccessRule.UserPrefix + UserNames.WithoutPrefix(user, "USER") : null,
             Host = given.GetValue(_host) is { } host ? NotEmpty(host, _host) : null,
             Pattern = given.GetValue(_prefix) ? AccessPattern.Prefixed : null,
         };
@@ -109,10 +109,11 @@ internal sealed class RuleOptions
             AccessOperation[] possible = OperationsOn(one.Resource);
             AccessOperation[] chosen = [.. named.Intersect(possible), .. RoleOperations(one.Resource, isProducer, isConsumer)];
             parts.AddRange(chosen.Length > 0 ? chosen.Select(operation => one with { Operation = operation }) : throw CliException.Usage(
-                $"--{NameOf(one.Resource!.Value)} has none of these operations; it has {string.Join(", ", possible.Select(NameOf))}"));
+                $"--{KebabCaseName(one.Resource!.Value)} has none of these operations; "
+                + $"it has {string.Join(", ", possible.Select(KebabCaseName))}"));
         }
 
-        string unused = string.Join(", ", named.Where(o => !parts.Exists(p => p.Operation == o)).Select(NameOf));
+        string unused = string.Join(", ", named.Where(o => !parts.Exists(p => p.Operation == o)).Select(KebabCaseName));
         return unused.Length == 0 ? parts : throw CliException.Usage($"--operation: none of these resources has {unused}; leave it out");
     }
 

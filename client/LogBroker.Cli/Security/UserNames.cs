@@ -6,12 +6,12 @@ namespace LogBroker.Cli;
 internal static class UserNames
 {
     /// <summary>Parses the name of a password user. A name with a colon is rejected but not echoed: it may be NAME:PASSWORD.</summary>
-    public static string Of(string text, string field) => Bare(text, field) is var name && name.Contains(':')
+    public static string Of(string text, string field) => WithoutPrefix(text, field) is var name && name.Contains(':')
         ? throw CliException.Usage($"{field} has a colon; give the name alone: a password is never taken from the command line")
         : name;
 
     /// <summary>Warns of a name that the broker has accepted, but that may match no user.</summary>
-    public static void WarnOf(CommandContext context, string? user)
+    public static void WarnIfUnmatchable(CommandContext context, string? user)
     {
         if (user is not null && PrincipalNames.WarningOf(user) is { } warning)
         {
@@ -20,7 +20,7 @@ internal static class UserNames
     }
 
     /// <summary>The name without <c>User:</c>. Names from tokens and certificates may have colons.</summary>
-    public static string Bare(string text, string field)
+    public static string WithoutPrefix(string text, string field)
     {
         bool hasPrefix = text.StartsWith(AccessRule.UserPrefix, StringComparison.OrdinalIgnoreCase);
         string name = hasPrefix ? text[AccessRule.UserPrefix.Length..] : text;

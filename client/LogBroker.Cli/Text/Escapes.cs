@@ -11,7 +11,7 @@ internal static class Escapes
 {
     /// <summary>The bytes that a delimiter argument stands for.</summary>
     /// <exception cref="CliException">The text is empty or has an unknown escape.</exception>
-    public static byte[] Delimiter(string text, string option)
+    public static byte[] ParseDelimiter(string text, string option)
     {
         if (text.Length == 0)
         {
@@ -23,7 +23,7 @@ internal static class Escapes
         {
             if (text[i] == '\\')
             {
-                bytes.Add(One(text, ref i, option));
+                bytes.Add(ParseEscape(text, ref i, option));
             }
             else
             {
@@ -38,7 +38,7 @@ internal static class Escapes
 
     /// <summary>Reads the escape at <paramref name="at"/> (which points to the backslash) and moves after it.</summary>
     /// <exception cref="CliException">It is unknown.</exception>
-    public static byte One(string text, ref int at, string option)
+    public static byte ParseEscape(string text, ref int at, string option)
     {
         char kind = at + 1 < text.Length ? text[at + 1] : '\0';
         if (kind == 'x' && at + 3 < text.Length

@@ -56,7 +56,7 @@ internal static class OutputText
         && !IsText(Convert.FromHexString(text.AsSpan(2)));
 
     /// <summary>Escapes control characters as <c>\n</c>, <c>\t</c> or <c>\xHH</c>, so that data cannot control the terminal.</summary>
-    public static string Visible(string text)
+    public static string EscapeControlChars(string text)
     {
         if (!text.Any(char.IsControl))
         {

@@ -56,7 +56,7 @@ internal sealed class TopPane(string noun, string[] titles, int sortedBy)
         [
             [.. titles.Select((title, i) => i == _sortedBy ? title + (Descends(rows) ? '▼' : '▲') : title)],
             .. Sorted(rows).Skip(_firstRow).Take(_rowsShown)
-                .Select(r => r.Select(f => OutputText.Visible(f.Human ?? OutputText.Plain(f.Value))).ToArray()),
+                .Select(r => r.Select(f => OutputText.EscapeControlChars(f.Human ?? OutputText.Plain(f.Value))).ToArray()),
         ];
         int[] widths = [.. titles.Select((title, i) => cells.Select(c => c[i].Length).Append(title.Length + 1).Append(ColumnsMin).Max())];
         int others = widths.Skip(1).Sum(w => w + Gap);
@@ -64,7 +64,7 @@ internal sealed class TopPane(string noun, string[] titles, int sortedBy)
         List<string> lines = [.. cells.Select(row => Line(row, widths, rows, width))];
         if (rows.Length == 0)
         {
-            lines.Add(failure is null ? $"no {noun}" : OutputText.Visible(failure));
+            lines.Add(failure is null ? $"no {noun}" : OutputText.EscapeControlChars(failure));
         }
         else if (rows.Length > _rowsShown && height > 1)
         {

@@ -58,7 +58,7 @@ internal sealed class TopScreen(CommandContext context)
         int[] heights = DivideLines(
             height - FrameLines - (shown.Length * PaneLines), [.. shown.Select(i => Math.Max(1, lists[i].Rows.Length))]);
         string top = Truncate(
-            $"{sample.Time.ToString("HH:mm:ss", CultureInfo.InvariantCulture)}  {OutputText.Visible(Summary(sample))}", width);
+            $"{sample.Time.ToString("HH:mm:ss", CultureInfo.InvariantCulture)}  {OutputText.EscapeControlChars(Summary(sample))}", width);
         List<string> lines = [Styled(top, sample.Health?.Worst switch { Severity.Note => "32", Severity.Warning => "33", _ => "31" })];
         foreach ((int i, int rows) in shown.Zip(heights))
         {

@@ -121,14 +121,14 @@ internal sealed class BrokerCalls : IDisposable
         if (CallErrors.IsTlsFailure(e))
         {
             // A TLS failure concerns one node: the others are still tried once.
-            Servers.Failed(failure.Endpoint!);
+            Servers.MarkUnreachable(failure.Endpoint!);
             return false;
         }
 
         bool isUnreachable = failure is ServerUnreachableException;
         if (isUnreachable)
         {
-            Servers.Failed(failure.Endpoint!);
+            Servers.MarkUnreachable(failure.Endpoint!);
         }
         else if (failure.Reason == ErrorCode.Timeout)
         {

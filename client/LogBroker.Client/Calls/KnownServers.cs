@@ -141,7 +141,7 @@ internal sealed class KnownServers
     }
 
     /// <summary>Puts an unreachable server in backoff, for longer after each failure.</summary>
-    public void Failed(string server)
+    public void MarkUnreachable(string server)
     {
         lock (_lock)
         {

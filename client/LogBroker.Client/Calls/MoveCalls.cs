@@ -117,7 +117,7 @@ internal sealed class MoveCalls(BrokerCalls calls)
         catch (RpcException)
         {
             cancellation.ThrowIfCancellationRequested();
-            calls.Servers.Failed(controller);
+            calls.Servers.MarkUnreachable(controller);
             return null;
         }
     }

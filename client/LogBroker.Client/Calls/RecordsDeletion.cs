@@ -86,7 +86,7 @@ internal sealed class RecordsDeletion(
             bool mayRepeat = failure.IsRetriable && (!isLost || some.All(p => beforeOffsets[p] >= 0));
             if (failure is ServerUnreachableException)
             {
-                calls.Servers.Failed(server);
+                calls.Servers.MarkUnreachable(server);
             }
 
             foreach (int partition in some)

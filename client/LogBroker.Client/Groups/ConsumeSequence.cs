@@ -158,7 +158,7 @@ internal sealed class BatchSequence<T>(
                         continue;
                     }
 
-                    if (wait <= TimeSpan.Zero || core.Pump.EndsBatch || core.Partitions.Current.HasCollectedRevoked)
+                    if (wait <= TimeSpan.Zero || core.Pump.EndsBatch || core.Partitions.Current.IsCollectingRevokedPartition)
                     {
                         return;
                     }

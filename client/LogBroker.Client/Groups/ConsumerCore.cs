@@ -76,7 +76,7 @@ internal sealed class ConsumerCore
     public CallbackFlow Callbacks { get; } = new();
 
     /// <summary>True once the group has sent it an assignment, as long as no newer member has taken its instance id.</summary>
-    public bool WasMember { get; set; }
+    public bool HasJoined { get; set; }
 
     /// <summary>Null until the first request for records.</summary>
     public Membership? Membership => Volatile.Read(ref _membership);
@@ -184,12 +184,12 @@ internal sealed class ConsumerCore
         {
             if (_membershipStop is not null && _membership == ended)
             {
-                if (WasMember && why is LogBrokerException { Reason: ErrorCode.UnreleasedInstanceId })
+                if (HasJoined && why is LogBrokerException { Reason: ErrorCode.UnreleasedInstanceId })
                 {
                     Volatile.Write(ref _replacedError, why);
                 }
 
-                WasMember = false; // the group may still list this consumer's own old membership
+                HasJoined = false; // the group may still list this consumer's own old membership
 
                 EndMembership();
                 Fail(why);

@@ -57,7 +57,7 @@ internal sealed class CoordinatorCalls(
         string? failed = failure.Endpoint;
         if (failure is ServerUnreachableException && failed is not null)
         {
-            calls.Servers.Failed(failed);
+            calls.Servers.MarkUnreachable(failed);
         }
         else if (failure.Reason == ErrorCode.Timeout && failed is not null)
         {

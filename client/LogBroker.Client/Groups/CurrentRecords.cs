@@ -114,7 +114,7 @@ internal sealed class CurrentRecords(Lock gate, OwnedCursors reading)
     }
 
     /// <summary>True when the collected batch should be returned now, because one of its partitions is being revoked.</summary>
-    public bool HasCollectedRevoked
+    public bool IsCollectingRevokedPartition
     {
         get
         {

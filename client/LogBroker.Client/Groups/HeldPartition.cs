@@ -57,7 +57,7 @@ internal sealed class HeldPartition(PartitionKey key)
     public bool IsRevoked { get; set; }
 
     /// <summary>True once it was passed to the revocation callback.</summary>
-    public bool IsNotified { get; set; }
+    public bool IsRevocationNotified { get; set; }
 
     /// <summary>True when another member may already own it, so that nothing can be committed for it.</summary>
     public bool IsLost { get; set; }

@@ -87,7 +87,7 @@ internal sealed class Membership
         }
         catch (Exception e) when (e is LogBrokerException or ObjectDisposedException or OperationCanceledException)
         {
-            _core.WasMember = false; // the group may still list this consumer's own old membership
+            _core.HasJoined = false; // the group may still list this consumer's own old membership
             string why = timeout.IsCancellationRequested ? $"no broker responded within {limit.TotalSeconds:0.#} s" : e.Message;
             LogEvents.GroupNotLeft(_core.Calls.Log, _core.Options.GroupId, why);
         }
@@ -229,7 +229,7 @@ internal sealed class Membership
         if (message.Assignment is { } assignment)
         {
             Volatile.Write(ref _epoch, assignment.MemberEpoch);
-            _core.WasMember = true;
+            _core.HasJoined = true;
             _interval = TimeSpan.FromMilliseconds(assignment.HeartbeatIntervalMs > 0 ? assignment.HeartbeatIntervalMs : 3_000);
             stream.SetHeartbeatInterval(_interval);
             HashSet<PartitionKey> target =
@@ -271,7 +271,7 @@ internal sealed class Membership
             MemberId = _memberId,
             MemberEpoch = Epoch,
             Attempt = ++_streamsOpened,
-            HadPlace = _core.WasMember,
+            HadPlace = _core.HasJoined,
             InstanceId = options.GroupInstanceId ?? string.Empty,
             Rack = _core.Calls.Options.Rack,
             ClientId = _core.Calls.Options.ClientId,

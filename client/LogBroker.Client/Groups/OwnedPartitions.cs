@@ -55,7 +55,7 @@ internal sealed class OwnedPartitions
     }
 
     /// <summary>The number of the current stream, for <see cref="AddAssigned"/>.</summary>
-    public int Stream
+    public int StreamNumber
     {
         get
         {
@@ -199,7 +199,7 @@ internal sealed class OwnedPartitions
     }
 
     /// <summary>Sets the start position of a new partition, unless a seek came first.</summary>
-    public void Begin(HeldPartition held, long position, long committed)
+    public void SetStartPosition(HeldPartition held, long position, long committed)
     {
         lock (_lock)
         {

@@ -109,8 +109,8 @@ internal sealed partial class Rebalancer
     /// <summary>Marks and returns the partitions that have not been passed to the revocation callback yet.</summary>
     private static List<HeldPartition> MarkNotified(List<HeldPartition> partitions)
     {
-        List<HeldPartition> unnotified = partitions.FindAll(static h => !h.IsNotified);
-        unnotified.ForEach(static h => h.IsNotified = true);
+        List<HeldPartition> unnotified = partitions.FindAll(static h => !h.IsRevocationNotified);
+        unnotified.ForEach(static h => h.IsRevocationNotified = true);
         return unnotified;
     }
 

@@ -39,7 +39,7 @@ internal sealed partial class Rebalancer
                 return;
             }
 
-            _target = (target, onApplied, _core.Partitions.Stream);
+            _target = (target, onApplied, _core.Partitions.StreamNumber);
             generation = _generation;
         }
 

@@ -135,7 +135,7 @@ internal sealed class StartPositionResolver(ConsumerCore core)
         {
             if (committed.TryGetValue(held.Id, out long offset) && offset >= 0)
             {
-                core.Partitions.Begin(held, offset, offset);
+                core.Partitions.SetStartPosition(held, offset, offset);
             }
         }
 
@@ -176,7 +176,7 @@ internal sealed class StartPositionResolver(ConsumerCore core)
         List<HeldPartition> fresh, Dictionary<TopicPartition, long> committed, CancellationToken cancellation)
     {
         // A seek also sets the start position.
-        fresh.FindAll(static h => h.IsStarted).ForEach(h => core.Partitions.Begin(h, h.Position, -1));
+        fresh.FindAll(static h => h.IsStarted).ForEach(h => core.Partitions.SetStartPosition(h, h.Position, -1));
         fresh.RemoveAll(static h => h.IsResolved);
         if (fresh.Count == 0)
         {
@@ -194,7 +194,7 @@ internal sealed class StartPositionResolver(ConsumerCore core)
             .ListAsync([.. fresh.Select(h => (h.Id, StartOf(h.Id)))], cancellation).ConfigureAwait(false);
         for (int i = 0; i < fresh.Count; i++)
         {
-            core.Partitions.Begin(fresh[i], listed[i].Offset, -1);
+            core.Partitions.SetStartPosition(fresh[i], listed[i].Offset, -1);
         }
     }
 

@@ -128,7 +128,7 @@ internal sealed class HandlerRun
             return;
         }
 
-        DeadLetter? origin = Replay?.Select(record);
+        DeadLetter? origin = Replay?.DeadLetterToReplay(record);
         if ((Replay is not null && origin is null) || (_options.SkipTombstones && record.Value is null))
         {
             return;
@@ -146,7 +146,7 @@ internal sealed class HandlerRun
     {
         try
         {
-            while (await _attempts.FinishAsync(work, pending).ConfigureAwait(false) && pending.Next is { } next)
+            while (await _attempts.ProcessAsync(work, pending).ConfigureAwait(false) && pending.Next is { } next)
             {
                 // A reference to the first record of a long chain must not keep all later ones alive.
                 pending.Next = null;

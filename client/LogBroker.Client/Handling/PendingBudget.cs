@@ -22,7 +22,7 @@ internal sealed class PendingBudget(HandlerOptions options)
     }
 
     /// <summary>Counts the bytes of an exactly-once handler's uncommitted output. A negative number releases them.</summary>
-    public void ChangeResults(long bytes) => _bytes.Remove(-bytes);
+    public void AdjustResultBytes(long bytes) => _bytes.Remove(-bytes);
 
     public void Release(long bytes)
     {

@@ -22,7 +22,7 @@ internal sealed class RecordAttempts(
 
     /// <summary>True when the record is done; false when it is left to the next owner of the partition.</summary>
     /// <exception cref="OperationCanceledException">The partition is closing, and the record is not done.</exception>
-    public async Task<bool> FinishAsync(PartitionWork work, PendingRecord pending)
+    public async Task<bool> ProcessAsync(PartitionWork work, PendingRecord pending)
     {
         for (int attempt = 1; ; attempt += attempt < int.MaxValue ? 1 : 0)
         {

@@ -30,7 +30,7 @@ internal sealed class BatchFailures(ProducerCore core, string topic, int partiti
         }
     }
 
-    public OutcomeUnknownException Unknown(ProducerBatch batch, LogBrokerException? cause) => new(
+    public OutcomeUnknownException OutcomeUnknown(ProducerBatch batch, LogBrokerException? cause) => new(
         $"{batch.Records} records for {topic}/{partition} may or may not have been written"
             + (cause is null ? string.Empty : ": " + MessageWithServer(cause)),
         cause)
@@ -45,7 +45,7 @@ internal sealed class BatchFailures(ProducerCore core, string topic, int partiti
 
     /// <summary>The exception for a rejected batch. If an earlier attempt may have written it, the outcome is unknown.</summary>
     public LogBrokerException RejectedOrUnknown(ProducerBatch batch, LogBrokerException error) =>
-        batch.MayBeWritten ? Unknown(batch, error) : Rejected(batch, error);
+        batch.MayBeWritten ? OutcomeUnknown(batch, error) : Rejected(batch, error);
 
     public LogBrokerException Rejected(ProducerBatch batch, LogBrokerException error) =>
         NotWritten(batch, error.Reason, error.Message, error);

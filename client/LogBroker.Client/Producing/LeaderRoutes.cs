@@ -49,7 +49,7 @@ internal sealed class LeaderRoutes
     {
         if (isUnreachable)
         {
-            _core.Calls.Servers.Failed(server);
+            _core.Calls.Servers.MarkUnreachable(server);
         }
         else
         {

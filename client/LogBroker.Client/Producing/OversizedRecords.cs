@@ -19,11 +19,12 @@ internal static class OversizedRecords
 
         RecordHeader[] headers = [.. record.Headers ?? []];
         return Fits(options with { Compression = Compression.None, CompressionLevel = null }, record, headers, bytesMax)
-            || Fit(options, record, headers, bytesMax) is not null;
+            || OptionsThatFit(options, record, headers, bytesMax) is not null;
     }
 
     /// <summary>Returns options with a codec that makes the record fit; null if no codec does.</summary>
-    public static ProducerOptions? Fit(ProducerOptions options, in ProducerRecord record, ReadOnlySpan<RecordHeader> headers, int bytesMax)
+    public static ProducerOptions? OptionsThatFit(
+        ProducerOptions options, in ProducerRecord record, ReadOnlySpan<RecordHeader> headers, int bytesMax)
     {
         if (options.Compression != Compression.None && Fits(options, record, headers, bytesMax))
         {

@@ -225,7 +225,7 @@ internal sealed class PartitionQueue
                 return preparation;
             }
 
-            batch = _sent.HasToResend ? _sent.DequeueResend() : _unsent.Take();
+            batch = _sent.HasBatchToResend ? _sent.DequeueResend() : _unsent.Take();
             _sent.Add(batch, sender, leaderEpoch, now);
             attempt = batch.Attempts;
             hasMore = CanSend(now);
@@ -485,7 +485,7 @@ internal sealed class PartitionQueue
             return false;
         }
 
-        return _sent.HasToResend
+        return _sent.HasBatchToResend
             || (_sent.CanSendNew
                 && (_unsent.HasSealed || (_unsent.HasOpen && (!_sent.IsAnyInFlight || _unsent.IsOpenDue(now)))));
     }

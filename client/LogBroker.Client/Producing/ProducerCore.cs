@@ -170,8 +170,8 @@ internal sealed class ProducerCore : IAsyncDisposable
     }
 
     /// <summary>The partition that a record would be written to. Fails as a write would if the topic would reject the record.</summary>
-    public ValueTask<int> PlaceAsync(string topic, in ProducerRecord record, CancellationToken cancellation) =>
-        _waiting.PlaceAsync(GetTopic(topic), record, cancellation);
+    public ValueTask<int> ChoosePartitionAsync(string topic, in ProducerRecord record, CancellationToken cancellation) =>
+        _waiting.ChoosePartitionAsync(GetTopic(topic), record, cancellation);
 
     public async Task FlushAsync(CancellationToken cancellation)
     {
@@ -257,7 +257,7 @@ internal sealed class ProducerCore : IAsyncDisposable
     {
         failure = null;
         TopicQueue topic = GetTopic(name);
-        if (topic.AppendQueue.IsBusy || topic.Choose(record) is not { } partition)
+        if (topic.AppendQueue.IsBusy || topic.ChoosePartition(record) is not { } partition)
         {
             return false;
         }

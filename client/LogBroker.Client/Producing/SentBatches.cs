@@ -36,7 +36,7 @@ internal sealed class SentBatches(
     public bool IsAnyInFlight => _inFlight.Count > 0;
 
     /// <summary>True when a batch waits to be sent again. It goes before all that were never sent.</summary>
-    public bool HasToResend => _resend.Count > 0;
+    public bool HasBatchToResend => _resend.Count > 0;
 
     /// <summary>True when another batch may be in flight.</summary>
     public bool CanSend => _inFlight.Count == 0 || (!_isDraining && _inFlight.Count < core.BatchesInFlightMax);
@@ -120,7 +120,7 @@ internal sealed class SentBatches(
                 Requeue(batch, error, startsBackoff: true);
                 break;
             case ErrorCode.UnknownProducer or ErrorCode.Internal:
-                Fail(batch, _failures.Unknown(batch, error), SequenceRepair.NextEpoch);
+                Fail(batch, _failures.OutcomeUnknown(batch, error), SequenceRepair.NextEpoch);
                 break;
             case ErrorCode.OutOfOrderSequence or ErrorCode.SequenceReuse:
                 Fail(batch, _failures.RejectedOrUnknown(batch, error), SequenceRepair.NextEpoch);
@@ -171,7 +171,7 @@ internal sealed class SentBatches(
         }
         else
         {
-            batch.Complete(_failures.Unknown(batch, error));
+            batch.Complete(_failures.OutcomeUnknown(batch, error));
         }
     }
 
@@ -239,7 +239,7 @@ internal sealed class SentBatches(
         {
             if (batch.MayBeWritten)
             {
-                batch.Complete(_failures.Unknown(batch, batch.LastError));
+                batch.Complete(_failures.OutcomeUnknown(batch, batch.LastError));
             }
         }
 
@@ -265,7 +265,7 @@ internal sealed class SentBatches(
         {
             // Record the cause now, because later batches that expire next will find nothing in flight.
             backoff.LastError ??= NoAckError(batch.Server!);
-            Fail(batch, _failures.Unknown(batch, batch.LastError), SequenceRepair.NextEpoch);
+            Fail(batch, _failures.OutcomeUnknown(batch, batch.LastError), SequenceRepair.NextEpoch);
         }
         else
         {
@@ -281,7 +281,8 @@ internal sealed class SentBatches(
         {
             if (!batch.IsCompleted)
             {
-                batch.Complete(_inFlight.Contains(batch) ? _failures.Unknown(batch, error) : _failures.RejectedOrUnknown(batch, error));
+                batch.Complete(
+                    _inFlight.Contains(batch) ? _failures.OutcomeUnknown(batch, error) : _failures.RejectedOrUnknown(batch, error));
             }
         }
 

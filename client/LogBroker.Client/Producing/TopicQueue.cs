@@ -120,7 +120,7 @@ internal sealed class TopicQueue(ProducerCore core, string name)
     }
 
     /// <summary>The partition of a record, or null when the record names one that is not known.</summary>
-    public PartitionQueue? Choose(in ProducerRecord record)
+    public PartitionQueue? ChoosePartition(in ProducerRecord record)
     {
         PartitionQueue[] partitions = _partitions;
         if (record.Partition is { } named)

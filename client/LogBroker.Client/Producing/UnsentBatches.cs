@@ -178,7 +178,9 @@ internal sealed class UnsentBatches(ProducerCore core, TopicQueue topic, Partiti
         DiscardOpened(ref grantedBytes);
         neededBytes = BatchBuilder.BytesOfSingle(record.Key, record.Value, headers);
         int limit = topic.MessageBytesMax;
-        if ((neededBytes <= limit ? core.Options : OversizedRecords.Fit(core.Options, record, headers, limit)) is not { } options)
+        ProducerOptions? options =
+            neededBytes <= limit ? core.Options : OversizedRecords.OptionsThatFit(core.Options, record, headers, limit);
+        if (options is null)
         {
             return AppendOutcome.TooLarge;
         }

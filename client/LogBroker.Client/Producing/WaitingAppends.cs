@@ -77,7 +77,7 @@ internal sealed class WaitingAppends(ProducerCore core)
     }
 
     /// <summary>Chooses a record's partition and checks its size, without appending it.</summary>
-    public async ValueTask<int> PlaceAsync(TopicQueue topic, ProducerRecord record, CancellationToken cancellation)
+    public async ValueTask<int> ChoosePartitionAsync(TopicQueue topic, ProducerRecord record, CancellationToken cancellation)
     {
         PartitionQueue partition = await ChooseAsync(topic, record, core.Now(), cancellation).ConfigureAwait(false);
         while (!OversizedRecords.CanSend(core.Options, record, topic.MessageBytesMax))
@@ -119,7 +119,7 @@ internal sealed class WaitingAppends(ProducerCore core)
     private async ValueTask<PartitionQueue> ChooseAsync(
         TopicQueue topic, ProducerRecord record, long submittedAt, CancellationToken cancellation)
     {
-        if (topic.Choose(record) is { } known)
+        if (topic.ChoosePartition(record) is { } known)
         {
             return known;
         }
@@ -152,7 +152,7 @@ internal sealed class WaitingAppends(ProducerCore core)
 
         while (true)
         {
-            if (topic.Choose(record) is { } chosen)
+            if (topic.ChoosePartition(record) is { } chosen)
             {
                 return chosen;
             }

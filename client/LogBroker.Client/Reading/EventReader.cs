@@ -178,7 +178,7 @@ internal sealed class EventReader : IAsyncDisposable
                 return false;
             }
         }
-        while (!_window.Has(_iterator.TimestampMs) && Skip(cursor));
+        while (!_window.Contains(_iterator.TimestampMs) && Skip(cursor));
 
         return _iterator.Offset > cursor.Next && !_recordsOnly ? EmitGap(_iterator.Offset) : EmitRecord();
     }

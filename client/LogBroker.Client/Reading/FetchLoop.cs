@@ -36,7 +36,7 @@ internal sealed class FetchLoop(Fetcher fetcher, FetchedPartHandler handler, str
         }
         catch (Exception e)
         {
-            fetcher.Close(server, assigned, e as LogBrokerException ?? new LogBrokerException(ErrorCode.Internal, e.Message, e));
+            fetcher.FailServer(server, assigned, e as LogBrokerException ?? new LogBrokerException(ErrorCode.Internal, e.Message, e));
         }
     }
 }

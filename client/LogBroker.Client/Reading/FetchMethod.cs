@@ -10,9 +10,9 @@ internal sealed class FetchedBody(byte[] pooled)
 {
     private int _users = 1;
 
-    public void AddUser() => Interlocked.Increment(ref _users);
+    public void AddReference() => Interlocked.Increment(ref _users);
 
-    public void DropUser()
+    public void DropReference()
     {
         if (Interlocked.Decrement(ref _users) == 0)
         {
@@ -40,7 +40,7 @@ internal sealed class FetchedPart : IDisposable
             Invariant.Require(view.Batches.IsSingleSegment);
             Batches = view.Batches.First;
             _body = body;
-            body.AddUser();
+            body.AddReference();
         }
     }
 
@@ -68,7 +68,7 @@ internal sealed class FetchedPart : IDisposable
     /// <summary>Consecutive record batches; invalid after disposal.</summary>
     public ReadOnlyMemory<byte> Batches { get; }
 
-    public void Dispose() => Interlocked.Exchange(ref _body, null)?.DropUser();
+    public void Dispose() => Interlocked.Exchange(ref _body, null)?.DropReference();
 }
 
 /// <summary>The fetch calls, with a codec that leaves the batches in the buffer in which they arrived.</summary>
@@ -124,7 +124,7 @@ internal static class FetchMethod
             }
             finally
             {
-                body.DropUser();
+                body.DropReference();
             }
         }
     }

@@ -22,7 +22,7 @@ internal sealed class FetchedPartHandler(
                 cursor, CallErrors.ToException(status, new CallInfo(server, cursor.Topic, cursor.Partition))).ConfigureAwait(false);
         }
 
-        cursor.Succeeded();
+        cursor.OnSuccess();
         long highWatermark = part.HighWatermark;
         cursor.LastFetchedEpoch = cursor.FetchOffset <= highWatermark ? part.LeaderEpoch : cursor.LastFetchedEpoch;
         if (part.Length == 0)

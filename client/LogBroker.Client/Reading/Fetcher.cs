@@ -44,7 +44,7 @@ internal sealed class Fetcher : IAsyncDisposable
 
     private TimeProvider Clock => Calls.Options.TimeProvider;
 
-    public static bool IsSame(string server, string other) => string.Equals(server, other, StringComparison.OrdinalIgnoreCase);
+    public static bool IsSameServer(string server, string other) => string.Equals(server, other, StringComparison.OrdinalIgnoreCase);
 
     /// <summary>Starts fetching these partitions. Those with an empty range end immediately.</summary>
     public void Begin(IEnumerable<PartitionCursor> cursors)
@@ -145,14 +145,14 @@ internal sealed class Fetcher : IAsyncDisposable
     }
 
     /// <summary>True when a different server should serve a partition by now.</summary>
-    public bool BelongsElsewhere(PartitionCursor cursor, string server) => ServerOf(cursor) is { } better && !IsSame(better, server);
+    public bool BelongsElsewhere(PartitionCursor cursor, string server) => ServerOf(cursor) is { } better && !IsSameServer(better, server);
 
     /// <summary>Moves partitions away from a server that cannot serve them now, after a wait unless another one is known.</summary>
     public void RerouteAfterError(ServerCursors assigned, PartitionCursor[] cursors, LogBrokerException why)
     {
         if (why is ServerUnreachableException { Endpoint: { } server })
         {
-            Calls.Servers.Failed(server);
+            Calls.Servers.MarkUnreachable(server);
         }
 
         lock (_lock)
@@ -199,7 +199,7 @@ internal sealed class Fetcher : IAsyncDisposable
     }
 
     /// <summary>Removes a broken loop. Otherwise restarted partitions would be added to a list that no loop serves.</summary>
-    public void Close(string server, ServerCursors assigned, LogBrokerException why)
+    public void FailServer(string server, ServerCursors assigned, LogBrokerException why)
     {
         PartitionCursor[] left;
         lock (_lock)
@@ -256,7 +256,7 @@ internal sealed class Fetcher : IAsyncDisposable
             }
 
             PartitionCursor worst = cursors.MaxBy(static c => c.Failures)!;
-            cursors.ForEach(c => c.FailedAgain(Clock.GetTimestamp()));
+            cursors.ForEach(c => c.OnFailure(Clock.GetTimestamp()));
             TimeSpan wait = Calls.Retry.Wait(worst.Failures, why.RetryAfter);
             bool isTimedOut = Options.UnreachableTimeout != Timeout.InfiniteTimeSpan
                 && Clock.GetElapsedTime(worst.FailingSince) + wait > Options.UnreachableTimeout;
@@ -297,7 +297,7 @@ internal sealed class Fetcher : IAsyncDisposable
     /// <summary>Moves a partition without a backoff if its known leader is not the server that failed.</summary>
     private bool TryRedirect(PartitionCursor cursor, string left)
     {
-        if (cursor.Redirects >= RedirectsMax || ServerOf(cursor) is not { } server || IsSame(server, left))
+        if (cursor.Redirects >= RedirectsMax || ServerOf(cursor) is not { } server || IsSameServer(server, left))
         {
             return false;
         }

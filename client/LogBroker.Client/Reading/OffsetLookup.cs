@@ -165,7 +165,7 @@ internal sealed class OffsetLookup(BrokerCalls calls, MetadataCache metadata)
             LogBrokerException failure = CallErrors.ToException(e, callInfo);
             if (failure is ServerUnreachableException)
             {
-                calls.Servers.Failed(server);
+                calls.Servers.MarkUnreachable(server);
             }
             else if (failure.Reason == ErrorCode.Timeout)
             {

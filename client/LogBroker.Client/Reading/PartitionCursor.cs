@@ -59,14 +59,14 @@ internal sealed class PartitionCursor(TopicPartition partition, long from, long 
     /// <summary>Until this monotonic time, it is fetched only from the leader.</summary>
     public long LeaderOnlyUntil { get; set; }
 
-    public void Succeeded()
+    public void OnSuccess()
     {
         Failures = 0;
         Redirects = 0;
         HadOutOfRangeError = false;
     }
 
-    public void FailedAgain(long now)
+    public void OnFailure(long now)
     {
         FailingSince = Failures == 0 ? now : FailingSince;
         Failures++;

@@ -10,5 +10,5 @@ internal readonly record struct TimeWindow(long FromMs, long UntilMs)
         ? new(from.Kind == PositionKind.Timestamp ? from.Value : long.MinValue, end.Value)
         : new(long.MinValue, long.MaxValue);
 
-    public bool Has(long timestampMs) => timestampMs >= FromMs && (timestampMs < UntilMs || UntilMs == long.MaxValue);
+    public bool Contains(long timestampMs) => timestampMs >= FromMs && (timestampMs < UntilMs || UntilMs == long.MaxValue);
 }

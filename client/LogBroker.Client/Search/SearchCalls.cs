@@ -119,7 +119,7 @@ internal sealed class SearchCalls
             failure = e.StatusCode == StatusCode.Unimplemented ? TooOld(server, e) : CallErrors.ToException(e, callInfo);
             if (failure is ServerUnreachableException)
             {
-                _calls.Servers.Failed(server);
+                _calls.Servers.MarkUnreachable(server);
             }
 
             return OnFailure(failure);

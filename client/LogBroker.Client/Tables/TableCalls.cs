@@ -226,7 +226,7 @@ internal sealed class TableCalls(BrokerCalls calls, MetadataCache metadata)
         {
             if (failure is ServerUnreachableException && failure.Endpoint is { } lost)
             {
-                _calls.Servers.Failed(lost);
+                _calls.Servers.MarkUnreachable(lost);
             }
             else if (failure.Reason == ErrorCode.Timeout && failure.Endpoint is { } slow)
             {

@@ -151,7 +151,7 @@ public sealed class Transaction : IAsyncDisposable
     }
 
     /// <summary>Repeats a commit or abort that the coordinator has not confirmed, before the next transaction begins.</summary>
-    internal Task SettleAsync(CancellationToken cancellation) => _stage switch
+    internal Task CompletePendingEndAsync(CancellationToken cancellation) => _stage switch
     {
         Stage.Open => throw new InvalidOperationException(
             "a producer has one transaction at a time; commit or dispose of the open one first"),

@@ -17,11 +17,12 @@ internal abstract class TransactionOffsets(ConsumerCore consumer)
     /// <exception cref="LogBrokerException">An offset was not stored.</exception>
     public async Task SendAsync(WireProducer producer, CancellationToken cancellation)
     {
-        _sent = [.. Take() ?? throw Revoked()];
+        _sent = [.. OffsetsToCommit() ?? throw Revoked()];
         foreach (PendingCommit[] some in _sent.Chunk(CoordinatorCalls.OffsetsPerRequestMax))
         {
             CommitOffsetsResponse response = await consumer.Coordinator
-                .CallAsync(GroupMethods.CommitOffsets, () => Request(producer, some), TimeSpan.MaxValue, cancellation).ConfigureAwait(false);
+                .CallAsync(GroupMethods.CommitOffsets, () => Request(producer, some), TimeSpan.MaxValue, cancellation)
+                .ConfigureAwait(false);
             if (response.Offsets.FirstOrDefault(static o => o.Error is { Code: not 0 }) is { } failed)
             {
                 // A deleted topic is about to be revoked, so a later transaction can succeed without it.
@@ -37,7 +38,7 @@ internal abstract class TransactionOffsets(ConsumerCore consumer)
     public abstract void OnAborted();
 
     /// <summary>The offsets to commit; null if the transaction has results of a partition that the member has lost.</summary>
-    protected abstract IReadOnlyList<PendingCommit>? Take();
+    protected abstract IReadOnlyList<PendingCommit>? OffsetsToCommit();
 
     private CommitOffsetsRequest Request(WireProducer producer, PendingCommit[] commits)
     {
@@ -63,7 +64,7 @@ internal sealed class ReturnedOffsets(ConsumerCore consumer) : TransactionOffset
         Consumer.Partitions.Rewind();
     }
 
-    protected override IReadOnlyList<PendingCommit>? Take()
+    protected override IReadOnlyList<PendingCommit>? OffsetsToCommit()
     {
         Consumer.IsInTransaction = false;
         return Consumer.Partitions.TakeForTransaction();

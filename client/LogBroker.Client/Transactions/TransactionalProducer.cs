@@ -114,7 +114,7 @@ public sealed class TransactionalProducer : IAsyncDisposable
     }
 
     /// <summary>Completes the previous transaction's unconfirmed commit or abort, and gets a producer id if there is none yet.</summary>
-    internal async ValueTask SettleAsync(CancellationToken cancellation)
+    internal async ValueTask EnsureReadyAsync(CancellationToken cancellation)
     {
         ObjectDisposedException.ThrowIf(_isDisposed, this);
         if (_fencedError is { } fence)
@@ -124,7 +124,7 @@ public sealed class TransactionalProducer : IAsyncDisposable
 
         if (_current is { } previous)
         {
-            await previous.SettleAsync(cancellation).ConfigureAwait(false);
+            await previous.CompletePendingEndAsync(cancellation).ConfigureAwait(false);
         }
 
         _identity ??= await _coordinator.CallAsync(TransactionCalls.Init, InitRequest, TimeSpan.MaxValue, cancellation)
@@ -136,7 +136,7 @@ public sealed class TransactionalProducer : IAsyncDisposable
     /// <param name="cancellation">Ends the wait.</param>
     internal async ValueTask<Transaction> BeginAsync(TransactionOffsets? offsets, ProducerOptions? options, CancellationToken cancellation)
     {
-        await SettleAsync(cancellation).ConfigureAwait(false);
+        await EnsureReadyAsync(cancellation).ConfigureAwait(false);
         if (options is not null && options != _records?.Options)
         {
             await DropRecordsAsync().ConfigureAwait(false);

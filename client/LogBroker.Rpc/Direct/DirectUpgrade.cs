@@ -63,7 +63,7 @@ internal sealed class DirectUpgrade(ClientCall call, Func<Stream, Task> switchRe
         }
 
         call.End(new Status(StatusCode.Unavailable, $"The direct connection to {call.Channel.Address.Authority} was lost."), cause: cause);
-        return call.Ended().ToException();
+        return call.RequireEnd().ToException();
     }
 
     /// <summary>Closes the connection, which wakes the reader and the writer.</summary>

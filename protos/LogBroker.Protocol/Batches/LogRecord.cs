@@ -6,8 +6,8 @@ namespace LogBroker.Protocol;
 public readonly struct LogRecord
 {
     private readonly ReadOnlyMemory<byte> _records;
-    private readonly BytesAt _key;
-    private readonly BytesAt _value;
+    private readonly ByteRange _key;
+    private readonly ByteRange _value;
     private readonly int _headersAt;
     private readonly int _headersCount;
 
@@ -15,8 +15,8 @@ public readonly struct LogRecord
     internal LogRecord(ReadOnlyMemory<byte> records, in RecordLayout layout, Offset offset, long timestampMs)
     {
         _records = records[..layout.End];
-        _key = new BytesAt(layout.Key.Start, layout.Key.Length);
-        _value = new BytesAt(layout.Value.Start, layout.Value.Length);
+        _key = new ByteRange(layout.Key.Start, layout.Key.Length);
+        _value = new ByteRange(layout.Value.Start, layout.Value.Length);
         _headersAt = layout.HeadersAt;
         _headersCount = layout.HeadersCount;
         Offset = offset;

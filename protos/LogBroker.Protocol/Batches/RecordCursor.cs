@@ -58,5 +58,5 @@ public ref struct RecordCursor
         return true;
     }
 
-    private readonly OptionalBytes At(BytesAt part) => part.IsNull ? OptionalBytes.Null : _records.Slice(part.Start, part.Length);
+    private readonly OptionalBytes At(ByteRange part) => part.IsNull ? OptionalBytes.Null : _records.Slice(part.Start, part.Length);
 }

@@ -41,7 +41,7 @@ public readonly struct RecordHeaders : IReadOnlyCollection<RecordHeader>
         int at = _at;
         for (int i = 0; i < Count; i++)
         {
-            (BytesAt key, BytesAt found) = ReadOne(bytes, ref at);
+            (ByteRange key, ByteRange found) = ReadOne(bytes, ref at);
             if (bytes.Slice(key.Start, key.Length).SequenceEqual(keyUtf8))
             {
                 value = found.In(_records);
@@ -59,11 +59,11 @@ public readonly struct RecordHeaders : IReadOnlyCollection<RecordHeader>
 
     IEnumerator IEnumerable.GetEnumerator() => GetEnumerator();
 
-    private static (BytesAt Key, BytesAt Value) ReadOne(ReadOnlySpan<byte> bytes, ref int at)
+    private static (ByteRange Key, ByteRange Value) ReadOne(ReadOnlySpan<byte> bytes, ref int at)
     {
         // The lengths were checked when the record was read.
-        Invariant.Require(BytesAt.TryRead(bytes, ref at, out BytesAt key) && !key.IsNull);
-        Invariant.Require(BytesAt.TryRead(bytes, ref at, out BytesAt value));
+        Invariant.Require(ByteRange.TryRead(bytes, ref at, out ByteRange key) && !key.IsNull);
+        Invariant.Require(ByteRange.TryRead(bytes, ref at, out ByteRange value));
         return (key, value);
     }
 
@@ -96,7 +96,7 @@ public readonly struct RecordHeaders : IReadOnlyCollection<RecordHeader>
 
             _left--;
             ReadOnlySpan<byte> bytes = _headers._records.Span;
-            (BytesAt key, BytesAt value) = ReadOne(bytes, ref _at);
+            (ByteRange key, ByteRange value) = ReadOne(bytes, ref _at);
             Current = new RecordHeader(Encoding.UTF8.GetString(bytes.Slice(key.Start, key.Length)), value.In(_headers._records));
             return true;
         }

@@ -34,7 +34,7 @@ internal readonly struct RecordLayout
 
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
     private RecordLayout(
-        int end, byte attributes, long timestampDeltaMs, int offsetDelta, BytesAt key, BytesAt value, int headersAt, int headersCount)
+        int end, byte attributes, long timestampDeltaMs, int offsetDelta, ByteRange key, ByteRange value, int headersAt, int headersCount)
     {
         End = end;
         Attributes = attributes;
@@ -56,9 +56,9 @@ internal readonly struct RecordLayout
 
     public int OffsetDelta { get; }
 
-    public BytesAt Key { get; }
+    public ByteRange Key { get; }
 
-    public BytesAt Value { get; }
+    public ByteRange Value { get; }
 
     /// <summary>Position of the first header's key length.</summary>
     public int HeadersAt { get; }
@@ -100,13 +100,13 @@ internal readonly struct RecordLayout
         }
 
         faultAt = at;
-        if (!BytesAt.TryRead(bytes, ref at, out BytesAt key))
+        if (!ByteRange.TryRead(bytes, ref at, out ByteRange key))
         {
             return RecordFault.KeyLength;
         }
 
         faultAt = at;
-        if (!BytesAt.TryRead(bytes, ref at, out BytesAt value))
+        if (!ByteRange.TryRead(bytes, ref at, out ByteRange value))
         {
             return RecordFault.ValueLength;
         }
@@ -144,13 +144,13 @@ internal readonly struct RecordLayout
         for (int i = 0; i < count; i++)
         {
             faultAt = at;
-            if (!BytesAt.TryRead(bytes, ref at, out BytesAt key) || key.IsNull)
+            if (!ByteRange.TryRead(bytes, ref at, out ByteRange key) || key.IsNull)
             {
                 return RecordFault.HeaderKeyLength;
             }
 
             faultAt = at;
-            if (!BytesAt.TryRead(bytes, ref at, out _))
+            if (!ByteRange.TryRead(bytes, ref at, out _))
             {
                 return RecordFault.HeaderValueLength;
             }
@@ -162,7 +162,7 @@ internal readonly struct RecordLayout
 }
 
 /// <summary>Position and length of bytes that may be null (length -1).</summary>
-internal readonly record struct BytesAt(int Start, int Length)
+internal readonly record struct ByteRange(int Start, int Length)
 {
     public bool IsNull => Length < 0;
 
@@ -173,7 +173,7 @@ internal readonly record struct BytesAt(int Start, int Length)
 
     /// <summary>Reads a length and skips that many bytes; false when they are missing.</summary>
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
-    public static bool TryRead(ReadOnlySpan<byte> bytes, ref int at, out BytesAt found)
+    public static bool TryRead(ReadOnlySpan<byte> bytes, ref int at, out ByteRange found)
     {
         if (!Varint.TryRead(bytes, ref at, out int length) || length < -1 || length > bytes.Length - at)
         {
@@ -181,7 +181,7 @@ internal readonly record struct BytesAt(int Start, int Length)
             return false;
         }
 
-        found = new BytesAt(at, length);
+        found = new ByteRange(at, length);
         at += Math.Max(length, 0);
         return true;
     }

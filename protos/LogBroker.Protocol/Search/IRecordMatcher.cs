@@ -38,8 +38,8 @@ public ref struct HeaderCursor
     private readonly ReadOnlySpan<byte> _records;
     private int _at;
     private int _left;
-    private BytesAt _name;
-    private BytesAt _value;
+    private ByteRange _name;
+    private ByteRange _value;
 
     internal HeaderCursor(ReadOnlySpan<byte> records, int at, int count)
     {
@@ -56,8 +56,8 @@ public ref struct HeaderCursor
 
     /// <summary>Advances to the next header; false after the last one.</summary>
     public bool MoveNext() =>
-        _left-- > 0 && BytesAt.TryRead(_records, ref _at, out _name) && BytesAt.TryRead(_records, ref _at, out _value);
+        _left-- > 0 && ByteRange.TryRead(_records, ref _at, out _name) && ByteRange.TryRead(_records, ref _at, out _value);
 
-    internal static OptionalBytes PartOf(ReadOnlySpan<byte> records, BytesAt part) =>
+    internal static OptionalBytes PartOf(ReadOnlySpan<byte> records, ByteRange part) =>
         part.IsNull ? OptionalBytes.Null : records.Slice(part.Start, part.Length);
 }

@@ -107,7 +107,7 @@ public sealed class CopyTests
         scenario.Reassign(1, 3);
         scenario.Script.Run(3_000);
         Assert.Equal("the nodes 1, 3 have no majority without node 3, which is unreachable", scenario.Listed().Reason);
-        Assert.Null(scenario.Replica(1)!.Core.Table.LastVoters);
+        Assert.Null(scenario.Replica(1)!.Core.Epochs.LastVoters);
         scenario.Node(3).Start();
         scenario.End("{1,3}");
     }
@@ -170,14 +170,14 @@ public sealed class CopyTests
     public void ANewLeaderAnswersItsProducersBeforeTheLastStep()
     {
         MoveScript scenario = HandedOverUnderLoad(out PartitionReplica leader);
-        Offset first = leader.Core.Table.LastStart;
+        Offset first = leader.Core.Epochs.LastStart;
         scenario.Script.Run(200);
-        Assert.True(leader.Core is { IsLeader: true, Lists.IsJoint: true });
+        Assert.True(leader.Core is { IsLeader: true, VoterConfig.IsJoint: true });
         scenario.Script.Send(MoveScript.Name, scenario.Script.Batch(1), new NodeId(4));
         long answeredTicks = scenario.Cluster.Scheduler.NowTicks;
         scenario.UntilStep(() => scenario.Voters == "{4,5,6}");
         Assert.InRange(scenario.Cluster.Scheduler.NowTicks - answeredTicks, 0, SimScheduler.Ms(50));
-        Assert.Equal(first + 1, leader.Core.Table.LastStart);
+        Assert.Equal(first + 1, leader.Core.Epochs.LastStart);
         scenario.BeginWriting();
         scenario.End("{4,5,6}");
     }
@@ -236,7 +236,7 @@ public sealed class CopyTests
         scenario.EndWriting();
         PartitionReplica old = Enumerable.Range(1, 3).Select(scenario.Replica).Single(r => r!.View.Serves)!;
         scenario.Reassign(4, 5, 6);
-        scenario.UntilStep(() => old.Core.IsRenewing);
+        scenario.UntilStep(() => old.Core.IsRenewingEpoch);
         scenario.Script.Send(MoveScript.Name, scenario.Script.Batch(1), old.View.Leader);
         scenario.UntilStep(() => scenario.Replica(4)?.View.Serves == true);
         leader = scenario.Replica(4)!;

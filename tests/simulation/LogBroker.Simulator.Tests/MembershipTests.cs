@@ -147,7 +147,7 @@ public sealed class MembershipTests
         scenario.Cluster.Checks.Excuse(new NodeId(4));
         scenario.Node(4).Start();
         scenario.Script.Run(3_000);
-        Assert.False(scenario.Replica(4)!.Core.IsReadmitted);
+        Assert.False(scenario.Replica(4)!.Core.HasVotingRights);
 
         scenario.Ask(m => m.ReplaceNode(new NodeId(5), new NodeId(6), false, CancellationToken.None));
         scenario.UntilRemoved(5);

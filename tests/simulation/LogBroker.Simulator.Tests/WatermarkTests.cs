@@ -93,7 +93,7 @@ public sealed class WatermarkTests
         PartitionId id = script.Cluster.Checks.Find(Topic)!.Id;
         int responses = 0;
         script.Cluster.Network.Sending = (_, to, message) => responses +=
-            to == follower && message is PartitionMessage { Message: FetchResult, Items: null } sent && sent.Partition == id ? 1 : 0;
+            to == follower && message is PartitionMessage { Message: FetchResult, Entries: null } sent && sent.Partition == id ? 1 : 0;
         for (int i = 0; i < Writes; i++)
         {
             script.Send(Topic, script.Batch(1, key: "k"));

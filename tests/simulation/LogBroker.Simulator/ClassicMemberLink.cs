@@ -13,7 +13,7 @@ namespace LogBroker.Simulator;
 internal sealed class ClassicMemberLink(
     Clients clients, ClientLink link, SimGroup group, string member, NodeId to, ClassicMemberState seat, IStreamReader reader) : IMemberLink
 {
-    private MemberOpening _opening = null!;
+    private OpenMemberStreamRequest _opening = null!;
     private IReadOnlyCollection<TopicPartition> _held = [];
     private int _generation;
     private int _told;
@@ -24,7 +24,7 @@ internal sealed class ClassicMemberLink(
 
     public bool IsOver { get; private set; }
 
-    public void Open(MemberOpening opening, IReadOnlyCollection<TopicPartition> held)
+    public void Open(OpenMemberStreamRequest opening, IReadOnlyCollection<TopicPartition> held)
     {
         (_opening, _held, _generation) = (opening, held, opening.MemberEpoch);
         if (_generation == 0)
@@ -91,7 +91,7 @@ internal sealed class ClassicMemberLink(
         {
             RequiresMemberId = true,
         };
-        Ask<(ClassicJoined Answer, TopicPartition[] Partitions)>(
+        Ask<(ClassicJoinResponse Answer, TopicPartition[] Partitions)>(
             async broker =>
             {
                 group.Opened(member, owned, SimScheduler.Ms(_opening.SessionTimeoutMs));
@@ -101,7 +101,7 @@ internal sealed class ClassicMemberLink(
             response => Sync(response.Answer, response.Partitions, owned));
     }
 
-    private void Sync(ClassicJoined joined, TopicPartition[] partitions, TopicPartition[] owned)
+    private void Sync(ClassicJoinResponse joined, TopicPartition[] partitions, TopicPartition[] owned)
     {
         seat.MemberId = joined.MemberId;
         if (joined.Error == KafkaError.MemberIdRequired)
@@ -114,10 +114,10 @@ internal sealed class ClassicMemberLink(
         seat.Assigned = leads ? partitions : null;
         var sync = new ClassicSync(
             group.Name, seat.Identity, joined.Generation, null, null, leads ? SimClassic.Assign(joined.Members, partitions) : []);
-        Ask<ClassicSynced>(
+        Ask<ClassicSyncResponse>(
             async broker =>
             {
-                ClassicSynced synced = await broker.Groups.Classic.Sync(sync, CancellationToken.None);
+                ClassicSyncResponse synced = await broker.Groups.Classic.Sync(sync, CancellationToken.None);
                 if (synced.Error == KafkaError.None && !IsOver) // after a disconnect it rejoins with its old partitions
                 {
                     group.Told(to, member, joined.Generation, SimClassic.PartitionsOf(synced.Assignment));

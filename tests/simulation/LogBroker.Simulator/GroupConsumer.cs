@@ -184,7 +184,7 @@ internal sealed partial class GroupConsumer(
         _target = null;
         _openedTicks = Scheduler.NowTicks;
         TopicPartition[] held = _epoch == 0 ? [] : [.. _held.Keys];
-        var opening = new MemberOpening(group.Name, _member, _epoch)
+        var opening = new OpenMemberStreamRequest(group.Name, _member, _epoch)
         {
             Attempt = ++_attempt,
             Topics = topics,

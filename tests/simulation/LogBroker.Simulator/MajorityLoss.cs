@@ -223,9 +223,9 @@ internal sealed class MajorityLoss : IProduceCallback
             .Where(p => p.Target is not null
                 || voters[p.Id].Count() != p.Nodes.Count
                 || voters[p.Id].DistinctBy(core => core.AppendedPosition).Count() > 1
-                || voters[p.Id].Any(core => !core.IsReadmitted || core.HighWatermark < core.End))
+                || voters[p.Id].Any(core => !core.HasVotingRights || core.HighWatermark < core.End))
             .Select(p => $"{p.Name} is wanted on {string.Join(',', p.FinalNodes)}, and has "
-                + string.Join(", ", voters[p.Id].Select(core => $"{core.Lists} at {core.AppendedPosition}")))
+                + string.Join(", ", voters[p.Id].Select(core => $"{core.VoterConfig} at {core.AppendedPosition}")))
             .FirstOrDefault();
     }
 

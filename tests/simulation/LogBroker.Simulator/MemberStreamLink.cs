@@ -12,7 +12,7 @@ internal interface IMemberLink
     /// <summary>True once the member has closed it or seen it end.</summary>
     bool IsOver { get; }
 
-    void Open(MemberOpening opening, IReadOnlyCollection<TopicPartition> held);
+    void Open(OpenMemberStreamRequest opening, IReadOnlyCollection<TopicPartition> held);
 
     /// <summary>Sends a heartbeat with the number of the last applied assignment and the owned partitions.</summary>
     void Heartbeat(int epoch, int seen, IReadOnlyCollection<TopicPartition> held);
@@ -60,7 +60,7 @@ internal sealed class MemberStreamLink(Clients clients, SimGroup group, string m
 
     private long NowTicks => clients.Cluster.Scheduler.NowTicks;
 
-    public void Open(MemberOpening opening, IReadOnlyCollection<TopicPartition> held) => Send(broker =>
+    public void Open(OpenMemberStreamRequest opening, IReadOnlyCollection<TopicPartition> held) => Send(broker =>
     {
         _life = _node.Lives;
         group.Opened(member, held, SimScheduler.Ms(opening.SessionTimeoutMs));

@@ -39,7 +39,7 @@ internal static class SimAssignmentChecks
     {
         if (topic.TargetOf(hosted.Index) is { } target)
         {
-            return $"wish {target.Change} for {string.Join(',', target.Nodes)} has no outcome";
+            return $"wish {target.ReassignmentId} for {string.Join(',', target.Nodes)} has no outcome";
         }
 
         IReadOnlyList<NodeId> outcome = topic.AssignmentOf(hosted.Index).Nodes;

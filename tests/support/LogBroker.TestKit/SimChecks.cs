@@ -129,7 +129,7 @@ internal sealed class SimChecks(SimCluster cluster)
                 return $"{partition.Name} has no leader that serves";
             }
 
-            if (live.FirstOrDefault(r => !r.Live!.Core.IsReadmitted) is { } wiped)
+            if (live.FirstOrDefault(r => !r.Live!.Core.HasVotingRights) is { } wiped)
             {
                 return $"{partition.Name} has a replica without a vote, at {wiped.Position}";
             }

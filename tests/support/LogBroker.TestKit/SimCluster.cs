@@ -207,7 +207,7 @@ internal sealed class SimCluster
         AutoBalance = BalancesItself,
         FetchBytesMax = FetchBytesMax,
         Seed = Seed,
-        Reads = node.Reads,
+        SupportedFeatures = node.Reads,
     };
 
     private void StopSoon(SimNode node)

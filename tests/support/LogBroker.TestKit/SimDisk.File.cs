@@ -47,7 +47,7 @@ public sealed partial class SimDisk
             }
         }
 
-        public void WillNeed(long at, long bytes) => disk.WillBeNeeded?.Invoke(path, at, bytes);
+        public void Prefetch(long at, long bytes) => disk.WillBeNeeded?.Invoke(path, at, bytes);
 
         public void Write(long at, ReadOnlySpan<byte> bytes)
         {

@@ -249,18 +249,18 @@ internal sealed class SimNetwork
 
         if (items is null)
         {
-            return partition with { Items = null, Received = null };
+            return partition with { Entries = null, Received = null };
         }
 
         BatchBuffer buffer = BatchBuffer.Rent(items.Length);
         items.CopyTo(buffer.Span);
-        return partition with { Items = null, Received = buffer };
+        return partition with { Entries = null, Received = buffer };
     }
 
     /// <summary>Copies a message's log entries and releases their slice.</summary>
     private static byte[]? Materialise(PeerMessage message)
     {
-        if (message is not PartitionMessage { Items: { } lease })
+        if (message is not PartitionMessage { Entries: { } lease })
         {
             return null;
         }

@@ -16,7 +16,7 @@ internal sealed partial class SimReplica
     private bool IsGivenUp => Live?.Log.Damage is { IsAbandoned: true };
 
     /// <summary>True while it is exempt from the checks and neither votes nor counts toward a majority.</summary>
-    public bool HasNoVote => IsExcused && (Live is null || !Live.Core.IsReadmitted || _isUnreadable || IsGivenUp);
+    public bool HasNoVote => IsExcused && (Live is null || !Live.Core.HasVotingRights || _isUnreadable || IsGivenUp);
 
     /// <summary>True when it has a prefix, durable or not, or has no vote.</summary>
     public bool HoldsInMemory((LogPosition Position, ulong Chain) prefix) => HasNoVote || Has(_log, prefix);

@@ -43,15 +43,15 @@ internal sealed partial class SimReplica(SimCluster cluster, SimNode node, SimPa
     public bool Serves => Live is { View.Serves: true };
 
     /// <summary>True while it is open but not yet readmitted as a voter.</summary>
-    public bool WaitsForVote => Live is { } live && !live.Core.IsReadmitted;
+    public bool WaitsForVote => Live is { } live && !live.Core.HasVotingRights;
 
     /// <summary>True while it is open, may vote, and its log is known.</summary>
-    public bool CanVote => Live is { Core.IsReadmitted: true } && !IsExcused && !_isUnreadable;
+    public bool CanVote => Live is { Core.HasVotingRights: true } && !IsExcused && !_isUnreadable;
 
     public bool IsDamaged => Live?.Log.Damage is not null;
 
     /// <summary>True when it counts as a voter, and its node knows that its data directory is not stale.</summary>
-    private bool IsReadmitted => Live!.Core.IsReadmitted && node.Broker is { MayParticipate: true };
+    private bool IsReadmitted => Live!.Core.HasVotingRights && node.Broker is { MayParticipate: true };
 
     /// <summary>A process recovered it.</summary>
     public void Started(PartitionReplica replica)
@@ -376,7 +376,8 @@ internal sealed partial class SimReplica(SimCluster cluster, SimNode node, SimPa
         }
 
         (_role, _epoch) = (core.Role, core.Epoch);
-        string details = cluster.Trace.IsText ? $"{partition.Name} {_role} {Live!.VoterConfig}{(core.IsReadmitted ? "" : " no vote")}" : "";
+        string details = cluster.Trace.IsText
+            ? $"{partition.Name} {_role} {Live!.VoterConfig}{(core.HasVotingRights ? "" : " no vote")}" : "";
         cluster.Trace.Note("role", node.Id.Value, (long)_role, _epoch.Value, core.Leader.Value, partition.Name.Topic, details);
         if (isNewLeader && !_isUnreadable)
         {
@@ -391,9 +392,9 @@ internal sealed partial class SimReplica(SimCluster cluster, SimNode node, SimPa
 
         _countedRow = core.CommittedEpoch;
         partition.Voters.NoteCommitted(_countedRow);
-        if (!_isUnreadable && core.Table.LastEpoch == _countedRow)
+        if (!_isUnreadable && core.Epochs.LastEpoch == _countedRow)
         {
-            partition.Commit(_log!, new LogPosition(_countedRow, core.Table.LastStart), _countedRow, node.Id);
+            partition.Commit(_log!, new LogPosition(_countedRow, core.Epochs.LastStart), _countedRow, node.Id);
         }
     }
 
@@ -405,7 +406,7 @@ internal sealed partial class SimReplica(SimCluster cluster, SimNode node, SimPa
             return;
         }
 
-        if (ledEpoch > Epoch.None && core.Table.LastEpoch == ledEpoch && highWatermark >= core.Table.LastStart)
+        if (ledEpoch > Epoch.None && core.Epochs.LastEpoch == ledEpoch && highWatermark >= core.Epochs.LastStart)
         {
             partition.Commit(_log!, new LogPosition(ledEpoch, highWatermark), ledEpoch, node.Id);
         }

@@ -104,7 +104,7 @@ internal sealed class SimTransport(SimNetwork network, SimNode node) : IPeerTran
     private bool LetsIn(SimTransport other)
     {
         bool hasCards = _reads.Contains(ClusterFeature.Membership) && other._reads.Contains(ClusterFeature.Membership);
-        HandshakeData card = hasCards ? other.Receiver!.Card : HandshakeData.Blank;
+        HandshakeData card = hasCards ? other.Receiver!.Handshake : HandshakeData.Blank;
         string? refusal = "its process ended";
         node.Enter(() => refusal = Receiver!.OnHandshake(other.Self, card));
         if (refusal is not null)

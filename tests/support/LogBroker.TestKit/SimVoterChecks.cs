@@ -31,7 +31,7 @@ internal sealed class SimVoterChecks(SimNode node, SimPartition partition)
     {
         _path = replica.Log.Directory;
         _directory = StoredIdentity()?.Directory ?? Guid.Empty;
-        _hasVote = replica.Core.IsReadmitted;
+        _hasVote = replica.Core.HasVotingRights;
         _isFormatSeen = false;
         if (_wasDeleted && _hasVote && !isExcused)
         {
@@ -57,8 +57,8 @@ internal sealed class SimVoterChecks(SimNode node, SimPartition partition)
     /// <param name="epochBefore">Its epoch before the step.</param>
     public bool TakeVote(RaftCore core, Epoch epochBefore)
     {
-        bool isNew = core.IsReadmitted && !_hasVote;
-        _hasVote = core.IsReadmitted;
+        bool isNew = core.HasVotingRights && !_hasVote;
+        _hasVote = core.HasVotingRights;
         if (isNew && core.Durable.Epoch < epochBefore)
         {
             throw new SimViolation(
@@ -80,7 +80,7 @@ internal sealed class SimVoterChecks(SimNode node, SimPartition partition)
     }
 
     /// <summary>True when the replica has a vote and had none, or the other way round.</summary>
-    public bool HasVoteChanged(RaftCore core) => core.IsReadmitted != _hasVote;
+    public bool HasVoteChanged(RaftCore core) => core.HasVotingRights != _hasVote;
 
     /// <summary>Checks the replica's voter sets against the last epoch marker in its files.</summary>
     public void RequireListsOf(Epoch lastRow, PartitionReplica replica)

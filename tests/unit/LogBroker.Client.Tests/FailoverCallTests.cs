@@ -159,23 +159,23 @@ public sealed class FailoverCallTests
         var clock = new FakeTimeProvider();
         var book = new KnownServers(["a:1", "b:1", "c:1"], clock);
         Assert.Equal(["a:1", "b:1", "c:1"], book.InOrder());
-        book.Failed("a:1");
+        book.MarkUnreachable("a:1");
         Assert.Equal(["b:1", "c:1", "a:1"], book.InOrder());
         clock.Advance(TimeSpan.FromMilliseconds(251));
         Assert.Equal(["a:1", "b:1", "c:1"], book.InOrder());
-        book.Failed("a:1");
+        book.MarkUnreachable("a:1");
         clock.Advance(TimeSpan.FromMilliseconds(251));
         Assert.True(book.IsInBackoff("a:1"));
         clock.Advance(TimeSpan.FromMilliseconds(250));
         Assert.False(book.IsInBackoff("a:1"));
         for (int i = 0; i < 20; i++)
         {
-            book.Failed("a:1");
+            book.MarkUnreachable("a:1");
         }
 
         clock.Advance(TimeSpan.FromSeconds(10.01));
         Assert.False(book.IsInBackoff("a:1"));
-        book.Failed("a:1");
+        book.MarkUnreachable("a:1");
         book.OnResponse("a:1");
         Assert.Equal(["a:1", "b:1", "c:1"], book.InOrder());
         book.OnResponse("c:1");

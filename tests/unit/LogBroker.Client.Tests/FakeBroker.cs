@@ -165,7 +165,7 @@ internal sealed partial class FakeBroker : IAsyncDisposable
                 OffersDirectConnections = true,
 
                 // Calls that come through a TlsFront say https.
-                Guard = listen => listen.KestrelServerOptions.AllowAlternateSchemes = true,
+                ConfigureListener = listen => listen.KestrelServerOptions.AllowAlternateSchemes = true,
             },
             services);
         await _server.StartAsync();

@@ -38,7 +38,7 @@ public sealed class CatchUpSharesTests
         var orders = new TopicPartition("orders", 0);
         await using ThreeNodes cluster = await ThreeNodes.Start();
         await cluster.Create(orders.Topic, 1, ("segment.bytes", "8388608"));
-        int leader = await cluster.UntilLed(orders);
+        int leader = await cluster.WaitForLeader(orders);
         int away = (leader + 1) % 3;
         await cluster.Kill(away);
         for (int i = 0; i < 24; i++)

@@ -22,14 +22,14 @@ public sealed class CatchUpTests
         await using ThreeNodes cluster = await ThreeNodes.Start();
         await cluster.Create("orders", 1);
         Assert.Null((await cluster.Produce(Orders, TestBatches.Of(5))).Error);
-        Assert.Null(cluster.Brokers[await cluster.UntilLed(Orders)]!.Hosted.Find(Orders, out HostedPartition hosted));
+        Assert.Null(cluster.Brokers[await cluster.WaitForLeader(Orders)]!.Hosted.Find(Orders, out HostedPartition hosted));
         PartitionReplica replica = hosted.Replica!;
         var slice = new WatchedSlice();
-        await cluster.Until(() => Ask(replica, core => core.Peers.Any(p => p.WantsItems && p.Position == core.AppendedPosition)));
+        await cluster.Until(() => Ask(replica, core => core.Peers.Any(p => p.WantsEntries && p.Position == core.AppendedPosition)));
         Assert.True(Ask(replica, core =>
         {
-            Progress peer = core.Peers.First(p => p.WantsItems && p.Position == core.AppendedPosition);
-            var asked = new ReplicaOutbox.ColdRead(peer.Voter, peer.Position, new Epoch(core.Epoch.Value - epochsAgo));
+            Progress peer = core.Peers.First(p => p.WantsEntries && p.Position == core.AppendedPosition);
+            var asked = new ReplicaOutbox.ColdRead(peer.Node, peer.Position, new Epoch(core.Epoch.Value - epochsAgo));
             replica.Outbox.CompleteColdRead(asked, (Result<LogSlice>)(LogSlice)slice);
             return true;
         }));
@@ -45,7 +45,7 @@ public sealed class CatchUpTests
         await using ThreeNodes cluster = await ThreeNodes.Start(loggers);
         await cluster.Create("orders", 1);
         Assert.Null((await cluster.Produce(Orders, TestBatches.Of(5))).Error);
-        int leader = await cluster.UntilLed(Orders);
+        int leader = await cluster.WaitForLeader(Orders);
         int away = (leader + 1) % 3;
         await cluster.Kill(away);
         for (int i = 0; i < 30; i++)

@@ -182,7 +182,7 @@ public sealed class CompactedTopicTests
     {
         await using ThreeNodes cluster = await ThreeNodes.Start();
         await cluster.Create("table", 1, Compacted);
-        int away = (await cluster.UntilLed(Table) + 1) % 3;
+        int away = (await cluster.WaitForLeader(Table) + 1) % 3;
         Dictionary<string, string> due = await Fill(b => ProduceOk(cluster, b), batches: 10, keys: 6);
         await cluster.Kill(away);
         byte[] last = TestBatches.Keyed([("k1", "of a producer")], producer: 77, sequence: 0);
@@ -191,7 +191,7 @@ public sealed class CompactedTopicTests
         int[] up = [.. Enumerable.Range(0, 3).Where(n => n != away)];
         await cluster.Until(() => up.All(n => LogOf(cluster.Brokers[n]!).Compactions > 0));
         await cluster.Open(away);
-        Offset end = LogOf(cluster.Brokers[await cluster.UntilLed(Table)]!).Bounds.End;
+        Offset end = LogOf(cluster.Brokers[await cluster.WaitForLeader(Table)]!).Bounds.End;
         await cluster.Until(() => cluster.Brokers.All(
             b => b!.Hosted.Find(Table, out HostedPartition _) is null && LogOf(b).Bounds.HighWatermark == end));
         Assert.All(cluster.Brokers, b => Assert.Equal(due, FoldOf(LogOf(b!))));
@@ -203,7 +203,7 @@ public sealed class CompactedTopicTests
         Assert.True(again.Error is null && again.IsDuplicate, again.Error?.ToString());
         Assert.Equal(at, again.BaseOffset);
         due = Merge(due, await Fill(b => ProduceOk(cluster, b), batches: 120, keys: 6));
-        end = LogOf(cluster.Brokers[await cluster.UntilLed(Table)]!).Bounds.End;
+        end = LogOf(cluster.Brokers[await cluster.WaitForLeader(Table)]!).Bounds.End;
         await cluster.Until(() => cluster.Brokers.All(b => LogOf(b!).Compactions > 0 && LogOf(b!).Bounds.HighWatermark == end));
         Assert.All(cluster.Brokers, b => Assert.Equal(due, FoldOf(LogOf(b!))));
     }

@@ -106,7 +106,7 @@ public sealed class FeatureTests
     public void ANodesTextIsRead(string about, string version, string kafka, bool readsCodecs)
     {
         var record = new NodeRecord(new NodeId(1), default, "", "", "", about);
-        Assert.Equal((version, kafka, readsCodecs), (record.Version, record.KafkaAddress, record.Reads(ClusterFeature.Codecs)));
+        Assert.Equal((version, kafka, readsCodecs), (record.Version, record.KafkaAddress, record.Supports(ClusterFeature.Codecs)));
     }
 
     private static string Addresses(Broker broker) => string.Join(' ', broker.Nodes.Select(n => n.KafkaAddress));

@@ -49,7 +49,7 @@ public sealed class IdleReplicaTests
         await cluster.Create("orders", 1);
         await UntilAtRest(cluster);
         await cluster.Kill(cluster.LeaderOf(Orders));
-        Assert.Equal(new Offset(5), ReplicaOf(cluster, await cluster.UntilLed(Orders)).Log.Bounds.HighWatermark);
+        Assert.Equal(new Offset(5), ReplicaOf(cluster, await cluster.WaitForLeader(Orders)).Log.Bounds.HighWatermark);
     }
 
     /// <summary>A follower began its table of producers only after a minute, or as leader, by reading its whole log on the loop.</summary>
@@ -66,7 +66,7 @@ public sealed class IdleReplicaTests
     private static async Task<PartitionReplica> UntilAtRest(ThreeNodes cluster)
     {
         Assert.Null((await cluster.Produce(Orders, TestBatches.Of(5))).Error);
-        PartitionReplica leader = ReplicaOf(cluster, await cluster.UntilLed(Orders));
+        PartitionReplica leader = ReplicaOf(cluster, await cluster.WaitForLeader(Orders));
         await cluster.Until(() => !leader.IsProgressDue && leader.Progress.Count(p => p.IsInSync) == 3);
         return leader;
     }

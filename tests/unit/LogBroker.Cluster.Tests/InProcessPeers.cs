@@ -38,8 +38,8 @@ internal sealed class InProcessPeers
 
     private static bool Meet(Node dialer, Node dialed)
     {
-        string? refusal = dialer.Receiver!.OnHandshake(dialed.Self!, dialed.Receiver!.Card);
-        return dialed.Receiver.OnHandshake(dialer.Self!, dialer.Receiver.Card) is null && refusal is null;
+        string? refusal = dialer.Receiver!.OnHandshake(dialed.Self!, dialed.Receiver!.Handshake);
+        return dialed.Receiver.OnHandshake(dialer.Self!, dialer.Receiver.Handshake) is null && refusal is null;
     }
 
     private sealed class Node(InProcessPeers hub, NodeId id) : IPeerTransport
@@ -91,12 +91,12 @@ internal sealed class InProcessPeers
 
         public void Send(NodeId to, PeerMessage message)
         {
-            if (message is PartitionMessage { Items: { } items } partition)
+            if (message is PartitionMessage { Entries: { } items } partition)
             {
                 var bytes = new byte[items.Length];
                 items.CopyTo(0, bytes);
                 items.Dispose();
-                message = partition with { Items = null, Received = BatchBuffer.CopyOf(new ReadOnlySequence<byte>(bytes)) };
+                message = partition with { Entries = null, Received = BatchBuffer.CopyOf(new ReadOnlySequence<byte>(bytes)) };
             }
 
             if (hub._nodes.ContainsKey(id) && hub._nodes.TryGetValue(to, out Node? other) && Lists(other) && other.Lists(this))

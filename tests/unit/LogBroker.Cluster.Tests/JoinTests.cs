@@ -81,7 +81,7 @@ public sealed class JoinTests
         {
         }
 
-        public void Send(NodeId to, PeerMessage message) => (message as PartitionMessage)?.Items?.Dispose();
+        public void Send(NodeId to, PeerMessage message) => (message as PartitionMessage)?.Entries?.Dispose();
 
         public long QueuedBytes(NodeId to) => 0;
 

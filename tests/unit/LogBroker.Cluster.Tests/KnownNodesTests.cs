@@ -105,14 +105,14 @@ public sealed class KnownNodesTests
         KnownNodes four = Node(4, null);
         _ = four.OnHandshake(Peer(2), new HandshakeData("", RosterOf(30, [1, 2, 3, 4])));
 
-        Assert.Contains("node 4 has data from before that", one.OnHandshake(Peer(4), four.Card), StringComparison.Ordinal);
+        Assert.Contains("node 4 has data from before that", one.OnHandshake(Peer(4), four.Handshake), StringComparison.Ordinal);
         one.Receive(four.StoredMembers!);
         Assert.Equal(1, one.StoredMembers!.Version);
 
         // To add it again is not enough.
         one.Applied(RosterOf(40, [1, 2, 3, 4]));
-        Assert.Contains("node 4 has data from before that", four.OnHandshake(Peer(1), one.Card), StringComparison.Ordinal);
-        Assert.Null(Node(4, null).OnHandshake(Peer(1), one.Card));
+        Assert.Contains("node 4 has data from before that", four.OnHandshake(Peer(1), one.Handshake), StringComparison.Ordinal);
+        Assert.Null(Node(4, null).OnHandshake(Peer(1), one.Handshake));
     }
 
     [Fact]

@@ -101,7 +101,7 @@ public sealed class LogStartTests
     {
         await using ThreeNodes cluster = await ThreeNodes.Start();
         await cluster.Create("t", 1, ("durability", "memory"));
-        int leader = await cluster.UntilLed(Topic);
+        int leader = await cluster.WaitForLeader(Topic);
         (int kept, int other) = ((leader + 1) % 3, (leader + 2) % 3);
         foreach (int loser in (int[])[leader, other])
         {

@@ -139,14 +139,14 @@ public sealed class PartitionLookupTests
     {
         await using ThreeNodes cluster = await ThreeNodes.Start();
         await cluster.Create("orders", 1);
-        int leader = await cluster.UntilLed(Orders);
+        int leader = await cluster.WaitForLeader(Orders);
         Broker other = cluster.Brokers[(leader + 1) % 3]!;
         await cluster.Until(() => other.Find(Orders).Leader == new NodeId(leader + 1)); // it hears so a moment after the leader knows
         await cluster.Kill(leader);
         await cluster.Until(() => other.Find(Orders).Leader.Value != leader + 1);
-        Assert.True(await other.UntilLed(Orders, 20_000, CancellationToken.None));
+        Assert.True(await other.WaitForLeader(Orders, 20_000, CancellationToken.None));
         Assert.NotEqual(leader + 1, other.Find(Orders).Leader.Value);
-        Assert.True(await other.UntilLed(new TopicPartition("none", 0), 20_000, CancellationToken.None)); // nobody will ever lead that
+        Assert.True(await other.WaitForLeader(new TopicPartition("none", 0), 20_000, CancellationToken.None)); // nobody will ever lead that
     }
 
     private static async Task<Epoch> RecordEpochAt(TestBroker broker, long offset) =>

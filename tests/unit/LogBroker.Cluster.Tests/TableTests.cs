@@ -306,7 +306,7 @@ public sealed class TableTests
         await using ThreeNodes cluster = await ThreeNodes.Start();
         await cluster.Create("t", 1, ("cleanup.policy", "compact"));
         Assert.Null((await cluster.Produce(Table, Keyed.Of(("a", "1")))).Error);
-        int leader = await cluster.UntilLed(Table);
+        int leader = await cluster.WaitForLeader(Table);
         int follower = (leader + 1) % 3;
         var relaxed = new TableGet(Table, ["a"u8.ToArray()]) { AllowsFollower = true };
         Result<TableGetResult> seen = default;
@@ -332,7 +332,7 @@ public sealed class TableTests
         await cluster.Open(leader);
         await cluster.Open((leader + 2) % 3);
         Assert.Null((await cluster.Produce(Table, Keyed.Of(("a", "2")))).Error);
-        follower = (await cluster.UntilLed(Table) + 1) % 3;
+        follower = (await cluster.WaitForLeader(Table) + 1) % 3;
         await cluster.Until(() => Asks(() => seen.IsOk && seen.Value is { Freshness.BehindMs: 0 } a && Text(a.Entries[0]) == "2"));
     }
 
@@ -348,7 +348,7 @@ public sealed class TableTests
             Assert.Equal($"{i}", await ReadAtLeader(cluster, keys));
         }
 
-        int led = await cluster.UntilLed(Table);
+        int led = await cluster.WaitForLeader(Table);
         Broker follower = cluster.Brokers[(led + 1) % 3]!;
         Assert.Equal(ErrorCode.NotLeader, (await follower.GetTable(new TableGet(Table, keys), CancellationToken.None)).Error!.Code);
         var linearizable = new TableGet(Table, keys) { Linearizable = true, AllowsFollower = true };
@@ -374,7 +374,7 @@ public sealed class TableTests
         Result<TableGetResult> response = default;
         await cluster.Until(async () =>
         {
-            response = await cluster.Brokers[await cluster.UntilLed(Table)]!.GetTable(ask, CancellationToken.None);
+            response = await cluster.Brokers[await cluster.WaitForLeader(Table)]!.GetTable(ask, CancellationToken.None);
             return response.Error?.Code is not (ErrorCode.NotLeader or ErrorCode.OffsetNotAvailable or ErrorCode.Busy);
         });
         Assert.Null(response.Error);

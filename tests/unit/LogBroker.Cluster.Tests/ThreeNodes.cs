@@ -105,7 +105,7 @@ internal sealed class ThreeNodes : IAsyncDisposable
                 Nodes = [.. Enumerable.Range(1, 3).Select(n => new ClusterNode(new NodeId(n), $"127.0.0.1:{7000 + n}"))],
                 ClientAddress = () => $"127.0.0.1:{8001 + at}",
                 TickMs = 25,
-                Reads = Reads[at],
+                SupportedFeatures = Reads[at],
 
                 // The end of a node is announced: only a machine that is too busy keeps silent, and nobody is to be elected for that.
                 SilenceTicks = 40,
@@ -173,7 +173,7 @@ internal sealed class ThreeNodes : IAsyncDisposable
     public int LeaderOf(TopicPartition partition) => Array.FindIndex(
         Brokers, b => b is not null && b.Hosted.Find(partition, out HostedPartition hosted) is null && hosted.Replica!.View.Serves);
 
-    public async Task<int> UntilLed(TopicPartition partition)
+    public async Task<int> WaitForLeader(TopicPartition partition)
     {
         int leader = -1;
         await Until(() => (leader = LeaderOf(partition)) >= 0);
@@ -186,7 +186,7 @@ internal sealed class ThreeNodes : IAsyncDisposable
         Result<NodeId> moved = default;
         await Until(async () =>
         {
-            Broker leader = Brokers[await UntilLed(partition)]!;
+            Broker leader = Brokers[await WaitForLeader(partition)]!;
             moved = await leader.TransferLeader(partition, to, CancellationToken.None);
             return moved.Error?.Code is not (ErrorCode.NotLeader or ErrorCode.Timeout);
         });
@@ -199,7 +199,7 @@ internal sealed class ThreeNodes : IAsyncDisposable
         BrokerError? error = null;
         await Until(async () =>
         {
-            error = await ask(Brokers[await UntilLed(new TopicPartition(MetadataPartition.TopicName, 0))]!);
+            error = await ask(Brokers[await WaitForLeader(new TopicPartition(MetadataPartition.TopicName, 0))]!);
             return error?.Code is not (ErrorCode.NotLeader or ErrorCode.OutcomeUnknown or ErrorCode.Busy);
         });
         return error;
@@ -248,7 +248,7 @@ internal sealed class ThreeNodes : IAsyncDisposable
 
         while (true)
         {
-            int leader = await UntilLed(partition);
+            int leader = await WaitForLeader(partition);
             ProduceOutcome outcome = await TryProduce(leader, partition, batch);
             if (outcome.Error is null or { Code: not (ErrorCode.NotLeader or ErrorCode.OutcomeUnknown) })
             {

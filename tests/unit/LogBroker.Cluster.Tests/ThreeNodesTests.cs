@@ -31,7 +31,7 @@ public sealed class ThreeNodesTests
         await using ThreeNodes cluster = await ThreeNodes.Start();
         await cluster.Create("orders", 1);
         Assert.Null((await cluster.Produce(Orders, TestBatches.Of(5))).Error);
-        int first = await cluster.UntilLed(Orders);
+        int first = await cluster.WaitForLeader(Orders);
         await cluster.Kill(first);
         ProduceOutcome outcome = await cluster.Produce(Orders, TestBatches.Of(2));
         Assert.Null(outcome.Error);
@@ -47,7 +47,7 @@ public sealed class ThreeNodesTests
         await using ThreeNodes cluster = await ThreeNodes.Start();
         await cluster.Create("orders", 1);
         Assert.Null((await cluster.Produce(Orders, TestBatches.Of(3))).Error);
-        int leader = await cluster.UntilLed(Orders);
+        int leader = await cluster.WaitForLeader(Orders);
         int[] others = [.. Enumerable.Range(0, 3).Where(n => n != leader)];
         await cluster.Kill(others[0]);
         await cluster.Kill(others[1]);
@@ -65,7 +65,7 @@ public sealed class ThreeNodesTests
     {
         await using ThreeNodes cluster = await ThreeNodes.Start();
         await cluster.Create("orders", 3);
-        int stopping = await cluster.UntilLed(Orders);
+        int stopping = await cluster.WaitForLeader(Orders);
         NodeId node = cluster.Brokers[stopping]!.NodeId;
         var clock = Stopwatch.StartNew();
         await cluster.Until(() => clock.ElapsedMilliseconds > 5_500); // heard for long enough to be preferred again
@@ -79,7 +79,7 @@ public sealed class ThreeNodesTests
             Assert.False(IsLeader(cluster, node));
             return clock.ElapsedMilliseconds > 2_500; // two looks at who is preferred
         });
-        Broker leader = cluster.Brokers[await cluster.UntilLed(Orders)]!;
+        Broker leader = cluster.Brokers[await cluster.WaitForLeader(Orders)]!;
         Result<NodeId> moved = await leader.TransferLeader(Orders, node, TestContext.Current.CancellationToken);
         Assert.Equal(ErrorCode.Timeout, moved.Error?.Code);
     }
@@ -93,7 +93,7 @@ public sealed class ThreeNodesTests
         await using ThreeNodes cluster = await ThreeNodes.Start();
         await cluster.Create("orders", 1);
         Assert.Null((await cluster.Produce(Orders, TestBatches.Of(1))).Error);
-        int leader = await cluster.UntilLed(Orders);
+        int leader = await cluster.WaitForLeader(Orders);
         int follower = (leader + 1) % 3;
         NodeId node = cluster.Brokers[leader]!.NodeId;
         await UntilKnown(cluster, follower, node);
@@ -113,7 +113,7 @@ public sealed class ThreeNodesTests
         await using ThreeNodes cluster = await ThreeNodes.Start();
         await cluster.Create("orders", 1);
         Assert.Null((await cluster.Produce(Orders, TestBatches.Of(4))).Error);
-        int wiped = (await cluster.UntilLed(Orders) + 1) % 3;
+        int wiped = (await cluster.WaitForLeader(Orders) + 1) % 3;
         await cluster.Kill(wiped);
         Assert.Null((await cluster.Produce(Orders, TestBatches.Of(4))).Error);
         cluster.Wipe(wiped);
@@ -136,7 +136,7 @@ public sealed class ThreeNodesTests
         await using ThreeNodes cluster = await ThreeNodes.Start(log);
         await cluster.Create("orders", 1);
         Assert.Null((await cluster.Produce(Orders, TestBatches.Of(5))).Error);
-        int full = (await cluster.UntilLed(Orders) + 1) % 3;
+        int full = (await cluster.WaitForLeader(Orders) + 1) % 3;
         await cluster.Until(() => HighWatermark(cluster.Brokers[full]!) == new Offset(5));
         SimDisk disk = cluster.DiskOf(full);
         disk.TotalBytes -= disk.Space("/data").FreeBytes;
@@ -154,7 +154,7 @@ public sealed class ThreeNodesTests
     {
         await using ThreeNodes cluster = await ThreeNodes.Start();
         await cluster.Create("orders", 3);
-        int leader = await cluster.UntilLed(Orders);
+        int leader = await cluster.WaitForLeader(Orders);
         var to = new NodeId(((leader + 1) % 3) + 1);
         await cluster.LetLead(Orders, to);
 
@@ -180,7 +180,7 @@ public sealed class ThreeNodesTests
         await cluster.Create("orders", 1);
         Assert.Null((await cluster.Produce(Orders, TestBatches.Of(1))).Error);
         await cluster.Until(() => cluster.Brokers.All(b => HighWatermark(b!) == new Offset(1)));
-        int leader = await cluster.UntilLed(Orders);
+        int leader = await cluster.WaitForLeader(Orders);
         int next = (leader + 1) % 3;
         foreach (int other in (int[])[next, (leader + 2) % 3])
         {
@@ -209,7 +209,7 @@ public sealed class ThreeNodesTests
         await using ThreeNodes cluster = await ThreeNodes.Start();
         await cluster.Create("orders", 1);
         Assert.Null((await cluster.Produce(Orders, TestBatches.Of(20, 1_000))).Error);
-        int leader = await cluster.UntilLed(Orders);
+        int leader = await cluster.WaitForLeader(Orders);
         int next = (leader + 1) % 3;
         await cluster.LetLead(Orders, new NodeId(next + 1));
         PartitionLog[] logs = [.. cluster.Brokers.Select(b => b!.Hosted.Replicas.Single(r => r.Name == Orders).Log)];
@@ -218,7 +218,7 @@ public sealed class ThreeNodesTests
         Result<Offset> deleted = default;
         await cluster.Until(async () =>
         {
-            Broker led = cluster.Brokers[await cluster.UntilLed(Orders)]!;
+            Broker led = cluster.Brokers[await cluster.WaitForLeader(Orders)]!;
             deleted = await led.DeleteRecords(Orders, Offset.None, false, CancellationToken.None);
             return deleted.Error?.Code is not (ErrorCode.NotLeader or ErrorCode.OutcomeUnknown); // it goes back to the preferred one
         });
@@ -233,7 +233,7 @@ public sealed class ThreeNodesTests
         await using ThreeNodes cluster = await ThreeNodes.Start();
         await cluster.Create("orders", 1);
         Assert.Null((await cluster.Produce(Orders, TestBatches.Of(2))).Error);
-        int leader = await cluster.UntilLed(Orders);
+        int leader = await cluster.WaitForLeader(Orders);
         Broker broker = cluster.Brokers[leader]!;
         cluster.Brokers[leader] = null;
         await broker.TransferLeadershipsAsync(CancellationToken.None);
@@ -274,7 +274,7 @@ public sealed class ThreeNodesTests
     {
         await using ThreeNodes cluster = await ThreeNodes.Start();
         await cluster.Create("orders", 1);
-        int leader = await cluster.UntilLed(Orders);
+        int leader = await cluster.WaitForLeader(Orders);
         int follower = (leader + 1) % 3;
         await UntilKnown(cluster, follower, cluster.Brokers[leader]!.NodeId);
         ProduceOutcome refused = await cluster.TryProduce(follower, Orders, TestBatches.Of(1));

@@ -18,7 +18,7 @@ public sealed class ChangingPeersTests
         await using var one = await TestNode.StartAsync(_nodes, 1, s => s with { Nodes = [] });
         one.Receiver.OnMeet = (peer, card) =>
         {
-            if (card.Roster is null)
+            if (card.Members is null)
             {
                 return "no card";
             }
@@ -27,7 +27,7 @@ public sealed class ChangingPeersTests
             return null;
         };
         await using var two = await TestNode.StartAsync(_nodes[..2], 2);
-        two.Receiver.Card = new HandshakeData(two.Address, PeerSamples.Roster);
+        two.Receiver.Handshake = new HandshakeData(two.Address, PeerSamples.Roster);
         await one.Receiver.WaitAsync<LinkUpEvent>(2);
         await two.Receiver.WaitAsync<LinkUpEvent>(2);
 
@@ -40,7 +40,7 @@ public sealed class ChangingPeersTests
     public async Task A_node_that_is_refused_has_seen_the_card_and_is_told_why()
     {
         await using var one = await TestNode.StartAsync(_nodes, 1, s => s with { Nodes = [] });
-        one.Receiver.Card = new HandshakeData("", PeerSamples.Roster);
+        one.Receiver.Handshake = new HandshakeData("", PeerSamples.Roster);
         one.Receiver.OnMeet = (_, _) => "node 3 was removed";
         await using var three = await TestNode.StartAsync(_nodes, 3, s => s with { Nodes = [] });
         var seen = new TaskCompletionSource<HandshakeData>(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -48,7 +48,7 @@ public sealed class ChangingPeersTests
         three.Transport.SetPeers(new PeerList("", [_nodes[0]]));
 
         Assert.Contains("node 3 was removed", await three.Log.WaitAsync(1056), StringComparison.Ordinal);
-        Assert.Equal(PeerSamples.Roster.Removed, (await seen.Task).Roster!.Removed);
+        Assert.Equal(PeerSamples.Roster.Removed, (await seen.Task).Members!.Removed);
         Assert.Empty(one.Receiver.All.Concat(three.Receiver.All));
     }
 
@@ -57,7 +57,7 @@ public sealed class ChangingPeersTests
     {
         ClusterNode[] members = [.. Enumerable.Range(1, 500).Select(n => new ClusterNode(new NodeId(n), $"node-{n}.rack.example:7071"))];
         await using var one = await TestNode.StartAsync(_nodes[..2], 1);
-        one.Receiver.Card = new HandshakeData("", PeerSamples.Roster with { Members = members });
+        one.Receiver.Handshake = new HandshakeData("", PeerSamples.Roster with { Members = members });
         await using var two = await TestNode.StartAsync(
             _nodes, 2, s => s with { Nodes = [], EndPoints = [], BackoffMax = TimeSpan.FromMilliseconds(20) });
         var seen = new TaskCompletionSource<HandshakeData>(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -67,7 +67,8 @@ public sealed class ChangingPeersTests
             return null;
         };
         two.Transport.Probe(one.Address);
-        Assert.Equal(members, (await seen.Task.WaitAsync(TimeSpan.FromSeconds(60), TestContext.Current.CancellationToken)).Roster!.Members);
+        Assert.Equal(
+            members, (await seen.Task.WaitAsync(TimeSpan.FromSeconds(60), TestContext.Current.CancellationToken)).Members!.Members);
 
         using (var taken = new TcpListener(IPAddress.Loopback, 0))
         {
@@ -112,7 +113,7 @@ public sealed class ChangingPeersTests
     public async Task A_node_without_cards_is_sent_none_and_is_refused_once_nodes_may_change()
     {
         await using var one = await TestNode.StartAsync(_nodes, 1);
-        one.Receiver.Card = new HandshakeData("", PeerSamples.Roster);
+        one.Receiver.Handshake = new HandshakeData("", PeerSamples.Roster);
         await using var old = new RawPeer(one, node: 2) { Reads = [] };
         await old.ProveAsync();
         one.Transport.Require(ClusterFeature.Membership);

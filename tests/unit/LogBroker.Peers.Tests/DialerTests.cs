@@ -122,7 +122,7 @@ public sealed class DialerTests
         {
             await new PeerHandshake(settings, Two, () => null, () => [], new RecordingReceiver())
                 .AcceptAsync(stream, stream, null, () => { }, cancellationToken);
-            await stream.WriteAsync(PeerConnections.Accepted, WriteHint.Flush, cancellationToken);
+            await stream.WriteAsync(PeerConnections.AcceptedFrame, WriteHint.Flush, cancellationToken);
             if (++links == 3)
             {
                 again.SetResult();

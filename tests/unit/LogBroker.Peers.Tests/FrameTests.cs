@@ -53,7 +53,7 @@ public sealed class FrameTests
     {
         foreach (var response in PeerSamples.Answers.OfType<PartitionMessage>().Where(a => a.Message is FetchResult))
         {
-            byte[] bytes = Write(PeerFrame.Of(response with { Items = FakeSlice.Random(300) }));
+            byte[] bytes = Write(PeerFrame.Of(response with { Entries = FakeSlice.Random(300) }));
             if (((FetchResult)response.Message).Outcome is FetchOutcome.Items or FetchOutcome.Reset)
             {
                 var read = Marshaller.Deserialize(new ReadOnlySequence<byte>(bytes));
@@ -131,7 +131,7 @@ public sealed class FrameTests
         Assert.Same(PeerSamples.VoteResult, first.Message);
         Assert.True(outbox.TryTake(out var second));
         Assert.Equal(100, second.EntryBytes);
-        Assert.True(outbox.Written(100, 1000));
+        Assert.True(outbox.OnWritten(100, 1000));
         Assert.Equal(0, outbox.EntryBytes);
         Assert.False(outbox.TryTake(out _));
     }

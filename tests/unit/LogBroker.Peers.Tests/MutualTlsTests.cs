@@ -77,8 +77,8 @@ public sealed class MutualTlsTests : IDisposable
         await using TestNode two = await StartAsync(2, _authority.Issue("two", Here, node: namesNode ? 2 : null), knowsPeers: false);
         (Task<HandshakeData> atOne, Task<HandshakeData> atTwo) = (CardShownTo(one), CardShownTo(two));
         two.Transport.Probe(one.Address);
-        Assert.Equal(namesNode, (await atOne).Roster is not null);
-        Assert.Equal(namesNode, (await atTwo).Roster!.Members.Count > 0);
+        Assert.Equal(namesNode, (await atOne).Members is not null);
+        Assert.Equal(namesNode, (await atTwo).Members!.Members.Count > 0);
     }
 
     /// <summary>Node 1 requires TLS and has a secret. Both certificates are good.</summary>
@@ -98,7 +98,7 @@ public sealed class MutualTlsTests : IDisposable
         await using TestNode one = await StartAsync(1, _authority.Issue("one", Here, node: 1), change: settings => settings with
         {
             Secret = PeerSecret.Of("ours"u8),
-            Tls = settings.Tls! with { AllProveSecret = () => areAllUpgraded },
+            Tls = settings.Tls! with { AllMembersProveSecretOverTls = () => areAllUpgraded },
         });
         if (refusal is null)
         {
@@ -116,7 +116,7 @@ public sealed class MutualTlsTests : IDisposable
     private static Task<HandshakeData> CardShownTo(TestNode node)
     {
         var shown = new TaskCompletionSource<HandshakeData>(TaskCreationOptions.RunContinuationsAsynchronously);
-        node.Receiver.Card = new HandshakeData("", PeerSamples.Roster);
+        node.Receiver.Handshake = new HandshakeData("", PeerSamples.Roster);
         node.Receiver.OnMeet = (_, card) =>
         {
             shown.TrySetResult(card);

@@ -29,10 +29,10 @@ internal static class PeerSamples
 
     public static PartitionMessage Fetch { get; } = Of(new FetchRequest(
         Seven, new LogPosition(Seven, new Offset(300)), new LogPosition(new Epoch(6), new Offset(290)), new Offset(280), 12,
-        IsReadmitted: true, WantsItems: true, LogStart: new Offset(40)));
+        HasVotingRights: true, WantsEntries: true, LogStart: new Offset(40)));
 
     public static PartitionMessage Vote { get; } =
-        Of(new VoteRequest(Seven, new LogPosition(Seven, new Offset(300)), IsPreVote: true, IsReadmitted: true));
+        Of(new VoteRequest(Seven, new LogPosition(Seven, new Offset(300)), IsPreVote: true, HasVotingRights: true));
 
     public static PartitionMessage VoteResult { get; } =
         Of(new VoteResult(Seven, new Epoch(8), IsGranted: true, IsPreVote: true, new NodeId(2), Directory));
@@ -41,9 +41,9 @@ internal static class PeerSamples
     [
         Fetch,
         Of(new FetchRequest(Epoch.None, default, default, Offset.Zero, 0, false, false)),
-        Fetch with { Message = (FetchRequest)Fetch.Message with { MadeFor = 0 } },
-        Fetch with { Message = (FetchRequest)Fetch.Message with { MadeFor = 812 } },
-        Fetch with { Message = (FetchRequest)Fetch.Message with { IsPatient = true } },
+        Fetch with { Message = (FetchRequest)Fetch.Message with { ReassignmentId = 0 } },
+        Fetch with { Message = (FetchRequest)Fetch.Message with { ReassignmentId = 812 } },
+        Fetch with { Message = (FetchRequest)Fetch.Message with { AcceptsDeferredWatermark = true } },
         Vote,
         Of(new BeginEpoch(Seven)),
         Of(new EndEpoch(Seven, [new NodeId(3), new NodeId(1)]) { HighWatermark = new Offset(41) }),
@@ -88,7 +88,7 @@ internal static class PeerSamples
         Of(new FetchResult(Seven, FetchOutcome.Reset, default, Directory, new LogPosition(Seven, new Offset(9)), 1, Offset.Zero,
             new Offset(4), Readmit: false, new NodeId(2))
         {
-            TargetLists = new VoterLists(Ids(1, 2, 3), Ids(4, 5, 6), 812),
+            TargetVoters = new VoterLists(Ids(1, 2, 3), Ids(4, 5, 6), 812),
         }),
         Of(new FetchResult(Seven, FetchOutcome.NotLeader, default, Directory, default, 0, Offset.Zero, Offset.Zero, false, NodeId.None)),
     ];
@@ -96,7 +96,7 @@ internal static class PeerSamples
     public static PartitionMessage Answer(LogSlice? items) => Of(new FetchResult(
         Seven, FetchOutcome.Items, new LogPosition(Seven, new Offset(300)), Directory, default, 12, new Offset(299), new Offset(4), false,
         new NodeId(2))) with
-    { Items = items };
+    { Entries = items };
 
     /// <summary>Equal also where records hold lists.</summary>
     public static void Same(PeerMessage expected, PeerMessage actual)
@@ -109,11 +109,11 @@ internal static class PeerSamples
                 break;
             case VotersReport told:
                 static string Text(ReportedVoters o) =>
-                    $"{o.Partition} {o.Settled.Epoch} {VoterLists.Of(o.Settled.Voters.Nodes)} {o.Settled.Voters.Change}";
+                    $"{o.Partition} {o.Settled.Epoch} {VoterLists.Of(o.Settled.Voters.Nodes)} {o.Settled.Voters.ReassignmentId}";
                 Assert.Equal(told.Outcomes.Select(Text), Assert.IsType<VotersReport>(actual).Outcomes.Select(Text));
                 break;
-            case MemberListUpdate { Roster: var sent }:
-                ClusterMembers got = Assert.IsType<MemberListUpdate>(actual).Roster;
+            case MemberListUpdate { Members: var sent }:
+                ClusterMembers got = Assert.IsType<MemberListUpdate>(actual).Members;
                 Assert.Equal(sent, got with { FormedWith = sent.FormedWith, Members = sent.Members, Removed = sent.Removed });
                 Assert.Equal(sent.FormedWith, got.FormedWith);
                 Assert.Equal(sent.Members, got.Members);
@@ -125,7 +125,7 @@ internal static class PeerSamples
                 break;
             case PartitionEndsQuery asked:
                 Assert.Equal(asked.Round, Assert.IsType<PartitionEndsQuery>(actual).Round);
-                Assert.Equal(asked.Places, ((PartitionEndsQuery)actual).Places);
+                Assert.Equal(asked.Positions, ((PartitionEndsQuery)actual).Positions);
                 break;
             case PartitionEndsReport told:
                 Assert.Equal(told.Round, Assert.IsType<PartitionEndsReport>(actual).Round);

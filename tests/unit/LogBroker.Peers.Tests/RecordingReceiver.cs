@@ -39,7 +39,7 @@ internal sealed class RecordingReceiver : IPeerReceiver
     /// <summary>Called with each message after it was kept.</summary>
     public Action<PeerIdentity, PeerMessage>? OnMessage { get; set; }
 
-    public HandshakeData Card { get; set; } = HandshakeData.Blank;
+    public HandshakeData Handshake { get; set; } = HandshakeData.Blank;
 
     /// <summary>Called in each handshake; what it returns refuses the peer.</summary>
     public Func<PeerIdentity, HandshakeData, string?>? OnMeet { get; set; }

@@ -89,7 +89,7 @@ public sealed class AdmissionTests
         RaftCore core = world["A"].Core;
         var at = new LogPosition(new Epoch(1), new Offset(1));
         core.Receive(From(C), new FetchRequest(new Epoch(2), LogPosition.Zero, at, default, 0, true, true));
-        core.Receive(From(C), new FetchRequest(new Epoch(2), at, at, default, SeenRound: 5, true, true));
+        core.Receive(From(C), new FetchRequest(new Epoch(2), at, at, default, SeenLeadershipCheck: 5, true, true));
         Assert.Equal(2, core.Violations);
         Assert.All(core.Peers, p => Assert.Null(p.MatchOffset));
     }
@@ -107,8 +107,8 @@ public sealed class AdmissionTests
 
         Assert.InRange(core.Peers.Count, 1000, 1030);
         core.PeerLost(new NodeId(100));
-        Assert.DoesNotContain(core.Peers, p => p.Voter == new NodeId(100));
-        Assert.Equal([B, C], core.Peers.Take(2).Select(p => p.Voter));
+        Assert.DoesNotContain(core.Peers, p => p.Node == new NodeId(100));
+        Assert.Equal([B, C], core.Peers.Take(2).Select(p => p.Node));
     }
 
     [Fact]

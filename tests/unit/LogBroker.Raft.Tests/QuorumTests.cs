@@ -34,7 +34,7 @@ public sealed class QuorumTests
                     var voter = new Progress(new NodeId(v + 1));
                     if (rest % Values > 0)
                     {
-                        voter.Count(new Offset((rest % Values) - 1));
+                        voter.RaiseMatchOffset(new Offset((rest % Values) - 1));
                         counts.Add((rest % Values) - 1);
                     }
 
@@ -68,7 +68,7 @@ public sealed class QuorumTests
                 }
 
                 echoes.Sort((a, b) => b.CompareTo(a));
-                Assert.Equal(echoes[voters / 2], Quorum.MajorityRound(progress, voters - 1, Round));
+                Assert.Equal(echoes[voters / 2], Quorum.MajorityCheck(progress, voters - 1, Round));
             }
         }
     }
@@ -78,8 +78,8 @@ public sealed class QuorumTests
     {
         var voter = new Progress(new NodeId(1));
         Assert.Null(voter.MatchOffset);
-        voter.Count(new Offset(5));
-        voter.Count(new Offset(3));
+        voter.RaiseMatchOffset(new Offset(5));
+        voter.RaiseMatchOffset(new Offset(3));
         Assert.Equal(new Offset(5), voter.MatchOffset);
     }
 

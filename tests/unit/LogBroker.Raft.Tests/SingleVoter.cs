@@ -25,7 +25,7 @@ internal sealed class SingleVoter
 
     public IReadOnlyList<EpochRow> Rows => _rows;
 
-    public static RaftConfig Config { get; } = new(Node, Directory, [Node], IsReadmitted: true);
+    public static RaftConfig Config { get; } = new(Node, Directory, [Node], HasVotingRights: true);
 
     /// <summary>Ticks and carries out what comes of it up to the row, without a flush.</summary>
     public void Lead()

@@ -223,7 +223,7 @@ public sealed class SingleVoterTests
     public void AnUnreadmittedOrForeignReplicaNeverCampaigns()
     {
         var recovered = new RecoveredReplica(null, [new EpochRow(Epoch.None, Offset.Zero)], default, default, default);
-        var wiped = new RaftCore(SingleVoter.Config with { IsReadmitted = false }, recovered);
+        var wiped = new RaftCore(SingleVoter.Config with { HasVotingRights = false }, recovered);
         wiped.Tick();
         Assert.True(wiped.TakeReady().IsEmpty);
         var observer = new RaftCore(SingleVoter.Config with { Self = new NodeId(9) }, recovered);

@@ -55,7 +55,7 @@ public sealed class SocketListenerTests
     public async Task A_connection_that_went_away_while_it_waited_costs_no_time(SocketError failure)
     {
         bool hasFailed = false;
-        await using var listener = Listener(DescriptorBudget.Ordinary, (socket, token) =>
+        await using var listener = Listener(DescriptorBudget.ForClients, (socket, token) =>
         {
             (bool isFirst, hasFailed) = (!hasFailed, true);
             return isFirst ? ValueTask.FromException<Socket>(new SocketException((int)failure)) : socket.AcceptAsync(token);
@@ -92,12 +92,12 @@ public sealed class SocketListenerTests
     [Fact]
     public async Task Unbinding_ends_it_while_it_waits_for_a_connection_and_while_it_waits_for_descriptors()
     {
-        await using var idle = Listener(DescriptorBudget.Ordinary);
+        await using var idle = Listener(DescriptorBudget.ForClients);
         var accepting = idle.AcceptAsync().AsTask();
         await idle.UnbindAsync();
         Assert.Null(await accepting.WaitAsync(Patience));
         await using var starved = Listener(
-            DescriptorBudget.Ordinary, static (_, _) => throw new SocketException((int)SocketError.TooManyOpenSockets));
+            DescriptorBudget.ForClients, static (_, _) => throw new SocketException((int)SocketError.TooManyOpenSockets));
         accepting = starved.AcceptAsync().AsTask();
         await starved.UnbindAsync();
         Assert.Null(await accepting.WaitAsync(Patience));
@@ -118,7 +118,7 @@ public sealed class SocketListenerTests
     public void The_limit_is_the_soft_one_of_this_process()
     {
         string line = File.ReadLines("/proc/self/limits").Single(static l => l.StartsWith("Max open files", StringComparison.Ordinal));
-        Assert.Equal(line.Split(' ', StringSplitOptions.RemoveEmptyEntries)[3], $"{DescriptorBudget.Ordinary.Limit}");
+        Assert.Equal(line.Split(' ', StringSplitOptions.RemoveEmptyEntries)[3], $"{DescriptorBudget.ForClients.Limit}");
     }
 
     /// <summary>The way to set it is not public: another version of ASP.NET may have lost it.</summary>
@@ -126,7 +126,7 @@ public sealed class SocketListenerTests
     public async Task The_connections_take_the_memory_that_they_are_given()
     {
         var memory = new CountingMemory();
-        await using var listener = await new SocketListeners(DescriptorBudget.Ordinary, memory, _time, _log)
+        await using var listener = await new SocketListeners(DescriptorBudget.ForClients, memory, _time, _log)
             .BindAsync(new IPEndPoint(IPAddress.Loopback, 0));
         Assert.Empty(_log.Lines);
         Assert.True(memory.Created > 0);

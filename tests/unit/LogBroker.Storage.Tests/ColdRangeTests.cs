@@ -103,8 +103,8 @@ public sealed class ColdRangeTests
             byte[] bytes = new byte[3 * 1024 * 1024];
             new Random(3).NextBytes(bytes);
             file.Write(0, bytes);
-            file.WillNeed(0, bytes.Length);
-            file.WillNeed(bytes.Length - 10, 1 << 20);
+            file.Prefetch(0, bytes.Length);
+            file.Prefetch(bytes.Length - 10, 1 << 20);
             Assert.NotEqual(false, file.IsInMemory(0, bytes.Length));
             Assert.NotEqual(false, file.IsInMemory(bytes.Length - 1, 1 << 20));
             byte[] read = new byte[bytes.Length];

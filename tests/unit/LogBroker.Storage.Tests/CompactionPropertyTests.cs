@@ -63,7 +63,7 @@ public sealed class CompactionPropertyTests
                 log.World.Flush();
                 log.Restart((LossMode)random.Next(4), random.Next());
                 break;
-            case 6 when log.World.Config.IsDeleted:
+            case 6 when log.World.Config.HasDeletePolicy:
                 log.World.Commit();
                 log.Log.AdvanceLogStart(new Offset(random.NextInt64(log.Log.Bounds.LogStart.Value, log.Log.Bounds.End.Value + 1)));
                 log.RequireSameTable();

@@ -37,7 +37,7 @@ public sealed class IdleSegmentTests
         LogWorld world = Idle(rows: 1);
         world.Log.AdvanceLogStart(world.Log.Bounds.End);
         Assert.Equal(2 * EpochRow.Bytes, world.Log.SizeBytes);
-        Assert.False(world.Log.RemoveDeleted());
+        Assert.False(world.Log.DeleteSegmentsBeforeLogStart());
     }
 
     [Fact]
@@ -46,10 +46,10 @@ public sealed class IdleSegmentTests
         LogWorld world = Idle(rows: 1);
         LogSlice lease = world.Log.Read(Offset.Zero, new Offset(Records), 1_000).Value;
         world.Log.AdvanceLogStart(world.Log.Bounds.End);
-        Assert.False(world.Log.RemoveDeleted());
+        Assert.False(world.Log.DeleteSegmentsBeforeLogStart());
         Assert.Equal(0, LogWorld.Records(lease)[0].Offset);
         lease.Dispose();
-        Assert.True(world.Log.RemoveDeleted());
+        Assert.True(world.Log.DeleteSegmentsBeforeLogStart());
         Assert.Equal(2 * EpochRow.Bytes, world.Log.SizeBytes);
     }
 
@@ -62,7 +62,7 @@ public sealed class IdleSegmentTests
         Assert.Equal(1, world.Log.SegmentCount);
         Assert.True(world.Log.SizeBytes > 1_000);
         world.Flush();
-        Assert.True(world.Log.RemoveDeleted());
+        Assert.True(world.Log.DeleteSegmentsBeforeLogStart());
         Assert.Equal(3 * EpochRow.Bytes, world.Log.SizeBytes);
     }
 

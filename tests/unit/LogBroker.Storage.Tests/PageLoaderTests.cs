@@ -28,7 +28,7 @@ public sealed partial class PageLoaderTests : IDisposable
                 Assert.Skip("this file system keeps all files in memory");
             }
 
-            file.WillNeed(0, Bytes);
+            file.Prefetch(0, Bytes);
         }
 
         await Wait.UntilAsync(() => PagesInMemory() == Bytes / Environment.SystemPageSize);

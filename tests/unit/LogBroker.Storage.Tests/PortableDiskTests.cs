@@ -76,7 +76,7 @@ public sealed class PortableDiskTests : IDisposable
     [InlineData(@"C:\", @"C:\")]
     [InlineData("data/topics", "data/topics")]
     public void Full_paths_are_given_to_Windows_as_they_stand(string path, string literal) =>
-        Assert.Equal(literal, WindowsNames.Literal(path));
+        Assert.Equal(literal, WindowsNames.ToExtendedLengthPath(path));
 
     [Fact]
     public void A_file_that_a_scanner_holds_for_a_moment_is_renamed()

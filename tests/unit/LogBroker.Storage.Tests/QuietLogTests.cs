@@ -59,7 +59,7 @@ public sealed class QuietLogTests
         Assert.NotNull(log.Compact());
         log.Reopen();
         var batch = new StateBatch();
-        batch.Delete(StateKey.Of(LogWorld.Id, StateKind.TombstonesEnd));
+        batch.Delete(StateKey.Of(LogWorld.Id, StateKind.TombstonesExpiry));
         log.World.State.Write(batch, sync: true);
         log.Restart(LossMode.KeepAll);
         Assert.True(LookAndFlush(log).IsDue);

@@ -13,7 +13,7 @@ internal sealed class CreateAclsHandler(IBroker broker)
     protected override async ValueTask<CreateAclsResponse> ExecuteAsync(
         CreateAclsRequest request, Caller caller, BrokerError? forwardError, short version, CancellationToken cancellation)
     {
-        AdminError denied = KafkaAcls.Refusal(caller, Permissions, forwardError);
+        AdminError denied = KafkaAcls.CheckRequest(caller, Permissions, forwardError);
         AccessChange[] changes = [.. request.Creations.Select(acl => new AccessChange.OfRule(RuleOf(acl), true) { IsFromKafka = true })];
         BrokerError? failure = denied.IsError ? null : (await new AuditedChanges(Broker, caller, cancellation).ChangeAccess(
             _ => changes.Where(change => caller.Connection.Authenticator.Principals.Check(change) is null))).Error;

@@ -15,7 +15,7 @@ internal sealed class DeleteAclsHandler(IBroker broker)
         AccessRuleFilter[] filters = Array.ConvertAll(request.Filters, f => KafkaAcls.FilterOf(
             f.ResourceTypeFilter, f.ResourceNameFilter, f.PatternTypeFilter,
             f.PrincipalFilter, f.HostFilter, f.Operation, f.PermissionType));
-        AdminError error = KafkaAcls.Refusal(caller, Permissions, forwardError);
+        AdminError error = KafkaAcls.CheckRequest(caller, Permissions, forwardError);
         AccessRule[] deleted = [];
         if (!error.IsError)
         {

@@ -11,7 +11,7 @@ internal sealed class DescribeAclsHandler(IBroker broker)
     /// <inheritdoc/>
     protected override ValueTask<DescribeAclsResponse?> RespondAsync(DescribeAclsRequest request, KafkaCall call)
     {
-        AdminError error = KafkaAcls.Refusal(call.Caller, Permissions, null);
+        AdminError error = KafkaAcls.CheckRequest(call.Caller, Permissions, null);
         IEnumerable<AccessRule> rules = error.IsError ? [] : broker.Access.State.Rules.Find(KafkaAcls.FilterOf(
             request.ResourceTypeFilter, request.ResourceNameFilter, request.PatternTypeFilter,
             request.PrincipalFilter, request.HostFilter, request.Operation, request.PermissionType));

@@ -18,7 +18,7 @@ internal static class KafkaAcls
     /// The error that rejects an ACL request, if any. Without authentication it is SECURITY_DISABLED: admin consoles take exactly this
     /// error to mean that ACLs are off, and any other as a failure.
     /// </summary>
-    public static AdminError Refusal(Caller caller, KafkaPermissions permissions, BrokerError? forwardError) =>
+    public static AdminError CheckRequest(Caller caller, KafkaPermissions permissions, BrokerError? forwardError) =>
         caller.Connection.Authenticator.Options.Authenticates
             ? AdminErrors.Of(permissions.CheckCluster(caller) ?? forwardError)
             : AdminErrors.Create(KafkaError.SecurityDisabled, "ACLs are disabled: without authentication, every client has full access");

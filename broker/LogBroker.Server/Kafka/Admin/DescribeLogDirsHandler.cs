@@ -20,7 +20,7 @@ internal sealed class DescribeLogDirsHandler(KafkaCluster cluster, string direct
         IEnumerable<(string Name, int[]? Partitions)> requested = request.Topics is { } topics
             ? topics.GroupBy(t => t.Topic, StringComparer.Ordinal).Select(g => (g.Key, (int[]?)[.. g.SelectMany(t => t.Partitions)]))
             : cluster.TopicsOf(call.Caller).Select(t => (t.Name, (int[]?)null));
-        requested = requested.Where(topic => call.Caller.SeesTopic(topic.Name));
+        requested = requested.Where(topic => call.Caller.MayDescribeTopic(topic.Name));
         return ValueTask.FromResult<DescribeLogDirsResponse?>(new DescribeLogDirsResponse
         {
             Results =

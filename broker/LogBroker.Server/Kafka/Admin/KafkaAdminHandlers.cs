@@ -12,7 +12,7 @@ internal static class KafkaAdminHandlers
         var creation = new CreateTopicsHandler(settings.Broker, topics);
         IKafkaHandler[] handlers =
         [
-            new MetadataHandler(cluster, settings.CreatesTopics ? new TopicAutoCreation(creation) : null),
+            new MetadataHandler(cluster, settings.AutoCreatesTopics ? new TopicAutoCreation(creation) : null),
             new DescribeClusterHandler(cluster),
             new DescribeTopicPartitionsHandler(cluster),
             creation,

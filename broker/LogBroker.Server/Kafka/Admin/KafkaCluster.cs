@@ -26,7 +26,7 @@ internal sealed class KafkaCluster(IBroker broker, string listener = Listener.De
 
     /// <summary>The topics that a caller can see; never the cluster metadata topic.</summary>
     public IEnumerable<TopicInfo> TopicsOf(Caller caller) =>
-        broker.Topics.Topics.Where(t => t.Name != TopicName.ClusterMetadata && caller.SeesTopic(t.Name));
+        broker.Topics.Topics.Where(t => t.Name != TopicName.ClusterMetadata && caller.MayDescribeTopic(t.Name));
 
     /// <summary>The nodes that clients can connect to, in order of id.</summary>
     public KafkaNode[] Nodes

@@ -72,7 +72,7 @@ internal sealed class KafkaClientConnection : IDisposable
     public void Abort() => _ = _abort.CancelAsync();
 
     /// <summary>Ends the connection if the client was idle or slow for too long. Called periodically.</summary>
-    public void Check()
+    public void CheckTimeouts()
     {
         if (_frames.IsReadingTooLong)
         {

@@ -81,7 +81,7 @@ internal sealed class KafkaFrames : IDisposable
         }
 
         int bytesMax = _auth.NeedsAuthentication ? _auth.PreAuthBytesMax : _options.RequestBytesMax;
-        int size = KafkaPreface.SizeOf(_head.AsSpan(_headStart, sizeof(int)), bytesMax);
+        int size = KafkaSizePrefix.SizeOf(_head.AsSpan(_headStart, sizeof(int)), bytesMax);
         _headStart += sizeof(int);
         await _budget.ReserveAsync(size);
         return await ReadAsync(SharedBuffer.Rent(size, _releaseBudget));
@@ -96,7 +96,7 @@ internal sealed class KafkaFrames : IDisposable
         try
         {
             Write(header, response);
-            await (_output.HasInserts ? SendChunksAsync() : SendAsync(_output.Bytes));
+            await (_output.HasLogSlices ? SendChunksAsync() : SendAsync(_output.Bytes));
         }
         finally
         {

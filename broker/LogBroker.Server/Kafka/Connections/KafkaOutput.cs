@@ -31,7 +31,7 @@ internal sealed class KafkaOutput : IKafkaRecordsOutput
     public Memory<byte> Bytes => _bytes.AsMemory(0, _length);
 
     /// <summary>True when there are log slices, so the response must be consumed with <see cref="Read"/>.</summary>
-    public bool HasInserts => _inserts.Count > 0;
+    public bool HasLogSlices => _inserts.Count > 0;
 
     /// <summary>The error codes in the response, for metrics.</summary>
     public List<short> Errors => _errors;

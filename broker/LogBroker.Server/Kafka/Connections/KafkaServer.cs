@@ -31,7 +31,7 @@ internal sealed class KafkaServer : IAsyncDisposable
         {
             kestrel.Listen(endPoint, listen =>
             {
-                options.Authenticator.Guard(listen, ListenerKind.Kafka, options.Listener);
+                options.Authenticator.SecurePort(listen, ListenerKind.Kafka, options.Listener);
                 listen.Run(ServeAsync);
                 _listens.Add(listen);
             });
@@ -39,7 +39,8 @@ internal sealed class KafkaServer : IAsyncDisposable
 
         // Kestrel's TLS works on its pipes.
         bool hasTls = options.Listener.Security.UsesTls;
-        var transport = new SocketListeners(DescriptorBudget.Ordinary, hasTls ? SocketListeners.LargeBlocks() : null, options.Time, loggers)
+        var transport =
+            new SocketListeners(DescriptorBudget.ForClients, hasTls ? SocketListeners.LargeBlocks() : null, options.Time, loggers)
         {
             DefersPipes = !hasTls,
         };
@@ -85,7 +86,7 @@ internal sealed class KafkaServer : IAsyncDisposable
             var stopping = context.Features.GetRequiredFeature<IConnectionLifetimeNotificationFeature>().ConnectionClosedRequested;
             using var connection = new KafkaClientConnection(KafkaTransport.Of(context), client, _state, stopping);
             context.Features.GetRequiredFeature<IConnectionHeartbeatFeature>().OnHeartbeat(
-                static state => ((KafkaClientConnection)state).Check(), connection);
+                static state => ((KafkaClientConnection)state).CheckTimeouts(), connection);
             await using (context.ConnectionClosed.Register(connection.Abort))
             {
                 await connection.RunAsync();

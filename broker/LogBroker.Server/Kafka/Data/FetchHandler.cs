@@ -88,7 +88,7 @@ internal sealed class FetchHandler(KafkaCluster cluster, FetchSessions sessions)
     private FetchCommand CommandOf(FetchRequest request, FetchSession session, KafkaCall call) => new(
         Readable(session.Items, call.Caller),
         Math.Clamp(request.MinBytes, 1, Limits.FetchBytesMax),
-        call.Throttle.FetchBytesOf(Math.Clamp(request.MaxBytes, 1, Limits.FetchBytesMax)),
+        call.Throttle.CapFetchBytes(Math.Clamp(request.MaxBytes, 1, Limits.FetchBytesMax)),
         request.MinBytes <= 0 ? 0 : Math.Clamp(request.MaxWaitMs, 0, Limits.FetchWaitMsMax))
     {
         AllowsFollower = call.Version >= FirstVersionFromFollowers,

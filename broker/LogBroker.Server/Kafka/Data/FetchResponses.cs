@@ -75,7 +75,7 @@ internal sealed class FetchResponses(KafkaCluster cluster, FetchSession session,
             AbortedTransactions = request.IsolationLevel == ReadCommitted ? [] : null,
             Records = found.Slice.Length == 0 ? KafkaRecords.Empty
                 : found.Slice.HasRecords ? new KafkaRecords(found.Slice, found.Slice.Length)
-                : EmptiedRecords.Of(found.Slice),
+                : EmptyBatchPlaceholder.Of(found.Slice),
         };
         data.PreferredReadReplica = PreferredReplicaOf(index);
         data.Records = data.PreferredReadReplica < 0 ? data.Records : KafkaRecords.Empty;

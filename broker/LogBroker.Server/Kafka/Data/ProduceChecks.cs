@@ -10,12 +10,12 @@ internal static class ProduceChecks
     private const short FirstVersionWithZstd = 7;
 
     /// <summary>The error that rejects the whole request, or null.</summary>
-    public static BrokerError? Refusal(ProduceRequest request) => request.Acks is -1 or 0 or 1
+    public static BrokerError? Validate(ProduceRequest request) => request.Acks is -1 or 0 or 1
         ? null
         : new BrokerError(ErrorCode.InvalidRequiredAcks, $"acks {request.Acks} is none of -1 (all), 0 and 1");
 
     /// <summary>The error that rejects one batch, or null.</summary>
-    public static BrokerError? Refusal(in KafkaRecords records, short version)
+    public static BrokerError? Validate(in KafkaRecords records, short version)
     {
         if (records.Length > Limits.BatchBytesMax)
         {

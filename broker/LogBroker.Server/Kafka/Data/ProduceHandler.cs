@@ -41,7 +41,7 @@ internal sealed class ProduceHandler(KafkaCluster cluster)
         }
 
         TimeSpan delay = call.Throttle.Charge(QuotaKeys.ProducerByteRate, call.Frame?.Length ?? 0);
-        BrokerError? refusal = ProduceChecks.Refusal(request);
+        BrokerError? refusal = ProduceChecks.Validate(request);
         TransactionalSender? sender = null;
         if (request.TransactionalId is { } id && ProduceChecks.HasTransactionalBatch(request))
         {
@@ -52,11 +52,11 @@ internal sealed class ProduceHandler(KafkaCluster cluster)
         var outcomes = new ProduceOutcomes(CountBatches(request));
         if (refusal is null)
         {
-            int requestNumber = call.Client.Produces.Add(outcomes);
+            int requestNumber = call.Client.PendingProduces.Add(outcomes);
             await SubmitAsync(request, sender, outcomes, requestNumber, call);
             call.AllowNext();
             await outcomes.Done;
-            call.Client.Produces.Remove(requestNumber);
+            call.Client.PendingProduces.Remove(requestNumber);
         }
 
         return request.Acks == 0 ? NoResponse(outcomes, refusal) : Respond(request, outcomes, refusal, call, delay);
@@ -85,7 +85,7 @@ internal sealed class ProduceHandler(KafkaCluster cluster)
                 int batch = at++;
                 BrokerError? error = name is null
                     ? new BrokerError(ErrorCode.UnknownTopicOrPartition, $"there is no topic with id {topic.TopicId}")
-                    : Permissions.CheckTopic(call.Caller, name) ?? ProduceChecks.Refusal(partition.Records, call.Version);
+                    : Permissions.CheckTopic(call.Caller, name) ?? ProduceChecks.Validate(partition.Records, call.Version);
                 if (error is not null)
                 {
                     outcomes.Refuse(batch, error);
@@ -101,7 +101,7 @@ internal sealed class ProduceHandler(KafkaCluster cluster)
                     TimeoutMsOf(request),
                     Epoch.None)
                 { IsFromKafka = true, Transactional = sender };
-                await _broker.Produce(command, call.BatchOf(partition.Records), call.Client.Produces);
+                await _broker.Produce(command, call.BatchOf(partition.Records), call.Client.PendingProduces);
             }
         }
     }
@@ -113,9 +113,9 @@ internal sealed class ProduceHandler(KafkaCluster cluster)
     /// <summary>Waits for an election once: a partition that stays without a leader must not hold up the others repeatedly.</summary>
     private async ValueTask WaitForLeaderAsync(TopicPartition partition, KafkaCall call)
     {
-        HashSet<TopicPartition> leaderless = call.Client.Produces.Leaderless;
+        HashSet<TopicPartition> leaderless = call.Client.PendingProduces.Leaderless;
         bool wasWaitedFor = leaderless.Count > 0 && leaderless.Contains(partition);
-        if (await _broker.UntilLed(partition, wasWaitedFor ? 0 : ElectionWaitMs, call.Aborted))
+        if (await _broker.WaitForLeader(partition, wasWaitedFor ? 0 : ElectionWaitMs, call.Aborted))
         {
             _ = wasWaitedFor && leaderless.Remove(partition);
         }
@@ -160,7 +160,7 @@ internal sealed class ProduceHandler(KafkaCluster cluster)
                         : Refused(partition, KafkaErrors.Of(refusal), refusal);
 
                     // The log start would show that the topic exists, and the error message would reveal its name.
-                    return response.ErrorCode == 0 || call.Caller.SeesTopic(partition.Topic)
+                    return response.ErrorCode == 0 || call.Caller.MayDescribeTopic(partition.Topic)
                         ? response
                         : new() { Index = p.Index, ErrorCode = response.ErrorCode, BaseOffset = -1, LogStartOffset = -1 };
                 }),

@@ -58,16 +58,16 @@ internal sealed class ConsumerGroupDescribeHandler(IBroker broker)
     private static ConsumerGroupDescribeResponse.Member ToWire(GroupMemberDescription member) => new()
     {
         MemberId = member.MemberId,
-        InstanceId = OrNull(member.Facts.InstanceId),
-        RackId = OrNull(member.Facts.Rack),
+        InstanceId = OrNull(member.Metadata.InstanceId),
+        RackId = OrNull(member.Metadata.Rack),
         MemberEpoch = member.Epoch,
-        ClientId = member.Facts.ClientId,
-        ClientHost = member.Facts.Host,
-        SubscribedTopicNames = [.. member.Facts.Topics],
-        SubscribedTopicRegex = member.Facts.TopicRegex,
+        ClientId = member.Metadata.ClientId,
+        ClientHost = member.Metadata.Host,
+        SubscribedTopicNames = [.. member.Metadata.Topics],
+        SubscribedTopicRegex = member.Metadata.TopicRegex,
         Assignment = ToWire(member.Held, member.Revoking),
         TargetAssignment = ToWire(member.Target, []),
-        MemberType = member.Facts.Protocol == MemberProtocol.Classic ? ClassicMember : ConsumerMember,
+        MemberType = member.Metadata.Protocol == MemberProtocol.Classic ? ClassicMember : ConsumerMember,
     };
 
     private static ConsumerGroupDescribeResponse.Assignment ToWire(

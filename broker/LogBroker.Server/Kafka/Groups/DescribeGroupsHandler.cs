@@ -58,9 +58,9 @@ internal sealed class DescribeGroupsHandler(IBroker broker) : KafkaHandler<Descr
             Members = [.. group.Members.Select(m => new DescribeGroupsResponse.DescribedGroupMember
             {
                 MemberId = m.MemberId,
-                GroupInstanceId = m.Facts.InstanceId.Length > 0 ? m.Facts.InstanceId : null,
-                ClientId = m.Facts.ClientId,
-                ClientHost = m.Facts.Host,
+                GroupInstanceId = m.Metadata.InstanceId.Length > 0 ? m.Metadata.InstanceId : null,
+                ClientId = m.Metadata.ClientId,
+                ClientHost = m.Metadata.Host,
                 MemberMetadata = m.Classic?.Metadata ?? [],
                 MemberAssignment = m.Classic?.Assignment ?? [],
             })],

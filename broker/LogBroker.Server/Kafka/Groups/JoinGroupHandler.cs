@@ -34,8 +34,8 @@ internal sealed class JoinGroupHandler(IBroker broker) : KafkaHandler<JoinGroupR
             RequiresMemberId = call.Version >= VersionRequiringMemberId,
             MaySkipAssignment = call.Version >= VersionWithSkipAssignment,
         };
-        ClassicJoined joined = await HeldRequest.WaitAsync(call, token => broker.Groups.Classic.Join(join, token))
-            ?? new ClassicJoined(KafkaError.NotCoordinator, request.MemberId);
+        ClassicJoinResponse joined = await DelayedGroupRequest.WaitAsync(call, token => broker.Groups.Classic.Join(join, token))
+            ?? new ClassicJoinResponse(KafkaError.NotCoordinator, request.MemberId);
         return new JoinGroupResponse
         {
             ErrorCode = (short)joined.Error,

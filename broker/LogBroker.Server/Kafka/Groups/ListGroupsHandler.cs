@@ -17,7 +17,7 @@ internal sealed class ListGroupsHandler(IBroker broker) : KafkaHandler<ListGroup
             Groups =
             [
                 .. groups
-                    .Where(g => call.Caller.SeesGroup(g.Group))
+                    .Where(g => call.Caller.MayDescribeGroup(g.Group))
                     .Where(g => Passes(request.StatesFilter, g.Kafka.State) && Passes(request.TypesFilter, GroupCodes.NameOf(g.Kafka.Kind)))
                     .Select(g => new ListGroupsResponse.ListedGroup
                     {

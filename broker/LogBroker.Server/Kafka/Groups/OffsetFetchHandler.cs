@@ -121,7 +121,9 @@ internal sealed class OffsetFetchHandler(IBroker broker) : KafkaHandler<OffsetFe
                     : o with { IsUnstable = false });
         }
 
-        return stored.IsOk && partitions is null ? Array.FindAll(stored.Value, o => call.Caller.SeesTopic(o.Partition.Topic)) : stored;
+        return stored.IsOk && partitions is null
+            ? Array.FindAll(stored.Value, o => call.Caller.MayDescribeTopic(o.Partition.Topic))
+            : stored;
     }
 
     private RequestedTopic Authorize(Caller caller, string? name, Guid id, int[] partitions) =>

@@ -30,8 +30,8 @@ internal sealed class SyncGroupHandler(IBroker broker) : KafkaHandler<SyncGroupR
             request.ProtocolType,
             request.ProtocolName,
             [.. request.Assignments.Select(a => (a.MemberId, a.Assignment))]);
-        ClassicSynced synced = await HeldRequest.WaitAsync(call, token => broker.Groups.Classic.Sync(sync, token))
-            ?? new ClassicSynced(KafkaError.NotCoordinator, null, null, []);
+        ClassicSyncResponse synced = await DelayedGroupRequest.WaitAsync(call, token => broker.Groups.Classic.Sync(sync, token))
+            ?? new ClassicSyncResponse(KafkaError.NotCoordinator, null, null, []);
         return new SyncGroupResponse
         {
             ErrorCode = (short)synced.Error,

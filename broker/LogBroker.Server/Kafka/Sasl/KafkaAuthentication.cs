@@ -51,7 +51,7 @@ internal sealed class KafkaAuthentication(ClientConnection connection, TlsPeer? 
             _caller = admitted.IsOk ? admitted.Value : throw new KafkaFormatException(admitted.Error.Message);
         }
 
-        if ((Revalidate() ?? await connection.CountClientAsync(_caller, header.ClientId ?? "")) is { } why)
+        if ((Revalidate() ?? await connection.ApplyClientQuotasAsync(_caller, header.ClientId ?? "")) is { } why)
         {
             throw new KafkaFormatException(why);
         }
@@ -61,7 +61,7 @@ internal sealed class KafkaAuthentication(ClientConnection connection, TlsPeer? 
     public string? Revalidate() => _caller?.Revalidate();
 
     /// <summary>Begins an exchange.</summary>
-    public SaslHandshakeResponse Begin(string mechanism, bool isBare)
+    public SaslHandshakeResponse BeginHandshake(string mechanism, bool isBare)
     {
         if (!connection.Listener.Security.UsesSasl || _caller is { Identity.ExpiresAt: null })
         {

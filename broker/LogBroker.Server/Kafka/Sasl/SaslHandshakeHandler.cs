@@ -7,5 +7,5 @@ internal sealed class SaslHandshakeHandler() : KafkaHandler<SaslHandshakeRequest
 {
     /// <inheritdoc/>
     protected override ValueTask<SaslHandshakeResponse?> RespondAsync(SaslHandshakeRequest request, KafkaCall call) =>
-        new(call.Client.Auth.Begin(request.Mechanism, isBare: call.Version == 0));
+        new(call.Client.Auth.BeginHandshake(request.Mechanism, isBare: call.Version == 0));
 }

@@ -14,7 +14,7 @@ internal sealed class AddOffsetsToTxnHandler(IBroker broker) : KafkaHandler<AddO
         BrokerError? error = Permissions.CheckTransactionalId(call.Caller, request.TransactionalId)
             ?? Permissions.CheckGroup(call.Caller, request.GroupId)
             ?? await broker.Transactions.AddGroup(
-                TransactionCodes.CallerOf(request.TransactionalId, request.ProducerId, request.ProducerEpoch, call.Client.Number),
+                TransactionCodes.CallerOf(request.TransactionalId, request.ProducerId, request.ProducerEpoch, call.Client.ConnectionNumber),
                 request.GroupId,
                 call.Aborted);
         short code = TransactionCodes.Of(error, call.Version >= TransactionCodes.FirstVersionWithFenced);

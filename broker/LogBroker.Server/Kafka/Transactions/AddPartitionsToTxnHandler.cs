@@ -22,7 +22,7 @@ internal sealed class AddPartitionsToTxnHandler(IBroker broker) : KafkaHandler<A
         }
 
         error ??= await broker.Transactions.Add(
-            TransactionCodes.CallerOf(request.TransactionalId, request.ProducerId, request.ProducerEpoch, call.Client.Number),
+            TransactionCodes.CallerOf(request.TransactionalId, request.ProducerId, request.ProducerEpoch, call.Client.ConnectionNumber),
             [.. request.Topics.SelectMany(t => t.Partitions.Select(p => new PartitionId(topics.Find(t.Name)!.Id, p)))],
             call.Aborted);
         short code = TransactionCodes.Of(error, call.Version >= TransactionCodes.FirstVersionWithFenced);

@@ -36,7 +36,7 @@ internal sealed class DescribeTransactionsHandler(IBroker broker) : KafkaHandler
         ProducerEpoch = transaction.Producer.Epoch,
         Topics =
         [
-            .. transaction.Partitions.GroupBy(p => p.Topic, StringComparer.Ordinal).Where(t => call.Caller.SeesTopic(t.Key)).Select(
+            .. transaction.Partitions.GroupBy(p => p.Topic, StringComparer.Ordinal).Where(t => call.Caller.MayDescribeTopic(t.Key)).Select(
                 t => new DescribeTransactionsResponse.TopicData { Topic = t.Key, Partitions = [.. t.Select(p => p.Partition)] }),
         ],
     };

@@ -20,7 +20,7 @@ internal sealed class EndTxnHandler(IBroker broker) : KafkaHandler<EndTxnRequest
             ? denied
             : await broker.Transactions.End(
                 TransactionCodes.CallerOf(
-                    request.TransactionalId, request.ProducerId, request.ProducerEpoch, bumpsEpoch ? null : call.Client.Number),
+                    request.TransactionalId, request.ProducerId, request.ProducerEpoch, bumpsEpoch ? null : call.Client.ConnectionNumber),
                 new TransactionEnd(request.Committed, bumpsEpoch),
                 call.Aborted);
         return next.IsOk

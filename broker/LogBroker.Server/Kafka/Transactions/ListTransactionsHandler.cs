@@ -32,7 +32,7 @@ internal sealed class ListTransactionsHandler(IBroker broker) : KafkaHandler<Lis
             TransactionStates =
             [
                 .. from transaction in all.IsOk ? all.Value : []
-                   where call.Caller.SeesTransactionalId(transaction.Id) && pattern?.IsMatch(transaction.Id) != false
+                   where call.Caller.MayDescribeTransactionalId(transaction.Id) && pattern?.IsMatch(transaction.Id) != false
                    where transaction.StartMs <= startedByMs
                    where producers.Count == 0 || producers.Contains(transaction.Producer.Id.Value)
                    where states.Count == 0 || states.Contains(transaction.Phase.ToString())

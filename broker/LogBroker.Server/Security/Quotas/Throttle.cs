@@ -18,7 +18,7 @@ internal readonly struct Throttle(Authenticator auth, string user, string client
     public RequestTimer TimeRequest() => new(auth, auth.Quotas.Find(QuotaKeys.RequestPercentage, user, clientId));
 
     /// <summary>Caps a fetch at one second's worth of the quota, so that throttle delays stay short.</summary>
-    public int FetchBytesOf(int requested) =>
+    public int CapFetchBytes(int requested) =>
         auth.Quotas.Find(QuotaKeys.ConsumerByteRate, user, clientId) is { } quota ? (int)Math.Clamp(quota.Limit, 1, requested) : requested;
 
     /// <summary>

@@ -56,7 +56,7 @@ internal sealed class RevocationFile : IDisposable
 
     private void CloseIfRevoked(ConnectionContext connection, ListenerKind listener, TlsPeer peer)
     {
-        if (_current.ProblemOf(peer.Path) is { } problem)
+        if (_current.ProblemOf(peer.Chain) is { } problem)
         {
             SecurityLog.ConnectionClosed(_log, listener.Name, $"{connection.RemoteEndPoint}", problem, 0);
             connection.Abort();

@@ -7,8 +7,8 @@ namespace LogBroker.Server;
 /// <summary>The paths of the node's certificate, key and CAs, and the names that the certificate must cover. Immutable.</summary>
 /// <param name="Certificate">The certificate, followed by intermediate ones.</param>
 /// <param name="Key">Its key.</param>
-/// <param name="Authority">The CAs of clients and peers, or "" for none.</param>
-internal sealed record TlsFiles(string Certificate, string Key, string Authority)
+/// <param name="CaFile">The CAs of clients and peers, or "" for none.</param>
+internal sealed record TlsFiles(string Certificate, string Key, string CaFile)
 {
     /// <summary>The node that the certificate must identify, with its peer host if known; null if peers do not use these files.</summary>
     public (NodeId Id, string? Host)? Node { get; init; }
@@ -27,20 +27,20 @@ internal sealed record TlsFiles(string Certificate, string Key, string Authority
 
     /// <summary>The content of the files, for change detection.</summary>
     /// <exception cref="InvalidDataException">One cannot be read.</exception>
-    public string ReadText() => string.Concat(((string[])[Certificate, Key, Authority]).Where(f => f.Length > 0).Select(PemFiles.ReadText));
+    public string ReadText() => string.Concat(((string[])[Certificate, Key, CaFile]).Where(f => f.Length > 0).Select(PemFiles.ReadText));
 
     /// <summary>Reads and validates the files.</summary>
     /// <exception cref="InvalidDataException">Clients or peers would refuse them; the message names file and cause.</exception>
     public TlsMaterial Read(DateTimeOffset now)
     {
         SslStreamCertificateContext identity = PemFiles.ReadIdentity(Certificate, Key);
-        X509Certificate2Collection listed = Authority.Length > 0 ? PemFiles.ReadCertificates(Authority) : [];
+        X509Certificate2Collection listed = CaFile.Length > 0 ? PemFiles.ReadCertificates(CaFile) : [];
         X509Certificate2[] systemCas = IsAuthorityImplicit ? [.. listed.Where(IsTrustedBySystem)] : [];
         X509Certificate2[] ignored = [.. systemCas.Where(ca => IsForClientsOnly || !ReachesRoot(ca, CertificateChecks.PolicyOf(listed)))];
         var material = new TlsMaterial(identity, [.. listed.Except(ignored)])
         {
             Warning = systemCas.Length == 0 ? null
-                : $"{Authority} has {ShownValue.Of(ignored.FirstOrDefault(systemCas[0]).Subject)}, which may be a public CA because the "
+                : $"{CaFile} has {ShownValue.Of(ignored.FirstOrDefault(systemCas[0]).Subject)}, which may be a public CA because the "
                     + $"system trusts it. {(ignored.Length > 0 ? "It is ignored" : "It can issue any identity")}: "
                     + "name your own CA with --tls-ca",
         };
@@ -62,6 +62,6 @@ internal sealed record TlsFiles(string Certificate, string Key, string Authority
 
     private string? ProblemForPeers(TlsMaterial material) =>
         CertificateChecks.PathProblemOf(material.Identity.TargetCertificate, material.Path, SslPolicyErrors.None) is { } problem
-            ? $"is not trusted by {Authority}: {problem}; {material.Warning ?? "--peer-tls-dir gives peers their own certificates"}"
+            ? $"is not trusted by {CaFile}: {problem}; {material.Warning ?? "--peer-tls-dir gives peers their own certificates"}"
             : null;
 }

@@ -11,10 +11,10 @@ internal sealed class TlsOutput(IDuplexPipe socket)
     private readonly Records _records = new(socket.Output);
 
     /// <summary>The pipe between TLS and the socket.</summary>
-    public IDuplexPipe Below => new Duplex(socket.Input, _records);
+    public IDuplexPipe SocketSide => new Duplex(socket.Input, _records);
 
     /// <summary>The pipe between the listener and TLS.</summary>
-    public IDuplexPipe Above(IDuplexPipe tls) => new Duplex(tls.Input, new Plaintext(tls.Output, this));
+    public IDuplexPipe WrapPlaintextSide(IDuplexPipe tls) => new Duplex(tls.Input, new Plaintext(tls.Output, this));
 
     /// <summary>Buffers records until <see cref="SendAsync"/>.</summary>
     public void Hold() => _records.AreHeld = true;

@@ -18,10 +18,10 @@ namespace LogBroker.Server;
 internal sealed class TlsPeer
 {
     /// <summary>Its certificate, if it presented a trusted one.</summary>
-    public X509Certificate2? Certificate => Path.Count > 0 ? Path[0] : null;
+    public X509Certificate2? Certificate => Chain.Count > 0 ? Chain[0] : null;
 
     /// <summary>The chain of that certificate and its CAs; empty without a trusted certificate.</summary>
-    public IReadOnlyList<X509Certificate2> Path { get; private set; } = [];
+    public IReadOnlyList<X509Certificate2> Chain { get; private set; } = [];
 
     /// <summary>Why the certificate that it presented is not trusted, or null.</summary>
     public string? Problem { get; private set; }
@@ -36,7 +36,7 @@ internal sealed class TlsPeer
         {
             var path = CertificatePath.Of(chain);
             Problem = CertificateChecks.PathProblemOf(certificate, path, errors) ?? revocations?.Current.ProblemOf(path.Certificates);
-            Path = Problem is null ? path.Certificates : [];
+            Chain = Problem is null ? path.Certificates : [];
         }
     }
 }
@@ -90,7 +90,7 @@ internal sealed class TlsPort(ListenerKind listener, TlsCertificates certificate
             {
                 TlsPeer peer = connection.Features.GetRequiredFeature<TlsPeer>();
                 peer.IsEstablished = true;
-                connection.Transport = connection.Features.GetRequiredFeature<TlsOutput>().Above(connection.Transport);
+                connection.Transport = connection.Features.GetRequiredFeature<TlsOutput>().WrapPlaintextSide(connection.Transport);
                 return certificates.Revocations?.ServeAsync(connection, listener, peer, next) ?? next(connection);
             };
         });
@@ -125,7 +125,7 @@ internal sealed class TlsPort(ListenerKind listener, TlsCertificates certificate
                 var output = new TlsOutput(connection.Transport);
                 connection.Features.Set(peer);
                 connection.Features.Set(output);
-                connection.Transport = output.Below;
+                connection.Transport = output.SocketSide;
                 await tls(connection);
                 if (!peer.IsEstablished)
                 {

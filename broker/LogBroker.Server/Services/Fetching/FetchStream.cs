@@ -162,7 +162,7 @@ internal sealed class FetchStream(IBroker broker, ServerCallContext context)
             Throttle throttle = _call.Throttle;
             await throttle.WaitAsync(QuotaKeys.ConsumerByteRate, interrupt);
             await throttle.WaitAsync(QuotaKeys.RequestPercentage, interrupt);
-            int bytesMax = throttle.FetchBytesOf((int)Math.Min(Volatile.Read(ref _creditBytes), Limits.FetchBytesMax));
+            int bytesMax = throttle.CapFetchBytes((int)Math.Min(Volatile.Read(ref _creditBytes), Limits.FetchBytesMax));
             ValueTask<Result<FetchedSlices>> fetching;
             using (throttle.TimeRequest())
             {

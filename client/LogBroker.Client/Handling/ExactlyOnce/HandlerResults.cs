@@ -41,7 +41,7 @@ internal sealed class HandlerResults
 
         try
         {
-            int partition = await producer.PlaceAsync(topic, result.Record, cancel).ConfigureAwait(false);
+            int partition = await producer.ChoosePartitionAsync(topic, result.Record, cancel).ConfigureAwait(false);
             result.Record = record.Key is null ? result.Record : result.Record with { Partition = partition };
             DateTimeOffset time = RecordTime.Of(result.Record.TimestampMs!.Value);
             return new ProduceReceipt(topic, result.Record.Partition ?? -1, -1, time, -1, Durability.None, IsDuplicate: false);

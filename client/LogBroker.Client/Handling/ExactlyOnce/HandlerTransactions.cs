@@ -76,7 +76,7 @@ internal sealed class HandlerTransactions(LogBrokerClient client, string group, 
     {
         try
         {
-            await _producer.SettleAsync(cancel).ConfigureAwait(false);
+            await _producer.EnsureReadyAsync(cancel).ConfigureAwait(false);
         }
         catch (ProducerFencedException) when (!_producer.IsInDoubt)
         {
@@ -140,6 +140,6 @@ internal sealed class HandlerTransactions(LogBrokerClient client, string group, 
         {
         }
 
-        protected override IReadOnlyList<PendingCommit>? Take() => offsets;
+        protected override IReadOnlyList<PendingCommit>? OffsetsToCommit() => offsets;
     }
 }

@@ -76,7 +76,7 @@ internal sealed class UncommittedResults(PendingBudget budget)
         if (!_isClosed)
         {
             _reservedBytes += bytes;
-            budget.ChangeResults(bytes);
+            budget.AdjustResultBytes(bytes);
         }
     }
 }

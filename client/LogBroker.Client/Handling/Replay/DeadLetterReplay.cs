@@ -50,7 +50,7 @@ internal sealed class DeadLetterReplay
             await foreach (ConsumedRecord record in _client.ReadAsync(
                 _deadLetterTopic, Position.At(range.From[p]), Position.At(range.Until[p]), [p], null, cancellation).ConfigureAwait(false))
             {
-                if (range.Select(record) is not null)
+                if (range.DeadLetterToReplay(record) is not null)
                 {
                     yield return record;
                 }

@@ -15,7 +15,7 @@ internal sealed record ReplayRange(string Topic, string Group, string DeadLetter
     public bool EndsBefore(in ConsumedRecord record) => record.Partition >= Until.Length || record.Offset >= Until[record.Partition];
 
     /// <summary>The dead letter in a record; null when it was replayed already, or belongs to another group or topic.</summary>
-    public DeadLetter? Select(in ConsumedRecord record) =>
+    public DeadLetter? DeadLetterToReplay(in ConsumedRecord record) =>
         record.Offset >= From[record.Partition] && DeadLetter.From(record.Headers) is { } letter
         && letter.Group == Group && letter.Topic == Topic
             ? letter

@@ -137,7 +137,7 @@ public sealed class CliCsvTests(CliBroker broker)
     {
         byte[] file = Encoding.UTF8.GetBytes($"id,n\r\n1,{new string('x', 300_000)}\r\n2,b\r\nbroken\r\n");
         CancellationToken ct = TestContext.Current.CancellationToken;
-        var text = new CsvText(new MemoryStream(file), new CsvDecoder(Encoding.UTF8, Assert.Fail), rowCharsMax: 1000);
+        var text = new CsvTextReader(new MemoryStream(file), new CsvDecoder(Encoding.UTF8, Assert.Fail), rowCharsMax: 1000);
         var rows = new CsvRecordSource(text, new(), new(), Assert.Fail);
         var lines = new ChunkReader(new MemoryStream(file), "\r\n"u8.ToArray(), pieceBytesMax: 1000);
         static async Task LeftOut(string message, Task reading)

@@ -78,7 +78,7 @@ public sealed class CliOutputTests
     }
 
     [Fact]
-    public void Control_characters_do_not_reach_the_terminal() => Assert.Equal("a\\x1b[2J\\n", OutputText.Visible("a\e[2J\n"));
+    public void Control_characters_do_not_reach_the_terminal() => Assert.Equal("a\\x1b[2J\\n", OutputText.EscapeControlChars("a\e[2J\n"));
 
     [Fact]
     public void Topics_have_the_names_of_the_proto()

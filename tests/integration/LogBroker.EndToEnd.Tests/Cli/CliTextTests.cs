@@ -19,7 +19,7 @@ public sealed class CliTextTests
     [InlineData(",", "2C")]
     [InlineData("--é--", "2D2DC3A92D2D")]
     public void Delimiters_have_escapes(string text, string hex) =>
-        Assert.Equal(hex, Convert.ToHexString(Escapes.Delimiter(text, "-D")));
+        Assert.Equal(hex, Convert.ToHexString(Escapes.ParseDelimiter(text, "-D")));
 
     [Theory]
     [InlineData("")]
@@ -27,7 +27,7 @@ public sealed class CliTextTests
     [InlineData("\\")]
     [InlineData("\\x1")]
     public void Bad_delimiters_are_refused(string text) =>
-        Assert.Equal(2, (int)Assert.Throws<CliException>(() => Escapes.Delimiter(text, "-D")).Exit);
+        Assert.Equal(2, (int)Assert.Throws<CliException>(() => Escapes.ParseDelimiter(text, "-D")).Exit);
 
     [Theory]
     [InlineData("5000", 5000)]
@@ -103,8 +103,8 @@ public sealed class CliTextTests
         ConsumePlan plan = ConsumePlan.Parse("0=120,1=98,-5", null, [], false, TimeProvider.System);
         Assert.Equal(120, plan.Offsets[0]);
         Assert.Equal(98, plan.Offsets[1]);
-        Assert.Equal((Position.BeforeEnd(5), true), (plan.From, plan.ReadsOthers));
-        Assert.False(ConsumePlan.Parse("0=120", null, [], false, TimeProvider.System).ReadsOthers);
+        Assert.Equal((Position.BeforeEnd(5), true), (plan.From, plan.ReadsUnlistedPartitions));
+        Assert.False(ConsumePlan.Parse("0=120", null, [], false, TimeProvider.System).ReadsUnlistedPartitions);
     }
 
     [Theory]

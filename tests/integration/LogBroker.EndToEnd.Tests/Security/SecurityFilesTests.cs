@@ -165,7 +165,7 @@ public sealed class SecurityFilesTests : IDisposable
             .. From($"{Flags} {Cluster}", out _)!.Config.Values
                 .Select(value => new Client.NodeConfigEntry(value.Key.Name, value.Text, ConfigText.Origin(value.Origin), "", "")),
         ];
-        string printed = string.Join(' ', LogBroker.Cli.StartCommand.FlagsOf(member, 4, "127.0.0.1:17074"));
+        string printed = string.Join(' ', LogBroker.Cli.NodeStartCommandLine.FlagsOf(member, 4, "127.0.0.1:17074"));
         SecurityOptions added = From($"--node-id 4 --join 127.0.0.1:17071 {printed}", out _)!.Security;
         Assert.StartsWith("--host 127.0.0.1 ", printed, StringComparison.Ordinal);
         Assert.Equal(("node-1", "password"), (Assert.Single(added.SuperUsers), Assert.Single(added.Methods)));

@@ -56,7 +56,7 @@ public sealed class SickNodeListenerTests
     public async Task Kafka_clients_are_sent_away_by_a_node_that_cannot_help_them()
     {
         await using var server = await TestKafkaServer.StartAsync(
-            CaughtUpHandler.Guard(new MetadataHandler(new KafkaCluster(_broker), null), _broker));
+            MetadataReadyGuard.Guard(new MetadataHandler(new KafkaCluster(_broker), null), _broker));
         _broker.Health = new BrokerHealth { Outdated = TryAgain };
         await using KafkaConnection client = await server.ConnectAsync();
         await client.AskAsync<MetadataResponse>(new MetadataRequest { Topics = [] }, 4);

@@ -89,7 +89,7 @@ internal sealed class StubBroker(int nodeId) : IBroker
 
     public KnownPartition Find(TopicPartition partition) => throw new NotSupportedException();
 
-    public ValueTask<bool> UntilLed(TopicPartition partition, int waitMs, CancellationToken cancellation) =>
+    public ValueTask<bool> WaitForLeader(TopicPartition partition, int waitMs, CancellationToken cancellation) =>
         throw new NotSupportedException();
 
     public ValueTask<Result<FetchedSlices>> Fetch(FetchCommand command, CancellationToken cancellation) =>
@@ -128,12 +128,12 @@ internal sealed class StubNode : IAsyncDisposable
         Broker = new StubBroker(nodeId);
         EffectiveConfig config = ConfigLoader.Load(null, new Dictionary<string, string>(), [], out _)!;
         var services = new GrpcServices();
-        new ClusterService(Broker, new NodeFacts(config, () => Address, () => TimeSpan.FromSeconds(7))).AddTo(services);
+        new ClusterService(Broker, new LocalNodeInfo(config, () => Address, () => TimeSpan.FromSeconds(7))).AddTo(services);
         new TopicsService(Broker).AddTo(services);
         _server = new GrpcServer(
             new()
             {
-                Guard = listen => OpenGate.Gate.Guard(listen, ListenerKind.Grpc),
+                ConfigureListener = listen => OpenGate.Gate.SecurePort(listen, ListenerKind.Grpc),
                 Admit = (context, method) => AuthorizedCall.AdmitAsync(context, method, Broker),
             },
             services);

@@ -48,7 +48,7 @@ internal sealed class TransactionChecks
             new TopicPartition(TransactionsTopic.Name, TransactionsTopic.PartitionOf(transaction.Producer.Id)))!;
         bool isEnlisted = log.Fold.History(TransactionRecord.Key(transaction.Id)).Reverse()
             .Any(record => TransactionRecord.Read(record.Value!) is { } state && state.Identity == transaction.Producer
-                && state.Open.Contains(written));
+                && state.OpenPartitions.Contains(written));
         Require(isEnlisted, "AckedIsEnlisted", $"no committed record has {batch.Partition} in {transaction}");
     }
 

@@ -79,7 +79,7 @@ public sealed class ResumeHintTests
     [InlineData("\\n", "'\\n'")]
     [InlineData("~x", "'~x'")]
     [InlineData("a\n'b", "$'a\\u000a\\'b'")]
-    public void WordsAreQuotedForTheShell(string word, string quoted) => Assert.Equal(quoted, ShellCommand.Quoted(word));
+    public void WordsAreQuotedForTheShell(string word, string quoted) => Assert.Equal(quoted, ShellCommandLine.Quoted(word));
 
     /// <summary>The words that a shell makes of the command, without the program's name.</summary>
     private static async Task<string[]> TypedAsync(string error)

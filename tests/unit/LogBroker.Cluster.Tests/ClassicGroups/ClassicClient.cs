@@ -19,7 +19,7 @@ internal sealed class ClassicClient(IGroups groups, string group, string clientI
     /// <summary>Joins, as a client of version 4 and newer does, and fetches its share; the last code that it was told.</summary>
     public async Task<KafkaError> Join(int partitions)
     {
-        ClassicJoined joined;
+        ClassicJoinResponse joined;
         do
         {
             joined = await groups.Classic.Join(JoinRequest(), CancellationToken.None);
@@ -34,7 +34,7 @@ internal sealed class ClassicClient(IGroups groups, string group, string clientI
         Generation = joined.Generation;
         (string, byte[])[] shares =
             [.. joined.Members.Select((m, i) => (m.Member.MemberId, Share(i, joined.Members.Count, partitions)))];
-        ClassicSynced synced = await groups.Classic.Sync(
+        ClassicSyncResponse synced = await groups.Classic.Sync(
             new ClassicSync(group, Identity, Generation, joined.ProtocolType, joined.Protocol, shares), CancellationToken.None);
         Holds = synced.Error != KafkaError.None ? [] :
             [.. ConsumerProtocol.AssignmentOf(synced.Assignment)!.AssignedPartitions.SelectMany(t => t.Partitions).Order()];

@@ -75,10 +75,10 @@ public sealed class ClassicCoordinatorTests
         await using TestBroker broker = await ClassicTester.Open(Group);
         ClassicClient a = await Join(broker);
         GroupListing listed = Assert.Single(await broker.Broker.Groups.List(CancellationToken.None));
-        Assert.Equal((1, new KafkaGroupFacts(GroupKind.Classic, "Stable", "consumer", "range")), (listed.Members, listed.Kafka));
+        Assert.Equal((1, new KafkaGroupInfo(GroupKind.Classic, "Stable", "consumer", "range")), (listed.Members, listed.Kafka));
         DescribedGroup described = (await broker.Broker.Groups.Describe(Group, CancellationToken.None)).Value;
         GroupMemberDescription member = Assert.Single(described.Group.Members);
-        Assert.Equal((a.Identity.MemberId, "c", "/127.0.0.1"), (member.MemberId, member.Facts.ClientId, member.Facts.Host));
+        Assert.Equal((a.Identity.MemberId, "c", "/127.0.0.1"), (member.MemberId, member.Metadata.ClientId, member.Metadata.Host));
         Assert.Equal(ClassicScript.Wants("t"), member.Classic!.Metadata);
         Assert.Equal([0, 1, 2, 3], ConsumerProtocol.AssignmentOf(member.Classic.Assignment)!.AssignedPartitions[0].Partitions);
         Assert.Equal(4, described.Partitions.Count(p => p.Member == member.MemberId));

@@ -5,17 +5,17 @@ namespace LogBroker.Cluster.Tests;
 /// <summary>Each rule of Kafka's classic groups: who joins, who assigns, who is told what.</summary>
 public sealed class ClassicGroupTests
 {
-    private static ClassicIdentity Of(ClassicJoined joined) => new(joined.MemberId, null);
+    private static ClassicIdentity Of(ClassicJoinResponse joined) => new(joined.MemberId, null);
 
     [Fact]
     public void ANewClientIsGivenItsIdFirst()
     {
         var group = new ClassicScript();
-        ClassicJoined given = group.Joined(group.Join(with: j => j with { RequiresMemberId = true }));
+        ClassicJoinResponse given = group.Joined(group.Join(with: j => j with { RequiresMemberId = true }));
         Assert.Equal((KafkaError.MemberIdRequired, "client-1", -1), (given.Error, given.MemberId, given.Generation));
         Assert.Equal(0, group.Machine.MembersCount);
 
-        ClassicJoined joined = group.Joined(group.Join(Of(given), with: j => j with { RequiresMemberId = true }));
+        ClassicJoinResponse joined = group.Joined(group.Join(Of(given), with: j => j with { RequiresMemberId = true }));
         Assert.Equal((KafkaError.None, "client-1", 1, "client-1"), (joined.Error, joined.MemberId, joined.Generation, joined.Leader));
     }
 
@@ -23,7 +23,7 @@ public sealed class ClassicGroupTests
     public void AnIdThatNobodyUsesIsForgotten()
     {
         var group = new ClassicScript();
-        ClassicJoined given = group.Joined(group.Join(with: j => j with { RequiresMemberId = true }));
+        ClassicJoinResponse given = group.Joined(group.Join(with: j => j with { RequiresMemberId = true }));
         group.Pass(10_000);
         Assert.Equal(KafkaError.UnknownMemberId, group.CodeOf(group.Join(Of(given))));
         Assert.True(group.Machine.IsUnused);
@@ -46,12 +46,12 @@ public sealed class ClassicGroupTests
     public void OnlyTheLeaderIsToldTheMembers()
     {
         var group = new ClassicScript();
-        ClassicJoined first = group.Settled(1)[0];
+        ClassicJoinResponse first = group.Settled(1)[0];
         long other = group.Join();
         Assert.False(group.IsAnswered(other));
         Assert.Equal(KafkaError.RebalanceInProgress, group.Beat(first));
-        ClassicJoined leader = group.Joined(group.Join(Of(first)));
-        ClassicJoined follower = group.Joined(other);
+        ClassicJoinResponse leader = group.Joined(group.Join(Of(first)));
+        ClassicJoinResponse follower = group.Joined(other);
         Assert.Equal((2, leader.MemberId), (follower.Generation, follower.Leader));
         Assert.Equal([leader.MemberId, follower.MemberId], leader.Members.Select(m => m.Member.MemberId));
         Assert.All(leader.Members, m => Assert.Equal(ClassicScript.Wants("orders"), m.Metadata));
@@ -77,7 +77,7 @@ public sealed class ClassicGroupTests
         var group = new ClassicScript(new GroupLimits { InitialDelayMs = 100 });
         long[] asks = [group.Join(), group.Join(), group.Join()];
         group.Pass(1_000);
-        ClassicJoined[] joined = [.. asks.Select(group.Joined)];
+        ClassicJoinResponse[] joined = [.. asks.Select(group.Joined)];
         long waits = group.Sync(joined[1]);
         Assert.False(group.IsAnswered(waits));
         Assert.Equal(KafkaError.None, group.Beat(joined[2]));
@@ -91,7 +91,7 @@ public sealed class ClassicGroupTests
     public void RequestsOfAnotherGenerationOrMemberAreRefused()
     {
         var group = new ClassicScript();
-        ClassicJoined joined = group.Settled(1)[0];
+        ClassicJoinResponse joined = group.Settled(1)[0];
         Assert.Equal(KafkaError.IllegalGeneration, group.Beat(joined, generation: 7));
         Assert.Equal(KafkaError.UnknownMemberId, group.Beat(joined with { MemberId = "another" }));
         Assert.Equal(KafkaError.IllegalGeneration, group.CodeOf(group.Sync(Of(joined), 7)));
@@ -110,7 +110,7 @@ public sealed class ClassicGroupTests
     public void BadJoinsAreRefused(KafkaError expected, int sessionMs, string type, string? protocol)
     {
         var group = new ClassicScript();
-        ClassicJoined member = group.Settled(1)[0];
+        ClassicJoinResponse member = group.Settled(1)[0];
         long ask = group.Join(with: j => j with
         {
             SessionTimeoutMs = sessionMs,
@@ -125,7 +125,7 @@ public sealed class ClassicGroupTests
     public void AFullGroupTakesNobodyElse()
     {
         var group = new ClassicScript(new GroupLimits { InitialDelayMs = 0, MembersMax = 1 });
-        ClassicJoined member = group.Settled(1)[0];
+        ClassicJoinResponse member = group.Settled(1)[0];
         Assert.Equal(KafkaError.GroupMaxSizeReached, group.CodeOf(group.Join()));
         Assert.Equal(2, group.Joined(group.Join(Of(member))).Generation);
     }
@@ -134,7 +134,7 @@ public sealed class ClassicGroupTests
     public void WhoLeavesDuringAJoinCompletesIt()
     {
         var group = new ClassicScript();
-        ClassicJoined[] members = group.Settled(2);
+        ClassicJoinResponse[] members = group.Settled(2);
         long ask = group.Join(Of(members[0]));
         Assert.False(group.IsAnswered(ask));
         Assert.Equal(KafkaError.None, group.Leave(members[1].MemberId));
@@ -145,7 +145,7 @@ public sealed class ClassicGroupTests
     public void WhoDoesNotJoinAgainInTimeIsOut()
     {
         var group = new ClassicScript();
-        ClassicJoined[] members = group.Settled(2);
+        ClassicJoinResponse[] members = group.Settled(2);
         long ask = group.Join(Of(members[0]));
         for (int second = 0; second < 59; second++)
         {
@@ -163,7 +163,7 @@ public sealed class ClassicGroupTests
     public void SilenceEndsASession()
     {
         var group = new ClassicScript();
-        ClassicJoined[] members = group.Settled(2);
+        ClassicJoinResponse[] members = group.Settled(2);
         for (int second = 0; second < 10; second++)
         {
             Assert.Equal(KafkaError.None, group.Beat(members[0]));
@@ -178,7 +178,7 @@ public sealed class ClassicGroupTests
     public void ALeaderThatNeverAssignsIsOut()
     {
         var group = new ClassicScript();
-        ClassicJoined leader = group.Joined(group.Join());
+        ClassicJoinResponse leader = group.Joined(group.Join());
         long other = group.Join();
         leader = group.Joined(group.Join(Of(leader)));
         long waits = group.Sync(group.Joined(other));
@@ -197,8 +197,8 @@ public sealed class ClassicGroupTests
     public void AJoinThatWasLostIsAnsweredAgainWithoutDisturbingAnybody()
     {
         var group = new ClassicScript();
-        ClassicJoined[] members = group.Settled(2);
-        ClassicJoined again = group.Joined(group.Join(Of(members[1])));
+        ClassicJoinResponse[] members = group.Settled(2);
+        ClassicJoinResponse again = group.Joined(group.Join(Of(members[1])));
         Assert.Equal((2, members[0].MemberId), (again.Generation, again.Leader));
         Assert.Equal(KafkaError.None, group.Beat(members[0]));
 
@@ -211,10 +211,10 @@ public sealed class ClassicGroupTests
     public void TheLastOneWhoLeavesLeavesAnEmptyGroupForAnyType()
     {
         var group = new ClassicScript();
-        ClassicJoined member = group.Settled(1)[0];
+        ClassicJoinResponse member = group.Settled(1)[0];
         Assert.Equal(KafkaError.None, group.Leave(member.MemberId));
         Assert.Equal((ClassicGroupState.Empty, 2, 2), (group.Machine.State, group.Machine.Generation, group.Writes));
-        ClassicJoined worker = group.Joined(group.Join(with: j => j with
+        ClassicJoinResponse worker = group.Joined(group.Join(with: j => j with
         {
             ProtocolType = "connect",
             Protocols = [new ClassicProtocol("sessioned", [0xFF])],
@@ -229,7 +229,7 @@ public sealed class ClassicGroupTests
     {
         var group = new ClassicScript();
         string client = new string('é', 200) + " \u0001/?";
-        ClassicJoined first = group.Joined(group.Join(with: j => j with { ClientId = client }));
+        ClassicJoinResponse first = group.Joined(group.Join(with: j => j with { ClientId = client }));
         Assert.Equal("x", group.Synced(group.Sync(first, (first.MemberId, "x"))));
         group.Pass(9_000);
         group.Failover();
@@ -247,7 +247,7 @@ public sealed class ClassicGroupTests
         var nobody = new ClassicIdentity("", null);
         KafkaError Commit(ClassicIdentity member, int generation) => group.Machine.ValidateCommit(member, generation, group.NowMs);
         Assert.Equal(KafkaError.None, Commit(nobody, -1));
-        ClassicJoined[] members = group.Settled(2);
+        ClassicJoinResponse[] members = group.Settled(2);
         Assert.Equal(KafkaError.UnknownMemberId, Commit(nobody, -1));
         Assert.Equal(KafkaError.UnknownMemberId, Commit(new ClassicIdentity("another", null), 2));
         Assert.Equal(KafkaError.UnknownMemberId, Commit(new ClassicIdentity(members[0].MemberId, "no instance"), 2));

@@ -8,12 +8,12 @@ public sealed class ClassicInstanceTests
     private static readonly ClassicIdentity Instance = new("", "i1");
 
     /// <summary>A static member that leads, and one beside it.</summary>
-    private static (ClassicScript Group, ClassicJoined Leader, ClassicJoined Other) Begin()
+    private static (ClassicScript Group, ClassicJoinResponse Leader, ClassicJoinResponse Other) Begin()
     {
         var group = new ClassicScript(new GroupLimits { InitialDelayMs = 100 });
         long[] asks = [group.Join(Instance), group.Join(new ClassicIdentity("", "i2"))];
         group.Pass(1_000);
-        (ClassicJoined leader, ClassicJoined other) = (group.Joined(asks[0]), group.Joined(asks[1]));
+        (ClassicJoinResponse leader, ClassicJoinResponse other) = (group.Joined(asks[0]), group.Joined(asks[1]));
         Assert.Equal((leader.MemberId, "i1-1"), (leader.Leader, leader.MemberId));
         group.Sync(new ClassicIdentity(leader.MemberId, "i1"), 1, (leader.MemberId, "a"), (other.MemberId, "b"));
         group.Sync(new ClassicIdentity(other.MemberId, "i2"), 1);
@@ -23,8 +23,8 @@ public sealed class ClassicInstanceTests
     [Fact]
     public void ARestartedMemberHasItsPlaceAgainAndNobodyElseNotices()
     {
-        (ClassicScript group, ClassicJoined leader, ClassicJoined other) = Begin();
-        ClassicJoined again = group.Joined(group.Join(Instance, j => j with
+        (ClassicScript group, ClassicJoinResponse leader, ClassicJoinResponse other) = Begin();
+        ClassicJoinResponse again = group.Joined(group.Join(Instance, j => j with
         {
             ClientId = "newer",
             SessionTimeoutMs = 20_000,
@@ -36,7 +36,7 @@ public sealed class ClassicInstanceTests
         Assert.Equal("a", group.Synced(group.Sync(new ClassicIdentity(again.MemberId, "i1"), 1)));
         GroupMemberDescription described = group.Machine.DescribeAt(group.NowMs, GroupTopics.Empty).Members
             .Single(m => m.MemberId == again.MemberId);
-        Assert.Equal(("newer", 20_000), (described.Facts.ClientId, described.Facts.SessionTimeoutMs));
+        Assert.Equal(("newer", 20_000), (described.Metadata.ClientId, described.Metadata.SessionTimeoutMs));
 
         Assert.Equal(KafkaError.FencedInstanceId, group.Beat(leader, "i1"));
         Assert.Equal(KafkaError.FencedInstanceId, group.CodeOf(group.Join(new ClassicIdentity(leader.MemberId, "i1"))));
@@ -50,8 +50,8 @@ public sealed class ClassicInstanceTests
     [Fact]
     public void AnOlderClientIsToldThatItDoesNotLead()
     {
-        (ClassicScript group, ClassicJoined leader, _) = Begin();
-        ClassicJoined again = group.Joined(group.Join(Instance));
+        (ClassicScript group, ClassicJoinResponse leader, _) = Begin();
+        ClassicJoinResponse again = group.Joined(group.Join(Instance));
         Assert.Equal((leader.MemberId, 0), (again.Leader, again.Members.Count));
         Assert.NotEqual(leader.MemberId, again.MemberId);
     }
@@ -59,7 +59,7 @@ public sealed class ClassicInstanceTests
     [Fact]
     public void ARestartedMemberThatWantsOtherTopicsCausesARebalance()
     {
-        (ClassicScript group, _, ClassicJoined other) = Begin();
+        (ClassicScript group, _, ClassicJoinResponse other) = Begin();
         long ask = group.Join(Instance, j => j with { Protocols = [new ClassicProtocol("range", ClassicScript.Wants("payments"))] });
         Assert.False(group.IsAnswered(ask));
         Assert.Equal(KafkaError.RebalanceInProgress, group.Beat(other, "i2"));
@@ -68,7 +68,7 @@ public sealed class ClassicInstanceTests
     [Fact]
     public void AStaticMemberKeepsItsPlaceThroughARebalanceThatItMisses()
     {
-        (ClassicScript group, ClassicJoined leader, ClassicJoined other) = Begin();
+        (ClassicScript group, ClassicJoinResponse leader, ClassicJoinResponse other) = Begin();
         long ask = group.Join(new ClassicIdentity(leader.MemberId, "i1"));
         for (int second = 0; second < 60; second++)
         {

@@ -52,7 +52,7 @@ internal sealed class ClassicScript(GroupLimits? limits = null)
         return Ask(ask => new ClassicEvent.Joined(ask, join, $"{join.Member.InstanceId ?? join.ClientId}-{++_lastId}"));
     }
 
-    public long Sync(ClassicJoined joined, params (string MemberId, string Assignment)[] assignments) => Sync(
+    public long Sync(ClassicJoinResponse joined, params (string MemberId, string Assignment)[] assignments) => Sync(
         new ClassicIdentity(joined.MemberId, null), joined.Generation, assignments);
 
     public long Sync(ClassicIdentity member, int generation, params (string MemberId, string Assignment)[] assignments)
@@ -61,7 +61,7 @@ internal sealed class ClassicScript(GroupLimits? limits = null)
         return Ask(ask => new ClassicEvent.Synced(ask, new ClassicSync(Group, member, generation, null, null, given)));
     }
 
-    public KafkaError Beat(ClassicJoined joined, string? instanceId = null, int? generation = null) => CodeOf(Ask(ask =>
+    public KafkaError Beat(ClassicJoinResponse joined, string? instanceId = null, int? generation = null) => CodeOf(Ask(ask =>
         new ClassicEvent.Heartbeat(ask, new ClassicIdentity(joined.MemberId, instanceId), generation ?? joined.Generation)));
 
     public KafkaError Leave(string memberId, string? instanceId = null) =>
@@ -69,7 +69,7 @@ internal sealed class ClassicScript(GroupLimits? limits = null)
 
     public bool IsAnswered(long ask) => _answers.ContainsKey(ask);
 
-    public ClassicJoined Joined(long ask) => Assert.IsType<ClassicResponse.Joined>(_answers.GetValueOrDefault(ask)).Value;
+    public ClassicJoinResponse Joined(long ask) => Assert.IsType<ClassicResponse.Joined>(_answers.GetValueOrDefault(ask)).Value;
 
     public string Synced(long ask) =>
         System.Text.Encoding.UTF8.GetString(Assert.IsType<ClassicResponse.Synced>(_answers.GetValueOrDefault(ask)).Value.Assignment);
@@ -77,12 +77,12 @@ internal sealed class ClassicScript(GroupLimits? limits = null)
     public KafkaError CodeOf(long ask) => Assert.IsType<ClassicResponse.Code>(_answers.GetValueOrDefault(ask)).Error;
 
     /// <summary>Members that joined and have an assignment, each its own id; the first one leads.</summary>
-    public ClassicJoined[] Settled(int count)
+    public ClassicJoinResponse[] Settled(int count)
     {
         long[] asks = [.. Enumerable.Range(0, count).Select(_ => Join())];
         asks[0] = count > 1 ? Join(new ClassicIdentity(Joined(asks[0]).MemberId, null)) : asks[0]; // the others wait for it
 
-        ClassicJoined[] joined = [.. asks.Select(Joined)];
+        ClassicJoinResponse[] joined = [.. asks.Select(Joined)];
         (string, string)[] each = [.. joined.Select(j => (j.MemberId, "for " + j.MemberId))];
         long[] syncs = [.. joined.Select(j => Sync(j, j.Leader == j.MemberId ? each : []))];
         Assert.Equal(joined.Select(j => "for " + j.MemberId), syncs.Select(Synced));
@@ -119,7 +119,7 @@ internal sealed class ClassicScript(GroupLimits? limits = null)
             _answers.Add(response.RequestId, response);
         }
 
-        if (effects.Writes)
+        if (effects.MustWriteRecord)
         {
             Writes++;
             _record = ClassicRecord.Value(Machine.RecordAt(0));

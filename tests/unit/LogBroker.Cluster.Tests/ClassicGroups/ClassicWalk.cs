@@ -235,7 +235,7 @@ internal sealed class ClassicWalk
             Fenced += response is ClassicResponse.Code { Error: KafkaError.FencedInstanceId } ? 1 : 0;
         }
 
-        if (effects.Writes)
+        if (effects.MustWriteRecord)
         {
             _record = ClassicRecord.Value(_machine.RecordAt(0));
             Assert.Equal(_record, ClassicRecord.Value(Rebuild().RecordAt(0)));

@@ -68,7 +68,7 @@ public sealed class MixedGroupTests
         Assert.Equal(KafkaError.None, await ClassicTester.Run(broker, a.Commit(a.Holds[0], 9)));
         GroupDescription described = (await broker.Broker.Groups.Describe(Group, CancellationToken.None)).Value.Group;
         Assert.Equal(GroupKind.Consumer, described.Kafka.Kind);
-        Assert.Equal([MemberProtocol.LogBroker, MemberProtocol.Classic], described.Members.Select(m => m.Facts.Protocol).Order());
+        Assert.Equal([MemberProtocol.LogBroker, MemberProtocol.Classic], described.Members.Select(m => m.Metadata.Protocol).Order());
         Assert.Equal(0, await Settle(broker, [a], b));
     }
 
@@ -133,14 +133,14 @@ public sealed class MixedGroupTests
         await using TestBroker broker = await ClassicTester.Open(Group);
         var join = new ClassicJoin(
             Group, new ClassicIdentity("", null), "w", "", 10_000, 10_000, "connect", [new ClassicProtocol("sessioned", [1])]);
-        Task<ClassicJoined> joining = broker.Broker.Groups.Classic.Join(join, CancellationToken.None).AsTask();
+        Task<ClassicJoinResponse> joining = broker.Broker.Groups.Classic.Join(join, CancellationToken.None).AsTask();
         while (!joining.IsCompleted)
         {
             broker.Pump();
             await Task.Yield();
         }
 
-        ClassicJoined worker = await joining;
+        ClassicJoinResponse worker = await joining;
         Assert.Equal(KafkaError.None, worker.Error);
         TestMember b = JoinOther(broker, "b");
         Assert.Equal(ErrorCode.UnknownGroup, b.Ear.Error?.Code);

@@ -16,7 +16,7 @@ public sealed class ThreeNodesClassicTests
         await using ThreeNodes cluster = await ThreeNodes.Start();
         await cluster.Create("t", 4);
         await cluster.Coordinate(Group, Place, 0);
-        int first = await cluster.UntilLed(Place);
+        int first = await cluster.WaitForLeader(Place);
         var a = new ClassicClient(cluster.Brokers[first]!.Groups, Group, "a");
         await cluster.Until(async () => await a.Join(4) == KafkaError.None);
         Assert.Equal(KafkaError.None, await a.Commit(2, 5));
@@ -25,13 +25,13 @@ public sealed class ThreeNodesClassicTests
         KafkaError heard = KafkaError.NotCoordinator;
         await cluster.Until(async () =>
         {
-            a.GoTo(cluster.Brokers[await cluster.UntilLed(Place)]!.Groups);
+            a.GoTo(cluster.Brokers[await cluster.WaitForLeader(Place)]!.Groups);
             heard = await a.Beat();
             return heard is not (KafkaError.NotCoordinator or KafkaError.CoordinatorLoadInProgress or KafkaError.CoordinatorNotAvailable);
         });
         Assert.Equal(KafkaError.None, heard);
         Assert.Equal(KafkaError.None, await a.Commit(2, 6));
-        Assert.Equal(6, await cluster.Brokers[await cluster.UntilLed(Place)]!.Groups.Committed(Group, "t", 2));
+        Assert.Equal(6, await cluster.Brokers[await cluster.WaitForLeader(Place)]!.Groups.Committed(Group, "t", 2));
         Assert.Equal(KafkaError.None, await a.Join(4)); // the leader asks for a rebalance
         Assert.Equal(generation + 1, a.Generation);
         Assert.Equal(held, a.Holds);

@@ -255,7 +255,7 @@ public sealed class CommitTests
     private static ErrorCode? Ended(IGroups groups, string group)
     {
         var ear = new MemberEar();
-        groups.Join(new MemberOpening(group, "m", 0) { Topics = ["t"] }, ear);
+        groups.Join(new OpenMemberStreamRequest(group, "m", 0) { Topics = ["t"] }, ear);
         Assert.True(ear.HasEnded);
         return ear.Error?.Code;
     }

@@ -18,7 +18,7 @@ public sealed class CoordinatorRuntimeTests
         await cluster.Until(() => cluster.Brokers.All(b => b!.Topics.Find(Partition.Topic) is not null && b.NotReady is null));
         Assert.Equal(1, await Increment(cluster));
 
-        int leader = await cluster.UntilLed(Partition);
+        int leader = await cluster.WaitForLeader(Partition);
         Result<long>[] many = await Task.WhenAll(
             Enumerable.Range(0, 20).Select(_ => CounterCoordinator.Increment(cluster.Brokers[leader]!, Id)));
         Assert.Equal(Enumerable.Range(2, 20).Select(n => (long)n), many.Select(r => r.Value).Order());

@@ -101,7 +101,11 @@ internal sealed class TestMember(IGroups groups, string group, string id, int se
     {
         Ear = new MemberEar();
         _membership = groups.Join(
-            new MemberOpening(group, id, epoch) { Topics = topics, Held = held, SessionTimeoutMs = sessionTimeoutMs, ClientId = id }, Ear);
+            new OpenMemberStreamRequest(group, id, epoch)
+            {
+                Topics = topics, Held = held, SessionTimeoutMs = sessionTimeoutMs, ClientId = id,
+            },
+            Ear);
         return this;
     }
 
@@ -150,15 +154,15 @@ internal static class GroupTester
     {
         while (!(await cluster.Brokers[asked]!.Groups.FindCoordinator(group, TestContext.Current.CancellationToken)).IsOk)
         {
-            await cluster.UntilLed(new TopicPartition(MetadataPartition.TopicName, 0));
+            await cluster.WaitForLeader(new TopicPartition(MetadataPartition.TopicName, 0));
         }
 
         await cluster.Until(() => cluster.Brokers.All(b => b!.Topics.Find(OffsetsTopic.Name) is not null));
         await cluster.Until(() => cluster.IsLedAsPreferred(place));
-        int at = await cluster.UntilLed(place);
+        int at = await cluster.WaitForLeader(place);
         while (!(await cluster.Brokers[at]!.Groups.FetchCommitted(group, null, TestContext.Current.CancellationToken)).IsOk)
         {
-            at = await cluster.UntilLed(place);
+            at = await cluster.WaitForLeader(place);
         }
     }
 

@@ -109,7 +109,7 @@ public sealed class HeartbeatTests
         Assert.True(a.Epoch > 0);
         Assert.False(a.Acknowledge().WasAssigned);
         Assert.True(a.Ask(a.Full("t")).WasAssigned);
-        Assert.Equal(MemberProtocol.Consumer, (await Described(broker)).Members.Single().Facts.Protocol);
+        Assert.Equal(MemberProtocol.Consumer, (await Described(broker)).Members.Single().Metadata.Protocol);
     }
 
     [Fact]
@@ -176,7 +176,7 @@ public sealed class HeartbeatTests
         a.Beat();
         Assert.Null(a.Refusal);
         Assert.Equal("t/0,1,2,3", a.Holds);
-        Assert.Equal(["t"], (await Described(broker)).Members.Single().Facts.Topics);
+        Assert.Equal(["t"], (await Described(broker)).Members.Single().Metadata.Topics);
         await broker.Create("u", 1);
         Pass(broker, 100);
         Assert.Equal("t/0,1,2,3", a.Beat().Holds);

@@ -49,6 +49,6 @@ public sealed class OffsetRecordTests
             Assert.Null(OffsetRecord.Read(value.AsSpan(0, bytes)));
         }
 
-        Assert.Null(OffsetRecord.PartitionOf(new GroupRecord.TargetEpochSet("g", 1).WriteKey()));
+        Assert.Null(OffsetRecord.PartitionOf(new GroupRecord.TargetEpochRecord("g", 1).WriteKey()));
     }
 }

@@ -15,7 +15,7 @@ public sealed class ThreeNodesGroupTests
     public async Task EveryNodeNamesTheSameCoordinatorAndOthersRefuse()
     {
         await using ThreeNodes cluster = await Start();
-        int at = await cluster.UntilLed(Place);
+        int at = await cluster.WaitForLeader(Place);
         var expected = new NodeId(at + 1);
         foreach (Broker? broker in cluster.Brokers)
         {
@@ -33,7 +33,7 @@ public sealed class ThreeNodesGroupTests
     public async Task FailoverKeepsEveryAnsweredCommitAndTheMembersPlaces()
     {
         await using ThreeNodes cluster = await Start();
-        int first = await cluster.UntilLed(Place);
+        int first = await cluster.WaitForLeader(Place);
         IGroups groups = cluster.Brokers[first]!.Groups;
         TestMember a = new TestMember(groups, Group, "a").Join("t");
         TestMember b = new TestMember(groups, Group, "b").Join("t");
@@ -57,7 +57,7 @@ public sealed class ThreeNodesGroupTests
         await cluster.Until(() => cluster.LeaderOf(Place) is var l && l >= 0 && l != first);
         await Resumed(cluster, a);
         await Resumed(cluster, b);
-        IGroups next = cluster.Brokers[await cluster.UntilLed(Place)]!.Groups;
+        IGroups next = cluster.Brokers[await cluster.WaitForLeader(Place)]!.Groups;
         Assert.Equal((heldByA, heldByB), (a.Ear.Holds, b.Ear.Holds));
         Assert.Equal((epochA, epochB), (a.Epoch, b.Epoch));
         foreach ((int partition, long offset) in answered)
@@ -75,7 +75,7 @@ public sealed class ThreeNodesGroupTests
     public async Task CommitWithoutAMajorityIsNotAnswered()
     {
         await using ThreeNodes cluster = await Start();
-        int at = await cluster.UntilLed(Place);
+        int at = await cluster.WaitForLeader(Place);
         IGroups groups = cluster.Brokers[at]!.Groups;
         await groups.CommitOk(Group, "t", 0, 1);
         int[] others = [.. Enumerable.Range(0, 3).Where(n => n != at)];
@@ -90,7 +90,7 @@ public sealed class ThreeNodesGroupTests
     public async Task HandedOverCoordinatorSendsItsMembersOn()
     {
         await using ThreeNodes cluster = await Start();
-        int first = await cluster.UntilLed(Place);
+        int first = await cluster.WaitForLeader(Place);
         TestMember a = new TestMember(cluster.Brokers[first]!.Groups, Group, "a").Join("t");
         await cluster.Until(() => a.Ear.Last is not null);
         string held = a.Ear.Holds;
@@ -110,7 +110,7 @@ public sealed class ThreeNodesGroupTests
     {
         var time = new LaterTime();
         await using ThreeNodes cluster = await Start(time);
-        int away = (await cluster.UntilLed(Place) + 1) % 3;
+        int away = (await cluster.WaitForLeader(Place) + 1) % 3;
         PartitionId id = cluster.Brokers[away]!.Hosted.Find(OffsetsTopic.Name)!.Partitions[Place.Partition].Replica!.Id;
         long AsOfMs() => cluster.StateOf(away).Get(StateKey.Of(id, StateKind.GroupsUpTo)) is { } mark
             ? BinaryPrimitives.ReadInt64BigEndian(mark.AsSpan(8))
@@ -144,7 +144,7 @@ public sealed class ThreeNodesGroupTests
         BrokerError? error;
         do
         {
-            error = await cluster.Brokers[await cluster.UntilLed(Place)]!.Groups.Commit(Group, "t", 0, offset);
+            error = await cluster.Brokers[await cluster.WaitForLeader(Place)]!.Groups.Commit(Group, "t", 0, offset);
         }
         while (error is not null && PassesInAMoment(error));
         Assert.Null(error);
@@ -172,7 +172,8 @@ public sealed class ThreeNodesGroupTests
         }
 
         await cluster.Until(() => cluster.Brokers.All(b => b!.Topics.Find("t") is not null));
-        int asked = (await cluster.UntilLed(new TopicPartition(MetadataPartition.TopicName, 0)) + 1) % 3; // which has to ask the controller
+        int asked =
+            (await cluster.WaitForLeader(new TopicPartition(MetadataPartition.TopicName, 0)) + 1) % 3; // which has to ask the controller
         await cluster.Coordinate(Group, Place, asked);
         return cluster;
     }
@@ -194,7 +195,7 @@ public sealed class ThreeNodesGroupTests
         do
         {
             member.Ear.Recall(before);
-            member.Resume(cluster.Brokers[await cluster.UntilLed(Place)]!.Groups, "t");
+            member.Resume(cluster.Brokers[await cluster.WaitForLeader(Place)]!.Groups, "t");
             await cluster.Until(() => member.Ear.HasEnded || member.Ear.Last is not null);
         }
         while (member.Ear.HasEnded && member.Ear.Error is { } error && PassesInAMoment(error));

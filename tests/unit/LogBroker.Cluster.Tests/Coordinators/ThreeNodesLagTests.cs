@@ -20,7 +20,7 @@ public sealed class ThreeNodesLagTests
     {
         var time = Stopwatch.StartNew();
         await using ThreeNodes cluster = await Start(replicas);
-        Broker coordinator = cluster.Brokers[await cluster.UntilLed(Place)]!;
+        Broker coordinator = cluster.Brokers[await cluster.WaitForLeader(Place)]!;
         int[] elsewhere =
             [.. Enumerable.Range(0, 3).Where(p => cluster.Brokers[cluster.LeaderOf(new TopicPartition("t", p))] != coordinator)];
         Assert.NotEmpty(elsewhere);
@@ -56,7 +56,7 @@ public sealed class ThreeNodesLagTests
     public async Task AGroupIsToldTheEndOfAPartitionOnlyByItsLeader()
     {
         await using ThreeNodes cluster = await Start(3);
-        Broker coordinator = cluster.Brokers[await cluster.UntilLed(Place)]!;
+        Broker coordinator = cluster.Brokers[await cluster.WaitForLeader(Place)]!;
         for (int partition = 0; partition < 3; partition++)
         {
             await coordinator.Groups.CommitOk(Group, "t", partition, 4);

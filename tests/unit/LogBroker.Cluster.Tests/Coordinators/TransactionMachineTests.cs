@@ -8,7 +8,11 @@ public sealed class TransactionMachineTests
     private static readonly PartitionId Partition = new(new TopicId(Guid.NewGuid()), 0);
 
     private static readonly TransactionState LastEpoch =
-        new(new ProducerId(1L << 61), new TransactionName(TransactionState.EpochMax, 0), 1_000) { Open = [Partition], StartMs = 1 };
+        new(new ProducerId(1L << 61), new TransactionName(TransactionState.EpochMax, 0), 1_000)
+        {
+            OpenPartitions = [Partition],
+            StartMs = 1,
+        };
 
     private int _newIds;
 
@@ -38,7 +42,7 @@ public sealed class TransactionMachineTests
     public void A_transaction_has_a_limit_of_partitions()
     {
         PartitionId[] all = [.. Enumerable.Range(0, TransactionMachine.PartitionsMax + 1).Select(i => new PartitionId(Partition.Topic, i))];
-        Assert.Equal(10_000, Machine(LastEpoch).Add(LastEpoch.Identity, all[..^1]).State?.Open.Count);
+        Assert.Equal(10_000, Machine(LastEpoch).Add(LastEpoch.Identity, all[..^1]).State?.OpenPartitions.Count);
         Assert.Contains("more than 10000 partitions", Machine(LastEpoch).Add(LastEpoch.Identity, all).Error?.Message);
     }
 

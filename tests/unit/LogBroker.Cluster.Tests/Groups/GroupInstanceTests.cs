@@ -47,14 +47,14 @@ public sealed class GroupInstanceTests
         Assert.Equal(
             ErrorCode.UnreleasedInstanceId,
             script.Join("a1", j => j with { InstanceId = "a", MemberEpoch = told.Epoch, Held = told.Partitions })!.Code);
-        Assert.Equal(ErrorCode.UnreleasedInstanceId, script.Join("a1", j => j with { InstanceId = "a", HadPlace = true })!.Code);
+        Assert.Equal(ErrorCode.UnreleasedInstanceId, script.Join("a1", j => j with { InstanceId = "a", WasMember = true })!.Code);
         script.Failover();
-        Assert.Equal(ErrorCode.UnreleasedInstanceId, script.Join("a1", j => j with { InstanceId = "a", HadPlace = true })!.Code);
+        Assert.Equal(ErrorCode.UnreleasedInstanceId, script.Join("a1", j => j with { InstanceId = "a", WasMember = true })!.Code);
         Assert.Equal(["a2"], script.Machine.MemberIds);
 
         // When the other one is gone there is nobody to take it from.
         script.Pass(45_000);
-        Assert.Null(script.Join("a1", j => j with { InstanceId = "a", HadPlace = true }));
+        Assert.Null(script.Join("a1", j => j with { InstanceId = "a", WasMember = true }));
     }
 
     [Fact]

@@ -35,7 +35,7 @@ internal sealed class GroupLog(string group)
         var text = new StringBuilder().Append($"{described.Phase} {described.Epoch} {described.TargetEpoch} {described.Assignor}\n");
         foreach (GroupMemberDescription member in described.Members)
         {
-            GroupMemberFacts facts = member.Facts;
+            GroupMemberMetadata facts = member.Metadata;
             text.Append(
                 $"{member.MemberId} {facts with { Topics = [] }} {string.Join(',', facts.Topics)} {member.Epoch} {member.PreviousEpoch} "
                 + $"{member.State} held {Ids(member.Held)} target {Ids(member.Target)} revoking {Ids(member.Revoking)}\n");

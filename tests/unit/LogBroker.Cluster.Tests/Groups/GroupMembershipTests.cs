@@ -67,7 +67,7 @@ public sealed class GroupMembershipTests
         }
 
         Assert.Null(script.Join("a"));
-        GroupMemberFacts facts = script.Machine.DescribeAt(0).Members[0].Facts;
+        GroupMemberMetadata facts = script.Machine.DescribeAt(0).Members[0].Metadata;
         Assert.Equal((45_000, 300_000), (facts.SessionTimeoutMs, facts.RebalanceTimeoutMs));
         Assert.Null(script.Join("b", j => j with { SessionTimeoutMs = 6_000 }));
         Assert.Equal(2_000, script.Told["b"].HeartbeatIntervalMs);
@@ -132,7 +132,7 @@ public sealed class GroupMembershipTests
         var script = new GroupScript(Orders);
         script.Join("a");
         script.Return("a");
-        Assert.IsType<GroupRecord.MemberKnown>(Assert.Single(script.Effects.Append));
+        Assert.IsType<GroupRecord.MemberMetadataRecord>(Assert.Single(script.Effects.Append));
     }
 
     [Fact]

@@ -131,7 +131,8 @@ public sealed class GroupReconcileTests
         var script = new GroupScript(Orders);
         script.Join("a");
         Assert.Equal(
-            ["MemberKnown", "TopicsKnown", "EpochSet", "TargetSet", "TargetEpochSet", "CurrentSet"],
+            ["MemberMetadataRecord", "SubscribedTopicsRecord", "GroupEpochRecord", "TargetAssignmentRecord", "TargetEpochRecord",
+                "CurrentAssignmentRecord"],
             script.Effects.Append.Select(r => r.GetType().Name));
         script.Beat("a");
         Assert.Empty(script.Effects.Append);

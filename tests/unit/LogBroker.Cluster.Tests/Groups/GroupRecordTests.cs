@@ -13,20 +13,21 @@ public sealed class GroupRecordTests
 
     private static readonly (GroupRecord Record, string Key, string Value)[] Golden =
     [
-        (new GroupRecord.EpochSet("g", 5, 0), "0003" + "000167", "0000" + "00000005" + "00"),
-        (new GroupRecord.EpochSet("g", 5, 0x0102030405060708), "0003" + "000167",
+        (new GroupRecord.GroupEpochRecord("g", 5, 0), "0003" + "000167", "0000" + "00000005" + "00"),
+        (new GroupRecord.GroupEpochRecord("g", 5, 0x0102030405060708), "0003" + "000167",
             "0000" + "00000005" + "01" + "0008" + "0102030405060708"),
-        (new GroupRecord.TopicsKnown("g", [new GroupTopic("t", Id, 3)]), "0004" + "000167",
+        (new GroupRecord.SubscribedTopicsRecord("g", [new GroupTopic("t", Id, 3)]), "0004" + "000167",
             "0000" + "02" + "00112233445566778899AABBCCDDEEFF" + "0274" + "00000003" + "01" + "00" + "00"),
-        (new GroupRecord.MemberKnown("g", "m", new GroupMemberFacts("i", "", "c", "h", ["t", "u"], "", "range", 45_000, 300_000)),
+        (new GroupRecord.MemberMetadataRecord(
+            "g", "m", new GroupMemberMetadata("i", "", "c", "h", ["t", "u"], "", "range", 45_000, 300_000)),
             "0005" + "000167" + "00016D",
             "0000" + "0269" + "00" + "0263" + "0268" + "03" + "0274" + "0275" + "00" + "000493E0" + "0672616E6765"
                 + "01" + "6404" + "0000AFC8"),
-        (new GroupRecord.MemberKnown(
-            "g", "m", new GroupMemberFacts("", "", "", "", [], "", "", 45_000, 300_000) { Protocol = MemberProtocol.Consumer }),
+        (new GroupRecord.MemberMetadataRecord(
+            "g", "m", new GroupMemberMetadata("", "", "", "", [], "", "", 45_000, 300_000) { Protocol = MemberProtocol.Consumer }),
             "0005" + "000167" + "00016D",
             "0000" + "00" + "00" + "01" + "01" + "01" + "00" + "000493E0" + "00" + "02" + "6404" + "0000AFC8" + "6501" + "01"),
-        (new GroupRecord.MemberKnown("g", "m", new GroupMemberFacts("", "", "", "", [], "", "", 45_000, 300_000)
+        (new GroupRecord.MemberMetadataRecord("g", "m", new GroupMemberMetadata("", "", "", "", [], "", "", 45_000, 300_000)
         {
             Protocol = MemberProtocol.Classic,
             ClassicProtocols = [new ClassicProtocol("r", [7])],
@@ -34,10 +35,10 @@ public sealed class GroupRecordTests
             "0005" + "000167" + "00016D",
             "0000" + "00" + "00" + "01" + "01" + "01" + "00" + "000493E0" + "00"
                 + "02" + "000C" + "01" + "0000AFC8" + "02" + "0272" + "0207" + "00" + "00" + "6404" + "0000AFC8"),
-        (new GroupRecord.TargetEpochSet("g", 4), "0006" + "000167", "0000" + "00000004" + "00"),
-        (new GroupRecord.TargetSet("g", "m", Some), "0007" + "000167" + "00016D",
+        (new GroupRecord.TargetEpochRecord("g", 4), "0006" + "000167", "0000" + "00000004" + "00"),
+        (new GroupRecord.TargetAssignmentRecord("g", "m", Some), "0007" + "000167" + "00016D",
             "0000" + "02" + "00112233445566778899AABBCCDDEEFF" + "03" + "00000000" + "00000007" + "00" + "00"),
-        (new GroupRecord.CurrentSet("g", "m", 4, 3, GroupMemberState.Revoking, GroupPartitionSet.Empty, Some),
+        (new GroupRecord.CurrentAssignmentRecord("g", "m", 4, 3, GroupMemberState.Revoking, GroupPartitionSet.Empty, Some),
             "0008" + "000167" + "00016D",
             "0000" + "00000004" + "00000003" + "01" + "01" + "02" + "00112233445566778899AABBCCDDEEFF" + "03" + "00000000" + "00000007"
                 + "00" + "00"),
@@ -54,13 +55,13 @@ public sealed class GroupRecordTests
 
     private static readonly Gen<int> Ints = Gen.OneOf(Gen.Elements(0, 1, -1, -2, int.MaxValue, int.MinValue), Gen.Choose(0, 1_000_000));
 
-    private static readonly Gen<GroupMemberFacts> Facts =
+    private static readonly Gen<GroupMemberMetadata> Facts =
         from texts in Texts.ArrayOf(6)
         from topics in Texts.ListOf(3)
         from count in Gen.Choose(0, 3)
         from sessionMs in Ints
         from rebalanceMs in Ints
-        select new GroupMemberFacts(
+        select new GroupMemberMetadata(
             texts[0], texts[1], texts[2], texts[3], [.. topics.Take(count)], texts[4], texts[5], sessionMs, rebalanceMs)
         {
             Protocol = (MemberProtocol)count,
@@ -74,12 +75,13 @@ public sealed class GroupRecordTests
         from facts in Facts
         from state in Gen.Elements(GroupMemberState.Stable, GroupMemberState.Revoking, GroupMemberState.Waiting)
         from record in Gen.Elements<GroupRecord>(
-            new GroupRecord.EpochSet(texts[0], ints[0], ((long)ints[1] << 32) | (uint)ints[2]),
-            new GroupRecord.TopicsKnown(texts[0], [.. set.ByTopic().Select(t => new GroupTopic(texts[2], t.Topic, t.Partitions.Count))]),
-            new GroupRecord.MemberKnown(texts[0], texts[1], facts),
-            new GroupRecord.TargetEpochSet(texts[0], ints[0]),
-            new GroupRecord.TargetSet(texts[0], texts[1], set),
-            new GroupRecord.CurrentSet(texts[0], texts[1], ints[0], ints[1], state, set, other),
+            new GroupRecord.GroupEpochRecord(texts[0], ints[0], ((long)ints[1] << 32) | (uint)ints[2]),
+            new GroupRecord.SubscribedTopicsRecord(
+                texts[0], [.. set.ByTopic().Select(t => new GroupTopic(texts[2], t.Topic, t.Partitions.Count))]),
+            new GroupRecord.MemberMetadataRecord(texts[0], texts[1], facts),
+            new GroupRecord.TargetEpochRecord(texts[0], ints[0]),
+            new GroupRecord.TargetAssignmentRecord(texts[0], texts[1], set),
+            new GroupRecord.CurrentAssignmentRecord(texts[0], texts[1], ints[0], ints[1], state, set, other),
             new GroupRecord.Tombstone(texts[0], 7, texts[1]),
             new GroupRecord.Tombstone(texts[0], 3, ""))
         select record;
@@ -146,7 +148,7 @@ public sealed class GroupRecordTests
         BrokerError error = GroupRecord.Read(offsetCommit, [0, 0], isNull: false).Error!;
         Assert.Equal((ErrorCode.UnsupportedVersion, (short)1), (error.Code, GroupRecord.VersionOf(offsetCommit)));
         Assert.Contains("key version 1;", error.Message, StringComparison.Ordinal);
-        byte[] key = new GroupRecord.TargetEpochSet("g", 1).WriteKey();
+        byte[] key = new GroupRecord.TargetEpochRecord("g", 1).WriteKey();
         BrokerError newer = GroupRecord.Read(key, [0, 1, 0, 0, 0, 0, 0], isNull: false).Error!;
         Assert.Contains("value version 1;", newer.Message, StringComparison.Ordinal);
         Assert.Equal(-1, GroupRecord.VersionOf([1]));
@@ -155,12 +157,12 @@ public sealed class GroupRecordTests
     [Fact]
     public void FieldsThatKafkaMayAddAreSkipped()
     {
-        byte[] key = new GroupRecord.TargetEpochSet("g", 1).WriteKey();
+        byte[] key = new GroupRecord.TargetEpochRecord("g", 1).WriteKey();
         byte[] value = [0, 0, 0, 0, 0, 9, 1, 0, 8, 1, 2, 3, 4, 5, 6, 7, 8]; // an assignment timestamp
-        Assert.Equal(new GroupRecord.TargetEpochSet("g", 9), GroupRecord.Read(key, value, isNull: false).Value);
-        byte[] epochKey = new GroupRecord.EpochSet("g", 1, 0).WriteKey();
+        Assert.Equal(new GroupRecord.TargetEpochRecord("g", 9), GroupRecord.Read(key, value, isNull: false).Value);
+        byte[] epochKey = new GroupRecord.GroupEpochRecord("g", 1, 0).WriteKey();
         byte[] epoch = [0, 0, 0, 0, 0, 9, 1, 1, 8, 1, 2, 3, 4, 5, 6, 7, 8]; // a creation time
-        Assert.Equal(new GroupRecord.EpochSet("g", 9, 0), GroupRecord.Read(epochKey, epoch, isNull: false).Value);
+        Assert.Equal(new GroupRecord.GroupEpochRecord("g", 9, 0), GroupRecord.Read(epochKey, epoch, isNull: false).Value);
     }
 
     private static GroupPartitionSet Random(int count, int topics, Random random)

@@ -100,7 +100,7 @@ public sealed class GroupSubscriptionTests
     {
         _script.Join("a", j => j with { Topics = ["orders", "__consumer_offsets", "later", "orders"], TopicRegex = "orders-.*" });
         Assert.Equal(3, _script.Told["a"].Partitions.Count);
-        Assert.Equal(["__consumer_offsets", "later", "orders"], _script.Machine.DescribeAt(0).Members[0].Facts.Topics);
+        Assert.Equal(["__consumer_offsets", "later", "orders"], _script.Machine.DescribeAt(0).Members[0].Metadata.Topics);
         Assert.True(_script.Machine.IsSubscribedTo("later"));
         Assert.True(_script.Machine.IsSubscribedTo("orders-us"));
         Assert.False(_script.Machine.IsSubscribedTo("xorders-us"));

@@ -16,7 +16,7 @@ internal sealed class GroupWalk
     private readonly List<WalkStream> _streams = [];
     private readonly Dictionary<long, WalkStream> _byNumber = [];
     private readonly GroupEffects _effects = new();
-    private readonly Dictionary<string, GroupRecord.CurrentSet> _current = [];
+    private readonly Dictionary<string, GroupRecord.CurrentAssignmentRecord> _current = [];
     private readonly bool _areEqual;
     private readonly string[] _assignors;
     private GroupMachine _machine;
@@ -121,7 +121,7 @@ internal sealed class GroupWalk
     private bool IsAtTarget(WalkMember member) => member.IsGone
         || (member is { Epoch: 0, InstanceId.Length: > 0 }
             && _members.Any(m => m is { IsGone: false, Epoch: > 0 } && m.InstanceId == member.InstanceId))
-        || (_current.TryGetValue(member.Id, out GroupRecord.CurrentSet? current) && current.Epoch == member.Epoch
+        || (_current.TryGetValue(member.Id, out GroupRecord.CurrentAssignmentRecord? current) && current.Epoch == member.Epoch
             && member.Held.Equals(current.Assigned) && member.Revoking.Count == 0);
 
     private void Act()
@@ -168,7 +168,7 @@ internal sealed class GroupWalk
         var join = new GroupEvent.MemberJoined(0, member.Id, member.Epoch)
         {
             Attempt = ++member.Attempt,
-            HadPlace = member.HadPlace,
+            WasMember = member.HadPlace,
             InstanceId = member.InstanceId,
             Topics = [member.Topic],
             TopicRegex = member.Regex,
@@ -298,7 +298,7 @@ internal sealed class GroupWalk
         if (isTaken)
         {
             Commits++;
-            GroupRecord.CurrentSet current = _current[member.Id];
+            GroupRecord.CurrentAssignmentRecord current = _current[member.Id];
             Assert.Equal(current.Epoch, epoch);
             Assert.True(current.Assigned.Contains(partition) || current.PendingRevocation.Contains(partition));
             Assert.False(member.IsTooLate && epoch == member.Epoch, "a fenced member has committed");
@@ -429,7 +429,7 @@ internal sealed class GroupWalk
         _log.Append(_effects.Append);
         foreach (GroupRecord record in _effects.Append)
         {
-            if (record is GroupRecord.CurrentSet current)
+            if (record is GroupRecord.CurrentAssignmentRecord current)
             {
                 Moves++;
                 _current[current.MemberId] = current;
@@ -460,7 +460,7 @@ internal sealed class GroupWalk
     /// </summary>
     private void NoteEnd(GroupEvent e, string memberId)
     {
-        bool wasRevoking = _current.Remove(memberId, out GroupRecord.CurrentSet? last) && last.PendingRevocation.Count > 0;
+        bool wasRevoking = _current.Remove(memberId, out GroupRecord.CurrentAssignmentRecord? last) && last.PendingRevocation.Count > 0;
         bool isReplaced = e is GroupEvent.MemberJoined joined && joined.MemberId != memberId;
         Replacements += isReplaced ? 1 : 0;
         if ((isReplaced || (e is GroupEvent.TimePassed && wasRevoking)) && _members.Find(m => m.Id == memberId) is { } member)
@@ -484,7 +484,7 @@ internal sealed class GroupWalk
         }
 
         var recorded = new HashSet<PartitionId>();
-        foreach (GroupRecord.CurrentSet current in _current.Values)
+        foreach (GroupRecord.CurrentAssignmentRecord current in _current.Values)
         {
             foreach (PartitionId partition in current.Assigned.Concat(current.PendingRevocation))
             {

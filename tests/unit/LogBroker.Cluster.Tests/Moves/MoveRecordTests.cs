@@ -40,18 +40,18 @@ public sealed class MoveRecordTests
         long first = script.SetTarget("t", 2, 3);
         long second = script.SetTarget("t", 3);
         PartitionInfo partition = script.Partition("t");
-        Assert.Equal(("1", "3", second), (Text(partition.Nodes), Text(partition.FinalNodes), partition.Target!.Change));
+        Assert.Equal(("1", "3", second), (Text(partition.Nodes), Text(partition.FinalNodes), partition.Target!.ReassignmentId));
 
         var ended = new MetadataRecord.MoveCompleted(script.Partition("t").Id, Nodes(2, 3), first);
         script.Apply(ended);
         partition = script.Partition("t");
-        Assert.Equal(("2,3", first, 2), (Text(partition.Nodes), partition.Change, partition.Topic.ReplicationFactor));
-        Assert.Equal(second, Assert.Single(partition.Assignments.Pending).Change);
+        Assert.Equal(("2,3", first, 2), (Text(partition.Nodes), partition.ReassignmentId, partition.Topic.ReplicationFactor));
+        Assert.Equal(second, Assert.Single(partition.Assignments.Pending).ReassignmentId);
 
         script.EndMoves();
         script.Apply(ended); // an older outcome changes nothing
         partition = script.Partition("t");
-        Assert.Equal(("3", "2,3", second), (Text(partition.Nodes), Text(partition.Assignments.Before), partition.Change));
+        Assert.Equal(("3", "2,3", second), (Text(partition.Nodes), Text(partition.Assignments.Before), partition.ReassignmentId));
         Assert.Null(partition.Target);
         Assert.Equal("1", Text(partition.Topic.Placements[0].Nodes));
     }

@@ -47,7 +47,7 @@ public sealed class MovedReplicaTests
         Offset beforeMove = host.Broker.Cluster.HostedUpTo;
         Move(host, to: 2);
         RestartWithMetadataUpTo(host, beforeMove);
-        Assert.False(ReplicaOf(host)!.Core.IsReadmitted);
+        Assert.False(ReplicaOf(host)!.Core.HasVotingRights);
         host.Settle();
         Assert.False(HasFiles(host));
     }
@@ -80,9 +80,9 @@ public sealed class MovedReplicaTests
         Assert.Same(learner, ReplicaOf(host));
         host.Kill(LossMode.LoseUnsynced);
         host.Start();
-        long stored = IdentityOf(host)!.Value.MadeFor;
+        long stored = IdentityOf(host)!.Value.ReassignmentId;
         host.Settle();
-        Assert.Equal(PartitionOf(host).Target!.Change, stored);
+        Assert.Equal(PartitionOf(host).Target!.ReassignmentId, stored);
     }
 
     [Fact]
@@ -96,7 +96,7 @@ public sealed class MovedReplicaTests
         host.Start();
         host.Settle();
         host.Until(() => ReplicaOf(host)!.View.Serves);
-        Assert.Equal(PartitionOf(host).Target!.Change, IdentityOf(host)!.Value.MadeFor);
+        Assert.Equal(PartitionOf(host).Target!.ReassignmentId, IdentityOf(host)!.Value.ReassignmentId);
     }
 
     [Fact]
@@ -107,7 +107,7 @@ public sealed class MovedReplicaTests
         host.Disk.Fault = (_, path) =>
             path.Contains(MetaFile.FileName, StringComparison.Ordinal) ? new DiskFullException("write", path, errno: 28) : null;
         SetTarget(host, 1);
-        Assert.Equal((false, VoterLists.NoChange), (HasFiles(host), IdentityOf(host)!.Value.MadeFor));
+        Assert.Equal((false, VoterLists.NoChange), (HasFiles(host), IdentityOf(host)!.Value.ReassignmentId));
         host.Disk.Fault = null;
         host.Until(() => ReplicaOf(host) is not null);
         Assert.Equal(2, FormatOf(host));
@@ -207,21 +207,21 @@ public sealed class MovedReplicaTests
     private static void Recover(ScriptedHost host)
     {
         host.Start();
-        Assert.True(ReplicaOf(host) is not { Core.IsReadmitted: true } early || early.Log.Bounds.End.Value == Records);
+        Assert.True(ReplicaOf(host) is not { Core.HasVotingRights: true } early || early.Log.Bounds.End.Value == Records);
         host.Settle();
         PartitionInfo partition = PartitionOf(host);
-        if (partition.Change == VoterLists.NoChange)
+        if (partition.ReassignmentId == VoterLists.NoChange)
         {
-            Assert.Equal((true, Records), (ReplicaOf(host)!.Core.IsReadmitted, ReplicaOf(host)!.Log.Bounds.End.Value));
+            Assert.Equal((true, Records), (ReplicaOf(host)!.Core.HasVotingRights, ReplicaOf(host)!.Log.Bounds.End.Value));
         }
         else if (partition.Includes(new NodeId(1)))
         {
-            Assert.Equal((false, 2), (ReplicaOf(host)!.Core.IsReadmitted, FormatOf(host)));
-            Assert.Equal(HostingRule.RequiredMoveId(partition, new NodeId(1)), IdentityOf(host)!.Value.MadeFor);
+            Assert.Equal((false, 2), (ReplicaOf(host)!.Core.HasVotingRights, FormatOf(host)));
+            Assert.Equal(HostingRule.RequiredMoveId(partition, new NodeId(1)), IdentityOf(host)!.Value.ReassignmentId);
         }
         else
         {
-            Assert.Equal((null, false, false), (ReplicaOf(host), HasFiles(host), IdentityOf(host)!.Value.IsReadmitted));
+            Assert.Equal((null, false, false), (ReplicaOf(host), HasFiles(host), IdentityOf(host)!.Value.HasVotingRights));
             Assert.Single(host.State.Scan(StateKey.OfPartition(partition.Id)));
         }
     }

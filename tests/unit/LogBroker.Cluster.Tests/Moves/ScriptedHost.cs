@@ -169,7 +169,7 @@ internal sealed class ScriptedHost : IDisposable
         {
         }
 
-        public void Send(NodeId to, PeerMessage message) => (message as PartitionMessage)?.Items?.Dispose();
+        public void Send(NodeId to, PeerMessage message) => (message as PartitionMessage)?.Entries?.Dispose();
 
         public long QueuedBytes(NodeId to) => 0;
 

@@ -52,7 +52,7 @@ public sealed class LearnerTrafficTests
         var turns = new CopySlots();
         var woken = new List<long>();
         CopySlot[] all = [.. Enumerable.Range(0, 20).Select(i => new CopySlot(i, 100 - i, () => woken.Add(i)))];
-        foreach (CopySlot turn in all.OrderByDescending(t => t.Change))
+        foreach (CopySlot turn in all.OrderByDescending(t => t.ReassignmentId))
         {
             turns.Add(turn);
         }
@@ -61,7 +61,7 @@ public sealed class LearnerTrafficTests
         woken.Clear();
         turns.Remove(all[3]);
         turns.Remove(all[15]);
-        Assert.Equal([0, 1, 2, 4, 5, 6, 7, 8], all.Where(t => t.IsGranted).Select(t => t.Change));
+        Assert.Equal([0, 1, 2, 4, 5, 6, 7, 8], all.Where(t => t.IsGranted).Select(t => t.ReassignmentId));
         Assert.Equal([8], woken);
     }
 }

@@ -17,9 +17,9 @@ public sealed class RenewalTests
         await using ThreeNodes cluster = await ThreeNodes.Start();
         await cluster.Create(Data.Topic, 1);
         await cluster.Coordinate(Group, Place, asked: 0);
-        Broker leader = cluster.Brokers[await cluster.UntilLed(Data)]!;
-        PartitionReplica[] replicas = [ReplicaOf(leader, Data), ReplicaOf(cluster.Brokers[await cluster.UntilLed(Place)]!, Place)];
-        IGroups groups = cluster.Brokers[await cluster.UntilLed(Place)]!.Groups;
+        Broker leader = cluster.Brokers[await cluster.WaitForLeader(Data)]!;
+        PartitionReplica[] replicas = [ReplicaOf(leader, Data), ReplicaOf(cluster.Brokers[await cluster.WaitForLeader(Place)]!, Place)];
+        IGroups groups = cluster.Brokers[await cluster.WaitForLeader(Place)]!.Groups;
         TestMember member = new TestMember(groups, Group, "a", sessionTimeoutMs: 600_000).Join(Data.Topic); // silent between the moves
         await cluster.Until(() => member.Ear.Holds.Length > 0);
         Epoch[] first = [.. replicas.Select(r => r.View.Epoch)];

@@ -54,10 +54,10 @@ public sealed class RecompressionTests
         await cluster.Create("a", 1, ("compression.type", "zstd"));
         byte[] batch = Idempotent(CompressionCodec.None, 'v');
         Assert.Null((await cluster.Produce(Topic, batch)).Error);
-        await cluster.Kill(await cluster.UntilLed(Topic));
+        await cluster.Kill(await cluster.WaitForLeader(Topic));
         Assert.True((await cluster.Produce(Topic, batch)).IsDuplicate);
         Assert.Null(await cluster.Alter("a", "compression.type", "producer"));
-        await cluster.Until(async () => cluster.ReplicaOf(await cluster.UntilLed(Topic), Topic).Topic.Config.Compression is null);
+        await cluster.Until(async () => cluster.ReplicaOf(await cluster.WaitForLeader(Topic), Topic).Topic.Config.Compression is null);
         ProduceOutcome retry = await cluster.Produce(Topic, batch);
         Assert.Equal((true, Offset.Zero), (retry.IsDuplicate, retry.BaseOffset));
     }

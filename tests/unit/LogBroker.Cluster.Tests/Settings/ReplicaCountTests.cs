@@ -43,7 +43,7 @@ public sealed class ReplicaCountTests
     {
         await using ThreeNodes cluster = await ThreeNodes.Start();
         await cluster.Create("orders", 1, ("min.insync.replicas", "3"));
-        int leader = await cluster.UntilLed(Orders);
+        int leader = await cluster.WaitForLeader(Orders);
         int slow = (leader + 1) % 3;
         await cluster.ReplicaOf(slow, Orders).Retire("it stops fetching while its node stays reachable");
         Task<ProduceOutcome> waiting = cluster.TryProduce(leader, Orders, TestBatches.Of(1), Limits.ProduceTimeoutMsMax);
@@ -60,7 +60,7 @@ public sealed class ReplicaCountTests
         await using ThreeNodes cluster = await ThreeNodes.Start();
         await cluster.Create("orders", 1, ("min.insync.replicas", "7"));
         Assert.Null((await cluster.Produce(Orders, TestBatches.Of(1))).Error);
-        int leader = await cluster.UntilLed(Orders);
+        int leader = await cluster.WaitForLeader(Orders);
         int follower = (leader + 1) % 3;
         await cluster.Kill(follower);
         await cluster.Until(() => cluster.Brokers[leader]!.Nodes.Count == 2);

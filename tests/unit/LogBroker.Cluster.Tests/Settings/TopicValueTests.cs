@@ -41,7 +41,7 @@ public sealed class TopicValueTests
             ["cleanup.policy"] = "",
         }).Value;
         Assert.Equal((1_000, Limits.BatchBytesMax, 64), (config.SegmentAgeMsMax, config.BatchBytesMax, config.IndexIntervalBytes));
-        Assert.False(config.IsDeleted || config.IsCompacted);
+        Assert.False(config.HasDeletePolicy || config.IsCompacted);
         TopicConfigKey key = TopicConfigKeys.Find("segment.ms")!;
         Assert.Equal("5000", key.Show(key.Apply(config, "5s").Value));
     }

@@ -64,7 +64,7 @@ internal sealed class ChangeVerbs(World world)
         NodeId[][] lists = [.. text.Trim('{', '}').Split('>').Select(l => l.Select(n => Replica.IdOf($"{n}")).ToArray())];
         try
         {
-            leader.Core.Renew(new VoterLists(lists[0], lists.Length > 1 ? lists[1] : [], world.Wishes.Newest));
+            leader.Core.RenewEpoch(new VoterLists(lists[0], lists.Length > 1 ? lists[1] : [], world.Wishes.Newest));
         }
         catch (InvariantViolationException)
         {

@@ -93,7 +93,7 @@ internal sealed class Invariants(World world)
         RaftCore core = replica.Core;
         ModelLog log = replica.Log;
         Require(core.AppendedPosition == log.Position, "StampAgreesWithTable", $"{replica.Name}: {core.AppendedPosition} and {log}");
-        Require(core.Table.Markers.SequenceEqual(log.Rows), "StampAgreesWithTable", $"{replica.Name}: rows and {log}");
+        Require(core.Epochs.Markers.SequenceEqual(log.Rows), "StampAgreesWithTable", $"{replica.Name}: rows and {log}");
         Require(core.Durable <= log.DurablePosition, "DurableIsPrefix", $"{replica.Name}: {core.Durable} and {log}");
         Require(core.Violations == 0, "DurableRowImpliesMatch", $"{replica.Name}");
         Offset before = _highWatermarks.GetValueOrDefault(core);
@@ -144,7 +144,7 @@ internal sealed class Invariants(World world)
     private bool IsRowCounted(Replica leader, EpochRow row)
     {
         RaftCore core = leader.Core;
-        IEnumerable<NodeId> counted = core.Peers.Where(p => p.IsVoter && p.MatchOffset is not null).Select(p => p.Voter);
+        IEnumerable<NodeId> counted = core.Peers.Where(p => p.IsVoter && p.MatchOffset is not null).Select(p => p.Node);
         int self = core.Durable.Epoch == core.Epoch ? ListInvariants.MaskOf([leader.Id]) : 0;
         return ListInvariants.IsMajority(ListInvariants.MaskOf(counted) | self, world.ListsOf(row));
     }

@@ -30,7 +30,7 @@ internal sealed class Reassignments(World world)
     /// <summary>A leader tells its outcome, if it has one (R39).</summary>
     public bool Tell(RaftCore leader)
     {
-        VoterLists lists = leader.Lists;
+        VoterLists lists = leader.VoterConfig;
         bool isOutcome = leader.IsMarkerCommitted && !lists.IsJoint
             && OpenIn(_entries).Exists(w => w.Change == lists.Change && VoterSets.AreSame(w.Nodes, lists.Voters));
         if (isOutcome)
@@ -64,7 +64,7 @@ internal sealed class Reassignments(World world)
         }
         else if (node.Exists && naming?.Change > node.MadeFor)
         {
-            node.KeepFor(naming.Change);
+            node.StoreReassignmentId(naming.Change);
         }
 
         world.Settle(node);
@@ -76,7 +76,7 @@ internal sealed class Reassignments(World world)
     public void Lead(Replica leader)
     {
         RaftCore core = leader.Core;
-        VoterLists lists = core.Lists;
+        VoterLists lists = core.VoterConfig;
         if (!core.IsMarkerCommitted || Tell(core))
         {
             return;
@@ -88,7 +88,7 @@ internal sealed class Reassignments(World world)
         {
             if (next.Contains(leader.Id))
             {
-                core.Renew(next);
+                core.RenewEpoch(next);
             }
             else if (next.Voters.FirstOrDefault(core.IsCaughtUp) is { Value: > 0 } successor)
             {
@@ -101,7 +101,7 @@ internal sealed class Reassignments(World world)
 
     private static VoterLists? NextLists(RaftCore core, Entry target)
     {
-        VoterLists lists = core.Lists;
+        VoterLists lists = core.VoterConfig;
         if (VoterSets.AreSame(lists.Voters, target.Nodes) || VoterSets.AreSame(lists.Next, target.Nodes))
         {
             return VoterLists.Of(target.Nodes, target.Change);

@@ -34,11 +34,13 @@ internal static class Rendering
         BeginEpoch b => $"begin {b.Epoch}",
         EndEpoch e => $"end {e.Epoch}, next {string.Join(' ', e.Successors.Select(Replica.NameOf))}",
         FetchRequest f => $"fetch {f.Epoch} {At(f.Appended)}/{At(f.Durable)} hw {f.HighWatermark}{From(f.LogStart)}"
-            + (f.SeenRound > 0 ? $" round {f.SeenRound}" : "") + (f.IsReadmitted ? "" : " wiped") + (f.WantsItems ? "" : " report"),
+            + (f.SeenLeadershipCheck > 0 ? $" round {f.SeenLeadershipCheck}" : "") + (f.HasVotingRights ? "" : " wiped")
+            + (f.WantsEntries ? "" : " report"),
         FetchResult { Outcome: FetchOutcome.NotLeader } r => $"not leader, in {r.Epoch}{Led(r.Leader)}",
-        FetchResult r => $"{r.Outcome} {r.Epoch} at {At(r.Echoed)}"
-            + (r.Outcome == FetchOutcome.Items ? "" : $" to {At(r.Target)}{Of(r.TargetLists)}")
-            + $" hw {r.HighWatermark}{From(r.LogStart)}" + (r.Round > 0 ? $" round {r.Round}" : "") + (r.Readmit ? " readmitted" : ""),
+        FetchResult r => $"{r.Outcome} {r.Epoch} at {At(r.RequestedPosition)}"
+            + (r.Outcome == FetchOutcome.Items ? "" : $" to {At(r.Target)}{Of(r.TargetVoters)}")
+            + $" hw {r.HighWatermark}{From(r.LogStart)}" + (r.LeadershipCheck > 0 ? $" round {r.LeadershipCheck}" : "")
+            + (r.Readmit ? " readmitted" : ""),
         _ => message.ToString(),
     };
 

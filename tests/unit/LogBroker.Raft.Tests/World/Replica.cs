@@ -92,7 +92,7 @@ internal sealed class Replica(World world, NodeId id)
         rows = InjectedBugs.Has(20) && CachedRows is not null ? CachedRows : rows;
 #endif
         _core = new RaftCore(
-            world.Config(id, Directory, IsReadmitted) with { MadeFor = MadeFor },
+            world.Config(id, Directory, IsReadmitted) with { ReassignmentId = MadeFor },
             new RecoveredReplica(Stored, rows, Log.Start.Offset, Log.Position.Offset, HighWatermarkCheckpoint));
         _core.CommitBeforeFsync(world.IsMemoryTopic);
         CarryOut();
@@ -138,7 +138,7 @@ internal sealed class Replica(World world, NodeId id)
     }
 
     /// <summary>R39: a later wish names it.</summary>
-    public void KeepFor(long change)
+    public void StoreReassignmentId(long change)
     {
         MadeFor = change;
         _core?.OnKeptByReassignment(change);
@@ -182,7 +182,7 @@ internal sealed class Replica(World world, NodeId id)
                 world.Note($"{Name} is no leader any more");
             }
 
-            if (ready.StoreReadmitted)
+            if (ready.StoreVotingRights)
             {
                 (IsReadmitted, IsWiped) = (true, false);
                 Readmissions++;
@@ -297,9 +297,9 @@ internal sealed class Replica(World world, NodeId id)
         {
             if (Core.IsResponseDue(peer))
             {
-                List<Item> items = peer.WantsItems ? [.. Log.Behind(peer.Position).Take(world.ItemsPerAnswer)] : [];
+                List<Item> items = peer.WantsEntries ? [.. Log.Behind(peer.Position).Take(world.ItemsPerAnswer)] : [];
                 FetchResult result = Core.Respond(peer, items.Count > 0);
-                world.Send(this, peer.Voter, result, result.Outcome == FetchOutcome.Items ? items : []);
+                world.Send(this, peer.Node, result, result.Outcome == FetchOutcome.Items ? items : []);
             }
         }
     }

@@ -179,7 +179,7 @@ internal sealed partial class Verbs(World? world = null)
                 replica.Core.Refresh();
                 break;
             case "round":
-                It.Note($"round {replica.Core.BeginRound()}");
+                It.Note($"round {replica.Core.BeginLeadershipCheck()}");
                 break;
             case "resign":
                 replica.Core.Resign(rest is ["to", _] ? Replica.IdOf(rest[1]) : NodeId.None);
@@ -241,18 +241,18 @@ internal sealed partial class Verbs(World? world = null)
                 "at" => Rendering.At(core.AppendedPosition),
                 "durable" => Rendering.At(core.Durable),
                 "hw" => core.HighWatermark.ToString(),
-                "readmitted" => core.IsReadmitted.ToString(),
+                "readmitted" => core.HasVotingRights.ToString(),
                 "serves" => core.MayServe.ToString(),
                 "caught-up" => Replica.NameOf(core.CaughtUpPeer),
-                "confirmed" => core.ConfirmedRound.ToString(CultureInfo.InvariantCulture),
+                "confirmed" => core.ConfirmedCheck.ToString(CultureInfo.InvariantCulture),
                 "implausible" => core.ImplausibleEpochs.ToString(CultureInfo.InvariantCulture),
                 "needs-tick" => core.NeedsTick.ToString(),
-                "lists" => Rendering.Of(core.Lists),
+                "lists" => Rendering.Of(core.VoterConfig),
                 "committed" => core.IsMarkerCommitted.ToString(),
                 "in-office" => core.HoldsLeadership.ToString(),
                 "knows-hw" => core.KnowsHighWatermark.ToString(),
                 "ready" => string.Concat(It.Replicas.Where(r => core.IsReady(r.Id, It.Wishes.Newest, int.MaxValue)).Select(r => r.Name)),
-                _ => core.Peers.First(p => p.Voter == Replica.IdOf(pair[0])).MatchOffset?.ToString() ?? "none",
+                _ => core.Peers.First(p => p.Node == Replica.IdOf(pair[0])).MatchOffset?.ToString() ?? "none",
             };
             Assert.Equal($"{replica.Name} {fact}", $"{replica.Name} {pair[0]}={actual}");
         }

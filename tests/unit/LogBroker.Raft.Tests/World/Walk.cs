@@ -135,7 +135,7 @@ internal sealed class Walk
     /// <summary>Each replica on a line.</summary>
     public string Describe() => string.Join('\n', _world.Replicas.Select(r => !r.IsUp ? $"{r.Name} down {r.Log}" :
         $"{r.Name} {r.Core.Role} {r.Core.Epoch}, leader {Replica.NameOf(r.Core.Leader)}, hw {r.Core.HighWatermark}, "
-        + $"{(r.Core.IsReadmitted ? "" : "wiped, ")}{(r.Core.NeedsTick ? "ticking, " : "")}{r.Log}"));
+        + $"{(r.Core.HasVotingRights ? "" : "wiped, ")}{(r.Core.NeedsTick ? "ticking, " : "")}{r.Log}"));
 
     private T Pick<T>(IReadOnlyList<T> from) => from[_random.Next(from.Count)];
 
@@ -173,7 +173,7 @@ internal sealed class Walk
         switch (dice)
         {
             case < 560:
-                (int old, int next) = (core.Lists.Voters.Count, core.Lists.Next.Count);
+                (int old, int next) = (core.VoterConfig.Voters.Count, core.VoterConfig.Next.Count);
                 core.Tick(new RaftTick(_random.Next(3) == 0, _random.Next(1, old + 1), next == 0 ? 0 : _random.Next(next + 1)));
                 break;
             case < 660 when core.MayServe && any.Log.Items.Count < ItemsMax:
@@ -210,7 +210,7 @@ internal sealed class Walk
                 any.HighWatermarkCheckpoint = core.HighWatermark;
                 break;
             case 4 when core.IsLeader:
-                core.BeginRound();
+                core.BeginLeadershipCheck();
                 break;
             case 5 when dice < 850:
                 core.Resign(other.Id);
@@ -227,7 +227,7 @@ internal sealed class Walk
             case 10:
                 core.Refresh();
                 break;
-            case 11 when core.IsReadmitted && any.PendingCut is null && any.PendingReset is null && core.IsVoter:
+            case 11 when core.HasVotingRights && any.PendingCut is null && any.PendingReset is null && core.IsVoter:
                 NodeId from = core.Leader == NodeId.None ? _world.Voters.FirstOrDefault(v => v != any.Id) : core.Leader;
                 core.Receive(new RaftSender(from, default), new EndEpoch(core.Epoch, [any.Id]));
                 break;
@@ -295,7 +295,7 @@ internal sealed class Walk
             core.OnLeaderClaim(leader.Id, leader.Core.Epoch); // R28: heartbeats say it
         }
 
-        core.Tick(new RaftTick(core.Leader != NodeId.None, core.Lists.Voters.Count, core.Lists.Next.Count));
+        core.Tick(new RaftTick(core.Leader != NodeId.None, core.VoterConfig.Voters.Count, core.VoterConfig.Next.Count));
     }
 
     private void DeliverAndFlush()
@@ -321,7 +321,7 @@ internal sealed class Walk
         return leader is not null && hasChangeEnded && _world.Network.Count == 0 && Up.All(r =>
             r.Core.AppendedPosition == leader.Core.AppendedPosition
             && r.Core.HighWatermark == leader.Core.End
-            && r.Core.IsReadmitted
+            && r.Core.HasVotingRights
             && !r.Core.NeedsTick);
     }
 

@@ -75,7 +75,7 @@ internal sealed class WalkChanges(World world, Random random, int nodesMin)
         }
         else if (node.IsUp)
         {
-            VoterLists lists = node.Core.Lists;
+            VoterLists lists = node.Core.VoterConfig;
             node.Core.LeaderGone(node.Core.Leader);
             node.Core.Tick(new RaftTick(false, lists.Voters.Count, random.Next(lists.Next.Count + 1)));
         }

@@ -3,7 +3,7 @@ using LogBroker.Storage;
 namespace LogBroker.Cli;
 
 /// <summary>Checks the segments of partitions one after the other, with a progress line. Not thread-safe.</summary>
-internal sealed class StorageWalk(CommandContext context)
+internal sealed class SegmentVerifier(CommandContext context)
 {
     private long _bytesDone;
 

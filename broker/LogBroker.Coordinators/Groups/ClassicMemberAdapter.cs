@@ -9,7 +9,7 @@ namespace LogBroker.Coordinators;
 /// heartbeat returns REBALANCE_IN_PROGRESS. An eager client (which revokes everything before it joins) needs one join; a cooperative one
 /// needs two. Not thread-safe: used only from the partition's loop.
 /// </summary>
-internal sealed class AdoptedMembers(CoordinatorRuntime runtime, ServedGroups groups, GroupMembers members)
+internal sealed class ClassicMemberAdapter(CoordinatorRuntime runtime, ServedGroups groups, GroupMembers members)
 {
     /// <summary>Handles JoinGroup. The generation is the member epoch, and there is no group leader.</summary>
     public void Join(CoordinatedGroup group, ClassicJoin join, string newId, Action<ClassicResponse> response)
@@ -27,19 +27,19 @@ internal sealed class AdoptedMembers(CoordinatorRuntime runtime, ServedGroups gr
         string id = join.Member.MemberId.Length == 0 ? newId : join.Member.MemberId;
         if (id == newId && join is { RequiresMemberId: true, Member.InstanceId: null })
         {
-            response(new ClassicResponse.Joined(0, new ClassicJoined(KafkaError.MemberIdRequired, newId)));
+            response(new ClassicResponse.Joined(0, new ClassicJoinResponse(KafkaError.MemberIdRequired, newId)));
             return;
         }
 
         GroupMember? member = group.Machine.Find(id);
-        var joiner = new ClassicMember(id, join.Member.InstanceId ?? (member is { IsStatic: true } ? member.Facts.InstanceId : null));
+        var joiner = new ClassicMember(id, join.Member.InstanceId ?? (member is { IsStatic: true } ? member.Metadata.InstanceId : null));
         joiner.Update(join);
         GroupPartitionSet held = member is null
             ? GroupPartitionSet.Empty
-            : ConsumerProtocol.OwnedBy(subscription!, groups.Topics).Intersect(member.Assigned.Union(member.Pending));
-        var opening = new MemberOpening(group.Id, id, Math.Max(member?.Epoch ?? 0, 0))
+            : ConsumerProtocol.OwnedBy(subscription!, groups.Topics).Intersect(member.Assigned.Union(member.PendingRevocation));
+        var opening = new OpenMemberStreamRequest(group.Id, id, Math.Max(member?.Epoch ?? 0, 0))
         {
-            Facts = ConsumerProtocol.FactsOf(joiner, subscription!),
+            ValidatedMetadata = ConsumerProtocol.MetadataOf(joiner, subscription!),
             Held = [.. held.ByTopic().Select(t => new HeldPartitions("", t.Topic, t.Partitions))],
         };
         members.Open(new MemberStream(runtime.Replica, members, group.Id, id, new JoinSink(id, join.Protocols[0].Name, response)), opening);
@@ -51,7 +51,7 @@ internal sealed class AdoptedMembers(CoordinatorRuntime runtime, ServedGroups gr
         KafkaError error = group.Validate(sync.Member, sync.Generation, out GroupMember member);
         if (error == KafkaError.None)
         {
-            ClassicProtocol[] protocols = member.Facts.ClassicProtocols;
+            ClassicProtocol[] protocols = member.Metadata.ClassicProtocols;
             bool isMismatch = (sync.ProtocolType is { } type && type != ConsumerProtocol.Type)
                 || (sync.Protocol is { } name && name != protocols[0].Name);
             error = isMismatch ? KafkaError.InconsistentGroupProtocol : KafkaError.None;
@@ -63,7 +63,7 @@ internal sealed class AdoptedMembers(CoordinatorRuntime runtime, ServedGroups gr
             return;
         }
 
-        ClassicProtocol protocol = member.Facts.ClassicProtocols[0];
+        ClassicProtocol protocol = member.Metadata.ClassicProtocols[0];
         byte[] assignment = ConsumerProtocol.Write(member.Assigned, groups.Topics, protocol.Metadata);
         RenewSession(group, member);
 
@@ -73,7 +73,8 @@ internal sealed class AdoptedMembers(CoordinatorRuntime runtime, ServedGroups gr
             KafkaError latestError = failed is null ? group.Validate(sync.Member, sync.Generation, out _) : CoordinatorErrors.Of(failed);
             response(latestError != KafkaError.None
                 ? new ClassicResponse.Code(0, latestError)
-                : new ClassicResponse.Synced(0, new ClassicSynced(KafkaError.None, ConsumerProtocol.Type, protocol.Name, assignment)));
+                : new ClassicResponse.Synced(
+                    0, new ClassicSyncResponse(KafkaError.None, ConsumerProtocol.Type, protocol.Name, assignment)));
         });
     }
 
@@ -129,7 +130,7 @@ internal sealed class AdoptedMembers(CoordinatorRuntime runtime, ServedGroups gr
             .Where(other => other != id)
             .Select(other => group.Machine.Find(other)!)
             .Where(m => m.IsClassic);
-        bool sharesProtocol = join.Protocols.Any(p => others.All(m => Array.Exists(m.Facts.ClassicProtocols, o => o.Name == p.Name)));
+        bool sharesProtocol = join.Protocols.Any(p => others.All(m => Array.Exists(m.Metadata.ClassicProtocols, o => o.Name == p.Name)));
         if (subscription is null || !sharesProtocol)
         {
             return KafkaError.InconsistentGroupProtocol;
@@ -160,7 +161,7 @@ internal sealed class AdoptedMembers(CoordinatorRuntime runtime, ServedGroups gr
         private bool _hasResponded;
 
         public void Assigned(MemberMessage.Assigned assignment) =>
-            Respond(new ClassicResponse.Joined(0, new ClassicJoined(KafkaError.None, id)
+            Respond(new ClassicResponse.Joined(0, new ClassicJoinResponse(KafkaError.None, id)
             {
                 Generation = assignment.Epoch,
                 ProtocolType = ConsumerProtocol.Type,

@@ -7,7 +7,7 @@ namespace LogBroker.Metadata;
 /// docs/internals/replication.md). Used only from the tick thread. Checks only replicas with a pending reassignment, so it costs nothing
 /// when there is none.
 /// </summary>
-internal sealed class MoveTicks(
+internal sealed class MoveCompletionReporter(
     LocalNode self, PeerRouter peers, IBrokerThreads threads, ChangeLock changes, ClusterView cluster, TopicHosting hosting,
     MoveCompletions moveCompletions)
 {
@@ -58,7 +58,7 @@ internal sealed class MoveTicks(
         [
             .. hosted.Catalog.Topics.SelectMany(PartitionInfo.MovingOf)
                 .Where(p => hosted.Find(p)?.Replica is not null)
-                .Select(p => (hosted.Find(p)!.Replica!, p.Change)),
+                .Select(p => (hosted.Find(p)!.Replica!, p.ReassignmentId)),
         ];
     }
 
@@ -67,8 +67,8 @@ internal sealed class MoveTicks(
         var completions = new List<ReportedVoters>();
         foreach ((PartitionReplica replica, long currentMoveId) in _moving)
         {
-            if (replica.Settled is { } settled && settled.Voters.Change > currentMoveId
-                && _reported.Add((replica.Id, settled.Voters.Change)))
+            if (replica.Settled is { } settled && settled.Voters.ReassignmentId > currentMoveId
+                && _reported.Add((replica.Id, settled.Voters.ReassignmentId)))
             {
                 completions.Add(new ReportedVoters(replica.Id, settled));
             }

@@ -7,7 +7,7 @@ namespace LogBroker.Coordinators;
 /// Converts groups between the classic and the consumer protocol. One batch deletes the old records and writes the new ones. The generation
 /// or epoch keeps counting up, so no number is reused. Used only from the partition's loop.
 /// </summary>
-internal sealed class GroupKinds(LocalNode self, CoordinatorRuntime runtime, ServedGroups groups)
+internal sealed class GroupProtocolConverter(LocalNode self, CoordinatorRuntime runtime, ServedGroups groups)
 {
     /// <summary>Makes a group without members a classic one. Does nothing to a group that is one, or that has members.</summary>
     public void BecomeClassic(CoordinatedGroup group)

@@ -9,7 +9,7 @@ namespace LogBroker.Metadata;
 /// Kafka topic configs that have no effect here. Kafka's tools, Streams and Connect set them, and rejecting one would fail the topic's
 /// creation. So they are validated as in Kafka, stored and shown; a value that implies a guarantee this broker lacks is rejected. Pure.
 /// </summary>
-internal static class KeptTopicKeys
+internal static class NoEffectTopicKeys
 {
     private const string FlushCountKey = "flush.messages";
     private const string FlushTimeKey = "flush.ms";
@@ -39,8 +39,8 @@ internal static class KeptTopicKeys
     public static (string Key, string Fault)? FindViolation(TopicConfig config)
     {
         string? key = config.Durability == TopicDurability.Fsync ? null
-            : config.Kept.ContainsKey(FlushCountKey) ? FlushCountKey
-            : config.Kept.ContainsKey(FlushTimeKey) ? FlushTimeKey : null;
+            : config.VerbatimSettings.ContainsKey(FlushCountKey) ? FlushCountKey
+            : config.VerbatimSettings.ContainsKey(FlushTimeKey) ? FlushTimeKey : null;
         return key is null
             ? null
             : (key, $"{key}: with durability=memory records are not synced; durability=fsync syncs them before they are acknowledged");
@@ -112,11 +112,11 @@ internal static class KeptTopicKeys
             }
 
             ImmutableSortedDictionary<string, string> kept = value.Value == defaultValue
-                ? config.Kept.Remove(key)
-                : config.Kept.SetItem(key, value.Value);
-            return config with { Kept = kept };
+                ? config.VerbatimSettings.Remove(key)
+                : config.VerbatimSettings.SetItem(key, value.Value);
+            return config with { VerbatimSettings = kept };
         },
-        config => config.Kept.GetValueOrDefault(key, defaultValue))
+        config => config.VerbatimSettings.GetValueOrDefault(key, defaultValue))
         {
             Type = type,
             IsListedOnlyWhenSet = true,

@@ -4,7 +4,7 @@ using LogBroker.Client;
 namespace LogBroker.Cli;
 
 /// <summary>Shared parts of the commands that change something: <c>--yes</c>, <c>--dry-run</c> and the diff on stderr.</summary>
-internal sealed class TopicChange
+internal sealed class ChangeConfirmation
 {
     public Option<bool> Yes { get; } = Options.Switch("--yes", "-y", "Do not ask for confirmation. Required without a terminal.");
 

@@ -5,7 +5,7 @@ using LogBroker.Protocol;
 namespace LogBroker.Cli;
 
 /// <summary>Builds the command line that starts a newly added node.</summary>
-internal static class StartCommand
+internal static class NodeStartCommandLine
 {
     /// <summary>How many peers <c>--join</c> lists: more than one, so that the new node can join while one is down.</summary>
     private const int MembersMax = 3;
@@ -41,7 +41,7 @@ internal static class StartCommand
             context.Info("warning: the listeners are those of a member; check their addresses, and add the advertised ones");
         }
 
-        return string.Join(' ', words.Concat(FlagsOf(config, node, peer)).Select(ShellCommand.Quoted));
+        return string.Join(' ', words.Concat(FlagsOf(config, node, peer)).Select(ShellCommandLine.Quoted));
     }
 
     /// <summary>

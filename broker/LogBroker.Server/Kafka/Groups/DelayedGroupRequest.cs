@@ -1,7 +1,7 @@
 namespace LogBroker.Server;
 
 /// <summary>Requests that the coordinator delays until other members have sent theirs.</summary>
-internal static class HeldRequest
+internal static class DelayedGroupRequest
 {
     /// <summary>Waits for the response; null when the node begins to stop, so that the member looks for the next coordinator.</summary>
     /// <exception cref="OperationCanceledException">The client has disconnected.</exception>

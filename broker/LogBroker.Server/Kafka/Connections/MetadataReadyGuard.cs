@@ -8,7 +8,7 @@ namespace LogBroker.Server;
 /// Guards an API that responds from this node's metadata. Until the node has caught up, the response would omit topics or be an empty
 /// list. So the request waits a moment, and then its connection is closed, after which every client tries again.
 /// </summary>
-internal sealed class CaughtUpHandler(IKafkaHandler inner, IBroker broker) : IKafkaHandler
+internal sealed class MetadataReadyGuard(IKafkaHandler inner, IBroker broker) : IKafkaHandler
 {
     private const int ChecksMax = 80;
 
@@ -28,7 +28,7 @@ internal sealed class CaughtUpHandler(IKafkaHandler inner, IBroker broker) : IKa
         is KafkaApi.Metadata or KafkaApi.DescribeCluster or KafkaApi.DescribeTopicPartitions or KafkaApi.DescribeConfigs
         or KafkaApi.ListConfigResources or KafkaApi.DescribeLogDirs or KafkaApi.ListGroups or KafkaApi.DescribeAcls
         or KafkaApi.DescribeClientQuotas or KafkaApi.DescribeUserScramCredentials
-        ? new CaughtUpHandler(handler, broker)
+        ? new MetadataReadyGuard(handler, broker)
         : handler;
 
     /// <inheritdoc/>

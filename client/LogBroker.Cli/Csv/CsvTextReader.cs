@@ -7,7 +7,7 @@ namespace LogBroker.Cli;
 /// Feeds CSV characters to the parser. It passes on what has arrived without waiting for more, so rows of a pipe or of a followed
 /// file are not held back. The first lines can be peeked before the parser reads them. Not thread-safe.
 /// </summary>
-internal sealed class CsvText(Stream input, CsvDecoder decoder, int rowCharsMax = Limits.BatchBytesMax) : TextReader
+internal sealed class CsvTextReader(Stream input, CsvDecoder decoder, int rowCharsMax = Limits.BatchBytesMax) : TextReader
 {
     private const int PeekedCharsMax = 1024 * 1024;
 

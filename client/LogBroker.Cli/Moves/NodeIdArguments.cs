@@ -4,7 +4,7 @@ using System.Globalization;
 namespace LogBroker.Cli;
 
 /// <summary>Parses node ids on the command line.</summary>
-internal static class NodeNumbers
+internal static class NodeIdArguments
 {
     /// <summary>Creates a node id argument.</summary>
     public static Argument<string> Argument(string helpName = "N", string description = "The node id.", string name = "node") =>

@@ -4,7 +4,7 @@ using LogBroker.Kafka;
 namespace LogBroker.Server;
 
 /// <summary>The four-byte size prefix of a request, which also reveals clients that use another protocol.</summary>
-internal static class KafkaPreface
+internal static class KafkaSizePrefix
 {
     /// <summary>The size of the request.</summary>
     /// <exception cref="KafkaFormatException">The size is out of range; the message names the likely protocol.</exception>

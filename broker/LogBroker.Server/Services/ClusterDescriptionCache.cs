@@ -8,7 +8,7 @@ namespace LogBroker.Server;
 /// Caches the cluster description for 100 ms: after a failover all clients request metadata together, and a description visits every
 /// partition. Use it only for data that seldom changes: registered nodes and replica assignments. Thread-safe.
 /// </summary>
-internal sealed class RecentDescription(IBroker broker, TimeProvider time)
+internal sealed class ClusterDescriptionCache(IBroker broker, TimeProvider time)
 {
     private static readonly TimeSpan AgeMax = TimeSpan.FromMilliseconds(100);
 

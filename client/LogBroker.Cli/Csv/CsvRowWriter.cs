@@ -7,7 +7,7 @@ using CsvHelper.Configuration;
 namespace LogBroker.Cli;
 
 /// <summary>Makes rows of CSV in UTF-8. Not thread-safe.</summary>
-internal sealed class CsvRows
+internal sealed class CsvRowWriter
 {
     private readonly StringBuilder _row = new();
     private readonly CsvWriter _csv;
@@ -17,7 +17,7 @@ internal sealed class CsvRows
     /// <param name="isForSpreadsheet">
     /// Adds the byte-order mark without which Excel misreads UTF-8, and keeps a spreadsheet from running a cell as a formula.
     /// </param>
-    public CsvRows(char separator = ',', bool isForSpreadsheet = false)
+    public CsvRowWriter(char separator = ',', bool isForSpreadsheet = false)
     {
         _isForSpreadsheet = isForSpreadsheet;
         _row.Append(isForSpreadsheet ? "\ufeff" : "");

@@ -9,7 +9,7 @@ namespace LogBroker.Cli;
 /// Rebuilds this run's command line, with some options changed, for the user to resume with. Servers and timeout from the environment
 /// become options, so that the command also works in another terminal.
 /// </summary>
-internal static class ShellCommand
+internal static class ShellCommandLine
 {
     /// <summary>Returns the command line.</summary>
     /// <param name="context">The run.</param>

@@ -3,7 +3,7 @@ using LogBroker.Protocol;
 namespace LogBroker.Coordinators;
 
 /// <summary>The errors of a transaction coordinator.</summary>
-internal static class TransactionRefusals
+internal static class TransactionCoordinatorErrors
 {
     public const string LateKey = "lateConnection";
 
@@ -54,5 +54,5 @@ internal static class TransactionRefusals
         About(ErrorCode.NotCoordinator, id, "was used on a newer connection, so this request may be late"), (LateKey, "true"));
 
     private static BrokerError About(ErrorCode code, string id, string what) =>
-        TransactionsTopic.Kind.About(code, id, $"transactional id {ShownValue.Of(id)} {what}");
+        TransactionsTopic.Kind.ErrorFor(code, id, $"transactional id {ShownValue.Of(id)} {what}");
 }

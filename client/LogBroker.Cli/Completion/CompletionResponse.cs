@@ -8,11 +8,11 @@ internal sealed record Candidate(string Word, string Description = "");
 /// <c>words</c>; <c>keys</c>, which are words with no space appended; or <c>files</c> or <c>directories</c>, which the shell lists.
 /// </param>
 /// <param name="Candidates">The words.</param>
-internal sealed record Offer(string Kind, IReadOnlyList<Candidate> Candidates)
+internal sealed record CompletionResponse(string Kind, IReadOnlyList<Candidate> Candidates)
 {
     /// <summary>No candidates.</summary>
-    public static Offer Nothing { get; } = new("words", []);
+    public static CompletionResponse Nothing { get; } = new("words", []);
 
     /// <summary>Offers the given words.</summary>
-    public static Offer Of(IEnumerable<string> words) => new("words", [.. words.Select(w => new Candidate(w))]);
+    public static CompletionResponse Of(IEnumerable<string> words) => new("words", [.. words.Select(w => new Candidate(w))]);
 }

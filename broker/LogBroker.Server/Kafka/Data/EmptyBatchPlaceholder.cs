@@ -10,7 +10,7 @@ namespace LogBroker.Server;
 /// applications that read to the log end must be able to reach it. Every client counts a control batch as a record, and none passes it to
 /// the application.
 /// </summary>
-internal static class EmptiedRecords
+internal static class EmptyBatchPlaceholder
 {
     /// <summary>A control batch for the offsets of a slice without records.</summary>
     public static KafkaRecords Of(LogSlice emptied)

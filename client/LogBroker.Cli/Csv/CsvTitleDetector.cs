@@ -4,15 +4,15 @@ namespace LogBroker.Cli;
 /// Detects title rows above a CSV header. Rows count as a title only if a row of column names follows them, and the next row has as many
 /// cells. When in doubt, the first row is the header, and the caller's row checks catch a wrong guess. Immutable.
 /// </summary>
-internal sealed class CsvTitle(CsvDialect dialect)
+internal sealed class CsvTitleDetector(CsvDialect dialect)
 {
     /// <summary>The maximum number of rows examined to find the header and the separator.</summary>
     public const int RowsMax = 20;
 
     /// <summary>True for a row without content, a comment, and the line that PowerShell's Export-Csv writes first.</summary>
-    public static bool IsEmptyOrComment(string row) => !row.AsSpan().ContainsAnyExcept(CsvSeparator.Usual + " ")
+    public static bool IsEmptyOrComment(string row) => !row.AsSpan().ContainsAnyExcept(CsvSeparator.CommonSeparators + " ")
         || row.StartsWith("#TYPE ", StringComparison.Ordinal)
-        || (row.StartsWith("# ", StringComparison.Ordinal) && !row.AsSpan().ContainsAny(CsvSeparator.Usual));
+        || (row.StartsWith("# ", StringComparison.Ordinal) && !row.AsSpan().ContainsAny(CsvSeparator.CommonSeparators));
 
     /// <summary>True for a number or a date, which is seldom the name of a column.</summary>
     public static bool IsNumeric(string cell) => cell.Any(char.IsDigit) && !cell.Any(char.IsLetter);
@@ -37,7 +37,7 @@ internal sealed class CsvTitle(CsvDialect dialect)
     /// <summary>Tests whether a row is the header. If <paramref name="below"/> is null, tests whether it still could be.</summary>
     private bool IsHeader(string[] above, string row, string? below, bool followsBlankRow)
     {
-        char separator = dialect.Separator ?? CsvSeparator.Usual.MaxBy(c => Cells(row, c).Count);
+        char separator = dialect.Separator ?? CsvSeparator.CommonSeparators.MaxBy(c => Cells(row, c).Count);
         List<string> cells = Cells(row, separator);
         List<string>? values = below is null ? null : Cells(below, separator);
         string[] names = [.. cells.Where(c => c.Length > 0)];
@@ -71,7 +71,8 @@ internal sealed class CsvTitle(CsvDialect dialect)
     /// <summary>
     /// True if <paramref name="first"/> has a name for each cell of the row. Column 1 may be unnamed, as pandas' index is.
     /// </summary>
-    private bool CouldBeHeaderOf(string first, string row) => (dialect.Separator?.ToString() ?? CsvSeparator.Usual).Any(separator =>
+    private bool CouldBeHeaderOf(string first, string row) =>
+        (dialect.Separator?.ToString() ?? CsvSeparator.CommonSeparators).Any(separator =>
         Cells(first, separator) is [_, _, ..] names && names.Count == Cells(row, separator).Count && !names.Skip(1).Contains("")
         && !CsvSeparator.IsSpaced(first, separator));
 
