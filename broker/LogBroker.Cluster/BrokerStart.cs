@@ -141,7 +141,11 @@ internal sealed class BrokerStart
         DirectoryId disk = directory.Meta.DirectoryId;
         var self = new LocalNode(deps.Time)
         {
-            Settings = settings, Id = directory.Meta.NodeId, Directory = disk, ReplicaDirectory = disk, Log = log,
+            Settings = settings,
+            Id = directory.Meta.NodeId,
+            Directory = disk,
+            ReplicaDirectory = disk,
+            Log = log,
         };
         var cluster = new ClusterView();
         PeerRouter peers = CreatePeers(deps, directory, state, threads.HardStates, isNewDisk, nodes);

@@ -28,7 +28,7 @@ internal sealed class LeaderState(RaftConfig config)
     private const int JointTimeoutsMax = 5;
 
     private int _noQuorumTicks;
-    private long _checkRound;
+    private long _quorumCheck;
     private int _beginTicks;
     private int _jointTicks;
     private int _bumpWaitTicks;
@@ -66,14 +66,14 @@ internal sealed class LeaderState(RaftConfig config)
     {
         _bumpWaitTicks = Math.Max(0, _bumpWaitTicks - 1);
         if ((tick.ReachesOldMajority(lists) && tick.ReachesNewMajority(lists))
-            || (_checkRound > 0 && followers.ConfirmedCheck >= _checkRound))
+            || (_quorumCheck > 0 && followers.ConfirmedCheck >= _quorumCheck))
         {
             _noQuorumTicks = 0;
-            _checkRound = 0;
+            _quorumCheck = 0;
         }
         else
         {
-            _checkRound = _checkRound > 0 ? _checkRound : followers.BeginLeadershipCheck(); // R7: so that an old echo proves nothing
+            _quorumCheck = _quorumCheck > 0 ? _quorumCheck : followers.BeginLeadershipCheck(); // R7: so that an old echo proves nothing
             if (++_noQuorumTicks >= config.ElectionTicksMin)
             {
                 return mayRollBack && tick.ReachesOldMajority(lists) ? LeaderAction.RollBack : LeaderAction.Resign;

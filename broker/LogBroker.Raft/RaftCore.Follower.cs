@@ -9,7 +9,7 @@ public sealed partial class RaftCore
     private const int DroppedRetryTicks = 2;
     private const int RefusedRetryTicks = 10;
 
-    private long _seenRound;
+    private long _seenLeadershipCheck;
     private bool _fetchDue;
     private LogPosition? _requestedAt; // log entries were requested at this position
     private (int Ticks, LogPosition? At) _retry; // fetches again after this many ticks; with a position, only if the log still ends there
@@ -60,9 +60,9 @@ public sealed partial class RaftCore
             return false;
         }
 
-        if (result.LeadershipCheck > _seenRound)
+        if (result.LeadershipCheck > _seenLeadershipCheck)
         {
-            _seenRound = result.LeadershipCheck; // R22: even from a response that is dropped for its position
+            _seenLeadershipCheck = result.LeadershipCheck; // R22: even from a response that is dropped for its position
             _fetchDue = true;
         }
 
@@ -360,7 +360,7 @@ public sealed partial class RaftCore
         _requestedAt = wantsItems ? AppendedPosition : _requestedAt;
         _fetchDue = false;
         Offset known = _requestsWatermark ? LogStart : HighWatermark; // the leader sends only a high watermark above this
-        Send(Leader, new FetchRequest(Epoch, AppendedPosition, Durable, known, _seenRound, HasVotingRights, wantsItems, LogStart)
+        Send(Leader, new FetchRequest(Epoch, AppendedPosition, Durable, known, _seenLeadershipCheck, HasVotingRights, wantsItems, LogStart)
         {
             ReassignmentId = _reassignmentId,
             AcceptsDeferredWatermark = AcceptsDeferredWatermark,

@@ -123,7 +123,7 @@ public sealed partial class RaftCore
         HardState = state;
         _persistNext = state;
         _outbox.DropUncovered(_persisted);
-        _seenRound = 0; // R22: an echo counts in its epoch only
+        _seenLeadershipCheck = 0; // R22: an echo counts in its epoch only
         _isPreVoting = false;
         _goneLeader = NodeId.None;
     }

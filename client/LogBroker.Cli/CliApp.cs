@@ -4,7 +4,7 @@ using LogBroker.Protocol;
 
 namespace LogBroker.Cli;
 
-/// <summary>Runs the program once. Every failure ends as a line on stderr and an <see cref="ExitCode"/>.</summary>
+/// <summary>Runs one command line. Every failure ends as a line on stderr and an <see cref="ExitCode"/>.</summary>
 internal static class CliApp
 {
     /// <summary>Response files (<c>@file</c>) are disabled, because a log position such as <c>@-1h</c> begins with @.</summary>

@@ -13,7 +13,8 @@ public static class LogBrokerRegistration
     /// Registers one <see cref="LogBrokerClient"/> for the whole application. It is made when first requested, and disposed of with the
     /// container (by <c>DisposeAsync</c>). It uses the application's <see cref="ILoggerFactory"/> and <see cref="TimeProvider"/>. Settings
     /// are checked when a host starts, or when the client is made; an <see cref="OptionsValidationException"/> names what is wrong.
-    /// <para>It also registers one <see cref="Producer"/>, as itself and as <see cref="IProducer"/>, which is flushed at the end.</para>
+    /// <para>It also registers one <see cref="Producer"/>, as itself and as <see cref="IProducer"/>. It is flushed when the
+    /// container is disposed of.</para>
     /// </summary>
     /// <param name="services">The collection.</param>
     /// <param name="configuration">The section with the settings; see <see cref="LogBrokerSettings"/>.</param>

@@ -18,8 +18,8 @@ public sealed partial class LogBrokerClient
     /// <summary>
     /// Joins a group and calls a handler for each record until it is cancelled. Different keys are handled in parallel, and the records of
     /// one key in order. A record whose handler throws is retried and finally written to a dead-letter topic. An offset is committed only
-    /// when all earlier records are handled or acknowledged as dead letters, so delivery is at least once. With
-    /// <see cref="HandlerOptions.ExactlyOnce"/>, committed readers see the records that the handler writes exactly once.
+    /// when all earlier records are handled or stored in the dead-letter topic, so delivery is at least once. With
+    /// <see cref="HandlerOptions.ExactlyOnce"/>, <c>read_committed</c> consumers see each record that the handler writes exactly once.
     /// </summary>
     /// <remarks>Slow handlers and long retries do not count against <see cref="ConsumerOptions.MaxPollInterval"/>.</remarks>
     /// <param name="consumer">The group and its topics.</param>

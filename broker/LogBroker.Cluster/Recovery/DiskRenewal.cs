@@ -41,7 +41,7 @@ internal sealed class DiskRenewal(
         if (!disk.MayParticipate && cluster.MetadataIfBootstrapped?.Replica is { } log)
         {
             // A log from before a recovery names voters that may never respond, and the next controller may need this node's vote.
-            IReadOnlyList<NodeId> voters = log.Log.Epochs.Last < peers.Nodes!.StoredMembers!.Recovery.Epoch
+            IReadOnlyList<NodeId> voters = log.Log.Epochs.Last < peers.Nodes!.CurrentMembers!.Recovery.Epoch
                 ? [self.Id] : log.VoterConfig.Voters;
             confirmers = confirmers with { Voters = voters, Controller = peers.Liveness!.LeaderOf(log.Id).Node };
         }

@@ -96,7 +96,7 @@ internal sealed class SurvivorRecovery(
         if (!ReportsOf(request).TryGetValue(self.Id.Value, out RecoveryReport? own))
         {
             own = new SurvivingLogs(self, logs, directory, opener, new Offset(long.MaxValue))
-                .Report(request, Nodes.StoredMembers!.FencedAt);
+                .Report(request, Nodes.CurrentMembers!.FencedAt);
             Receive(self.Id, own);
         }
 
@@ -147,7 +147,7 @@ internal sealed class SurvivorRecovery(
         // The node whose metadata log continues may have appended to it before a crash, so it reads only up to the old end.
         var limit = new Offset(decision.Partitions[0].Source == self.Id.Value ? decision.Change() : long.MaxValue);
         var surviving = new SurvivingLogs(self, logs, directory, opener, limit);
-        ClusterMembers members = new RecoveryWriter(self, logs, directory, surviving, decision).Write(Nodes.StoredMembers!);
+        ClusterMembers members = new RecoveryWriter(self, logs, directory, surviving, decision).Write(Nodes.CurrentMembers!);
         _files.DeleteRequest();
         Nodes.Recovered(members);
         RecoveryLog.Recovered(self.Log, decision.Partitions.Count, decision.Epoch, decision.Partitions.Count(p => p.LostMajority));

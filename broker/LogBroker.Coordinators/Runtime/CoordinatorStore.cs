@@ -103,9 +103,9 @@ internal sealed class CoordinatorStore(PartitionReplica replica)
     }
 
     private IEnumerable<LiveRecord> ScanPrefix(ReadOnlySpan<byte> prefix) => State
-        .Scan(StateKey.Of(replica.Id, StateKind.GroupRecord, prefix))
+        .Scan(StateKey.Of(replica.Id, StateKind.CoordinatorRecord, prefix))
         .Select(pair => new LiveRecord(
-            RecordKeyOf(pair.Key.AsSpan(StateKey.Of(replica.Id, StateKind.GroupRecord).Length)),
+            RecordKeyOf(pair.Key.AsSpan(StateKey.Of(replica.Id, StateKind.CoordinatorRecord).Length)),
             pair.Value[TimeBytes..],
             BinaryPrimitives.ReadInt64BigEndian(pair.Value)));
 
@@ -118,7 +118,7 @@ internal sealed class CoordinatorStore(PartitionReplica replica)
     {
         if (_upTo is null)
         {
-            byte[]? checkpoint = State.Get(StateKey.Of(replica.Id, StateKind.GroupsUpTo));
+            byte[]? checkpoint = State.Get(StateKey.Of(replica.Id, StateKind.CoordinatorCheckpoint));
             bool hasCheckpoint = checkpoint is { Length: CheckpointBytes };
             _upTo = new Offset(hasCheckpoint ? BinaryPrimitives.ReadInt64BigEndian(checkpoint) : 0);
             _asOfMs = hasCheckpoint ? BinaryPrimitives.ReadInt64BigEndian(checkpoint.AsSpan(8)) : replica.Self.WallClockMs;
@@ -150,7 +150,7 @@ internal sealed class CoordinatorStore(PartitionReplica replica)
             return null; // not written by a coordinator
         }
 
-        byte[] stateKey = StateKey.Of(replica.Id, StateKind.GroupRecord, SuffixOf(key.Span));
+        byte[] stateKey = StateKey.Of(replica.Id, StateKind.CoordinatorRecord, SuffixOf(key.Span));
         if (record.Value is not { } value)
         {
             _batch.Delete(stateKey);
@@ -167,7 +167,7 @@ internal sealed class CoordinatorStore(PartitionReplica replica)
     private void Reset()
     {
         _batch.Clear();
-        foreach (KeyValuePair<byte[], byte[]> pair in State.Scan(StateKey.Of(replica.Id, StateKind.GroupRecord)))
+        foreach (KeyValuePair<byte[], byte[]> pair in State.Scan(StateKey.Of(replica.Id, StateKind.CoordinatorRecord)))
         {
             _batch.Delete(pair.Key);
         }
@@ -186,7 +186,7 @@ internal sealed class CoordinatorStore(PartitionReplica replica)
         var checkpoint = new byte[CheckpointBytes];
         BinaryPrimitives.WriteInt64BigEndian(checkpoint, upTo.Value);
         BinaryPrimitives.WriteInt64BigEndian(checkpoint.AsSpan(8), _asOfMs);
-        _batch.Put(StateKey.Of(replica.Id, StateKind.GroupsUpTo), checkpoint);
+        _batch.Put(StateKey.Of(replica.Id, StateKind.CoordinatorCheckpoint), checkpoint);
         replica.Context.WriteState(_batch, sync: false);
         _upTo = upTo;
     }

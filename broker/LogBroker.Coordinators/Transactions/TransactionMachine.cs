@@ -88,9 +88,9 @@ internal readonly struct TransactionMachine(string id, TransactionState? state, 
         // and failed before it recorded that (T10).
         if (producer == state?.Identity && (!state.OpenPartitions.IsEmpty || how is { Commits: false, BumpsEpoch: true }))
         {
+            bool bumpsEpoch = how.BumpsEpoch || state.HasEpochPerTransaction;
             return state.AreMarkersDone
-                ? Decide(how.Commits, EndedBy.Producer, how.BumpsEpoch || state.HasEpochPerTransaction)
-                    with { HasEpochPerTransaction = how.BumpsEpoch }
+                ? Decide(how.Commits, EndedBy.Producer, bumpsEpoch) with { HasEpochPerTransaction = how.BumpsEpoch }
                 : Decision.Wait;
         }
 

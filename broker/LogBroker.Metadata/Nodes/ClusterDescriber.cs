@@ -64,7 +64,7 @@ internal sealed class ClusterDescriber(LocalNode self, LogEnvironment logs, Peer
     private IEnumerable<ClusterNode> Members(ClusterSettings settings)
     {
         IReadOnlyList<ClusterNode> known = cluster.MemberList.Has(self.Id) ? cluster.Members
-            : peers.Nodes?.StoredMembers?.Members ?? (settings.Nodes.Count > 0 ? settings.Nodes : [new ClusterNode(self.Id, "")]);
+            : peers.Nodes?.CurrentMembers?.Members ?? (settings.Nodes.Count > 0 ? settings.Nodes : [new ClusterNode(self.Id, "")]);
         return known.OrderBy(n => n.Node.Value);
     }
 

@@ -41,7 +41,7 @@ internal sealed class ClusterDiscovery
     {
         _ticks++;
         _cluster.NotServingReason = WhyNotServing();
-        if (Nodes.StoredMembers is not { } members)
+        if (Nodes.CurrentMembers is not { } members)
         {
             LogRefusal();
             if (_ticks % JoinProbeTicks == 1)
@@ -79,7 +79,7 @@ internal sealed class ClusterDiscovery
 
     private string? WhyNotServing()
     {
-        if (Nodes.StoredMembers is not { } members)
+        if (Nodes.CurrentMembers is not { } members)
         {
             return Nodes.ClusterWithoutThisNode?.RefusalOf(_self.Id, _self.Directory) ?? (Settings.Join.Count == 0
                 ? null

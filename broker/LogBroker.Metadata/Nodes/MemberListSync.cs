@@ -18,7 +18,7 @@ internal sealed class MemberListSync(
     // Written while _isBusy is set, and read by the ticks while it is not.
     private (object? Members, object? Removed, bool IsInUse) _followed;
     private ClusterMembers? _seen;
-    private ClusterMembers? _sent = peers.Nodes?.StoredMembers;
+    private ClusterMembers? _sent = peers.Nodes?.CurrentMembers;
     private bool _needsStore;
     private bool _hasReportedRemoval;
     private volatile bool _isBusy;
@@ -57,7 +57,7 @@ internal sealed class MemberListSync(
     public void Tick()
     {
         _ticks++;
-        if (!_isBusy && (HasMetadataChanged || !ReferenceEquals(Nodes.StoredMembers, _seen) || (_needsStore && _ticks % RetryTicks == 0)))
+        if (!_isBusy && (HasMetadataChanged || !ReferenceEquals(Nodes.CurrentMembers, _seen) || (_needsStore && _ticks % RetryTicks == 0)))
         {
             _isBusy = true;
             threads.Start(() => changes.Run(Update));
@@ -86,7 +86,7 @@ internal sealed class MemberListSync(
             FollowMetadata();
         }
 
-        ClusterMembers members = _seen = Nodes.StoredMembers!;
+        ClusterMembers members = _seen = Nodes.CurrentMembers!;
         bool isChanged = _sent is null || !members.HasSameNodes(_sent);
         if (isChanged || _needsStore)
         {
@@ -99,7 +99,7 @@ internal sealed class MemberListSync(
             Broadcast(members);
         }
 
-        if (Nodes.IsRemoved && ReferenceEquals(Nodes.StoredMembers, members) && !_hasReportedRemoval)
+        if (Nodes.IsRemoved && ReferenceEquals(Nodes.CurrentMembers, members) && !_hasReportedRemoval)
         {
             _hasReportedRemoval = true;
             string why = Nodes.WhyRemoved!;

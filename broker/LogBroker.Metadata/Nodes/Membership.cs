@@ -33,7 +33,7 @@ internal sealed class Membership(
 
     /// <summary>True for an empty node that knows of no cluster and has waited long enough to be contacted by one.</summary>
     private bool MayBootstrap => Settings.Join.Count == 0
-        && Nodes is { StoredMembers: null, ClusterWithoutThisNode: null }
+        && Nodes is { CurrentMembers: null, ClusterWithoutThisNode: null }
         && Volatile.Read(ref _ticks) >= Settings.BootstrapWaitTicks;
 
     /// <summary>Called when a peer connects. A node without a cluster queries the peer immediately.</summary>
@@ -51,7 +51,7 @@ internal sealed class Membership(
         MetaFile meta = directory.Meta;
         switch (message)
         {
-            case BootstrapQuery when Nodes.StoredMembers is { HasDynamicMembership: true } members:
+            case BootstrapQuery when Nodes.CurrentMembers is { HasDynamicMembership: true } members:
                 peers.Send(from.Node, new MemberListUpdate(members));
                 break;
             case BootstrapQuery when meta.IsFormed:
@@ -88,7 +88,7 @@ internal sealed class Membership(
                 SendRegistration(log.Replica.View.Leader);
             }
         }
-        else if (Nodes.StoredMembers is null)
+        else if (Nodes.CurrentMembers is null)
         {
             QueryEmptyPeers();
         }
@@ -213,7 +213,7 @@ internal sealed class Membership(
                 .Select(n => new FormedVoter(n.Node, n.Node == self.Id ? self.Directory : _emptyPeers[n.Node].Directory)),
         ];
         var offer = new ClusterOffered(new ClusterId(self.Settings.NewId()), voters);
-        if (!Nodes.TryBegin(KnownNodes.OfBootstrap(offer.Cluster, voters)))
+        if (!Nodes.TrySetBootstrapMembers(KnownNodes.OfBootstrap(offer.Cluster, voters)))
         {
             return;
         }
@@ -231,7 +231,7 @@ internal sealed class Membership(
     {
         NodeId[] configured = [.. Settings.Nodes.Select(n => n.Node).Order(ById)];
         bool matchesConfiguration = offer.FormedWith.Select(v => v.Node).Order(ById).SequenceEqual(configured);
-        if (Nodes is not { StoredMembers: null, ClusterWithoutThisNode: null })
+        if (Nodes is not { CurrentMembers: null, ClusterWithoutThisNode: null })
         {
             return;
         }
@@ -243,7 +243,7 @@ internal sealed class Membership(
             return;
         }
 
-        if (Nodes.TryBegin(KnownNodes.OfBootstrap(offer.Cluster, offer.FormedWith)))
+        if (Nodes.TrySetBootstrapMembers(KnownNodes.OfBootstrap(offer.Cluster, offer.FormedWith)))
         {
             LogJoined(await PersistMembership());
         }
@@ -275,7 +275,7 @@ internal sealed class Membership(
     /// </summary>
     private async Task<ClusterMembers> PersistMembership()
     {
-        ClusterMembers members = Nodes.StoredMembers!;
+        ClusterMembers members = Nodes.CurrentMembers!;
         try
         {
             _memberListSync.Store(members);

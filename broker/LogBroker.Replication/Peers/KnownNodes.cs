@@ -35,9 +35,9 @@ internal sealed class KnownNodes
     }
 
     /// <summary>The newest member list; null until the node belongs to a cluster or is about to join one.</summary>
-    public ClusterMembers? StoredMembers => _members;
+    public ClusterMembers? CurrentMembers => _members;
 
-    /// <summary>The member list of a running cluster that does not include this empty node, or null.</summary>
+    /// <summary>While this node belongs to no cluster: the member list of a running cluster that does not include it, or null.</summary>
     public ClusterMembers? ClusterWithoutThisNode => _clusterWithoutThisNode;
 
     /// <summary>The peers to stay connected to; a new object after each change.</summary>
@@ -60,7 +60,8 @@ internal sealed class KnownNodes
     {
         get
         {
-            // Read the request first: a handshake without a request must carry the recovered member list.
+            // Read the recovery request before the member list. A recovery sets the list and then clears the request, so a handshake
+            // without a request never carries the old list.
             Guid? request = _recovery.Request?.Id.ToId();
             return new HandshakeData(Configured(_self), _members is { } members ? members with { FencedAt = Epoch.None } : null)
             {
@@ -70,8 +71,8 @@ internal sealed class KnownNodes
     }
 
     /// <summary>The member list of a cluster whose membership has not changed since bootstrap.</summary>
-    public static ClusterMembers OfBootstrap(ClusterId cluster, IReadOnlyList<FormedVoter> formedWith) =>
-        new(cluster, formedWith, [.. formedWith.Select(v => new ClusterNode(v.Node, ""))], [], 0);
+    public static ClusterMembers OfBootstrap(ClusterId cluster, IReadOnlyList<FormedVoter> bootstrapVoters) =>
+        new(cluster, bootstrapVoters, [.. bootstrapVoters.Select(v => new ClusterNode(v.Node, ""))], [], 0);
 
     /// <summary>HOST:PORT at which a node is dialed, also this one; "" when that is not known.</summary>
     public string AddressOf(NodeId node) =>
@@ -144,8 +145,8 @@ internal sealed class KnownNodes
         }
     }
 
-    /// <summary>Called before this node bootstraps a cluster or joins as a bootstrap node. False if it has found one meanwhile.</summary>
-    public bool TryBegin(ClusterMembers members)
+    /// <summary>Called before this node takes part in a bootstrap. False if it has meanwhile learned of an existing cluster.</summary>
+    public bool TrySetBootstrapMembers(ClusterMembers members)
     {
         lock (_lock)
         {
@@ -216,7 +217,8 @@ internal sealed class KnownNodes
                 _watcher?.Invoke(_peers);
             }
 
-            // An added node must know the restore count, because it may have no backup when the cluster is restored.
+            // An added node must know how often the cluster was restored from backups, because it may have no backup of its own at
+            // the next restore.
             Set(offered.HasDynamicMembership ? offered with { Restores = offered.Restores ?? 0 } : offered);
         }
         else

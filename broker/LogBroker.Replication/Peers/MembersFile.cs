@@ -113,7 +113,7 @@ internal static class MembersFile
         json.WriteEndArray();
     }
 
-    private static ClusterMembers? Decode(ReadOnlyMemory<byte> text, IReadOnlyList<FormedVoter> formedWith)
+    private static ClusterMembers? Decode(ReadOnlyMemory<byte> text, IReadOnlyList<FormedVoter> bootstrapVoters)
     {
         static NodeId NodeOf(JsonElement entry) => new(entry.GetProperty("nodeId").GetInt32());
         static string TextOf(JsonElement entry, string field) => entry.GetProperty(field).GetString() ?? "";
@@ -124,7 +124,7 @@ internal static class MembersFile
             JsonElement root = document.RootElement;
             var members = new ClusterMembers(
                 new ClusterId(IdOf(root, "clusterId")),
-                formedWith,
+                bootstrapVoters,
                 [.. root.GetProperty("members").EnumerateArray().Select(m => new ClusterNode(NodeOf(m), TextOf(m, "address")))],
                 [
                     .. root.GetProperty("removed").EnumerateArray()

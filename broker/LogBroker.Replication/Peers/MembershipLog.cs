@@ -2,7 +2,7 @@ using Microsoft.Extensions.Logging;
 
 namespace LogBroker.Replication;
 
-/// <summary>Log messages about cluster membership; event ids 3090 to 3099, beside those of <see cref="ReplicationLog"/>.</summary>
+/// <summary>Log messages about cluster membership; event ids 3090 to 3099, after those of <see cref="ReplicationLog"/>.</summary>
 internal static partial class MembershipLog
 {
     [LoggerMessage(3090, LogLevel.Warning, "This node is waiting to join cluster {Cluster} and will not bootstrap a new one: {Why}")]

@@ -66,7 +66,7 @@ internal sealed class PeerRouter : IPeerReceiver
         _node = node;
         Nodes?.Watch(ApplyPeers);
         _transport.Start(self, cluster, this);
-        if (Nodes?.StoredMembers is { HasDynamicMembership: true })
+        if (Nodes?.CurrentMembers is { HasDynamicMembership: true })
         {
             Require(ClusterFeature.Membership);
         }

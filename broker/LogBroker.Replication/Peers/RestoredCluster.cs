@@ -52,7 +52,8 @@ internal static class RestoredCluster
         foreach ((byte[] key, _) in state.Scan(prefix))
         {
             StateKind? kind = StateKey.KindOf(key);
-            if (kind is StateKind.HighWatermark or StateKind.ProducerSnapshot or StateKind.GroupRecord or StateKind.GroupsUpTo)
+            if (kind is StateKind.HighWatermark or StateKind.ProducerSnapshot
+                or StateKind.CoordinatorRecord or StateKind.CoordinatorCheckpoint)
             {
                 batch.Delete(key);
             }

@@ -29,12 +29,12 @@ internal static class ReplicaIdentityStore
 
     /// <summary>Loads the identity of a replica whose partition was created with these voters.</summary>
     public static ReplicaIdentity Load(
-        IStateStore store, PartitionId partition, NodeId node, DirectoryId directory, IReadOnlyList<FormedVoter> formedWith)
+        IStateStore store, PartitionId partition, NodeId node, DirectoryId directory, IReadOnlyList<FormedVoter> bootstrapVoters)
     {
         byte[]? value = store.Get(StateKey.Of(partition, StateKind.ReplicaIdentity));
 
         // R27: an initial voter may vote from the start, with the data directory that it had then.
-        return Read(value) ?? new ReplicaIdentity(directory, value is null && formedWith.Contains(new FormedVoter(node, directory)));
+        return Read(value) ?? new ReplicaIdentity(directory, value is null && bootstrapVoters.Contains(new FormedVoter(node, directory)));
     }
 
     /// <summary>The stored identity, or null.</summary>

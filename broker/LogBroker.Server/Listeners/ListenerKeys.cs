@@ -6,12 +6,12 @@ internal static class ListenerKeys
     private const string Addresses = "NAME://HOST:PORT,…";
 
     public static readonly ConfigKey Grpc = new("Listeners:Grpc", ConfigType.Text, "",
-        "More gRPC listeners beside Listen:Grpc: NAME://HOST:PORT, separated by commas. Clients are sent to the listeners of the same "
-        + "name on the other nodes, so use the same names on every node.")
+        "More gRPC listeners in addition to Listen:Grpc: NAME://HOST:PORT, separated by commas. Clients are sent to the listeners of "
+        + "the same name on the other nodes, so use the same names on every node.")
     { AllowsEmpty = true, Max = 4096, ShortFlag = "--grpc-listeners", HelpName = Addresses };
 
     public static readonly ConfigKey Kafka = new("Listeners:Kafka", ConfigType.Text, "",
-        "More Kafka listeners beside Listen:Kafka, in the same form. Kafka calls this listeners.")
+        "More Kafka listeners in addition to Listen:Kafka, in the same form. Kafka calls this listeners.")
     { AllowsEmpty = true, Max = 4096, ShortFlag = "--kafka-listeners", HelpName = Addresses };
 
     public static readonly ConfigKey AdvertisedGrpc = new("Listeners:AdvertisedGrpc", ConfigType.Text, "",

@@ -187,10 +187,10 @@ internal sealed class GrpcPeerTransport : IPeerTransport
         ConfigureListener = settings.Tls is not { } tls
             ? null
             : new TlsPort(ListenerKind.Peer, tls.Certificates, settings.HandshakeTimeout, _log)
-        {
-            RequestsCertificate = true,
-            AllowsPlaintext = tls.Mode != PeerTlsMode.Require,
-        }.AddTo,
+            {
+                RequestsCertificate = true,
+                AllowsPlaintext = tls.Mode != PeerTlsMode.Require,
+            }.AddTo,
         ReceiveBytesMax = settings.RequestBytesMax,
         SendBytesMax = settings.ResponseBytesMax,
         CallsMax = LinksMax,

@@ -249,10 +249,10 @@ public sealed partial class DataDirectory : IDisposable
     }
 
     /// <summary>Makes the node a member of a cluster (R27); durable when it returns.</summary>
-    public void Join(ClusterId cluster, IReadOnlyList<FormedVoter> formedWith)
+    public void Join(ClusterId cluster, IReadOnlyList<FormedVoter> bootstrapVoters)
     {
         Invariant.Require(!Meta.IsFormed && !Meta.IsSingleNode && !IsNew);
-        ChangeMeta(meta => meta with { ClusterId = cluster, FormedWith = [.. formedWith] });
+        ChangeMeta(meta => meta with { ClusterId = cluster, FormedWith = [.. bootstrapVoters] });
     }
 
     /// <summary>Raises the format version to the one that supports changes of the voter set (R44).</summary>

@@ -109,10 +109,10 @@ public enum StateKind : byte
     ProducerSnapshot = (byte)'i',
 
     /// <summary>Live records of consumer groups, by group and key. Written by the coordinator, in one batch with its offset.</summary>
-    GroupRecord = (byte)'g',
+    CoordinatorRecord = (byte)'g',
 
     /// <summary>The offset that the live records of groups cover, and when that was written.</summary>
-    GroupsUpTo = (byte)'G',
+    CoordinatorCheckpoint = (byte)'G',
 
     /// <summary>The recovery from a lost majority that made the replica a voter (R47 in docs/internals/replication.md).</summary>
     Recovery = (byte)'f',

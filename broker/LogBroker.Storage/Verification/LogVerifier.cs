@@ -7,8 +7,8 @@ namespace LogBroker.Storage;
 /// the epoch marker that each segment repeats, the batches' leader epochs, and the entries of both indexes. Needs no state store.
 /// </summary>
 /// <remarks>
-/// Failure policy: a file that cannot be read is a finding like any other. Nothing is written. It may run beside a broker; a batch that is
-/// being appended may then show as a torn tail, which is a note. Thread-safe: no state.
+/// Failure policy: a file that cannot be read is a finding like any other. Nothing is written. A broker may be running; a batch that is
+/// being appended may then show as a torn tail, which is reported as a note, not as damage. Thread-safe: no state.
 /// </remarks>
 public static class LogVerifier
 {
@@ -46,10 +46,10 @@ public static class LogVerifier
         EpochRow? previousEnd = null; // the marker that the next file must begin with
         for (int i = 0; i < bases.Count; i++)
         {
-            if (previousEnd is { } inside && bases[i] < inside.Start && bases.Contains(inside.Start))
+            if (previousEnd is { } expected && bases[i] < expected.Start && bases.Contains(expected.Start))
             {
                 // This file was merged into the previous one by a compaction that crashed; the next start removes it.
-                yield return ReportMergedLeftover(disk, partition, bases[i], inside.Position);
+                yield return ReportMergedLeftover(disk, partition, bases[i], expected.Position);
                 continue;
             }
 

@@ -4,7 +4,8 @@ namespace LogBroker.Views;
 
 /// <summary>
 /// Tracks the keys that a leader has appended but its table view does not hold yet. These keys and the view together give each key's newest
-/// record at the log end, committed or not. Used only from the partition's loop; discarded when any of it may be truncated.
+/// record at the log end, committed or not. Used only from the partition's loop; discarded when a write fails or leadership is lost,
+/// because the tracked records may then be truncated.
 /// </summary>
 internal sealed class TailKeys(Offset from)
 {
@@ -23,7 +24,7 @@ internal sealed class TailKeys(Offset from)
 
     public bool IsFull => _bytes >= BytesMax;
 
-    /// <summary>Adds a batch with its base offset, and its append time unless that is -1.</summary>
+    /// <summary>Tracks the keys of an appended batch. If the append time is -1, each record keeps its own timestamp.</summary>
     public void Add(ReadOnlyMemory<byte> batch, Offset baseOffset, long appendTimeMs, bool isUndecided)
     {
         using var memory = new RecordMemory();

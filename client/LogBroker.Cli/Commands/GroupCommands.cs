@@ -4,10 +4,10 @@ using LogBroker.Protocol;
 
 namespace LogBroker.Cli;
 
-/// <summary>The <c>group</c> command, with <c>list</c>, <c>describe</c> and <c>export</c>.</summary>
+/// <summary>The <c>group</c> command, with <c>list</c>, <c>describe</c>, <c>reset</c>, <c>delete</c> and <c>export</c>.</summary>
 internal static class GroupCommands
 {
-    /// <summary>Creates the command group.</summary>
+    /// <summary>Creates the command with its subcommands.</summary>
     public static CliCommand Create() => new("group", "Inspect consumer groups, and reset their offsets.")
     {
         List(),

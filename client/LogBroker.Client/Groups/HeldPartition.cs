@@ -20,7 +20,7 @@ internal sealed class HeldPartition(PartitionKey key)
     /// <summary>True once the committed offset and the start position are known.</summary>
     public bool IsResolved { get; set; }
 
-    /// <summary>True once it may be read: its start position was resolved, or set by a seek.</summary>
+    /// <summary>True once a start position is set, by a lookup or a seek.</summary>
     public bool IsStarted { get; set; }
 
     /// <summary>The next offset to return; -1 until it is known.</summary>
@@ -32,7 +32,7 @@ internal sealed class HeldPartition(PartitionKey key)
     /// <summary>The leader epoch of the last processed record; -1 when it is not known.</summary>
     public int ProcessedEpoch { get; set; } = -1;
 
-    /// <summary>The records that a handler is still processing after later ones were requested; null without a handler.</summary>
+    /// <summary>The records that were read but not yet handled; null without a handler.</summary>
     public PartitionWork? Work { get; set; }
 
     /// <summary>The offset that may be committed: the processed one, but not past a record that a handler has not finished.</summary>
@@ -62,7 +62,7 @@ internal sealed class HeldPartition(PartitionKey key)
     /// <summary>True when another member may already own it, so that nothing can be committed for it.</summary>
     public bool IsLost { get; set; }
 
-    /// <summary>True when reading it failed. The next request resumes reading.</summary>
+    /// <summary>True when reading it failed. The next poll resumes at the same position.</summary>
     public bool IsStalled { get; set; }
 
     /// <summary>True when it may be read, once its position is known.</summary>

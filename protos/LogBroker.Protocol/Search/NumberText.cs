@@ -1,8 +1,8 @@
 namespace LogBroker.Protocol;
 
 /// <summary>
-/// A decimal number in ASCII, such as <c>-12.50</c> or <c>1e6</c>. It is compared digit by digit, so ids of any length stay apart, which
-/// as doubles they would not. Lives as long as its bytes.
+/// A decimal number in ASCII, such as <c>-12.50</c> or <c>1e6</c>. It is compared digit by digit, so long ids that would round to the
+/// same double still differ. It refers to the parsed bytes and does not copy them.
 /// </summary>
 public readonly ref struct NumberText
 {

@@ -114,7 +114,7 @@ public static class PeerFetchCodec
         private int _durableEpoch;
         private long _durableOffset;
         private long _highWatermark;
-        private long _seenRound;
+        private long _seenLeadershipCheck;
         private bool _isReadmitted;
         private bool _wantsItems;
         private long _logStart;
@@ -128,7 +128,7 @@ public static class PeerFetchCodec
             new LogPosition(new Epoch(_appendedEpoch), new Offset(_appendedOffset)),
             new LogPosition(new Epoch(_durableEpoch), new Offset(_durableOffset)),
             new Offset(_highWatermark),
-            _seenRound,
+            _seenLeadershipCheck,
             _isReadmitted,
             _wantsItems,
             new Offset(_logStart))
@@ -148,7 +148,7 @@ public static class PeerFetchCodec
             DurableEpochField << 3 => reader.TryReadInt32(out _durableEpoch),
             DurableOffsetField << 3 => reader.TryReadInt64(out _durableOffset),
             HighWatermarkField << 3 => reader.TryReadInt64(out _highWatermark),
-            SeenRoundField << 3 => reader.TryReadInt64(out _seenRound),
+            SeenRoundField << 3 => reader.TryReadInt64(out _seenLeadershipCheck),
             ReadmittedField << 3 => reader.TryReadBool(out _isReadmitted),
             WantsItemsField << 3 => reader.TryReadBool(out _wantsItems),
             LogStartField << 3 => reader.TryReadInt64(out _logStart),

@@ -193,7 +193,7 @@ internal sealed class SimLogModel(SimDisk disk, string directory, SimPartition p
         Require(
             isRow ? batch.LeaderEpoch > before.Epoch : batch.LeaderEpoch == before.Epoch,
             $"{(isRow ? "a row" : "a record")} of epoch {batch.LeaderEpoch} behind {before}",
-            "StampAgreesWithTable");
+            "BatchEpochMatchesMarker");
         if (partition.Compaction is not null && batch.IsCompacted)
         {
             TakeCompacted(batch);

@@ -163,7 +163,7 @@ internal sealed partial class SimReplica(SimCluster cluster, SimNode node, SimPa
         if (core.Violations > 0)
         {
             throw new SimViolation(
-                "DurableRowImpliesMatch",
+                "DurableMarkerImpliesMatch",
                 $"{partition.Name}: node {node.Id} met something that cannot be, as leader or follower of {core.Epoch}");
         }
 

@@ -80,14 +80,14 @@ public sealed class KnownNodesTests
         _ = four.OnHandshake(
             Peer(1), new HandshakeData("", RosterOf(20, [1, 2, 3], removed: [4]) with { Removed = [new(new NodeId(4), default)] }));
         _ = four.OnHandshake(Peer(2), new HandshakeData("", RosterOf(10, [1, 2, 3, 4])));
-        Assert.Null(four.StoredMembers);
+        Assert.Null(four.CurrentMembers);
 
         _ = four.OnHandshake(Peer(1), new HandshakeData("", RosterOf(30, [1, 2, 3, 4])));
         Assert.Equal("logged-4", four.Peers.OwnAddress);
 
         // It reads the log from the beginning, where it was no member yet.
         four.Applied(KnownNodes.OfBootstrap(Ours, Founders));
-        Assert.Equal(30, four.StoredMembers!.Version);
+        Assert.Equal(30, four.CurrentMembers!.Version);
     }
 
     [Fact]
@@ -95,7 +95,7 @@ public sealed class KnownNodesTests
     {
         KnownNodes one = Node(1, null, configured: [1, 2, 3]);
         _ = one.OnHandshake(Peer(2), new HandshakeData("", RosterOf(20, [2, 4, 5], removed: [1, 3])));
-        Assert.False(one.TryBegin(KnownNodes.OfBootstrap(new ClusterId(Guid.NewGuid()), Founders)));
+        Assert.False(one.TrySetBootstrapMembers(KnownNodes.OfBootstrap(new ClusterId(Guid.NewGuid()), Founders)));
     }
 
     [Fact]
@@ -106,8 +106,8 @@ public sealed class KnownNodesTests
         _ = four.OnHandshake(Peer(2), new HandshakeData("", RosterOf(30, [1, 2, 3, 4])));
 
         Assert.Contains("node 4 has data from before that", one.OnHandshake(Peer(4), four.Handshake), StringComparison.Ordinal);
-        one.Receive(four.StoredMembers!);
-        Assert.Equal(1, one.StoredMembers!.Version);
+        one.Receive(four.CurrentMembers!);
+        Assert.Equal(1, one.CurrentMembers!.Version);
 
         // To add it again is not enough.
         one.Applied(RosterOf(40, [1, 2, 3, 4]));
@@ -121,12 +121,12 @@ public sealed class KnownNodesTests
         var card = new HandshakeData("", KnownNodes.OfBootstrap(Ours, Founders) with { Restores = 2 });
         KnownNodes withoutRoster = Node(1, KnownNodes.OfBootstrap(Ours, Founders), configured: [1, 2, 3]);
         Assert.Null(withoutRoster.OnHandshake(Peer(2), card));
-        Assert.Equal(2, withoutRoster.StoredMembers!.Restores);
+        Assert.Equal(2, withoutRoster.CurrentMembers!.Restores);
 
         KnownNodes wiped = Node(1, null, configured: [1, 2, 3]);
         Assert.Null(wiped.OnHandshake(Peer(2), card));
-        Assert.True(wiped.TryBegin(KnownNodes.OfBootstrap(Ours, Founders)));
-        Assert.Equal(2, wiped.StoredMembers!.Restores);
+        Assert.True(wiped.TrySetBootstrapMembers(KnownNodes.OfBootstrap(Ours, Founders)));
+        Assert.Equal(2, wiped.CurrentMembers!.Restores);
     }
 
     [Theory]

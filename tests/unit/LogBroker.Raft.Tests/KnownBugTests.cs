@@ -16,7 +16,7 @@ public sealed class KnownBugTests
     public void RecordsOfEarlierEpochsAreNotCommittedByCounting()
     {
         Script.Passes("Figure8");
-        Script.Passes("S3_CountWithoutRow");
+        Script.Passes("S3_CountWithoutMarker");
     }
 
     [Fact]
@@ -42,7 +42,7 @@ public sealed class KnownBugTests
     [Fact]
     public void AFollowerThatIsCatchingUpIsNotCounted()
     {
-        Script.Passes("S4_CountWithoutDurableRow_WithARecord");
+        Script.Passes("S4_CountWithoutDurableMarker_WithARecord");
         Script.Passes("ACatchingUpFollowerIsNotCounted");
     }
 
@@ -56,7 +56,7 @@ public sealed class KnownBugTests
         core.OnLeaderClaim(B, new Epoch(6));
         Assert.Equal(new Epoch(7), core.Epoch);
         Assert.All(core.TakeReady().Messages, m => Assert.Equal(new Epoch(7), m.Message.Epoch));
-        Script.Passes("S10_TruncateKeepsEqualRows");
+        Script.Passes("S10_TruncateKeepsEqualMarkers");
     }
 
     [Fact]
@@ -116,7 +116,7 @@ public sealed class KnownBugTests
     public void AResetThatIsCutShortIsBegunAgain()
     {
         Script.Passes("AResetIsCutShort");
-        Script.Passes("S18_ResetWithoutRestatedRow");
+        Script.Passes("S18_ResetWithoutRepeatedMarker");
     }
 
     [Fact]
@@ -141,7 +141,7 @@ public sealed class KnownBugTests
     [Fact]
     public void TheTableIsCutWithTheLog()
     {
-        Script.Passes("S9_TruncateDropsEqualRows");
+        Script.Passes("S9_TruncateDropsEqualMarkers");
         Script.Passes("ElectionsBackToBack");
     }
 

@@ -13,13 +13,13 @@ public sealed class RegressionScriptTests
     public void S2_CountAppended() => Script.Passes(nameof(S2_CountAppended));
 
     [Fact]
-    public void S3_CountWithoutRow() => Script.Passes(nameof(S3_CountWithoutRow));
+    public void S3_CountWithoutMarker() => Script.Passes(nameof(S3_CountWithoutMarker));
 
     [Fact]
-    public void S4_CountWithoutDurableRow() => Script.Passes(nameof(S4_CountWithoutDurableRow));
+    public void S4_CountWithoutDurableMarker() => Script.Passes(nameof(S4_CountWithoutDurableMarker));
 
     [Fact]
-    public void S4_CountWithoutDurableRow_WithARecord() => Script.Passes(nameof(S4_CountWithoutDurableRow_WithARecord));
+    public void S4_CountWithoutDurableMarker_WithARecord() => Script.Passes(nameof(S4_CountWithoutDurableMarker_WithARecord));
 
     [Fact]
     public void S5_VoteIgnoresEmptyEpoch() => Script.Passes(nameof(S5_VoteIgnoresEmptyEpoch));
@@ -34,10 +34,10 @@ public sealed class RegressionScriptTests
     public void S8_ReleadSameEpoch() => Script.Passes(nameof(S8_ReleadSameEpoch));
 
     [Fact]
-    public void S9_TruncateDropsEqualRows() => Script.Passes(nameof(S9_TruncateDropsEqualRows));
+    public void S9_TruncateDropsEqualMarkers() => Script.Passes(nameof(S9_TruncateDropsEqualMarkers));
 
     [Fact]
-    public void S10_TruncateKeepsEqualRows() => Script.Passes(nameof(S10_TruncateKeepsEqualRows));
+    public void S10_TruncateKeepsEqualMarkers() => Script.Passes(nameof(S10_TruncateKeepsEqualMarkers));
 
     [Fact]
     public void S11_ResurrectTruncatedSuffix() => Script.Passes(nameof(S11_ResurrectTruncatedSuffix));
@@ -58,16 +58,16 @@ public sealed class RegressionScriptTests
     public void S16_StaleEpochFetch() => Script.Passes(nameof(S16_StaleEpochFetch));
 
     [Fact]
-    public void S17_ResetKeepsOldRows() => Script.Passes(nameof(S17_ResetKeepsOldRows));
+    public void S17_ResetKeepsOldMarkers() => Script.Passes(nameof(S17_ResetKeepsOldMarkers));
 
     [Fact]
-    public void S18_ResetWithoutRestatedRow() => Script.Passes(nameof(S18_ResetWithoutRestatedRow));
+    public void S18_ResetWithoutRepeatedMarker() => Script.Passes(nameof(S18_ResetWithoutRepeatedMarker));
 
     [Fact]
-    public void S19_RestatesRowAtBase() => Script.Passes(nameof(S19_RestatesRowAtBase));
+    public void S19_RepeatsMarkerAtBase() => Script.Passes(nameof(S19_RepeatsMarkerAtBase));
 
     [Fact]
-    public void S20_CachedRowsTrusted() => Script.Passes(nameof(S20_CachedRowsTrusted));
+    public void S20_CachedMarkersTrusted() => Script.Passes(nameof(S20_CachedMarkersTrusted));
 
     [Fact]
     public void S21_DurableAssumedAfterRestart() => Script.Passes(nameof(S21_DurableAssumedAfterRestart));
@@ -124,7 +124,7 @@ public sealed class RegressionScriptTests
     public void S36_StrangerRefused() => Script.Passes(nameof(S36_StrangerRefused));
 
     [Fact]
-    public void S37_RowToLearnerAtOnce() => Script.Passes(nameof(S37_RowToLearnerAtOnce));
+    public void S37_MarkerToLearnerAtOnce() => Script.Passes(nameof(S37_MarkerToLearnerAtOnce));
 
     [Fact]
     public void S38_LeaderRemovesItself() => Script.Passes(nameof(S38_LeaderRemovesItself));
@@ -136,10 +136,10 @@ public sealed class RegressionScriptTests
     public void S40_AdmittedWithoutLog() => Script.Passes(nameof(S40_AdmittedWithoutLog));
 
     [Fact]
-    public void S41_AdmittedWithoutRound() => Script.Passes(nameof(S41_AdmittedWithoutRound));
+    public void S41_AdmittedWithoutLeadershipCheck() => Script.Passes(nameof(S41_AdmittedWithoutLeadershipCheck));
 
     [Fact]
-    public void S42_RestatedRowWithoutVoters() => Script.Passes(nameof(S42_RestatedRowWithoutVoters));
+    public void S42_RepeatedMarkerWithoutVoters() => Script.Passes(nameof(S42_RepeatedMarkerWithoutVoters));
 
     [Fact]
     public void S43_VotersFromMetadata() => Script.Passes(nameof(S43_VotersFromMetadata));
@@ -151,11 +151,11 @@ public sealed class RegressionScriptTests
     public void S45_CancelDeletesAtOnce() => Script.Passes(nameof(S45_CancelDeletesAtOnce));
 
     [Fact]
-    public void S46_OldOutcomeDeletes() => Script.Passes(nameof(S46_OldOutcomeDeletes));
+    public void S46_OldAssignmentDeletes() => Script.Passes(nameof(S46_OldAssignmentDeletes));
 
     [Fact]
-    public void S47_TakeBackLater() => Script.Passes(nameof(S47_TakeBackLater));
+    public void S47_RollBackLater() => Script.Passes(nameof(S47_RollBackLater));
 
     [Fact]
-    public void S47_TakeBackAfterAGap() => Script.Passes(nameof(S47_TakeBackAfterAGap));
+    public void S47_RollBackAfterAGap() => Script.Passes(nameof(S47_RollBackAfterAGap));
 }

@@ -41,9 +41,9 @@ internal sealed class KafkaServer : IAsyncDisposable
         bool hasTls = options.Listener.Security.UsesTls;
         var transport =
             new SocketListeners(DescriptorBudget.ForClients, hasTls ? SocketListeners.LargeBlocks() : null, options.Time, loggers)
-        {
-            DefersPipes = !hasTls,
-        };
+            {
+                DefersPipes = !hasTls,
+            };
         _kestrel = new KestrelServer(Options.Create(kestrel), transport, loggers);
     }
 

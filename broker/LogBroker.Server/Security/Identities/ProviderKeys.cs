@@ -4,13 +4,13 @@ using Microsoft.IdentityModel.Tokens;
 namespace LogBroker.Server;
 
 /// <summary>
-/// Caches the signing keys of an OpenID Connect provider, and keeps them after a failed refresh. The library's own cache refreshes in the
-/// background and would reject the first token of a new key, which Kafka clients treat as fatal. Thread-safe.
+/// Caches the signing keys of an OpenID Connect provider, and keeps them after a failed refresh. Microsoft.IdentityModel's cache
+/// refreshes in the background and would reject the first token signed with a new key, which Kafka clients treat as fatal. Thread-safe.
 /// </summary>
 internal sealed class ProviderKeys : IDisposable
 {
-    private static readonly TimeSpan Period = TimeSpan.FromMinutes(5);
-    private static readonly TimeSpan Pause = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan RefreshInterval = TimeSpan.FromMinutes(5);
+    private static readonly TimeSpan RefreshCooldown = TimeSpan.FromSeconds(1);
 
     private readonly Lock _lock = new();
     private readonly ProviderKeySource _source;
@@ -25,7 +25,7 @@ internal sealed class ProviderKeys : IDisposable
     public ProviderKeys(TokenOptions options, TimeProvider time, ILogger log)
     {
         (_source, _time, _log) = (new ProviderKeySource(options), time, log);
-        _timer = time.CreateTimer(_ => RefreshAsync(), null, TimeSpan.Zero, Period);
+        _timer = time.CreateTimer(_ => RefreshAsync(), null, TimeSpan.Zero, RefreshInterval);
     }
 
     public SecurityKey[] Current => _keys;
@@ -51,7 +51,7 @@ internal sealed class ProviderKeys : IDisposable
     private async Task CoolDownAsync(Task after)
     {
         await after;
-        await Task.Delay(Pause, _time);
+        await Task.Delay(RefreshCooldown, _time);
     }
 
     private async Task<bool> FetchAsync(Task after)

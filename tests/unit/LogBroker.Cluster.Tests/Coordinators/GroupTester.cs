@@ -103,7 +103,10 @@ internal sealed class TestMember(IGroups groups, string group, string id, int se
         _membership = groups.Join(
             new OpenMemberStreamRequest(group, id, epoch)
             {
-                Topics = topics, Held = held, SessionTimeoutMs = sessionTimeoutMs, ClientId = id,
+                Topics = topics,
+                Held = held,
+                SessionTimeoutMs = sessionTimeoutMs,
+                ClientId = id,
             },
             Ear);
         return this;

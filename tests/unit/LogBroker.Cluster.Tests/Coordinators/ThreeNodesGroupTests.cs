@@ -112,7 +112,7 @@ public sealed class ThreeNodesGroupTests
         await using ThreeNodes cluster = await Start(time);
         int away = (await cluster.WaitForLeader(Place) + 1) % 3;
         PartitionId id = cluster.Brokers[away]!.Hosted.Find(OffsetsTopic.Name)!.Partitions[Place.Partition].Replica!.Id;
-        long AsOfMs() => cluster.StateOf(away).Get(StateKey.Of(id, StateKind.GroupsUpTo)) is { } mark
+        long AsOfMs() => cluster.StateOf(away).Get(StateKey.Of(id, StateKind.CoordinatorCheckpoint)) is { } mark
             ? BinaryPrimitives.ReadInt64BigEndian(mark.AsSpan(8))
             : 0;
         await CommitSomewhere(cluster, 1);

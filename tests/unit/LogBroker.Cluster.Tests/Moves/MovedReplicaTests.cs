@@ -53,7 +53,7 @@ public sealed class MovedReplicaTests
     }
 
     [Fact]
-    public void S46_AnOldOutcomeLeavesTheReplicaOfALaterWishOpen()
+    public void S46_AnOldAssignmentLeavesTheReplicaOfALaterWishOpen()
     {
         using ScriptedHost host = Prepared();
         Move(host, to: 2);

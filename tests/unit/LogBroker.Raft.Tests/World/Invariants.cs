@@ -92,10 +92,10 @@ internal sealed class Invariants(World world)
     {
         RaftCore core = replica.Core;
         ModelLog log = replica.Log;
-        Require(core.AppendedPosition == log.Position, "StampAgreesWithTable", $"{replica.Name}: {core.AppendedPosition} and {log}");
-        Require(core.Epochs.Markers.SequenceEqual(log.Rows), "StampAgreesWithTable", $"{replica.Name}: rows and {log}");
+        Require(core.AppendedPosition == log.Position, "BatchEpochMatchesMarker", $"{replica.Name}: {core.AppendedPosition} and {log}");
+        Require(core.Epochs.Markers.SequenceEqual(log.Rows), "BatchEpochMatchesMarker", $"{replica.Name}: rows and {log}");
         Require(core.Durable <= log.DurablePosition, "DurableIsPrefix", $"{replica.Name}: {core.Durable} and {log}");
-        Require(core.Violations == 0, "DurableRowImpliesMatch", $"{replica.Name}");
+        Require(core.Violations == 0, "DurableMarkerImpliesMatch", $"{replica.Name}");
         Offset before = _highWatermarks.GetValueOrDefault(core);
         Require(core.HighWatermark >= before, "HighWatermarkMonotonic", $"{replica.Name}: {before} to {core.HighWatermark}");
         _highWatermarks[core] = core.HighWatermark;
@@ -200,7 +200,7 @@ internal sealed class Invariants(World world)
         foreach (EpochRow row in _committedRows.Values)
         {
             var item = Item.Of(row);
-            Require(IsOnMajority(item, v => row.Epoch <= v.Log.FilesBegin.Epoch), "CommittedRowIsDurable", $"{item} by {lists}");
+            Require(IsOnMajority(item, v => row.Epoch <= v.Log.FilesBegin.Epoch), "CommittedMarkerIsDurable", $"{item} by {lists}");
         }
 
         bool IsOnMajority(Item item, Func<Replica, bool> isTrimmed)
