@@ -145,7 +145,7 @@ public sealed partial class RaftCore
     }
 
     /// <summary>A <see cref="RaftReady.StoreVotingRights"/> is durable: from now on this replica votes and counts (R24).</summary>
-    public void ReadmissionStored()
+    public void VotingRightsStored()
     {
         HasVotingRights = true;
         _isStoringReadmission = false;

@@ -29,7 +29,7 @@ public readonly record struct RaftReady
 
     /// <summary>
     /// The leadership was lost. Drop any marker that is still to be appended, and fail every waiting producer with
-    /// <see cref="ErrorCode.OutcomeUnknown"/> (R18). A leader that campaigns for its next epoch loses it only if it does not win (R33).
+    /// <see cref="ErrorCode.OutcomeUnknown"/> (R18). A leader that campaigns to change the voter sets (R33) sets this only if it loses.
     /// </summary>
     public bool LeadershipLost { get; init; }
 
@@ -59,12 +59,12 @@ public readonly record struct RaftReady
 
     /// <summary>
     /// Only for topics with memory durability: in a power failure a majority lost records that this replica knows to be committed, and the
-    /// leader continues without them. Close this replica and reopen it without its high watermark. If that does not help, open it empty and
-    /// with a new directory id (R23). Until then it accepts and requests nothing.
+    /// leader continues without them. Close this replica and reopen it without its high watermark. If this is requested again, reopen it
+    /// empty, with a new directory id (R23). Until it is reopened, it accepts and requests nothing.
     /// </summary>
     public bool AbandonLog { get; init; }
 
-    /// <summary>Store, synced, that this replica has voting rights, then report <see cref="RaftCore.ReadmissionStored"/> (R24).</summary>
+    /// <summary>Store, synced, that this replica has voting rights, then report <see cref="RaftCore.VotingRightsStored"/> (R24).</summary>
     public bool StoreVotingRights { get; init; }
 
     /// <summary>Role, leader or epoch changed: publish the new leader state.</summary>

@@ -79,7 +79,8 @@ public sealed class OfflineRecovery(IDisk disk, string path)
             return meta.Error;
         }
 
-        // An older program would start in spite of the request, and a later upgrade would carry it out in a healthy cluster.
+        // Raise the format version so that older brokers refuse the directory. Otherwise they would ignore the request and start, and a
+        // later upgrade would run the recovery in a healthy cluster.
         (meta.Value with { FormatVersion = Math.Max(meta.Value.FormatVersion, MetaFile.RecoveryFormatVersion) }).Write(disk, path);
         var files = new RecoveryFiles(disk, path);
         RecoveryRequest? before = files.ReadRequest();
@@ -104,6 +105,7 @@ public sealed class OfflineRecovery(IDisk disk, string path)
 
     private static PartitionPreview PreviewOf(PartitionInfo partition, LogTail? tail, NodeId[] survivors)
     {
+        // Use the log's voters unless the metadata has a later reassignment.
         VoterLists sets = tail?.VoterSets is { } own && own.Change >= partition.ReassignmentId ? own : VoterLists.Of(partition.Nodes);
         RecoveryOutlook outlook = RecoveryPlanner.AreMajority(survivors, sets.Voters, sets.Next) ? RecoveryOutlook.Complete
             : tail is not null || survivors.Any(partition.Includes) ? RecoveryOutlook.TailAtRisk

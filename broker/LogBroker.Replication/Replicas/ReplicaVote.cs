@@ -26,7 +26,7 @@ internal sealed class ReplicaVote(ReplicaContext replica, ReplicaProducers produ
         }
 
         replica.WriteState(batch, sync: true);
-        replica.Core.ReadmissionStored();
+        replica.Core.VotingRightsStored();
         ReplicationLog.Readmitted(replica.Self.Log, replica.Name.ToString());
     }
 

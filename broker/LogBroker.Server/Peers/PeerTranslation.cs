@@ -10,7 +10,8 @@ namespace LogBroker.Server;
 /// <summary>
 /// Converts the peer messages that are not on the hot path to and from protobuf, and validates what it reads. The wire names are released
 /// and differ from the broker's: "Asked" is a request, "Told" and "Answered" a response, "Forming" is cluster bootstrap, "Roster" the
-/// member list, and "Door" a forwarded Kafka request. For compatibility with older nodes, <c>LedAsked</c> carries three kinds of request.
+/// member list, and "Door" a forwarded Kafka request. For compatibility with older nodes, <c>LedAsked</c> carries three requests:
+/// which partitions the receiver leads (no fields), end offsets for consumer lag (<c>Places</c>), and a forwarded Kafka request.
 /// See protos/logbroker/peer/v1/peer.proto. Pure.
 /// </summary>
 internal static class PeerTranslation

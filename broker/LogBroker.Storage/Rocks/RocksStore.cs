@@ -2,7 +2,7 @@ using RocksDbSharp;
 
 namespace LogBroker.Storage;
 
-/// <summary>RocksDB with disk exceptions, for <see cref="RocksStateStore"/> and <see cref="RocksTableStore"/>. Thread-safe.</summary>
+/// <summary>Wraps RocksDB, and translates its errors to <see cref="DiskException"/>. Thread-safe.</summary>
 internal sealed class RocksStore : IDisposable
 {
     /// <summary>A file that records detected damage, so that the next open reports it instead of failing on it again later.</summary>

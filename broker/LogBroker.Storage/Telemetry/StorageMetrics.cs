@@ -33,7 +33,8 @@ public sealed class StorageMetrics : IDisposable
             "logbroker_cleaner_written_bytes_total", "By", "Bytes of segments that compactions put in place.");
         CompactionRecordsRemoved = _meter.CreateCounter<long>(
             "logbroker_cleaner_records_removed_total", null, "Superseded records and expired tombstones removed.");
-        DiskFullRefusals = _meter.CreateCounter<long>("logbroker_disk_full_refusals_total", null, "Appends refused because the disk is full.");
+        DiskFullRefusals = _meter.CreateCounter<long>(
+            "logbroker_disk_full_refusals_total", null, "Appends refused because the disk is full.");
         Mappings = _meter.CreateUpDownCounter<long>("logbroker_segment_mappings", null, "Memory mappings of segments.");
         MappedBytes = _meter.CreateUpDownCounter<long>("logbroker_segment_mapped_bytes", "By", "Address space that these mappings take.");
         MappedReadBytes = _meter.CreateCounter<long>("logbroker_read_mapped_bytes_total", "By", "Bytes served from mappings.");

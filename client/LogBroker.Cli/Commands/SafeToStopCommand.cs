@@ -5,7 +5,7 @@ using LogBroker.Protocol;
 
 namespace LogBroker.Cli;
 
-/// <summary><c>cluster safe-to-stop</c>: checks with <see cref="StopRisk"/> that each partition keeps a majority without a node.</summary>
+/// <summary><c>cluster safe-to-stop</c>: checks with <see cref="StopRisk"/> that each partition has a majority if a node stops.</summary>
 internal static class SafeToStopCommand
 {
     private const int ShownMax = 10;
@@ -17,7 +17,7 @@ internal static class SafeToStopCommand
     {
         Argument<string> node = NodeIdArguments.Argument();
         Option<bool> wait = Options.Switch("--wait", null, "Wait until it is safe, at most --timeout (default 60s).");
-        return new CliCommand("safe-to-stop", "Check that every partition keeps its majority without a node.")
+        return new CliCommand("safe-to-stop", "Check that every partition keeps its majority if a node stops.")
         {
             Arguments = { node },
             Options = { wait },
@@ -27,7 +27,7 @@ internal static class SafeToStopCommand
                 ("cluster safe-to-stop 2 --wait --timeout 30m", "before each stop of a rolling restart"),
             ],
             Details = "Exit codes: 0 safe; 10 not safe; 7 --wait timed out; 6 no node responds.\n"
-                + "Partitions with one or two replicas need every one, so they only cause a warning.\n"
+                + "A partition with one or two replicas can never spare one, so it only causes a warning.\n"
                 + "The check reserves nothing: stop one node at a time.",
             Run = (context, ct) =>
                 RunAsync(context, NodeIdArguments.Parse(context.Arguments.GetRequiredValue(node)), context.Arguments.GetValue(wait), ct),
@@ -60,7 +60,7 @@ internal static class SafeToStopCommand
             throw new CliException(ExitCode.NotFound, $"there is no node {node}", "list the nodes with: logbroker cluster nodes");
         }
 
-        // A node that is partitioned away, or has just started, has no reliable view of the others.
+        // If no controller is known, the responding nodes may be isolated or just started, so their view of the others is unreliable.
         if (view.ControllerNodeId == 0 && view.Nodes.Any(known => known.NodeId == node && known.Status is null))
         {
             throw new CliException(
@@ -72,6 +72,7 @@ internal static class SafeToStopCommand
 
         // A node that does not respond to this client counts as down once one peer cannot reach it: other peers may notice later.
         HashSet<int> running = [.. view.Nodes
+            // An "unreachable" node does not respond to this client, but its peers can still reach it.
             .Where(n => n.Status is not null || n is { Presence: NodePresence.Unreachable, UnreachableFrom.Count: 0 })
                 .Select(n => n.NodeId)];
         var risks =

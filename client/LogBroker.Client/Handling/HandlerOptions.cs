@@ -120,7 +120,8 @@ public sealed record HandlerOptions
 
         if (ExactlyOnce && consumer.Read.Isolation != ReadIsolation.Committed)
         {
-            throw new ArgumentException($"Read.Isolation is {consumer.Read.Isolation}, but ExactlyOnce needs Committed; change one of them");
+            throw new ArgumentException(
+                $"Read.Isolation is {consumer.Read.Isolation}, but ExactlyOnce needs Committed; change one of them");
         }
 
         if (OnFailure == FailurePolicy.DeadLetter)

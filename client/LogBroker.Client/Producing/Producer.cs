@@ -111,7 +111,8 @@ public sealed class Producer : IProducer, IAsyncDisposable
     private ValueTask<ProduceReceipt> Produce(string topic, in ProducerRecord record, CancellationToken cancel) =>
         Results is { } results ? results.AddAsync(_core, topic, record, cancel) : _core.ProduceAsync(topic, record, cancel);
 
-    private ValueTask Enqueue(string topic, in ProducerRecord record, DeliveryCallback? callback, object? state, CancellationToken cancel) =>
+    private ValueTask Enqueue(
+        string topic, in ProducerRecord record, DeliveryCallback? callback, object? state, CancellationToken cancel) =>
         Results is { } results
             ? results.EnqueueAsync(_core, topic, record, callback, state, cancel)
             : _core.EnqueueAsync(topic, record, callback, state, cancel);

@@ -1,8 +1,8 @@
 namespace LogBroker.Client;
 
 /// <summary>
-/// Finds the keys of one table: first where its own partitioner puts them, then where the other stock partitioners do, unless the
-/// application chose the partitioner explicitly. Thread-safe.
+/// Looks up keys in one table. It tries the partition that the table's partitioner chooses, then those that other Kafka clients' default
+/// partitioners would choose. It skips these fallbacks if the application set a partitioner. Thread-safe.
 /// </summary>
 internal sealed class KeyFinder(TableCalls calls, string topic, IPartitioner partitioner, bool isExplicit)
 {
@@ -41,7 +41,7 @@ internal sealed class KeyFinder(TableCalls calls, string topic, IPartitioner par
     }
 
     /// <summary>
-    /// The partitions in which a key would still be found after a tombstone in the partition that the table writes it to.
+    /// The fallback partitions that hold the key. Deleting the key only from its usual partition would leave it visible in these.
     /// </summary>
     public async Task<IEnumerable<int>> OtherPartitionsWithAsync(byte[] key, CancellationToken cancellation)
     {

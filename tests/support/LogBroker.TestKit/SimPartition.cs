@@ -226,7 +226,7 @@ internal sealed partial class SimPartition(
         if (!batch.IsEmpty || !_lost.Append(_line).Any(line => line.IsAborted(from, next)))
         {
             _ = Compaction is null
-                ? throw new SimViolation("IndexIsFold", $"{name}: node {node} left out {from} to {next}, which are not all aborted")
+                ? throw new SimViolation("OnlyAbortsAreHidden", $"{name}: node {node} left out {from} to {next}, which are not all aborted")
                 : Compacted(batch, $"node {node} handed it out");
         }
     }
@@ -255,7 +255,7 @@ internal sealed partial class SimPartition(
         }
         else if (!commits)
         {
-            throw new SimViolation("IndexIsFold", $"{name}: node {node} handed out the aborted batch at {baseOffset}");
+            throw new SimViolation("OnlyAbortsAreHidden", $"{name}: node {node} handed out the aborted batch at {baseOffset}");
         }
     }
 

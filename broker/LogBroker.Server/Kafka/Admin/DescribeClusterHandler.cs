@@ -38,7 +38,7 @@ internal sealed class DescribeClusterHandler(KafkaCluster cluster)
                 Port = n.Port,
                 Rack = n.Rack,
             }),
-            ClusterAuthorizedOperations = call.Operations(request.IncludeClusterAuthorizedOperations, AccessResource.Cluster),
+            ClusterAuthorizedOperations = call.AuthorizedOperations(request.IncludeClusterAuthorizedOperations, AccessResource.Cluster),
         };
     }
 }

@@ -34,7 +34,7 @@ internal sealed class DescribeTopicPartitionsHandler(KafkaCluster cluster)
             int first = name == request.Cursor?.TopicName ? Math.Max(0, request.Cursor.PartitionIndex) : 0;
             DescribeTopicPartitionsResponse.DescribeTopicPartitionsResponseTopic topic =
                 Describe(name, first, limit, nodes, out int nextPartition);
-            topic.TopicAuthorizedOperations = call.Operations(isRequested: true, AccessResource.Topic, name);
+            topic.TopicAuthorizedOperations = call.AuthorizedOperations(isRequested: true, AccessResource.Topic, name);
             topics.Add(topic);
             limit -= topic.Partitions.Length;
             if (nextPartition >= 0)

@@ -14,17 +14,17 @@ internal sealed class MetadataHandler(KafkaCluster cluster, TopicAutoCreation? c
     /// <inheritdoc/>
     protected override ValueTask<MetadataResponse?> RespondAsync(MetadataRequest request, KafkaCall call)
     {
-        bool isReady = cluster.Broker.Health.Outdated is null;
+        bool isCurrent = cluster.Broker.Health.Outdated is null;
         KafkaNode[] nodes = cluster.Nodes;
-        MetadataResponse.MetadataResponseTopic[] topics = TopicsOf(request, call, nodes, isReady);
+        MetadataResponse.MetadataResponseTopic[] topics = TopicsOf(request, call, nodes, isCurrent);
 
         // An isolated node lists all nodes, and disconnects the clients that it cannot serve. Other clients may stay, because the rest of
         // the cluster may be down.
-        call.Client.ShouldTryAnotherNode |= !isReady
+        call.Client.ShouldTryAnotherNode |= !isCurrent
             && topics.Any(t => t.ErrorCode == (short)KafkaError.LeaderNotAvailable || t.Partitions.Any(p => p.LeaderId < 0));
         return ValueTask.FromResult<MetadataResponse?>(new MetadataResponse
         {
-            Brokers = Array.ConvertAll(isReady ? nodes : cluster.AllNodes, n => new MetadataResponse.MetadataResponseBroker
+            Brokers = Array.ConvertAll(isCurrent ? nodes : cluster.AllNodes, n => new MetadataResponse.MetadataResponseBroker
             {
                 NodeId = n.Id,
                 Host = n.Host,
@@ -34,11 +34,11 @@ internal sealed class MetadataHandler(KafkaCluster cluster, TopicAutoCreation? c
             ClusterId = cluster.Broker.ClusterId.ToString(),
             ControllerId = cluster.ControllerOf(nodes),
             Topics = topics,
-            ClusterAuthorizedOperations = call.Operations(request.IncludeClusterAuthorizedOperations, AccessResource.Cluster),
+            ClusterAuthorizedOperations = call.AuthorizedOperations(request.IncludeClusterAuthorizedOperations, AccessResource.Cluster),
         });
     }
 
-    private MetadataResponse.MetadataResponseTopic[] TopicsOf(MetadataRequest request, KafkaCall call, KafkaNode[] nodes, bool isReady)
+    private MetadataResponse.MetadataResponseTopic[] TopicsOf(MetadataRequest request, KafkaCall call, KafkaNode[] nodes, bool isCurrent)
     {
         short version = call.Version;
         bool withOperations = request.IncludeTopicAuthorizedOperations;
@@ -58,10 +58,10 @@ internal sealed class MetadataHandler(KafkaCluster cluster, TopicAutoCreation? c
             }
 
             MetadataResponse.MetadataResponseTopic topic = requested.TopicId != Guid.Empty || requested.Name is null
-                ? ById(requested.TopicId, call.Caller, nodes, isReady)
-                : ByName(requested.Name, call.Caller, nodes, isReady, request.AllowAutoTopicCreation);
+                ? ById(requested.TopicId, call.Caller, nodes, isCurrent)
+                : ByName(requested.Name, call.Caller, nodes, isCurrent, request.AllowAutoTopicCreation);
             topic.Name ??= version < NullableNameVersion ? "" : null;
-            topic.TopicAuthorizedOperations = call.Operations(withOperations, AccessResource.Topic, topic.Name ?? "");
+            topic.TopicAuthorizedOperations = call.AuthorizedOperations(withOperations, AccessResource.Topic, topic.Name ?? "");
             topics.Add(topic);
         }
 
@@ -77,7 +77,7 @@ internal sealed class MetadataHandler(KafkaCluster cluster, TopicAutoCreation? c
             if (cluster.Locate(topic.Name) is { } locations)
             {
                 MetadataResponse.MetadataResponseTopic entry = ToWire(locations, nodes);
-                entry.TopicAuthorizedOperations = call.Operations(withOperations, AccessResource.Topic, topic.Name);
+                entry.TopicAuthorizedOperations = call.AuthorizedOperations(withOperations, AccessResource.Topic, topic.Name);
                 topics.Add(entry);
             }
         }
@@ -85,7 +85,7 @@ internal sealed class MetadataHandler(KafkaCluster cluster, TopicAutoCreation? c
         return [.. topics];
     }
 
-    private MetadataResponse.MetadataResponseTopic ByName(string name, Caller caller, KafkaNode[] nodes, bool isReady, bool mayCreate)
+    private MetadataResponse.MetadataResponseTopic ByName(string name, Caller caller, KafkaNode[] nodes, bool isCurrent, bool mayCreate)
     {
         if (Permissions.CheckTopic(caller, name) is not null)
         {
@@ -98,7 +98,7 @@ internal sealed class MetadataHandler(KafkaCluster cluster, TopicAutoCreation? c
         }
 
         KafkaError error = TopicName.Check(name) is not null ? KafkaError.InvalidTopicException
-            : isReady ? KafkaError.UnknownTopicOrPartition : KafkaError.LeaderNotAvailable;
+            : isCurrent ? KafkaError.UnknownTopicOrPartition : KafkaError.LeaderNotAvailable;
         if (error == KafkaError.UnknownTopicOrPartition && mayCreate && creation is not null)
         {
             if (KafkaPermissions.Of(KafkaApi.CreateTopics).CheckTopic(caller, name) is not null)
@@ -106,7 +106,7 @@ internal sealed class MetadataHandler(KafkaCluster cluster, TopicAutoCreation? c
                 return Denied(name, Guid.Empty);
             }
 
-            // Every client retries after this error. kafkajs gives up on Kafka 4's "unknown topic".
+            // Every client retries after LEADER_NOT_AVAILABLE. Kafka 4 returns UNKNOWN_TOPIC_OR_PARTITION, which kafkajs does not retry.
             creation.Begin(name, caller);
             error = KafkaError.LeaderNotAvailable;
         }
@@ -120,12 +120,12 @@ internal sealed class MetadataHandler(KafkaCluster cluster, TopicAutoCreation? c
         };
     }
 
-    private MetadataResponse.MetadataResponseTopic ById(Guid id, Caller caller, KafkaNode[] nodes, bool isReady) =>
+    private MetadataResponse.MetadataResponseTopic ById(Guid id, Caller caller, KafkaNode[] nodes, bool isCurrent) =>
         cluster.Broker.Topics.Find(new TopicId(id)) is { } topic && cluster.Locate(topic.Name) is { } locations
             ? Permissions.CheckTopic(caller, topic.Name) is null ? ToWire(locations, nodes) : Denied(null, id)
             : new MetadataResponse.MetadataResponseTopic
             {
-                ErrorCode = (short)(isReady ? KafkaError.UnknownTopicId : KafkaError.LeaderNotAvailable),
+                ErrorCode = (short)(isCurrent ? KafkaError.UnknownTopicId : KafkaError.LeaderNotAvailable),
                 TopicId = id,
                 Partitions = [],
             };

@@ -20,7 +20,7 @@ internal sealed class ConsumerGroupDescribeHandler(IBroker broker)
         for (int i = 0; i < groups.Length; i++)
         {
             groups[i] = await DescribeAsync(request.GroupIds[i], call);
-            groups[i].AuthorizedOperations = call.Operations(
+            groups[i].AuthorizedOperations = call.AuthorizedOperations(
                 request.IncludeAuthorizedOperations && groups[i].ErrorCode == 0, AccessResource.Group, groups[i].GroupId);
         }
 

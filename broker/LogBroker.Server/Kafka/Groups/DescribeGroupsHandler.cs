@@ -20,7 +20,7 @@ internal sealed class DescribeGroupsHandler(IBroker broker) : KafkaHandler<Descr
         for (int i = 0; i < groups.Length; i++)
         {
             groups[i] = await DescribeAsync(request.Groups[i], call);
-            groups[i].AuthorizedOperations = call.Operations(
+            groups[i].AuthorizedOperations = call.AuthorizedOperations(
                 request.IncludeAuthorizedOperations && groups[i].ErrorCode == 0, AccessResource.Group, groups[i].GroupId);
         }
 

@@ -50,7 +50,8 @@ internal sealed class FindCoordinatorHandler(KafkaCluster cluster) : KafkaHandle
             return Refused(key, KafkaErrors.Of(denied), denied.Message);
         }
 
-        // A lookup alone must not enable transactions in the cluster, so this node names itself until the first InitProducerId.
+        // Finding the real coordinator would enable transactions, which prevents downgrades. So until the first InitProducerId, this
+        // node returns itself as the coordinator.
         Result<CoordinatorLocation> location = keyType == Group ? await cluster.Broker.Groups.FindCoordinator(key, call.Aborted)
             : cluster.Broker.Transactions.IsUnused ? new CoordinatorLocation(cluster.Broker.NodeId, "", 0, Epoch.None)
             : await cluster.Broker.Transactions.FindCoordinator(key, call.Aborted);

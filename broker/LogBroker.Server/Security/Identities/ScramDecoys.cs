@@ -7,9 +7,9 @@ using LogBroker.Metadata;
 namespace LogBroker.Server;
 
 /// <summary>
-/// Credentials for users that do not exist. SCRAM sends salt and iterations before the client authenticates, and each tool generates them
-/// differently. Decoys therefore mimic the formats of the real credentials, in the same proportions and identically on all nodes.
-/// Immutable.
+/// Credentials for users that do not exist. SCRAM sends salt and iterations before the client authenticates, and the tools that create
+/// users differ in both, so an unusual format would reveal that a user does not exist. Decoys therefore mimic the formats of the real
+/// credentials, in the same proportions and identically on all nodes. Immutable.
 /// </summary>
 internal sealed class ScramDecoys(AccessState state)
 {

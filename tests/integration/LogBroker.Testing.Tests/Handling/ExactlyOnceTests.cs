@@ -30,7 +30,9 @@ public sealed class ExactlyOnceTests(HandlerBroker broker)
         await using Run second = Start(from, Once, (r, _) => WriteAsync(to, r.Value));
         await broker.UntilCommittedAsync(from, inputs.Length);
         Assert.Equal(inputs, await ValuesAsync(to));
-        await Wait.UntilAsync(async () => (await broker.Client.Groups.GetLagAsync(from)).Partitions is [{ Records: 0 }]); // a marker follows
+
+        // Only a marker follows the committed offset.
+        await Wait.UntilAsync(async () => (await broker.Client.Groups.GetLagAsync(from)).Partitions is [{ Records: 0 }]);
     }
 
     [Fact]
@@ -169,7 +171,8 @@ public sealed class ExactlyOnceTests(HandlerBroker broker)
         return new Run(broker.Client.HandleAsync(consumer, handler, options, cancellationToken: stop.Token), stop);
     }
 
-    private async Task WriteAsync(string topic, string value) => await broker.Producer.For<string, string>(topic).ProduceAsync(value, value);
+    private async Task WriteAsync(string topic, string value) =>
+        await broker.Producer.For<string, string>(topic).ProduceAsync(value, value);
 
     private Task<List<string>> ValuesAsync(string topic) => ServerTests.ReadAsync(broker.Client, topic);
 

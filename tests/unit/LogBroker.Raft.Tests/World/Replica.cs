@@ -187,7 +187,7 @@ internal sealed class Replica(World world, NodeId id)
                 (IsReadmitted, IsWiped) = (true, false);
                 Readmissions++;
                 world.Note($"{Name} is readmitted");
-                Core.ReadmissionStored();
+                Core.VotingRightsStored();
             }
 
             foreach (RaftEnvelope envelope in ready.Messages)

@@ -29,7 +29,7 @@ internal sealed class HandlerResults
         {
             throw new InvalidOperationException(
                 $"a record for {topic} has {nameof(record.ExpectedOffset)} or {nameof(record.ExpectedKeyVersion)}, but transactions take "
-                + $"no conditions; remove it, or switch {nameof(HandlerOptions.ExactlyOnce)} off");
+                + "no conditions; remove it, or switch ExactlyOnce off");
         }
 
         // Added before the first wait, so that records keep the order of the calls.
