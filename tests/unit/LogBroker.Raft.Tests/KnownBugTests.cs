@@ -113,7 +113,7 @@ public sealed class KnownBugTests
     }
 
     [Fact]
-    public void AResetThatIsCutShortIsBegunAgain()
+    public void Fault33_AResetThatIsCutShortIsBegunAgain()
     {
         Script.Passes("AResetIsCutShort");
         Script.Passes("S18_ResetWithoutRepeatedMarker");

@@ -37,7 +37,8 @@ internal static class KafkaAcls
         };
 
     /// <summary>The "authorized operations" field of a response.</summary>
-    public static int AuthorizedOperations(this KafkaCall call, bool isRequested, AccessResource resource, string name = AccessRule.ClusterName) =>
+    public static int AuthorizedOperations(
+        this KafkaCall call, bool isRequested, AccessResource resource, string name = AccessRule.ClusterName) =>
         !isRequested ? NotRequested : call.Caller.OperationsOn(resource, name) & resource switch
         {
             AccessResource.Topic => TopicOperations,
