@@ -135,7 +135,7 @@ internal sealed class BrokerStart
         };
         logs.Mappings.SetLimit(deps.Disk.MappingLimitOf(directory.Path).AtMost(settings.MappingsMax));
         IBrokerThreads threads = isPumped
-            ? new PumpedThreads(logs, isOneOfSeveral: settings.Cluster is not null)
+            ? new PumpedThreads(logs, isClusterNode: settings.Cluster is not null)
             : new BrokerThreads(logs, settings.PartitionLoops);
         _owned.Push(new ThreadStopper(threads));
         DirectoryId disk = directory.Meta.DirectoryId;

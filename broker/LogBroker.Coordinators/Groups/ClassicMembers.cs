@@ -74,7 +74,7 @@ internal sealed class ClassicMembers(LocalNode self, CoordinatorRuntime runtime,
         machine.Apply(input, self.MonotonicMs, _effects);
         group.WakeAtMs = _effects.WakeAtMs ?? long.MaxValue;
         runtime.WakeAt(group.WakeAtMs);
-        runtime.IsChanged = true;
+        runtime.HasUnpublishedChanges = true;
         ClassicResponse[] responses = [.. _effects.Responses];
         if (!_effects.MustWriteRecord)
         {

@@ -229,7 +229,7 @@ internal sealed class GroupMembers(
         group.Machine.Apply(input, self.MonotonicMs, groups.Topics, _effects);
         group.WakeAtMs = _effects.WakeAtMs ?? long.MaxValue;
         runtime.WakeAt(group.WakeAtMs);
-        runtime.IsChanged = true;
+        runtime.HasUnpublishedChanges = true;
         if (_effects.Refused is { } refusal)
         {
             refused?.Invoke(refusal);

@@ -276,7 +276,7 @@ internal sealed class GroupOffsets(
         }
 
         groups.Remove(group);
-        runtime.IsChanged = true;
+        runtime.HasUnpublishedChanges = true;
     }
 
     /// <summary>Returns an error for the whole commit, or null. Partitions that the member does not own get their own errors.</summary>

@@ -70,10 +70,10 @@ internal sealed class CoordinatorRuntime : IReplicaHook
     public long WakeAtMs { get => Volatile.Read(ref field); set => Volatile.Write(ref field, value); } = long.MaxValue;
 
     /// <summary>True when something was changed that the store and the metrics do not show yet. Thread-safe.</summary>
-    public bool IsChanged { get => Volatile.Read(ref field); set => Volatile.Write(ref field, value); }
+    public bool HasUnpublishedChanges { get => Volatile.Read(ref field); set => Volatile.Write(ref field, value); }
 
     /// <summary>True when <see cref="Refresh"/> has something to do. Thread-safe.</summary>
-    public bool NeedsRefresh => IsChanged
+    public bool NeedsRefresh => HasUnpublishedChanges
         || _replica.Log.Bounds.HighWatermark.Value != Volatile.Read(ref _seenUpTo)
         || NowMs - Volatile.Read(ref _maintainedMs) > MaintenanceMsMax;
 
@@ -146,7 +146,7 @@ internal sealed class CoordinatorRuntime : IReplicaHook
 
         Volatile.Write(ref _seenUpTo, Store.UpTo?.Value ?? -1);
         Volatile.Write(ref _maintainedMs, NowMs);
-        IsChanged = false;
+        HasUnpublishedChanges = false;
         Coordinator.Maintain();
     }
 
@@ -196,7 +196,7 @@ internal sealed class CoordinatorRuntime : IReplicaHook
         }
         else
         {
-            (Stage, WakeAtMs, IsChanged) = (CoordinatorStage.Serving, long.MaxValue, true);
+            (Stage, WakeAtMs, HasUnpublishedChanges) = (CoordinatorStage.Serving, long.MaxValue, true);
             Coordinator.OnServing();
         }
     }

@@ -116,7 +116,7 @@ internal sealed class CoordinatorWriter(CoordinatorRuntime runtime, PartitionRep
             }
         }
 
-        runtime.IsChanged = true;
+        runtime.HasUnpublishedChanges = true;
     }
 
     /// <summary>Requeues a rejected batch. None of it was written, and nothing was submitted after it.</summary>
@@ -135,7 +135,7 @@ internal sealed class CoordinatorWriter(CoordinatorRuntime runtime, PartitionRep
         runtime.WakeAt(_retryAtMs);
     }
 
-    /// <summary>Handles lost leadership: the state is ahead of what is known to be committed, so it is unloaded.</summary>
+    /// <summary>Handles lost leadership by unloading the coordinator, whose state includes changes that may never commit.</summary>
     private void OnLeadershipLost(CoordinatorWrite[] changes, BrokerError error)
     {
         foreach (CoordinatorWrite change in changes)

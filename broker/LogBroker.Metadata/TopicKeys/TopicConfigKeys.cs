@@ -68,8 +68,8 @@ public static class TopicConfigKeys
             "delete: whole segments are deleted by age and size. compact: the newest record of each key is kept, and records must have "
             + "keys. compact,delete: both. Empty: all records are kept."),
         Duration("delete.retention.ms",
-            "How long a tombstone stays after the first compaction that meets it; a reader that takes longer from the start may miss a "
-            + "deletion.",
+            "How long a tombstone is kept after the first compaction that processes it. A consumer that needs longer to read the whole "
+            + "log may miss a deletion.",
             0, long.MaxValue, isUnboundedAllowed: false,
             c => c.DeleteRetentionMs, (c, v) => c with { DeleteRetentionMs = v }),
         Choice("durability",
@@ -78,7 +78,7 @@ public static class TopicConfigKeys
             [("fsync", TopicDurability.Fsync), ("memory", TopicDurability.Memory)],
             c => c.Durability, (c, v) => c with { Durability = v }),
         Size("index.interval.bytes",
-            $"Bytes of log between two entries of the sparse indexes; {IndexIntervalBytesMin} to {IndexIntervalBytesMax} take effect.",
+            $"Bytes of log between two entries of the sparse indexes, clamped to {IndexIntervalBytesMin} to {IndexIntervalBytesMax}.",
             0, int.MaxValue, isUnboundedAllowed: false,
             c => c.IndexIntervalBytes, (c, v) => c with { IndexIntervalBytes = (int)v })
             .Clamped(IndexIntervalBytesMin, IndexIntervalBytesMax),
@@ -145,7 +145,8 @@ public static class TopicConfigKeys
         Level("lz4", 9, 1, 17, c => c.Lz4Level, (c, v) => c with { Lz4Level = v }),
         Level("zstd", 3, -131_072, 22, c => c.ZstdLevel, (c, v) => c with { ZstdLevel = v }),
         Integer("min.insync.replicas",
-            "With acks=all, this many replicas have a record before it is acknowledged: at least a majority, and at most all of them.",
+            "With acks=all, this many replicas have a record before it is acknowledged. A value below a majority acts as a majority, "
+            + "and one above the replica count as all replicas.",
             1, int.MaxValue, c => c.InSyncReplicasMin, (c, v) => c with { InSyncReplicasMin = v }) with
         {
             NeedsFeature = (config, replicas) => config.InSyncReplicasMin > Quorum.Majority(replicas),

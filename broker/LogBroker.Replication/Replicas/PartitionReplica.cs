@@ -41,7 +41,7 @@ internal sealed class PartitionReplica
         ReplicaIdentity identity,
         IReadOnlyList<NodeId> voters)
     {
-        identity = ReplicaRecovery.IdentityOf(env, log, identity, voters, topic);
+        identity = ReplicaRecovery.RestoreSoleVoterRights(env, log, identity, voters, topic);
         RaftCore core = ReplicaRecovery.Start(env, log, identity, voters, topic);
         _replica = new ReplicaContext(env, new ReplicaScheduler(scheduler, Work), log, core, identity)
         {

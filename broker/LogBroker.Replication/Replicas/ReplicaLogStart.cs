@@ -177,6 +177,7 @@ internal sealed class ReplicaLogStart(ReplicaContext replica, ReplicaProducers p
             {
                 done.SetResult(isAppliedLocally
                     ? PartitionErrors.DeletionOutcomeUnknown(replica.Name, before, "a majority did not have it in time")
+                    : before > replica.LastStableOffset ? PartitionErrors.DeletionBlocked(replica.Name, before, replica.LastStableOffset)
                     : PartitionErrors.DeletionTimedOut(replica.Name, before));
             }
             else

@@ -9,10 +9,11 @@ namespace LogBroker.Replication;
 internal static class ReplicaRecovery
 {
     /// <summary>
-    /// R40: a sole voter that lost its state store has no leader to restore its voting rights, so it durably restores them itself. A partly
-    /// copied log may end in an epoch in which this node was the only voter, so the metadata must show no later assignment.
+    /// R40: a sole voter that lost its state store has no leader to restore its voting rights, so it durably restores them itself. The log
+    /// alone does not prove that it is still the sole voter, because a partly copied log may end in an old epoch. So the rights are
+    /// restored only if the metadata has no newer assignment.
     /// </summary>
-    public static ReplicaIdentity IdentityOf(
+    public static ReplicaIdentity RestoreSoleVoterRights(
         ReplicaEnvironment env, PartitionLog log, ReplicaIdentity identity, IReadOnlyList<NodeId> voters, TopicInfo topic)
     {
         VoterLists lists = log.Epochs.LastVoters ?? VoterLists.Of(voters);
@@ -31,7 +32,7 @@ internal static class ReplicaRecovery
         identity = identity with { HasVotingRights = true };
         var batch = new StateBatch();
         ReplicaIdentityStore.Put(batch, log.Id, identity);
-        env.Logs.StoreState(batch, "vote of the only voter of a partition");
+        env.Logs.StoreState(batch, "voting rights of a partition's sole voter");
         return identity;
     }
 
@@ -76,11 +77,11 @@ internal static class ReplicaRecovery
             ElectionTicksMax = cluster.ElectionTicksMax,
             RecoveryEpoch = RecoveryMark.Load(env.Logs.State, RecoveryMark.KeyOf(id)).Epoch,
             EpochBumpTicks = 60_000 / cluster.TickMs,
-            Seed = LedDigest.Of([new LedPartition(id, new Epoch(env.Self.Id.Value))]) ^ cluster.Seed,
+            Seed = LedDigest.Of([new LedPartition(id, new Epoch(env.Self.Id.Value))]) ^ cluster.Seed, // a hash of partition and node
         };
     }
 
-    /// <summary>Null on a single node whose log has a later epoch: the state store is stale and counts as lost (R30).</summary>
+    /// <summary>The stored hard state, or null. On a single node, one older than the log's last epoch counts as lost (R30).</summary>
     private static HardState? StoredState(ReplicaEnvironment env, PartitionLog log)
     {
         HardState? stored = HardStateStore.Load(env.Logs.State, log.Id);

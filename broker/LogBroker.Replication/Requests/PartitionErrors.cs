@@ -92,6 +92,12 @@ internal static class PartitionErrors
         ErrorCode.Timeout,
         $"timed out waiting for the records of {partition} before offset {before} to be flushed; nothing was deleted");
 
+    public static BrokerError DeletionBlocked(TopicPartition partition, Offset before, Offset stable) => Named(
+        partition,
+        ErrorCode.Timeout,
+        $"nothing of {partition} was deleted: offset {before} is after the last stable offset {stable}; wait for the open transaction, "
+        + "or find and abort it with 'logbroker transaction list --open'");
+
     public static BrokerError BusyFetches(int waitersMax) => new(
         ErrorCode.Busy, $"{waitersMax} fetches are parked already; retry later or with wait 0");
 

@@ -34,13 +34,13 @@ internal interface IBrokerThreads
     /// <summary>The scheduler of the n-th partition hosted.</summary>
     IPartitionScheduler SchedulerOf(int number);
 
-    /// <summary>Waits for a task that partitions complete.</summary>
+    /// <summary>Waits for a task that is completed by work on a partition loop.</summary>
     Task Until(Task task);
 
-    /// <summary>Waits for tasks that partitions complete.</summary>
+    /// <summary>Waits for tasks that are completed by work on partition loops.</summary>
     Task UntilAll(IReadOnlyList<Task> tasks);
 
-    /// <summary>Ends the loops; afterwards the caller may poll. Group commits continue.</summary>
+    /// <summary>Stops the partition loops. The caller may then run replicas' work on its own thread. Group commits continue.</summary>
     void StopLoops();
 }
 
@@ -81,7 +81,7 @@ internal sealed class BrokerThreads : IBrokerThreads
         }
         catch (Exception e) when (e is not OperationCanceledException)
         {
-            _fatal.Fail("work of the broker", e);
+            _fatal.Fail("a background task", e);
         }
     });
 
@@ -113,7 +113,7 @@ internal sealed class BrokerThreads : IBrokerThreads
 /// Uses no threads: a waiting caller polls partitions in scheduling order, and runs a group commit when all are idle.
 /// The same calls give the same order of disk operations. Not thread-safe.
 /// </summary>
-internal sealed class PumpedThreads(LogEnvironment env, bool isOneOfSeveral) : IBrokerThreads, IPartitionScheduler, IWorker
+internal sealed class PumpedThreads(LogEnvironment env, bool isClusterNode) : IBrokerThreads, IPartitionScheduler, IWorker
 {
     private const int JoinMsMax = 30_000;
 
@@ -123,7 +123,7 @@ internal sealed class PumpedThreads(LogEnvironment env, bool isOneOfSeveral) : I
     public int ParallelOpens => 1;
 
     /// <summary>True when an external driver takes the steps, in any order. Waits are then asynchronous, as with real threads.</summary>
-    public bool IsDriven { get; set; } = isOneOfSeveral;
+    public bool IsSteppedExternally { get; set; } = isClusterNode;
 
     public FlushQueue Flushes { get; } = new(env, withThread: false);
 
@@ -167,11 +167,11 @@ internal sealed class PumpedThreads(LogEnvironment env, bool isOneOfSeveral) : I
         time.CreateTimer(static t => ((Action)t!)(), tick, interval, interval);
 
     /// <summary>
-    /// Steps until the task completes. With <see cref="IsDriven"/> it returns the task at once, for the driver to complete.
+    /// Steps until the task completes. With <see cref="IsSteppedExternally"/> it returns the task at once, for the driver to complete.
     /// </summary>
     public Task Until(Task task)
     {
-        if (IsDriven)
+        if (IsSteppedExternally)
         {
             return task;
         }
@@ -180,14 +180,14 @@ internal sealed class PumpedThreads(LogEnvironment env, bool isOneOfSeveral) : I
         {
         }
 
-        // Nothing is left to do here, but a task that joins others is completed on a thread of the pool.
+        // No steps are left, but a task that combines others (Task.WhenAll) may still be completing on a thread-pool thread.
         Invariant.Require(task.IsCompleted || ((IAsyncResult)task).AsyncWaitHandle.WaitOne(JoinMsMax));
         return task;
     }
 
     public Task UntilAll(IReadOnlyList<Task> tasks)
     {
-        if (IsDriven)
+        if (IsSteppedExternally)
         {
             return Waiting.All(tasks);
         }
@@ -241,7 +241,7 @@ internal sealed class PumpedThreads(LogEnvironment env, bool isOneOfSeveral) : I
         }
         catch (Exception e) when (e is not OperationCanceledException)
         {
-            env.Fatal.Fail("work of the broker", e);
+            env.Fatal.Fail("a background task", e);
         }
     }
 

@@ -8,11 +8,11 @@ using Wire = LogBroker.Protocol.Peer.V1;
 namespace LogBroker.Server;
 
 /// <summary>
-/// Runs the handshake that opens a peer stream. Its frames are Hello, Challenge, Proof, one Card per node, and Accepted. Both nodes
-/// identify themselves and prove that they know the shared secret, if there is one; no peer data reaches the receiver before that. They
-/// then exchange cards (the sender's address and member list), and the receiver decides whether the peer is a member. The <c>allowCards</c>
-/// callback raises the frame size limit, which is small until the peer is authenticated. The <c>Reads</c> field lists the features that a
-/// node supports. Any failure ends the stream with a <see cref="PeerRefusals"/> status. Stateless; thread-safe.
+/// Runs the handshake that opens a peer stream. Its frames are Hello, Challenge, Proof, one Card (a node's address and member list) in each
+/// direction, and Accepted. Both nodes identify themselves and prove that they know the shared secret, if there is one; no peer data
+/// reaches the <see cref="IPeerReceiver"/> before that. It then decides from the peer's Card whether the peer is a member. The frame size
+/// limit is small until the peer is authenticated. The <c>Reads</c> field lists the features that a node supports. Any failure ends the
+/// stream with a <see cref="PeerRefusals"/> status. Stateless; thread-safe.
 /// </summary>
 internal sealed class PeerHandshake(
     PeerTransportSettings settings,
@@ -27,7 +27,7 @@ internal sealed class PeerHandshake(
         IAsyncStreamReader<PeerFrame> requests,
         IAsyncStreamWriter<PeerFrame> responses,
         TlsPeer? tls,
-        Action allowCards,
+        Action raiseFrameLimit,
         CancellationToken cancellationToken)
     {
         var hello = await NextAsync<Wire.Hello>(requests, cancellationToken);
@@ -58,23 +58,24 @@ internal sealed class PeerHandshake(
         VerifyMac(proof.Mac, MacOf(secret, PeerInfo.DialerRole, remote, local, expected), remote.Identity.Node, tls is not null);
 
         // A certificate that names only a host cannot authenticate a node whose address is unknown here.
-        bool isProven = address is not null || tls?.Certificate is not { } certificate || CertificateChecks.NodeOf(certificate) is not null;
+        bool isIdVerified =
+            address is not null || tls?.Certificate is not { } certificate || CertificateChecks.NodeOf(certificate) is not null;
         var card = HandshakeData.Blank;
-        if (ExchangesCards(remote.Features))
+        if (ExchangesMembers(remote.Features))
         {
             CheckDiscoveryId(remote);
-            allowCards();
-            var own = isProven ? receiver.Handshake : new HandshakeData("", receiver.Handshake.Members?.ForNonMember(claimed));
+            raiseFrameLimit();
+            var own = isIdVerified ? receiver.Handshake : new HandshakeData("", receiver.Handshake.Members?.ForNonMember(claimed));
             await WriteAsync(responses, own, cancellationToken);
             card = MemberListTranslation.ToCard(await NextAsync<Wire.Card>(requests, cancellationToken), remote.Cluster);
         }
 
-        if (receiver.OnHandshake(remote.Identity, isProven ? card : HandshakeData.Blank) is { } refusal)
+        if (receiver.OnHandshake(remote.Identity, isIdVerified ? card : HandshakeData.Blank) is { } refusal)
         {
             throw PeerRefusals.NotAMember(refusal);
         }
 
-        return isProven ? remote : throw PeerRefusals.Unauthenticated(
+        return isIdVerified ? remote : throw PeerRefusals.Unauthenticated(
             $"node {self.Node} does not know the address of node {claimed} yet, and its certificate names only a host");
     }
 
@@ -84,7 +85,7 @@ internal sealed class PeerHandshake(
         NodeId expected,
         IAsyncStreamWriter<PeerFrame> requests,
         IAsyncStreamReader<PeerFrame> responses,
-        Action allowCards,
+        Action raiseFrameLimit,
         CancellationToken cancellationToken)
     {
         var local = PeerInfo.Of(self, cluster());
@@ -115,15 +116,15 @@ internal sealed class PeerHandshake(
         CheckCluster(remote, local);
         var secret = SecretFor(remote.Identity.Node, remote.Features, settings.DialsWithTls);
         VerifyMac(challenge.Mac, MacOf(secret, PeerInfo.DialedRole, local, remote, expected), remote.Identity.Node, settings.DialsWithTls);
-        allowCards();
+        raiseFrameLimit();
         var proof = new Wire.Proof { Mac = MacOf(secret, PeerInfo.DialerRole, local, remote, expected) };
         await requests.WriteAsync(new PeerFrame(PeerFrameKind.Proof, null, proof), WriteHint.Flush, cancellationToken);
-        bool exchangesCards = ExchangesCards(remote.Features);
-        var card = exchangesCards
+        bool exchangesMembers = ExchangesMembers(remote.Features);
+        var card = exchangesMembers
             ? MemberListTranslation.ToCard(await NextAsync<Wire.Card>(responses, cancellationToken), remote.Cluster)
             : HandshakeData.Blank;
         string? refusal = receiver.OnHandshake(remote.Identity, card);
-        if (exchangesCards)
+        if (exchangesMembers)
         {
             // Sent even to a rejected peer: that is how a node learns that it was removed.
             await WriteAsync(requests, receiver.Handshake, cancellationToken);
@@ -169,7 +170,7 @@ internal sealed class PeerHandshake(
         }
 
         var remote = PeerInfo.Of(hello);
-        if (hello.DialedNodeId != self.Node.Value && !(remote.IsDiscovery && ExchangesCards(remote.Features)))
+        if (hello.DialedNodeId != self.Node.Value && !(remote.IsDiscovery && ExchangesMembers(remote.Features)))
         {
             throw PeerRefusals.WrongNode(new NodeId(hello.DialedNodeId), self.Node);
         }
@@ -181,7 +182,7 @@ internal sealed class PeerHandshake(
         }
 
         // An unknown node that sends a card may have a newer member list that includes it.
-        return ExchangesCards(remote.Features) || NodeOf(remote.Identity.Node) is not null
+        return ExchangesMembers(remote.Features) || NodeOf(remote.Identity.Node) is not null
             ? remote
             : throw UnknownNodeError(remote.Identity.Node);
     }
@@ -197,12 +198,12 @@ internal sealed class PeerHandshake(
 
     private PeerNode? NodeOf(NodeId node) => peers().FirstOrDefault(n => n.Node == node);
 
-    private bool ExchangesCards(IReadOnlyCollection<string> features) => BothSupport(ClusterFeature.Membership, features);
+    private bool ExchangesMembers(IReadOnlyCollection<string> features) => BothSupport(ClusterFeature.Membership, features);
 
     private bool BothSupport(ClusterFeature feature, IReadOnlyCollection<string> features) =>
         settings.Features.Contains(feature) && features.Contains(ClusterFeatureName.Of(feature));
 
-    /// <summary>Returns the secret to prove, or null for none. Older versions neither send nor accept that proof over TLS.</summary>
+    /// <summary>The shared secret for this handshake's MACs, or null. Older versions neither send nor accept a MAC over TLS.</summary>
     private PeerSecret? SecretFor(NodeId node, IReadOnlyCollection<string> features, bool hasTls) =>
         !hasTls || BothSupport(ClusterFeature.PeerSecretOverTls, features) ? settings.Secret?.Newest()
         : settings is { Secret: not null, Tls: { Mode: PeerTlsMode.Require } tls } && tls.AllMembersProveSecretOverTls()
@@ -235,13 +236,13 @@ internal sealed class PeerHandshake(
         if (expectedMac.IsEmpty && !given.IsEmpty)
         {
             throw PeerRefusals.Unauthenticated(
-                $"node {node} proves a peer secret, and node {self.Node} has none: give it --peer-secret-file");
+                $"node {node} uses a peer secret, but node {self.Node} has none: start node {self.Node} with --peer-secret-file");
         }
 
         if (!expectedMac.IsEmpty && given.IsEmpty)
         {
             throw PeerRefusals.Unauthenticated(
-                $"node {node} proves no peer secret, and node {self.Node} has one: give it --peer-secret-file");
+                $"node {node} uses no peer secret, but node {self.Node} requires one: start node {node} with --peer-secret-file");
         }
 
         if (!CryptographicOperations.FixedTimeEquals(given.Span, expectedMac.Span))

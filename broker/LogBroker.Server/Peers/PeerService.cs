@@ -17,7 +17,7 @@ internal sealed class PeerService(PeerTransportSettings settings, PeerFrameMarsh
     /// <summary>Registers the method.</summary>
     public void AddTo(GrpcServices services) => services.Duplex(PeerMethods.Link(marshaller), ServeStreamAsync);
 
-    /// <summary>Starts accepting links.</summary>
+    /// <summary>Starts accepting peer streams. Each becomes a <see cref="PeerLink"/> after its handshake.</summary>
     public void Open(PeerConnections connections) => _connections = connections;
 
     private async Task ServeStreamAsync(

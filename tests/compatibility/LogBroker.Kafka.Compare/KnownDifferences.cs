@@ -68,6 +68,9 @@ internal static class KnownDifferences
         new(@"^transactions \[(lowest|common)\] .*, attributes 48, .* \| .*, attributes 48, ",
             "a marker has the number of the next transaction in place of the coordinator epoch"),
         new(@"after the abort, committed records: .*(AbortedTransactions|Records\[[34]\])", "the broker leaves aborted records out (T19)"),
+        new(@"^unusual-transactions .*another transactional id: ", "the id's ACL protects the transaction, so each batch must name it"),
+        new(@"^unusual-transactions .*(all records are deleted|the last stable offset): ",
+            "the log start does not pass an open transaction, so no transaction is committed in part (T20)"),
         new(@"an operator names an older epoch: .*Unknown \| InvalidProducerEpoch$", "the fault is the client's"),
         new(@"^transaction-tools .*its producer commits: ", "an operator aborts the whole transaction, and fences its producer (T26)"),
 

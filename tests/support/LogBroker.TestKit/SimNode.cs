@@ -240,7 +240,7 @@ internal sealed class SimNode
             if (opened.IsOk)
             {
                 Broker = opened.Value;
-                ((PumpedThreads)Broker.Threads).IsDriven = true;
+                ((PumpedThreads)Broker.Threads).IsSteppedExternally = true;
                 State = SimNodeState.Up;
                 _cluster.Trace.Note("up", Id.Value, Lives);
             }

@@ -85,7 +85,7 @@ public sealed class MutualTlsTests : IDisposable
     [Theory]
     [InlineData("ours", false, true, null)]
     [InlineData("theirs", false, false, "has another peer secret")]
-    [InlineData(null, false, false, "proves no peer secret")]
+    [InlineData(null, false, false, "uses no peer secret")]
     [InlineData("ours", true, false, null)]
     [InlineData(null, true, true, "is too old to prove the peer secret")]
     public async Task The_secret_is_checked_over_TLS(string? secret, bool isOld, bool areAllUpgraded, string? refusal)

@@ -6,7 +6,8 @@ namespace LogBroker.Server;
 internal static class KafkaEpochs
 {
     /// <summary>
-    /// Converts the epoch that a client expects. This broker's epochs begin at 1, so a client's 0 becomes one older than all.
+    /// Converts the epoch that a client expects. This broker's epochs begin at 1, so a client's 0 maps to an epoch that is older than
+    /// every real one.
     /// </summary>
     public static Epoch Expected(int epoch) => epoch < 0 ? Epoch.None : epoch == 0 ? new Epoch(-1) : new Epoch(epoch);
 }

@@ -16,7 +16,7 @@ internal sealed record TlsMaterial(SslStreamCertificateContext Identity, X509Cer
     /// <summary>A warning for the operator, or null.</summary>
     public string? Warning { get; init; }
 
-    /// <summary>The certificates whose expiry stops new connections. Of a CA that is listed twice, the later certificate counts.</summary>
+    /// <summary>The certificates whose expiry stops new connections. If a CA is listed twice, the one that expires last counts.</summary>
     public IEnumerable<X509Certificate2> InUse => Path.IsTrusted
         ? Path.Certificates.SelectMany(used => Latest(Authorities.Where(ca => CertificatePath.HaveSameNameAndKey(ca, used)).Append(used)))
         : [Identity.TargetCertificate, .. Identity.IntermediateCertificates, .. Latest(Authorities)];

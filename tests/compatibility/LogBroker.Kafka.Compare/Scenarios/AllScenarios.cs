@@ -41,6 +41,8 @@ internal static class AllScenarios
         new("transactional-ids", TransactionScenarios.InitAsync),
         new("transactions", TransactionScenarios.WriteAsync),
         new("transactional-offsets", TransactionScenarios.OffsetsAsync),
+        new("transactions-of-members", TransactionScenarios.MembersAsync) { Levels = Once },
+        new("unusual-transactions", TransactionScenarios.UnusualAsync) { Levels = Once },
         new("transaction-tools", TransactionScenarios.ToolsAsync) { Levels = Once },
         new("configs", AdminScenarios.DescribeConfigsAsync),
         new("changed-configs", AdminScenarios.AlterConfigsAsync),

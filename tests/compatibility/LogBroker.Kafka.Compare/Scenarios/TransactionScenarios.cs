@@ -94,6 +94,60 @@ internal static class TransactionScenarios
         await FetchOffsetAsync(scenario, "after the abort", group, topic, isStable: true);
     }
 
+    public static async Task MembersAsync(Scenario scenario)
+    {
+        string topic = await scenario.Stage.TopicAsync("orders");
+        (string group, string empty) = (scenario.Name("group"), scenario.Name("empty"));
+        await FindAsync(scenario, group, keyType: 0);
+        await FindAsync(scenario, empty, keyType: 0);
+        await ScenarioStage.TryUntilAsync(async () =>
+            await scenario.QuietAsync<DescribeGroupsResponse>(new DescribeGroupsRequest { Groups = [group, empty] }, 0)
+                is { Groups: [{ ErrorCode: 0 }, { ErrorCode: 0 }] });
+        var former = new ClassicMember(scenario, group, "first", topic) { InstanceId = "one" };
+        await former.JoinAsync("a static member joins");
+        await former.SyncAsync("its assignment", (former, "all"));
+        var member = new ClassicMember(scenario, group, "second", topic) { InstanceId = "one" };
+        await member.JoinAsync("it is replaced");
+        await member.SyncAsync("its successor's assignment");
+        TransactionalProducer producer = await ProducerAsync(scenario);
+        await producer.CommitOffsetAsync("the member", group, topic, 1, member.Id, member.Generation, "one");
+        await producer.CommitOffsetAsync("another generation", group, topic, 2, member.Id, member.Generation + 1, "one");
+        await producer.CommitOffsetAsync("the replaced member", group, topic, 3, former.Id, former.Generation, "one");
+        await producer.CommitOffsetAsync("no member, in a group that has one", group, topic, 4);
+        await producer.CommitOffsetAsync("a group without members", empty, topic, 5);
+        await scenario.AskAsync<DeleteGroupsResponse>("that group is deleted", new DeleteGroupsRequest { GroupsNames = [empty] });
+        await producer.EndAsync("the commit", commits: true);
+        await FetchOffsetAsync(scenario, "the group", group, topic, isStable: true);
+        await FetchOffsetAsync(scenario, "the deleted group", empty, topic, isStable: true);
+    }
+
+    public static async Task UnusualAsync(Scenario scenario)
+    {
+        string topic = await scenario.Stage.TopicAsync("orders");
+        TransactionalProducer producer = await ProducerAsync(scenario);
+        await (producer with { Id = "" }).InitAsync("an empty id");
+        await producer.WriteAsync("the first batch", topic, 0);
+        await (producer with { Id = scenario.Name("other") }).WriteAsync("another transactional id", topic, 2);
+        await scenario.AskAsync<ListOffsetsResponse>("the largest timestamp of committed records", new ListOffsetsRequest
+        {
+            ReplicaId = -1,
+            IsolationLevel = Committed,
+            Topics = [new() { Name = topic, Partitions = [new() { Timestamp = -3 }] }],
+        });
+        await scenario.AskAsync<DeleteRecordsResponse>("all records are deleted", new DeleteRecordsRequest
+        {
+            Topics = [new() { Name = topic, Partitions = [new() { Offset = -1 }] }],
+            TimeoutMs = 10_000,
+        });
+        await scenario.AskAsync<ListOffsetsResponse>("the last stable offset", new ListOffsetsRequest
+        {
+            ReplicaId = -1,
+            IsolationLevel = Committed,
+            Topics = [new() { Name = topic, Partitions = [new() { Timestamp = -1 }] }],
+        });
+        await producer.EndAsync("the commit", commits: true);
+    }
+
     public static async Task ToolsAsync(Scenario scenario)
     {
         string topic = await scenario.Stage.TopicAsync("orders");

@@ -50,7 +50,8 @@ internal sealed record TransactionalProducer(Scenario Scenario, string Id)
         });
     }
 
-    public Task CommitOffsetAsync(string what, string group, string topic, long offset, string member = "", int generation = -1) =>
+    public Task CommitOffsetAsync(
+        string what, string group, string topic, long offset, string member = "", int generation = -1, string? instanceId = null) =>
         Scenario.AskAgainAsync<TxnOffsetCommitResponse>(
             what,
             new TxnOffsetCommitRequest
@@ -61,6 +62,7 @@ internal sealed record TransactionalProducer(Scenario Scenario, string Id)
                 ProducerEpoch = Epoch,
                 MemberId = member,
                 GenerationId = generation,
+                GroupInstanceId = instanceId,
                 Topics = [new() { Name = topic, Partitions = [new() { CommittedOffset = offset, CommittedMetadata = "" }] }],
             },
             r => r.Topics.SelectMany(t => t.Partitions).Any(p => MayPass(p.ErrorCode)));

@@ -8,6 +8,21 @@ namespace LogBroker.Simulator.Tests;
 /// <summary>What committed readers get, through aborts, failovers and compaction.</summary>
 public sealed class CommittedReadTests
 {
+    [Fact]
+    public void A_deletion_waits_for_an_open_transaction_and_says_so()
+    {
+        var s = new TransactionScript();
+        s.Script.Run(60_000); // until the preferred replica leads again
+        SimNode leader = s.Script.Cluster.Nodes.First(node => s.Replica(A, node.Id.Value).Serves);
+        TransactionalClient producer = s.Producer(Version2);
+        s.Write(producer, A, "a");
+        var done = new TaskCompletionSource<Result<Offset>>();
+        leader.Call(async broker => done.SetResult(await broker.DeleteRecords(A, new Offset(1), false, default)));
+        Assert.Contains("wait for the open transaction", s.Await(done.Task).Error?.Message);
+        s.End(producer, commits: true);
+        s.AssertHas(A, "a");
+    }
+
     /// <summary>KAFKA-5376, kop#1283.</summary>
     [Fact]
     public void X15_A_waiting_fetch_gets_nothing_of_an_abort()

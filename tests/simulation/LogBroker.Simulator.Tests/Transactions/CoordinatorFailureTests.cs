@@ -132,6 +132,18 @@ public sealed class CoordinatorFailureTests
         _s.Producer(Sdk, "x");
     }
 
+    /// <summary>The script's ids expire after a minute, and the coordinator looks for them every ten minutes.</summary>
+    [Fact]
+    public void An_idle_id_expires_and_one_with_an_open_transaction_does_not()
+    {
+        (TransactionalClient idle, TransactionalClient open) = (_s.Producer(Version2, "idle"), _s.Producer(Version2, "open", 900_000));
+        _s.Write(open, A, "a");
+        _s.Script.Run(700_000);
+        Assert.Equal(ErrorCode.InvalidProducerIdMapping, _s.Await(idle.End(commits: false))?.Code);
+        _s.End(open, commits: true);
+        _s.AssertHas(A, "a");
+    }
+
     [Fact]
     public void A_batch_waits_for_a_silent_coordinator_for_a_second()
     {

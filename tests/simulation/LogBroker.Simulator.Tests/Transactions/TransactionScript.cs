@@ -28,7 +28,7 @@ internal sealed class TransactionScript
         Script = Script.Start(3, prepare: cluster => cluster.Settings = cluster.Settings with
         {
             ProducersPerPartitionMax = 10,
-            Transactions = new TransactionSettings { Partitions = 1, IdsPerPartitionMax = 3 },
+            Transactions = new TransactionSettings { Partitions = 1, IdsPerPartitionMax = 3, IdExpiryMs = 60_000 },
             Groups = cluster.Settings.Groups with { OffsetsPartitions = 1, OffsetsCheckMs = 500, OffsetsRetentionMs = 60_000 },
         });
         Script.Create("t", 2, config);
