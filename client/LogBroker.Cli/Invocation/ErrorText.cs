@@ -71,8 +71,10 @@ internal static class ErrorText
     public static bool WasClosedByServer(LogBrokerException failure) =>
         failure.Reason is ErrorCode.None or ErrorCode.OutcomeUnknown && !IsWrongPort(failure) && IsIoFailure(failure);
 
+    /// <summary>HttpClient gives no cause if a new connection is closed before its first request is sent.</summary>
     private static bool IsIoFailure(Exception? failure) =>
-        failure is not null && (failure is IOException || IsIoFailure(failure.InnerException));
+        failure is IOException or HttpRequestException { InnerException: null }
+        || (failure is not null && IsIoFailure(failure.InnerException));
 
     /// <summary>Whether the port is one that gRPC clients cannot use.</summary>
     private static bool IsWrongPort(LogBrokerException failure) => IsOtherProtocol(failure) || IsPeerPort(failure);

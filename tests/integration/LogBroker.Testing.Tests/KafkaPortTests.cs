@@ -1,3 +1,5 @@
+using LogBroker.Cli;
+using LogBroker.Client;
 using LogBroker.EndToEnd.Tests.Cli;
 
 namespace LogBroker.Testing.Tests;
@@ -5,6 +7,10 @@ namespace LogBroker.Testing.Tests;
 /// <summary>Given the address from bootstrap.servers, the command line asked whether the broker was running.</summary>
 public sealed class KafkaPortTests
 {
+    [Fact]
+    public void A_connection_that_ends_before_its_first_request_counts_as_closed_by_the_server() => Assert.True(
+        ErrorText.WasClosedByServer(new ServerUnreachableException("cannot reach it", new HttpRequestException("closed"))));
+
     [HeavyFact]
     public async Task The_command_line_names_the_kafka_port()
     {
