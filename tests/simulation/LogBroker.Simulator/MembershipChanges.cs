@@ -25,7 +25,7 @@ internal readonly record struct MoveCounts(
         Dead + other.Dead);
 
     public override string ToString() =>
-        $"moves: {Wishes} requested, {Cancels} cancelled, {Finished} changes of voters, {TakenBack} taken back, {Deleted} replicas deleted; "
+        $"moves: {Wishes} asked, {Cancels} cancelled, {Finished} changes of voters, {TakenBack} taken back, {Deleted} replicas deleted; "
         + $"nodes: {Added} added, {Removed} removed, {Dead} of them dead";
 }
 
