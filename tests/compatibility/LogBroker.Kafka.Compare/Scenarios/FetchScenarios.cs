@@ -124,7 +124,7 @@ internal static class FetchScenarios
     private static FetchRequest.FetchPartition Partition(int partition, long offset) =>
         new() { Partition = partition, FetchOffset = offset, PartitionMaxBytes = ManyBytes };
 
-    private static Task DeleteAsync(Scenario scenario, string what, string topic, long offset) => scenario.AskAsync<DeleteRecordsResponse>(
+    public static Task DeleteAsync(Scenario scenario, string what, string topic, long offset) => scenario.AskAsync<DeleteRecordsResponse>(
         what,
         new DeleteRecordsRequest { Topics = [new() { Name = topic, Partitions = [new() { Offset = offset }] }], TimeoutMs = 10_000 });
 }

@@ -115,7 +115,7 @@ internal static class TransactionScenarios
         await producer.CommitOffsetAsync("the replaced member", group, topic, 3, former.Id, former.Generation, "one");
         await producer.CommitOffsetAsync("no member, in a group that has one", group, topic, 4);
         await producer.CommitOffsetAsync("a group without members", empty, topic, 5);
-        await scenario.AskAsync<DeleteGroupsResponse>("that group is deleted", new DeleteGroupsRequest { GroupsNames = [empty] });
+        await ClassicGroupScenarios.DeleteAsync(scenario, "that group is deleted", empty);
         await producer.EndAsync("the commit", commits: true);
         await FetchOffsetAsync(scenario, "the group", group, topic, isStable: true);
         await FetchOffsetAsync(scenario, "the deleted group", empty, topic, isStable: true);
@@ -128,23 +128,9 @@ internal static class TransactionScenarios
         await (producer with { Id = "" }).InitAsync("an empty id");
         await producer.WriteAsync("the first batch", topic, 0);
         await (producer with { Id = scenario.Name("other") }).WriteAsync("another transactional id", topic, 2);
-        await scenario.AskAsync<ListOffsetsResponse>("the largest timestamp of committed records", new ListOffsetsRequest
-        {
-            ReplicaId = -1,
-            IsolationLevel = Committed,
-            Topics = [new() { Name = topic, Partitions = [new() { Timestamp = -3 }] }],
-        });
-        await scenario.AskAsync<DeleteRecordsResponse>("all records are deleted", new DeleteRecordsRequest
-        {
-            Topics = [new() { Name = topic, Partitions = [new() { Offset = -1 }] }],
-            TimeoutMs = 10_000,
-        });
-        await scenario.AskAsync<ListOffsetsResponse>("the last stable offset", new ListOffsetsRequest
-        {
-            ReplicaId = -1,
-            IsolationLevel = Committed,
-            Topics = [new() { Name = topic, Partitions = [new() { Timestamp = -1 }] }],
-        });
+        await ListOffsetAsync(scenario, "the largest timestamp of committed records", topic, Committed, timestamp: -3);
+        await FetchScenarios.DeleteAsync(scenario, "all records are deleted", topic, offset: -1);
+        await ListOffsetAsync(scenario, "the last stable offset", topic, Committed, timestamp: -1);
         await producer.EndAsync("the commit", commits: true);
     }
 
@@ -202,15 +188,18 @@ internal static class TransactionScenarios
             await scenario.AskAsync<FetchResponse>($"{what}, {level} records", fetch);
             foreach ((long timestamp, string where) in new[] { (-1, "end"), (scenario.BaseMs, "first record by time") })
             {
-                await scenario.AskAsync<ListOffsetsResponse>($"{what}, the {level} {where}", new ListOffsetsRequest
-                {
-                    ReplicaId = -1,
-                    IsolationLevel = isolation,
-                    Topics = [new() { Name = topic, Partitions = [new() { Timestamp = timestamp }] }],
-                });
+                await ListOffsetAsync(scenario, $"{what}, the {level} {where}", topic, isolation, timestamp);
             }
         }
     }
+
+    private static Task ListOffsetAsync(Scenario scenario, string what, string topic, sbyte isolation, long timestamp) =>
+        scenario.AskAsync<ListOffsetsResponse>(what, new ListOffsetsRequest
+        {
+            ReplicaId = -1,
+            IsolationLevel = isolation,
+            Topics = [new() { Name = topic, Partitions = [new() { Timestamp = timestamp }] }],
+        });
 
     private static Task DescribeProducersAsync(Scenario scenario, string what, string topic) =>
         scenario.AskAsync<DescribeProducersResponse>(
