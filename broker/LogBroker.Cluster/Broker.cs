@@ -127,6 +127,9 @@ public sealed class Broker : IBroker, IAsyncDisposable
     public ITransactions Transactions { get; }
 
     /// <inheritdoc/>
+    public IQueues Queues { get; } = null!;
+
+    /// <inheritdoc/>
     public IAccess Access { get; }
 
     /// <inheritdoc/>

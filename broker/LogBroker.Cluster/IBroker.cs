@@ -94,6 +94,9 @@ public interface IBroker
     /// <summary>Transactional ids and their transactions.</summary>
     ITransactions Transactions { get; }
 
+    /// <summary>Work queues.</summary>
+    IQueues Queues { get; }
+
     /// <summary>Users, ACLs and quotas.</summary>
     IAccess Access { get; }
 

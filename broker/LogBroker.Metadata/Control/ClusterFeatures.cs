@@ -205,6 +205,7 @@ internal sealed class ClusterFeatures(LocalNode self, PeerRouter peers, ClusterV
         ClusterFeature.ClassicGroups => "members of Kafka's classic group protocol",
         ClusterFeature.Recovery => "recoveries from a lost majority",
         ClusterFeature.Transactions => "transactions",
+        ClusterFeature.Queues => "queues",
         _ => $"requests that use {ClusterFeatureName.Of(feature)}",
     };
 

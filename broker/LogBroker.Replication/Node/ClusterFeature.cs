@@ -43,13 +43,16 @@ public enum ClusterFeature
     /// Transactional batches and markers, whose aborted records an older node would serve, and their peer messages (T25).
     /// </summary>
     Transactions,
+
+    /// <summary>Work queues: metadata records of kind 19, their peer messages, and retention that waits for them.</summary>
+    Queues,
 }
 
 /// <summary>The feature names used in the metadata log and on the wire. They never change.</summary>
 public static class ClusterFeatureName
 {
     private static readonly string[] Names =
-        ["codecs", "classic-groups", "access", "membership", "topic-settings", "recovery", "peer-secret-tls", "transactions"];
+        ["codecs", "classic-groups", "access", "membership", "topic-settings", "recovery", "peer-secret-tls", "transactions", "queues"];
 
     /// <summary>The features that this version supports.</summary>
     public static IReadOnlyList<ClusterFeature> All { get; } = [.. Names.Select((_, at) => (ClusterFeature)at)];

@@ -280,6 +280,12 @@ public static class ErrorCatalogue
         new(ErrorCode.UnknownTransactionalId, "UNKNOWN_TRANSACTIONAL_ID", CanonicalStatus.NotFound, false, ExitCode.NotFound,
             "There is no such transactional id.",
             "Check the name. An idle id expires after 7 days."),
+        new(ErrorCode.UnknownQueue, "UNKNOWN_QUEUE", CanonicalStatus.NotFound, false, ExitCode.NotFound,
+            "There is no such queue, or it does not read this topic.",
+            "Check the name, or create the queue."),
+        new(ErrorCode.QueueAlreadyExists, "QUEUE_ALREADY_EXISTS", CanonicalStatus.AlreadyExists, false, ExitCode.Conflict,
+            "A queue of this name exists.",
+            "Use it, or choose another name."),
     ];
 
     // Plain dictionaries with int and string keys are precompiled in .NET, so a process's first error does not wait for the JIT.

@@ -194,4 +194,10 @@ public enum ErrorCode
 
     /// <summary>There is no such transactional id.</summary>
     UnknownTransactionalId = 114,
+
+    /// <summary>There is no such queue, or it does not read this topic.</summary>
+    UnknownQueue = 120,
+
+    /// <summary>A queue of this name exists.</summary>
+    QueueAlreadyExists = 121,
 }

@@ -20,7 +20,8 @@ public sealed class LayeringTests
         ["LogBroker.Metadata"] = ["LogBroker.Replication", "LogBroker.Kafka"],
         ["LogBroker.Coordinators"] = ["LogBroker.Metadata"],
         ["LogBroker.Views"] = ["LogBroker.Metadata"],
-        ["LogBroker.Cluster"] = ["LogBroker.Coordinators", "LogBroker.Views"],
+        ["LogBroker.Queues"] = ["LogBroker.Coordinators"],
+        ["LogBroker.Cluster"] = ["LogBroker.Queues", "LogBroker.Views"],
         ["LogBroker.Server"] =
         [
             "LogBroker.Cluster", "LogBroker.Raft", "LogBroker.Storage", "LogBroker.Protocol",
@@ -56,6 +57,7 @@ public sealed class LayeringTests
         ["LogBroker.Metadata"] = ["Microsoft.Extensions.Logging.Abstractions"],
         ["LogBroker.Coordinators"] = ["Microsoft.Extensions.Logging.Abstractions"],
         ["LogBroker.Views"] = ["Microsoft.Extensions.Logging.Abstractions"],
+        ["LogBroker.Queues"] = ["Microsoft.Extensions.Logging.Abstractions"],
         ["LogBroker.Cluster"] = ["Microsoft.Extensions.Logging.Abstractions"],
         ["LogBroker.Client"] = ["Google.Protobuf", "Microsoft.Extensions.Logging.Abstractions", "System.IO.Hashing"],
         ["LogBroker.Client.Extensions"] =

@@ -2,6 +2,7 @@ using LogBroker.Cluster;
 using LogBroker.Coordinators;
 using LogBroker.Metadata;
 using LogBroker.Protocol;
+using LogBroker.Queues;
 using LogBroker.Replication;
 using LogBroker.Rpc;
 using LogBroker.Rpc.Server;
@@ -43,6 +44,8 @@ internal sealed class StubBroker(int nodeId) : IBroker
     public IGroups Groups => throw new NotSupportedException();
 
     public ITransactions Transactions => throw new NotSupportedException();
+
+    public IQueues Queues => throw new NotSupportedException();
 
     public IAccess Access => throw new NotSupportedException();
 
