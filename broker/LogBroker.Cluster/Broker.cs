@@ -46,7 +46,8 @@ public sealed class Broker : IBroker, IAsyncDisposable
         var transactions = new TransactionCoordinators(self, settings.Transactions, metrics.Meter, threads, cluster, participants);
         var coordinators = new GroupCoordinators(self, settings.Groups, metrics, threads, cluster, router);
         var cleaning = new Cleaning(self, logs, threads, () => cluster.Hosted.Replicas, () => Supports(ClusterFeature.Transactions));
-        Plugins = [participants, tables, coordinators, transactions, cleaning];
+        var queues = new QueuePlugin(self, settings.Queues, peers, metrics, threads, cluster);
+        Plugins = [participants, tables, coordinators, transactions, cleaning, queues];
 
         // Partition hosting.
         var opener = new PartitionOpener(env, threads, directory, Plugins);
@@ -75,6 +76,7 @@ public sealed class Broker : IBroker, IAsyncDisposable
         Transactions = new BrokerTransactions(
             self, settings.Transactions, cluster, _features, transactions.Host, transactionsTopic, offsetsTopic, router);
         Groups = new BrokerGroups(self, settings.Groups, threads, cluster, coordinators, offsetsTopic, _features);
+        Queues = new BrokerQueues(queues, threads, watches, controller, _features, _topics, TopicOf(queues.StateTopic));
         _writer = new PartitionWriter(env.Refusals, _changes, cluster, _features);
         _reader = new PartitionReader(self, peers, threads, _changes, cluster);
         _lookup = new PartitionLookup(peers, cluster, watches);
@@ -87,7 +89,7 @@ public sealed class Broker : IBroker, IAsyncDisposable
         NodeCalls = calls;
         _messages = new NodeMessages(
             threads, _changes, cluster, membership, _features, offsetsTopic, transactionsTopic, router, groupLags, calls, loads, completed,
-            recovery);
+            recovery, Plugins);
         _gauges = new NodeGauges(self, logs, peers, metrics, env.Budget, threads, cluster, _describer, _reader, groupLags);
         var replicas = new ReplicaTicks(self, logs, peers, threads, _changes, cluster, hosting, renewal);
         var moves = new MoveCompletionReporter(self, peers, threads, _changes, cluster, hosting, completed);
@@ -127,7 +129,7 @@ public sealed class Broker : IBroker, IAsyncDisposable
     public ITransactions Transactions { get; }
 
     /// <inheritdoc/>
-    public IQueues Queues { get; } = null!;
+    public IQueues Queues { get; }
 
     /// <inheritdoc/>
     public IAccess Access { get; }

@@ -36,6 +36,9 @@ public sealed record BrokerSettings : NodeSettings
     /// <summary>Transactions.</summary>
     public TransactionSettings Transactions { get; init; } = new();
 
+    /// <summary>Work queues.</summary>
+    public QueueSettings Queues { get; init; } = new();
+
     internal DataDirectoryOptions DirectoryOptions => new(NodeId, ClusterId)
     {
         NewId = NewId,
@@ -73,6 +76,8 @@ public sealed record BrokerSettings : NodeSettings
                 Math.Min(Limits.PartitionsPerTopicMax, TransactionsTopic.PartitionsMax)),
             ("Transactions.TimeoutMsMax", Transactions.TimeoutMsMax, 1, int.MaxValue),
             ("Transactions.IdExpiryMs", Transactions.IdExpiryMs, 1, long.MaxValue / 2),
+            ("Queues.Partitions", Queues.Partitions, 1, Limits.PartitionsPerTopicMax),
+            ("Queues.MemoryBytesMax", Queues.MemoryBytesMax, 4_096, long.MaxValue),
             ("Cluster.MetadataVoters", Cluster?.MetadataVoters ?? 1, 1, VoterLists.NodesMax),
             ("CleanerIntervalMs", CleanerIntervalMs, 1, int.MaxValue),
             ("CleanerMapBytes", CleanerMapBytes, 1024, 1L << 34),

@@ -14,7 +14,8 @@ internal sealed class NodeMessages(
     NodeCalls calls,
     LeaderLoads loads,
     MoveCompletions completions,
-    SurvivorRecovery recovery) : INodeMessages
+    SurvivorRecovery recovery,
+    List<IReplicaPlugin> plugins) : INodeMessages
 {
     public void LinkUp(PeerIdentity peer)
     {
@@ -41,6 +42,9 @@ internal sealed class NodeMessages(
                 break;
             case TransactionMessage transaction:
                 transactions.Receive(from.Node, transaction);
+                break;
+            case PluginMessage forPlugin:
+                plugins.ForEach(plugin => plugin.OnMessage(from.Node, forPlugin));
                 break;
             case CompactionMessage compaction:
                 CompactionWatermark.Receive(cluster.Hosted.Find(compaction.Partition)?.Replica, from.Node, compaction);

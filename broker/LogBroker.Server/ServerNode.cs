@@ -273,6 +273,7 @@ internal static class ServerNode
         ProduceBytesMax = options.Config.Number(ConfigTable.MaxBytesInFlightTotal),
         FetchWaitersMax = (int)options.Config.Number(ConfigTable.MaxFetchWaiters),
         Transactions = TransactionKeys.SettingsOf(options.Config.Number),
+        Queues = QueueKeys.SettingsOf(options.Config.Number),
         Groups = new GroupSettings
         {
             OffsetsPartitions = (int)options.Config.Number(ConfigTable.GroupsOffsetsPartitions),

@@ -15,8 +15,8 @@ public sealed record CoordinatorLocation(NodeId Node, string Address, int Partit
 /// <param name="Kind">The kind.</param>
 /// <param name="Partitions">Its partitions; the number never changes.</param>
 /// <param name="SegmentBytes">Its segment size; null for the topic default, capped at 100 MiB.</param>
-/// <param name="Request">The message that asks the controller for it.</param>
-internal sealed record CoordinatorTopicPlan(CoordinatorKind Kind, int Partitions, int? SegmentBytes, PeerMessage Request)
+/// <param name="Request">The message that asks the controller for it; null if the controller creates it by itself.</param>
+internal sealed record CoordinatorTopicPlan(CoordinatorKind Kind, int Partitions, int? SegmentBytes, PeerMessage? Request)
 {
     private const int SegmentBytesMax = 100 * 1024 * 1024;
     private const int BatchBytesMax = 16 * 1024 * 1024;
@@ -116,7 +116,7 @@ internal sealed class CoordinatorTopic(
             }
             else
             {
-                if (leader != NodeId.None)
+                if (leader != NodeId.None && plan.Request is not null)
                 {
                     peers.Send(leader, plan.Request);
                 }

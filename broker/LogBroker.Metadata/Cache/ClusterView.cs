@@ -44,6 +44,9 @@ internal sealed class ClusterView
         set => Volatile.Write(ref _hosted, value);
     }
 
+    /// <summary>The definitions of queues. Published after their topics, and before <see cref="HostedUpTo"/>.</summary>
+    public QueueCatalog Queues { get => Volatile.Read(ref field); set => Volatile.Write(ref field, value); } = QueueCatalog.Empty;
+
     /// <summary>The registered nodes. The array is replaced whenever one may have changed.</summary>
     public NodeRecord[] Nodes => Volatile.Read(ref _nodes);
 

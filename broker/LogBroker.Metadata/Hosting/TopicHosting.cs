@@ -36,6 +36,7 @@ internal sealed class TopicHosting(
 
     private void Publish()
     {
+        cluster.Queues = cluster.Metadata.State.Queues;
         cluster.HostedUpTo = cluster.Metadata.Applied;
         plugins.ForEach(plugin => plugin.OnTopicsKnown());
     }

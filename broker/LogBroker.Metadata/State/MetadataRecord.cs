@@ -28,6 +28,7 @@ namespace LogBroker.Metadata;
 ///  16 moves throttled      i64 bytes per second, 0 for no limit
 ///  17 recompression on     16 bytes topic id; needs the feature "topic-settings"
 ///  18 partition recovered  as 15 | i32 epoch | i64 offset at which the epoch begins; needs the feature "recovery"
+///  19 queue changed        a StoredQueue of queue_state.proto; needs the feature "queues"
 /// </code>
 /// A reader that finds another version or kind stops: the log was written by a newer version. Immutable.
 /// </summary>
@@ -55,6 +56,7 @@ public abstract record MetadataRecord
         MovesThrottled = 16,
         RecompressionEnabled = 17,
         PartitionRecovered = 18,
+        QueueChanged = 19,
     }
 
     /// <summary>Creates a topic.</summary>
@@ -118,6 +120,9 @@ public abstract record MetadataRecord
     public sealed record PartitionRecovered(PartitionId Partition, IReadOnlyList<NodeId> Nodes, long ReassignmentId, LogPosition At)
         : MetadataRecord;
 
+    /// <summary>Creates, replaces or deletes the definition of a queue.</summary>
+    public sealed record QueueChanged(QueueInfo Queue) : MetadataRecord;
+
     /// <summary>Serializes the record.</summary>
     public byte[] Write()
     {
@@ -177,6 +182,9 @@ public abstract record MetadataRecord
             case RecompressionEnabled enabled:
                 bytes.WriteByte((byte)Kind.RecompressionEnabled);
                 WriteId(bytes, enabled.Id);
+                break;
+            case QueueChanged changed:
+                bytes.Write([(byte)Kind.QueueChanged, .. QueueInfoCodec.Write(changed.Queue)]);
                 break;
             default:
                 WriteMembershipRecord(bytes);
@@ -243,6 +251,11 @@ public abstract record MetadataRecord
         if ((Kind)value[1] == Kind.AccessChanged)
         {
             return AccessChangeCodec.Read(value[2..]);
+        }
+
+        if ((Kind)value[1] == Kind.QueueChanged)
+        {
+            return QueueInfoCodec.Read(value[2..]);
         }
 
         var reader = new Reader(value[2..]);

@@ -25,6 +25,9 @@ public sealed class MetadataState(TopicConfig topicDefaults, TopicInfo metadataT
     /// <summary>Users, ACLs and quotas. Thread-safe.</summary>
     public AccessState Access => _access;
 
+    /// <summary>The definitions of queues.</summary>
+    internal QueueCatalog Queues { get; private set; } = QueueCatalog.Empty;
+
     /// <summary>Increases with each record that changes the metadata served to nodes and clients.</summary>
     public long Version { get; private set; }
 
@@ -114,8 +117,11 @@ public sealed class MetadataState(TopicConfig topicDefaults, TopicInfo metadataT
             case MetadataRecord.FeatureUsed used:
                 _featuresInUse.Add(used.Feature);
                 break;
+            case MetadataRecord.QueueChanged changed:
+                Queues = Queues.With(changed.Queue.StoredAt(offset));
+                break;
             default:
-                ApplyToTopics(record);
+                ApplyToTopics(record, offset);
                 break;
         }
     }
@@ -127,7 +133,7 @@ public sealed class MetadataState(TopicConfig topicDefaults, TopicInfo metadataT
     internal PartitionInfo? Find(PartitionId id) =>
         Topic(id.Topic) is { } topic && (uint)id.Index < (uint)topic.PartitionCount ? new PartitionInfo(topic, id.Index) : null;
 
-    private void ApplyToTopics(MetadataRecord record)
+    private void ApplyToTopics(MetadataRecord record, long offset)
     {
         switch (record)
         {
@@ -156,6 +162,7 @@ public sealed class MetadataState(TopicConfig topicDefaults, TopicInfo metadataT
             case MetadataRecord.TopicDeleted deleted when _topics.Remove(deleted.Id, out TopicInfo? topic):
                 _deleted[deleted.Id] = topic.Name;
                 _names.Remove(topic.Name);
+                Queues = Queues.Without(deleted.Id, offset);
                 _catalog = null;
                 break;
         }

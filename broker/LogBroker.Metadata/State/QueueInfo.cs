@@ -9,8 +9,20 @@ namespace LogBroker.Metadata;
 /// <param name="Topics">The topics that it reads.</param>
 public sealed record QueueInfo(string Name, bool Exists, IReadOnlyDictionary<string, string> Overrides, IReadOnlyList<QueueTopic> Topics)
 {
+    /// <summary>The offset of the metadata record that last changed it; 0 if it is not stored.</summary>
+    internal long Version { get; init; }
+
     /// <summary>Where the queue starts in a partition; null if it does not read the topic.</summary>
     public QueueStart? StartOf(PartitionId partition) => Topics.FirstOrDefault(t => t.Id == partition.Topic)?.StartOf(partition.Index);
+
+    /// <summary>The definition as the metadata record at this offset stores it: the offset becomes each new generation.</summary>
+    internal QueueInfo StoredAt(long offset)
+    {
+        long Resolve(long generation) => generation == QueueStart.NewGeneration ? offset : generation;
+        IEnumerable<QueueTopic> topics = Topics.Select(topic => new QueueTopic(
+            topic.Id, Resolve(topic.Generation), [.. topic.Starts.Select(start => start with { Generation = Resolve(start.Generation) })]));
+        return this with { Topics = [.. topics], Version = offset };
+    }
 }
 
 /// <summary>A topic that a queue reads.</summary>
@@ -26,4 +38,8 @@ public sealed record QueueTopic(TopicId Id, long Generation, IReadOnlyList<Queue
 /// <summary>The offset at which a queue started in a partition, or to which it was last reset.</summary>
 /// <param name="Generation">The offset of the metadata record that set it. Queue state of other generations is obsolete.</param>
 /// <param name="Offset">The first offset to deliver.</param>
-public readonly record struct QueueStart(long Generation, long Offset);
+public readonly record struct QueueStart(long Generation, long Offset)
+{
+    /// <summary>Stands for the offset of a metadata record that is not written yet.</summary>
+    internal const long NewGeneration = -1;
+}

@@ -55,6 +55,9 @@ public static class TopicConfigKeys
     /// <summary>The key that chooses the codec of stored batches.</summary>
     public const string CompressionType = "compression.type";
 
+    /// <summary>The key that makes retention wait for queues.</summary>
+    public const string RetentionQueues = "retention.queues";
+
     /// <summary>The longest string in a metadata record. Kafka has the same limit.</summary>
     private const int ValueBytesMax = short.MaxValue;
 
@@ -144,6 +147,10 @@ public static class TopicConfigKeys
         Level("gzip", -1, -1, 9, c => c.GzipLevel, (c, v) => c with { GzipLevel = v }),
         Level("lz4", 9, 1, 17, c => c.Lz4Level, (c, v) => c with { Lz4Level = v }),
         Level("zstd", 3, -131_072, 22, c => c.ZstdLevel, (c, v) => c with { ZstdLevel = v }),
+        Choice(RetentionQueues,
+            "wait: retention deletes no record that a queue has not finished. ignore: it does, and the queue counts it as expired.",
+            [("ignore", false), ("wait", true)],
+            c => c.RetentionWaitsForQueues, (c, v) => c with { RetentionWaitsForQueues = v }),
         Integer("min.insync.replicas",
             "With acks=all, this many replicas have a record before it is acknowledged. A value below a majority acts as a majority, "
             + "and one above the replica count as all replicas.",

@@ -2,7 +2,7 @@ using LogBroker.Protocol;
 
 namespace LogBroker.Metadata;
 
-/// <summary>Allows a setting of <see cref="ClusterFeature.TopicSettings"/> only if every node supports it.</summary>
+/// <summary>Allows a setting that older versions would ignore only if every node supports it.</summary>
 internal sealed class TopicSettingsGate(LocalNode self, ClusterFeatures features)
 {
     /// <summary>Enables the feature if needed and returns the topic to commit. Call within <see cref="Controller.Run{T}"/>.</summary>
@@ -11,6 +11,11 @@ internal sealed class TopicSettingsGate(LocalNode self, ClusterFeatures features
     /// <param name="validateOnly">True when nothing is to be committed.</param>
     public async Task<Result<TopicInfo>> Admit(TopicInfo topic, IReadOnlyDictionary<string, string> set, bool validateOnly)
     {
+        if (topic.Config.RetentionWaitsForQueues && await Enable(ClusterFeature.Queues, validateOnly) is { } withoutQueues)
+        {
+            return withoutQueues;
+        }
+
         string? gatedKey = set.Keys.FirstOrDefault(key => TopicConfigKeys.Find(key)!.NeedsFeature(topic.Config, topic.ReplicationFactor));
         bool enablesRecompression = topic.IgnoresCompressionType && set.ContainsKey(TopicConfigKeys.CompressionType);
         if (gatedKey is null && !enablesRecompression)
@@ -18,9 +23,7 @@ internal sealed class TopicSettingsGate(LocalNode self, ClusterFeatures features
             return topic;
         }
 
-        BrokerError? refusal = validateOnly
-            ? features.Refusal(ClusterFeature.TopicSettings)
-            : await features.CommitUnderLock(ClusterFeature.TopicSettings);
+        BrokerError? refusal = await Enable(ClusterFeature.TopicSettings, validateOnly);
         if (refusal is null)
         {
             return enablesRecompression ? topic with { IsRecompressionEnabled = true } : topic;
@@ -45,4 +48,7 @@ internal sealed class TopicSettingsGate(LocalNode self, ClusterFeatures features
 
         return topic;
     }
+
+    private async Task<BrokerError?> Enable(ClusterFeature feature, bool validateOnly) =>
+        validateOnly ? features.Refusal(feature) : await features.CommitUnderLock(feature);
 }

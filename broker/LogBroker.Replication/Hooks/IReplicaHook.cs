@@ -11,6 +11,9 @@ internal interface IReplicaHook
     /// <summary>The offset that the hook has applied, if it must see every tombstone. Compaction keeps the tombstones after it.</summary>
     Offset? Applied => null;
 
+    /// <summary>The offset from which retention must keep records for the hook, if any. An explicit deletion ignores it.</summary>
+    Offset? RetainedFrom => null;
+
     /// <summary>True if it reads committed records on a follower, which must then learn of each new high watermark promptly.</summary>
     bool ReadsCommittedRecords => false;
 

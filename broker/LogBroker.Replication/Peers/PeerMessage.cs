@@ -97,6 +97,12 @@ public sealed record OffsetsTopicRequest : PeerMessage;
 /// </summary>
 public sealed record TransactionsTopicRequest : PeerMessage;
 
+/// <summary>A message that a plugin sends to its counterpart on another node.</summary>
+public abstract record PluginMessage : PeerMessage;
+
+/// <summary>A request or response about work queues. Sent only if all nodes support <see cref="ClusterFeature.Queues"/>.</summary>
+public sealed record QueueMessage(Protocol.Peer.V1.QueueFrame Frame) : PluginMessage;
+
 /// <summary>Asks the controller to mark a feature as in use; repeated until it is. Sent only to nodes known to support it.</summary>
 public sealed record FeatureRequest(ClusterFeature Feature) : PeerMessage;
 

@@ -309,6 +309,7 @@ internal static class ConfigTable
         GroupsOffsetsPartitions, GroupsOffsetsRetention, GroupsMaxMembers,
         GroupsMinTimeout, GroupsMaxTimeout, GroupsSessionTimeout, GroupsRebalanceTimeout, GroupsInitialRebalanceDelay,
         .. TransactionKeys.All,
+        .. QueueKeys.All,
         MaxConnections, MaxHttpConnections, MaxCalls, MaxStreamsPerConnection, MaxRequestBytes, MaxBatchesInFlight, MaxBytesInFlight,
         MaxBytesInFlightTotal, MaxFetchWaiters, ProducerExpiry,
         HandshakeTimeout, MessageReadTimeout, MessageWriteTimeout, StreamIdleTimeout, HeartbeatInterval,

@@ -94,6 +94,7 @@ internal sealed class PeerFrameMarshaller : Marshaller<PeerFrame>
             PeerFrameKind.Transaction => Translate(kind, Parse(Wire.TransactionFrame.Parser, member)),
             PeerFrameKind.TransactionsTopic => Translate(kind, Parse(Wire.TransactionsTopicFrame.Parser, member)),
             PeerFrameKind.Compaction => Translate(kind, Parse(Wire.CompactionFrame.Parser, member)),
+            PeerFrameKind.Queue => Translate(kind, Parse(Wire.QueueFrame.Parser, member)),
             _ => Translate(kind, Parse(Wire.Registration.Parser, member)),
         };
     }

@@ -58,6 +58,7 @@ internal static class PeerTranslation
         TransactionMessage transaction => new PeerFrame(PeerFrameKind.Transaction, message, TransactionTranslation.ToWire(transaction)),
         TransactionsTopicRequest => new PeerFrame(PeerFrameKind.TransactionsTopic, message, new Wire.TransactionsTopicFrame()),
         CompactionMessage compaction => new PeerFrame(PeerFrameKind.Compaction, message, TransactionTranslation.ToWire(compaction)),
+        QueueMessage queue => new PeerFrame(PeerFrameKind.Queue, message, queue.Frame),
         _ => throw new ArgumentException($"{message.GetType()} has no form on the wire", nameof(message)),
     };
 
@@ -97,6 +98,7 @@ internal static class PeerTranslation
         Wire.TransactionFrame transaction => TransactionTranslation.ToMessage(transaction),
         Wire.TransactionsTopicFrame => new TransactionsTopicRequest(),
         Wire.CompactionFrame compaction => TransactionTranslation.ToMessage(compaction),
+        Wire.QueueFrame queue => new QueueMessage(queue),
         _ => throw PeerViolation.Create($"a {body.Descriptor.Name}, which is not a valid peer message"),
     };
 

@@ -49,6 +49,9 @@ public sealed record TopicConfig
     /// <summary>retention.bytes: oldest segments beyond this size of a partition may be deleted; -1 is no limit.</summary>
     public long RetentionBytes { get; init; } = -1;
 
+    /// <summary>True if retention keeps the records that a queue has not finished.</summary>
+    public bool RetentionWaitsForQueues { get; init; }
+
     /// <summary>segment.bytes: a segment is rolled before it grows beyond this.</summary>
     public int SegmentBytesMax { get; init; } = Limits.SegmentBytesDefault;
 

@@ -10,6 +10,7 @@ public ref struct RecordCursor
     private readonly RecordBatch _batch;
     private RecordLayout _current;
     private int _at;
+    private int _start;
     private int _left;
 
     /// <summary>A cursor before the first record of a whole batch.</summary>
@@ -38,6 +39,9 @@ public ref struct RecordCursor
     /// <summary>Its value.</summary>
     public readonly OptionalBytes Value => At(_current.Value);
 
+    /// <summary>The whole record as it is encoded.</summary>
+    public readonly ReadOnlySpan<byte> Bytes => _records[_start.._at];
+
     /// <summary>Advances to the next record; false after the last one or at a corrupt one.</summary>
     public bool MoveNext()
     {
@@ -54,7 +58,7 @@ public ref struct RecordCursor
             return false;
         }
 
-        _at = _current.End;
+        (_start, _at) = (_at, _current.End);
         return true;
     }
 

@@ -94,6 +94,9 @@ public enum PeerFrameKind
 
     /// <summary>Asks a replica how far it has compacted, or responds to that.</summary>
     Compaction = 29,
+
+    /// <summary>A request or response about work queues.</summary>
+    Queue = 30,
 }
 
 /// <summary>
@@ -135,7 +138,7 @@ public static class PeerFrameCodec
         }
 
         uint field = tag >> 3;
-        if (field is 0 or > (uint)PeerFrameKind.Compaction)
+        if (field is 0 or > (uint)PeerFrameKind.Queue)
         {
             return false;
         }

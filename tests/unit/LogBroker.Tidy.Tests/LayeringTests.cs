@@ -57,7 +57,7 @@ public sealed class LayeringTests
         ["LogBroker.Metadata"] = ["Microsoft.Extensions.Logging.Abstractions"],
         ["LogBroker.Coordinators"] = ["Microsoft.Extensions.Logging.Abstractions"],
         ["LogBroker.Views"] = ["Microsoft.Extensions.Logging.Abstractions"],
-        ["LogBroker.Queues"] = ["Microsoft.Extensions.Logging.Abstractions"],
+        ["LogBroker.Queues"] = ["Microsoft.Extensions.Logging.Abstractions", "System.IO.Hashing"],
         ["LogBroker.Cluster"] = ["Microsoft.Extensions.Logging.Abstractions"],
         ["LogBroker.Client"] = ["Google.Protobuf", "Microsoft.Extensions.Logging.Abstractions", "System.IO.Hashing"],
         ["LogBroker.Client.Extensions"] =

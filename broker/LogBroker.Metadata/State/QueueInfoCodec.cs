@@ -1,0 +1,53 @@
+using Google.Protobuf;
+using LogBroker.Protocol;
+using LogBroker.Protocol.Peer.V1;
+
+namespace LogBroker.Metadata;
+
+/// <summary>Encodes a queue's definition for the metadata log and for the controller. Pure.</summary>
+internal static class QueueInfoCodec
+{
+    public static ByteString BytesOf(TopicId id) => UnsafeByteOperations.UnsafeWrap(id.Value.ToByteArray(bigEndian: true));
+
+    public static TopicId TopicIdOf(ByteString bytes) => bytes.Length == 16 ? new(new Guid(bytes.Span, bigEndian: true)) : default;
+
+    public static byte[] Write(QueueInfo queue) => ToWire(queue).ToByteArray();
+
+    public static Result<MetadataRecord> Read(ReadOnlySpan<byte> body)
+    {
+        try
+        {
+            return new MetadataRecord.QueueChanged(FromWire(StoredQueue.Parser.ParseFrom(body)));
+        }
+        catch (InvalidProtocolBufferException e)
+        {
+            return new BrokerError(ErrorCode.CorruptBatch, $"the definition of a queue cannot be read: {e.Message}");
+        }
+    }
+
+    public static StoredQueue ToWire(QueueInfo queue) => new()
+    {
+        Name = queue.Name,
+        Exists = queue.Exists,
+        Overrides = { queue.Overrides.OrderBy(o => o.Key, StringComparer.Ordinal).ToDictionary() },
+        Topics =
+        {
+            queue.Topics.Select(topic => new StoredQueue.Types.Topic
+            {
+                Id = BytesOf(topic.Id),
+                Generation = topic.Generation,
+                Generations = { topic.Starts.Select(start => start.Generation) },
+                Offsets = { topic.Starts.Select(start => start.Offset) },
+            }),
+        },
+    };
+
+    public static QueueInfo FromWire(StoredQueue queue) => new(
+        queue.Name,
+        queue.Exists,
+        queue.Overrides.ToDictionary(),
+        [
+            .. queue.Topics.Select(topic => new QueueTopic(
+                TopicIdOf(topic.Id), topic.Generation, [.. topic.Generations.Zip(topic.Offsets, (g, at) => new QueueStart(g, at))])),
+        ]);
+}

@@ -1,0 +1,107 @@
+using LogBroker.Protocol;
+using LogBroker.Protocol.Peer.V1;
+
+namespace LogBroker.Queues;
+
+/// <summary>Lists and redrives the records of a queue on their partition's leader. Call from any thread.</summary>
+internal sealed class EntryRequests(QueueNode node, QueueWorkers workers)
+{
+    public const int EntriesMax = 10_000;
+
+    public void List(PartitionReplica replica, QueuePeerRequest request, Action<QueuePeerResponse> respond) =>
+        ReplicaQueues.Inspect(replica, request.Queue, found =>
+        {
+            if (!found.IsOk || found.Value.Machine?.State is not { } state)
+            {
+                respond(QueueCalls.ResponseOf(found.Error ?? new BrokerError(ErrorCode.Busy, found.Value.Monitor.Describe().Detail)));
+                return;
+            }
+
+            Dictionary<Holder, string> ids = workers.Of(request.Queue).ToDictionary(worker => worker.Holder, worker => worker.Identity.Id);
+            IEnumerable<long> offsets = state.Entries.OffsetsFrom(request.ListEntries.From).Take(request.ListEntries.EntriesMax);
+            respond(new QueuePeerResponse { Entries = { offsets.Select(offset => EntryOf(state, offset, ids)) } });
+        });
+
+    /// <summary>Reads the keys of the records outside the loop, and then makes them ready again (Q19).</summary>
+    public void Redrive(PartitionReplica replica, QueuePeerRequest request, Action<QueuePeerResponse> respond)
+    {
+        QueueConfig config = QueueConfig.Of(node.Cluster.Queues.Find(request.Queue));
+        long[] offsets = [.. request.Redrive.Offsets];
+        SliceReads.Run(replica, isSlow: true, () => Find(replica, config, offsets), read => ReplicaQueues.Post(replica, request.Queue, found =>
+        {
+            if ((found.Error ?? read.Error) is { } error)
+            {
+                respond(QueueCalls.ResponseOf(error));
+                return;
+            }
+
+            var response = new QueuePeerResponse();
+            found.Value.Submit(
+                machine => TryRedrive(machine, offsets, read.Value, response),
+                failure => respond(failure is null ? response : QueueCalls.ResponseOf(failure with { Code = ErrorCode.OutcomeUnknown })));
+        }));
+    }
+
+    private static bool TryRedrive(QueueMachine machine, long[] offsets, Dictionary<long, ScannedRecord> records, QueuePeerResponse response)
+    {
+        // The caller may have read a dead letter whose acknowledgement has not arrived here. "Not finished" would make it skip the record.
+        if (response.Outcomes.Count == 0 && machine.State.Head.Plan?.Offsets.Intersect(offsets).Any() == true)
+        {
+            (response.ErrorCode, response.ErrorMessage) = ((int)ErrorCode.Busy, "these records' dead letters are being written; try again");
+            return true;
+        }
+
+        foreach (long offset in offsets.Skip(response.Outcomes.Count).TakeWhile(_ => !machine.State.IsWriteFull))
+        {
+            response.Outcomes.Add((int)(records.TryGetValue(offset, out ScannedRecord record) ? machine.Cursor.Redrive(record, machine.NowMs)
+                : offset >= machine.State.Head.Cursor ? RedriveOutcome.NotFinished
+                : RedriveOutcome.Gone));
+        }
+
+        return response.Outcomes.Count == offsets.Length;
+    }
+
+    private Result<Dictionary<long, ScannedRecord>> Find(PartitionReplica replica, QueueConfig config, long[] offsets)
+    {
+        if (config.ReadsCommitted && offsets.Any(offset => offset >= replica.Context.Stable.UnindexedFrom.Value
+            && offset < replica.Log.Bounds.HighWatermark.Value))
+        {
+            return PartitionErrors.NotYetServing(replica.Name); // it is not known yet which of the records are aborted
+        }
+
+        (var wanted, var found) = (new SortedSet<long>(offsets), new Dictionary<long, ScannedRecord>());
+        (long next, long end) = (0, RecordScan.EndOf(replica, config));
+        foreach (long offset in wanted.Where(offset => offset >= next && offset < end))
+        {
+            using RecordScan scan = new RecordScan(config, offset, node.Settings.ScanRecordsMax).Run(replica, end, bytesMax: 1);
+            if (scan.Error is { Code: not ErrorCode.OffsetOutOfRange } error)
+            {
+                return error;
+            }
+
+            next = scan.Next;
+            foreach (ScannedRecord record in scan.Records)
+            {
+                _ = wanted.Contains(record.Offset) && found.TryAdd(record.Offset, record);
+            }
+        }
+
+        return found;
+    }
+
+    private QueuePeerResponse.Types.Entry EntryOf(QueueState state, long offset, Dictionary<Holder, string> workerIds)
+    {
+        QueueEntry entry = state.Entries[offset];
+        bool isHeld = state.Locks.TryGet(offset, out RecordLock held);
+        return new()
+        {
+            Offset = offset,
+            State = (int)entry.State,
+            Failures = entry.Failures,
+            DueMs = entry.State is QueueEntryState.Scheduled or QueueEntryState.BackingOff ? entry.DueMs
+                : isHeld && held.IsStarted ? node.Self.WallClockMs + held.EndMs - node.Self.MonotonicMs
+                : 0,
+            Worker = isHeld ? workerIds.GetValueOrDefault(held.Holder, "") : "",
+        };
+    }
+}

@@ -1,0 +1,153 @@
+using LogBroker.Protocol;
+using LogBroker.Protocol.Peer.V1;
+
+namespace LogBroker.Queues;
+
+/// <summary>Validates a change, and works out the new definition with its start offsets (Q21, Q22). It stores nothing. Thread-safe.</summary>
+internal sealed class QueuePlanner(QueueNode node, AdminCalls calls)
+{
+    private TopicCatalog Topics => node.Cluster.Hosted.Catalog;
+
+    /// <summary>Returns the current definition itself if the change has no effect.</summary>
+    public async Task<Result<QueueInfo>> Plan(QueueInfo current, QueueChange change)
+    {
+        Dictionary<string, string> overrides = OverridesAfter(current, change);
+        Result<QueueConfig> config = CheckRequest(current, change) ?? QueueConfigKeys.Resolve(overrides);
+        if (!config.IsOk)
+        {
+            return config.Error;
+        }
+
+        List<QueueTopic> topics = [.. current.Topics.Where(topic => !change.RemoveTopics.Contains(Topics.Find(topic.Id)?.Name))];
+        if (CheckConfig(current, config.Value, topics, change.AddTopics) is { } conflict)
+        {
+            return conflict;
+        }
+
+        foreach (string name in change.AddTopics)
+        {
+            if (await Add(topics, current.Name, name, config.Value) is { } error)
+            {
+                return error;
+            }
+        }
+
+        foreach (IGrouping<string, QueueReset> resets in change.Resets.GroupBy(reset => reset.Partition.Topic))
+        {
+            if (await Reset(topics, current.Name, [.. resets], config.Value) is { } error)
+            {
+                return error;
+            }
+        }
+
+        bool exists = current.Exists || change.Mode != QueueChangeMode.Configure;
+        bool isSame = exists == current.Exists && topics.SequenceEqual(current.Topics)
+            && overrides.Count == current.Overrides.Count && !overrides.Except(current.Overrides).Any();
+        return isSame ? current : new QueueInfo(current.Name, exists, overrides, topics);
+    }
+
+    private static Dictionary<string, string> OverridesAfter(QueueInfo current, QueueChange change)
+    {
+        Dictionary<string, string> overrides = current.Overrides.ToDictionary();
+        foreach ((string key, string? value) in change.Settings)
+        {
+            _ = overrides.Remove(key) | (value is not null && overrides.TryAdd(key, value));
+        }
+
+        if (change is { Mode: QueueChangeMode.Create, AddTopics: [var first, ..] })
+        {
+            foreach ((string key, string value) in QueueConfigKeys.AtCreation(first))
+            {
+                overrides.TryAdd(key, value);
+            }
+        }
+
+        return overrides;
+    }
+
+    private BrokerError? CheckRequest(QueueInfo current, QueueChange change)
+    {
+        string queue = current.Name;
+        return (change.Mode, current.Exists, change.AddTopics.Count) switch
+        {
+            (QueueChangeMode.Create, true, _) => QueueErrors.About(ErrorCode.QueueAlreadyExists, queue, "exists already"),
+            (QueueChangeMode.Create, _, 0) => QueueErrors.About(ErrorCode.InvalidArgument, queue, "needs at least one topic"),
+            (QueueChangeMode.Update, false, _) or (QueueChangeMode.Configure, false, > 0) => QueueErrors.Unknown(queue),
+            _ => change.Settings.Keys.Where(key => QueueConfigKeys.Find(key) is null).Select(QueueConfigKeys.Unknown)
+                .Concat(change.AddTopics.Select(name => TopicName.IsInternal(name) ? PartitionErrors.Internal(name) : TopicName.Check(name)))
+                .Concat(change.RemoveTopics.Where(name => IndexOf(current.Topics, name) < 0).Select(n => QueueErrors.DoesNotRead(queue, n)))
+                .FirstOrDefault(error => error is not null),
+        };
+    }
+
+    private BrokerError? CheckConfig(QueueInfo current, QueueConfig config, List<QueueTopic> kept, IReadOnlyList<string> added)
+    {
+        QueueConfig before = QueueConfig.Of(current);
+        string? problem = kept.Count > 0 && (config.Order, config.Schedules) != (before.Order, before.Schedules)
+            ? "cannot change queue.order or queue.schedule while it reads topics; remove its topics first, or create another queue"
+            : added.Contains(config.DeadLetterTopic) || IndexOf(kept, config.DeadLetterTopic) >= 0
+                ? $"cannot read its own dead-letter topic {ShownValue.Of(config.DeadLetterTopic)}; name another one"
+                : null;
+        return problem is null ? null : QueueErrors.About(ErrorCode.InvalidConfig, current.Name, problem);
+    }
+
+    private int IndexOf(IReadOnlyList<QueueTopic> topics, string name) =>
+        Topics.Find(name) is { } info ? topics.Select(topic => topic.Id).ToList().IndexOf(info.Id) : -1;
+
+    private async Task<BrokerError?> Add(List<QueueTopic> topics, string queue, string name, QueueConfig config)
+    {
+        if (Topics.Find(name) is not { } topic)
+        {
+            return PartitionErrors.UnknownTopic(name);
+        }
+
+        if (IndexOf(topics, name) >= 0)
+        {
+            return null;
+        }
+
+        (LogQueryKind kind, long value) = config.StartsAgo switch
+        {
+            null => (LogQueryKind.BeforeEnd, 0L),
+            { Ticks: long.MaxValue } => (LogQueryKind.AfterStart, 0L),
+            { } ago => (LogQueryKind.Timestamp, Math.Max(0, node.Self.WallClockMs - (long)ago.TotalMilliseconds)),
+        };
+        topics.Add(new QueueTopic(topic.Id, QueueStart.NewGeneration, []));
+        QueueReset[] starts = [.. Enumerable.Range(0, topic.PartitionCount).Select(index => new QueueReset(new(name, index), kind, value))];
+        return await Reset(topics, queue, starts, config);
+    }
+
+    /// <summary>Asks the leaders for the offsets of resets in one topic, and gives those partitions a new generation.</summary>
+    private async Task<BrokerError?> Reset(List<QueueTopic> topics, string queue, QueueReset[] resets, QueueConfig config)
+    {
+        string name = resets[0].Partition.Topic;
+        if (IndexOf(topics, name) is not (>= 0 and var at))
+        {
+            return QueueErrors.DoesNotRead(queue, name);
+        }
+
+        Result<QueuePeerResponse>[] found = await Waiting.All(
+        [
+            .. resets.Select(reset => calls.ToLeader(queue, reset.Partition, request => request.FindOffset = new()
+            {
+                Kind = (int)reset.Kind,
+                Value = reset.Value,
+                ReadsUncommitted = !config.ReadsCommitted,
+            })),
+        ]);
+        if (found.Select(response => response.Error).FirstOrDefault(error => error is not null) is { } failure)
+        {
+            return failure.Code == ErrorCode.OutcomeUnknown ? failure with { Code = ErrorCode.Busy } : failure; // nothing was changed
+        }
+
+        int partitions = Math.Max(topics[at].Starts.Count, resets.Max(reset => reset.Partition.Partition) + 1);
+        QueueStart[] starts = [.. Enumerable.Range(0, partitions).Select(topics[at].StartOf)];
+        foreach ((QueueReset reset, Result<QueuePeerResponse> response) in resets.Zip(found))
+        {
+            starts[reset.Partition.Partition] = new QueueStart(QueueStart.NewGeneration, Math.Max(0, response.Value.Offset));
+        }
+
+        topics[at] = topics[at] with { Starts = starts };
+        return null;
+    }
+}

@@ -1,0 +1,78 @@
+using LogBroker.Protocol;
+using LogBroker.Protocol.Peer.V1;
+
+namespace LogBroker.Queues;
+
+/// <summary>Implements <see cref="IQueues"/> by wiring up its parts. A cancelled call stops waiting, but may still take effect.</summary>
+internal sealed class BrokerQueues : IQueues
+{
+    private readonly QueuePlugin _plugin;
+    private readonly AdminCalls _calls;
+    private readonly QueueCommands _commands;
+    private readonly QueueDescriber _describer;
+
+    public BrokerQueues(
+        QueuePlugin plugin, IBrokerThreads threads, TickWatches watches, Controller controller, ClusterFeatures features,
+        TopicCommands topics, CoordinatorTopic stateTopic)
+    {
+        _plugin = plugin;
+        _calls = new AdminCalls(plugin.Node, watches, features);
+        _commands = new QueueCommands(plugin.Node, _calls, controller, features, topics, stateTopic);
+        _describer = new QueueDescriber(plugin.Node, _calls, plugin.Workers);
+        plugin.Node.Calls.Handler = new QueueRequestRouter(plugin, threads, _calls, _commands, _describer).Handle;
+    }
+
+    /// <inheritdoc/>
+    public IEnumerable<QueueInfo> All => _plugin.Node.Cluster.Queues.All;
+
+    /// <inheritdoc/>
+    public QueueInfo? Find(string queue) => _plugin.Node.Cluster.Queues.Find(queue);
+
+    /// <inheritdoc/>
+    public async ValueTask<Result<QueueInfo>> Change(QueueChange change, CancellationToken cancellation) =>
+        await _commands.Change(change).WaitAsync(cancellation);
+
+    /// <inheritdoc/>
+    public async ValueTask<BrokerError?> Delete(string queue, bool keepsSettings, CancellationToken cancellation) =>
+        await _commands.Delete(queue, keepsSettings).WaitAsync(cancellation);
+
+    /// <inheritdoc/>
+    public async ValueTask<IReadOnlyList<QueueStatus>> Describe(IReadOnlyList<string> queues, CancellationToken cancellation) =>
+        await _describer.Describe(queues).WaitAsync(cancellation);
+
+    /// <inheritdoc/>
+    public async ValueTask<Result<QueueEntryInfo[]>> ListEntries(
+        string queue, TopicPartition partition, long from, int entriesMax, CancellationToken cancellation)
+    {
+        var list = new QueuePeerRequest.Types.ListEntries { From = from, EntriesMax = Math.Min(entriesMax, EntryRequests.EntriesMax) };
+        Result<QueuePeerResponse> response = await ToLeader(queue, partition, request => request.ListEntries = list, cancellation);
+        return response.IsOk ? response.Value.Entries.Select(StatusMessages.FromWire).ToArray() : response.Error;
+    }
+
+    /// <inheritdoc/>
+    public async ValueTask<Result<RedriveOutcome[]>> Redrive(
+        string queue, TopicPartition partition, IReadOnlyList<long> offsets, CancellationToken cancellation)
+    {
+        Result<QueuePeerResponse> response = offsets.Count > EntryRequests.EntriesMax
+            ? new BrokerError(ErrorCode.LimitExceeded, $"{offsets.Count} offsets in one redrive, at most {EntryRequests.EntriesMax}: split it")
+            : await ToLeader(queue, partition, request => request.Redrive = new() { Offsets = { offsets } }, cancellation);
+        return response.IsOk ? response.Value.Outcomes.Select(outcome => (RedriveOutcome)outcome).ToArray() : response.Error;
+    }
+
+    /// <inheritdoc/>
+    public Result<IQueueWorker> OpenWorker(WorkerIdentity worker) => _plugin.Workers.Open(worker);
+
+    /// <inheritdoc/>
+    public void AdvanceClock(TimeSpan by)
+    {
+        ArgumentOutOfRangeException.ThrowIfLessThan(by, TimeSpan.Zero);
+        _plugin.Node.AdvanceClock((long)by.TotalMilliseconds);
+        _plugin.WakePartitions();
+    }
+
+    private async Task<Result<QueuePeerResponse>> ToLeader(
+        string queue, TopicPartition partition, Action<QueuePeerRequest> setCall, CancellationToken cancellation) =>
+        Find(queue)?.Exists == true
+            ? await _calls.ToLeader(queue, partition, setCall).WaitAsync(cancellation)
+            : _plugin.Node.Cluster.MayMissTopics ?? QueueErrors.Unknown(queue);
+}

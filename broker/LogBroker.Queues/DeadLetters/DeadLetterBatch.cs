@@ -1,0 +1,144 @@
+using System.Globalization;
+using System.Text;
+using Google.Protobuf;
+using LogBroker.Protocol;
+using LogBroker.Protocol.Peer.V1;
+
+namespace LogBroker.Queues;
+
+/// <summary>A record whose dead letter is to be written.</summary>
+internal readonly record struct DeadRecord(long Offset, int Attempts, StoredFailure Failure);
+
+/// <summary>Builds a batch of dead letters from the original records, with the SDK's headers and Kafka's (Q18). Any thread.</summary>
+internal sealed class DeadLetterBatch(PartitionReplica replica, string queue, bool copiesRecords, TopicInfo target)
+{
+    private const string Prefix = "dead-letter.";
+    private const string KafkaPrefix = "__dlq.errors.";
+
+    /// <summary>A batch must fit into a message between nodes.</summary>
+    private readonly int _bytesMax = Math.Min(target.Config.AppendBytesMax, 15 * 1024 * 1024);
+
+    /// <summary>How much of the original record a dead letter has.</summary>
+    private enum Content
+    {
+        All,
+        WithoutValue,
+        OnlyPosition,
+    }
+
+    /// <summary>Returns a batch of the first letters, and their number. It omits values only if fewer than the minimum would fit.</summary>
+    public Result<(ByteString Batch, int Letters)> Build(DeadRecord[] records, int lettersMin, DeadLetterPlan plan)
+    {
+        Result<List<LogRecord?>> originals = ReadOriginals(records, lettersMin);
+        if (!originals.IsOk)
+        {
+            return originals.Error;
+        }
+
+        foreach (Content content in Enum.GetValues<Content>())
+        {
+            using var builder = new BatchBuilder(_bytesMax);
+            int letters = originals.Value.Take(content == Content.All ? records.Length : lettersMin)
+                .TakeWhile((original, i) => TryAppend(builder, records[i], original, content)).Count();
+            if (letters >= lettersMin)
+            {
+                return (ByteString.CopyFrom(builder.Finish(new ProducerId(plan.ProducerId), (short)plan.ProducerEpoch, 0).Span), letters);
+            }
+        }
+
+        return new BrokerError(
+            ErrorCode.RecordTooLarge, $"even without their records, they do not fit into {_bytesMax} bytes: raise max.message.bytes");
+    }
+
+    private static RecordHeader Header(string name, object value) =>
+        new(name, Encoding.UTF8.GetBytes(Convert.ToString(value, CultureInfo.InvariantCulture)!));
+
+    private static bool IsOwn(RecordHeader header) =>
+        header.Key.StartsWith(Prefix, StringComparison.Ordinal) || header.Key.StartsWith(KafkaPrefix, StringComparison.Ordinal);
+
+    /// <summary>Reads records until they fill a batch. Null stands for one that is deleted or unreadable.</summary>
+    private Result<List<LogRecord?>> ReadOriginals(DeadRecord[] records, int lettersMin)
+    {
+        var originals = new List<LogRecord?>();
+        using var memory = new RecordMemory();
+        long bytes = 0;
+        while (originals.Count < records.Length && (bytes < _bytesMax || originals.Count < lettersMin))
+        {
+            int before = originals.Count;
+            BrokerError? error = SliceReads.Use(replica, records[before].Offset, bytesMax: 1, (_, batch) =>
+            {
+                bool isReadable = RecordReader.TryOpen(batch, InflationBounds.BytesMax, memory, out RecordReader reader) is null;
+                while (isReadable && originals.Count < records.Length && reader.MoveNext())
+                {
+                    if (reader.CurrentOffset.Value == records[originals.Count].Offset)
+                    {
+                        originals.Add(reader.Current.Copy());
+                        bytes += reader.Current.Value?.Length ?? 0;
+                    }
+                }
+            });
+            if (error is { Code: not ErrorCode.OffsetOutOfRange })
+            {
+                return error;
+            }
+
+            if (originals.Count == before)
+            {
+                originals.Add(null);
+            }
+        }
+
+        return originals;
+    }
+
+    private bool TryAppend(BatchBuilder builder, DeadRecord dead, LogRecord? original, Content content)
+    {
+        long nowMs = replica.Self.WallClockMs;
+        string? omitted = original is null ? "the record was no longer in the log"
+            : !copiesRecords ? "errors.deadletterqueue.copy.record.enable is false"
+            : content != Content.All ? $"the dead letter would have been larger than {_bytesMax} bytes"
+            : null;
+        long timestampMs = Math.Clamp(original?.TimestampMs ?? nowMs, 0, DateTimeOffset.MaxValue.ToUnixTimeMilliseconds());
+        List<RecordHeader> own = HeadersOf(dead, timestampMs, isBrief: content == Content.OnlyPosition);
+        if (omitted is not null)
+        {
+            own.Add(Header(Prefix + "omitted", omitted));
+        }
+
+        LogRecord? copied = copiesRecords && content != Content.OnlyPosition ? original : null;
+        RecordHeader[] headers = [.. copied?.Headers.Where(h => !IsOwn(h)).Take(Limits.HeadersPerRecordMax - own.Count) ?? [], .. own];
+        ReadOnlyMemory<byte>? key = copied?.Key;
+        ReadOnlyMemory<byte>? value = (omitted is null ? copied : null)?.Value;
+        if (target.Config.IsCompacted)
+        {
+            key ??= Encoding.UTF8.GetBytes($"{replica.Name}@{dead.Offset}");
+        }
+
+        return BatchBuilder.BytesOfSingle(key, value, headers) <= _bytesMax && builder.TryAppend(nowMs, key, value, headers);
+    }
+
+    private List<RecordHeader> HeadersOf(DeadRecord dead, long timestampMs, bool isBrief)
+    {
+        string reason = isBrief && dead.Failure.Reason.Length > 100 ? dead.Failure.Reason[..100] : dead.Failure.Reason;
+        return
+        [
+            Header(Prefix + "topic", replica.Topic.Name),
+            Header(Prefix + "topic-id", replica.Topic.Id),
+            Header(Prefix + "partition", replica.Index),
+            Header(Prefix + "offset", dead.Offset),
+            Header(Prefix + "timestamp", DateTimeOffset.FromUnixTimeMilliseconds(timestampMs).ToString("O", CultureInfo.InvariantCulture)),
+            Header(Prefix + "group", queue),
+            Header(Prefix + "queue", queue),
+            Header(Prefix + "attempts", dead.Attempts),
+            Header(Prefix + "error-type", dead.Failure.ErrorType),
+            Header(Prefix + "reason", reason),
+            Header(Prefix + "details", isBrief ? "" : dead.Failure.Details),
+            Header(KafkaPrefix + "topic", replica.Topic.Name),
+            Header(KafkaPrefix + "partition", replica.Index),
+            Header(KafkaPrefix + "offset", dead.Offset),
+            Header(KafkaPrefix + "group", queue),
+            Header(KafkaPrefix + "delivery.count", dead.Attempts),
+            Header(KafkaPrefix + "message", reason),
+        ];
+    }
+}

@@ -1,0 +1,167 @@
+using LogBroker.Protocol;
+using LogBroker.Protocol.Peer.V1;
+using static LogBroker.Queues.QueueEntryState;
+
+namespace LogBroker.Queues;
+
+/// <summary>
+/// Reports the counters of one partition of a queue, and why it does not deliver, without walking its entries. It also feeds the metrics
+/// and the log. Used only from the partition's loop, except for <see cref="Published"/>.
+/// </summary>
+internal sealed class PartitionMonitor(QueueNode node, QueuePartition partition)
+{
+    private const int PublishIntervalMs = 1_000;
+    private const int LogIntervalMs = 60_000;
+
+    private readonly KeyValuePair<string, object?> _tag = new("queue", partition.Key.Queue);
+    private (QueueHead Head, long Failures, long Delivered) _counted = (new QueueHead(), 0, 0);
+    private (long Dropped, long Expired, long NextMs) _logged;
+    private (long Offset, long AppendedMs) _oldest = (-1, 0);
+    private long _publishedInterval = -1;
+
+    /// <summary>The status as of the last second, for gauges. Any thread.</summary>
+    public QueuePartitionStatus? Published { get => Volatile.Read(ref field); private set => Volatile.Write(ref field, value); }
+
+    private PartitionReplica Replica => partition.Replica;
+
+    /// <summary>Adds the blocker that a partition cannot see by itself.</summary>
+    public static QueuePartitionStatus WithWorkers(QueuePartitionStatus status, int workers) =>
+        workers == 0 && status is { Blocker: QueueBlocker.None, Counts: { Ready: > 0, Held: 0 } }
+            ? status with { Blocker = QueueBlocker.NoWorker, Detail = "no worker is connected; start one" }
+            : status;
+
+    public void OnLoaded(QueueHead head)
+    {
+        (_counted.Head, _logged.Expired) = (head, head.Expired);
+        OnCommitted(head); // creates the series, so that an alert sees their first increase
+    }
+
+    public void OnCommitted(QueueHead head)
+    {
+        node.Counters.Finished.Add(head.Accepted - _counted.Head.Accepted, _tag, new("outcome", "accepted"));
+        node.Counters.Finished.Add(head.Dead - _counted.Head.Dead, _tag, new("outcome", "dead"));
+        node.Counters.Finished.Add(head.Expired - _counted.Head.Expired, _tag, new("outcome", "expired"));
+        node.Counters.InvalidSchedules.Add(head.InvalidSchedules - _counted.Head.InvalidSchedules, _tag);
+        _counted.Head = head;
+    }
+
+    public void Poll(long nowMs)
+    {
+        if (nowMs / PublishIntervalMs == _publishedInterval)
+        {
+            return;
+        }
+
+        (_publishedInterval, Published) = (nowMs / PublishIntervalMs, Describe());
+        if (partition.Machine is { } machine)
+        {
+            node.Counters.Failures.Add(machine.Failures - _counted.Failures, _tag);
+            node.Counters.Deliveries.Add(partition.Fetches.Delivered - _counted.Delivered, _tag);
+            (_counted.Failures, _counted.Delivered) = (machine.Failures, partition.Fetches.Delivered);
+            LogLosses(machine.Dropped - _logged.Dropped, machine.State.Head.Expired - _logged.Expired, nowMs);
+        }
+    }
+
+    public QueuePartitionStatus Describe()
+    {
+        QueueCounts? counts = partition.Machine is { } machine ? CountsOf(machine.State) : null;
+        (QueueBlocker blocker, string detail) = partition switch
+        {
+            { LoadProblem: { } problem } => (QueueBlocker.Coordinator, problem),
+            { Store.Problem: { } problem } => (QueueBlocker.Coordinator, $"the queue's coordinator is not available: {problem}"),
+            { Scanner.Problem: { } problem } => (QueueBlocker.Leader, problem),
+            { DeadLetters.Problem: { } problem } => (QueueBlocker.DeadLetterTopic, problem),
+            { Machine: { } loaded } => BlockerOf(loaded, counts!),
+            _ => (QueueBlocker.None, ""),
+        };
+        return new QueuePartitionStatus(Replica.Name, node.Self.Id, blocker, detail, counts);
+    }
+
+    private QueueCounts CountsOf(QueueState state)
+    {
+        long end = Replica.Log.Bounds.HighWatermark.Value;
+        return new QueueCounts
+        {
+            Start = state.Start,
+            Cursor = state.Head.Cursor,
+            End = end,
+            Ready = state.Entries.CountOf(Ready) + Math.Max(0, end - state.Head.Cursor),
+            Held = state.Locks.Count,
+            Waiting = state.Entries.CountOf(Scheduled) + state.Entries.CountOf(BackingOff),
+            BlockedByKey = state.Entries.CountOf(BlockedByKey) + state.Parked.Values.Sum(parked => Math.Max(0, parked.Records)),
+            DeadLettering = state.DeadLettering.Count,
+            Accepted = state.Head.Accepted,
+            Dead = state.Head.Dead,
+            Expired = state.Head.Expired,
+            InvalidSchedules = state.Head.InvalidSchedules,
+            OldestReadyAgeMs = OldestReadyAgeMs(state, end),
+        };
+    }
+
+    private (QueueBlocker, string) BlockerOf(QueueMachine machine, QueueCounts counts)
+    {
+        bool needsScan = counts.Cursor < counts.End && machine.State.Entries.CountOf(Ready) == 0;
+        if (counts.Ready > 0 && (counts.Held >= machine.Config.LocksMax || partition.Fetches.AreAtLockLimit(machine)))
+        {
+            return (QueueBlocker.LockLimit, $"workers hold {counts.Held} records and may take no more; settle them, or raise "
+                + $"share.partition.max.record.locks from {machine.Config.LocksMax}");
+        }
+
+        if (needsScan && node.IsMemoryFull(machine.State.MemoryBytes))
+        {
+            return (QueueBlocker.Memory, $"{machine.State.Entries.Count} unfinished records have used up this partition's share of "
+                + $"Queues:MemoryMax ({HumanUnits.OfBytes(node.Settings.MemoryBytesMax)}); raise it, or wait until some are finished");
+        }
+
+        if (needsScan && counts.Cursor >= RecordScan.EndOf(Replica, machine.Config))
+        {
+            return (QueueBlocker.OpenTransaction, $"the records from offset {counts.Cursor} on wait until an open transaction ends");
+        }
+
+        return counts is { Ready: 0, BlockedByKey: > 0 }
+            ? (QueueBlocker.Key, $"{counts.BlockedByKey} records wait for earlier records of their keys, which are held or will be retried")
+            : (QueueBlocker.None, "");
+    }
+
+    /// <summary>If the append time must be read from the disk, the age of the previous oldest record is reported meanwhile.</summary>
+    private long OldestReadyAgeMs(QueueState state, long end)
+    {
+        long? ready = state.Order.Peek(includesSuspects: true);
+        var offset = new Offset(ready ?? state.Head.Cursor);
+        if (offset.Value >= end)
+        {
+            _oldest = (-1, 0);
+        }
+        else if (offset.Value != _oldest.Offset)
+        {
+            _oldest.Offset = offset.Value;
+            SliceReads.Run(
+                Replica,
+                Replica.Log.IsProbablyCold(offset, FirstRecord.LookAheadBytes),
+                () => FirstRecord.Find(Replica.Log, Replica.Context.Stable, offset, new Offset(end), withAge: true),
+                first => _oldest.AppendedMs = first.AppendedMs);
+        }
+
+        long dueMs = Math.Max(_oldest.AppendedMs, ready is null ? 0 : state.Entries[offset.Value].DueMs);
+        return _oldest.AppendedMs == 0 ? 0 : Math.Max(0, node.NowMs - dueMs);
+    }
+
+    private void LogLosses(long dropped, long expired, long nowMs)
+    {
+        if (nowMs < _logged.NextMs || dropped + expired == 0)
+        {
+            return;
+        }
+
+        _logged = (_logged.Dropped + dropped, _logged.Expired + expired, nowMs + LogIntervalMs);
+        if (dropped > 0)
+        {
+            QueueLog.Dropped(node.Self.Log, ShownValue.Of(partition.Key.Queue), dropped, Replica.Name.ToString());
+        }
+
+        if (expired > 0)
+        {
+            QueueLog.Expired(node.Self.Log, expired, Replica.Name.ToString(), ShownValue.Of(partition.Key.Queue));
+        }
+    }
+}

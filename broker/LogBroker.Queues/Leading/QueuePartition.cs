@@ -1,0 +1,245 @@
+using LogBroker.Protocol;
+using LogBroker.Protocol.Peer.V1;
+using LogBroker.Storage;
+
+namespace LogBroker.Queues;
+
+/// <summary>
+/// One partition of one queue, while this node leads it. It loads the state, feeds requests, scans and the time to the
+/// <see cref="QueueMachine"/>, writes the changes, and responds after their commit.
+/// Ownership: the partition's loop. Failure policy: nothing is rolled back. After a lost leadership, a reset or a fenced write, the whole
+/// object is dropped, and a new one loads the committed state. Rule numbers refer to docs/internals/queues.md.
+/// </summary>
+internal sealed class QueuePartition
+{
+    /// <summary>Changes of the clock, of the log start and of the node's memory are noticed within this time.</summary>
+    private const int PollIntervalMs = 1_000;
+    private const int RequestTimeoutMs = 5_000;
+    private const int RecordOverheadBytes = 40;
+
+    private readonly QueueNode _node;
+    private readonly PendingOperations _operations = new();
+    private readonly DeliveryReader _reader;
+    private QueueConfig _config;
+    private long? _truncateAt;
+    private long _committedStart;
+    private long _memoryBytes;
+    private long _polledEnd;
+    private bool _isClosed;
+
+    public QueuePartition(QueueNode node, PartitionReplica replica, QueueInfo queue)
+    {
+        QueueStart start = queue.StartOf(replica.Id)!.Value;
+        (_node, Replica, _config) = (node, replica, QueueConfig.Of(queue));
+        Key = new QueueStateKey(queue.Name, replica.Id, start.Generation);
+        _reader = new DeliveryReader(replica);
+        Fetches = new WaitingFetches(replica, start.Generation, _reader, Wake);
+        Monitor = new PartitionMonitor(node, this);
+        Store = new QueueStateClient(node, Key, Post);
+        Store.Read((head, items) => ConfirmAndLoad(head ?? new QueueHead { Cursor = start.Offset }, items));
+    }
+
+    public QueueStateKey Key { get; }
+
+    public PartitionReplica Replica { get; }
+
+    public QueueStateClient Store { get; }
+
+    public WaitingFetches Fetches { get; }
+
+    public PartitionMonitor Monitor { get; }
+
+    /// <summary>Reads of the state that wait for the end of a poll. See <see cref="ReplicaQueues.Inspect"/>.</summary>
+    public List<Action<Result<QueuePartition>>> Inspections { get; } = [];
+
+    /// <summary>Null until the state is loaded, like <see cref="Scanner"/> and <see cref="DeadLetters"/>.</summary>
+    public QueueMachine? Machine { get; private set; }
+
+    public QueueScanner? Scanner { get; private set; }
+
+    public DeadLetterSender? DeadLetters { get; private set; }
+
+    /// <summary>Why the stored state cannot be read, or null.</summary>
+    public string? LoadProblem { get; private set; }
+
+    /// <summary>When the next poll has something to do, in monotonic time.</summary>
+    public long WakeAtMs { get; private set; }
+
+    /// <summary>Retention must keep the records from here on; all of them until the first commit (Q20).</summary>
+    public long RetainedFrom => Math.Min(_committedStart, Machine?.State.Start ?? 0);
+
+    public void Wake() => WakeAtMs = 0;
+
+    public void Configure(QueueInfo queue)
+    {
+        _config = QueueConfig.Of(queue);
+        Machine?.Config = _config;
+        Wake();
+    }
+
+    /// <summary>Applies a request when its turn comes, and calls back after the commit. See <see cref="PendingOperations.Add"/>.</summary>
+    public void Submit(Func<QueueMachine, bool> tryApply, Action<BrokerError?> done, bool timesOut = true)
+    {
+        _operations.Add(tryApply, done, timesOut ? _node.Self.MonotonicMs + RequestTimeoutMs : long.MaxValue);
+        Wake();
+    }
+
+    public void Poll(long nowMs)
+    {
+        if (nowMs < WakeAtMs && (Fetches.IsEmpty || RecordScan.EndOf(Replica, _config) == _polledEnd))
+        {
+            return;
+        }
+
+        _polledEnd = RecordScan.EndOf(Replica, _config);
+        Store.RetryIfDue(nowMs);
+        Fetches.RemoveEnded();
+        if (nowMs >= _operations.DeadlineMs)
+        {
+            _operations.Fail(nowMs, QueueErrors.NotCommitted(Key.Queue, Replica.Name));
+        }
+
+        long workAtMs = Machine is { } machine ? Advance(machine, nowMs) : long.MaxValue;
+        bool isStuck = Store.Problem is not null || LoadProblem is not null;
+        if (isStuck)
+        {
+            Fetches.MarkExamined();
+        }
+
+        if (Inspections.Count > 0 && (isStuck || Machine is not null))
+        {
+            Inspections.ForEach(inspect => inspect(this));
+            Inspections.Clear();
+        }
+
+        Monitor.Poll(nowMs);
+        long nextIntervalMs = ((nowMs / PollIntervalMs) + 1) * PollIntervalMs; // aligned, so that idle queues share one wake-up
+        WakeAtMs = Math.Min(Math.Min(workAtMs, nextIntervalMs), Math.Min(Store.RetryAtMs, _operations.DeadlineMs));
+    }
+
+    /// <summary>Drops the state, and fails the requests that wait here.</summary>
+    public void Close(BrokerError error)
+    {
+        _isClosed = true;
+        _operations.Fail(long.MaxValue, error);
+        Fetches.TakeAll().ForEach(waiting => waiting.Fetch.Fail(Replica.Name, error, waiting.IsExamined));
+        Inspections.ForEach(inspect => inspect(error));
+        _node.AddMemory(-_memoryBytes);
+    }
+
+    private void Post(Action action) => Replica.Post(() =>
+    {
+        if (!_isClosed)
+        {
+            action();
+            Wake();
+        }
+    });
+
+    /// <summary>Q3: a deposed leader would take the state away from its successor, and compare it with a log that is too short.</summary>
+    private void ConfirmAndLoad(QueueHead head, List<QueueStateItem> items) => Replica.ConfirmLeadership(isLeader => Post(() =>
+    {
+        if (isLeader)
+        {
+            Load(head, items);
+        }
+        else if (Replica.View.Serves)
+        {
+            ConfirmAndLoad(head, items);
+        }
+    }));
+
+    private void Load(QueueHead head, List<QueueStateItem> items)
+    {
+        var state = new QueueState(_node.Settings, head, Key.HeadKey().Length + RecordOverheadBytes);
+        try
+        {
+            state.Load(items, _node.Self.MonotonicMs + _config.LockMs);
+        }
+        catch (IOException e)
+        {
+            LoadProblem = $"the stored state cannot be read ({e.Message}); reset the queue";
+            return;
+        }
+
+        state.RequestWrite(); // fences the previous leader
+        _truncateAt = DivergenceOf(head);
+        Machine = new QueueMachine(state, _config);
+        Scanner = new QueueScanner(_node, Replica, Machine, _reader, Wake);
+        DeadLetters = new DeadLetterSender(_node, Replica, Key.Queue, Machine, Post, AfterCommit);
+        Monitor.OnLoaded(head);
+    }
+
+    private void AfterCommit(Action action) => Submit(static _ => true, error => (error is null ? action : null)?.Invoke(), timesOut: false);
+
+    /// <summary>The offset from which the log has lost records that the cursor has passed (Q7), or null.</summary>
+    private long? DivergenceOf(QueueHead head)
+    {
+        LogBounds bounds = Replica.Log.Bounds;
+        EpochRow[] later = [.. Replica.Log.Epochs.Markers.Where(marker => head.CursorEpoch > 0 && marker.Epoch.Value > head.CursorEpoch)];
+        long end = Offset.Max(bounds.LogStart, later is [var next, ..] ? Offset.Min(next.Start, bounds.End) : bounds.End).Value;
+        if (end >= head.Cursor)
+        {
+            return null;
+        }
+
+        QueueLog.Rewound(_node.Self.Log, Key.Queue, Replica.Name.ToString(), head.Cursor, end);
+        return end;
+    }
+
+    /// <summary>Does all work that is possible now, and starts a write if none is in flight. Returns when to do more.</summary>
+    private long Advance(QueueMachine machine, long nowMs)
+    {
+        QueueState state = machine.State;
+        if (_truncateAt is { } end && machine.Cursor.TryTruncate(end, Replica.Log.Epochs.At(new Offset(end - 1))))
+        {
+            _truncateAt = null;
+        }
+
+        machine.Cursor.TrimBefore(Replica.Log.Bounds.LogStart.Value);
+        machine.AdvanceTime(nowMs, _node.NowMs);
+        _operations.Apply(machine);
+        DeadLetters!.Poll(nowMs);
+        Scanner!.Poll(Fetches.Demand(machine));
+        bool wasFull = state.IsWriteFull;
+        if (!Store.IsBusy)
+        {
+            Fetches.Acquire(machine, Scanner.HasBacklog);
+            if (!Scanner.IsActive && !state.IsWriteFull)
+            {
+                Fetches.MarkExamined();
+            }
+
+            Write(machine);
+        }
+
+        _node.AddMemory(state.MemoryBytes - _memoryBytes);
+        _memoryBytes = state.MemoryBytes;
+        if (state.IsWriteFull)
+        {
+            return long.MaxValue; // the commit wakes it
+        }
+
+        long dueAtMs = nowMs + Math.Min(state.Order.NextDueMs - machine.NowMs, PollIntervalMs);
+        return wasFull || Scanner.NeedsPoll ? nowMs : Math.Min(dueAtMs, Math.Min(state.Locks.EarliestEndMs, DeadLetters.WakeAtMs));
+    }
+
+    private void Write(QueueMachine machine)
+    {
+        if (!machine.State.NeedsWrite)
+        {
+            return;
+        }
+
+        (QueueHead head, List<QueueStateItem> items) = machine.State.TakeWrite();
+        long start = machine.State.Start;
+        _operations.OnWriteStarted();
+        Store.Write(head, items, committed: () =>
+        {
+            _committedStart = start;
+            Monitor.OnCommitted(head);
+            _operations.OnCommitted();
+            Fetches.DeliverAcquired(machine);
+        });
+    }
+}

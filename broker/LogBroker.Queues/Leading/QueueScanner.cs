@@ -1,0 +1,91 @@
+using LogBroker.Protocol;
+
+namespace LogBroker.Queues;
+
+/// <summary>
+/// Scans the log while workers want more records than are ready (Q13), and scans it again for parked keys (Q16). One scan runs at a time.
+/// Used only from the partition's loop.
+/// </summary>
+internal sealed class QueueScanner(QueueNode node, PartitionReplica replica, QueueMachine machine, DeliveryReader reader, Action onScanned)
+{
+    private const int ScansPerPollMax = 4;
+    private const int ScanBytesMax = 1024 * 1024;
+    private const int ScanOffsetsMin = 256;
+
+    private RecordScan? _scanned;
+    private bool _isScanning;
+    private bool _isRescan;
+
+    /// <summary>Why the last scan failed; null after a success.</summary>
+    public string? Problem { get; private set; }
+
+    /// <summary>True if the log has records that the cursor may pass now.</summary>
+    public bool HasBacklog => State.Head.Cursor < RecordScan.EndOf(replica, machine.Config) && !node.IsMemoryFull(State.MemoryBytes);
+
+    /// <summary>True if scans may still make records ready.</summary>
+    public bool IsActive => _isScanning || _scanned is not null;
+
+    /// <summary>True if a finished scan could be applied, but the last poll had done its share.</summary>
+    public bool NeedsPoll => _scanned is not null && !State.IsWriteFull;
+
+    private QueueState State => machine.State;
+
+    public void Poll(int demand)
+    {
+        // A due record that has not been offered yet must not be overtaken by a later record of its key.
+        for (int i = 0; i < ScansPerPollMax && !_isScanning && !State.IsWriteFull && State.Order.NextDueMs > machine.NowMs; i++)
+        {
+            if (!TryApplyScanned() || demand == 0 || !TryStart(demand - State.Order.ReadyCount))
+            {
+                return;
+            }
+        }
+    }
+
+    private bool TryStart(int missing)
+    {
+        (long cursor, long end) = (State.Head.Cursor, RecordScan.EndOf(replica, machine.Config));
+        long from = machine.Cursor.RescanFrom ?? cursor;
+        _isRescan = from < cursor;
+        end = _isRescan ? Math.Min(end, cursor) : end;
+        if (from >= end || (!_isRescan && (missing <= 0 || !HasBacklog)))
+        {
+            return false;
+        }
+
+        _isScanning = true;
+        bool findsFewReady = _isRescan || State.Parked.Count > 0 || State.Entries.CountOf(QueueEntryState.Scheduled) > ScanOffsetsMin;
+        int bytes = findsFewReady ? ScanBytesMax : reader.BytesOf(Math.Max(missing, ScanOffsetsMin), ScanBytesMax);
+        var scan = new RecordScan(machine.Config, from, State.Settings.ScanRecordsMax);
+        SliceReads.Run(replica, replica.Log.IsProbablyCold(new Offset(from), bytes), () => scan.Run(replica, end, bytes), _ =>
+        {
+            (_scanned, _isScanning) = (scan, false);
+            onScanned();
+        });
+        return true;
+    }
+
+    /// <summary>Returns false if the scan has failed; a later poll tries again.</summary>
+    private bool TryApplyScanned()
+    {
+        using RecordScan? scan = _scanned;
+        _scanned = null;
+        if (scan is null || scan.From < replica.Log.Bounds.LogStart.Value)
+        {
+            return true;
+        }
+
+        Problem = scan.Error?.Message;
+        if (scan.Error is null && _isRescan)
+        {
+            machine.Cursor.Rescan(scan.Records, scan.From, scan.Next);
+        }
+        else if (scan.Error is null)
+        {
+            reader.RecordBytes = scan.RecordBytes;
+            machine.Cursor.Advance(scan.Records, scan.Next, scan.Epoch, machine.NowMs);
+        }
+
+        return scan.Error is null;
+    }
+}

@@ -1,0 +1,176 @@
+using LogBroker.Protocol;
+
+namespace LogBroker.Queues;
+
+/// <summary>
+/// Keeps a <see cref="QueuePartition"/> for each queue that reads a replica's topic, while the replica leads. Without queues it does
+/// almost nothing. Ownership: the partition's loop, except where a member says otherwise.
+/// </summary>
+internal sealed class ReplicaQueues(QueueNode node, PartitionReplica replica) : IReplicaHook
+{
+    private readonly Dictionary<string, QueuePartition> _byName = [];
+    private volatile QueuePartition[] _partitions = [];
+    private QueueCatalog _catalog = QueueCatalog.Empty;
+    private Epoch _servesSince;
+    private ITimer? _timer;
+    private long _timerAtMs = long.MaxValue;
+
+    /// <summary>Any thread may read the array.</summary>
+    public QueuePartition[] Partitions => _partitions;
+
+    /// <inheritdoc/>
+    public Offset? RetainedFrom
+    {
+        get
+        {
+            if (!replica.Topic.Config.RetentionWaitsForQueues)
+            {
+                return null;
+            }
+
+            Reconcile();
+            return node.Cluster.MayMissTopics is null ? _partitions.Min(p => (Offset?)new Offset(p.RetainedFrom)) : Offset.Zero;
+        }
+    }
+
+    /// <summary>Null for a replica of an internal topic. Any thread.</summary>
+    public static ReplicaQueues? Of(PartitionReplica replica) => replica.Hooks.Find<ReplicaQueues>();
+
+    /// <summary>Runs an action on the replica's loop, with a queue's partition or the reason why it is not here. Any thread.</summary>
+    public static void Post(PartitionReplica replica, string queue, Action<Result<QueuePartition>> action) =>
+        replica.Post(() => action(Of(replica)?.Find(queue) ?? QueueErrors.DoesNotRead(queue, replica.Topic.Name)));
+
+    /// <summary>Like <see cref="Post"/>, for an action that only reads. It runs once the state is loaded, or known to be stuck.</summary>
+    public static void Inspect(PartitionReplica replica, string queue, Action<Result<QueuePartition>> action) => Post(replica, queue, found =>
+    {
+        if (found.IsOk)
+        {
+            found.Value.Inspections.Add(action);
+        }
+        else
+        {
+            action(found);
+        }
+    });
+
+    /// <inheritdoc/>
+    public void OnPoll()
+    {
+        Reconcile();
+        if (_partitions.Length == 0)
+        {
+            return;
+        }
+
+        (long nowMs, long wakeAtMs) = (node.Self.MonotonicMs, long.MaxValue);
+        foreach (QueuePartition partition in _partitions)
+        {
+            partition.Poll(nowMs);
+            wakeAtMs = Math.Min(wakeAtMs, partition.WakeAtMs);
+        }
+
+        // A timer instead of the node's ticks, which would make a scheduled record up to 100 ms late.
+        if (wakeAtMs <= nowMs)
+        {
+            replica.Schedule();
+        }
+        else if (wakeAtMs < _timerAtMs)
+        {
+            _timerAtMs = wakeAtMs;
+            _timer ??= node.Self.Time.CreateTimer(_ => OnTimer(), null, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
+            _timer.Change(TimeSpan.FromMilliseconds(wakeAtMs - nowMs), Timeout.InfiniteTimeSpan);
+        }
+    }
+
+    /// <inheritdoc/>
+    public void OnCommitted()
+    {
+        if (Array.Exists(_partitions, static partition => !partition.Fetches.IsEmpty))
+        {
+            replica.Schedule();
+        }
+    }
+
+    /// <inheritdoc/>
+    public void OnStable() => OnCommitted();
+
+    /// <inheritdoc/>
+    public void OnLeaderChanged()
+    {
+        if (_partitions.Length > 0 || node.Cluster.Queues.Count > 0)
+        {
+            replica.Schedule();
+        }
+    }
+
+    /// <inheritdoc/>
+    public void OnClosed() => Reconcile();
+
+    private void OnTimer() => replica.Post(() => _timerAtMs = long.MaxValue);
+
+    private Result<QueuePartition> Find(string queue)
+    {
+        Reconcile();
+        if (!_byName.TryGetValue(queue, out QueuePartition? partition))
+        {
+            return WhyNotHere(queue);
+        }
+
+        partition.Wake();
+        return partition;
+    }
+
+    private BrokerError WhyNotHere(string queue) => replica.Context.CheckServesAsLeader(replica.View, Epoch.None)
+        ?? node.Cluster.MayMissTopics
+        ?? (_catalog.Find(queue)?.Exists == true ? QueueErrors.DoesNotRead(queue, replica.Topic.Name) : QueueErrors.Unknown(queue));
+
+    /// <summary>Opens and closes partitions to match the leadership and the metadata.</summary>
+    private void Reconcile()
+    {
+        ReplicaView view = replica.View;
+        QueueCatalog catalog = view.Serves ? node.Cluster.Queues : QueueCatalog.Empty;
+        if (catalog != _catalog || view.ServesSince != _servesSince || Array.Exists(_partitions, static p => p.Store.IsFenced))
+        {
+            bool isSameLeadership = view.ServesSince == _servesSince;
+            (_catalog, _servesSince) = (catalog, view.ServesSince);
+            Replace([.. catalog.Reading(replica.Topic.Id)], isSameLeadership);
+        }
+    }
+
+    private void Replace(QueueInfo[] queues, bool isSameLeadership)
+    {
+        QueuePartition[] partitions = [.. queues.Select(queue => KeepOrOpen(queue, isSameLeadership))];
+        foreach ((string name, QueuePartition gone) in _byName)
+        {
+            gone.Close(WhyNotHere(name));
+        }
+
+        _byName.Clear();
+        Array.ForEach(partitions, partition => _byName.Add(partition.Key.Queue, partition));
+        _partitions = partitions;
+        if (partitions.Length == 0)
+        {
+            _timer?.Dispose();
+            (_timer, _timerAtMs) = (null, long.MaxValue);
+        }
+    }
+
+    private QueuePartition KeepOrOpen(QueueInfo queue, bool isSameLeadership)
+    {
+        if (_byName.Remove(queue.Name, out QueuePartition? earlier)
+            && isSameLeadership && !earlier.Store.IsFenced && earlier.Key.Generation == queue.StartOf(replica.Id)?.Generation)
+        {
+            earlier.Configure(queue);
+            return earlier;
+        }
+
+        var opened = new QueuePartition(node, replica, queue);
+        if (earlier is not null)
+        {
+            opened.Fetches.TakeOver(earlier.Fetches);
+            earlier.Close(QueueErrors.NotCommitted(queue.Name, replica.Name));
+        }
+
+        return opened;
+    }
+}

@@ -1,0 +1,108 @@
+using Google.Protobuf;
+
+namespace LogBroker.Queues;
+
+/// <summary>
+/// Encodes a page as runs of consecutive entries in the same state. Numbers are little-endian; a varint has 7 bits to a byte.
+/// <code>
+///   run:   u8 first slot | u8 entries - 1 | u8 state, 0x10 suspect, 0x20 keyed | varint failures | u64 holder, if held | entries
+///   entry: zigzag varint due time, relative to the one before in the page, if scheduled or backing off | u64 key hash, if keyed
+/// </code>
+/// An entry that is blocked by its key is stored as ready, because loading works out the order again.
+/// </summary>
+internal static class PageCodec
+{
+    public const int EntryBytesMax = 24;
+
+    private const int StateMask = 0x0F;
+    private const int SuspectBit = 0x10;
+    private const int KeyedBit = 0x20;
+
+    [ThreadStatic]
+    private static BinaryWriter? _output;
+
+    public static ByteString Write(EntryPage page, long baseOffset, RecordLocks locks)
+    {
+        BinaryWriter output = _output ??= new BinaryWriter(new MemoryStream());
+        var bytes = (MemoryStream)output.BaseStream;
+        bytes.SetLength(0);
+        (int Flags, short Failures, Holder Holder, int NextSlot) run = default;
+        (long countAt, long dueMs) = (0, 0);
+        foreach (ref QueueEntry entry in page.Entries)
+        {
+            if (entry.State == 0)
+            {
+                continue;
+            }
+
+            QueueEntryState state = entry.State == QueueEntryState.BlockedByKey ? QueueEntryState.Ready : entry.State;
+            int flags = (int)state | (entry.IsSuspect ? SuspectBit : 0) | (entry.Key != 0 ? KeyedBit : 0);
+            Holder holder = state == QueueEntryState.Held ? locks[baseOffset + entry.Slot].Holder : default;
+            if (run == (flags, entry.Failures, holder, entry.Slot))
+            {
+                bytes.GetBuffer()[countAt]++;
+            }
+            else
+            {
+                countAt = bytes.Length + 1;
+                bytes.Write([entry.Slot, 0, (byte)flags]);
+                output.Write7BitEncodedInt(entry.Failures);
+                if (state == QueueEntryState.Held)
+                {
+                    output.Write(holder.Hash);
+                }
+            }
+
+            run = (flags, entry.Failures, holder, entry.Slot + 1);
+            if (HasDueTime(state))
+            {
+                long delta = entry.DueMs - dueMs;
+                output.Write7BitEncodedInt64((delta << 1) ^ (delta >> 63));
+                dueMs = entry.DueMs;
+            }
+
+            if (entry.Key != 0)
+            {
+                output.Write(entry.Key);
+            }
+        }
+
+        return ByteString.CopyFrom(bytes.GetBuffer(), 0, (int)bytes.Length);
+    }
+
+    /// <exception cref="IOException">The page is truncated, or has a state that this version does not know.</exception>
+    public static IEnumerable<(QueueEntry Entry, Holder Holder)> Read(ByteString page)
+    {
+        using var input = new BinaryReader(new MemoryStream(page.ToByteArray()));
+        long dueMs = 0;
+        while (input.BaseStream.Position < page.Length)
+        {
+            (int first, int count, int flags) = (input.ReadByte(), input.ReadByte() + 1, input.ReadByte());
+            var entry = new QueueEntry
+            {
+                State = (QueueEntryState)(flags & StateMask),
+                IsSuspect = (flags & SuspectBit) != 0,
+                Failures = (short)input.Read7BitEncodedInt(),
+            };
+            if (!Enum.IsDefined(entry.State))
+            {
+                throw new IOException($"a page has the unknown state {entry.State}");
+            }
+
+            Holder holder = entry.State == QueueEntryState.Held ? new Holder(input.ReadUInt64()) : default;
+            for (int slot = first; slot < first + count; slot++)
+            {
+                if (HasDueTime(entry.State))
+                {
+                    long zigzag = input.Read7BitEncodedInt64();
+                    entry.DueMs = dueMs += (zigzag >>> 1) ^ -(zigzag & 1);
+                }
+
+                (entry.Slot, entry.Key) = ((byte)slot, (flags & KeyedBit) != 0 ? input.ReadUInt64() : 0);
+                yield return (entry, holder);
+            }
+        }
+    }
+
+    private static bool HasDueTime(QueueEntryState state) => state is QueueEntryState.Scheduled or QueueEntryState.BackingOff;
+}

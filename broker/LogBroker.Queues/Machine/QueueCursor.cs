@@ -1,0 +1,213 @@
+using LogBroker.Protocol;
+using ParkedKey = LogBroker.Protocol.Peer.V1.QueueHead.Types.ParkedKey;
+
+namespace LogBroker.Queues;
+
+/// <summary>A deliverable record, as a scan of the log found it.</summary>
+/// <param name="Offset">Its offset.</param>
+/// <param name="Key">See <see cref="QueueEntry.Key"/>.</param>
+/// <param name="DueMs">Its <c>deliver-at</c> time; 0 without one, or <see cref="InvalidSchedule"/>.</param>
+/// <param name="ContinuesBatch">See <see cref="QueueEntry.ContinuesBatch"/>.</param>
+internal readonly record struct ScannedRecord(long Offset, ulong Key, long DueMs, bool ContinuesBatch = false)
+{
+    public const long InvalidSchedule = -1;
+}
+
+/// <summary>
+/// Keeps the entries in step with the log: adds those of scanned records, and removes those of deleted records. Pure. Rule numbers refer
+/// to docs/internals/queues.md.
+/// </summary>
+internal sealed class QueueCursor(QueueState state)
+{
+    private long _trimmedTo;
+
+    /// <summary>Where to scan again for a parked key that is running out of entries; null if none is.</summary>
+    public long? RescanFrom => state.Parked.Count == 0 ? null : state.Parked.Values
+        .Where(parked => state.Order.BlockedCountOf(parked.Key) <= state.Settings.BlockedPerKeyMax / 2 || !state.Order.IsActive(parked.Key))
+        .Min(parked => (long?)parked.From);
+
+    /// <summary>Adds the records from the cursor up to <paramref name="next"/>, or as many as fit into the write.</summary>
+    /// <param name="records">All deliverable records in that range.</param>
+    /// <param name="next">The offset after the range.</param>
+    /// <param name="epoch">The leader epoch of the range.</param>
+    /// <param name="nowMs">The time up to which <see cref="DeliveryOrder.Wake"/> has offered all entries.</param>
+    public void Advance(ReadOnlySpan<ScannedRecord> records, long next, Epoch epoch, long nowMs)
+    {
+        foreach (ScannedRecord record in records)
+        {
+            state.Head.InvalidSchedules += record.DueMs == ScannedRecord.InvalidSchedule ? 1 : 0;
+            if (record.DueMs > nowMs)
+            {
+                state.Entries.Add(record.Offset, new() { State = QueueEntryState.Scheduled, Key = record.Key, DueMs = record.DueMs });
+                state.Order.Delay(record.Offset, record.DueMs);
+            }
+            else if (record.Key == 0 || !TryPark(record))
+            {
+                AddDue(record);
+            }
+
+            if (state.IsWriteFull)
+            {
+                next = record.Offset + 1;
+                break;
+            }
+        }
+
+        (state.Head.Cursor, state.Head.CursorEpoch) = (next, epoch.Value);
+        state.RequestWrite();
+    }
+
+    /// <summary>Gives entries to the records of parked keys in a range before the cursor (Q16).</summary>
+    public void Rescan(ReadOnlySpan<ScannedRecord> records, long from, long next)
+    {
+        ParkedKey[] covered = [.. state.Parked.Values.Where(parked => parked.From >= from && parked.From <= next)];
+        Dictionary<ulong, ParkedKey> filling = covered.ToDictionary(parked => parked.Key);
+        foreach (ScannedRecord record in records)
+        {
+            // A record that has an entry was scheduled when the cursor passed it.
+            if (filling.TryGetValue(record.Key, out ParkedKey? parked) && record.Offset >= parked.From
+                && !state.Entries.Contains(record.Offset))
+            {
+                parked.From = record.Offset;
+                if (state.IsWriteFull || (HasEnoughEntries(record.Key) && state.Order.IsActive(record.Key)))
+                {
+                    filling.Remove(record.Key);
+                    continue;
+                }
+
+                (parked.From, parked.Records) = (record.Offset + 1, parked.Records - 1);
+                AddDue(record);
+            }
+        }
+
+        foreach (ParkedKey parked in covered)
+        {
+            MoveParked(parked, filling.ContainsKey(parked.Key) ? next : parked.From);
+        }
+    }
+
+    /// <summary>Makes a finished record ready again (Q19).</summary>
+    public RedriveOutcome Redrive(ScannedRecord record, long nowMs)
+    {
+        if (record.Offset < _trimmedTo)
+        {
+            return RedriveOutcome.Gone;
+        }
+
+        if (record.Offset >= state.Head.Cursor || state.Entries.Contains(record.Offset)
+            || record.Offset >= state.Parked.GetValueOrDefault(record.Key)?.From)
+        {
+            return RedriveOutcome.NotFinished;
+        }
+
+        AddDue(record with { DueMs = nowMs });
+        return RedriveOutcome.Redriven;
+    }
+
+    /// <summary>Expires the records before the log start (Q20), but still writes their dead letters. Stops if the write is full.</summary>
+    public void TrimBefore(long logStart)
+    {
+        if (logStart <= _trimmedTo)
+        {
+            return;
+        }
+
+        IEnumerable<long> expired =
+            state.Entries.OffsetsFrom(0).TakeWhile(offset => offset < logStart).Where(offset => !state.DeadLettering.ContainsKey(offset));
+        state.Head.Expired += Remove(expired);
+        if (expired.Any())
+        {
+            return;
+        }
+
+        _trimmedTo = logStart;
+        if (state.Head.Cursor < logStart)
+        {
+            state.Head.Expired += logStart - state.Head.Cursor;
+            (state.Head.Cursor, state.Head.CursorEpoch) = (logStart, Epoch.None.Value);
+            state.RequestWrite();
+        }
+
+        foreach (ParkedKey parked in state.Parked.Values.Where(parked => parked.From < logStart).ToArray())
+        {
+            parked.LostRecords = true;
+            MoveParked(parked, logStart);
+        }
+    }
+
+    /// <summary>Forgets the records from an offset on, which the log has lost (Q7). Returns false if it needs another write.</summary>
+    public bool TryTruncate(long end, Epoch epoch)
+    {
+        Remove(state.Entries.OffsetsFrom(end));
+        if (state.Head.Plan?.Offsets.Any(offset => offset >= end) == true)
+        {
+            state.Head.Plan = null;
+        }
+
+        if (state.Entries.OffsetsFrom(end).Any())
+        {
+            return false;
+        }
+
+        (state.Head.Cursor, state.Head.CursorEpoch) = (end, epoch.Value);
+        Array.ForEach([.. state.Parked.Values], parked => MoveParked(parked, parked.From));
+        state.RequestWrite();
+        return true;
+    }
+
+    private int Remove(IEnumerable<long> offsets)
+    {
+        int removed = 0;
+        foreach (long offset in offsets.TakeWhile(_ => !state.IsWriteFull))
+        {
+            state.Remove(offset);
+            removed++;
+        }
+
+        if (removed > 0)
+        {
+            state.Order.Rebuild();
+        }
+
+        return removed;
+    }
+
+    private bool HasEnoughEntries(ulong key) => state.Order.BlockedCountOf(key) >= state.Settings.BlockedPerKeyMax;
+
+    private bool TryPark(ScannedRecord record)
+    {
+        if (!state.Parked.TryGetValue(record.Key, out ParkedKey? parked))
+        {
+            if (state.Parked.Count >= state.Settings.ParkedKeysMax || !HasEnoughEntries(record.Key))
+            {
+                return false;
+            }
+
+            state.Parked.Add(record.Key, parked = new ParkedKey { Key = record.Key, From = record.Offset });
+        }
+
+        parked.Records++;
+        return true;
+    }
+
+    private void MoveParked(ParkedKey parked, long from)
+    {
+        parked.From = from;
+        if (from >= state.Head.Cursor)
+        {
+            state.Head.Expired += parked.LostRecords ? Math.Max(0, parked.Records) : 0;
+            state.Parked.Remove(parked.Key);
+        }
+
+        state.Order.OnRescanned(parked.Key);
+        state.RequestWrite();
+    }
+
+    private void AddDue(ScannedRecord record)
+    {
+        state.Entries.Add(
+            record.Offset,
+            new() { State = QueueEntryState.Ready, Key = record.Key, DueMs = record.DueMs, ContinuesBatch = record.ContinuesBatch });
+        state.Order.Offer(record.Offset);
+    }
+}

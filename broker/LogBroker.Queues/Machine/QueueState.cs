@@ -1,0 +1,124 @@
+using Google.Protobuf;
+using LogBroker.Protocol.Peer.V1;
+using ParkedKey = LogBroker.Protocol.Peer.V1.QueueHead.Types.ParkedKey;
+
+namespace LogBroker.Queues;
+
+/// <summary>
+/// The state of one partition in one queue, and its stored form. Before the cursor, a record without an entry is finished, unless its key
+/// is parked. <see cref="QueueMachine"/> and <see cref="QueueCursor"/> change it. Rule numbers refer to docs/internals/queues.md.
+/// </summary>
+internal sealed class QueueState
+{
+    private readonly SortedDictionary<long, StoredFailure> _deadLettering = [];
+    private readonly HashSet<long> _changedFailures = [];
+    private readonly int _keyBytes;
+    private long _changedFailureBytes;
+    private bool _isWriteRequested;
+
+    /// <param name="settings">The node's limits.</param>
+    /// <param name="head">The stored head, or one with only the first cursor.</param>
+    /// <param name="keyBytes">The size of an item's key in the state topic.</param>
+    public QueueState(QueueSettings settings, QueueHead head, int keyBytes)
+    {
+        (Settings, Head, _keyBytes) = (settings, head.Clone(), keyBytes);
+        Parked = Head.ParkedKeys.ToDictionary(parked => parked.Key);
+        Head.ParkedKeys.Clear();
+        Entries = new EntryTable(settings.PageBits, keyBytes);
+        Order = new DeliveryOrder(Entries, Parked);
+    }
+
+    public QueueSettings Settings { get; }
+
+    /// <summary>The cursor, the totals and the planned dead letters. A change of only these needs <see cref="RequestWrite"/>.</summary>
+    public QueueHead Head { get; }
+
+    public EntryTable Entries { get; }
+
+    public RecordLocks Locks { get; } = new();
+
+    public DeliveryOrder Order { get; }
+
+    /// <summary>Keys whose further records have no entries yet, although the cursor has passed them (Q16).</summary>
+    public Dictionary<ulong, ParkedKey> Parked { get; }
+
+    /// <summary>The records whose dead letters are not written yet, in order of offset.</summary>
+    public IReadOnlyDictionary<long, StoredFailure> DeadLettering => _deadLettering;
+
+    /// <summary>The lowest unfinished offset.</summary>
+    public long Start => Parked.Values.Aggregate(Entries.OffsetsFrom(0).FirstOrDefault(Head.Cursor), (min, key) => Math.Min(min, key.From));
+
+    public long MemoryBytes => Entries.MemoryBytes + Order.MemoryBytes;
+
+    public bool NeedsWrite => _isWriteRequested || Entries.ChangedBytes > 0;
+
+    /// <summary>True when further changes should wait for the next write (Q2).</summary>
+    public bool IsWriteFull => Entries.ChangedBytes + _changedFailureBytes >= Settings.WriteBytesTarget;
+
+    public void RequestWrite() => _isWriteRequested = true;
+
+    public void AddFailure(long offset, StoredFailure failure)
+    {
+        _deadLettering.Add(offset, failure);
+        _changedFailures.Add(offset);
+        _changedFailureBytes += _keyBytes + failure.CalculateSize();
+    }
+
+    /// <summary>Removes an entry with its lock and its failure. The caller updates <see cref="Order"/>.</summary>
+    public void Remove(long offset)
+    {
+        Entries.Remove(offset);
+        Locks.Remove(offset);
+        if (_deadLettering.Remove(offset))
+        {
+            _changedFailures.Add(offset);
+            _changedFailureBytes += _keyBytes;
+        }
+    }
+
+    /// <summary>Returns a copy of the head, and the items that have changed since the last call.</summary>
+    public (QueueHead Head, List<QueueStateItem> Items) TakeWrite()
+    {
+        List<QueueStateItem> items = [.. Entries.TakeChanged().Select(ItemOf), .. _changedFailures.Select(ItemOfFailure)];
+        _changedFailures.Clear();
+        (_changedFailureBytes, _isWriteRequested) = (0, false);
+        QueueHead head = Head.Clone();
+        head.ParkedKeys.Add(Parked.Values.Select(parked => parked.Clone()));
+        return (head, items);
+    }
+
+    /// <summary>Loads the stored items. Each lock starts again (Q10).</summary>
+    /// <exception cref="IOException">An item cannot be read.</exception>
+    public void Load(IEnumerable<QueueStateItem> items, long lockEndMs)
+    {
+        foreach (QueueStateItem item in items)
+        {
+            if (item.Id < 0)
+            {
+                _deadLettering.Add(~item.Id, StoredFailure.Parser.ParseFrom(item.Value));
+                continue;
+            }
+
+            foreach ((QueueEntry entry, Holder holder) in PageCodec.Read(item.Value))
+            {
+                long offset = Entries.BaseOf(item.Id) + entry.Slot;
+                // Kafka's clients cannot settle at a new leader. Their locks stay only to keep the order of a key.
+                bool isFreed = holder.IsKafka && entry.Key == 0;
+                Entries.Add(offset, isFreed ? entry with { State = QueueEntryState.Ready } : entry);
+                if (entry.State == QueueEntryState.Held && !isFreed)
+                {
+                    Locks.Add(offset, new RecordLock(holder, entry.IsSuspect, lockEndMs, IsOrphaned: holder.IsKafka));
+                }
+            }
+        }
+
+        Entries.TakeChanged();
+        Order.Rebuild();
+    }
+
+    private QueueStateItem ItemOf(EntryPage page) =>
+        new() { Id = page.Number, Value = PageCodec.Write(page, Entries.BaseOf(page.Number), Locks) };
+
+    private QueueStateItem ItemOfFailure(long offset) =>
+        new() { Id = ~offset, Value = _deadLettering.GetValueOrDefault(offset)?.ToByteString() ?? ByteString.Empty };
+}

@@ -1,0 +1,129 @@
+using LogBroker.Protocol;
+
+namespace LogBroker.Queues;
+
+/// <summary>Applies a worker's settlements in one partition. A large request may need several writes, so it can be resumed.</summary>
+internal sealed class SettleOperation(Holder holder, PartitionSettlements request, long generation)
+{
+    /// <summary>Twice the highest lock limit.</summary>
+    private const int OffsetsMax = 200_000;
+    private const long DelayMsMax = 3_650L * 24 * 3600 * 1000;
+
+    private bool _hasStarted;
+    private long _finishedBefore;
+    private int _range;
+    private long _offset;
+
+    public SettleOutcome[] Outcomes { get; } = new SettleOutcome[request.Ranges.Count];
+
+    private bool IsFromBeforeReset => request.Generation is { } named && named != generation;
+
+    /// <summary>Returns an error if the request is malformed.</summary>
+    public static BrokerError? Validate(PartitionSettlements request)
+    {
+        (long last, long offsets) = (-1, 0);
+        foreach (Settlement range in request.Ranges)
+        {
+            string? problem = range.First <= last || range.Last < range.First ? "ranges must ascend from offset 0, and must not overlap"
+                : range.Last - range.First >= OffsetsMax - offsets || range.Last == long.MaxValue
+                    ? $"one request may settle at most {OffsetsMax} offsets of a partition"
+                : range.DelayMs is < 0 or > DelayMsMax ? $"the delay is {range.DelayMs} ms, and must be 0 to {DelayMsMax}"
+                : !Enum.IsDefined(range.Action) ? $"the action {range.Action} is unknown"
+                : null;
+            if (problem is not null)
+            {
+                return new BrokerError(
+                    ErrorCode.InvalidArgument, $"cannot settle offsets {range.First} to {range.Last} of {request.Partition}: {problem}");
+            }
+
+            (last, offsets) = (range.Last, offsets + range.Last - range.First + 1);
+        }
+
+        return null;
+    }
+
+    /// <summary>Returns false if the write is full, and the rest must wait for the next.</summary>
+    public bool TryApply(QueueMachine machine)
+    {
+        if (!_hasStarted)
+        {
+            _hasStarted = true;
+            _range = MayApply(machine) ? 0 : Outcomes.Length;
+        }
+
+        for (; _range < Outcomes.Length; _range++)
+        {
+            Settlement range = request.Ranges[_range];
+            for (_offset = Math.Max(_offset, Math.Max(range.First, _finishedBefore)); _offset <= range.Last; _offset++)
+            {
+                if (machine.State.IsWriteFull)
+                {
+                    return false;
+                }
+
+                Report(_range, machine.Settle(holder, _offset, range));
+            }
+        }
+
+        return !request.GivesBackOthers || TryGiveBackOthers(machine);
+    }
+
+    private bool MayApply(QueueMachine machine)
+    {
+        if (IsFromBeforeReset)
+        {
+            Array.Fill(Outcomes, SettleOutcome.LockLost);
+            return false;
+        }
+
+        if (!holder.IsKafka)
+        {
+            return true;
+        }
+
+        // As in Kafka: offsets before the start succeed, and one wrong offset fails them all.
+        _finishedBefore = machine.State.Start;
+        for (int i = 0; i < Outcomes.Length; i++)
+        {
+            Settlement range = request.Ranges[i];
+            for (long offset = Math.Max(range.First, _finishedBefore); offset <= range.Last; offset++)
+            {
+                SettleOutcome outcome = machine.Check(holder, offset, range.Attempt);
+                Report(i, outcome == SettleOutcome.AlreadyFinished ? SettleOutcome.LockLost : outcome);
+            }
+        }
+
+        SettleOutcome worst = Outcomes.DefaultIfEmpty().Max();
+        Array.Fill(Outcomes, worst);
+        return worst == SettleOutcome.Done;
+    }
+
+    private bool TryGiveBackOthers(QueueMachine machine)
+    {
+        int next = IsFromBeforeReset ? Outcomes.Length : 0;
+        foreach (long offset in machine.State.Locks.DeliveredTo(holder).Order())
+        {
+            while (next < Outcomes.Length && request.Ranges[next].Last < offset)
+            {
+                next++;
+            }
+
+            if (next < Outcomes.Length && request.Ranges[next].First <= offset
+                && machine.Check(holder, offset, request.Ranges[next].Attempt) == SettleOutcome.Done)
+            {
+                continue;
+            }
+
+            if (machine.State.IsWriteFull)
+            {
+                return false;
+            }
+
+            machine.Settle(holder, offset, new Settlement(offset, offset, SettleAction.GiveBack));
+        }
+
+        return true;
+    }
+
+    private void Report(int range, SettleOutcome outcome) => Outcomes[range] = outcome > Outcomes[range] ? outcome : Outcomes[range];
+}

@@ -1,0 +1,110 @@
+using LogBroker.Protocol;
+using LogBroker.Protocol.Peer.V1;
+
+namespace LogBroker.Queues;
+
+/// <summary>
+/// Sends the requests of queues to other nodes or to this one, and matches the responses. Messages may be lost, so each request has a
+/// timeout; callers repeat those that are safe to repeat. Thread-safe.
+/// </summary>
+internal sealed class QueueCalls(LocalNode self, PeerRouter peers, IBrokerThreads threads)
+{
+    public const int AdminTimeoutMs = 15_000;
+
+    private readonly Dictionary<ulong, (NodeId Node, long DeadlineMs, Action<QueuePeerResponse> Done)> _pending = [];
+    private ulong? _lastId; // starts at random, so that a response from before a restart matches nothing
+    private bool _isStopped;
+
+    /// <summary>Serves a request, and calls back at most once. It must not block. Set before the broker starts.</summary>
+    public Action<QueuePeerRequest, Action<QueuePeerResponse>>? Handler { get; set; }
+
+    public static QueuePeerResponse ResponseOf(BrokerError? error) =>
+        new() { ErrorCode = (int)(error?.Code ?? ErrorCode.None), ErrorMessage = error?.Message ?? "" };
+
+    public static BrokerError? ErrorOf(QueuePeerResponse response) =>
+        response.ErrorCode == 0 ? null : new BrokerError((ErrorCode)response.ErrorCode, response.ErrorMessage);
+
+    public static QueuePeerRequest RequestFor(string queue, PartitionId partition) =>
+        new() { Queue = queue, TopicId = QueueInfoCodec.BytesOf(partition.Topic), Partition = partition.Index };
+
+    public static PartitionId PartitionOf(QueuePeerRequest request) => new(QueueInfoCodec.TopicIdOf(request.TopicId), request.Partition);
+
+    public ulong RandomId() => System.IO.Hashing.XxHash3.HashToUInt64(self.Settings.NewId().ToByteArray());
+
+    public bool IsReachable(NodeId node) => node == self.Id || (node != NodeId.None && peers.IsReachable(node));
+
+    /// <summary>Sends a request, which must not be changed afterwards. Calls back exactly once, on any thread.</summary>
+    public void Send(NodeId node, QueuePeerRequest request, int timeoutMs, Action<QueuePeerResponse> done)
+    {
+        ulong id;
+        bool isStopped;
+        lock (_pending)
+        {
+            _lastId = id = (_lastId ?? RandomId()) + 1;
+            _pending.Add(id, (node, self.MonotonicMs + timeoutMs, done));
+            isStopped = _isStopped;
+        }
+
+        if (isStopped || !IsReachable(node))
+        {
+            Complete(id, ResponseOf(isStopped ? QueueErrors.Stopping : QueueErrors.Unreachable(node)));
+        }
+        else if (node == self.Id)
+        {
+            Handler!(request, response => Complete(id, response));
+        }
+        else
+        {
+            peers.Send(node, new QueueMessage(new QueueFrame { Id = id, Request = request }));
+        }
+    }
+
+    public async Task<Result<QueuePeerResponse>> Call(NodeId node, QueuePeerRequest request, int timeoutMs = AdminTimeoutMs)
+    {
+        var done = new TaskCompletionSource<QueuePeerResponse>(TaskCreationOptions.RunContinuationsAsynchronously);
+        Send(node, request, timeoutMs, done.SetResult);
+        await threads.Until(done.Task);
+        QueuePeerResponse response = await done.Task;
+        return ErrorOf(response) is { } error ? error : response;
+    }
+
+    public void Receive(NodeId from, QueueFrame frame)
+    {
+        if (frame.Request is { } request)
+        {
+            Handler!(request, response => peers.Send(from, new QueueMessage(new QueueFrame { Id = frame.Id, Response = response })));
+        }
+        else if (frame.Response is { } response)
+        {
+            Complete(frame.Id, response);
+        }
+    }
+
+    /// <summary>Fails the requests that have timed out; with <paramref name="stops"/> all, and every later one.</summary>
+    public void Expire(bool stops)
+    {
+        long nowMs = stops ? long.MaxValue : self.MonotonicMs;
+        (ulong Id, NodeId Node)[] late;
+        lock (_pending)
+        {
+            _isStopped |= stops;
+            late = _pending.Count == 0 ? [] : [.. _pending.Where(p => p.Value.DeadlineMs <= nowMs).Select(p => (p.Key, p.Value.Node))];
+        }
+
+        foreach ((ulong id, NodeId node) in late)
+        {
+            Complete(id, ResponseOf(QueueErrors.NoResponse(node)));
+        }
+    }
+
+    private void Complete(ulong id, QueuePeerResponse response)
+    {
+        (NodeId, long, Action<QueuePeerResponse> Done) pending;
+        lock (_pending)
+        {
+            _pending.Remove(id, out pending);
+        }
+
+        pending.Done?.Invoke(response);
+    }
+}

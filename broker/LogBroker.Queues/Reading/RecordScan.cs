@@ -1,0 +1,116 @@
+using System.Buffers;
+using System.Globalization;
+using System.IO.Hashing;
+using LogBroker.Protocol;
+using LogBroker.Storage;
+
+namespace LogBroker.Queues;
+
+/// <summary>
+/// The deliverable records in one slice of a log: no transaction markers, and with read_committed no aborted records (Q6). Only batch
+/// headers are read unless the queue needs keys or schedules. Runs on any thread; dispose it to return its memory to the pool.
+/// </summary>
+internal sealed class RecordScan(QueueConfig config, long from, int recordsMax) : IDisposable
+{
+    private const ulong PartitionKey = 1;
+
+    /// <summary>The end of the year 9999.</summary>
+    private const long DueMsMax = 253_402_300_799_999;
+
+    private readonly ScannedRecord[] _records = ArrayPool<ScannedRecord>.Shared.Rent(recordsMax);
+    private int _count;
+
+    public long From => from;
+
+    /// <summary>The offset after the scanned range.</summary>
+    public long Next { get; private set; }
+
+    /// <summary>The leader epoch of the scanned range.</summary>
+    public Epoch Epoch { get; private set; }
+
+    /// <summary>The average stored size of a record in the slice.</summary>
+    public int RecordBytes { get; private set; }
+
+    public BrokerError? Error { get; private set; }
+
+    public ReadOnlySpan<ScannedRecord> Records => _records.AsSpan(0, _count);
+
+    /// <summary>The offset at which a queue must stop scanning for now.</summary>
+    public static long EndOf(PartitionReplica replica, QueueConfig config)
+    {
+        LogBounds bounds = replica.Log.Bounds;
+        return (config.ReadsCommitted ? replica.Context.Stable.ReadableEnd(bounds) : bounds.HighWatermark).Value;
+    }
+
+    /// <summary>Scans at least one offset, unless it fails. The end must not be after <see cref="EndOf"/>.</summary>
+    public RecordScan Run(PartitionReplica replica, long end, int bytesMax)
+    {
+        AbortedTransactions aborted = config.ReadsCommitted ? replica.Context.Stable.Aborted : default;
+        Error = SliceReads.Use(replica, from, bytesMax, (slice, batches) =>
+        {
+            Next = Math.Min(end, slice.NextOffset.Value);
+            RecordBytes = (int)Math.Max(1, slice.Length / (slice.NextOffset - slice.BaseOffset));
+            using var memory = new RecordMemory();
+            while (!batches.IsEmpty && new RecordBatch(batches.Span) is var batch && batch.BaseOffset.Value < Next)
+            {
+                if (batch.RecordsCount > 0 && !batch.IsControl && !aborted.Include(batch))
+                {
+                    AddBatch(batches[..batch.TotalBytes], memory);
+                }
+
+                batches = batches[batch.TotalBytes..];
+            }
+
+            Epoch = replica.Log.Epochs.At(new Offset(Next - 1));
+        });
+        return this;
+    }
+
+    public void Dispose() => ArrayPool<ScannedRecord>.Shared.Return(_records);
+
+    private static long DueMsOf(in LogRecord record) =>
+        !record.Headers.TryGet("deliver-at"u8, out ReadOnlyMemory<byte>? text) ? 0
+        : long.TryParse(text.GetValueOrDefault().Span, CultureInfo.InvariantCulture, out long ms) && ms is >= 0 and <= DueMsMax ? ms
+        : ScannedRecord.InvalidSchedule;
+
+    private void AddBatch(ReadOnlyMemory<byte> bytes, RecordMemory memory)
+    {
+        var batch = new RecordBatch(bytes.Span);
+        (long first, long offset) = (batch.BaseOffset.Value, Math.Max(from, batch.BaseOffset.Value));
+        ulong sharedKey = config.Order == QueueOrder.Partition ? PartitionKey : 0;
+        bool needsRecords = config.Order == QueueOrder.Key || config.Schedules || batch.RecordsCount <= batch.LastOffsetDelta;
+        if (needsRecords && RecordReader.TryOpen(bytes, InflationBounds.BytesMax, memory, out RecordReader reader) is null)
+        {
+            while (offset < Next && reader.MoveNext())
+            {
+                if (reader.CurrentOffset.Value >= offset)
+                {
+                    LogRecord record = reader.Current;
+                    ulong key = config.Order == QueueOrder.Key && record.Key is { } k ? XxHash3.HashToUInt64(k.Span) | 1 : sharedKey;
+                    offset = record.Offset.Value;
+                    Add(new ScannedRecord(offset, key, config.Schedules ? DueMsOf(record) : 0, offset++ > first));
+                }
+            }
+
+            if (reader.Error is null)
+            {
+                return;
+            }
+        }
+
+        // Unreadable records are delivered too, so that they fail in a worker and are dead-lettered.
+        for (; offset < Math.Min(Next, batch.NextOffset.Value); offset++)
+        {
+            Add(new ScannedRecord(offset, sharedKey, 0, offset > first));
+        }
+    }
+
+    private void Add(ScannedRecord record)
+    {
+        if (record.Offset < Next)
+        {
+            _records[_count++] = record;
+            Next = _count == recordsMax ? record.Offset + 1 : Next;
+        }
+    }
+}
