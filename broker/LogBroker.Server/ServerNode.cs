@@ -347,6 +347,7 @@ internal static class ServerNode
         new TablesService(broker).AddTo(services);
         new ClusterService(broker, facts).AddTo(services);
         new GroupsService(broker, facts).AddTo(services);
+        new QueuesService(broker, limits.Time).AddTo(services);
         new TransactionsService(broker, facts).AddTo(services);
         new AccessService(broker).AddTo(services);
         return services;

@@ -3,24 +3,47 @@ using Microsoft.Extensions.Logging;
 
 namespace LogBroker.Client.Extensions;
 
+/// <summary>Where a handler gets its records.</summary>
+internal enum HandlerSource
+{
+    Group,
+
+    /// <summary>The dead letters of a group.</summary>
+    Replay,
+
+    /// <summary>The queue that the consumer options name as their group.</summary>
+    Queue,
+}
+
 /// <summary>The services and options of one registered handler.</summary>
 internal sealed class HandlerSetup(ClusterServices cluster, Type handler, ConsumerOptions consumer, HandlerOptions options)
 {
     private static readonly TimeSpan ReplayBackoff = TimeSpan.FromSeconds(5);
 
-    /// <summary>True when it handles the group's dead letters instead of the topic.</summary>
-    public bool IsReplay { get; init; }
+    public HandlerSource Source { get; init; }
 
     /// <summary>Returns the function that runs the handler. Invalid settings throw here, so that the host does not start.</summary>
     public Func<CancellationToken, Task> Prepare<TKey, TValue>()
     {
-        options.Validate(consumer);
+        if (Source == HandlerSource.Queue)
+        {
+            options.ValidateForQueue(consumer.Topics.Single(), consumer.GroupId);
+        }
+        else
+        {
+            options.Validate(consumer);
+        }
+
         LogBrokerClient client = cluster.Client;
         ISerde<TKey> keys = cluster.SerdeOf<TKey>();
         ISerde<TValue> values = cluster.SerdeOf<TValue>();
-        return IsReplay
-            ? stop => ReplayAsync(client, keys, values, stop)
-            : stop => client.HandleAsync<TKey, TValue>(consumer, HandleAsync, options, keys, values, stop);
+        return stop => Source switch
+        {
+            HandlerSource.Replay => ReplayAsync(client, keys, values, stop),
+            HandlerSource.Queue =>
+                client.HandleQueueAsync<TKey, TValue>(consumer.Topics.Single(), consumer.GroupId, HandleAsync, options, keys, values, stop),
+            _ => client.HandleAsync<TKey, TValue>(consumer, HandleAsync, options, keys, values, stop),
+        };
     }
 
     /// <summary>Creates a handler once as a check. Otherwise a missing dependency would turn every record into a dead letter.</summary>

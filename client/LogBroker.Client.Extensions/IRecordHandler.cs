@@ -3,8 +3,8 @@ using System.ComponentModel;
 namespace LogBroker.Client.Extensions;
 
 /// <summary>
-/// Handles the records of a topic; see <see cref="LogBrokerHandlers.AddLogBrokerHandler"/>. Each attempt at a record gets a service scope
-/// of its own, and a handler from it.
+/// Handles the records of a topic; see <see cref="LogBrokerHandlers.AddLogBrokerHandler"/> and
+/// <see cref="LogBrokerHandlers.AddLogBrokerQueueHandler"/>. Each attempt at a record gets its own service scope, and a handler from it.
 /// </summary>
 public interface IRecordHandler<TKey, TValue> : IRecordHandler
 {

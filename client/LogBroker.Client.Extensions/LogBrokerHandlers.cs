@@ -28,7 +28,23 @@ public static class LogBrokerHandlers
         Func<HandlerOptions, HandlerOptions>? configure = null,
         string? serviceKey = null)
         where THandler : class, IRecordHandler =>
-        Add<THandler>(services, new Subscription(serviceKey, topic, group, IsReplay: false), configure);
+        Add<THandler>(services, new Subscription(serviceKey, topic, group, HandlerSource.Group), configure);
+
+    /// <summary>
+    /// Like <see cref="AddLogBrokerHandler"/>, but on a work queue: the instances of an application share records instead of partitions,
+    /// and the broker keeps attempts, delays and dead letters. A missing queue is created from the handler's options, which are those that
+    /// <see cref="LogBrokerSettings.Handlers"/> has under the name of the queue. When the queue is deleted, the host stops.
+    /// </summary>
+    /// <exception cref="InvalidOperationException">The queue has a handler for this topic already.</exception>
+    public static IServiceCollection AddLogBrokerQueueHandler<
+        [DynamicallyAccessedMembers(DynamicallyAccessedMemberTypes.PublicConstructors)] THandler>(
+        this IServiceCollection services, string topic, string queue,
+        Func<HandlerOptions, HandlerOptions>? configure = null, string? serviceKey = null)
+        where THandler : class, IRecordHandler
+    {
+        new HandlerOptions().ValidateForQueue(null, queue);
+        return Add<THandler>(services, new Subscription(serviceKey, topic, queue, HandlerSource.Queue), configure);
+    }
 
     /// <summary>
     /// Runs <see cref="LogBrokerClient.ReplayDeadLettersAsync"/> once when the host starts. The handler gets the dead letters of this group
@@ -41,20 +57,21 @@ public static class LogBrokerHandlers
         this IServiceCollection services, string topic, string group,
         Func<HandlerOptions, HandlerOptions>? configure = null, string? serviceKey = null)
         where THandler : class, IRecordHandler =>
-        Add<THandler>(services, new Subscription(serviceKey, topic, group, IsReplay: true), configure);
+        Add<THandler>(services, new Subscription(serviceKey, topic, group, HandlerSource.Replay), configure);
 
     private static IServiceCollection Add<[DynamicallyAccessedMembers(DynamicallyAccessedMemberTypes.PublicConstructors)] THandler>(
         IServiceCollection services, Subscription subscription, Func<HandlerOptions, HandlerOptions>? configure)
         where THandler : class, IRecordHandler
     {
-        (string? serviceKey, string topic, string group, bool isReplay) = subscription;
+        (string? serviceKey, string topic, string group, HandlerSource source) = subscription;
         ArgumentNullException.ThrowIfNull(services);
         new ConsumerOptions { GroupId = group, Topics = [topic] }.Validate();
         if (services.Any(s => !s.IsKeyedService && subscription.Equals(s.ImplementationInstance)))
         {
+            string kind = source == HandlerSource.Queue ? "queue" : "group";
             throw new InvalidOperationException(
-                $"group {group} has a {(isReplay ? "replay" : "handler")} for topic {topic} already, "
-                + $"so each would get only some of the records; give {typeof(THandler).Name} a group of its own");
+                $"{kind} {group} has a {(source == HandlerSource.Replay ? "replay" : "handler")} for topic {topic} already, "
+                + $"so each would get only some of the records; give {typeof(THandler).Name} a {kind} of its own");
         }
 
         services.AddSingleton(subscription);
@@ -65,10 +82,10 @@ public static class LogBrokerHandlers
             var cluster = new ClusterServices(provider, serviceKey);
             HandlerOptions options = cluster.Settings.Handlers.TryGetValue(group, out HandlerOptions? known) ? known : new HandlerOptions();
             options = configure?.Invoke(options) ?? options;
-            var setup = new HandlerSetup(cluster, typeof(THandler), cluster.ConsumerOf(topic, group), options) { IsReplay = isReplay };
+            var setup = new HandlerSetup(cluster, typeof(THandler), cluster.ConsumerOf(topic, group), options) { Source = source };
             return new HandlerService(setup, THandler.Prepare(setup), provider.GetService<IHostApplicationLifetime>());
         });
     }
 
-    private sealed record Subscription(string? Cluster, string Topic, string Group, bool IsReplay);
+    private sealed record Subscription(string? Cluster, string Topic, string Group, HandlerSource Source);
 }

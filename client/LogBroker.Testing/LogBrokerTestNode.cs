@@ -13,6 +13,7 @@ namespace LogBroker.Testing;
 /// </summary>
 public sealed class LogBrokerTestNode
 {
+    private readonly Lock _clockLock = new();
     private readonly LogBrokerTestServerOptions _options;
     private readonly string _dataDirectory;
     private readonly int _port;
@@ -20,6 +21,7 @@ public sealed class LogBrokerTestNode
     private readonly MemoryDisk? _memory;
     private readonly MemoryStateStore? _memoryState;
     private readonly SemaphoreSlim _changes = new(1, 1);
+    private TimeSpan _queueClockAhead;
     private volatile EmbeddedNode? _node;
     private NodeDisk? _disk;
     private NodeState? _state;
@@ -201,7 +203,27 @@ public sealed class LogBrokerTestNode
             throw new LogBrokerException(started.Error.Code, $"node {Id} cannot start: {started.Error.Message}");
         }
 
-        _node = started.Value;
+        lock (_clockLock)
+        {
+            _node = started.Value;
+            if (_queueClockAhead > TimeSpan.Zero)
+            {
+                started.Value.Broker.Queues.AdvanceClock(_queueClockAhead);
+            }
+        }
+    }
+
+    /// <summary>Sets how far the clock of its queues is ahead, now and after a restart. It never goes back.</summary>
+    internal void SetQueueClockAhead(TimeSpan ahead)
+    {
+        lock (_clockLock)
+        {
+            if (ahead > _queueClockAhead)
+            {
+                Broker?.Queues.AdvanceClock(ahead - _queueClockAhead);
+                _queueClockAhead = ahead;
+            }
+        }
     }
 
     /// <summary>Ends the node's current run. If a disk is given, only if that run uses it, because the node may have restarted.</summary>

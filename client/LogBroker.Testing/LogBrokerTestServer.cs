@@ -23,6 +23,7 @@ public sealed class LogBrokerTestServer : IAsyncDisposable
     private readonly ConcurrentBag<HeldPorts> _ports = [];
     private readonly SemaphoreSlim _adding = new(1, 1);
     private volatile LogBrokerTestNode[] _nodes;
+    private long _queueClockAheadTicks;
 
     private LogBrokerTestServer(LogBrokerTestServerOptions options)
     {
@@ -85,6 +86,19 @@ public sealed class LogBrokerTestServer : IAsyncDisposable
     /// <summary>A client of all nodes; dispose it before the server.</summary>
     public LogBrokerClient CreateClient() => new(Servers);
 
+    /// <summary>
+    /// Moves the clock of all queues forward, so that a test need not wait for a scheduled record or a backoff. The clock stays ahead, also
+    /// after restarts. Locks, retention and the timestamps of records are not affected.
+    /// </summary>
+    /// <exception cref="ArgumentOutOfRangeException">The time is negative, or more than 100 years.</exception>
+    public void AdvanceQueueClock(TimeSpan by)
+    {
+        ArgumentOutOfRangeException.ThrowIfLessThan(by, TimeSpan.Zero);
+        ArgumentOutOfRangeException.ThrowIfGreaterThan(by, TimeSpan.FromDays(36_525));
+        var ahead = new TimeSpan(Interlocked.Add(ref _queueClockAheadTicks, by.Ticks));
+        Array.ForEach(_nodes, node => node.SetQueueClockAhead(ahead));
+    }
+
     /// <summary>Waits until every running node takes part in the cluster and every partition has a leader.</summary>
     /// <exception cref="TimeoutException">The cluster was not ready within
     /// <see cref="LogBrokerTestServerOptions.StartTimeout"/>.</exception>
@@ -113,6 +127,7 @@ public sealed class LogBrokerTestServer : IAsyncDisposable
             node.Cluster = (ClusterKeys.Join, string.Join(',', _nodes.Select(n => n.PeerAddress)));
             await UntilAsync(token => TryAdmitAsync(node, token), cancellationToken).ConfigureAwait(false);
             _nodes = [.. _nodes, node];
+            AdvanceQueueClock(TimeSpan.Zero);
             await node.StartAsync(cancellationToken).ConfigureAwait(false);
             await UntilReadyAsync(cancellationToken).ConfigureAwait(false);
             return node;

@@ -2,6 +2,7 @@ using LogBroker.Cluster;
 using LogBroker.Coordinators;
 using LogBroker.Metadata;
 using LogBroker.Protocol;
+using LogBroker.Queues;
 
 namespace LogBroker.Server;
 
@@ -51,6 +52,30 @@ internal readonly struct AuditedChanges(IBroker broker, Caller caller, Cancellat
 
     public async Task<BrokerError?> DeleteGroup(string group, bool validateOnly) =>
         Audit(await broker.Groups.Delete(group, validateOnly, cancellation), validateOnly, $"deleted group {group}");
+
+    /// <summary>Also checks the permissions for a dead-letter topic that the change names.</summary>
+    public async Task<Result<QueueInfo>> ChangeQueue(QueueChange change)
+    {
+        IEnumerable<string> parts =
+        [
+            .. change.AddTopics.Select(topic => $"added topic {topic}"),
+            .. change.RemoveTopics.Select(topic => $"removed topic {topic}"),
+            .. change.Settings.Select(set => set.Value is null ? $"unset {set.Key}" : $"{set.Key}={set.Value}"),
+            .. change.Resets.Select(reset => $"reset {reset.Partition} to {reset.Kind} {reset.Value}"),
+        ];
+        return caller.CheckDeadLetterTopic(broker, change) ?? Audit(
+            await broker.Queues.Change(change, cancellation),
+            change.ValidateOnly,
+            $"{(change.Mode == QueueChangeMode.Create ? "created" : "changed")} queue {change.Queue}: {string.Join(", ", parts)}");
+    }
+
+    public async Task<BrokerError?> DeleteQueue(string queue, bool keepsSettings) =>
+        Audit(await broker.Queues.Delete(queue, keepsSettings, cancellation), validateOnly: false, $"deleted queue {queue}");
+
+    public async Task<Result<RedriveOutcome[]>> Redrive(string queue, TopicPartition partition, IReadOnlyList<long> offsets) => Audit(
+        await broker.Queues.Redrive(queue, partition, offsets, cancellation),
+        validateOnly: offsets.Count == 0,
+        $"redrove offsets of {partition} in queue {queue}: {string.Join(", ", offsets)}");
 
     /// <summary>See <see cref="IAccess.Change"/>.</summary>
     public async Task<Result<AccessChange[]>> ChangeAccess(Func<AccessState, IEnumerable<AccessChange>> plan)

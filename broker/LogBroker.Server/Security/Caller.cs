@@ -109,6 +109,12 @@ internal sealed class Caller(ClientConnection connection, Identity identity)
         ? null
         : Deny(AccessOperation.Describe, AccessResource.Topic, AccessRule.Any, "all topics");
 
+    /// <summary>Requires Read on all topics of a queue. The denial names none of them.</summary>
+    public BrokerError? CheckQueueTopics(string queue, IEnumerable<string> topics) =>
+        topics.All(topic => May(AccessOperation.Read, AccessResource.Topic, topic))
+            ? null
+            : Deny(AccessOperation.Read, AccessResource.Topic, AccessRule.Any, $"all topics of queue {ShownValue.Of(queue)}");
+
     /// <summary>Requires the Create permission on the cluster or on the topic.</summary>
     public BrokerError? CheckCreateTopic(string topic) =>
         May(AccessOperation.Create, AccessResource.Cluster, AccessRule.ClusterName) ? null : CheckTopic(AccessOperation.Create, topic);

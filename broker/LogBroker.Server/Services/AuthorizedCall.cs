@@ -18,6 +18,8 @@ internal sealed class AuthorizedCall(Caller caller, string clientId) : IAuthoriz
 
     public Caller Caller => caller;
 
+    public string ClientId => clientId;
+
     /// <summary>The addresses of the nodes for this caller.</summary>
     public GrpcAddresses Addresses { get; init; }
 

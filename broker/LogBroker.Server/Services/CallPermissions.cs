@@ -59,9 +59,35 @@ internal static class CallPermissions
         ListMovesRequest => caller.CheckCluster(Describe),
 
         // The lists leave out what the caller may not see.
-        ListTopicsRequest or ListGroupsRequest or ListTransactionsRequest or WhoAmIRequest => null,
+        ListTopicsRequest or ListGroupsRequest or ListTransactionsRequest or ListQueuesRequest or WhoAmIRequest => null,
+        _ => CheckQueueRequest(caller, request),
+    };
+
+    /// <summary>A queue is a group to ACLs, as in Kafka. <see cref="QueuePermissions"/> adds the checks for a dead-letter topic.</summary>
+    private static BrokerError? CheckQueueRequest(Caller caller, object request) => request switch
+    {
+        WorkOpen r => CheckQueue(caller, Read, r.Queue, r.Partitions.Select(p => p.Topic)),
+        ReceiveRequest r => CheckQueue(caller, Read, r.Queue, [r.Topic]),
+        SettleRequest r => CheckQueue(caller, Read, r.Queue, r.Partitions.Select(p => p.Topic)),
+        ResetQueueRequest r => CheckQueue(caller, Read, r.Queue, r.Targets.Select(t => t.Topic)),
+        RedriveRequest r => CheckQueue(caller, Read, r.Queue, [r.Topic]),
+        CreateQueueRequest r => CheckQueue(caller, Read, r.Queue, r.Topics)
+            ?? (r.Settings.Count > 0 ? caller.CheckGroup(AlterConfigs, r.Queue) : null),
+        UpdateQueueRequest r => (r.AddTopics.Count > 0 ? CheckQueue(caller, Read, r.Queue, r.AddTopics) : null)
+            ?? (r.RemoveTopics.Count > 0 ? CheckQueue(caller, Delete, r.Queue, r.RemoveTopics) : null)
+            ?? (ChangesOnlyTopics(r) ? null : caller.CheckGroup(AlterConfigs, r.Queue)),
+        DeleteQueueRequest r => caller.CheckGroup(Delete, r.Queue),
+        GetQueueRequest r => caller.CheckGroup(Describe, r.Queue),
+        DescribeQueueRequest r => caller.CheckGroup(Describe, r.Queue),
+        ListEntriesRequest r => caller.CheckGroup(Describe, r.Queue) ?? caller.CheckTopic(Describe, r.Topic),
         _ => throw new InvalidOperationException($"{request.GetType().Name} has no entry in {nameof(CallPermissions)}"),
     };
+
+    private static BrokerError? CheckQueue(Caller caller, AccessOperation onQueue, string queue, IEnumerable<string> readTopics) =>
+        caller.CheckGroup(onQueue, queue) ?? caller.CheckTopics(Read, readTopics);
+
+    private static bool ChangesOnlyTopics(UpdateQueueRequest request) =>
+        request.Set.Count + request.Unset.Count == 0 && request.AddTopics.Count + request.RemoveTopics.Count > 0;
 
     /// <summary>Plans show internal topics to every caller, so a plan can be submitted without permission on those.</summary>
     private static BrokerError? CheckUserTopics(Caller caller, IEnumerable<string> topics) =>

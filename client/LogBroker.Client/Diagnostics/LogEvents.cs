@@ -144,4 +144,42 @@ internal static partial class LogEvents
     [LoggerMessage(605, LogLevel.Information,
         "group {Group}: the replay of {Topic} has ended: {Handled} dead letters handled, {FailedAgain} failed again")]
     public static partial void ReplayEnded(ILogger log, string group, string topic, long handled, long failedAgain);
+
+    [LoggerMessage(700, LogLevel.Warning, "queue {Queue}: attempt {Attempt} at offset {Offset} of {Partition} failed, and will be retried")]
+    public static partial void QueueAttemptFailed(
+        ILogger log, Exception exception, string queue, int attempt, TopicPartition partition, long offset);
+
+    [LoggerMessage(701, LogLevel.Warning,
+        "queue {Queue}: the handler has worked on offset {Offset} of {Partition} for {Timeout}; "
+        + "its token is cancelled, and its lock is no longer renewed")]
+    public static partial void QueueAttemptTimedOut(ILogger log, string queue, TopicPartition partition, long offset, TimeSpan timeout);
+
+    [LoggerMessage(702, LogLevel.Error, "queue {Queue}: offset {Offset} of {Partition} has failed permanently, in attempt {Attempt}")]
+    public static partial void QueueRecordDead(
+        ILogger log, Exception exception, string queue, TopicPartition partition, long offset, int attempt);
+
+    [LoggerMessage(703, LogLevel.Warning,
+        "queue {Queue}: the locks of up to {Records} records of {Partition} were not renewed in time, or the queue was reset; "
+        + "they may be delivered again")]
+    public static partial void QueueLocksLost(ILogger log, string queue, TopicPartition partition, int records);
+
+    [LoggerMessage(704, LogLevel.Warning,
+        "queue {Queue}: {Calls} calls of the handler did not end within {Seconds} s after their token was cancelled; "
+        + "their records will be delivered again when their locks expire")]
+    public static partial void QueueCallsLeftBehind(ILogger log, string queue, int calls, double seconds);
+
+    [LoggerMessage(705, LogLevel.Warning,
+        "queue {Queue}: the worker has stopped before the broker confirmed its last settlements; those records may be delivered again")]
+    public static partial void QueueNotSettled(ILogger log, string queue);
+
+    [LoggerMessage(706, LogLevel.Warning,
+        "queue {Queue}: its setting {Key} is '{Value}', which overrides '{Wanted}' from the handler's options; "
+        + "change the options, or the setting with: logbroker queue alter")]
+    public static partial void QueueSettingDiffers(ILogger log, string queue, string key, string? value, string wanted);
+
+    [LoggerMessage(EventId = 707, Message = "queue {Queue}: the worker cannot get all records, trying again in {WaitMs:0} ms: {Message}")]
+    public static partial void QueueRetried(ILogger log, LogLevel level, string queue, double waitMs, string message);
+
+    [LoggerMessage(708, LogLevel.Trace, "queue {Queue}: the broker has committed the accept of offsets {First} to {Last} of {Partition}")]
+    public static partial void QueueAccepted(ILogger log, string queue, TopicPartition partition, long first, long last);
 }

@@ -35,6 +35,13 @@ internal static class Check
         }
     }
 
+    /// <summary>Returns a queue's name if it has 1 to 1,024 bytes.</summary>
+    public static string Queue(string queue)
+    {
+        Text(queue, 1, Limits.GroupNameBytesMax, nameof(queue));
+        return queue;
+    }
+
     /// <summary>A group id: 1 to 1,024 bytes.</summary>
     public static void Group(string group)
     {

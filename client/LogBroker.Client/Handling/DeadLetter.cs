@@ -12,7 +12,7 @@ namespace LogBroker.Client;
 /// <param name="Partition">The original partition.</param>
 /// <param name="Offset">The original offset.</param>
 /// <param name="Timestamp">The original timestamp.</param>
-/// <param name="Group">The group whose handler gave up.</param>
+/// <param name="Group">The group or queue whose handler gave up.</param>
 /// <param name="Attempts">How often the handler was called; 0 when the record could not be deserialized.</param>
 /// <param name="ErrorType">The full name of the type of the last exception.</param>
 /// <param name="Reason">The exception's message, truncated to 1,000 characters.</param>
@@ -29,6 +29,16 @@ public sealed record DeadLetter(
     string Details)
 {
     private const string Prefix = "dead-letter.";
+    private const string KafkaPrefix = "__dlq.errors.";
+
+    /// <summary>The queue that wrote it; null if a group's handler did.</summary>
+    public string? Queue { get; init; }
+
+    /// <summary>The id of the original topic, if a queue wrote it.</summary>
+    internal string? TopicId { get; init; }
+
+    /// <summary>False if a queue wrote it without the value of the original record.</summary>
+    internal bool HasRecord { get; init; } = true;
 
     /// <summary>Parses a record's headers; returns null if the record is not a dead letter.</summary>
     public static DeadLetter? From(IReadOnlyList<RecordHeader> headers)
@@ -41,6 +51,11 @@ public sealed record DeadLetter(
             && DateTimeOffset.TryParse(Text("timestamp"), invariant, out DateTimeOffset time)
             && int.TryParse(Text("attempts"), invariant, out int attempts)
                 ? new(topic, partition, offset, time, Text("group"), attempts, Text("error-type"), Text("reason"), Text("details"))
+                {
+                    Queue = Text("queue") is { Length: > 0 } queue ? queue : null,
+                    TopicId = Text("topic-id") is { Length: > 0 } id ? id : null,
+                    HasRecord = !headers.Any(static h => h.Key == Prefix + "omitted"),
+                }
                 : null;
 
         string Text(string name) =>
@@ -78,9 +93,16 @@ public sealed record DeadLetter(
             Header("reason", Reason),
             Header("details", Details),
         ];
-        IEnumerable<RecordHeader> kept = original.Where(static h => !h.Key.StartsWith(Prefix, StringComparison.Ordinal));
-        return [.. kept.Take(Limits.HeadersPerRecordMax - own.Length), .. own];
+        return [.. OriginalHeaders(original).Take(Limits.HeadersPerRecordMax - own.Length), .. own];
     }
+
+    /// <summary>Adds it to the metric of dead letters.</summary>
+    internal void Count(BrokerCalls calls) => Telemetry.Report(calls.Log, this, static l => Telemetry.DeadLetters.Add(
+        1, Telemetry.GroupTags("process", "process", l.Group, l.Topic, l.Partition, null, l.ErrorType)));
+
+    /// <summary>Leaves out the headers that dead-lettering has added.</summary>
+    internal static IEnumerable<RecordHeader> OriginalHeaders(IReadOnlyList<RecordHeader> headers) => headers.Where(
+        static h => !h.Key.StartsWith(Prefix, StringComparison.Ordinal) && !h.Key.StartsWith(KafkaPrefix, StringComparison.Ordinal));
 
     private static RecordHeader Header(string name, string text) => new(Prefix + name, Encoding.UTF8.GetBytes(text));
 

@@ -5,13 +5,25 @@ namespace LogBroker.Client;
 /// <summary>The failure of one attempt to handle a record.</summary>
 /// <param name="Error">What was thrown.</param>
 /// <param name="IsUnreadable">True when a deserializer threw it, so that the handler was not called.</param>
-internal sealed record AttemptFailure(Exception Error, bool IsUnreadable);
+internal sealed record AttemptFailure(Exception Error, bool IsUnreadable)
+{
+    /// <summary>True if a retry cannot fix it.</summary>
+    public bool IsPermanent(HandlerOptions options) =>
+        IsUnreadable || (Error is not RetryLaterException && options.IsRetriable?.Invoke(Error) == false);
+}
 
 /// <summary>Calls a handler for a record, hiding the handler's key and value types.</summary>
 internal interface IHandlerCall
 {
     /// <summary>Makes one attempt. Returns its failure, or null when the record was handled. Never throws.</summary>
     Task<AttemptFailure?> TryAsync(PendingRecord pending, int attempt, CancellationToken abort);
+
+    /// <summary>
+    /// Like the other overload, for a caller that keeps the time limit itself. It cancels <paramref name="token"/>, which the handler gets,
+    /// alone for a timeout, and after <paramref name="abort"/> for any other reason.
+    /// </summary>
+    ValueTask<AttemptFailure?> TryAsync(
+        ConsumedRecord record, DeadLetter? origin, int attempt, CancellationToken token, CancellationToken abort);
 }
 
 /// <summary>
@@ -28,9 +40,18 @@ internal sealed class HandlerCall<TKey, TValue>(
 {
     public async Task<AttemptFailure?> TryAsync(PendingRecord pending, int attempt, CancellationToken abort)
     {
-        var span = ProcessSpan.Start(calls, group, pending.Record, attempt);
-        AttemptFailure? failure = Deserialize(pending.Record, out Record<TKey, TValue> typed)
-            ?? await CallAsync(WithOrigin(typed, pending.Origin) with { Attempt = attempt }, abort).ConfigureAwait(false);
+        using var either = CancellationTokenSource.CreateLinkedTokenSource(abort);
+        using ITimer timer = calls.Options.TimeProvider.CreateTimer(
+            _ => TimeOut(pending, either), null, options.AttemptTimeout, Timeout.InfiniteTimeSpan);
+        return await TryAsync(pending.Record, pending.Origin, attempt, either.Token, abort).ConfigureAwait(false);
+    }
+
+    public async ValueTask<AttemptFailure?> TryAsync(
+        ConsumedRecord record, DeadLetter? origin, int attempt, CancellationToken token, CancellationToken abort)
+    {
+        var span = ProcessSpan.Start(calls, group, record, attempt);
+        AttemptFailure? failure = Deserialize(record, out Record<TKey, TValue> typed)
+            ?? await CallAsync(WithOrigin(typed, origin) with { Attempt = attempt }, token, abort).ConfigureAwait(false);
         span?.End(failure?.Error);
         return failure;
     }
@@ -53,17 +74,14 @@ internal sealed class HandlerCall<TKey, TValue>(
         }
     }
 
-    private async Task<AttemptFailure?> CallAsync(Record<TKey, TValue> record, CancellationToken abort)
+    private async ValueTask<AttemptFailure?> CallAsync(Record<TKey, TValue> record, CancellationToken token, CancellationToken abort)
     {
-        using var either = CancellationTokenSource.CreateLinkedTokenSource(abort);
-        using ITimer timer = calls.Options.TimeProvider.CreateTimer(
-            _ => TimeOut(record, either), null, options.AttemptTimeout, Timeout.InfiniteTimeSpan);
         try
         {
-            await handler(record, either.Token).ConfigureAwait(false);
+            await handler(record, token).ConfigureAwait(false);
             return null;
         }
-        catch (OperationCanceledException e) when (either.IsCancellationRequested && !abort.IsCancellationRequested)
+        catch (OperationCanceledException e) when (token.IsCancellationRequested && !abort.IsCancellationRequested)
         {
             var late = new TimeoutException($"the handler took longer than {nameof(options.AttemptTimeout)} = {options.AttemptTimeout}", e);
             return new AttemptFailure(late, IsUnreadable: false);
@@ -74,11 +92,12 @@ internal sealed class HandlerCall<TKey, TValue>(
         }
     }
 
-    private void TimeOut(Record<TKey, TValue> record, CancellationTokenSource call)
+    private void TimeOut(PendingRecord pending, CancellationTokenSource call)
     {
         // This is the only report of a handler that hangs and ignores its token.
-        var partition = new TopicPartition(record.Topic, record.Partition);
-        LogEvents.AttemptTimedOut(calls.Log, group, partition, record.Offset, options.AttemptTimeout);
+        DeadLetter? origin = pending.Origin;
+        var partition = new TopicPartition(origin?.Topic ?? pending.Record.Topic, origin?.Partition ?? pending.Record.Partition);
+        LogEvents.AttemptTimedOut(calls.Log, group, partition, origin?.Offset ?? pending.Offset, options.AttemptTimeout);
         _ = call.CancelAsync();
     }
 }

@@ -6,7 +6,7 @@ namespace LogBroker.Client;
 /// <summary>Selects which records of a partition are handled in order.</summary>
 public enum HandlingOrder
 {
-    /// <summary>Records with the same key. Records without a key count as one key.</summary>
+    /// <summary>Records with the same key. In a group, records without a key count as one key; a queue does not order them.</summary>
     Key = 0,
 
     /// <summary>All records. Only different partitions are handled in parallel.</summary>
@@ -26,9 +26,11 @@ public enum FailurePolicy
     KeepTrying = 1,
 }
 
-/// <summary>The concurrency, retry and dead-letter settings of <see cref="LogBrokerClient.HandleAsync"/>.</summary>
+/// <summary>The concurrency, retry and dead-letter settings of a handler, in a group or on a queue.</summary>
 public sealed record HandlerOptions
 {
+    private readonly int? _pendingRecordsMax;
+
     /// <summary>How many calls of the handler may run at once. Default 8; 1 to 10,000.</summary>
     public int Concurrency { get; init; } = 8;
 
@@ -78,11 +80,21 @@ public sealed record HandlerOptions
     /// </summary>
     public TimeSpan DrainTimeout { get; init; } = TimeSpan.FromSeconds(10);
 
-    /// <summary>Reading pauses while this many records are pending. Default 1,000; 1 to 1,000,000.</summary>
-    public int PendingRecordsMax { get; init; } = 1_000;
+    /// <summary>
+    /// Reading pauses while this many records are pending. Default 1,000; 1 to 1,000,000. Unless it is set, a queue's worker whose calls
+    /// are short holds up to 4,000.
+    /// </summary>
+    public int PendingRecordsMax
+    {
+        get => _pendingRecordsMax ?? 1_000;
+        init => _pendingRecordsMax = value;
+    }
 
     /// <summary>Reading pauses while pending records and uncommitted results hold this many bytes. Default 32 MiB; at least 1.</summary>
     public long PendingBytesMax { get; init; } = 32 * 1024 * 1024;
+
+    /// <summary>The most records that a queue's worker holds. The upper bound keeps its requests within the broker's limits.</summary>
+    internal int HeldRecordsMax => Math.Min(_pendingRecordsMax ?? Math.Max(4_000, 2 * Concurrency), 25_000);
 
     /// <summary>Checks all ranges.</summary>
     /// <exception cref="ArgumentException">An option is out of its range; the message names it, the value and the range.</exception>
@@ -127,6 +139,28 @@ public sealed record HandlerOptions
         if (OnFailure == FailurePolicy.DeadLetter)
         {
             CheckDeadLetterTopics(consumer);
+        }
+    }
+
+    /// <summary>Checks these options for a handler on a queue.</summary>
+    /// <param name="topic">The handler's topic; null for all topics of a queue that exists.</param>
+    /// <param name="queue">The queue.</param>
+    /// <exception cref="ArgumentException">An option is invalid, or a queue does not support it; the message says why.</exception>
+    /// <exception cref="LogBrokerException">A topic name is not well-formed.</exception>
+    public void ValidateForQueue(string? topic, string queue)
+    {
+        Check.Queue(queue);
+        Validate();
+        Check.Range(Attempts, 1, OnFailure == FailurePolicy.KeepTrying ? int.MaxValue : short.MaxValue, nameof(Attempts));
+        if (ExactlyOnce)
+        {
+            throw new ArgumentException("ExactlyOnce is true, but a queue delivers at least once; unset it, or run the handler in a group");
+        }
+
+        if (topic is not null)
+        {
+            Check.Topic(topic);
+            CheckDeadLetterTopics(new ConsumerOptions { GroupId = queue, Topics = [topic] });
         }
     }
 

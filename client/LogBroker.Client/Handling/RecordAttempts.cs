@@ -52,14 +52,14 @@ internal sealed class RecordAttempts(
 
             // A failure during a stop may be caused by the stop, so it must not produce a dead letter.
             work.Closing.ThrowIfCancellationRequested();
-            if (options.OnFailure == FailurePolicy.DeadLetter && IsFinal(failure, attempt))
+            if (options.OnFailure == FailurePolicy.DeadLetter && (attempt >= options.Attempts || failure.IsPermanent(options)))
             {
                 var letter = DeadLetter.Of(pending.Record, group, failure.IsUnreadable ? 0 : attempt, failure.Error);
                 letter = pending.Origin is { } origin ? letter.WithOriginOf(origin) : letter;
                 return await WriteDeadLetterAsync(work, pending, letter, failure.Error).ConfigureAwait(false);
             }
 
-            TimeSpan wait = _retry.Wait(attempt);
+            TimeSpan wait = (failure.Error as RetryLaterException)?.Delay ?? _retry.Wait(attempt);
             LogEvents.AttemptFailed(client.Calls.Log, failure.Error, group, attempt, work.Held.Id, pending.Offset, wait.TotalSeconds);
             await Task.Delay(wait, client.Options.TimeProvider, work.Closing).ConfigureAwait(false);
         }
@@ -67,9 +67,6 @@ internal sealed class RecordAttempts(
 
     /// <summary>In an exactly-once handler, collects the records that the calling async method produces from here on.</summary>
     private HandlerResults? CollectResults() => options.ExactlyOnce ? client.HandlerResults = new HandlerResults() : null;
-
-    private bool IsFinal(AttemptFailure failure, int attempt) =>
-        failure.IsUnreadable || attempt >= options.Attempts || options.IsRetriable?.Invoke(failure.Error) == false;
 
     private async Task<bool> WriteDeadLetterAsync(PartitionWork work, PendingRecord pending, DeadLetter letter, Exception error)
     {
@@ -105,7 +102,6 @@ internal sealed class RecordAttempts(
     private void Report(TopicPartition partition, long offset, string topic, DeadLetter letter, Exception error)
     {
         LogEvents.DeadLetterWritten(client.Calls.Log, error, group, partition, offset, topic, letter.Attempts);
-        Telemetry.Report(client.Calls.Log, letter, static l => Telemetry.DeadLetters.Add(
-            1, Telemetry.GroupTags("process", "process", l.Group, l.Topic, l.Partition, null, l.ErrorType)));
+        letter.Count(client.Calls);
     }
 }

@@ -84,23 +84,9 @@ internal static class FetchMethod
         Marshaller.Protobuf(StreamFetchRequest.Parser),
         Fetch.ResponseMarshaller);
 
-    private sealed class PartsMarshaller : Marshaller<List<FetchedPart>>
+    private sealed class PartsMarshaller : PooledResponseMarshaller<List<FetchedPart>>
     {
         private readonly NameCache _names = new(1024);
-
-        public override int GetSize(List<FetchedPart> message) => throw new NotSupportedException("a client does not write responses");
-
-        public override void Serialize(List<FetchedPart> message, IBufferWriter<byte> output) =>
-            throw new NotSupportedException("a client does not write responses");
-
-        public override bool TakesBody => true;
-
-        public override List<FetchedPart> Deserialize(in ReadOnlySequence<byte> body)
-        {
-            byte[] copy = ArrayPool<byte>.Shared.Rent((int)body.Length);
-            body.CopyTo(copy);
-            return DeserializeTaken(copy, 0, (int)body.Length);
-        }
 
         public override List<FetchedPart> DeserializeTaken(byte[] pooled, int start, int length)
         {

@@ -70,6 +70,9 @@ public readonly record struct Record<TKey, TValue>(
     TValue Value,
     IReadOnlyList<RecordHeader> Headers)
 {
-    /// <summary>The attempt number in a handler, from 1; otherwise 0. Restarts after a crash or a rebalance, and in a replay.</summary>
+    /// <summary>
+    /// The attempt number in a handler, from 1; otherwise 0. In a group it restarts after a crash or a rebalance, and in a replay. In a
+    /// queue the broker counts it, and it restarts only with a redrive or a reset.
+    /// </summary>
     public int Attempt { get; init; }
 }

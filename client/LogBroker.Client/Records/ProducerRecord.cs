@@ -6,6 +6,8 @@ namespace LogBroker.Client;
 /// <summary>A record to write. Do not modify its key or value until the returned task completes: they may not be copied yet.</summary>
 public readonly record struct ProducerRecord
 {
+    private readonly IReadOnlyList<RecordHeader>? _headers;
+
     /// <summary>A record with a value and no key.</summary>
     public ProducerRecord(ReadOnlyMemory<byte>? value)
     {
@@ -50,7 +52,23 @@ public readonly record struct ProducerRecord
     public long? TimestampMs { get; init; }
 
     /// <summary>Headers, in order; keys may repeat. At most 1,000; null for none.</summary>
-    public IReadOnlyList<RecordHeader>? Headers { get; init; }
+    public IReadOnlyList<RecordHeader>? Headers
+    {
+        get => _headers;
+        init => _headers = _headers is ScheduledHeaders scheduled ? new ScheduledHeaders(value, scheduled.At) : value;
+    }
+
+    /// <summary>
+    /// The time before which queues do not deliver the record; null for none. It adds <c>deliver-at</c> to the <see cref="Headers"/>.
+    /// Consumer groups and other readers see the record at once.
+    /// </summary>
+    public DateTimeOffset? DeliverAt
+    {
+        get => (_headers as ScheduledHeaders)?.At;
+        init => _headers = value is { } at ? new ScheduledHeaders(_headers, at)
+            : _headers is ScheduledHeaders ? ScheduledHeaders.Unscheduled(_headers)
+            : _headers;
+    }
 
     /// <summary>
     /// The offset that the record must get, that is, the next one of the partition; null for any. If it would get another, nothing is

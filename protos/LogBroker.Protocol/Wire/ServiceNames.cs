@@ -21,6 +21,9 @@ public static class ServiceNames
     /// <summary>Writing.</summary>
     public const string Producer = "logbroker.v1.Producer";
 
+    /// <summary>Work queues.</summary>
+    public const string Queues = "logbroker.v1.Queues";
+
     /// <summary>Look-ups by key.</summary>
     public const string Tables = "logbroker.v1.Tables";
 

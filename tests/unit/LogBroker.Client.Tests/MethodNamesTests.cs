@@ -17,6 +17,7 @@ public sealed class MethodNamesTests
             ConsumerReflection.Descriptor,
             GroupsReflection.Descriptor,
             ProducerReflection.Descriptor,
+            QueuesReflection.Descriptor,
             TablesReflection.Descriptor,
             TopicsReflection.Descriptor,
             TransactionsReflection.Descriptor,

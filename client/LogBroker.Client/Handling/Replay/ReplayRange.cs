@@ -14,10 +14,10 @@ internal sealed record ReplayRange(string Topic, string Group, string DeadLetter
     /// <summary>True for a record that was written after the replay started.</summary>
     public bool EndsBefore(in ConsumedRecord record) => record.Partition >= Until.Length || record.Offset >= Until[record.Partition];
 
-    /// <summary>The dead letter in a record; null when it was replayed already, or belongs to another group or topic.</summary>
+    /// <summary>The dead letter in a record; null if it was replayed, or belongs to a queue, or another group or topic.</summary>
     public DeadLetter? DeadLetterToReplay(in ConsumedRecord record) =>
         record.Offset >= From[record.Partition] && DeadLetter.From(record.Headers) is { } letter
-        && letter.Group == Group && letter.Topic == Topic
+        && letter.Group == Group && letter.Topic == Topic && letter.Queue is null
             ? letter
             : null;
 }

@@ -50,7 +50,7 @@ internal sealed record SampleRequests(string Topic, string Group, Guid TopicId)
                 { RealContainingOneof: { } oneOf } when oneOf.Fields[choice] != field => null,
                 { FieldType: FieldType.Message } => Fill(field.MessageType),
                 { Name: "topic" or "topics" or "name" } => Topic,
-                { Name: "group" or "transactional_id" } => Group,
+                { Name: "group" or "queue" or "transactional_id" } => Group,
                 { Name: "validate_only" } => true,
                 _ => null,
             };

@@ -1,0 +1,190 @@
+using Grpc.Core;
+using LogBroker.Cluster;
+using LogBroker.Metadata;
+using LogBroker.Protocol;
+using LogBroker.Queues;
+using LogBroker.Rpc.Server;
+using Wire = LogBroker.Protocol.V1;
+
+namespace LogBroker.Server;
+
+/// <summary>The gRPC service logbroker.v1.Queues. Only translates between messages and broker calls.</summary>
+internal sealed class QueuesService(IBroker broker, TimeProvider time)
+{
+    private const int EntriesMax = 10_000;
+    private const int PageQueues = 200;
+
+    /// <summary>Registers the methods.</summary>
+    public void AddTo(GrpcServices services)
+    {
+        var table = new ServiceTable(services, ServiceNames.Queues);
+        table.Duplex(
+            "Work",
+            Rpc.Marshaller.Protobuf(Wire.WorkRequest.Parser),
+            new WorkOutMarshaller(),
+            (requests, responses, context) => WorkStream.RunAsync(broker.Queues, time, requests, responses, context));
+        var work = new UnaryWork(broker);
+        table.Unary<Wire.ReceiveRequest, Wire.ReceiveResponse>(nameof(work.Receive), work.Receive);
+        table.Unary<Wire.SettleRequest, Wire.SettleResponse>(nameof(work.Settle), work.Settle);
+        table.Unary<Wire.CreateQueueRequest, Wire.QueueMetadata>(nameof(CreateQueue), CreateQueue);
+        table.Unary<Wire.GetQueueRequest, Wire.QueueMetadata>("GetQueue", (r, c) => Task.FromResult(Respond(Find(broker, r.Queue), c)));
+        table.Unary<Wire.UpdateQueueRequest, Wire.QueueMetadata>(nameof(UpdateQueue), UpdateQueue);
+        table.Unary<Wire.DeleteQueueRequest, Wire.DeleteQueueResponse>(nameof(DeleteQueue), DeleteQueue);
+        table.Unary<Wire.ListQueuesRequest, Wire.ListQueuesResponse>(nameof(ListQueues), ListQueues);
+        table.Unary<Wire.DescribeQueueRequest, Wire.DescribedQueue>(nameof(DescribeQueue), DescribeQueue);
+        table.Unary<Wire.ResetQueueRequest, Wire.ResetQueueResponse>(nameof(ResetQueue), ResetQueue);
+        table.Unary<Wire.RedriveRequest, Wire.RedriveResponse>(nameof(Redrive), Redrive);
+        table.Unary<Wire.ListEntriesRequest, Wire.ListEntriesResponse>(nameof(ListEntries), ListEntries);
+    }
+
+    /// <summary>Looks up a queue that must exist.</summary>
+    public static Result<QueueInfo> Find(IBroker broker, string name) =>
+        broker.Queues.Find(name) is { Exists: true } queue ? queue : broker.NotReady ?? Unknown(name);
+
+    /// <summary>Returns all partitions of a topic that must exist.</summary>
+    public static Result<TopicPartition[]> PartitionsOf(IBroker broker, string name) => broker.Topics.Find(name) is { } topic
+        ? Enumerable.Range(0, topic.PartitionCount).Select(p => new TopicPartition(name, p)).ToArray()
+        : broker.NotReady ?? new BrokerError(ErrorCode.UnknownTopicOrPartition, $"topic {ShownValue.Of(name)} does not exist");
+
+    private static BrokerError Unknown(string name) =>
+        new(ErrorCode.UnknownQueue, $"queue {ShownValue.Of(name)} does not exist; list the queues with: logbroker queue list");
+
+    private Wire.QueueMetadata Respond(Result<QueueInfo> queue, ServerCallContext context) => queue.IsOk
+        ? QueueMessages.ToMessage(queue.Value, broker.Topics, context.Caller)
+        : ErrorMap.Refuse<Wire.QueueMetadata>(context, queue.Error);
+
+    private async Task<Wire.QueueMetadata> CreateQueue(Wire.CreateQueueRequest request, ServerCallContext context)
+    {
+        var change = new QueueChange(request.Queue, QueueChangeMode.Create)
+        {
+            AddTopics = request.Topics,
+            Settings = request.Settings.ToDictionary(s => s.Key, string? (s) => s.Value),
+            ValidateOnly = request.ValidateOnly,
+        };
+        BrokerError? invalid = request.Topics.Count == 0 ? ErrorMap.Invalid("topics", "(empty)", "must name at least one") : null;
+        return Respond(invalid ?? await context.ChangesOf(broker).ChangeQueue(change), context);
+    }
+
+    private async Task<Wire.QueueMetadata> UpdateQueue(Wire.UpdateQueueRequest request, ServerCallContext context)
+    {
+        if (request.Unset.FirstOrDefault(request.Set.ContainsKey) is { } both)
+        {
+            return Respond(ErrorMap.Invalid("unset", ShownValue.Of(both), "is in `set` too; name a key in only one of them"), context);
+        }
+
+        var change = new QueueChange(request.Queue, QueueChangeMode.Update)
+        {
+            AddTopics = request.AddTopics,
+            RemoveTopics = request.RemoveTopics,
+            Settings = request.Set.Keys.Union(request.Unset).ToDictionary(key => key, key => request.Set.GetValueOrDefault(key)),
+            ValidateOnly = request.ValidateOnly,
+        };
+        return Respond(await context.ChangesOf(broker).ChangeQueue(change), context);
+    }
+
+    private async Task<Wire.DeleteQueueResponse> DeleteQueue(Wire.DeleteQueueRequest request, ServerCallContext context)
+    {
+        BrokerError? error = request.ValidateOnly
+            ? Find(broker, request.Queue).Error
+            : await context.ChangesOf(broker).DeleteQueue(request.Queue, keepsSettings: false);
+        return error is null ? new() : ErrorMap.Refuse<Wire.DeleteQueueResponse>(context, error);
+    }
+
+    private async Task<Wire.ListQueuesResponse> ListQueues(Wire.ListQueuesRequest request, ServerCallContext context)
+    {
+        if (broker.NotReady is { } notReady)
+        {
+            return ErrorMap.Refuse<Wire.ListQueuesResponse>(context, notReady);
+        }
+
+        Caller caller = context.Caller;
+        QueueInfo[] page =
+        [
+            .. broker.Queues.All
+                .Where(q => q.Exists && string.CompareOrdinal(q.Name, request.PageToken) > 0 && caller.MayDescribeGroup(q.Name))
+                .Take(PageQueues),
+        ];
+        IEnumerable<QueueStatus> queues = request.WithDescriptions
+            ? await broker.Queues.Describe([.. page.Select(q => q.Name)], context.CancellationToken)
+            : page.Select(q => new QueueStatus(q, [], []));
+        return new Wire.ListQueuesResponse
+        {
+            Queues = { queues.Select(q => QueueMessages.ToMessage(q, broker.Topics, caller)) },
+            NextPageToken = page.Length == PageQueues ? page[^1].Name : "",
+        };
+    }
+
+    private async Task<Wire.DescribedQueue> DescribeQueue(Wire.DescribeQueueRequest request, ServerCallContext context) =>
+        await broker.Queues.Describe([request.Queue], context.CancellationToken) is [{ Queue.Exists: true } status]
+            ? QueueMessages.ToMessage(status, broker.Topics, context.Caller)
+            : ErrorMap.Refuse<Wire.DescribedQueue>(context, broker.NotReady ?? Unknown(request.Queue));
+
+    private async Task<Wire.ResetQueueResponse> ResetQueue(Wire.ResetQueueRequest request, ServerCallContext context)
+    {
+        Result<List<QueueReset>> resets = ResetsOf(request);
+        Result<QueueInfo> changed = resets.Error ?? await context.ChangesOf(broker).ChangeQueue(
+            new QueueChange(request.Queue, QueueChangeMode.Update) { Resets = resets.Value, ValidateOnly = request.ValidateOnly });
+        if (!changed.IsOk)
+        {
+            return ErrorMap.Refuse<Wire.ResetQueueResponse>(context, changed.Error);
+        }
+
+        var response = new Wire.ResetQueueResponse();
+        foreach ((string name, int index) in resets.Value.Select(reset => reset.Partition))
+        {
+            if (broker.Topics.Find(name) is { } topic && changed.Value.StartOf(new PartitionId(topic.Id, index)) is { } start)
+            {
+                response.Starts.Add(new Wire.ResetQueueResponse.Types.Start { Topic = name, Partition = index, Offset = start.Offset });
+            }
+        }
+
+        return response;
+    }
+
+    private Result<List<QueueReset>> ResetsOf(Wire.ResetQueueRequest request)
+    {
+        Dictionary<TopicPartition, QueueReset> resets = [];
+        foreach (Wire.ResetQueueRequest.Types.Target target in request.Targets)
+        {
+            var query = ConsumerService.QueryOf(target.Position, "position");
+            Result<TopicPartition[]> partitions =
+                target.HasPartition ? new[] { new TopicPartition(target.Topic, target.Partition) } : PartitionsOf(broker, target.Topic);
+            if ((query.Error ?? partitions.Error ?? ErrorMap.TooMany("targets", resets.Count + 1, 100_000)) is { } error)
+            {
+                return error;
+            }
+
+            foreach (TopicPartition partition in partitions.Value)
+            {
+                if (!resets.TryAdd(partition, new QueueReset(partition, query.Value.Kind, query.Value.Value)))
+                {
+                    return WorkRequests.Repeated("targets", partition);
+                }
+            }
+        }
+
+        return resets.Count == 0 ? ErrorMap.Invalid("targets", "(empty)", "must name at least one topic") : resets.Values.ToList();
+    }
+
+    private async Task<Wire.RedriveResponse> Redrive(Wire.RedriveRequest request, ServerCallContext context)
+    {
+        Result<RedriveOutcome[]> outcomes = ErrorMap.TooMany("offsets", request.Offsets.Count, EntriesMax)
+            ?? ErrorMap.OutOfRange("offsets", request.Offsets.DefaultIfEmpty().Min(), 0, long.MaxValue)
+            ?? await context.ChangesOf(broker).Redrive(request.Queue, new(request.Topic, request.Partition), request.Offsets);
+        return outcomes.IsOk
+            ? new Wire.RedriveResponse { Outcomes = { outcomes.Value.Select(o => (Wire.RedriveResponse.Types.Outcome)(o + 1)) } }
+            : ErrorMap.Refuse<Wire.RedriveResponse>(context, outcomes.Error);
+    }
+
+    private async Task<Wire.ListEntriesResponse> ListEntries(Wire.ListEntriesRequest request, ServerCallContext context)
+    {
+        Result<QueueEntryInfo[]> entries = ErrorMap.OutOfRange("max_entries", request.MaxEntries, 0, EntriesMax)
+            ?? ErrorMap.OutOfRange("from_offset", request.FromOffset, 0, long.MaxValue)
+            ?? await broker.Queues.ListEntries(
+                request.Queue, new(request.Topic, request.Partition), request.FromOffset,
+                request.MaxEntries == 0 ? 100 : request.MaxEntries, context.CancellationToken);
+        return entries.IsOk
+            ? new Wire.ListEntriesResponse { Entries = { entries.Value.Select(QueueMessages.ToMessage) } }
+            : ErrorMap.Refuse<Wire.ListEntriesResponse>(context, entries.Error);
+    }
+}

@@ -1,0 +1,153 @@
+using LogBroker.Protocol;
+using LogBroker.Queues;
+
+namespace LogBroker.Server;
+
+/// <summary>A fetch of a work stream that has ended, and the monotonic time at which it did.</summary>
+internal readonly record struct EndedFetch(QueueDelivery[] Deliveries, long EndedAt);
+
+/// <summary>
+/// Turns the credit of a work stream into fetches. Each fetch reserves credit, and returns what it has not used. Only a few are in flight
+/// or waiting to be written, so a client that does not read ties up little. Not thread-safe.
+/// </summary>
+internal sealed class WorkFetches(IQueueWorker worker, TopicPartition[] partitions, Throttle throttle, TimeProvider time, Action wake)
+{
+    private const int FetchesMax = 4;
+    private const int CreditRecordsMax = 100_000;
+    private const int WaitMsMax = 5_000;
+
+    private readonly List<(QueueFetch Fetch, Task<EndedFetch> Ended)> _fetches = [];
+    private CancellationTokenSource _interrupt = new();
+    private TopicPartition[] _partitions = partitions;
+    private Task _quotaWait = Task.CompletedTask;
+    private bool _hasWaitedForQuota;
+
+    /// <summary>The credit, including what fetches have reserved.</summary>
+    private (long Records, long Bytes) _credit;
+    private (long Records, long Bytes) _reserved;
+
+    /// <summary>True after an empty fetch. Its credit then joins the next one, so that an idle stream keeps a single fetch.</summary>
+    private bool _isIdle;
+
+    public void AddCredit(int records, int bytes)
+    {
+        _credit = (Math.Min(_credit.Records + records, CreditRecordsMax), Math.Min(_credit.Bytes + bytes, int.MaxValue));
+        _isIdle &= records <= 0;
+        if (records < 0 && _credit.Records < _reserved.Records)
+        {
+            Interrupt();
+        }
+    }
+
+    /// <summary>Stops fetching from partitions that have failed.</summary>
+    public void Remove(IEnumerable<TopicPartition> failed)
+    {
+        if (failed.Any())
+        {
+            _partitions = [.. _partitions.Except(failed)];
+            Interrupt();
+        }
+    }
+
+    /// <summary>Sends settlements, and with them a fetch if there is credit for one. Returns null without settlements.</summary>
+    /// <param name="settlements">May be empty.</param>
+    /// <param name="waitMs">How long the fetch may wait for records; 0 for no fetch.</param>
+    public Task<Result<SettleOutcome[]>[]>? Send(PartitionSettlements[] settlements, int waitMs)
+    {
+        QueueFetch? fetch = waitMs > 0 ? NextFetch(waitMs) : null;
+        if (fetch is null && settlements.Length == 0)
+        {
+            return null;
+        }
+
+        using Throttle.RequestTimer timed = throttle.TimeRequest();
+        WorkerResponse response = worker.Send(settlements, fetch, _interrupt.Token);
+        if (fetch is not null)
+        {
+            _reserved = (_reserved.Records + fetch.RecordsMax, _reserved.Bytes + fetch.BytesMax);
+            _fetches.Add((fetch, WakeAfter(StampAsync(response.Fetched))));
+        }
+
+        return settlements.Length == 0 ? null : WakeAfter(response.Settled);
+    }
+
+    /// <summary>Takes the oldest fetch that has ended, and charges its deliveries. The caller disposes of them.</summary>
+    public EndedFetch? TakeEnded()
+    {
+        int index = _fetches.FindIndex(static f => f.Ended.IsCompleted);
+        if (index < 0)
+        {
+            return null;
+        }
+
+        (QueueFetch fetch, EndedFetch ended) = (_fetches[index].Fetch, _fetches[index].Ended.Result);
+        _fetches.RemoveAt(index);
+        long bytes = ended.Deliveries.Sum(static d => (long)d.Batches.Length);
+        long records = ended.Deliveries.Sum(static d => d.Ranges.Sum(static r => r.Last - r.First + 1));
+        _reserved = (_reserved.Records - fetch.RecordsMax, _reserved.Bytes - fetch.BytesMax);
+        _credit = (_credit.Records - records, _credit.Bytes - bytes);
+        _isIdle = records == 0;
+        throttle.Charge(QuotaKeys.ConsumerByteRate, bytes);
+        Remove(ended.Deliveries.Where(static d => d.Error is not null).Select(static d => d.Partition));
+        return ended;
+    }
+
+    /// <summary>Ends the fetches, and gives back what they have acquired.</summary>
+    public async Task CloseAsync()
+    {
+        Interrupt();
+        foreach ((_, Task<EndedFetch> ended) in _fetches)
+        {
+            QueueDelivery[] deliveries = (await ended).Deliveries;
+            _ = WorkRequests.GiveBackAsync(worker, deliveries);
+            Array.ForEach(deliveries, static d => d.Dispose());
+        }
+    }
+
+    private QueueFetch? NextFetch(int waitMs)
+    {
+        (long records, long bytes) = (_credit.Records - _reserved.Records, _credit.Bytes - _reserved.Bytes);
+        if (records <= 0 || bytes <= 0 || _partitions.Length == 0 || _fetches.Count >= (_isIdle ? 1 : FetchesMax) || IsThrottled())
+        {
+            return null;
+        }
+
+        int bytesMax = throttle.CapFetchBytes((int)Math.Min(bytes, Limits.FetchBytesDefault));
+        return new QueueFetch(_partitions, (int)records, bytesMax, Math.Min(waitMs, WaitMsMax));
+    }
+
+    /// <summary>Quotas delay fetches but not settlements, because a delayed renewal would cost the worker its locks.</summary>
+    private bool IsThrottled()
+    {
+        if (!_quotaWait.IsCompleted)
+        {
+            return true;
+        }
+
+        bool mustWait = !(_hasWaitedForQuota && _quotaWait.IsCompletedSuccessfully)
+            && (throttle.IsOverQuota(QuotaKeys.ConsumerByteRate) || throttle.IsOverQuota(QuotaKeys.RequestPercentage));
+        _quotaWait = mustWait ? WakeAfter(WaitForQuotasAsync(_interrupt.Token)) : _quotaWait;
+        return _hasWaitedForQuota = mustWait;
+    }
+
+    private async Task WaitForQuotasAsync(CancellationToken interrupt)
+    {
+        await throttle.WaitAsync(QuotaKeys.ConsumerByteRate, interrupt);
+        await throttle.WaitAsync(QuotaKeys.RequestPercentage, interrupt);
+    }
+
+    private void Interrupt()
+    {
+        _interrupt.Cancel();
+        _interrupt = new CancellationTokenSource();
+    }
+
+    private async Task<EndedFetch> StampAsync(Task<QueueDelivery[]> fetched) => new(await fetched, time.GetTimestamp());
+
+    private T WakeAfter<T>(T task)
+        where T : Task
+    {
+        task.ConfigureAwait(false).GetAwaiter().UnsafeOnCompleted(wake);
+        return task;
+    }
+}

@@ -1,0 +1,71 @@
+using System.Globalization;
+
+namespace LogBroker.Client;
+
+/// <summary>
+/// The offset ranges of one dead-letter partition in which a queue has nothing left to redrive. Ranges, because a redrive may choose among
+/// the dead letters. Each is stored with its first offset in the key and the offset after it as the value. Not thread-safe.
+/// </summary>
+internal sealed class RedriveProgress
+{
+    private readonly string _keyPrefix;
+    private readonly Queue<(long From, long Until)> _stored;
+    private readonly Dictionary<long, long> _unsaved = [];
+    private long _rangeFrom;
+
+    /// <summary>The key has the topic's id, so that a dead-letter topic that was created again starts without progress.</summary>
+    public RedriveProgress(string queue, string topicId, int partition, IEnumerable<(string Key, string? Value)> saved)
+    {
+        (Partition, _keyPrefix) = (partition, $"{queue}:redrive/{topicId}/{partition}/");
+        List<(long From, long Until)> ranges = [];
+        foreach ((string key, string? value) in saved)
+        {
+            if (key.StartsWith(_keyPrefix, StringComparison.Ordinal)
+                && long.TryParse(key.AsSpan(_keyPrefix.Length), CultureInfo.InvariantCulture, out long from)
+                && long.TryParse(value, CultureInfo.InvariantCulture, out long until))
+            {
+                ranges.Add((from, until));
+            }
+        }
+
+        _stored = new(ranges.Order());
+        Start = _stored.Aggregate(0L, static (start, range) => range.From <= start ? Math.Max(start, range.Until) : start);
+    }
+
+    public int Partition { get; }
+
+    /// <summary>The first offset that is in no range.</summary>
+    public long Start { get; }
+
+    /// <summary>True if an earlier redrive has covered an offset. The offsets of successive calls must rise.</summary>
+    public bool Covers(long offset)
+    {
+        while (_stored.TryPeek(out (long From, long Until) range) && range.Until <= offset)
+        {
+            _stored.Dequeue();
+        }
+
+        return _stored.Count > 0 && _stored.Peek().From <= offset;
+    }
+
+    /// <summary>Records the result for the next dead letter that was not covered. None may be left out.</summary>
+    public void Advance(long offset, bool isRedriven)
+    {
+        if (isRedriven)
+        {
+            _unsaved[_rangeFrom] = offset + 1;
+        }
+        else
+        {
+            _rangeFrom = offset + 1;
+        }
+    }
+
+    public (string Key, string Value)[] TakeUnsaved()
+    {
+        CultureInfo invariant = CultureInfo.InvariantCulture;
+        (string, string)[] entries = [.. _unsaved.Select(r => (_keyPrefix + r.Key.ToString(invariant), r.Value.ToString(invariant)))];
+        _unsaved.Clear();
+        return entries;
+    }
+}

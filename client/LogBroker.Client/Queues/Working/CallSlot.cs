@@ -1,0 +1,51 @@
+namespace LogBroker.Client;
+
+/// <summary>
+/// One of a worker's concurrent calls of the handler. It is reused with its tokens, so that a call allocates nothing. Changed under the
+/// lock of <see cref="WorkerState"/>.
+/// </summary>
+internal sealed class CallSlot
+{
+    private CancellationTokenSource _call = new();
+    private CancellationTokenSource _abort = new();
+
+    /// <summary>The delivery of the running call's record; null between calls.</summary>
+    public LockedRecords? Delivery { get; set; }
+
+    public int Index { get; private set; }
+
+    public ref LockedRecord Current => ref Delivery![Index];
+
+    public TimeSpan StartedAt { get; private set; }
+
+    /// <summary>The handler's token.</summary>
+    public CancellationToken Token => _call.Token;
+
+    /// <summary>Cancelled when the call must end for a reason that is not the record's fault: a stop, or a lost lock.</summary>
+    public CancellationToken Aborted => _abort.Token;
+
+    public void Begin(LockedRecords delivery, int index, TimeSpan now)
+    {
+        (Delivery, Index, StartedAt) = (delivery, index, now);
+        if (!_call.TryReset())
+        {
+            (_call, _abort) = (new(), new());
+        }
+    }
+
+    /// <summary>Cancels the token. That is not awaited, because its callbacks are application code.</summary>
+    public void TimeOut()
+    {
+        Current.IsTimedOut = true;
+        _ = _call.CancelAsync();
+    }
+
+    public void Abort()
+    {
+        if (!_call.IsCancellationRequested)
+        {
+            _abort.Cancel();
+            _ = _call.CancelAsync();
+        }
+    }
+}

@@ -1,0 +1,51 @@
+using LogBroker.Protocol;
+using SettleAction = LogBroker.Protocol.V1.SettleRange.Types.Action;
+
+namespace LogBroker.Client;
+
+/// <summary>Makes one attempt at a queue's record, and decides how to settle it. The broker does the retries. Thread-safe.</summary>
+internal sealed class QueueAttempts(
+    BrokerCalls calls, QueueSubscription subscription, HandlerOptions options, IHandlerCall call, CancellationToken stopping)
+{
+    public async ValueTask<Disposition> RunAsync(CallSlot slot)
+    {
+        if (slot.Current.Record.Topic is null)
+        {
+            // The batch may have been damaged on its way, so the record gets its remaining attempts.
+            string why = slot.Delivery!.Damage?.Message ?? "it is missing from the delivery";
+            var damage = new LogBrokerException(ErrorCode.CorruptBatch, $"the record cannot be read: {why}");
+            return OnFailure(slot, damage, isPermanent: false);
+        }
+
+        AttemptFailure? failure = options.SkipTombstones && slot.Current.Record.Value is null
+            ? null
+            : await call.TryAsync(slot.Current.Record, null, slot.Current.Attempt, slot.Token, slot.Aborted).ConfigureAwait(false);
+        if (failure is null)
+        {
+            return Disposition.Accept;
+        }
+
+        bool isInterrupted = slot.Aborted.IsCancellationRequested
+            || (stopping.IsCancellationRequested && failure.Error is OperationCanceledException or ObjectDisposedException);
+        return isInterrupted
+            ? Disposition.GiveBack
+            : OnFailure(slot, failure.Error, options.OnFailure == FailurePolicy.DeadLetter && failure.IsPermanent(options));
+    }
+
+    private Disposition OnFailure(CallSlot slot, Exception error, bool isPermanent)
+    {
+        (TopicPartition partition, long offset, int attempt) = (slot.Delivery!.Partition.Id, slot.Current.Offset, slot.Current.Attempt);
+        var letter = DeadLetter.Of(new ConsumedRecord(partition.Topic, partition.Partition, default), subscription.Queue, attempt, error);
+        if (isPermanent || attempt >= subscription.AttemptsMax)
+        {
+            LogEvents.QueueRecordDead(calls.Log, error, subscription.Queue, partition, offset, attempt);
+            letter.Count(calls);
+        }
+        else
+        {
+            LogEvents.QueueAttemptFailed(calls.Log, error, subscription.Queue, attempt, partition, offset);
+        }
+
+        return new Disposition(isPermanent ? SettleAction.Reject : SettleAction.Release, letter, (error as RetryLaterException)?.Delay);
+    }
+}

@@ -1,0 +1,111 @@
+using System.Diagnostics;
+using System.Runtime.ExceptionServices;
+
+namespace LogBroker.Client;
+
+/// <summary>Runs a handler on a queue: keeps the partitions and their leaders up to date, drives the timers, and stops in order.</summary>
+internal sealed class QueueWorker(LogBrokerClient client, QueueSubscription subscription, HandlerOptions options, IHandlerCall call)
+{
+    /// <summary>How often added topics and partitions are looked for.</summary>
+    private static readonly TimeSpan RefreshInterval = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan RetryInterval = TimeSpan.FromMilliseconds(250);
+
+    /// <summary>How long a stop waits for the broker to confirm the last settlements.</summary>
+    private static readonly TimeSpan SettleTimeout = TimeSpan.FromSeconds(10);
+
+    /// <summary>Not disposed of, because a call that ignores its token may outlive the run.</summary>
+    private readonly CancellationTokenSource _stop = new();
+    private readonly TimeProvider _clock = client.Options.TimeProvider;
+    private Exception? _fault;
+
+    public async Task RunAsync(CancellationToken cancellation)
+    {
+        cancellation.ThrowIfCancellationRequested();
+
+        // The caller's span must not become the parent of the handlers' spans.
+        Activity.Current = null;
+        var attempts = new QueueAttempts(client.Calls, subscription, options, call, _stop.Token);
+        var state = new WorkerState(client.Calls, subscription.Queue, options, attempts, Fail, _stop.Token);
+        var routes = new WorkerRoutes(client.Calls, client.Metadata, subscription.Queue, state, Fail);
+        using var ended = new CancellationTokenSource();
+        using CancellationTokenRegistration onStop = cancellation.Register(() => _ = _stop.CancelAsync());
+        Task loops = Task.WhenAll(WatchAsync(TickAsync(routes, ended.Token)), WatchAsync(RefreshAsync(routes, ended.Token)));
+
+        await Task.Delay(Timeout.Infinite, _stop.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        Task drained = state.DrainAsync();
+        await WaitAsync(drained, options.DrainTimeout).ConfigureAwait(false);
+        state.AbortCalls();
+        await WaitAsync(drained, PartitionWork.CancelGracePeriod).ConfigureAwait(false);
+        if (!await WaitAsync(state.CloseAsync(), _fault is null ? SettleTimeout : SettleTimeout / 10).ConfigureAwait(false))
+        {
+            LogEvents.QueueNotSettled(client.Calls.Log, subscription.Queue);
+        }
+
+        routes.CloseAll();
+        await ended.CancelAsync().ConfigureAwait(false);
+        await loops.ConfigureAwait(false);
+        ExceptionDispatchInfo.Throw(_fault ?? new OperationCanceledException(cancellation));
+    }
+
+    /// <summary>Stops the worker with an exception, unless it is stopping already.</summary>
+    private void Fail(Exception why)
+    {
+        if (!_stop.IsCancellationRequested)
+        {
+            Interlocked.CompareExchange(ref _fault, why, null);
+            _ = _stop.CancelAsync();
+        }
+    }
+
+    private async Task WatchAsync(Task loop)
+    {
+        try
+        {
+            await loop.ConfigureAwait(false);
+        }
+        catch (Exception e)
+        {
+            Fail(e);
+        }
+    }
+
+    private async Task<bool> WaitAsync(Task task, TimeSpan timeout)
+    {
+        await task.WaitAsync(timeout, _clock).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        return task.IsCompleted;
+    }
+
+    private async Task TickAsync(WorkerRoutes routes, CancellationToken ended)
+    {
+        using var timer = new PeriodicTimer(WorkerState.TickInterval, _clock);
+        while (await timer.WaitForNextTickAsync(ended).ConfigureAwait(false))
+        {
+            routes.OnTick();
+        }
+    }
+
+    private async Task RefreshAsync(WorkerRoutes routes, CancellationToken ended)
+    {
+        for (bool useOtherServer = false; ; useOtherServer = routes.NeedsMetadata)
+        {
+            try
+            {
+                if (await subscription.FindPartitionsAsync(useOtherServer, ended).ConfigureAwait(false) is { } partitions)
+                {
+                    routes.SetPartitions(partitions);
+                }
+            }
+            catch (LogBrokerException e) when (WorkerRoutes.IsTransient(e))
+            {
+                routes.Report(e, RetryInterval, isLasting: true);
+            }
+
+            long refreshedAt = _clock.GetTimestamp();
+            do
+            {
+                await Task.Delay(RetryInterval, _clock, ended).ConfigureAwait(false);
+            }
+            while (!routes.NeedsMetadata && _clock.GetElapsedTime(refreshedAt) < RefreshInterval);
+        }
+    }
+}

@@ -1,0 +1,33 @@
+using LogBroker.Client;
+using LogBroker.Client.Extensions;
+
+var builder = Host.CreateApplicationBuilder(args);
+builder.Configuration["ConnectionStrings:log"] ??= "localhost:7070";
+builder.AddLogBrokerClient("log");
+builder.Services.AddLogBrokerProducer<string, Mail>("mails");
+builder.Services.AddLogBrokerQueueHandler<Mailer>(topic: "mails", queue: "mailer", options => options with { Attempts = 3 });
+var host = builder.Build();
+
+// With this setting, retention deletes no job that a queue has not finished.
+var client = host.Services.GetRequiredService<LogBrokerClient>();
+await client.Topics.EnsureAsync("mails", topic => topic.Config["retention.queues"] = "wait");
+
+// Any producer can add jobs. Jobs with the same key run one after the other.
+var mails = host.Services.GetRequiredService<IProducer<string, Mail>>();
+await mails.ScheduleAsync("ada", new Mail("reminder"), DateTimeOffset.UtcNow.AddSeconds(10));
+await mails.ProduceAsync("ada", new Mail("welcome"));
+await mails.ProduceAsync("bob", new Mail("invoice", Attachment: "invoice.txt"));
+
+await host.RunAsync();
+
+internal sealed record Mail(string Subject, string? Attachment = null);
+
+// Returning accepts the job. Throwing retries it, and the last attempt makes it a dead letter.
+internal sealed class Mailer : IRecordHandler<string, Mail>
+{
+    public async Task HandleAsync(Record<string, Mail> record, CancellationToken cancellationToken)
+    {
+        string text = record.Value.Attachment is { } file ? await File.ReadAllTextAsync(file, cancellationToken) : "no attachment";
+        Console.WriteLine($"sent {record.Value.Subject} to {record.Key} in attempt {record.Attempt}: {text.Trim()}");
+    }
+}
