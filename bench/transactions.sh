@@ -3,14 +3,8 @@
 # distribution, with Java's client too, and Kafka with both. One node, then three; every write is fsynced. Systems take turns.
 # Prints ROUND, NODES, SYSTEM, CLIENT, WHAT and the figure. Needs a Release build.
 set -euo pipefail
-# A network of its own: the usual ports are free there.
-[ -n "${IN_OWN_NETWORK:-}" ] || IN_OWN_NETWORK=1 exec unshare --net --map-root-user bash "$0" "$@"
-PATH=$PATH:/usr/sbin ip link set lo up
-# shellcheck source=tests/integration/smoke/broker.bash
-source "$(dirname "$0")/../tests/integration/smoke/broker.bash"
-bench=$root/bench/LogBroker.Bench
-cd "$work"
-export LOG_DIR=$work/logs
+# shellcheck source=bench/peers.bash
+source "$(dirname "$0")/peers.bash"
 end_others() { "$logbroker" dev down --wipe --dir "$work/cluster" > /dev/null 2>&1 || true; }
 
 start_logbroker() {
@@ -20,31 +14,6 @@ start_logbroker() {
 }
 
 stop_logbroker() { end_others; }
-
-start_kafka() {
-  local node voters
-  voters=$(for ((node = 1; node <= $1; node++)); do echo "$node@127.0.0.1:909$node"; done | paste -sd ,)
-  for ((node = 1; node <= $1; node++)); do
-    printf '%s\n' process.roles=broker,controller "node.id=$node" controller.listener.names=CONTROLLER "controller.quorum.voters=$voters" \
-      "listeners=PLAINTEXT://127.0.0.1:919$node,CONTROLLER://127.0.0.1:909$node" "log.dirs=kafka/$node" log.flush.interval.messages=1 \
-      {default,offsets.topic,transaction.state.log}".replication.factor=$1" {min.insync.replicas,transaction.state.log.min.isr}"=$(($1 / 2 + 1))" \
-      > "$node.properties"
-    "$KAFKA_HOME/bin/kafka-storage.sh" format -t AAAAAAAAAAAAAAAAAAAAAQ -c "$node.properties" > format.out
-    KAFKA_HEAP_OPTS='-Xms1g -Xmx1g' "$KAFKA_HOME/bin/kafka-server-start.sh" "$node.properties" > "kafka-$node.out" 2>&1 &
-    children+=("$!")
-  done
-  for ((node = 1; node <= $1; node++)); do
-    timeout 90 bash -c "until : < /dev/tcp/127.0.0.1/919$node; do sleep 0.2; done" 2> /dev/null || fail "Kafka did not start"
-  done
-  kafka=127.0.0.1:9191
-}
-
-stop_kafka() {
-  kill -KILL "${children[@]}"
-  wait "${children[@]}" 2> /dev/null || true
-  children=()
-  rm -r kafka
-}
 
 load_sdk() { "$bench/bin/Release/net10.0/LogBroker.Bench" transactions sdk "$LOGBROKER_SERVERS"; }
 load_confluent() { "$bench/bin/Release/net10.0/LogBroker.Bench" transactions confluent "$kafka"; }

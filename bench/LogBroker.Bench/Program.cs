@@ -1,5 +1,6 @@
 using System.Runtime.InteropServices;
 using LogBroker.Bench.Load;
+using LogBroker.Bench.Queues;
 using LogBroker.Bench.Report;
 using LogBroker.Bench.Results;
 using LogBroker.Bench.Run;
@@ -42,6 +43,9 @@ var host = new BenchHost
     WriteResults = ResultFileJson.Write,
     Summarize = file => ConsoleSummary.Write(AnsiConsole.Console, file),
     OtherCommands =
-        [ReportCommand.Create(), LoadCommand.Create(), ConfluentLoad.CreateCommand(), TransactionsCommand.Create(), AbortsCommand.Create()],
+    [
+        ReportCommand.Create(), LoadCommand.Create(), ConfluentLoad.CreateCommand(), TransactionsCommand.Create(), AbortsCommand.Create(),
+        QueuesCommand.Create(),
+    ],
 };
 return await BenchApp.RunAsync(args, host, interrupted.Token);

@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using System.CommandLine;
 using System.Diagnostics;
+using static LogBroker.Bench.Load.FigureLine;
 
 namespace LogBroker.Bench.Transactions;
 
@@ -110,6 +111,4 @@ public static class TransactionsCommand
     private static double Percentile(List<(long Start, long End)> spans, int percent) =>
         spans.Select(span => Stopwatch.GetElapsedTime(span.Start, span.End).TotalMilliseconds).Order()
             .ElementAt(spans.Count * percent / 100);
-
-    private static void Print(string what, double figure) => Console.WriteLine(FormattableString.Invariant($"{what}\t{figure:0.###}"));
 }
