@@ -32,6 +32,7 @@ internal sealed class CommandTree
         Root.Subcommands.Add(ConsumeCommand.Create());
         Root.Subcommands.Add(SearchCommand.Create());
         Root.Subcommands.Add(GroupCommands.Create());
+        Root.Subcommands.Add(QueueCommands.Create());
         Root.Subcommands.Add(TransactionCommands.Create());
         Root.Subcommands.Add(DeadLetterCommands.Create());
         Root.Subcommands.Add(TableCommands.Create());

@@ -58,14 +58,15 @@ internal static class HelpWriter
     /// <summary>The one-line synopsis.</summary>
     public static string Usage(Command command)
     {
-        string arguments = string.Concat(command.Arguments.Select(a =>
+        Argument? trailing = (command as CliCommand)?.Trailing;
+        string arguments = string.Concat(command.Arguments.Where(a => a != trailing).Select(a =>
         {
             string name = a.HelpName ?? a.Name;
             string many = a.Arity.MaximumNumberOfValues > 1 ? "…" : "";
             return a.Arity.MinimumNumberOfValues == 0 ? $" [{name}{many}]" : $" {name}{many}";
         }));
         string sub = command.Subcommands.Count > 0 ? " COMMAND" : "";
-        return Path(command, null) + sub + arguments + " [options]";
+        return Path(command, null) + sub + arguments + " [options]" + (trailing is null ? "" : $" -- {trailing.HelpName}…");
     }
 
     /// <summary>Returns a command's path, relative to <paramref name="root"/> or starting with the program's name.</summary>

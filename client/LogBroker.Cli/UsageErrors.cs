@@ -40,17 +40,23 @@ internal static class UsageErrors
         parsed.Errors.FirstOrDefault(e => e.SymbolResult is OptionResult { IdentifierToken: not null }) ?? parsed.Errors[0];
 
     /// <summary>
-    /// Finds an unknown option that the parser took for an argument. Returns null if the line has <c>--</c>, which allows that.
+    /// Finds an unknown option that the parser took for an argument. Words after <c>--</c> may begin with a dash.
     /// </summary>
     public static string? UnknownOption(ParseResult parsed)
     {
-        if (parsed.Tokens.Any(t => t.Type == TokenType.DoubleDash))
+        IEnumerable<string> arguments = parsed.CommandResult.Children.OfType<ArgumentResult>().SelectMany(a => a.Tokens)
+            .Select(t => t.Value);
+        int? trailing = TrailingWords.CountIn(parsed);
+        if (parsed.CommandResult.Command is CliCommand { Trailing: not null })
+        {
+            // Without "--" the command reports that it is missing.
+            arguments = trailing is { } count ? arguments.SkipLast(count) : [];
+        }
+        else if (trailing is not null)
         {
             return null;
         }
 
-        IEnumerable<string> arguments = parsed.CommandResult.Children.OfType<ArgumentResult>().SelectMany(a => a.Tokens)
-            .Select(t => t.Value);
         return arguments.Concat(parsed.UnmatchedTokens).FirstOrDefault(t => t.StartsWith('-') && t.Length > 1);
     }
 

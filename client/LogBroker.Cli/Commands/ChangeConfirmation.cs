@@ -42,26 +42,4 @@ internal sealed class ChangeConfirmation
 
         return differs;
     }
-
-    /// <summary>Reads <c>key=value</c> pairs.</summary>
-    /// <exception cref="CliException">A pair has no equals sign, or a key is repeated.</exception>
-    public static Dictionary<string, string> ParsePairs(IEnumerable<string> pairs, string option)
-    {
-        var parsed = new Dictionary<string, string>(StringComparer.Ordinal);
-        foreach (string pair in pairs)
-        {
-            int equals = pair.IndexOf('=');
-            if (equals <= 0)
-            {
-                throw CliException.Usage($"{option}: '{pair}' is not KEY=VALUE", "for example retention.ms=86400000");
-            }
-
-            if (!parsed.TryAdd(pair[..equals].Trim(), pair[(equals + 1)..].Trim()))
-            {
-                throw CliException.Usage($"{option}: {pair[..equals]} is given twice");
-            }
-        }
-
-        return parsed;
-    }
 }

@@ -69,6 +69,7 @@ internal sealed class ProduceCommand
 
     private readonly CsvInputOptions _csv = new();
     private readonly FollowOptions _follow = new();
+    private readonly ScheduleOptions _schedule = new();
 
     /// <summary><c>--rate</c>.</summary>
     public static Option<string?> RateOption() => Options.Text("--rate", null, "RATE", "The maximum record rate: 500, 5k/s, 300/m.");
@@ -103,12 +104,13 @@ internal sealed class ProduceCommand
                 ("produce packages Packages -D '\\n\\n' --key-regex '^Package: (.*)$'", "stanzas with an empty line between them"),
                 ("produce orders -i jsonl < orders.jsonl", "what consume -o jsonl has written"),
                 ("produce orders orders.txt --atomic", "all records or none, even after an error or Ctrl-C"),
+                ("produce mail --delay 10m < reminders.txt", "queues deliver these records in ten minutes"),
                 ("produce orders -k 42 --tombstone", "delete key 42"),
             ],
             Details = Help,
             Run = it.RunAsync,
         };
-        Array.ForEach([.. it._csv.All, .. it._follow.All], command.Options.Add);
+        Array.ForEach([.. it._schedule.All, .. it._csv.All, .. it._follow.All], command.Options.Add);
         return command;
     }
 
@@ -129,7 +131,9 @@ internal sealed class ProduceCommand
         CheckCombinations(arguments, template);
         CheckAtomic(arguments);
         string topic = arguments.GetRequiredValue(_topic);
-        Func<Stream, IRecordSource> read = Reader(context, template);
+        Func<IRecordSource, IRecordSource> schedule = _schedule.Read(context);
+        Func<Stream, IRecordSource> unscheduled = Reader(context, template);
+        Func<Stream, IRecordSource> read = input => schedule(unscheduled(input));
         if (_follow.Plan(arguments, topic, arguments.GetValue(_file), arguments.GetValue(_skip)) is { } plan)
         {
             using var followed = new FollowedSource(context, plan with { IsText = arguments.GetValue(_input) != "bytes" }, read);
@@ -140,8 +144,8 @@ internal sealed class ProduceCommand
         ProduceInput input = Open(context, template);
         await using (input.Stream)
         {
-            IRecordSource source = input.Stream is { } stream ? read(stream) : new SingleRecordSource(
-                new ProducerRecord(template.Key, null) { Partition = template.Partition, Headers = template.Headers });
+            IRecordSource source = input.Stream is { } stream ? read(stream) : schedule(new SingleRecordSource(
+                new ProducerRecord(template.Key, null) { Partition = template.Partition, Headers = template.Headers }));
             long skipped = arguments.GetValue(_skip) ?? 0;
             return arguments.GetValue(_atomic)
                 ? await new AtomicProduceRun(context, topic, source, input, skipped)

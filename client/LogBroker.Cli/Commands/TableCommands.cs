@@ -142,8 +142,8 @@ internal static class TableCommands
     private static OutputRecord Entry(TableEntry<ReadOnlyMemory<byte>, byte[]?> entry)
     {
         var record = new OutputRecord();
-        Add(record, "key", entry.Key);
-        Add(record, "value", entry.Value ?? []);
+        record.AddBytes("key", entry.Key);
+        record.AddBytes("value", entry.Value ?? []);
         record.Add("partition", entry.Partition);
         record.Add("offset", entry.Offset);
         long timestampMs = entry.Timestamp?.ToUnixTimeMilliseconds() ?? -1;
@@ -152,20 +152,5 @@ internal static class TableCommands
         record.Add("highWatermark", entry.Freshness.HighWatermark, null, false);
         record.Add("behindMs", (long)entry.Freshness.Behind.TotalMilliseconds, null, false);
         return record;
-    }
-
-    /// <summary>Adds a key or value. Tables show binary data as hex; JSON has UTF-8 as a string, and other bytes in NAMEBase64.</summary>
-    private static void Add(OutputRecord record, string name, ReadOnlyMemory<byte> bytes)
-    {
-        if (OutputText.IsText(bytes.Span))
-        {
-            record.Add(name, Encoding.UTF8.GetString(bytes.Span));
-            return;
-        }
-
-        record.Add(name, bytes, inJson: false);
-        bool isUtf8 = RecordJson.IsText(bytes.Span);
-        string inJson = isUtf8 ? Encoding.UTF8.GetString(bytes.Span) : Convert.ToBase64String(bytes.Span);
-        record.Add(isUtf8 ? name : name + "Base64", inJson, inTable: false);
     }
 }

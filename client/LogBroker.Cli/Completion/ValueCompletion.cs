@@ -23,13 +23,17 @@ internal sealed class ValueCompletion(CliHost host, CommandTree tree, Command co
         bool isProfile = symbol.Name.EndsWith("-profile", StringComparison.Ordinal) || (symbol is Argument && group == "profile");
         return helpName switch
         {
-            "FILE" or "FILE|-" => new CompletionResponse("files", []),
+            "FILE" or "FILE|-" or "COMMAND" => new CompletionResponse("files", []),
             "DIR" => new CompletionResponse(command.Name == "dump" ? "files" : "directories", []),
             "POSITION" => CompletionResponse.Of(["start", "end"]),
             "NAME" when isProfile => CompletionResponse.Of(Profiles()),
             "NAME" when symbol is Argument && group == "user" => CompletionResponse.Of(await FetchAsync(UsersAsync, ct)),
             "TOPIC" or "SOURCE" or "TARGET" when group != "storage" => CompletionResponse.Of(await FetchAsync(TopicsAsync, ct)),
             "GROUP" => CompletionResponse.Of(await FetchAsync(GroupsAsync, ct)),
+            "QUEUE" => CompletionResponse.Of(await FetchAsync(QueuesAsync, ct)),
+            "KEY" when group == "queue" => CompletionResponse.Of(await FetchAsync(QueueKeysAsync, ct)),
+            "KEY=VALUE" when group == "queue" =>
+                CompletionResponse.Of((await FetchAsync(QueueKeysAsync, ct)).Select(k => k + "=")) with { Kind = "keys" },
             "KEY=VALUE" when group == "topic" =>
                 CompletionResponse.Of((await FetchAsync(TopicKeysAsync, ct)).Select(k => k + "=")) with { Kind = "keys" },
             "KEY" when group is "topic" or "config" => CompletionResponse.Of(await FetchAsync(TopicKeysAsync, ct)),
@@ -42,6 +46,12 @@ internal sealed class ValueCompletion(CliHost host, CommandTree tree, Command co
 
     private static async Task<IEnumerable<string>> GroupsAsync(LogBrokerClient client, CancellationToken ct) =>
         (await client.Groups.ListAsync(ct)).Select(g => g.Group);
+
+    private static async Task<IEnumerable<string>> QueuesAsync(LogBrokerClient client, CancellationToken ct) =>
+        await client.Queues.ListAsync(ct).Select(q => q.Name).ToListAsync(ct);
+
+    private static async Task<IEnumerable<string>> QueueKeysAsync(LogBrokerClient client, CancellationToken ct) =>
+        (await client.Queues.ListAsync(ct).FirstOrDefaultAsync(ct))?.Settings.Select(s => s.Key) ?? [];
 
     private static async Task<IEnumerable<string>> UsersAsync(LogBrokerClient client, CancellationToken ct) =>
         (await client.Access.ListUsersAsync(ct)).Select(u => u.Name);

@@ -15,6 +15,9 @@ internal sealed class CliCommand(string name, string description) : Command(name
     /// <summary>More text below the options, or null.</summary>
     public string? Details { get; init; }
 
+    /// <summary>The last argument, if it is another program's command line and must follow <c>--</c>; otherwise null.</summary>
+    public Argument? Trailing { get; init; }
+
     /// <summary>The command's action; null for a group of commands.</summary>
     public CommandAction? Run { get; init; }
 }

@@ -30,6 +30,11 @@ internal static class ErrorText
             return $"{server} is the peer port of a broker, where only the nodes of its cluster talk to each other";
         }
 
+        if (failure.Message.StartsWith("Unknown service 'logbroker.v1.Queues'", StringComparison.Ordinal))
+        {
+            return $"the node at {server} runs a version without queues; upgrade all nodes first";
+        }
+
         if (IsOtherProtocol(failure))
         {
             return $"{server} does not speak gRPC";
@@ -126,7 +131,7 @@ internal static class ErrorText
         operation = (operation, context.Arguments.CommandResult.Command.Name) switch
         {
             (AccessOperation.Describe, "produce") => AccessOperation.Write,
-            (AccessOperation.Describe, "consume" or "search" or "get" or "scan") => AccessOperation.Read,
+            (AccessOperation.Describe, "consume" or "search" or "get" or "scan" or "work") => AccessOperation.Read,
             _ => operation,
         };
         string what = resource == AccessResource.Cluster
@@ -149,6 +154,7 @@ internal static class ErrorText
             "unless an ACL denies it, an administrator can allow it with: " + command,
         ErrorCode.NodeHasReplicas => "preview the moves with --move --dry-run",
         ErrorCode.OutcomeUnknown when context.IsClusterCommand && failure.Topic is null => "the command is safe to repeat",
+        ErrorCode.UnknownQueue => "see: logbroker queue list",
         ErrorCode.UnknownUser => "see: logbroker user list",
         ErrorCode.None when IsTlsFailure(failure) =>
             "for a broker without TLS leave out --tls, --tls-dir, --tls-ca and --user, also in the environment and the profile; "

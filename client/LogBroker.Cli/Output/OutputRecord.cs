@@ -1,4 +1,5 @@
 using System.Collections;
+using System.Text;
 
 namespace LogBroker.Cli;
 
@@ -23,6 +24,26 @@ internal sealed class OutputRecord : IEnumerable<OutputField>
     /// </summary>
     public void Add(string name, object? value, string? human = null, bool inTable = true, bool inJson = true) =>
         _fields.Add(new OutputField(name, value, human, inTable, inJson));
+
+    /// <summary>Adds a key or value. Tables show binary data as hex; JSON has UTF-8 as a string, and other bytes in NAMEBase64.</summary>
+    public void AddBytes(string name, ReadOnlyMemory<byte>? content, int shownCharsMax = int.MaxValue)
+    {
+        if (content is not { } bytes)
+        {
+            Add(name, null);
+            return;
+        }
+
+        bool isText = OutputText.IsText(bytes.Span);
+        string shown = isText ? Encoding.UTF8.GetString(bytes.Span) : OutputText.Hex(bytes.Span);
+        Add(name, isText ? shown : bytes, shown.Length > shownCharsMax ? shown[..shownCharsMax] + "…" : null, inJson: isText);
+        if (!isText)
+        {
+            bool isUtf8 = RecordJson.IsText(bytes.Span);
+            string inJson = isUtf8 ? Encoding.UTF8.GetString(bytes.Span) : Convert.ToBase64String(bytes.Span);
+            Add(isUtf8 ? name : name + "Base64", inJson, inTable: false);
+        }
+    }
 
     /// <summary>The fields that are not records or lists of records.</summary>
     public IEnumerable<OutputField> Scalars => _fields.Where(f => f.Value is not (OutputRecord or IReadOnlyList<OutputRecord>));

@@ -1,0 +1,177 @@
+using System.CommandLine;
+using LogBroker.Client;
+using LogBroker.Protocol;
+
+namespace LogBroker.Cli;
+
+/// <summary><c>queue alter</c>, <c>queue reset</c> and <c>queue delete</c>.</summary>
+internal static class QueueChangeCommands
+{
+    public static CliCommand Alter()
+    {
+        var args = new QueueArguments();
+        var settings = new QueueSettingOptions("--set");
+        Option<string[]> unset = Options.Repeatable("--unset", null, "KEY", "Reset to Kafka's default.");
+        Option<string[]> add = Options.Repeatable("--add-topic", null, "TOPIC", "Read this topic too.");
+        Option<string[]> remove = Options.Repeatable("--remove-topic", null, "TOPIC", "Stop reading this topic, and forget its state.");
+        var change = new ChangeConfirmation();
+        var command = new CliCommand("alter", "Change a queue's settings or topics.")
+        {
+            Arguments = { args.Queue },
+            Examples =
+            [
+                ("queue alter mail --attempts 10", "shows the change and prompts"),
+                ("queue alter mail --add-topic newsletters --yes", "a second topic, without a prompt"),
+            ],
+            Run = (context, ct) =>
+            {
+                var update = new QueueUpdate
+                {
+                    Set = settings.Read(context.Arguments),
+                    Unset = context.Arguments.GetRequiredValue(unset),
+                    AddTopics = context.Arguments.GetRequiredValue(add),
+                    RemoveTopics = context.Arguments.GetRequiredValue(remove),
+                };
+                return update is { Set.Count: 0, Unset.Count: 0, AddTopics.Count: 0, RemoveTopics.Count: 0 }
+                    ? throw CliException.Usage("nothing to change", "add for example --attempts N, --set KEY=VALUE or --add-topic TOPIC")
+                    : AlterAsync(context, args.NameIn(context), update, change, ct);
+            },
+        };
+        Array.ForEach([.. settings.All, unset, add, remove, change.Yes, change.DryRun], command.Options.Add);
+        return command;
+    }
+
+    public static CliCommand Reset()
+    {
+        var args = new QueueArguments();
+        Option<string?> to = Options.Text("--to", null, "POSITION", "The first record to deliver, as in consume --from. Required.");
+        Option<bool> apply = Options.Switch("--apply", null, "Reset the queue. Without this, only show the plan.");
+        Option<bool> yes = Options.Switch("--yes", "-y", "Accepted for consistency; this command never prompts.");
+        return new CliCommand("reset", "Show where a queue would restart; --apply restarts it there.")
+        {
+            Arguments = { args.Queue },
+            Options = { to, args.Topic, args.Partitions, apply, yes },
+            Examples =
+            [
+                ("queue reset mail --to @-1h", "the plan to deliver the last hour again; changes nothing"),
+                ("queue reset mail --to end --apply", "skips all unfinished records, scheduled ones too"),
+            ],
+            Details = "A reset forgets locks, attempts and totals. Workers may keep running.",
+            Run = async (context, ct) =>
+            {
+                string text = context.Arguments.GetValue(to) ?? throw CliException.Usage("--to is missing", "for example --to start");
+                Position position = ConsumePlan.ParsePosition(text, "--to", context.Host.Time);
+                TimeZoneNotice.Write(context, "--to", text);
+                await using LogBrokerClient client = context.CreateClient();
+                QueueDescription queue = await client.Queues.DescribeAsync(args.NameIn(context), ct);
+                QueuePartitionDescription[] chosen = args.Choose(context, queue);
+                (bool isAll, bool applies) = (chosen.Length == queue.Partitions.Count, context.Arguments.GetValue(apply));
+                int[]? numbers = isAll ? null : [.. chosen.Select(p => p.Partition)];
+                IReadOnlyList<QueueStartOffset> starts =
+                    await client.Queues.ResetAsync(queue.Name, position, isAll ? null : chosen[0].Topic, numbers, !applies, ct);
+                context.Output.List("changes", chosen.Join(starts, p => (p.Topic, p.Partition), s => (s.Topic, s.Partition), ResetLine));
+                context.Host.Stdout.Flush();
+                context.Info(applies
+                    ? $"reset {HumanSize.Counted(starts.Count, "partition")} of queue {queue.Name}"
+                    : "nothing was changed; add --apply to do it");
+                return ExitCode.Ok;
+            },
+        };
+    }
+
+    public static CliCommand Delete()
+    {
+        var names = new Argument<string[]>("queue") { HelpName = "QUEUE", Description = "The queues.", Arity = ArgumentArity.OneOrMore };
+        Option<bool> ifExists = Options.Switch("--if-exists", null, "Do not fail if a queue does not exist.");
+        var change = new ChangeConfirmation();
+        return new CliCommand("delete", "Delete queues and their state. Topics and dead letters stay.")
+        {
+            Arguments = { names },
+            Options = { ifExists, change.Yes, change.DryRun },
+            Examples = [("queue delete mail", "shows what would be deleted, and prompts"), ("queue delete mail --yes", "without a prompt")],
+            Run = async (context, ct) =>
+            {
+                await using LogBrokerClient client = context.CreateClient();
+                var found = new List<string>();
+                foreach (string name in context.Arguments.GetRequiredValue(names).Distinct().Select(QueueArguments.Checked))
+                {
+                    try
+                    {
+                        await client.Queues.DeleteAsync(name, validateOnly: true, ct);
+                        QueueDescription queue = await client.Queues.DescribeAsync(name, ct);
+                        string left = HumanSize.Counted(queue.Total.Unfinished, "unfinished record");
+                        string workers = HumanSize.Counted(queue.Workers.Count, "worker");
+                        ChangeConfirmation.DiffLine(context, '-', $"queue {name}: {(queue.IsComplete ? "" : "at least ")}{left}, {workers}");
+                        found.Add(name);
+                    }
+                    catch (LogBrokerException e) when (e.Reason == ErrorCode.UnknownQueue && context.Arguments.GetValue(ifExists))
+                    {
+                        context.Info($"there is no queue {name}");
+                    }
+                }
+
+                string what = found is [var one] ? $"queue {one}" : $"{found.Count} queues";
+                bool isDry = context.Arguments.GetValue(change.DryRun);
+                if (found.Count > 0 && !isDry)
+                {
+                    await context.ConfirmAsync(context.Arguments.GetValue(change.Yes), $"delete {what} permanently?", ct);
+                    foreach (string name in found)
+                    {
+                        await client.Queues.DeleteAsync(name, validateOnly: false, ct);
+                    }
+                }
+
+                if (context.HasOutputFormat)
+                {
+                    context.Output.List("queues", found.Select(name => new OutputRecord { { "name", name } }));
+                }
+                else if (found.Count > 0)
+                {
+                    context.Info(isDry ? "nothing was deleted (dry run)" : $"deleted {what}; topics and dead letters stay");
+                }
+
+                return ExitCode.Ok;
+            },
+        };
+    }
+
+    private static async Task<ExitCode> AlterAsync(
+        CommandContext context, string name, QueueUpdate update, ChangeConfirmation change, CancellationToken ct)
+    {
+        await using LogBrokerClient client = context.CreateClient();
+        QueueDefinition before = await client.Queues.GetAsync(name, ct);
+        QueueDefinition planned = await client.Queues.UpdateAsync(name, update, validateOnly: true, ct);
+        List<string> removed = [.. Lines(before).Except(Lines(planned))], added = [.. Lines(planned).Except(Lines(before))];
+        removed.ForEach(line => ChangeConfirmation.DiffLine(context, '-', line));
+        added.ForEach(line => ChangeConfirmation.DiffLine(context, '+', line));
+        await QueueRetention.WarnAsync(context, client, planned.Topics.Except(before.Topics), ct);
+        bool differs = removed.Count + added.Count > 0;
+        if (!differs || context.Arguments.GetValue(change.DryRun))
+        {
+            context.ReportResult(QueueRecords.Definition(planned), differs ? "nothing was changed (dry run)" : "nothing to change");
+            return ExitCode.Ok;
+        }
+
+        await context.ConfirmAsync(context.Arguments.GetValue(change.Yes), $"change queue {name}?", ct);
+        QueueDefinition after = await client.Queues.UpdateAsync(name, update, validateOnly: false, ct);
+        context.ReportResult(QueueRecords.Definition(after), $"changed queue {name}");
+        return ExitCode.Ok;
+
+        static IEnumerable<string> Lines(QueueDefinition queue) => queue.Topics.Select(topic => $"topic {topic}")
+            .Concat(queue.Settings.Select(s => $"{s.Key}={s.Value}{(s.IsDefault ? " (default)" : "")}"));
+    }
+
+    private static OutputRecord ResetLine(QueuePartitionDescription before, QueueStartOffset after)
+    {
+        string? unknown = before.Counts is null ? "?" : null;
+        return new OutputRecord
+        {
+            { "topic", after.Topic },
+            { "partition", after.Partition },
+            { "before", before.Start, unknown },
+            { "after", after.Offset },
+            { "unfinishedBefore", before.Counts?.Unfinished, unknown },
+            { "unfinishedAfter", before.Counts is null ? null : Math.Max(0, before.End - after.Offset), unknown },
+        };
+    }
+}

@@ -1,0 +1,94 @@
+using System.CommandLine;
+using LogBroker.Client;
+using LogBroker.Protocol;
+
+namespace LogBroker.Cli;
+
+/// <summary><c>queue redrive</c>.</summary>
+internal sealed class QueueRedriveCommand
+{
+    private readonly QueueArguments _args = new();
+    private readonly ChangeConfirmation _change = new();
+    private readonly Option<long?> _count = Options.Number("--count", "-n", "N", "Only the first N dead letters.", 1);
+    private readonly Option<long?> _offset = Options.Number("--offset", null, "N", "Only the record with this original offset.", 0);
+    private readonly Option<bool> _copy = Options.Switch(
+        "--copy", null, "If an original is no longer in the log, produce its dead letter to the topic. All readers see that copy.");
+
+    public static CliCommand Create()
+    {
+        var it = new QueueRedriveCommand();
+        return new CliCommand("redrive", "Deliver a queue's dead records again, with fresh attempts.")
+        {
+            Arguments = { it._args.Queue },
+            Options = { it._copy, it._count, it._args.Topic, it._args.Partitions, it._offset, it._change.Yes, it._change.DryRun },
+            Examples =
+            [
+                ("queue redrive mail", "counts the dead letters, and prompts"),
+                ("queue redrive mail -p 0 --offset 47 --yes", "one record of those that queue peek --dead shows"),
+                ("queue redrive mail --copy", "also records that retention has deleted"),
+            ],
+            Details = "Other queues and groups on the topic see nothing. A second redrive skips the dead letters of the first.",
+            Run = it.RunAsync,
+        };
+    }
+
+    private async Task<ExitCode> RunAsync(CommandContext context, CancellationToken ct)
+    {
+        ParseResult arguments = context.Arguments;
+        await using LogBrokerClient client = context.CreateClient();
+        QueueDescription queue = await client.Queues.DescribeAsync(_args.NameIn(context), ct);
+        Func<QueueDeadLetter, bool> isInPartitions = _args.ChooseDeadLetters(context, queue);
+        long? offset = arguments.GetValue(_offset);
+        if (offset is not null && _args.Choose(context, queue).Length > 1)
+        {
+            throw CliException.Usage("--offset needs one partition", "add --partition N");
+        }
+
+        bool IsChosen(QueueDeadLetter dead) => isInPartitions(dead) && (offset is null || dead.Letter.Offset == offset);
+        long count = await client.Queues.ReadDeadLettersAsync(queue.Name, ct).Where(IsChosen)
+            .Take(int.CreateSaturating(arguments.GetValue(_count) ?? int.MaxValue)).LongCountAsync(ct);
+        string what = $"{HumanSize.Counted(count, "dead letter")} of queue {queue.Name}";
+        if (count == 0 && offset is not null)
+        {
+            throw new CliException(
+                ExitCode.NotFound, $"offset {offset} has no dead letter that is not redriven yet",
+                $"see: logbroker queue peek {ShellCommandLine.Quoted(queue.Name)} --dead");
+        }
+
+        if (count == 0 || arguments.GetValue(_change.DryRun))
+        {
+            string message = count == 0 ? "no dead letters to redrive" : $"would redrive {what}; nothing was changed (dry run)";
+            context.ReportResult(RecordOf(count, new RedriveResult(0, 0, 0, 0)), message);
+            return ExitCode.Ok;
+        }
+
+        await context.ConfirmAsync(arguments.GetValue(_change.Yes), $"redrive {what}?", ct);
+        long left = count;
+        var options = new RedriveOptions { Copy = arguments.GetValue(_copy), Filter = dead => IsChosen(dead) && left-- > 0 };
+        await using CancellationTokenRegistration notice =
+            ct.Register(() => context.Info("interrupted: the same command continues, and may redrive some records again"));
+        return Report(context, count, await client.Queues.RedriveAsync(queue.Name, options, ct), options.Copy);
+    }
+
+    private static ExitCode Report(CommandContext context, long count, RedriveResult result, bool copies)
+    {
+        context.ReportResult(
+            RecordOf(count, result),
+            $"made {HumanSize.Counted(result.Redriven, "record")} ready again"
+            + (result.Copied > 0 ? $", and copied {HumanSize.Count(result.Copied)} to the topic" : "")
+            + (result.NotFinished > 0 ? $"; skipped {HumanSize.Count(result.NotFinished)} that the queue has not finished" : ""));
+        return result.Gone == 0 ? ExitCode.Ok : throw new CliException(
+            result.Gone < count ? ExitCode.Partial : ExitCode.NotFound,
+            $"the log no longer has the original of {HumanSize.Counted(result.Gone, "dead letter")}",
+            copies ? "a dead letter without the record's value cannot be copied" : "--copy produces the dead letters to the topic instead");
+    }
+
+    private static OutputRecord RecordOf(long count, RedriveResult result) => new()
+    {
+        { "deadLetters", count },
+        { "redriven", result.Redriven },
+        { "copied", result.Copied },
+        { "notFinished", result.NotFinished },
+        { "gone", result.Gone },
+    };
+}

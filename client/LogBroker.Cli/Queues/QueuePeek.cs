@@ -1,0 +1,96 @@
+using System.Runtime.CompilerServices;
+using LogBroker.Client;
+using LogBroker.Protocol;
+
+namespace LogBroker.Cli;
+
+/// <summary>Joins the state of a queue's unfinished records with their content in the log. It acquires nothing.</summary>
+internal sealed class QueuePeek(LogBrokerClient client, QueueDefinition queue, TimeProvider time)
+{
+    /// <summary>Records this close together are fetched in one read.</summary>
+    private const int ReadSpanMax = 1_000;
+
+    private readonly ReadOptions _read = new()
+    {
+        Isolation = queue.ValueOf("share.isolation.level") == "read_committed" ? ReadIsolation.Committed : ReadIsolation.Uncommitted,
+    };
+
+    /// <summary>A line for a dead letter, with the position of the original record.</summary>
+    public static OutputRecord Of(QueueDeadLetter dead) => WithContent(
+        new OutputRecord
+        {
+            { "topic", dead.Letter.Topic },
+            { "partition", dead.Letter.Partition },
+            { "offset", dead.Letter.Offset },
+            { "failedAtMs", dead.Record.TimestampMs, TimestampText.Of(dead.Record.TimestampMs) },
+            { "attempts", dead.Letter.Attempts },
+            { "errorType", dead.Letter.ErrorType, null, false },
+            { "reason", dead.Letter.Reason },
+            { "details", dead.Letter.Details, null, false },
+        },
+        dead.Record);
+
+    /// <summary>Reads a partition's unfinished records in order of offset. The caller takes at most <paramref name="count"/>.</summary>
+    public async IAsyncEnumerable<OutputRecord> ReadAsync(
+        QueuePartitionDescription partition, int count, [EnumeratorCancellation] CancellationToken ct)
+    {
+        IReadOnlyList<QueueEntry> entries =
+            await client.Queues.ListEntriesAsync(queue.Name, partition.Topic, partition.Partition, 0, count, ct);
+        foreach (IGrouping<long, QueueEntry> near in entries.GroupBy(entry => entry.Offset / ReadSpanMax))
+        {
+            Dictionary<long, QueueEntry> byOffset = near.ToDictionary(entry => entry.Offset);
+            await foreach (ConsumedRecord record in Read(near.First().Offset, Position.At(near.Last().Offset + 1)))
+            {
+                if (byOffset.TryGetValue(record.Offset, out QueueEntry? entry))
+                {
+                    yield return Of(record, entry);
+                }
+            }
+        }
+
+        // The queue examines records only while a worker wants some, so the rest has no state yet.
+        long next = Math.Max(partition.Cursor, entries.Count == 0 ? 0 : entries[^1].Offset + 1);
+        if (next < partition.End)
+        {
+            await foreach (ConsumedRecord record in Read(next, Position.End))
+            {
+                DateTimeOffset? due = DueAt(record);
+                QueueRecordState state = due is null ? QueueRecordState.Ready : QueueRecordState.Scheduled;
+                yield return Of(record, new QueueEntry(record.Offset, state, 0, due, ""));
+            }
+        }
+
+        IAsyncEnumerable<ConsumedRecord> Read(long from, Position until) =>
+            client.ReadAsync(partition.Topic, Position.At(from), until, [partition.Partition], _read, ct);
+    }
+
+    /// <summary>The record's scheduled time, if the queue obeys it and it lies ahead.</summary>
+    private DateTimeOffset? DueAt(in ConsumedRecord record)
+    {
+        RecordHeader header = record.Headers.LastOrDefault(h => h.Key == "deliver-at");
+        return bool.TryParse(queue.ValueOf("queue.schedule"), out bool schedules) && schedules
+            && long.TryParse(header.Value.GetValueOrDefault().Span, out long ms) && ms > time.GetUtcNow().ToUnixTimeMilliseconds()
+                ? DateTimeOffset.FromUnixTimeMilliseconds(Math.Min(ms, DateTimeOffset.MaxValue.ToUnixTimeMilliseconds()))
+                : null;
+    }
+
+    private static OutputRecord Of(in ConsumedRecord record, QueueEntry entry) => WithContent(
+        new OutputRecord
+        {
+            { "topic", record.Topic },
+            { "partition", record.Partition },
+            { "offset", record.Offset },
+            { "state", QueueRecords.Word(entry.State) },
+            { "failures", entry.Failures },
+            { "dueMs", entry.DueAt?.ToUnixTimeMilliseconds(), TimestampText.Of(entry.DueAt?.ToUnixTimeMilliseconds() ?? -1) },
+            { "workerId", entry.WorkerId, null, false },
+        },
+        record.Copy());
+
+    private static OutputRecord WithContent(OutputRecord line, in ConsumedRecord record)
+    {
+        line.AddBytes("key", record.Key, shownCharsMax: 24);
+        line.AddBytes("value", record.Value, shownCharsMax: 60);
+        return line;
+    }
+}

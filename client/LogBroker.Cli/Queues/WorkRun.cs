@@ -1,0 +1,117 @@
+using LogBroker.Client;
+using LogBroker.Protocol;
+
+namespace LogBroker.Cli;
+
+/// <summary>
+/// One run of <c>queue work</c>: turns exit codes into settlements. A failure that is not the record's fault stops the run, and the
+/// record is given back without a failed attempt.
+/// </summary>
+internal sealed class WorkRun(CommandContext context, string queue, JobProgram program, HandlerOptions options, CancellationToken ct)
+    : IDisposable
+{
+    /// <summary>EX_DATAERR of sysexits.h: the input is wrong, so another attempt is useless.</summary>
+    public const int RejectExitCode = 65;
+
+    /// <summary>Ctrl-C reaches the program too, which may exit before this process has seen the signal.</summary>
+    private static readonly TimeSpan SignalDelayMax = TimeSpan.FromMilliseconds(100);
+
+    private readonly CancellationTokenSource _stop = CancellationTokenSource.CreateLinkedTokenSource(ct);
+    private CliException? _startFailure;
+    private long _started;
+    private long _ended;
+    private long _failed;
+
+    /// <summary>Stops after this many runs of the program.</summary>
+    public long RunsMax { get; init; }
+
+    /// <summary>True to pass the whole record as JSON instead of its value.</summary>
+    public bool PassesJson { get; init; }
+
+    public async Task<ExitCode> RunAsync(LogBrokerClient client)
+    {
+        await using var watch = new StdoutWatch(context.Host, _stop);
+        try
+        {
+            HandlerOptions settling = options with { IsRetriable = e => e is not JobFailedException { IsRejection: true } };
+            await client.HandleQueueAsync<byte[]?, byte[]?>(queue, HandleAsync, settling, cancellationToken: _stop.Token);
+        }
+        catch (OperationCanceledException) when (_stop.IsCancellationRequested)
+        {
+            // The worker has settled or given back all its records.
+        }
+
+        if (_startFailure is not null)
+        {
+            throw _startFailure;
+        }
+
+        context.ReportResult(
+            new OutputRecord { { "queue", queue }, { "succeeded", _ended - _failed }, { "failed", _failed } },
+            $"stopped after {HumanSize.Counted(_ended, "run")}: {HumanSize.Count(_ended - _failed)} succeeded, "
+            + $"{HumanSize.Count(_failed)} failed");
+        return ct.IsCancellationRequested ? ExitCode.Interrupted : _failed > 0 ? ExitCode.Partial : ExitCode.Ok;
+    }
+
+    public void Dispose() => _stop.Dispose();
+
+    private async Task HandleAsync(Record<byte[]?, byte[]?> record, CancellationToken attempt)
+    {
+        if (Interlocked.Increment(ref _started) > RunsMax)
+        {
+            await Task.Delay(Timeout.Infinite, _stop.Token);
+        }
+
+        JobFailedException? failure = await RunProgramAsync(record, attempt);
+        if (failure is not null)
+        {
+            Interlocked.Increment(ref _failed);
+            context.Info($"{record.Topic}/{record.Partition} offset {record.Offset}, attempt {record.Attempt}: {failure.Outcome}");
+        }
+
+        if (Interlocked.Increment(ref _ended) == RunsMax)
+        {
+            await _stop.CancelAsync();
+        }
+
+        if (failure is not null)
+        {
+            throw failure;
+        }
+    }
+
+    /// <summary>Returns null on success.</summary>
+    /// <exception cref="OperationCanceledException">The run is stopping, and the record is to be given back.</exception>
+    private async Task<JobFailedException?> RunProgramAsync(Record<byte[]?, byte[]?> record, CancellationToken attempt)
+    {
+        long start = context.Host.Time.GetTimestamp();
+        (int Code, string Errors) exit = (-1, "");
+        try
+        {
+            await using CancellationTokenRegistration notice = ct.Register(() => context.Info(
+                $"stopping: the command for offset {record.Offset} has {HumanSize.Duration(options.DrainTimeout)} to finish"));
+            ReadOnlyMemory<byte> input = PassesJson ? JobInput.JsonLine(record) : record.Value;
+            exit = await program.RunAsync(input, JobInput.Variables(queue, record), attempt);
+        }
+        catch (CliException e)
+        {
+            _startFailure = e;
+        }
+
+        if (exit.Code is 0 or RejectExitCode)
+        {
+            return exit.Code == 0 ? null : new JobFailedException($"rejected by exit code {exit.Code}", exit.Errors) { IsRejection = true };
+        }
+
+        if (_startFailure is not null || context.Host.IsStdoutClosed())
+        {
+            await _stop.CancelAsync();
+        }
+
+        string outcome = attempt.IsCancellationRequested
+            ? $"killed after {HumanSize.Duration(context.Host.Time.GetElapsedTime(start))}, by --attempt-timeout or a lost lock"
+            : $"failed with exit code {exit.Code}";
+        await Task.Delay(SignalDelayMax, context.Host.Time, _stop.Token);
+        return new JobFailedException(outcome, exit.Errors);
+    }
+}

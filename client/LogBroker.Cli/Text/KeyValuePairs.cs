@@ -1,0 +1,27 @@
+namespace LogBroker.Cli;
+
+/// <summary>Settings in options.</summary>
+internal static class KeyValuePairs
+{
+    /// <summary>Reads <c>key=value</c> pairs.</summary>
+    /// <exception cref="CliException">A pair has no equals sign, or a key is repeated.</exception>
+    public static Dictionary<string, string> Parse(IEnumerable<string> pairs, string option, string example = "retention.ms=86400000")
+    {
+        var parsed = new Dictionary<string, string>(StringComparer.Ordinal);
+        foreach (string pair in pairs)
+        {
+            int equals = pair.IndexOf('=');
+            if (equals <= 0)
+            {
+                throw CliException.Usage($"{option}: '{pair}' is not KEY=VALUE", $"for example {example}");
+            }
+
+            if (!parsed.TryAdd(pair[..equals].Trim(), pair[(equals + 1)..].Trim()))
+            {
+                throw CliException.Usage($"{option}: {pair[..equals]} is given twice");
+            }
+        }
+
+        return parsed;
+    }
+}
