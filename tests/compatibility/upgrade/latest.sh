@@ -5,6 +5,8 @@ set -euo pipefail
 released=f2ab7338
 # shellcheck source=tests/compatibility/upgrade/released.bash
 source "$(dirname "$0")/released.bash"
+# shellcheck source=tests/compatibility/upgrade/queues.bash
+source "$(dirname "$0")/queues.bash"
 declare -A cli=([old]=$RELEASED_CLI [new]=$logbroker) producer consumer
 checks=0
 
@@ -80,6 +82,7 @@ start_clients
 check_clients "released nodes"
 replace_nodes "$logbrokerd" 1 2
 check_clients "nodes of both versions"
+check_queue_is_refused 3
 replace_nodes "$logbrokerd" 3
 check_clients "upgraded nodes"
 replace_nodes "$RELEASED_SERVER" 3 2 1
@@ -109,6 +112,7 @@ echo first | "$logbroker" produce payments --atomic -q
 echo last | "$logbroker" produce payments --atomic -q
 [ "$(timeout 60 "$RELEASED_CLI" consume payments | paste -sd ' ')" = "first last" ] || fail "the released SDK reads other than committed records"
 pass "transactions wait for the last upgrade, and the released SDK reads only what they commit"
+check_queue_delivers_old_records
 
 "$logbroker" dev down --dir "$cluster" > dev.out 2>&1 || fail "the nodes did not stop: $(cat dev.out)"
 for directory in "$cluster"/node-?; do
