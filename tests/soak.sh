@@ -37,7 +37,8 @@ search() {
 }
 
 while [ "$SECONDS" -lt "$end" ]; do
-  for mixture in '' --groups --tables --compaction --memory --elections --wipes --membership --recovery --sick-node --transactions; do
+  for mixture in '' --groups --tables --compaction --memory --elections --wipes --membership --recovery --sick-node --transactions \
+    --queues; do
     search "simulator ${mixture#--}" dotnet run -c Release --no-build --project tests/simulation/LogBroker.Simulator -- \
       --from "$seed" --seeds 500 --quiet ${mixture:+"$mixture"}
   done

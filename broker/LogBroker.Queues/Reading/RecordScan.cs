@@ -42,6 +42,9 @@ internal sealed class RecordScan(QueueConfig config, long from, int recordsMax) 
         return (config.ReadsCommitted ? replica.Context.Stable.ReadableEnd(bounds) : bounds.HighWatermark).Value;
     }
 
+    /// <summary>Never 0. Keys with the same hash share their order, which is safe.</summary>
+    public static ulong HashOf(ReadOnlySpan<byte> key) => XxHash3.HashToUInt64(key) | 1;
+
     /// <summary>Scans at least one offset, unless it fails. The end must not be after <see cref="EndOf"/>.</summary>
     public RecordScan Run(PartitionReplica replica, long end, int bytesMax)
     {
@@ -86,7 +89,7 @@ internal sealed class RecordScan(QueueConfig config, long from, int recordsMax) 
                 if (reader.CurrentOffset.Value >= offset)
                 {
                     LogRecord record = reader.Current;
-                    ulong key = config.Order == QueueOrder.Key && record.Key is { } k ? XxHash3.HashToUInt64(k.Span) | 1 : sharedKey;
+                    ulong key = config.Order == QueueOrder.Key && record.Key is { } k ? HashOf(k.Span) : sharedKey;
                     offset = record.Offset.Value;
                     Add(new ScannedRecord(offset, key, config.Schedules ? DueMsOf(record) : 0, offset++ > first));
                 }

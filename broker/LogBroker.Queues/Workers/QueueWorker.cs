@@ -153,6 +153,12 @@ internal sealed class QueueWorker(LocalNode self, ClusterView cluster, WorkerIde
             return;
         }
 
+        if (results.Requests[index].Ranges.Count == 0 && found.Value.Machine?.State.Locks.CountOf(Holder).Held == 0)
+        {
+            results.Set(index, Array.Empty<SettleOutcome>()); // a worker that connects to an idle queue causes no write
+            return;
+        }
+
         var operation = new SettleOperation(Holder, results.Requests[index], found.Value.Key.Generation);
         found.Value.Submit(operation.TryApply, error => results.Set(index, error is null ? operation.Outcomes : error));
     }

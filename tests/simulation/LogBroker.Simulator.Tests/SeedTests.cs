@@ -52,6 +52,16 @@ public sealed class SeedTests
         Assert.InRange(done.TransactionsAborted, 2 * SeedsPerCase, long.MaxValue);
     }
 
+    /// <summary>A queue loses nothing, gives a record to one worker at a time, keeps keys in order, and writes one dead letter.</summary>
+    [Fact]
+    public void NothingIsBrokenWhereWorkersShareAQueue()
+    {
+        ClientCounts done = Done(RunAll(1, QueueMix.Of));
+        Assert.InRange(done.QueueDeliveries, 100 * SeedsPerCase, long.MaxValue);
+        Assert.InRange(done.DeadLetters, 2 * SeedsPerCase, long.MaxValue);
+        Assert.InRange(done.QueueTakeovers, 3 * SeedsPerCase, long.MaxValue);
+    }
+
     /// <summary>A lost majority: the survivors serve what they have, old directories are fenced, and all replicas return.</summary>
     [Fact]
     public void NothingIsBrokenWhereTheLastCopyIsRecovered() =>

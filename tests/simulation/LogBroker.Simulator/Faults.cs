@@ -28,7 +28,7 @@ internal sealed class Faults(SimCluster cluster, Swarm swarm, SimRandom random)
     {
         cluster.Scheduler.After(BeatTicks, Beat);
         cluster.Checks.StepOfChange = swarm.Membership is { AimedFaults: > 0 and var chance } ? node => Aim(node, chance) : null;
-        cluster.Network.Sending = swarm.Transactions is { AimedFaults: > 0 } ? AimAtTransaction : null;
+        cluster.Network.Sending = swarm is { Transactions.AimedFaults: > 0 } or { Queues.AimedFaults: > 0 } ? AimAtMessage : null;
     }
 
     /// <summary>Ends all faults: the network heals, disks are fast and have free space, and all nodes run.</summary>
@@ -112,16 +112,20 @@ internal sealed class Faults(SimCluster cluster, Swarm swarm, SimRandom random)
         Try(_asleep is null ? swarm.Membership?.SleepsPerSecond ?? 0 : 0, () => Count("sleep", Any(), Sleep));
     }
 
-    private void AimAtTransaction(PeerIdentity from, NodeId to, PeerMessage message)
+    private void AimAtMessage(PeerIdentity from, NodeId to, PeerMessage message)
     {
         if (message is TransactionMessage)
         {
             Aim(cluster.Node(from.Node), swarm.Transactions!.AimedFaults);
         }
+        else if (message is QueueMessage { Frame.Request: var request })
+        {
+            Aim(cluster.Node(from.Node), swarm.Queues!.AimedFaults * (request?.HasDeadLetters == true ? 10 : 1));
+        }
     }
 
     /// <summary>
-    /// After a node takes a step of a voter set change or a transaction, may crash or isolate it or another node before the next.
+    /// After a node takes a step of a voter set change, transaction or queue, may crash or isolate it or another node before the next.
     /// </summary>
     private void Aim(SimNode stepping, double chance)
     {

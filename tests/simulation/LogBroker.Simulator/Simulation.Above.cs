@@ -20,6 +20,12 @@ internal readonly record struct ClientCounts(
 
     public long TransactionsAborted { get; init; }
 
+    public long QueueDeliveries { get; init; }
+
+    public long DeadLetters { get; init; }
+
+    public long QueueTakeovers { get; init; }
+
     public ClientCounts Plus(ClientCounts other) => new(
         GroupCommits + other.GroupCommits,
         Moves + other.Moves,
@@ -31,16 +37,20 @@ internal readonly record struct ClientCounts(
         FeatureUses = FeatureUses + other.FeatureUses,
         TransactionsCommitted = TransactionsCommitted + other.TransactionsCommitted,
         TransactionsAborted = TransactionsAborted + other.TransactionsAborted,
+        QueueDeliveries = QueueDeliveries + other.QueueDeliveries,
+        DeadLetters = DeadLetters + other.DeadLetters,
+        QueueTakeovers = QueueTakeovers + other.QueueTakeovers,
     };
 
     public override string ToString() =>
         $"groups: {GroupCommits} commits, {Moves} partitions moved, {Fenced} commits fenced; tables: {TableAnswers} answers; "
         + $"conditions: {ConditionsHeld} held, {ConditionsRefused} did not; "
         + $"transactions: {TransactionsCommitted} committed, {TransactionsAborted} not; "
+        + $"queues: {QueueDeliveries} deliveries, {DeadLetters} dead letters, {QueueTakeovers} takeovers; "
         + $"upgrades: {FeatureUses} uses of a new feature";
 }
 
-/// <content>The features built on the log: groups, tables, conditional appends, transactions.</content>
+/// <content>The features built on the log: groups, tables, conditional appends, transactions, queues.</content>
 internal sealed partial class Simulation
 {
     private readonly List<SimGroup> _groups = [];
@@ -50,6 +60,7 @@ internal sealed partial class Simulation
 
     private readonly List<TransactionalCopier> _copiers = [];
     private TransactionChecks? _transactions;
+    private QueueWorkload? _queue;
 
     private bool HasTables => _swarm.TableReaders + _swarm.Conditionals > 0;
 
@@ -173,5 +184,8 @@ internal sealed partial class Simulation
     {
         TransactionsCommitted = _transactions?.All.Count(t => t.IsCommitted == true) ?? 0,
         TransactionsAborted = _transactions?.All.Count(t => t.IsCommitted != true) ?? 0,
+        QueueDeliveries = _queue?.Checks.Deliveries ?? 0,
+        DeadLetters = _queue?.Checks.Dead.Sum(job => job.Deaths) ?? 0,
+        QueueTakeovers = _queue?.Checks.Takeovers ?? 0,
     };
 }

@@ -64,7 +64,7 @@ internal sealed partial class Simulation
         _cluster.Network.Faults = swarm.Network;
         _cluster.FetchBytesMax = swarm.FetchBytesMax;
         _cluster.Settings = _cluster.Settings with { CleanerMapBytes = swarm.CleanerMapBytes, OpenFilesMax = swarm.OpenFilesMax };
-        _cluster.Settings = _cluster.Settings with { MappingsMax = swarm.MappingsMax };
+        _cluster.Settings = _cluster.Settings with { MappingsMax = swarm.MappingsMax, Queues = swarm.Queues?.Settings ?? new() };
         _faults = new Faults(_cluster, swarm, _cluster.Random.Fork());
         _clients = new Clients(_cluster, swarm, _cluster.Random.Fork());
         _changes = new TopicChanges(_clients);
@@ -128,6 +128,8 @@ internal sealed partial class Simulation
         }
 
         MakeTopics();
+        _queue = _swarm.Queues is null ? null : new QueueWorkload(_clients, _changes);
+        _queue?.Begin();
         _faults.Begin();
         _upgrade?.Begin();
         _membership?.Begin();
@@ -153,6 +155,7 @@ internal sealed partial class Simulation
         _committers.ForEach(c => c.End());
         EndAbove();
         _transactions?.RequireNothingHangs(() => _copiers.TrueForAll(c => c.HasStopped));
+        _queue?.Drain();
         Converge();
         _changes.TrimWhatIsQuiet();
         Converge();

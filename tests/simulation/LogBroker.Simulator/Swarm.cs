@@ -135,6 +135,9 @@ internal sealed record Swarm
     /// <summary>How transactional clients behave; null without them.</summary>
     public TransactionMix? Transactions { get; init; }
 
+    /// <summary>How a queue and its workers behave; null without them.</summary>
+    public QueueMix? Queues { get; init; }
+
     /// <summary>How one node is degraded while clients must make progress; null for no such check.</summary>
     public Sickness? Sickness { get; init; }
 

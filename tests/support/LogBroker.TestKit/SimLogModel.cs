@@ -211,6 +211,7 @@ internal sealed class SimLogModel(SimDisk disk, string directory, SimPartition p
         }
 
         ulong chain = HashOf(batch.Bytes, Chain);
+        partition.KeepBytes(chain, batch.Bytes);
         _fileEnd += batch.TotalBytes;
         _items.Add(new SimLogEntry(
             position,

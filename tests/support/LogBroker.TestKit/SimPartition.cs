@@ -12,6 +12,7 @@ internal sealed partial class SimPartition(
     private readonly Dictionary<LogPosition, ulong> _chains = new() { [LogPosition.Zero] = 1 };
     private readonly Dictionary<Epoch, (NodeId Node, int Life)> _leaders = [];
     private readonly Dictionary<ulong, Offset> _bodies = [];
+    private readonly Dictionary<ulong, byte[]> _bytesByChain = [];
     private readonly Dictionary<(ProducerId, short), int> _nextSequence = [];
     private readonly HashSet<ulong> _refused = [];
     private readonly SortedDictionary<int, (LogPosition Position, ulong Chain)> _committedIn = [];
@@ -54,6 +55,15 @@ internal sealed partial class SimPartition(
     public int LeadersSeen => _leaders.Count;
 
     public int RecordBatches => _line.Records.Count;
+
+    /// <summary>The committed batches.</summary>
+    public IReadOnlyList<SimLogEntry> Batches => _line.Records;
+
+    /// <summary>A batch as it was first appended.</summary>
+    public byte[] BytesOf(SimLogEntry batch) => _bytesByChain[batch.Chain];
+
+    public void KeepBytes(ulong chain, ReadOnlySpan<byte> batch) =>
+        _bytesByChain[chain] = _bytesByChain.GetValueOrDefault(chain) ?? batch.ToArray();
 
     /// <summary>The number of acknowledged batches.</summary>
     public int Acknowledged { get; private set; }

@@ -58,7 +58,7 @@ internal sealed record TransactionMix
     }
 
     /// <summary>Few faults besides late messages and the aimed ones, so that many transactions complete.</summary>
-    private static Swarm Calm(ulong seed) => Swarm.OfElections(seed) with
+    public static Swarm Calm(ulong seed) => Swarm.OfElections(seed) with
     {
         FaultySeconds = 12,
         CrashesPerSecond = 0,

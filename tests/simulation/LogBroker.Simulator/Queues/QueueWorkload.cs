@@ -1,0 +1,116 @@
+using System.Text;
+using LogBroker.Protocol;
+using LogBroker.TestKit;
+
+namespace LogBroker.Simulator;
+
+/// <summary>A queue that reads its own topic and those of the seed, with a producer of jobs, workers, and redrives. Not thread-safe.</summary>
+internal sealed class QueueWorkload(Clients clients, TopicChanges topics)
+{
+    private static readonly TopicPartition Jobs = new(QueueMix.Jobs, 0);
+
+    private readonly QueueMix _mix = clients.Swarm.Queues!;
+    private readonly SimRandom _random = clients.Random.Fork();
+    private readonly ClientLink _link = new(clients.Cluster.Nodes.Count);
+    private IdempotentProducer? _producer;
+    private long _jobs;
+
+    public QueueChecks Checks { get; } = new(clients.Cluster, clients.Swarm, topics.TrimmedUpto);
+
+    private SimCluster Cluster => clients.Cluster;
+
+    /// <summary>Creates the topic and the queue, and starts the clients.</summary>
+    public void Begin()
+    {
+        var config = new Dictionary<string, string> { ["retention.queues"] = "wait", ["retention.bytes"] = "1", ["segment.ms"] = "1000" };
+        Retry(broker => broker.CreateTopic(new CreateTopicCommand(Jobs.Topic, 1, 0, config, Jobs.Topic, false), CancellationToken.None));
+        var change = new QueueChange(QueueMix.Queue, QueueChangeMode.CreateOrUpdate)
+        {
+            AddTopics = [Jobs.Topic, .. topics.Partitions.Select(partition => partition.Topic)],
+            Settings = _mix.Overrides,
+        };
+        Retry(broker => broker.Queues.Change(change, CancellationToken.None));
+        Cluster.RunUntil(() => Cluster.InService.All(node => node.Broker?.Queues.Find(QueueMix.Queue) is not null), SimScheduler.Ms(60_000));
+        (_producer = new IdempotentProducer(clients, Jobs, NewBatch)).Begin();
+        foreach ((int number, WorkerProtocol protocol) in _mix.Workers.Index())
+        {
+            new SimQueueWorker(clients, Checks, number, protocol).Begin();
+        }
+
+        Operate();
+    }
+
+    /// <summary>After the healing: every record must be finished within a minute.</summary>
+    public void Drain()
+    {
+        _producer!.End();
+        long endTicks = Cluster.Scheduler.NowTicks + SimScheduler.Ms(60_000);
+        while (WhyNotDrained() is { } why)
+        {
+            if (Cluster.Scheduler.NowTicks > endTicks)
+            {
+                throw new SimViolation("Drains", $"a minute after all was healed, {why}");
+            }
+
+            // Due times may come from a clock that was days ahead.
+            foreach (SimNode node in clients.Swarm.ClockJumpsPerSecond > 0 ? Cluster.InService : [])
+            {
+                node.Enter(() => node.Broker?.Queues.AdvanceClock(TimeSpan.FromDays(3)));
+            }
+
+            Cluster.RunUntil(Cluster.Scheduler.NowTicks + SimScheduler.Ms(100));
+        }
+
+        Checks.RequireEnds();
+    }
+
+    private string? WhyNotDrained()
+    {
+        Checks.CatchUp();
+        return !_producer!.IsDone
+            ? _producer.Condition
+            : topics.Partitions.Append(Jobs).Where(name => Cluster.Checks.Find(name) is not null).Select(Checks.Of)
+                .FirstOrDefault(partition => !partition.IsDrained)?.ToString();
+    }
+
+    private void Retry<T>(Func<LogBroker.Cluster.Broker, ValueTask<Result<T>>> request)
+    {
+        (bool? isDone, BrokerError? error) = (false, null);
+        for (int attempt = 0; isDone != true; attempt++)
+        {
+            isDone = attempt < 300 ? null : throw new SimViolation("ClusterForms", $"the queue or its topic was not created: {error}");
+            clients.Ask(_link, clients.Any(), request, (end, r) => (isDone, error) = (end == CallEnd.Answered && r.IsOk, r.Error));
+            Cluster.RunUntil(() => isDone is not null, SimScheduler.Ms(10_000));
+            Cluster.RunUntil(Cluster.Scheduler.NowTicks + SimScheduler.Ms(20));
+        }
+    }
+
+    private void Operate()
+    {
+        Checks.CompareLeaders();
+        if (!clients.IsHealed && _random.Chance(0.2) && Checks.Dead.ToArray() is [_, ..] dead)
+        {
+            Job job = _random.Pick(dead);
+            job.MayBeRedriven = true;
+            clients.Ask(_link, clients.Any(), b => b.Queues.Redrive(QueueMix.Queue, job.Partition, [job.Offset], default), (_, _) => { });
+            clients.Ask(_link, clients.Any(), b => b.Queues.Describe([QueueMix.Queue], default), (_, _) => { });
+        }
+
+        Cluster.Scheduler.After(SimScheduler.Ms(200), Operate);
+    }
+
+    private byte[] NewBatch(int records, ProducerIdentity producer, int sequence)
+    {
+        using var builder = new BatchBuilder(Limits.BatchBytesMax, _random.Chance(0.1) ? CompressionCodec.Gzip : CompressionCodec.None);
+        long nowMs = SimTime.Begin.AddTicks(Cluster.Scheduler.NowTicks).ToUnixTimeMilliseconds();
+        for (int i = 0; i < records; i++)
+        {
+            string? due = _random.Next(20) switch { 0 => "soon", < 5 => $"{nowMs + _random.Between(-500, 3_000)}", _ => null };
+            byte[]? key = _random.Chance(0.15) ? null : [(byte)_random.Next(_mix.Keys)];
+            RecordHeader[] headers = due is null ? [] : [new RecordHeader("deliver-at", Encoding.UTF8.GetBytes(due))];
+            Invariant.Require(builder.TryAppend(1_000, key, Encoding.UTF8.GetBytes($"job {++_jobs,60}"), headers));
+        }
+
+        return builder.Finish(producer.Id, producer.Epoch, sequence).ToArray();
+    }
+}
