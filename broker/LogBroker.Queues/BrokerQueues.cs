@@ -54,7 +54,8 @@ internal sealed class BrokerQueues : IQueues
         string queue, TopicPartition partition, IReadOnlyList<long> offsets, CancellationToken cancellation)
     {
         Result<QueuePeerResponse> response = offsets.Count > EntryRequests.EntriesMax
-            ? new BrokerError(ErrorCode.LimitExceeded, $"{offsets.Count} offsets in one redrive, at most {EntryRequests.EntriesMax}: split it")
+            ? new BrokerError(
+                ErrorCode.LimitExceeded, $"{offsets.Count} offsets in one redrive, at most {EntryRequests.EntriesMax}: split it")
             : await ToLeader(queue, partition, request => request.Redrive = new() { Offsets = { offsets } }, cancellation);
         return response.IsOk ? response.Value.Outcomes.Select(outcome => (RedriveOutcome)outcome).ToArray() : response.Error;
     }
@@ -67,7 +68,7 @@ internal sealed class BrokerQueues : IQueues
     {
         ArgumentOutOfRangeException.ThrowIfLessThan(by, TimeSpan.Zero);
         _plugin.Node.AdvanceClock((long)by.TotalMilliseconds);
-        _plugin.WakePartitions();
+        _plugin.ForEachLeader(static hook => Array.ForEach(hook.Partitions, static partition => partition.Wake()));
     }
 
     private async Task<Result<QueuePeerResponse>> ToLeader(

@@ -44,7 +44,7 @@ internal sealed class QueuePlugin : IReplicaPlugin, IDisposable
         if (_announced != Node.Cluster.Queues)
         {
             _announced = Node.Cluster.Queues;
-            WakePartitions();
+            ForEachLeader(static _ => { }); // each poll compares its queues with the metadata
             foreach (QueueCoordinator coordinator in Coordinators.All)
             {
                 coordinator.RequestSweep();
@@ -52,14 +52,15 @@ internal sealed class QueuePlugin : IReplicaPlugin, IDisposable
         }
     }
 
-    /// <summary>Makes the leaders that have or need queues look at the metadata and the clock.</summary>
-    public void WakePartitions()
+    /// <summary>Runs an action on the loop of each leader that has or needs queues.</summary>
+    public void ForEachLeader(Action<ReplicaQueues> action)
     {
+        QueueCatalog queues = Node.Cluster.Queues;
         foreach (PartitionReplica replica in Node.Cluster.Hosted.Replicas.Where(static replica => replica.View.Serves))
         {
-            if (ReplicaQueues.Of(replica) is { } hook && (hook.Partitions.Length > 0 || Node.Cluster.Queues.Reading(replica.Topic.Id).Any()))
+            if (ReplicaQueues.Of(replica) is { } hook && (hook.Partitions.Length > 0 || queues.Reading(replica.Topic.Id).Any()))
             {
-                replica.Post(() => Array.ForEach(hook.Partitions, static partition => partition.Wake()));
+                replica.Post(() => action(hook));
             }
         }
     }
@@ -77,8 +78,8 @@ internal sealed class QueuePlugin : IReplicaPlugin, IDisposable
     public void Tick()
     {
         Coordinators.Tick();
-        Node.Calls.Expire(stops: false);
+        Node.Calls.Tick();
     }
 
-    public void Dispose() => Node.Calls.Expire(stops: true);
+    public void Dispose() => Node.Calls.Stop();
 }

@@ -16,15 +16,16 @@ internal sealed class QueueRequestRouter(
     {
         if (request.MetadataOffset <= Cluster.HostedUpTo.Value)
         {
-            Refuse(Route(request, respond), respond);
+            RespondIfFailed(Route(request, respond), respond);
         }
         else
         {
-            threads.Start(async () => Refuse(await calls.AwaitMetadata(request.MetadataOffset) ?? Route(request, respond), respond));
+            threads.Start(async () =>
+                RespondIfFailed(await calls.AwaitMetadata(request.MetadataOffset) ?? Route(request, respond), respond));
         }
     }
 
-    private static void Refuse(BrokerError? error, Action<QueuePeerResponse> respond)
+    private static void RespondIfFailed(BrokerError? error, Action<QueuePeerResponse> respond)
     {
         if (error is not null)
         {
@@ -42,7 +43,11 @@ internal sealed class QueueRequestRouter(
         {
             case { CallCase: Call.ReadState } or { WriteState.Head: not null }:
                 BrokerError? elsewhere = plugin.Coordinators.Find(request.Queue, out QueueCoordinator coordinator);
-                (elsewhere is null ? coordinator : null)?.Handle(request, respond);
+                if (elsewhere is null)
+                {
+                    coordinator.Handle(request, respond);
+                }
+
                 return elsewhere;
             case { PutQueue.Queue: not null }:
                 threads.Start(async () => respond(ResponseOf(await commands.Put(request.PutQueue))));
@@ -68,7 +73,8 @@ internal sealed class QueueRequestRouter(
                 var query = new LogQuery((LogQueryKind)find.Kind, find.Value) { ReadsUncommitted = find.ReadsUncommitted };
                 SliceReads.Run(
                     replica, isSlow: query.Kind is LogQueryKind.Timestamp or LogQueryKind.LargestTimestamp,
-                    () => replica.Reads.FindOffset(query), found => respond(ResponseOf(found.IsOk ? found.Value.Offset.Value : found.Error)));
+                    () => replica.Reads.FindOffset(query),
+                    found => respond(ResponseOf(found.IsOk ? found.Value.Offset.Value : found.Error)));
                 return null;
             case Call.ListEntries:
                 _entries.List(replica, request, respond);

@@ -33,6 +33,7 @@ internal sealed class CoordinatorRuntime : IReplicaHook
     private long _loadNotBeforeMs;
     private long _seenUpTo = -1;
     private long _maintainedMs;
+    private Offset? _storeGoal; // set while the store catches up, one step in each poll
 
     public CoordinatorRuntime(
         PartitionReplica replica, CoordinatorKind kind, long waitingBytesMax, Func<CoordinatorRuntime, ICoordinator> create)
@@ -121,6 +122,11 @@ internal sealed class CoordinatorRuntime : IReplicaHook
             Load();
         }
 
+        if (_storeGoal is { } goal)
+        {
+            AdvanceStore(goal);
+        }
+
         if (IsServing)
         {
             long nowMs = NowMs;
@@ -135,15 +141,11 @@ internal sealed class CoordinatorRuntime : IReplicaHook
     }
 
     /// <summary>
-    /// Advances the store one step, on leaders and followers, and publishes metrics. Posted about once a second if needed.
+    /// Advances the store, on leaders and followers, and publishes metrics. Posted about once a second if needed.
     /// </summary>
     public void Refresh()
     {
-        if (Stage != CoordinatorStage.Loading && _replica.Log.Damage is null && !_replica.IsStopped)
-        {
-            AdvanceStore();
-        }
-
+        AdvanceStore(_replica.Log.Bounds.HighWatermark);
         Volatile.Write(ref _seenUpTo, Store.UpTo?.Value ?? -1);
         Volatile.Write(ref _maintainedMs, NowMs);
         HasUnpublishedChanges = false;
@@ -166,15 +168,23 @@ internal sealed class CoordinatorRuntime : IReplicaHook
         WakeAt(_loadNotBeforeMs);
     }
 
-    private void AdvanceStore()
+    /// <summary>Takes one step, and leaves the rest to the next polls, so that a backlog does not hold up the loop.</summary>
+    private void AdvanceStore(Offset goal)
     {
+        _storeGoal = null;
+        if (Stage == CoordinatorStage.Loading || _replica.Log.Damage is not null || _replica.IsStopped)
+        {
+            return;
+        }
+
         if (Store.IsCaughtUp)
         {
             Store.Refresh();
         }
-        else if (Store.Step(isLeading: false) is null && Store.StepBytes > LogReplayer.StepBytesMax / 2) // Load reports errors
+        else if (Store.Step(isLeading: false) is null && Store.StepBytes > 0 && Store.UpTo < goal) // Load reports errors
         {
-            Post(Refresh); // continue in the loop's next iteration
+            _storeGoal = goal;
+            _replica.Schedule();
         }
     }
 

@@ -10,7 +10,7 @@ internal sealed class AdminCalls(QueueNode node, TickWatches watches, ClusterFea
     public const int QueryTimeoutMs = 3_000;
 
     private const int RetryMs = 100;
-    private const int RetriesMax = 50;
+    private const int RetryForMs = 5_000;
 
     /// <summary>The members that can be asked now.</summary>
     public IEnumerable<NodeId> ReachableNodes => node.Cluster.Members.Select(member => member.Node).Where(node.Calls.IsReachable);
@@ -54,7 +54,7 @@ internal sealed class AdminCalls(QueueNode node, TickWatches watches, ClusterFea
 
     private async Task<Result<QueuePeerResponse>> Call(Func<NodeId> receiver, QueuePeerRequest request, int timeoutMs)
     {
-        long deadlineMs = node.Self.MonotonicMs + (RetriesMax * RetryMs);
+        long deadlineMs = node.Self.MonotonicMs + RetryForMs;
         while (true)
         {
             Result<QueuePeerResponse> response = await node.Calls.Call(receiver(), request, timeoutMs);

@@ -25,9 +25,10 @@ internal sealed class EntryRequests(QueueNode node, QueueWorkers workers)
     /// <summary>Reads the keys of the records outside the loop, and then makes them ready again (Q19).</summary>
     public void Redrive(PartitionReplica replica, QueuePeerRequest request, Action<QueuePeerResponse> respond)
     {
-        QueueConfig config = QueueConfig.Of(node.Cluster.Queues.Find(request.Queue));
+        string queue = request.Queue;
+        QueueConfig config = QueueConfig.Of(node.Cluster.Queues.Find(queue));
         long[] offsets = [.. request.Redrive.Offsets];
-        SliceReads.Run(replica, isSlow: true, () => Find(replica, config, offsets), read => ReplicaQueues.Post(replica, request.Queue, found =>
+        SliceReads.Run(replica, isSlow: true, () => Find(replica, config, offsets), read => ReplicaQueues.Post(replica, queue, found =>
         {
             if ((found.Error ?? read.Error) is { } error)
             {
@@ -42,7 +43,8 @@ internal sealed class EntryRequests(QueueNode node, QueueWorkers workers)
         }));
     }
 
-    private static bool TryRedrive(QueueMachine machine, long[] offsets, Dictionary<long, ScannedRecord> records, QueuePeerResponse response)
+    private static bool TryRedrive(
+        QueueMachine machine, long[] offsets, Dictionary<long, ScannedRecord> records, QueuePeerResponse response)
     {
         // The caller may have read a dead letter whose acknowledgement has not arrived here. "Not finished" would make it skip the record.
         if (response.Outcomes.Count == 0 && machine.State.Head.Plan?.Offsets.Intersect(offsets).Any() == true)
@@ -53,7 +55,8 @@ internal sealed class EntryRequests(QueueNode node, QueueWorkers workers)
 
         foreach (long offset in offsets.Skip(response.Outcomes.Count).TakeWhile(_ => !machine.State.IsWriteFull))
         {
-            response.Outcomes.Add((int)(records.TryGetValue(offset, out ScannedRecord record) ? machine.Cursor.Redrive(record, machine.NowMs)
+            response.Outcomes.Add((int)(records.TryGetValue(offset, out ScannedRecord record)
+                ? machine.Cursor.Redrive(record, machine.NowMs)
                 : offset >= machine.State.Head.Cursor ? RedriveOutcome.NotFinished
                 : RedriveOutcome.Gone));
         }
@@ -80,9 +83,9 @@ internal sealed class EntryRequests(QueueNode node, QueueWorkers workers)
             }
 
             next = scan.Next;
-            foreach (ScannedRecord record in scan.Records)
+            foreach (ScannedRecord record in scan.Records.ToArray().Where(record => wanted.Contains(record.Offset)))
             {
-                _ = wanted.Contains(record.Offset) && found.TryAdd(record.Offset, record);
+                found[record.Offset] = record;
             }
         }
 

@@ -4,17 +4,20 @@ using Wire = LogBroker.Protocol.Peer.V1.QueuePeerResponse.Types;
 
 namespace LogBroker.Queues;
 
-/// <summary>Describes queues: each node reports the partitions that it leads and its workers, and one node merges them. Thread-safe.</summary>
+/// <summary>
+/// Describes queues: each node reports the partitions that it leads and its workers, and one node merges them. Thread-safe.
+/// </summary>
 internal sealed class QueueDescriber(QueueNode node, AdminCalls calls, QueueWorkers workers)
 {
-    private const int QueuesPerRequest = 100;
+    private const int PartitionsPerRequest = 2_000;
 
     /// <summary>Implements <see cref="IQueues.Describe"/>.</summary>
     public async Task<IReadOnlyList<QueueStatus>> Describe(IReadOnlyList<string> names)
     {
         var described = new List<QueueStatus>();
         IEnumerable<QueueInfo> queues = names.Distinct().Select(node.Cluster.Queues.Find).OfType<QueueInfo>().Where(queue => queue.Exists);
-        foreach (QueueInfo[] chunk in queues.Chunk(QueuesPerRequest))
+        int partitionsMax = queues.Select(queue => node.Cluster.PartitionsOf(queue).Count()).Append(1).Max();
+        foreach (QueueInfo[] chunk in queues.Chunk(Math.Max(1, PartitionsPerRequest / partitionsMax)))
         {
             var request = new QueuePeerRequest
             {

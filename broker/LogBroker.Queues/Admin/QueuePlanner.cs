@@ -3,7 +3,9 @@ using LogBroker.Protocol.Peer.V1;
 
 namespace LogBroker.Queues;
 
-/// <summary>Validates a change, and works out the new definition with its start offsets (Q21, Q22). It stores nothing. Thread-safe.</summary>
+/// <summary>
+/// Validates a change, and works out the new definition with its start offsets (Q21, Q22). It stores nothing. Thread-safe.
+/// </summary>
 internal sealed class QueuePlanner(QueueNode node, AdminCalls calls)
 {
     private TopicCatalog Topics => node.Cluster.Hosted.Catalog;
@@ -48,10 +50,10 @@ internal sealed class QueuePlanner(QueueNode node, AdminCalls calls)
 
     private static Dictionary<string, string> OverridesAfter(QueueInfo current, QueueChange change)
     {
-        Dictionary<string, string> overrides = current.Overrides.ToDictionary();
-        foreach ((string key, string? value) in change.Settings)
+        Dictionary<string, string> overrides = current.Overrides.Where(kept => !change.Settings.ContainsKey(kept.Key)).ToDictionary();
+        foreach ((string key, string? value) in change.Settings.Where(set => set.Value is not null))
         {
-            _ = overrides.Remove(key) | (value is not null && overrides.TryAdd(key, value));
+            overrides[key] = value!;
         }
 
         if (change is { Mode: QueueChangeMode.Create, AddTopics: [var first, ..] })
@@ -74,7 +76,7 @@ internal sealed class QueuePlanner(QueueNode node, AdminCalls calls)
             (QueueChangeMode.Create, _, 0) => QueueErrors.About(ErrorCode.InvalidArgument, queue, "needs at least one topic"),
             (QueueChangeMode.Update, false, _) or (QueueChangeMode.Configure, false, > 0) => QueueErrors.Unknown(queue),
             _ => change.Settings.Keys.Where(key => QueueConfigKeys.Find(key) is null).Select(QueueConfigKeys.Unknown)
-                .Concat(change.AddTopics.Select(name => TopicName.IsInternal(name) ? PartitionErrors.Internal(name) : TopicName.Check(name)))
+                .Concat(change.AddTopics.Select(n => TopicName.IsInternal(n) ? PartitionErrors.Internal(n) : TopicName.Check(n)))
                 .Concat(change.RemoveTopics.Where(name => IndexOf(current.Topics, name) < 0).Select(n => QueueErrors.DoesNotRead(queue, n)))
                 .FirstOrDefault(error => error is not null),
         };

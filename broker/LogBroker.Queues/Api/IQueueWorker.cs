@@ -70,7 +70,7 @@ public readonly record struct AcquiredRange(long First, long Last, int Attempt);
 /// <param name="Partition">The partition.</param>
 /// <param name="Error">Null, or for example NotLeader, or UnknownQueue if this node does not know that the queue reads the topic.</param>
 /// <param name="Ranges">In ascending order.</param>
-/// <param name="Batches">Whole, non-empty batches with the acquired records. They may contain other records, which the worker skips.</param>
+/// <param name="Batches">Whole, non-empty batches with the acquired records. They may contain others, which the worker skips.</param>
 public sealed record QueueDelivery(TopicPartition Partition, BrokerError? Error, AcquiredRange[] Ranges, LogSlice Batches) : IDisposable
 {
     /// <summary>Changes when the partition is reset. Settlements repeat it.</summary>

@@ -45,7 +45,8 @@ public enum QueueBlocker
 /// <param name="Blocker">Why nothing is delivered.</param>
 /// <param name="Detail">The blocker and the way out, in one sentence; "" without one.</param>
 /// <param name="Counts">Null if the leader could not be asked, or has not loaded the state.</param>
-public sealed record QueuePartitionStatus(TopicPartition Partition, NodeId Leader, QueueBlocker Blocker, string Detail, QueueCounts? Counts);
+public sealed record QueuePartitionStatus(
+    TopicPartition Partition, NodeId Leader, QueueBlocker Blocker, string Detail, QueueCounts? Counts);
 
 /// <summary>The counters of one partition in a queue. Totals count from the last reset.</summary>
 public sealed record QueueCounts

@@ -37,7 +37,9 @@ public enum SettleOutcome
     NeverDelivered,
 }
 
-/// <summary>Why a worker failed on a record, for its dead letter. The broker truncates the texts to 200, 1,000 and 8,000 characters.</summary>
+/// <summary>
+/// Why a worker failed on a record, for its dead letter. The broker truncates the texts to 200, 1,000 and 8,000 characters.
+/// </summary>
 public sealed record FailureReason(string ErrorType, string Reason, string Details);
 
 /// <summary>Settles a range of offsets, both ends included.</summary>

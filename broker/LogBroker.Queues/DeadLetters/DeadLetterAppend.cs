@@ -11,7 +11,8 @@ internal sealed class DeadLetterAppend(Action<QueuePeerResponse> respond) : IPro
     {
         // A repeated batch is built again and has other timestamps. Batches from Kafka's clients are compared by sequence only, and
         // the acknowledgement of such a duplicate waits until the original is committed.
-        var command = new ProduceCommand(target.Name, 0, RequiredAcks.Quorum, DeadLetterSender.TimeoutMs, Epoch.None) { IsFromKafka = true };
+        var command =
+            new ProduceCommand(target.Name, 0, RequiredAcks.Quorum, DeadLetterSender.TimeoutMs, Epoch.None) { IsFromKafka = true };
         _ = target.Produce(command, BatchBuffer.CopyOf(new ReadOnlySequence<byte>(batch)), this, isInternal: false);
     }
 

@@ -16,7 +16,10 @@ internal sealed class DeadLetterBatch(PartitionReplica replica, string queue, bo
     private const string KafkaPrefix = "__dlq.errors.";
 
     /// <summary>A batch must fit into a message between nodes.</summary>
-    private readonly int _bytesMax = Math.Min(target.Config.AppendBytesMax, 15 * 1024 * 1024);
+    private readonly int _bytesMax = Math.Min(target.Config.AppendBytesMax, QueueCalls.MessageBytesMax);
+
+    /// <summary>One timestamp for all letters, so that a repeated batch has the same size.</summary>
+    private readonly long _nowMs = replica.Self.WallClockMs;
 
     /// <summary>How much of the original record a dead letter has.</summary>
     private enum Content
@@ -26,7 +29,7 @@ internal sealed class DeadLetterBatch(PartitionReplica replica, string queue, bo
         OnlyPosition,
     }
 
-    /// <summary>Returns a batch of the first letters, and their number. It omits values only if fewer than the minimum would fit.</summary>
+    /// <summary>Returns a batch of the first letters, and their number. It omits values only to reach the minimum number.</summary>
     public Result<(ByteString Batch, int Letters)> Build(DeadRecord[] records, int lettersMin, DeadLetterPlan plan)
     {
         Result<List<LogRecord?>> originals = ReadOriginals(records, lettersMin);
@@ -35,11 +38,10 @@ internal sealed class DeadLetterBatch(PartitionReplica replica, string queue, bo
             return originals.Error;
         }
 
-        foreach (Content content in Enum.GetValues<Content>())
+        foreach (Content[] contents in Candidates(originals.Value, lettersMin))
         {
-            using var builder = new BatchBuilder(_bytesMax);
-            int letters = originals.Value.Take(content == Content.All ? records.Length : lettersMin)
-                .TakeWhile((original, i) => TryAppend(builder, records[i], original, content)).Count();
+            using var builder = new BatchBuilder(Math.Max(_bytesMax, 2 * BatchHeader.Bytes)); // a topic's limit may be below the builder's
+            int letters = contents.TakeWhile((content, i) => TryAppend(builder, records[i], originals.Value[i], content)).Count();
             if (letters >= lettersMin)
             {
                 return (ByteString.CopyFrom(builder.Finish(new ProducerId(plan.ProducerId), (short)plan.ProducerEpoch, 0).Span), letters);
@@ -48,6 +50,20 @@ internal sealed class DeadLetterBatch(PartitionReplica replica, string queue, bo
 
         return new BrokerError(
             ErrorCode.RecordTooLarge, $"even without their records, they do not fit into {_bytesMax} bytes: raise max.message.bytes");
+    }
+
+    /// <summary>The contents to try, best first: everything, then without more and more of the largest values, then positions.</summary>
+    private static IEnumerable<Content[]> Candidates(List<LogRecord?> originals, int lettersMin)
+    {
+        yield return new Content[originals.Count];
+        var contents = new Content[lettersMin];
+        foreach (int largest in Enumerable.Range(0, lettersMin).OrderByDescending(i => originals[i]?.Value?.Length))
+        {
+            contents[largest] = Content.WithoutValue;
+            yield return contents;
+        }
+
+        yield return [.. Enumerable.Repeat(Content.OnlyPosition, lettersMin)];
     }
 
     private static RecordHeader Header(string name, object value) =>
@@ -73,7 +89,7 @@ internal sealed class DeadLetterBatch(PartitionReplica replica, string queue, bo
                     if (reader.CurrentOffset.Value == records[originals.Count].Offset)
                     {
                         originals.Add(reader.Current.Copy());
-                        bytes += reader.Current.Value?.Length ?? 0;
+                        bytes += BatchBuilder.BytesOfSingle(reader.Current.Key, reader.Current.Value, [.. reader.Current.Headers]);
                     }
                 }
             });
@@ -93,12 +109,11 @@ internal sealed class DeadLetterBatch(PartitionReplica replica, string queue, bo
 
     private bool TryAppend(BatchBuilder builder, DeadRecord dead, LogRecord? original, Content content)
     {
-        long nowMs = replica.Self.WallClockMs;
         string? omitted = original is null ? "the record was no longer in the log"
             : !copiesRecords ? "errors.deadletterqueue.copy.record.enable is false"
             : content != Content.All ? $"the dead letter would have been larger than {_bytesMax} bytes"
             : null;
-        long timestampMs = Math.Clamp(original?.TimestampMs ?? nowMs, 0, DateTimeOffset.MaxValue.ToUnixTimeMilliseconds());
+        long timestampMs = Math.Clamp(original?.TimestampMs ?? _nowMs, 0, DateTimeOffset.MaxValue.ToUnixTimeMilliseconds());
         List<RecordHeader> own = HeadersOf(dead, timestampMs, isBrief: content == Content.OnlyPosition);
         if (omitted is not null)
         {
@@ -114,7 +129,7 @@ internal sealed class DeadLetterBatch(PartitionReplica replica, string queue, bo
             key ??= Encoding.UTF8.GetBytes($"{replica.Name}@{dead.Offset}");
         }
 
-        return BatchBuilder.BytesOfSingle(key, value, headers) <= _bytesMax && builder.TryAppend(nowMs, key, value, headers);
+        return BatchBuilder.BytesOfSingle(key, value, headers) <= _bytesMax && builder.TryAppend(_nowMs, key, value, headers);
     }
 
     private List<RecordHeader> HeadersOf(DeadRecord dead, long timestampMs, bool isBrief)

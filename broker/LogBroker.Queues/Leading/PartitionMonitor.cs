@@ -68,7 +68,7 @@ internal sealed class PartitionMonitor(QueueNode node, QueuePartition partition)
         (QueueBlocker blocker, string detail) = partition switch
         {
             { LoadProblem: { } problem } => (QueueBlocker.Coordinator, problem),
-            { Store.Problem: { } problem } => (QueueBlocker.Coordinator, $"the queue's coordinator is not available: {problem}"),
+            { Coordinator.Problem: { } problem } => (QueueBlocker.Coordinator, $"the queue's coordinator is not available: {problem}"),
             { Scanner.Problem: { } problem } => (QueueBlocker.Leader, problem),
             { DeadLetters.Problem: { } problem } => (QueueBlocker.DeadLetterTopic, problem),
             { Machine: { } loaded } => BlockerOf(loaded, counts!),
@@ -137,7 +137,7 @@ internal sealed class PartitionMonitor(QueueNode node, QueuePartition partition)
             _oldest.Offset = offset.Value;
             SliceReads.Run(
                 Replica,
-                Replica.Log.IsProbablyCold(offset, FirstRecord.LookAheadBytes),
+                partition.Reader.DecompressesMuch || Replica.Log.IsProbablyCold(offset, FirstRecord.LookAheadBytes),
                 () => FirstRecord.Find(Replica.Log, Replica.Context.Stable, offset, new Offset(end), withAge: true),
                 first => _oldest.AppendedMs = first.AppendedMs);
         }

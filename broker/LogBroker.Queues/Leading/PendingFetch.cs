@@ -22,20 +22,20 @@ internal sealed class PendingFetch(Holder holder, QueueFetch fetch, Action<Pendi
     private CancellationTokenRegistration _cancellation;
     private int _records = Math.Max(0, fetch.RecordsMax);
     private long _bytes = Math.Clamp(fetch.BytesMax, 1, Limits.FetchBytesMax / 2);
-    private int _unexamined = fetch.Partitions.Count;
+    private int _unexamined = fetch.Partitions.Count; // partitions that may have records for it now, but have not looked yet
     private int _inFlight;
-    private bool _waits = true;
-    private volatile bool _acquires = true;
+    private bool _isWaiting = true;
+    private volatile bool _canAcquire = true;
 
     public Holder Holder => holder;
 
     public Task<QueueDelivery[]> Result => _result.Task;
 
     /// <summary>False once it will never acquire again.</summary>
-    public bool Acquires => _acquires;
+    public bool CanAcquire => _canAcquire;
 
     /// <summary>How many records of this size it can still take.</summary>
-    public int Credit(int recordBytes) => _acquires && _bytes > 0 ? (int)Math.Min(_records, Math.Max(1, _bytes / recordBytes)) : 0;
+    public int Credit(int recordBytes) => _canAcquire && _bytes > 0 ? (int)Math.Min(_records, Math.Max(1, _bytes / recordBytes)) : 0;
 
     /// <summary>Starts the clock. Call it before any partition gets the fetch.</summary>
     public void Start(TimeProvider time, CancellationToken stopWaiting)
@@ -43,8 +43,9 @@ internal sealed class PendingFetch(Holder holder, QueueFetch fetch, Action<Pendi
         lock (_lock)
         {
             TimeSpan wait = TimeSpan.FromMilliseconds(Math.Clamp(fetch.WaitMsMax, 0, Limits.FetchWaitMsMax));
-            _waits = wait > TimeSpan.Zero && _records > 0;
-            _timer = time.CreateTimer(static f => ((PendingFetch)f!).OnTimer(), this, _waits ? wait : CommitTimeout, Timeout.InfiniteTimeSpan);
+            _isWaiting = wait > TimeSpan.Zero && _records > 0;
+            _timer = time.CreateTimer(
+                static f => ((PendingFetch)f!).OnTimer(), this, _isWaiting ? wait : CommitTimeout, Timeout.InfiniteTimeSpan);
             _cancellation = stopWaiting.UnsafeRegister(static f => ((PendingFetch)f!).Stop(), this);
             CompleteIfDone();
         }
@@ -79,7 +80,9 @@ internal sealed class PendingFetch(Holder holder, QueueFetch fetch, Action<Pendi
         }
     }
 
-    /// <summary>Ends an acquisition. Returns false if the fetch cannot take the records any more; the caller then gives them back.</summary>
+    /// <summary>
+    /// Ends an acquisition. Returns false if the fetch cannot take the records any more; the caller then gives them back.
+    /// </summary>
     public bool TryDeliver(QueueDelivery delivery)
     {
         lock (_lock)
@@ -90,8 +93,11 @@ internal sealed class PendingFetch(Holder holder, QueueFetch fetch, Action<Pendi
             if (isTaken)
             {
                 _deliveries.Add(delivery);
-                (_acquires, _waits) = (false, false);
-                _ = bytes == 0 && _inFlight > 0 && _timer!.Change(OthersTimeout, Timeout.InfiniteTimeSpan);
+                (_canAcquire, _isWaiting) = (false, false);
+                if (bytes == 0 && _inFlight > 0)
+                {
+                    SetTimer(OthersTimeout);
+                }
             }
 
             CompleteIfDone();
@@ -127,7 +133,7 @@ internal sealed class PendingFetch(Holder holder, QueueFetch fetch, Action<Pendi
     {
         lock (_lock)
         {
-            (_acquires, _waits) = (false, false);
+            (_canAcquire, _isWaiting) = (false, false);
             if (_result.TrySetResult([.. _deliveries]))
             {
                 _timer?.Dispose();
@@ -141,16 +147,18 @@ internal sealed class PendingFetch(Holder holder, QueueFetch fetch, Action<Pendi
     {
         lock (_lock)
         {
-            _acquires = false;
+            _canAcquire = false;
             StopWaiting();
         }
     }
+
+    private void SetTimer(TimeSpan due) => _timer!.Change(due, Timeout.InfiniteTimeSpan);
 
     private void OnTimer()
     {
         lock (_lock)
         {
-            if (_waits)
+            if (_isWaiting)
             {
                 StopWaiting();
             }
@@ -163,14 +171,18 @@ internal sealed class PendingFetch(Holder holder, QueueFetch fetch, Action<Pendi
 
     private void StopWaiting()
     {
-        _ = _waits && _timer!.Change(CommitTimeout, Timeout.InfiniteTimeSpan);
-        _waits = false;
+        if (_isWaiting)
+        {
+            _isWaiting = false;
+            SetTimer(CommitTimeout);
+        }
+
         CompleteIfDone();
     }
 
     private void CompleteIfDone()
     {
-        if (!_waits && _inFlight == 0 && (_unexamined == 0 || !_acquires) && !Result.IsCompleted)
+        if (!_isWaiting && _inFlight == 0 && (_unexamined == 0 || !_canAcquire) && !Result.IsCompleted)
         {
             Complete();
         }

@@ -19,7 +19,6 @@ internal sealed class QueuePartition
 
     private readonly QueueNode _node;
     private readonly PendingOperations _operations = new();
-    private readonly DeliveryReader _reader;
     private QueueConfig _config;
     private long? _truncateAt;
     private long _committedStart;
@@ -32,18 +31,20 @@ internal sealed class QueuePartition
         QueueStart start = queue.StartOf(replica.Id)!.Value;
         (_node, Replica, _config) = (node, replica, QueueConfig.Of(queue));
         Key = new QueueStateKey(queue.Name, replica.Id, start.Generation);
-        _reader = new DeliveryReader(replica);
-        Fetches = new WaitingFetches(replica, start.Generation, _reader, Wake);
+        Reader = new DeliveryReader(replica);
+        Fetches = new WaitingFetches(replica, start.Generation, Reader, Wake);
         Monitor = new PartitionMonitor(node, this);
-        Store = new QueueStateClient(node, Key, Post);
-        Store.Read((head, items) => ConfirmAndLoad(head ?? new QueueHead { Cursor = start.Offset }, items));
+        Coordinator = new QueueStateClient(node, Key, Post);
+        Coordinator.Read((head, items) => ConfirmAndLoad(head ?? new QueueHead { Cursor = start.Offset }, items));
     }
 
     public QueueStateKey Key { get; }
 
     public PartitionReplica Replica { get; }
 
-    public QueueStateClient Store { get; }
+    public QueueStateClient Coordinator { get; }
+
+    public DeliveryReader Reader { get; }
 
     public WaitingFetches Fetches { get; }
 
@@ -72,9 +73,12 @@ internal sealed class QueuePartition
 
     public void Configure(QueueInfo queue)
     {
-        _config = QueueConfig.Of(queue);
-        Machine?.Config = _config;
-        Wake();
+        if (QueueConfig.Of(queue) is var config && !ReferenceEquals(config, _config))
+        {
+            _config = config;
+            Machine?.Config = config;
+            Wake();
+        }
     }
 
     /// <summary>Applies a request when its turn comes, and calls back after the commit. See <see cref="PendingOperations.Add"/>.</summary>
@@ -92,7 +96,7 @@ internal sealed class QueuePartition
         }
 
         _polledEnd = RecordScan.EndOf(Replica, _config);
-        Store.RetryIfDue(nowMs);
+        Coordinator.RetryIfDue(nowMs);
         Fetches.RemoveEnded();
         if (nowMs >= _operations.DeadlineMs)
         {
@@ -100,7 +104,7 @@ internal sealed class QueuePartition
         }
 
         long workAtMs = Machine is { } machine ? Advance(machine, nowMs) : long.MaxValue;
-        bool isStuck = Store.Problem is not null || LoadProblem is not null;
+        bool isStuck = Coordinator.Problem is not null || LoadProblem is not null;
         if (isStuck)
         {
             Fetches.MarkExamined();
@@ -114,7 +118,7 @@ internal sealed class QueuePartition
 
         Monitor.Poll(nowMs);
         long nextIntervalMs = ((nowMs / PollIntervalMs) + 1) * PollIntervalMs; // aligned, so that idle queues share one wake-up
-        WakeAtMs = Math.Min(Math.Min(workAtMs, nextIntervalMs), Math.Min(Store.RetryAtMs, _operations.DeadlineMs));
+        WakeAtMs = Math.Min(Math.Min(workAtMs, nextIntervalMs), Math.Min(Coordinator.RetryAtMs, _operations.DeadlineMs));
     }
 
     /// <summary>Drops the state, and fails the requests that wait here.</summary>
@@ -124,7 +128,7 @@ internal sealed class QueuePartition
         _operations.Fail(long.MaxValue, error);
         Fetches.TakeAll().ForEach(waiting => waiting.Fetch.Fail(Replica.Name, error, waiting.IsExamined));
         Inspections.ForEach(inspect => inspect(error));
-        _node.AddMemory(-_memoryBytes);
+        _node.OnMemoryChanged(_memoryBytes, 0);
     }
 
     private void Post(Action action) => Replica.Post(() =>
@@ -164,13 +168,17 @@ internal sealed class QueuePartition
 
         state.RequestWrite(); // fences the previous leader
         _truncateAt = DivergenceOf(head);
+        state.Head.CursorEpoch = head.CursorEpoch > 0 || _truncateAt is not null ? head.CursorEpoch : EpochBefore(head.Cursor).Value;
         Machine = new QueueMachine(state, _config);
-        Scanner = new QueueScanner(_node, Replica, Machine, _reader, Wake);
+        Scanner = new QueueScanner(_node, Replica, Machine, Reader, Wake);
         DeadLetters = new DeadLetterSender(_node, Replica, Key.Queue, Machine, Post, AfterCommit);
         Monitor.OnLoaded(head);
     }
 
-    private void AfterCommit(Action action) => Submit(static _ => true, error => (error is null ? action : null)?.Invoke(), timesOut: false);
+    private void AfterCommit(Action action) =>
+        Submit(static _ => true, error => (error is null ? action : null)?.Invoke(), timesOut: false);
+
+    private Epoch EpochBefore(long offset) => Replica.Log.Epochs.At(new Offset(offset - 1));
 
     /// <summary>The offset from which the log has lost records that the cursor has passed (Q7), or null.</summary>
     private long? DivergenceOf(QueueHead head)
@@ -183,7 +191,7 @@ internal sealed class QueuePartition
             return null;
         }
 
-        QueueLog.Rewound(_node.Self.Log, Key.Queue, Replica.Name.ToString(), head.Cursor, end);
+        QueueLog.Rewound(_node.Self.Log, ShownValue.Of(Key.Queue), Replica.Name.ToString(), head.Cursor, end);
         return end;
     }
 
@@ -191,7 +199,7 @@ internal sealed class QueuePartition
     private long Advance(QueueMachine machine, long nowMs)
     {
         QueueState state = machine.State;
-        if (_truncateAt is { } end && machine.Cursor.TryTruncate(end, Replica.Log.Epochs.At(new Offset(end - 1))))
+        if (_truncateAt is { } end && machine.Cursor.TryTruncate(end, EpochBefore(end)))
         {
             _truncateAt = null;
         }
@@ -201,11 +209,11 @@ internal sealed class QueuePartition
         _operations.Apply(machine);
         DeadLetters!.Poll(nowMs);
         Scanner!.Poll(Fetches.Demand(machine));
-        bool wasFull = state.IsWriteFull;
-        if (!Store.IsBusy)
+        bool wasLimited = state.IsWriteHalfFull && !Coordinator.IsBusy; // work that did not fit can continue once this write has started
+        if (!Coordinator.IsBusy)
         {
             Fetches.Acquire(machine, Scanner.HasBacklog);
-            if (!Scanner.IsActive && !state.IsWriteFull)
+            if (!Scanner.IsActive && !state.IsWriteHalfFull)
             {
                 Fetches.MarkExamined();
             }
@@ -213,7 +221,7 @@ internal sealed class QueuePartition
             Write(machine);
         }
 
-        _node.AddMemory(state.MemoryBytes - _memoryBytes);
+        _node.OnMemoryChanged(_memoryBytes, state.MemoryBytes);
         _memoryBytes = state.MemoryBytes;
         if (state.IsWriteFull)
         {
@@ -221,7 +229,7 @@ internal sealed class QueuePartition
         }
 
         long dueAtMs = nowMs + Math.Min(state.Order.NextDueMs - machine.NowMs, PollIntervalMs);
-        return wasFull || Scanner.NeedsPoll ? nowMs : Math.Min(dueAtMs, Math.Min(state.Locks.EarliestEndMs, DeadLetters.WakeAtMs));
+        return wasLimited || Scanner.NeedsPoll ? nowMs : Math.Min(dueAtMs, Math.Min(state.Locks.NextCheckMs, DeadLetters.WakeAtMs));
     }
 
     private void Write(QueueMachine machine)
@@ -234,7 +242,7 @@ internal sealed class QueuePartition
         (QueueHead head, List<QueueStateItem> items) = machine.State.TakeWrite();
         long start = machine.State.Start;
         _operations.OnWriteStarted();
-        Store.Write(head, items, committed: () =>
+        Coordinator.Write(head, items, committed: () =>
         {
             _committedStart = start;
             Monitor.OnCommitted(head);

@@ -25,15 +25,15 @@ internal sealed class QueueScanner(QueueNode node, PartitionReplica replica, Que
     /// <summary>True if scans may still make records ready.</summary>
     public bool IsActive => _isScanning || _scanned is not null;
 
-    /// <summary>True if a finished scan could be applied, but the last poll had done its share.</summary>
-    public bool NeedsPoll => _scanned is not null && !State.IsWriteFull;
+    /// <summary>True if a finished scan could be applied, but the last poll had reached its limit of scans.</summary>
+    public bool NeedsPoll => _scanned is not null && !State.IsWriteHalfFull;
 
     private QueueState State => machine.State;
 
     public void Poll(int demand)
     {
         // A due record that has not been offered yet must not be overtaken by a later record of its key.
-        for (int i = 0; i < ScansPerPollMax && !_isScanning && !State.IsWriteFull && State.Order.NextDueMs > machine.NowMs; i++)
+        for (int i = 0; i < ScansPerPollMax && !_isScanning && !State.IsWriteHalfFull && State.Order.NextDueMs > machine.NowMs; i++)
         {
             if (!TryApplyScanned() || demand == 0 || !TryStart(demand - State.Order.ReadyCount))
             {
@@ -57,7 +57,8 @@ internal sealed class QueueScanner(QueueNode node, PartitionReplica replica, Que
         bool findsFewReady = _isRescan || State.Parked.Count > 0 || State.Entries.CountOf(QueueEntryState.Scheduled) > ScanOffsetsMin;
         int bytes = findsFewReady ? ScanBytesMax : reader.BytesOf(Math.Max(missing, ScanOffsetsMin), ScanBytesMax);
         var scan = new RecordScan(machine.Config, from, State.Settings.ScanRecordsMax);
-        SliceReads.Run(replica, replica.Log.IsProbablyCold(new Offset(from), bytes), () => scan.Run(replica, end, bytes), _ =>
+        bool isSlow = reader.DecompressesMuch || replica.Log.IsProbablyCold(new Offset(from), bytes);
+        SliceReads.Run(replica, isSlow, () => scan.Run(replica, end, bytes), _ =>
         {
             (_scanned, _isScanning) = (scan, false);
             onScanned();
@@ -76,6 +77,7 @@ internal sealed class QueueScanner(QueueNode node, PartitionReplica replica, Que
         }
 
         Problem = scan.Error?.Message;
+        reader.DecompressesMuch = scan.HasDecompressedMuch;
         if (scan.Error is null && _isRescan)
         {
             machine.Cursor.Rescan(scan.Records, scan.From, scan.Next);

@@ -28,8 +28,9 @@ internal sealed class ReplicaQueues(QueueNode node, PartitionReplica replica) : 
                 return null;
             }
 
+            bool knowsAllQueues = node.Cluster.MayMissTopics is null; // first, because the metadata may catch up meanwhile
             Reconcile();
-            return node.Cluster.MayMissTopics is null ? _partitions.Min(p => (Offset?)new Offset(p.RetainedFrom)) : Offset.Zero;
+            return knowsAllQueues ? _partitions.Min(p => (Offset?)new Offset(p.RetainedFrom)) : Offset.Zero;
         }
     }
 
@@ -38,18 +39,18 @@ internal sealed class ReplicaQueues(QueueNode node, PartitionReplica replica) : 
 
     /// <summary>Runs an action on the replica's loop, with a queue's partition or the reason why it is not here. Any thread.</summary>
     public static void Post(PartitionReplica replica, string queue, Action<Result<QueuePartition>> action) =>
-        replica.Post(() => action(Of(replica)?.Find(queue) ?? QueueErrors.DoesNotRead(queue, replica.Topic.Name)));
+        replica.Post(() => action(Of(replica)?.Wake(queue) ?? QueueErrors.DoesNotRead(queue, replica.Topic.Name)));
 
     /// <summary>Like <see cref="Post"/>, for an action that only reads. It runs once the state is loaded, or known to be stuck.</summary>
-    public static void Inspect(PartitionReplica replica, string queue, Action<Result<QueuePartition>> action) => Post(replica, queue, found =>
+    public static void Inspect(PartitionReplica replica, string queue, Action<Result<QueuePartition>> read) => Post(replica, queue, found =>
     {
         if (found.IsOk)
         {
-            found.Value.Inspections.Add(action);
+            found.Value.Inspections.Add(read);
         }
         else
         {
-            action(found);
+            read(found);
         }
     });
 
@@ -108,7 +109,8 @@ internal sealed class ReplicaQueues(QueueNode node, PartitionReplica replica) : 
 
     private void OnTimer() => replica.Post(() => _timerAtMs = long.MaxValue);
 
-    private Result<QueuePartition> Find(string queue)
+    /// <summary>Returns a queue's partition, which this poll will then run.</summary>
+    private Result<QueuePartition> Wake(string queue)
     {
         Reconcile();
         if (!_byName.TryGetValue(queue, out QueuePartition? partition))
@@ -129,7 +131,7 @@ internal sealed class ReplicaQueues(QueueNode node, PartitionReplica replica) : 
     {
         ReplicaView view = replica.View;
         QueueCatalog catalog = view.Serves ? node.Cluster.Queues : QueueCatalog.Empty;
-        if (catalog != _catalog || view.ServesSince != _servesSince || Array.Exists(_partitions, static p => p.Store.IsFenced))
+        if (catalog != _catalog || view.ServesSince != _servesSince || Array.Exists(_partitions, static p => p.Coordinator.IsFenced))
         {
             bool isSameLeadership = view.ServesSince == _servesSince;
             (_catalog, _servesSince) = (catalog, view.ServesSince);
@@ -158,7 +160,7 @@ internal sealed class ReplicaQueues(QueueNode node, PartitionReplica replica) : 
     private QueuePartition KeepOrOpen(QueueInfo queue, bool isSameLeadership)
     {
         if (_byName.Remove(queue.Name, out QueuePartition? earlier)
-            && isSameLeadership && !earlier.Store.IsFenced && earlier.Key.Generation == queue.StartOf(replica.Id)?.Generation)
+            && isSameLeadership && !earlier.Coordinator.IsFenced && earlier.Key.Generation == queue.StartOf(replica.Id)?.Generation)
         {
             earlier.Configure(queue);
             return earlier;

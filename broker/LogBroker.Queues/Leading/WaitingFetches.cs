@@ -23,7 +23,7 @@ internal sealed class WaitingFetches(PartitionReplica replica, long generation, 
 
     public void Add(PendingFetch fetch) => _waiting.Add((fetch, false));
 
-    public void RemoveEnded() => _waiting.RemoveAll(static waiting => !waiting.Fetch.Acquires);
+    public void RemoveEnded() => _waiting.RemoveAll(static waiting => !waiting.Fetch.CanAcquire);
 
     /// <summary>True if fetches wait, and each of their workers holds as many records as it may.</summary>
     public bool AreAtLockLimit(QueueMachine machine) => !IsEmpty && _waiting.TrueForAll(w => machine.FreeLocksFor(w.Fetch.Holder) == 0);
@@ -87,7 +87,7 @@ internal sealed class WaitingFetches(PartitionReplica replica, long generation, 
         foreach (Acquisition acquisition in _uncommitted)
         {
             AcquiredRanges ranges = acquisition.Ranges;
-            bool isSlow = ranges.Span.Length > InlineRangesMax
+            bool isSlow = ranges.Span.Length > InlineRangesMax || reader.DecompressesMuch
                 || replica.Log.IsProbablyCold(new Offset(ranges.First), reader.BytesOf(ranges.Records, acquisition.BytesMax));
             SliceReads.Run(replica, isSlow, () => reader.Read(ranges, acquisition.BytesMax), read => Deliver(machine, acquisition, read));
         }
@@ -154,7 +154,7 @@ internal sealed class WaitingFetches(PartitionReplica replica, long generation, 
         else if (read is { Found.Records: 0, Error: { } error })
         {
             acquisition.Fetch.OnNothingDelivered(acquisition.Ranges.Records, acquisition.RecordBytes);
-            acquisition.Fetch.Fail(replica.Name, error, wasExamined: false);
+            acquisition.Fetch.Fail(replica.Name, error, wasExamined: false); // the call above has made it unexamined again
         }
 
         onChanged();

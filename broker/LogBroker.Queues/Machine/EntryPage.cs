@@ -44,7 +44,7 @@ internal sealed class EntryPage(long number)
 
     public bool IsChanged { get; set; }
 
-    /// <summary>The entries, including removed ones that have not been squeezed out yet.</summary>
+    /// <summary>The entries, including removed ones that stay until the next resize.</summary>
     public Span<QueueEntry> Entries => _entries.AsSpan(0, _used);
 
     /// <summary>The entry, or a null reference. It is valid until the next addition or removal.</summary>
@@ -85,7 +85,7 @@ internal sealed class EntryPage(long number)
     private int IndexOf(int slot)
     {
         (int low, int high) = (0, _used - 1);
-        int at = _used == 0 ? 0 : Math.Clamp(slot - _entries[0].Slot, 0, high); // right at once if the page has no gaps
+        int at = _used == 0 ? 0 : Math.Clamp(slot - _entries[0].Slot, 0, high); // the first probe hits if the page has no gaps
         for (; low <= high; at = (low + high) / 2)
         {
             if (_entries[at].Slot == slot)

@@ -72,7 +72,9 @@ internal sealed class EntryTable(int pageBits, int keyBytes)
         PageOf(offset)!.Remove(SlotOf(offset));
     }
 
-    /// <summary>Changes a state in memory. Call <see cref="MarkChanged"/> too, unless loading the page again gives the same state.</summary>
+    /// <summary>
+    /// Changes a state in memory. Call <see cref="MarkChanged"/> too, unless loading the page again gives the same state.
+    /// </summary>
     public void SetState(ref QueueEntry entry, QueueEntryState state)
     {
         _counts[(int)entry.State]--;

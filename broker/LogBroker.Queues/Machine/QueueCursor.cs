@@ -46,7 +46,7 @@ internal sealed class QueueCursor(QueueState state)
                 AddDue(record);
             }
 
-            if (state.IsWriteFull)
+            if (state.IsWriteHalfFull)
             {
                 next = record.Offset + 1;
                 break;
@@ -69,7 +69,7 @@ internal sealed class QueueCursor(QueueState state)
                 && !state.Entries.Contains(record.Offset))
             {
                 parked.From = record.Offset;
-                if (state.IsWriteFull || (HasEnoughEntries(record.Key) && state.Order.IsActive(record.Key)))
+                if (state.IsWriteHalfFull || (HasEnoughEntries(record.Key) && state.Order.IsActive(record.Key)))
                 {
                     filling.Remove(record.Key);
                     continue;

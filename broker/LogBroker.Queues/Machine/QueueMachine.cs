@@ -12,7 +12,8 @@ internal sealed class QueueMachine(QueueState state, QueueConfig config)
     /// <summary>The default of max.poll.records in Kafka's clients.</summary>
     private const int KafkaShareMin = 500;
 
-    private static readonly FailureReason LockExpired = new("LockExpired", "the worker did not settle the record before its lock expired", "");
+    private static readonly FailureReason LockExpired =
+        new("LockExpired", "the worker did not settle the record before its lock expired", "");
     private static readonly FailureReason SessionEnded = new("SessionEnded", "the worker's session ended while it held the record", "");
     private static readonly FailureReason Released = new("Released", "the worker released the record on its last attempt", "");
     private static readonly FailureReason Rejected = new("Rejected", "the worker rejected the record", "");
@@ -50,7 +51,7 @@ internal sealed class QueueMachine(QueueState state, QueueConfig config)
     public void AdvanceTime(long monotonicMs, long nowMs)
     {
         (_monotonicMs, NowMs) = (monotonicMs, nowMs);
-        long[] expired = monotonicMs >= state.Locks.EarliestEndMs && !state.IsWriteFull ? state.Locks.Expired(monotonicMs) : [];
+        long[] expired = monotonicMs >= state.Locks.NextCheckMs && !state.IsWriteFull ? state.Locks.Expired(monotonicMs) : [];
         for (int i = 0; i < expired.Length && !state.IsWriteFull; i++)
         {
             if (state.Locks[expired[i]].IsOrphaned)

@@ -55,6 +55,9 @@ internal sealed class QueueState
     /// <summary>True when further changes should wait for the next write (Q2).</summary>
     public bool IsWriteFull => Entries.ChangedBytes + _changedFailureBytes >= Settings.WriteBytesTarget;
 
+    /// <summary>True when scans should wait, so that they leave space for acquisitions.</summary>
+    public bool IsWriteHalfFull => Entries.ChangedBytes + _changedFailureBytes >= Settings.WriteBytesTarget / 2;
+
     public void RequestWrite() => _isWriteRequested = true;
 
     public void AddFailure(long offset, StoredFailure failure)
@@ -119,6 +122,7 @@ internal sealed class QueueState
     private QueueStateItem ItemOf(EntryPage page) =>
         new() { Id = page.Number, Value = PageCodec.Write(page, Entries.BaseOf(page.Number), Locks) };
 
+    /// <summary>Failures have negative ids, which tells them from pages.</summary>
     private QueueStateItem ItemOfFailure(long offset) =>
         new() { Id = ~offset, Value = _deadLettering.GetValueOrDefault(offset)?.ToByteString() ?? ByteString.Empty };
 }

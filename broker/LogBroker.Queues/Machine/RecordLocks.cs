@@ -28,11 +28,13 @@ internal sealed class RecordLocks
 {
     private readonly Dictionary<long, RecordLock> _locks = [];
     private readonly Dictionary<Holder, (int Held, int Suspects)> _holders = [];
+    private long _earliestEndMs = long.MaxValue; // no lock expires before it
+    private long _checkedMs;
 
     public int Count => _locks.Count;
 
-    /// <summary>No lock expires before this time.</summary>
-    public long EarliestEndMs { get; private set; } = long.MaxValue;
+    /// <summary>When to look for expired locks. Each search walks all locks, so with many, searches are up to 100 ms apart.</summary>
+    public long NextCheckMs => Math.Max(_earliestEndMs, _checkedMs + (Count / 1_000));
 
     public RecordLock this[long offset] => _locks[offset];
 
@@ -44,7 +46,7 @@ internal sealed class RecordLocks
     {
         _locks.Add(offset, held);
         Tally(held, 1);
-        EarliestEndMs = Math.Min(EarliestEndMs, held.EndMs);
+        _earliestEndMs = Math.Min(_earliestEndMs, held.EndMs);
     }
 
     public void Remove(long offset)
@@ -58,7 +60,7 @@ internal sealed class RecordLocks
     public void SetEnd(long offset, long endMs)
     {
         CollectionsMarshal.GetValueRefOrNullRef(_locks, offset).EndMs = endMs;
-        EarliestEndMs = Math.Min(EarliestEndMs, endMs);
+        _earliestEndMs = Math.Min(_earliestEndMs, endMs);
     }
 
     /// <summary>The offsets that were delivered to a holder.</summary>
@@ -66,11 +68,12 @@ internal sealed class RecordLocks
         ? [.. _locks.Where(pair => pair.Value.Holder == holder && pair.Value.IsStarted).Select(pair => pair.Key)]
         : [];
 
-    /// <summary>The offsets whose locks have expired. This walks all locks, so check <see cref="EarliestEndMs"/> first.</summary>
+    /// <summary>The offsets whose locks have expired. Check <see cref="NextCheckMs"/> first.</summary>
     public long[] Expired(long nowMs)
     {
-        EarliestEndMs = _locks.Count == 0 ? long.MaxValue : _locks.Values.Min(held => held.EndMs);
-        return EarliestEndMs > nowMs ? [] : [.. _locks.Where(pair => pair.Value.EndMs <= nowMs).Select(pair => pair.Key)];
+        _checkedMs = nowMs;
+        _earliestEndMs = _locks.Count == 0 ? long.MaxValue : _locks.Values.Min(held => held.EndMs);
+        return _earliestEndMs > nowMs ? [] : [.. _locks.Where(pair => pair.Value.EndMs <= nowMs).Select(pair => pair.Key)];
     }
 
     private void Tally(RecordLock held, int change)

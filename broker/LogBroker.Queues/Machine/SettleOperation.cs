@@ -10,7 +10,7 @@ internal sealed class SettleOperation(Holder holder, PartitionSettlements reques
     private const long DelayMsMax = 3_650L * 24 * 3600 * 1000;
 
     private bool _hasStarted;
-    private long _finishedBefore;
+    private (long Start, long Cursor) _bounds; // only offsets between these can be held
     private int _range;
     private long _offset;
 
@@ -54,7 +54,7 @@ internal sealed class SettleOperation(Holder holder, PartitionSettlements reques
         for (; _range < Outcomes.Length; _range++)
         {
             Settlement range = request.Ranges[_range];
-            for (_offset = Math.Max(_offset, Math.Max(range.First, _finishedBefore)); _offset <= range.Last; _offset++)
+            for (_offset = Math.Max(_offset, FirstOf(range)); _offset <= LastOf(range); _offset++)
             {
                 if (machine.State.IsWriteFull)
                 {
@@ -76,20 +76,26 @@ internal sealed class SettleOperation(Holder holder, PartitionSettlements reques
             return false;
         }
 
-        if (!holder.IsKafka)
+        _bounds = (machine.State.Start, machine.State.Head.Cursor);
+        foreach ((int i, Settlement range) in request.Ranges.Index())
         {
-            return true;
+            Outcomes[i] = range.Last >= _bounds.Cursor ? SettleOutcome.NeverDelivered
+                : range.First < _bounds.Start && !holder.IsKafka ? SettleOutcome.AlreadyFinished
+                : SettleOutcome.Done;
         }
 
-        // As in Kafka: offsets before the start succeed, and one wrong offset fails them all.
-        _finishedBefore = machine.State.Start;
-        for (int i = 0; i < Outcomes.Length; i++)
+        return !holder.IsKafka || HoldsAll(machine);
+    }
+
+    /// <summary>As in Kafka: offsets before the start succeed, and one wrong offset fails them all.</summary>
+    private bool HoldsAll(QueueMachine machine)
+    {
+        foreach ((int i, Settlement range) in request.Ranges.Index())
         {
-            Settlement range = request.Ranges[i];
-            for (long offset = Math.Max(range.First, _finishedBefore); offset <= range.Last; offset++)
+            for (long offset = FirstOf(range); offset <= LastOf(range) && Outcomes[i] == SettleOutcome.Done; offset++)
             {
-                SettleOutcome outcome = machine.Check(holder, offset, range.Attempt);
-                Report(i, outcome == SettleOutcome.AlreadyFinished ? SettleOutcome.LockLost : outcome);
+                bool isHeld = machine.Check(holder, offset, range.Attempt) == SettleOutcome.Done;
+                Outcomes[i] = isHeld ? SettleOutcome.Done : SettleOutcome.LockLost;
             }
         }
 
@@ -124,6 +130,10 @@ internal sealed class SettleOperation(Holder holder, PartitionSettlements reques
 
         return true;
     }
+
+    private long FirstOf(Settlement range) => Math.Max(range.First, _bounds.Start);
+
+    private long LastOf(Settlement range) => Math.Min(range.Last, _bounds.Cursor - 1);
 
     private void Report(int range, SettleOutcome outcome) => Outcomes[range] = outcome > Outcomes[range] ? outcome : Outcomes[range];
 }

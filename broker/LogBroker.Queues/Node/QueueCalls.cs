@@ -11,9 +11,12 @@ internal sealed class QueueCalls(LocalNode self, PeerRouter peers, IBrokerThread
 {
     public const int AdminTimeoutMs = 15_000;
 
+    /// <summary>Below the transport's limit, at which the receiver would close the link.</summary>
+    public const int MessageBytesMax = 15 * 1024 * 1024;
+
     private readonly Dictionary<ulong, (NodeId Node, long DeadlineMs, Action<QueuePeerResponse> Done)> _pending = [];
     private ulong? _lastId; // starts at random, so that a response from before a restart matches nothing
-    private bool _isStopped;
+    private volatile bool _isStopped;
 
     /// <summary>Serves a request, and calls back at most once. It must not block. Set before the broker starts.</summary>
     public Action<QueuePeerRequest, Action<QueuePeerResponse>>? Handler { get; set; }
@@ -37,17 +40,15 @@ internal sealed class QueueCalls(LocalNode self, PeerRouter peers, IBrokerThread
     public void Send(NodeId node, QueuePeerRequest request, int timeoutMs, Action<QueuePeerResponse> done)
     {
         ulong id;
-        bool isStopped;
         lock (_pending)
         {
             _lastId = id = (_lastId ?? RandomId()) + 1;
             _pending.Add(id, (node, self.MonotonicMs + timeoutMs, done));
-            isStopped = _isStopped;
         }
 
-        if (isStopped || !IsReachable(node))
+        if (_isStopped || !IsReachable(node))
         {
-            Complete(id, ResponseOf(isStopped ? QueueErrors.Stopping : QueueErrors.Unreachable(node)));
+            Complete(id, ResponseOf(_isStopped ? QueueErrors.Stopping : QueueErrors.Unreachable(node)));
         }
         else if (node == self.Id)
         {
@@ -72,7 +73,7 @@ internal sealed class QueueCalls(LocalNode self, PeerRouter peers, IBrokerThread
     {
         if (frame.Request is { } request)
         {
-            Handler!(request, response => peers.Send(from, new QueueMessage(new QueueFrame { Id = frame.Id, Response = response })));
+            Handler!(request, response => Respond(from, frame.Id, response));
         }
         else if (frame.Response is { } response)
         {
@@ -80,21 +81,39 @@ internal sealed class QueueCalls(LocalNode self, PeerRouter peers, IBrokerThread
         }
     }
 
-    /// <summary>Fails the requests that have timed out; with <paramref name="stops"/> all, and every later one.</summary>
-    public void Expire(bool stops)
+    /// <summary>Fails the requests that have timed out, or whose receiver has become unreachable.</summary>
+    public void Tick()
     {
-        long nowMs = stops ? long.MaxValue : self.MonotonicMs;
-        (ulong Id, NodeId Node)[] late;
+        KeyValuePair<ulong, (NodeId Node, long DeadlineMs, Action<QueuePeerResponse> Done)>[] pending;
         lock (_pending)
         {
-            _isStopped |= stops;
-            late = _pending.Count == 0 ? [] : [.. _pending.Where(p => p.Value.DeadlineMs <= nowMs).Select(p => (p.Key, p.Value.Node))];
+            pending = [.. _pending];
         }
 
-        foreach ((ulong id, NodeId node) in late)
+        foreach ((ulong id, (NodeId node, long deadlineMs, _)) in pending)
         {
-            Complete(id, ResponseOf(QueueErrors.NoResponse(node)));
+            if (_isStopped || self.MonotonicMs >= deadlineMs || !IsReachable(node))
+            {
+                Complete(id, ResponseOf(QueueErrors.NoResponse(node)));
+            }
         }
+    }
+
+    /// <summary>Fails all requests, and every later one.</summary>
+    public void Stop()
+    {
+        _isStopped = true;
+        Tick();
+    }
+
+    private void Respond(NodeId to, ulong id, QueuePeerResponse response)
+    {
+        if (response.CalculateSize() is > MessageBytesMax and var bytes)
+        {
+            response = ResponseOf(new BrokerError(ErrorCode.LimitExceeded, $"the response has {bytes} bytes, at most {MessageBytesMax}"));
+        }
+
+        peers.Send(to, new QueueMessage(new QueueFrame { Id = id, Response = response }));
     }
 
     private void Complete(ulong id, QueuePeerResponse response)

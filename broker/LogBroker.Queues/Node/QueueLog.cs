@@ -14,6 +14,6 @@ internal static partial class QueueLog
     [LoggerMessage(3402, LogLevel.Error, "The queue state in partition {Partition} cannot be served: {Why}")]
     public static partial void Unreadable(ILogger logger, string partition, string why);
 
-    [LoggerMessage(3403, LogLevel.Warning, "Rewinding queue {Queue} in {Partition} from offset {Cursor} to {End}: the log has lost its end")]
+    [LoggerMessage(3403, LogLevel.Warning, "Rewinding queue {Queue} in {Partition} from {Cursor} to {End}: the log has lost its end")]
     public static partial void Rewound(ILogger logger, string queue, string partition, long cursor, long end);
 }

@@ -5,6 +5,7 @@ internal sealed class QueueNode(LocalNode self, QueueSettings settings, ClusterV
 {
     private long _advancedMs;
     private long _memoryBytes;
+    private int _partitionsWithState;
 
     public LocalNode Self => self;
 
@@ -23,9 +24,20 @@ internal sealed class QueueNode(LocalNode self, QueueSettings settings, ClusterV
 
     public void AdvanceClock(long ms) => Interlocked.Add(ref _advancedMs, ms);
 
-    public void AddMemory(long bytes) => Interlocked.Add(ref _memoryBytes, bytes);
+    /// <summary>Records a change in the size of one partition's state.</summary>
+    public void OnMemoryChanged(long bytesBefore, long bytes)
+    {
+        if (bytes != bytesBefore)
+        {
+            Interlocked.Add(ref _memoryBytes, bytes - bytesBefore);
+            Interlocked.Add(ref _partitionsWithState, Math.Sign(bytes) - Math.Sign(bytesBefore));
+        }
+    }
 
-    /// <summary>True if a partition with this much state must stop its cursor (Q13). A small one never does, whatever others use.</summary>
-    public bool IsMemoryFull(long partitionBytes) =>
-        partitionBytes >= settings.MemoryBytesMax / (MemoryBytes >= settings.MemoryBytesMax ? 4_096 : 4);
+    /// <summary>
+    /// True if a partition with this much state must stop its cursor (Q13): at a quarter of the budget, or at an equal share of it once
+    /// the budget is used up. So large backlogs in some queues do not stop the others.
+    /// </summary>
+    public bool IsMemoryFull(long partitionBytes) => partitionBytes >= settings.MemoryBytesMax / 4
+        || (MemoryBytes >= settings.MemoryBytesMax && partitionBytes * Volatile.Read(ref _partitionsWithState) >= settings.MemoryBytesMax);
 }

@@ -25,6 +25,9 @@ internal sealed class DeliveryReader(PartitionReplica replica)
     /// <summary>The estimated size of a record. Scans and deliveries update it.</summary>
     public int RecordBytes { get; set; } = 1_024;
 
+    /// <summary>True if the last scan decompressed so much that reads should run outside the partition's loop.</summary>
+    public bool DecompressesMuch { get; set; }
+
     /// <summary>The estimated bytes of log that hold this many offsets, with a margin.</summary>
     public int BytesOf(long offsets, int bytesMax) => (int)Math.Min(bytesMax, ReadBytesMin + (offsets * RecordBytes * 1.25));
 

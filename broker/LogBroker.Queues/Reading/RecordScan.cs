@@ -13,12 +13,14 @@ namespace LogBroker.Queues;
 internal sealed class RecordScan(QueueConfig config, long from, int recordsMax) : IDisposable
 {
     private const ulong PartitionKey = 1;
+    private const int DecompressedBytesMax = 2 * 1024 * 1024;
 
     /// <summary>The end of the year 9999.</summary>
     private const long DueMsMax = 253_402_300_799_999;
 
     private readonly ScannedRecord[] _records = ArrayPool<ScannedRecord>.Shared.Rent(recordsMax);
     private int _count;
+    private long _decompressedBytes;
 
     public long From => from;
 
@@ -30,6 +32,9 @@ internal sealed class RecordScan(QueueConfig config, long from, int recordsMax) 
 
     /// <summary>The average stored size of a record in the slice.</summary>
     public int RecordBytes { get; private set; }
+
+    /// <summary>True if the scan ended early, because its records were so large after decompression.</summary>
+    public bool HasDecompressedMuch => _decompressedBytes >= DecompressedBytesMax;
 
     public BrokerError? Error { get; private set; }
 
@@ -61,6 +66,7 @@ internal sealed class RecordScan(QueueConfig config, long from, int recordsMax) 
                     AddBatch(batches[..batch.TotalBytes], memory);
                 }
 
+                Next = HasDecompressedMuch ? Math.Min(Next, batch.NextOffset.Value) : Next;
                 batches = batches[batch.TotalBytes..];
             }
 
@@ -91,6 +97,7 @@ internal sealed class RecordScan(QueueConfig config, long from, int recordsMax) 
                     LogRecord record = reader.Current;
                     ulong key = config.Order == QueueOrder.Key && record.Key is { } k ? HashOf(k.Span) : sharedKey;
                     offset = record.Offset.Value;
+                    _decompressedBytes += batch.Codec == CompressionCodec.None ? 0 : record.Value?.Length ?? 0;
                     Add(new ScannedRecord(offset, key, config.Schedules ? DueMsOf(record) : 0, offset++ > first));
                 }
             }

@@ -65,7 +65,9 @@ public sealed record QueueConfig
     /// <summary>The limit of that doubling.</summary>
     public long BackoffMsMax { get; init; }
 
-    /// <summary>The settings of a definition, or the defaults without one; cheap. Overrides that this version rejects are ignored.</summary>
+    /// <summary>
+    /// The settings of a definition, or the defaults without one; cheap. Overrides that this version rejects are ignored.
+    /// </summary>
     public static QueueConfig Of(QueueInfo? queue) => queue is null ? Default : Resolved.GetValue(
         queue,
         static q => q.Overrides.Aggregate(Default, static (config, o) => QueueConfigKeys.Find(o.Key)?.Apply(config, o.Value) ?? config));

@@ -10,6 +10,7 @@ namespace LogBroker.Queues;
 internal sealed class QueueStateClient(QueueNode node, QueueStateKey key, Action<Action> post)
 {
     private const int TimeoutMs = 1_000;
+    private const int TimeoutMsMax = 15_000;
     private const int RetryMs = 50;
 
     private readonly ulong _writer = node.Calls.RandomId() | 1;
@@ -90,7 +91,9 @@ internal sealed class QueueStateClient(QueueNode node, QueueStateKey key, Action
         NodeId coordinator = node.Cluster.Hosted.Find(QueueCoordinator.Kind.Topic)?.Partitions is { } partitions
             ? partitions[CoordinatorKeys.PartitionOf(key.Queue, partitions.Length)].Leader
             : NodeId.None;
-        node.Calls.Send(coordinator, _call!.Value.Request, TimeoutMs, response => post(() => OnResponse(response)));
+        // The timeout grows, so that repeated requests cannot keep a slow link congested.
+        int timeoutMs = (int)Math.Clamp(node.Self.MonotonicMs - _call!.Value.SinceMs, TimeoutMs, TimeoutMsMax);
+        node.Calls.Send(coordinator, _call.Value.Request, timeoutMs, response => post(() => OnResponse(response)));
     }
 
     private void OnResponse(QueuePeerResponse response)

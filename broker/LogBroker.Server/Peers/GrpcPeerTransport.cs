@@ -114,10 +114,16 @@ internal sealed class GrpcPeerTransport : IPeerTransport
     {
         var frame = PeerFrame.Of(message);
 
-        // Compaction messages need the Transactions feature, but do not mark it as in use, so the peer may just have been downgraded to a
-        // version that cannot read them.
+        // These messages can be sent before their feature is marked as in use, so the peer may just have been downgraded to a version
+        // that cannot read them.
+        ClusterFeature? needed = message switch
+        {
+            CompactionMessage => ClusterFeature.Transactions,
+            QueueMessage => ClusterFeature.Queues,
+            _ => null,
+        };
         if (_connections?.NodeOf(to)?.LinkOf(frame.IsResponse ? LinkSide.Accepted : LinkSide.Dialed) is { } link
-            && (message is not CompactionMessage || link.Features.Contains(ClusterFeatureName.Of(ClusterFeature.Transactions))))
+            && (needed is null || link.Features.Contains(ClusterFeatureName.Of(needed.Value))))
         {
             link.Post(frame);
         }

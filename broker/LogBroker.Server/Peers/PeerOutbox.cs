@@ -4,7 +4,7 @@ using LogBroker.Protocol;
 namespace LogBroker.Server;
 
 /// <summary>
-/// The send queue of one stream. Responses with log entries have a separate, lower-priority queue, so that a vote does not wait for
+/// The send queue of one stream. Log entries and the state of work queues have a lower priority, so that a vote does not wait for
 /// megabytes; message order carries no meaning. Any thread may add, without blocking; one thread takes. <see cref="Close"/> releases queued
 /// frames, and later ones are released immediately.
 /// </summary>
@@ -35,7 +35,7 @@ internal sealed class PeerOutbox(int messagesMax)
             {
                 isAdded = true;
                 _entryBytes += bytes;
-                (bytes > 0 ? _entries : _control).Enqueue(frame);
+                (bytes > 0 || frame.Kind == PeerFrameKind.Queue ? _entries : _control).Enqueue(frame);
                 (waiter, _waiter) = (_waiter, null);
             }
         }

@@ -106,8 +106,55 @@ public sealed class QueueDeliveryTests
         Assert.Equal(Range(0, 1_000), worker.Drain());
     }
 
+    [Fact]
+    public void QueuesThatUseUpTheMemoryDoNotStopASmallOne()
+    {
+        using var script = new QueueScript("queue.schedule=true", limits: new() { MemoryBytesMax = 16_000, ScanRecordsMax = 10 });
+        script.Produce(1_000, deliverAt: i => i < 999 ? script.NowMs + 3_600_000 : null);
+        foreach (string large in (string[])["a", "b", "c", "d"])
+        {
+            script.AddQueue(large, "queue.schedule=true share.auto.offset.reset=earliest");
+            Assert.Empty(script.Worker("w", queue: large).Fetch());
+        }
+
+        script.Reset(970);
+        Assert.Equal([999], script.Worker("w").Drain());
+    }
+
+    [Fact]
+    public void ARepeatedPlanThatNoLongerFitsLosesOnlyItsLargestValue()
+    {
+        using var script = new QueueScript(ToDead, nodes: 3);
+        script.MoveLeader(Jobs, 1);
+        script.MoveLeader(Dead, 2);
+        Array.ForEach([100, 9_000, 100], bytes => script.Produce(1, bytes: bytes));
+        script.Cluster.Network.Withholds = message => message is QueueMessage { Frame.Request.HasDeadLetters: true };
+        ScriptedWorker worker = script.Worker("a");
+        worker.Settle(Reject, worker.Fetch());
+        script.Script.RunUntil(() => script.Cluster.Network.Withheld.Count > 0);
+        script.Script.Ask(b => b.AlterTopic(new AlterTopicCommand(Dead.Topic, Pairs("max.message.bytes=5000")!, [], false), default));
+        script.Script.Converge();
+        script.Cluster.Network.Withholds = null;
+
+        script.Until(() => script.Counts.Dead == 3);
+        Assert.Equal([100, null, 100], script.Letters.Select(letter => letter.Value?.Length));
+    }
+
+    [Fact]
+    public void RecordsThatReplaceALostEndOfTheLogAreDelivered()
+    {
+        using var script = new QueueScript(topic: "durability=memory");
+        script.Produce(5);
+        ScriptedWorker worker = script.Worker("a");
+        worker.Settle(Accept, worker.Fetch(3));
+        script.CrashLeader();
+        script.Produce(7);
+        Assert.Equal(Range(0, 7), script.Worker("a").Drain());
+    }
+
     [Theory]
     [InlineData(null, "does not exist")]
+    [InlineData("max.message.bytes=0", "raise max.message.bytes")]
     [InlineData("max.message.bytes=100", "raise max.message.bytes")]
     public void ADeadLetterTopicThatTakesNothingLosesNoRecord(string? config, string cause)
     {

@@ -151,13 +151,15 @@ public sealed class QueueMachineTests
         private bool IsReady(Record record) => record is { IsFinished: false, Lock: null } && record.DueMs <= _nowMs
             && (record.Scanned.Key == 0 || record.Failures > 0 || !_log.Exists(other =>
                 !other.IsFinished && other.Scanned.Key == record.Scanned.Key
-                && (other.Lock is not null || other.Failures > 0 || (other.DueMs <= _nowMs && other.Scanned.Offset < record.Scanned.Offset))));
+                && (other.Lock is not null || other.Failures > 0
+                    || (other.DueMs <= _nowMs && other.Scanned.Offset < record.Scanned.Offset))));
 
         private int Acquire(Holder holder)
         {
             int wanted = random.Next(1, 6);
             var expected = new AcquiredRanges();
-            foreach (Record record in _log.Where(r => IsReady(r) && !(r.IsSuspect && _log.Exists(o => o.IsSuspect && o.Lock?.Holder == holder)))
+            foreach (Record record in _log
+                .Where(r => IsReady(r) && !(r.IsSuspect && _log.Exists(o => o.IsSuspect && o.Lock?.Holder == holder)))
                 .Take(wanted))
             {
                 record.Lock = (holder, _nowMs + Config.LockMs);

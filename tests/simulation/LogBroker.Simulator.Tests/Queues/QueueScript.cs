@@ -5,7 +5,9 @@ using LogBroker.TestKit;
 
 namespace LogBroker.Simulator.Tests;
 
-/// <summary>A simulated cluster with the topic "jobs" and a queue with Kafka's defaults, except for the settings that a test gives.</summary>
+/// <summary>
+/// A simulated cluster with the topic "jobs" and a queue with Kafka's defaults, except for the settings that a test gives.
+/// </summary>
 internal sealed class QueueScript : IDisposable
 {
     public const string Queue = "work";
@@ -124,7 +126,8 @@ internal sealed class QueueScript : IDisposable
         using var builder = new BatchBuilder(Limits.BatchBytesMax, codec);
         for (int i = 0; i < records; i++)
         {
-            RecordHeader[] headers = deliverAt?.Invoke(i) is { } at ? [new RecordHeader("deliver-at", Encoding.UTF8.GetBytes($"{at}"))] : [];
+            RecordHeader[] headers =
+                deliverAt?.Invoke(i) is { } at ? [new RecordHeader("deliver-at", Encoding.UTF8.GetBytes($"{at}"))] : [];
             byte[]? keyBytes = key?.Invoke(i) is { } text ? Encoding.UTF8.GetBytes(text) : null;
             Assert.True(builder.TryAppend(NowMs, keyBytes, Encoding.UTF8.GetBytes($"{_values++}".PadRight(bytes)), headers));
         }
@@ -153,7 +156,8 @@ internal sealed class ScriptedWorker(QueueScript script, SimNode node, IQueueWor
     public WorkerResponse Send(IReadOnlyList<Settlement>? ranges, QueueFetch? fetch, bool givesBackOthers = false)
     {
         WorkerResponse response = default;
-        PartitionSettlements[] settlements = ranges is null ? [] : [new(QueueScript.Jobs, Generation, ranges) { GivesBackOthers = givesBackOthers }];
+        PartitionSettlements[] settlements =
+            ranges is null ? [] : [new(QueueScript.Jobs, Generation, ranges) { GivesBackOthers = givesBackOthers }];
         node.Enter(() => response = session.Send(settlements, fetch, CancellationToken.None));
         return response;
     }

@@ -171,12 +171,15 @@ public sealed class ReportedQueueTests
         worker.Settle(Reject, worker.Fetch());
         script.Until(() => script.Counts.Dead == 21);
 
-        Assert.Equal(Range(0, 21).Select(at => $"{at}"), script.Letters.Select(letter => QueueRecords.Header(letter, "__dlq.errors.offset")));
+        Assert.Equal(
+            Range(0, 21).Select(at => $"{at}"), script.Letters.Select(letter => QueueRecords.Header(letter, "__dlq.errors.offset")));
         Assert.Equal([.. Enumerable.Repeat<int?>(1_000, 20), null], script.Letters.Select(letter => letter.Value?.Length));
         Assert.Contains("larger than 5000 bytes", QueueRecords.Header(script.Letters[^1], "dead-letter.omitted"));
     }
 
-    /// <summary>KAFKA-20672, pulsar#6960, nats-server#7817. The steps: the plan, the append and the removal, each with its response.</summary>
+    /// <summary>
+    /// KAFKA-20672, pulsar#6960, nats-server#7817. The steps: the plan, the append and the removal, each with its response.
+    /// </summary>
     [Theory]
     [InlineData(1)]
     [InlineData(2)]

@@ -82,8 +82,8 @@ internal sealed class CommittedQueuePartition(QueueMix mix, SimPartition log, Fu
     /// <summary>Compares a leader's memory with the records, if it has written all its changes.</summary>
     public void Compare(QueuePartition leader)
     {
-        if (leader is { Machine.State: { NeedsWrite: false } state, Store.IsBusy: false }
-            && leader.Store.Version == (Head.Writer, Head.WriteNumber))
+        if (leader is { Machine.State: { NeedsWrite: false } state, Coordinator.IsBusy: false }
+            && leader.Coordinator.Version == (Head.Writer, Head.WriteNumber))
         {
             IEnumerable<object> inMemory = state.Entries.OffsetsFrom(0)
                 .Select(at => Stored(at, state.Entries[at], state.Locks.TryGet(at, out RecordLock held) ? held.Holder : default));
@@ -106,7 +106,8 @@ internal sealed class CommittedQueuePartition(QueueMix mix, SimPartition log, Fu
 
     /// <summary>Leaves out what changes without a write: the end of a wait, the order of a key, and Kafka's locks at a takeover.</summary>
     private static object Stored(long offset, QueueEntry entry, Holder holder) =>
-        (offset, entry.State == QueueEntryState.DeadLettering, entry.Failures, entry.Key, entry.IsSuspect, holder.IsKafka ? default : holder);
+        (offset, entry.State == QueueEntryState.DeadLettering, entry.Failures, entry.Key, entry.IsSuspect,
+            holder.IsKafka ? default : holder);
 
     private void CheckChange(Job job, QueueEntry before, QueueEntry after, Holder holder)
     {
@@ -118,7 +119,8 @@ internal sealed class CommittedQueuePartition(QueueMix mix, SimPartition log, Fu
         }
 
         bool isDying = after.State == QueueEntryState.DeadLettering;
-        bool isCounted = after.Failures == before.Failures || (after.Failures == before.Failures + 1 && before.State == QueueEntryState.Held)
+        bool isCounted = after.Failures == before.Failures
+            || (after.Failures == before.Failures + 1 && before.State == QueueEntryState.Held)
             || (after.Failures == 0 && job.MayBeRedriven);
         bool isWithinLimit = mix.Config.AttemptsMax < 0 || after.Failures < mix.Config.AttemptsMax + (isDying ? 1 : 0);
         Require(isCounted && isWithinLimit, "AttemptsAreCounted", $"{job}: {before.Failures} failures, then {after.Failures}");

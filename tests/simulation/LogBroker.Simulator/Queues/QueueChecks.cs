@@ -81,7 +81,8 @@ internal sealed class QueueChecks(SimCluster cluster, Swarm swarm, Func<TopicPar
         }
 
         Job? job = JobOf(held);
-        partition.Require(job?.Locks.Contains((held.Holder, held.Attempt)) == true, "DeliveredIsCommitted", $"no committed state has {held}");
+        partition.Require(
+            job?.Locks.Contains((held.Holder, held.Attempt)) == true, "DeliveredIsCommitted", $"no committed state has {held}");
         bool isSame = record?.Value.GetValueOrDefault().Span.SequenceEqual(job!.Record.Value.GetValueOrDefault().Span) == true;
         partition.Require(isSame, "DeliveredIsWhole", $"the batches lack {job}");
         partition.Require(sentTicks < job!.FinishedTicks || job.MayBeRedriven, "FinishedStaysFinished", $"{job} came again");

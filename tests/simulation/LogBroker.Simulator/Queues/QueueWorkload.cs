@@ -4,7 +4,9 @@ using LogBroker.TestKit;
 
 namespace LogBroker.Simulator;
 
-/// <summary>A queue that reads its own topic and those of the seed, with a producer of jobs, workers, and redrives. Not thread-safe.</summary>
+/// <summary>
+/// A queue that reads its own topic and those of the seed, with a producer of jobs, workers, and redrives. Not thread-safe.
+/// </summary>
 internal sealed class QueueWorkload(Clients clients, TopicChanges topics)
 {
     private static readonly TopicPartition Jobs = new(QueueMix.Jobs, 0);
@@ -30,7 +32,8 @@ internal sealed class QueueWorkload(Clients clients, TopicChanges topics)
             Settings = _mix.Overrides,
         };
         Retry(broker => broker.Queues.Change(change, CancellationToken.None));
-        Cluster.RunUntil(() => Cluster.InService.All(node => node.Broker?.Queues.Find(QueueMix.Queue) is not null), SimScheduler.Ms(60_000));
+        Cluster.RunUntil(
+            () => Cluster.InService.All(node => node.Broker?.Queues.Find(QueueMix.Queue) is not null), SimScheduler.Ms(60_000));
         (_producer = new IdempotentProducer(clients, Jobs, NewBatch)).Begin();
         foreach ((int number, WorkerProtocol protocol) in _mix.Workers.Index())
         {
@@ -44,6 +47,11 @@ internal sealed class QueueWorkload(Clients clients, TopicChanges topics)
     public void Drain()
     {
         _producer!.End();
+        foreach (SimNode node in Cluster.Nodes)
+        {
+            node.Pace = new SimPace(); // a key does one record for each commit, and some mixes need 300 ms for that
+        }
+
         long endTicks = Cluster.Scheduler.NowTicks + SimScheduler.Ms(60_000);
         while (WhyNotDrained() is { } why)
         {

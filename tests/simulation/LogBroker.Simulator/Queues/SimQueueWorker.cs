@@ -105,7 +105,8 @@ internal sealed class SimQueueWorker(Clients clients, QueueChecks checks, int nu
     }
 
     /// <summary>Runs in the node's process, in place of a listener.</summary>
-    private async ValueTask<Response?> Serve(Cluster.Broker broker, WorkerIdentity identity, PartitionSettlements[] settlements, QueueFetch fetch)
+    private async ValueTask<Response?> Serve(
+        Cluster.Broker broker, WorkerIdentity identity, PartitionSettlements[] settlements, QueueFetch fetch)
     {
         if (!_sessions.TryGetValue((broker.Queues, identity), out IQueueWorker? session))
         {
@@ -161,7 +162,8 @@ internal sealed class SimQueueWorker(Clients clients, QueueChecks checks, int nu
         {
             foreach (AcquiredRange range in delivery.Ranges)
             {
-                clients.Cluster.Trace.Note("acquired", 0, range.First, range.Last, range.Attempt, _identity.Id, $"{delivery.Partition} {range}");
+                clients.Cluster.Trace.Note(
+                    "acquired", 0, range.First, range.Last, range.Attempt, _identity.Id, $"{delivery.Partition} {range}");
                 for (long offset = range.First; offset <= range.Last; offset++, received++)
                 {
                     var held = new HeldJob(delivery.Partition, offset, range.Attempt, Holder.Of(_identity.Id, protocol), takeovers)
