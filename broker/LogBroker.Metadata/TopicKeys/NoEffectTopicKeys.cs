@@ -36,7 +36,7 @@ internal static class NoEffectTopicKeys
     ];
 
     /// <summary>The key and error message of a guarantee that the configuration cannot provide, or null.</summary>
-    public static (string Key, string Fault)? FindViolation(TopicConfig config)
+    public static (string Key, string Message)? FindViolation(TopicConfig config)
     {
         string? key = config.Durability == TopicDurability.Fsync ? null
             : config.VerbatimSettings.ContainsKey(FlushCountKey) ? FlushCountKey

@@ -65,7 +65,7 @@ public static class TopicConfigKeys
     private const int IndexIntervalBytesMin = 64;
     private const int IndexIntervalBytesMax = 1024 * 1024;
 
-    private static readonly TopicConfigKey[] Supported =
+    private static readonly TopicConfigKey[] AlwaysListed =
     [
         Policy("cleanup.policy",
             "delete: whole segments are deleted by age and size. compact: the newest record of each key is kept, and records must have "
@@ -76,7 +76,7 @@ public static class TopicConfigKeys
             0, long.MaxValue, isUnboundedAllowed: false,
             c => c.DeleteRetentionMs, (c, v) => c with { DeleteRetentionMs = v }),
         Choice("durability",
-            "fsync: records are on disk before they are acknowledged. memory: they are in the page cache of the same quorum, and a "
+            "fsync: records are on the disks of a majority before they are acknowledged. memory: its page caches suffice, and a "
             + "power cut may lose them.",
             [("fsync", TopicDurability.Fsync), ("memory", TopicDurability.Memory)],
             c => c.Durability, (c, v) => c with { Durability = v }),
@@ -86,7 +86,7 @@ public static class TopicConfigKeys
             c => c.IndexIntervalBytes, (c, v) => c with { IndexIntervalBytes = (int)v })
             .Clamped(IndexIntervalBytesMin, IndexIntervalBytesMax),
         Duration("max.compaction.lag.ms",
-            "Records older than this are compacted whatever the dirty ratio is; the active segment is rolled for it.",
+            "Records older than this are compacted whatever the dirty ratio is; the active segment is rolled at this age.",
             1, long.MaxValue, isUnboundedAllowed: false,
             c => c.CompactionLagMsMax, (c, v) => c with { CompactionLagMsMax = v }),
         Size("max.message.bytes",
@@ -110,7 +110,7 @@ public static class TopicConfigKeys
             "A partition is compacted when more than this part of its closed segments was not compacted yet.",
             c => c.DirtyRatioMin, (c, v) => c with { DirtyRatioMin = v }),
         Duration("min.compaction.lag.ms",
-            "Segments whose last record was appended more recently are not compacted.",
+            "A segment is not compacted until this long after its last append.",
             0, long.MaxValue, isUnboundedAllowed: false,
             c => c.CompactionLagMsMin, (c, v) => c with { CompactionLagMsMin = v }),
         Size("retention.bytes",
@@ -118,7 +118,7 @@ public static class TopicConfigKeys
             long.MinValue, long.MaxValue, isUnboundedAllowed: false,
             c => c.RetentionBytes, (c, v) => c with { RetentionBytes = v }).Clamped(-1, long.MaxValue),
         Duration("retention.ms",
-            "Segments whose last record was appended longer ago may be deleted; -1 keeps them for ever.",
+            "A segment may be deleted this long after its last append; -1 keeps it forever.",
             0, long.MaxValue, isUnboundedAllowed: true,
             c => c.RetentionMs, (c, v) => c with { RetentionMs = v }),
         Size("segment.bytes",
@@ -126,7 +126,7 @@ public static class TopicConfigKeys
             Limits.SegmentBytesMin, int.MaxValue, isUnboundedAllowed: false,
             c => c.SegmentBytesMax, (c, v) => c with { SegmentBytesMax = (int)v }),
         Duration("segment.ms",
-            $"A segment is rolled when its first record was appended longer ago, but not before {SegmentAgeMsMin} ms.",
+            $"A segment is rolled this long after its first append, but not before {SegmentAgeMsMin} ms.",
             1, long.MaxValue, isUnboundedAllowed: false,
             c => c.SegmentAgeMsMax, (c, v) => c with { SegmentAgeMsMax = v }).Clamped(SegmentAgeMsMin, long.MaxValue),
         Duration("table.ttl.ms",
@@ -135,7 +135,7 @@ public static class TopicConfigKeys
             c => c.TableTtlMs, (c, v) => c with { TableTtlMs = v }),
     ];
 
-    private static readonly TopicConfigKey[] OptIn =
+    private static readonly TopicConfigKey[] ListedOnlyWhenSet =
     [
         Choice<CompressionCodec?>(CompressionType,
             "producer: batches are stored as they were sent. Any other value: the broker converts new batches to that codec.",
@@ -163,7 +163,7 @@ public static class TopicConfigKeys
     /// <summary>All keys in order of name.</summary>
     public static IReadOnlyList<TopicConfigKey> All { get; } =
     [
-        .. Supported.Concat(OptIn.Select(k => k with { IsListedOnlyWhenSet = true })).Concat(NoEffectTopicKeys.All)
+        .. AlwaysListed.Concat(ListedOnlyWhenSet.Select(k => k with { IsListedOnlyWhenSet = true })).Concat(NoEffectTopicKeys.All)
             .OrderBy(k => k.Key, StringComparer.Ordinal),
     ];
 
@@ -204,7 +204,7 @@ public static class TopicConfigKeys
 
         if (errors.Count == 0 && NoEffectTopicKeys.FindViolation(config) is { } violation)
         {
-            errors[violation.Key] = violation.Fault;
+            errors[violation.Key] = violation.Message;
         }
 
         return errors.Count == 0 ? config : InvalidConfig(errors);

@@ -74,10 +74,10 @@ public sealed record LedPartitions(IReadOnlyList<LedPartition> Partitions) : Pee
 /// <summary>Requests a <see cref="LedPartitions"/>, because a heartbeat's digest does not match the known list.</summary>
 public sealed record LedPartitionsQuery : PeerMessage;
 
-/// <summary>Cluster bootstrap: the configured node with the lowest id asks each peer whether it is empty (R27).</summary>
+/// <summary>Cluster bootstrap: the configured node with the lowest id asks each peer whether it has no cluster yet (R27).</summary>
 public sealed record BootstrapQuery : PeerMessage;
 
-/// <summary>The response: whether the sender is empty; else the cluster that it belongs to.</summary>
+/// <summary>The response: whether the sender has no cluster yet; else the cluster that it belongs to.</summary>
 public sealed record BootstrapReport(bool IsEmpty, ClusterId? Cluster) : PeerMessage;
 
 /// <summary>Announces a bootstrapped cluster to its members and to nodes that want to join (R27).</summary>

@@ -43,7 +43,7 @@ public enum TopicCleanup
 /// <summary>A topic's effective configuration, with defaults. Immutable; keys as in docs/reference/configuration.md.</summary>
 public sealed record TopicConfig
 {
-    /// <summary>retention.ms: records appended longer ago may be deleted; -1 keeps them forever. Default 7 days.</summary>
+    /// <summary>retention.ms: records may be deleted this long after their append; -1 keeps them forever. Default 7 days.</summary>
     public long RetentionMs { get; init; } = 7L * 24 * 3600 * 1000;
 
     /// <summary>retention.bytes: oldest segments beyond this size of a partition may be deleted; -1 is no limit.</summary>
@@ -55,7 +55,7 @@ public sealed record TopicConfig
     /// <summary>segment.bytes: a segment is rolled before it grows beyond this.</summary>
     public int SegmentBytesMax { get; init; } = Limits.SegmentBytesDefault;
 
-    /// <summary>segment.ms: a segment is rolled when its first record was appended longer ago. Default 7 days.</summary>
+    /// <summary>segment.ms: a segment is rolled this long after its first append. Default 7 days.</summary>
     public long SegmentAgeMsMax { get; init; } = 7L * 24 * 3600 * 1000;
 
     /// <summary>max.message.bytes: largest batch, header included.</summary>
@@ -88,7 +88,7 @@ public sealed record TopicConfig
     /// <summary>delete.retention.ms: how long a tombstone is kept after the first compaction that sees it. Default 1 day.</summary>
     public long DeleteRetentionMs { get; init; } = 24L * 3600 * 1000;
 
-    /// <summary>min.compaction.lag.ms: segments whose last record was appended more recently are not compacted.</summary>
+    /// <summary>min.compaction.lag.ms: a segment is not compacted until this long after its last append.</summary>
     public long CompactionLagMsMin { get; init; }
 
     /// <summary>max.compaction.lag.ms: records older than this are compacted whatever the dirty ratio is.</summary>

@@ -4,7 +4,7 @@ namespace LogBroker.Client;
 
 /// <summary>
 /// The partitions that a member owns, their positions, and the caller's current record. One lock, never held across an await, orders the
-/// caller's requests and the membership's changes. A partition that is revoked and assigned again gets a new <see cref="HeldPartition"/>,
+/// application's calls and assignment changes. A partition that is revoked and assigned again gets a new <see cref="HeldPartition"/>,
 /// so no old state can affect it.
 /// </summary>
 internal sealed class OwnedPartitions

@@ -20,7 +20,7 @@ internal sealed class BatchNotifier(ProducerCore core, Lock gate)
 
     public void Add(ProducerBatch batch) => _order.Enqueue(batch);
 
-    /// <summary>Removes the newest batch. This is rare, and then the queue is short or the record large, so copying is fine.</summary>
+    /// <summary>Removes the newest batch. This takes O(n), but happens only if its first record cannot be appended.</summary>
     public void RemoveNewest(ProducerBatch newest)
     {
         Invariant.Require(_order.Count > 0 && _order.Last() == newest);

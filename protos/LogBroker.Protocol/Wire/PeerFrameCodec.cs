@@ -29,16 +29,16 @@ public enum PeerFrameKind
     /// <summary>A heartbeat; see <see cref="PeerHeartbeatCodec"/>.</summary>
     Heartbeat = 7,
 
-    /// <summary>The rare messages between two replicas.</summary>
+    /// <summary>An election message: a vote request or response, BeginEpoch or EndEpoch.</summary>
     Replica = 8,
 
     /// <summary>The partitions that a node leads.</summary>
     Led = 9,
 
-    /// <summary>Requests <see cref="Led"/>.</summary>
+    /// <summary>Requests <see cref="Led"/> or the offsets of partitions, or forwards a Kafka request.</summary>
     LedAsked = 10,
 
-    /// <summary>A bootstrap request: is the receiver empty?</summary>
+    /// <summary>Asks whether the receiver has no cluster yet, and so may bootstrap one.</summary>
     FormingAsked = 11,
 
     /// <summary>A bootstrap response.</summary>
@@ -80,7 +80,7 @@ public enum PeerFrameKind
     /// <summary>The response to <see cref="LoadsAsked"/>.</summary>
     LoadsTold = 24,
 
-    /// <summary>The replicas of a node that survived a lost majority.</summary>
+    /// <summary>After a majority of nodes is lost, a survivor reports its replicas' log positions and voter sets.</summary>
     RecoveryReport = 25,
 
     /// <summary>The plan with which the survivors continue.</summary>
@@ -148,7 +148,7 @@ public static class PeerFrameCodec
     }
 }
 
-/// <summary>Ids in the frames between nodes: 16 bytes, big-endian as in their text; an absent one is empty.</summary>
+/// <summary>Ids in the frames between nodes: 16 bytes, big-endian like a UUID's string form; an absent one is empty.</summary>
 internal static class PeerIds
 {
     public const int Bytes = 16;
