@@ -21,6 +21,9 @@ namespace LogBroker.Raft.Injected.Tests;
 /// committed; 203 an appended marker is done; 205 a transaction opens before the markers of the last one; 206 a new producer does not wait
 /// for them; 208 connections are not ordered; 209 an admission outlives its marker; 210 a batch is acknowledged before it is enlisted;
 /// 211 epochs mix; 212 a marker below the floor is appended; 213 a partition that asks gets no response.
+/// Of queues, 300 plus the number of the rule in docs/internals/queues.md: 301 records are delivered before their commit; 303 a leader
+/// overwrites state that it has not read; 304 a write without a response counts as committed; 310 a new leader frees all locks;
+/// 316 a scheduled record overtakes the parked ones of its key; 317 a new leader plans its dead letters again.
 /// </summary>
 public static class InjectedBugs
 {

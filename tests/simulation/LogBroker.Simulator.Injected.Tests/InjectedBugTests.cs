@@ -73,6 +73,12 @@ public sealed class InjectedBugTests
         { 211, "transactions", 1, 200 },
         { 212, "transactions", 1, 200 },
         { 213, "transactions", 1, 200 },
+        { 301, "queues", 1, 60 },
+        { 303, "queues", 1, 60 },
+        { 304, "queues", 1, 60 },
+        { 310, "queues", 1, 60 },
+        { 316, "queues", 1, 60 },
+        { 317, "queues", 1, 60 },
     };
 
     [Theory]
@@ -113,6 +119,7 @@ public sealed class InjectedBugTests
         "membership" => MembershipMix.Of(seed),
         "recovery" => MajorityLoss.SwarmOf(seed),
         "transactions" => TransactionMix.Of(seed),
+        "queues" => QueueMix.Of(seed),
         _ => Swarm.OfLog(seed, nodes: 3),
     };
 }

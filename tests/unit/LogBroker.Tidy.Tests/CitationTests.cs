@@ -4,12 +4,14 @@ namespace LogBroker.Tidy.Tests;
 
 /// <summary>
 /// Whoever reads a number in a comment, in a document or in the name of a test finds its text: R, C and S in docs/internals/replication.md,
-/// T and X in docs/internals/transactions.md, faults and inputs in docs/internals/faults.md, W in the catalogue of workloads.
+/// T and X in docs/internals/transactions.md, Q in docs/internals/queues.md,
+/// faults and inputs in docs/internals/faults.md, W in the catalogue of workloads.
 /// </summary>
 public sealed partial class CitationTests
 {
     private const string ReplicationPage = "docs/internals/replication.md";
     private const string TransactionsPage = "docs/internals/transactions.md";
+    private const string QueuesPage = "docs/internals/queues.md";
     private const string FaultsPage = "docs/internals/faults.md";
 
     [Fact]
@@ -20,6 +22,7 @@ public sealed partial class CitationTests
         [
             .. Rule().Matches(page).Select(m => m.Groups[1].Value),
             .. Rule().Matches(Repository.Read(TransactionsPage)).Select(m => m.Groups[1].Value),
+            .. Rule().Matches(Repository.Read(QueuesPage)).Select(m => m.Groups[1].Value),
             .. ScriptRow().Matches(page).Select(m => m.Groups[1].Value),
             .. ScriptRow().Matches(Repository.Read(TransactionsPage)).Select(m => m.Groups[1].Value),
             .. Workload().Matches(Repository.Read("bench/LogBroker.Bench/Plan/WorkloadCatalogue.cs")).Select(m => m.Groups[1].Value),
@@ -28,7 +31,7 @@ public sealed partial class CitationTests
         Findings.None(Citations()
             .SelectMany(c => Letter().Matches(c.Text).Select(m => (c.Place, Cited: m.Groups[1].Value)))
             .Where(c => !known.Contains(c.Cited))
-            .Select(c => $"{c.Place}: {c.Cited} has no text in {ReplicationPage} or {TransactionsPage}; say it in words, or add it"));
+            .Select(c => $"{c.Place}: {c.Cited} has no text in docs/internals; say it in words, or add it"));
     }
 
     [Fact]
@@ -76,7 +79,7 @@ public sealed partial class CitationTests
         }
     }
 
-    [GeneratedRegex(@"^\*\*([RCT]\d+)[. ]", RegexOptions.Multiline)]
+    [GeneratedRegex(@"^\*\*([RCTQ]\d+)[. ]", RegexOptions.Multiline)]
     private static partial Regex Rule();
 
     [GeneratedRegex(@"^\| `([SX]\d+)(_\w+)` \|", RegexOptions.Multiline)]

@@ -19,7 +19,8 @@ internal sealed class Job(TopicPartition partition, LogRecord record, ulong body
 
     public string? Key { get; } = record.Key is { } key ? Convert.ToHexString(key.Span) : null;
 
-    public long DueMs { get; } = long.TryParse(QueueRecords.Header(record, "deliver-at"), CultureInfo.InvariantCulture, out long ms) ? ms : 0;
+    public long DueMs { get; } =
+        long.TryParse(QueueRecords.Header(record, "deliver-at"), CultureInfo.InvariantCulture, out long ms) ? ms : 0;
 
     /// <summary>Every lock that a committed state has had on it.</summary>
     public HashSet<(Holder Holder, int Attempt)> Locks { get; } = [];
