@@ -4,6 +4,7 @@
 # run.sh --storm [--seconds 300] [--seed N] [--nodes 1|3] [--report FILE] does that to the members of a consumer group.
 # run.sh --membership [--seconds 300] [--seed N] [--report FILE] adds, replaces and removes nodes and moves partitions under faults.
 # run.sh --sick-node [--seed N] [--only TEXT] [--report FILE] checks that clients make progress while one node is sick.
+# run.sh --queues [--seconds 20] [--seed N] [--report FILE] kills the workers and nodes of a work queue; with KAFKA_HOME, Java's too.
 set -euo pipefail
 root=$(cd "$(dirname "${BASH_SOURCE[0]}")/../../.." && pwd)
 configuration=${CONFIGURATION:-Release}

@@ -107,13 +107,13 @@ internal sealed class WorkFetches(IQueueWorker worker, TopicPartition[] partitio
     private QueueFetch? NextFetch(int waitMs)
     {
         (long records, long bytes) = (_credit.Records - _reserved.Records, _credit.Bytes - _reserved.Bytes);
-        if (records <= 0 || bytes <= 0 || _partitions.Length == 0 || _fetches.Count >= (_isIdle ? 1 : FetchesMax) || IsThrottled())
-        {
-            return null;
-        }
 
-        int bytesMax = throttle.CapFetchBytes((int)Math.Min(bytes, Limits.FetchBytesDefault));
-        return new QueueFetch(_partitions, (int)records, bytesMax, Math.Min(waitMs, WaitMsMax));
+        // A fetch is charged when it ends, so several at once would overdraw a low quota.
+        int bytesMax = throttle.CapFetchBytes(Limits.FetchBytesDefault);
+        int fetchesMax = _isIdle || bytesMax < Limits.FetchBytesDefault ? 1 : FetchesMax;
+        return records <= 0 || bytes <= 0 || _partitions.Length == 0 || _fetches.Count >= fetchesMax || IsThrottled()
+            ? null
+            : new QueueFetch(_partitions, (int)records, (int)Math.Min(bytes, bytesMax), Math.Min(waitMs, WaitMsMax));
     }
 
     /// <summary>Quotas delay fetches but not settlements, because a delayed renewal would cost the worker its locks.</summary>

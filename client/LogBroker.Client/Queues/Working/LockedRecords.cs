@@ -78,7 +78,7 @@ internal sealed class LockedRecords
     public TimeSpan RenewAt => LockedAt + (_lockDuration / 3);
 
     /// <summary>From then on the locks count as lost. The margin covers the interval of the checks, and the broker's own delays.</summary>
-    public TimeSpan ValidUntil => LockedAt + (_lockDuration * 0.9) - WorkerState.TickInterval;
+    public TimeSpan ValidUntil => LockedAt + (_lockDuration * 0.85) - WorkerState.TickInterval;
 
     public bool IsRenewing { get; set; }
 

@@ -38,6 +38,22 @@ internal sealed class RunningHandler : IAsyncDisposable, ILoggerFactory, ILogger
             cancellationToken: _stop.Token);
     }
 
+    /// <summary>A worker of the queue that has the topic's name. It notes each call as the value, a slash and the attempt.</summary>
+    public RunningHandler(
+        LogBrokerTestServer server, string topic, Func<string, CancellationToken, Task> handle, HandlerOptions? options = null)
+    {
+        _client = new LogBrokerClient(new LogBrokerClientOptions { Servers = server.Servers, LoggerFactory = this });
+        Running = _client.HandleQueueAsync<string, string>(topic, topic, HandleAsync, options ?? Quick, cancellationToken: _stop.Token);
+
+        async Task HandleAsync(Record<string, string> record, CancellationToken cancellation)
+        {
+            string call = $"{record.Value}/{record.Attempt}";
+            Begun.Enqueue(call);
+            await handle(call, cancellation);
+            Done.Enqueue(call);
+        }
+    }
+
     public Task Running { get; }
 
     public ConcurrentQueue<string> Begun { get; } = new();
