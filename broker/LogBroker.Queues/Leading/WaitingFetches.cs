@@ -40,7 +40,10 @@ internal sealed class WaitingFetches(PartitionReplica replica, long generation, 
         return (int)Math.Min(records, machine.FreeLocks);
     }
 
-    /// <summary>Lets each fetch acquire records for the next write. Without a backlog, they share the ready records evenly (Q12).</summary>
+    /// <summary>
+    /// Lets each fetch acquire records for the next write. Without a backlog, they share the ready records evenly (Q12), but each may take
+    /// a quarter of its credit: large credit means short jobs, for which many small deliveries would cost more than they gain.
+    /// </summary>
     public void Acquire(QueueMachine machine, bool hasBacklog)
     {
         int kept = 0;
@@ -48,9 +51,9 @@ internal sealed class WaitingFetches(PartitionReplica replica, long generation, 
         foreach ((PendingFetch fetch, bool isExamined) in CollectionsMarshal.AsSpan(_waiting))
         {
             int ready = machine.State.Entries.CountOf(QueueEntryState.Ready);
-            int share = hasBacklog || wanting <= 1 ? ready : (ready + wanting - 1) / wanting;
             int recordBytes = reader.RecordBytes;
-            if (share == 0 || fetch.Acquire(machine, share, recordBytes) is not ({ } ranges, var bytesMax))
+            int share = hasBacklog || wanting <= 1 ? ready : Math.Max((ready + wanting - 1) / wanting, fetch.Credit(recordBytes) / 4);
+            if (ready == 0 || fetch.Acquire(machine, share, recordBytes) is not ({ } ranges, var bytesMax))
             {
                 _waiting[kept++] = (fetch, isExamined);
                 continue;

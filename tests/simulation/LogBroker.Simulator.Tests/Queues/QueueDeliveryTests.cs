@@ -45,7 +45,7 @@ public sealed class QueueDeliveryTests
     {
         using var script = new QueueScript();
         ScriptedWorker[] workers = [.. Enumerable.Range(0, 4).Select(i => script.Worker($"{i}"))];
-        WorkerResponse[] waiting = [.. workers.Select(worker => worker.Send(null, ScriptedWorker.FetchOf(500, waitMs: 10_000)))];
+        WorkerResponse[] waiting = [.. workers.Select(worker => worker.Send(null, ScriptedWorker.FetchOf(8, waitMs: 10_000)))];
         script.Produce(8);
         Assert.Equal([2, 2, 2, 2], workers.Zip(waiting, (worker, response) => worker.Receive(response).Length).ToArray());
     }

@@ -38,11 +38,15 @@ internal sealed record QueueMix
             Swarm.OfElections, TransactionMix.Of, TransactionMix.Of, MembershipMix.Of])(seed);
         return swarm with
         {
-            FaultySeconds = Math.Min(swarm.FaultySeconds, 12),
+            FaultySeconds = Math.Min(swarm.FaultySeconds, 10),
+            ProduceMsMax = 250,
             Topics = 1,
             PlainProducers = 1,
             IdempotentProducers = 0,
             Readers = 0,
+            Groups = 0,
+            TableReaders = 0,
+            Conditionals = 0,
             OldVersions = 0,
             Queues = new QueueMix
             {

@@ -47,11 +47,6 @@ internal sealed class QueueWorkload(Clients clients, TopicChanges topics)
     public void Drain()
     {
         _producer!.End();
-        foreach (SimNode node in Cluster.Nodes)
-        {
-            node.Pace = new SimPace(); // a key does one record for each commit, and some mixes need 300 ms for that
-        }
-
         long endTicks = Cluster.Scheduler.NowTicks + SimScheduler.Ms(60_000);
         while (WhyNotDrained() is { } why)
         {
@@ -60,10 +55,13 @@ internal sealed class QueueWorkload(Clients clients, TopicChanges topics)
                 throw new SimViolation("Drains", $"a minute after all was healed, {why}");
             }
 
-            // Due times may come from a clock that was days ahead.
-            foreach (SimNode node in clients.Swarm.ClockJumpsPerSecond > 0 ? Cluster.InService : [])
+            foreach (SimNode node in Cluster.InService)
             {
-                node.Enter(() => node.Broker?.Queues.AdvanceClock(TimeSpan.FromDays(3)));
+                node.Pace = new SimPace(); // a key does one record for each commit, and some mixes need 300 ms for that
+                if (clients.Swarm.ClockJumpsPerSecond > 0)
+                {
+                    node.Enter(() => node.Broker?.Queues.AdvanceClock(TimeSpan.FromDays(3))); // past due times from wrong clocks
+                }
             }
 
             Cluster.RunUntil(Cluster.Scheduler.NowTicks + SimScheduler.Ms(100));
