@@ -20,6 +20,12 @@ internal sealed record KafkaHandlerSettings
     /// <summary>The clock.</summary>
     public TimeProvider Time { get; init; } = TimeProvider.System;
 
+    /// <summary>The members of share groups. The copies of these settings for other listeners share them.</summary>
+    public ShareMembers ShareMembers { get; } = new(TimeProvider.System);
+
+    /// <summary>The share sessions, which are shared likewise.</summary>
+    public ShareSessions ShareSessions { get; } = new();
+
     /// <summary>True when a requested topic that does not exist is created automatically.</summary>
     public bool AutoCreatesTopics => Config.Number(ConfigTable.KafkaAutoCreateTopics) != 0;
 }

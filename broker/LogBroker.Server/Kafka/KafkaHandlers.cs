@@ -1,3 +1,5 @@
+using LogBroker.Replication;
+
 namespace LogBroker.Server;
 
 /// <summary>All Kafka request handlers. An API without one is not advertised to clients.</summary>
@@ -11,10 +13,12 @@ internal static class KafkaHandlers
             .. KafkaAdminHandlers.Of(settings),
             .. KafkaDataHandlers.Of(settings),
             .. KafkaGroupHandlers.Of(settings),
+            .. KafkaShareGroupHandlers.Of(settings),
             .. KafkaTransactionHandlers.Of(settings.Broker),
             new SaslHandshakeHandler(),
             new SaslAuthenticateHandler(),
         ];
-        return [.. handlers.Select(handler => MetadataReadyGuard.Guard(handler, settings.Broker)), new ApiVersionsHandler(handlers)];
+        var versions = new ApiVersionsHandler(handlers) { HasShareGroups = () => settings.Broker.Supports(ClusterFeature.Queues) };
+        return [.. handlers.Select(handler => MetadataReadyGuard.Guard(handler, settings.Broker)), versions];
     }
 }

@@ -18,12 +18,12 @@ internal static class KnownDifferences
     public static IReadOnlyList<KnownDifference> All { get; } =
     [
         // Versions.
-        new(@"^versions .*ApiKeys\[\d+\].* \| -$",
-            "APIs are listed when they work: not delegation tokens and share groups"),
+        new(@"^versions .*ApiKeys\[(?!7[6-9]|9[0-2])\d+\].* \| -$",
+            "APIs are listed when they work: not delegation tokens and streams groups"),
         new(@"^versions .*ApiKeys\[24\]\.MaxVersion: 5 \| 3$", "later versions of AddPartitionsToTxn are only used between Kafka brokers"),
-        new(@"^versions .*Features\[(?!group|metadata|transaction).* \| -$",
-            "these features switch on what is not there, such as share groups"),
-        new(@"^versions .*SupportedFeatures\[(group|metadata|transaction)", "a feature has one level, which cannot be changed"),
+        new(@"^versions .*Features\[(?!group|metadata|share|transaction).* \| -$",
+            "these features switch on what is not there, such as streams groups"),
+        new(@"^versions .*SupportedFeatures\[(group|metadata|share|transaction)", "a feature has one level, which cannot be changed"),
 
         // Messages for people.
         new(@"ErrorMessage: - \| some text$", "an error is explained where Kafka gives a bare code"),

@@ -17,6 +17,8 @@ source "$(dirname "$0")/scenes.bash"
 source "$(dirname "$0")/defaults.bash"
 # shellcheck source=tests/compatibility/kafka-clients/transactions.bash
 source "$(dirname "$0")/transactions.bash"
+# shellcheck source=tests/compatibility/kafka-clients/share-groups.bash
+source "$(dirname "$0")/share-groups.bash"
 count=${RECORDS:-8000}
 cluster=$work/cluster
 end_others() { "$logbroker" dev down --wipe --dir "$cluster" > /dev/null 2>&1 || true; }
@@ -38,5 +40,6 @@ write_and_read_through_kills
 count_words_through_a_kill
 copy_through_kills
 pass_one_topic_around
+work_in_a_share_group
 move_with_kafkas_tool
 "$logbroker" dev down --dir "$cluster" > dev.out 2>&1 || fail "the nodes did not stop: $(cat dev.out)"

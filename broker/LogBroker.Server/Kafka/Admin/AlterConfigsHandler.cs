@@ -6,7 +6,7 @@ using LogBroker.Replication;
 
 namespace LogBroker.Server;
 
-/// <summary>Replaces a topic's whole configuration: omitted keys are reset. Some clients support only this older API.</summary>
+/// <summary>Replaces the configuration of a topic or group: omitted keys are reset. Some clients support only this API.</summary>
 internal sealed class AlterConfigsHandler(IBroker broker)
     : ControllerHandler<AlterConfigsRequest, AlterConfigsResponse>(KafkaApi.AlterConfigs, 0, 2, broker)
 {
@@ -22,6 +22,12 @@ internal sealed class AlterConfigsHandler(IBroker broker)
         {
             AdminError error = forwardError is not null ? AdminErrors.Of(forwardError)
                 : entries.Skip(1).Any() ? AdminErrors.Create(KafkaError.InvalidRequest, "a resource is in the request twice")
+                : entries.Key.Type == (sbyte)KafkaResource.Group ? await _changes.ApplyToGroupAsync(
+                    caller,
+                    entries.Key.Name,
+                    entries.First().Configs.Select(c => (c.Name, ShareGroupConfigs.Required(c.Name, c.Value))),
+                    request.ValidateOnly,
+                    cancellation)
                 : await _changes.ApplyAsync(
                     caller,
                     entries.Key.Type,

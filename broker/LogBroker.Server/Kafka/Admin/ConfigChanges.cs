@@ -2,14 +2,15 @@ using LogBroker.Cluster;
 using LogBroker.Kafka;
 using LogBroker.Metadata;
 using LogBroker.Protocol;
+using LogBroker.Queues;
 using LogBroker.Replication;
 
 namespace LogBroker.Server;
 
-/// <summary>Implements AlterConfigs and IncrementalAlterConfigs. Only topic configs and the reassignment throttle can change.</summary>
+/// <summary>Implements AlterConfigs and IncrementalAlterConfigs. Only topics, groups and the reassignment throttle can change.</summary>
 internal sealed class ConfigChanges(IBroker broker, KafkaApi api)
 {
-    /// <summary>Changes one resource.</summary>
+    /// <summary>Changes one resource that is not a group.</summary>
     /// <param name="caller">The caller.</param>
     /// <param name="resource">The resource type.</param>
     /// <param name="name">Its name.</param>
@@ -41,11 +42,12 @@ internal sealed class ConfigChanges(IBroker broker, KafkaApi api)
                 return AdminErrors.Of(rate.IsOk && rate.Value is { } bytes && !validateOnly && !IsCurrentRate(bytes)
                     ? await new AuditedMoves(broker.Moves, caller, cancellation).Throttle(bytes)
                     : rate.Error);
-            case KafkaResource.Group or KafkaResource.ClientMetrics or KafkaResource.BrokerLogger when brokerKeys.All(c => c.Value is null):
+            case KafkaResource.ClientMetrics or KafkaResource.BrokerLogger when brokerKeys.All(c => c.Value is null):
                 return AdminError.None; // they have no keys, so there is nothing to delete
             default:
                 return AdminErrors.Create(
-                    KafkaError.InvalidRequest, $"resources of type {resource} have no configuration that can change: 2 is a topic");
+                    KafkaError.InvalidRequest,
+                    $"resources of type {resource} have no configuration that can change: 2 is a topic, 32 a group");
         }
 
         if (broker.Topics.Find(name) is not { } topic)
@@ -56,6 +58,33 @@ internal sealed class ConfigChanges(IBroker broker, KafkaApi api)
         Result<AlterTopicCommand> command = plan(topic);
         var changes = new AuditedChanges(broker, caller, cancellation);
         return AdminErrors.Of(command.IsOk ? (await changes.AlterTopic(command.Value)).Error : command.Error);
+    }
+
+    /// <summary>Changes the settings of a group; see <see cref="ShareGroupConfigs.Plan"/>.</summary>
+    public async ValueTask<AdminError> ApplyToGroupAsync(
+        Caller caller, string group, IEnumerable<(string Key, Result<string?> Value)> changes, bool validateOnly, CancellationToken token)
+    {
+        if ((KafkaPermissions.Of(api).CheckGroup(caller, group) ?? broker.NotReady) is { } refused)
+        {
+            return AdminErrors.Of(refused);
+        }
+
+        if (ShareGroupConfigs.CheckName(group) is { IsError: true } badName)
+        {
+            return badName;
+        }
+
+        var settings = ShareGroupConfigs.Plan(broker.Queues.Find(group), changes, replacesAll: api == KafkaApi.AlterConfigs);
+        if (!settings.IsOk || settings.Value.Count == 0)
+        {
+            return AdminErrors.Of(settings.Error);
+        }
+
+        var change = new QueueChange(group, QueueChangeMode.Configure) { Settings = settings.Value, ValidateOnly = validateOnly };
+        BrokerError? error = (await new AuditedChanges(broker, caller, token).ChangeQueue(change)).Error;
+        return error?.Code == ErrorCode.UnsupportedVersion
+            ? AdminErrors.Create(KafkaError.UnsupportedVersion, error.Message)
+            : AdminErrors.Of(error);
     }
 
     private bool IsCurrentRate(long bytesPerSecond) => broker.Controller == broker.NodeId && broker.Moves.BytesPerSecond == bytesPerSecond;

@@ -4,7 +4,7 @@ using LogBroker.Protocol;
 
 namespace LogBroker.Server;
 
-/// <summary>Describes the configuration of topics and of this node, each value with its source.</summary>
+/// <summary>Describes the configuration of topics, groups and this node, each value with its source.</summary>
 internal sealed class DescribeConfigsHandler(KafkaCluster cluster, KafkaTopicConfigs topics, KafkaNodeConfigs node)
     : KafkaHandler<DescribeConfigsRequest, DescribeConfigsResponse>(KafkaApi.DescribeConfigs, 1, 4)
 {
@@ -60,7 +60,11 @@ internal sealed class DescribeConfigsHandler(KafkaCluster cluster, KafkaTopicCon
                 return AdminErrors.Create(
                     KafkaError.InvalidRequest,
                     $"this is node {cluster.Broker.NodeId}: ask node {ShownValue.Of(name)} for its configuration");
-            case KafkaResource.BrokerLogger or KafkaResource.ClientMetrics or KafkaResource.Group:
+            case KafkaResource.Group:
+                AdminError badName = ShareGroupConfigs.CheckName(name);
+                entries = badName.IsError ? [] : ShareGroupConfigs.Of(cluster.Broker.Queues.Find(name));
+                return badName;
+            case KafkaResource.BrokerLogger or KafkaResource.ClientMetrics:
                 return AdminError.None; // they have none
             default:
                 return AdminErrors.Create(

@@ -6,7 +6,7 @@ using LogBroker.Replication;
 
 namespace LogBroker.Server;
 
-/// <summary>Changes individual topic config keys, and the reassignment throttle.</summary>
+/// <summary>Changes individual keys of topics and groups, and the reassignment throttle.</summary>
 internal sealed class IncrementalAlterConfigsHandler(IBroker broker)
     : ControllerHandler<IncrementalAlterConfigsRequest, IncrementalAlterConfigsResponse>(KafkaApi.IncrementalAlterConfigs, 0, 1, broker)
 {
@@ -31,6 +31,12 @@ internal sealed class IncrementalAlterConfigsHandler(IBroker broker)
         {
             AdminError error = forwardError is not null ? AdminErrors.Of(forwardError)
                 : entries.Skip(1).Any() ? AdminErrors.Create(KafkaError.InvalidRequest, "a resource is in the request twice")
+                : entries.Key.Type == (sbyte)KafkaResource.Group ? await _changes.ApplyToGroupAsync(
+                    caller,
+                    entries.Key.Name,
+                    entries.First().Configs.Select(c => (c.Name, GroupValueOf(c))),
+                    request.ValidateOnly,
+                    cancellation)
                 : await AlterAsync(entries.First(), caller, request.ValidateOnly, cancellation);
             responses.Add(new()
             {
@@ -59,6 +65,14 @@ internal sealed class IncrementalAlterConfigsHandler(IBroker broker)
             validateOnly,
             topic => Plan(topic, resource.Configs, validateOnly),
             cancellation);
+
+    private static Result<string?> GroupValueOf(IncrementalAlterConfigsRequest.AlterableConfig config) =>
+        (Operation)config.ConfigOperation switch
+        {
+            Operation.Set => ShareGroupConfigs.Required(config.Name, config.Value),
+            Operation.Delete => (string?)null,
+            _ => new BrokerError(ErrorCode.InvalidConfig, $"{ShownValue.Of(config.Name)} is not a list: it supports only set and delete"),
+        };
 
     private static Result<AlterTopicCommand> Plan(
         TopicInfo topic, IncrementalAlterConfigsRequest.AlterableConfig[] configs, bool validateOnly)

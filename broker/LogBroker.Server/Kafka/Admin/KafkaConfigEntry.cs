@@ -16,6 +16,9 @@ internal enum KafkaConfigSource : sbyte
 
     /// <summary>The built-in default.</summary>
     Default = 5,
+
+    /// <summary>It was set on the group.</summary>
+    Group = 8,
 }
 
 /// <summary>A value, with the key and source that set it.</summary>

@@ -15,6 +15,6 @@ internal enum KafkaResource : sbyte
     /// <summary>Client metrics subscriptions.</summary>
     ClientMetrics = 16,
 
-    /// <summary>A consumer group.</summary>
+    /// <summary>A group. Only share groups have settings.</summary>
     Group = 32,
 }

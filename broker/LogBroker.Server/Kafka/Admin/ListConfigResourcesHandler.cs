@@ -3,7 +3,7 @@ using LogBroker.Kafka;
 
 namespace LogBroker.Server;
 
-/// <summary>Lists config resources: topics and nodes. Version 0 lists client metrics subscriptions, of which there are none.</summary>
+/// <summary>Lists topics, groups and nodes. Version 0 lists client metrics subscriptions, of which there are none.</summary>
 internal sealed class ListConfigResourcesHandler(KafkaCluster cluster)
     : KafkaHandler<ListConfigResourcesRequest, ListConfigResourcesResponse>(KafkaApi.ListConfigResources, 0, 1)
 {
@@ -38,6 +38,7 @@ internal sealed class ListConfigResourcesHandler(KafkaCluster cluster)
     {
         KafkaResource.Topic => cluster.TopicsOf(caller).Select(t => t.Name),
         KafkaResource.Broker or KafkaResource.BrokerLogger => cluster.Nodes.Select(n => n.Id.ToString(CultureInfo.InvariantCulture)),
+        KafkaResource.Group => ShareGroupConfigs.Names(cluster.Broker, caller),
         _ => [],
     };
 }

@@ -26,6 +26,12 @@ internal sealed class ApiVersionsHandler(IReadOnlyList<IKafkaHandler> others) : 
             .OrderBy(shown => shown.ApiKey),
     ];
 
+    /// <summary>
+    /// True to advertise share.version. As in Kafka, the APIs of share groups are listed regardless: clients cache the list, and a node
+    /// that is starting does not know the versions of the others yet.
+    /// </summary>
+    public Func<bool> HasShareGroups { get; init; } = static () => false;
+
     /// <inheritdoc/>
     public KafkaApi Api => KafkaApi.ApiVersions;
 
@@ -67,13 +73,14 @@ internal sealed class ApiVersionsHandler(IReadOnlyList<IKafkaHandler> others) : 
             call.Client.SoftwareVersion = request.ClientSoftwareVersion;
         }
 
+        (string Name, short Level)[] features = HasShareGroups() ? [.. Features, ("share.version", 1)] : Features;
         return new ApiVersionsResponse
         {
             ApiKeys = _advertised,
-            SupportedFeatures = Array.ConvertAll(Features, f =>
+            SupportedFeatures = Array.ConvertAll(features, f =>
                 new ApiVersionsResponse.SupportedFeatureKey { Name = f.Name, MinVersion = f.Level, MaxVersion = f.Level }),
             FinalizedFeaturesEpoch = 1,
-            FinalizedFeatures = Array.ConvertAll(Features, f =>
+            FinalizedFeatures = Array.ConvertAll(features, f =>
                 new ApiVersionsResponse.FinalizedFeatureKey { Name = f.Name, MinVersionLevel = f.Level, MaxVersionLevel = f.Level }),
         };
     }

@@ -101,7 +101,11 @@ internal sealed class KafkaClientConnection : IDisposable
     }
 
     /// <inheritdoc/>
-    public void Dispose() => _frames.Dispose();
+    public void Dispose()
+    {
+        Abort(); // ends the share sessions that this connection opened
+        _frames.Dispose();
+    }
 
     private async Task ServeAsync()
     {
@@ -126,8 +130,9 @@ internal sealed class KafkaClientConnection : IDisposable
     /// </summary>
     private async ValueTask WaitForQuotaAsync(KafkaCall call)
     {
-        string byteRateKey = call.Header.Key == (short)KafkaApi.Fetch ? QuotaKeys.ConsumerByteRate : QuotaKeys.ProducerByteRate;
-        bool hasRecords = (KafkaApi)call.Header.Key is KafkaApi.Fetch or KafkaApi.Produce;
+        bool isFetch = (KafkaApi)call.Header.Key is KafkaApi.Fetch or KafkaApi.ShareFetch;
+        string byteRateKey = isFetch ? QuotaKeys.ConsumerByteRate : QuotaKeys.ProducerByteRate;
+        bool hasRecords = isFetch || (KafkaApi)call.Header.Key is KafkaApi.Produce;
         if (_client.Auth.Caller is null
             || !(call.Throttle.IsOverQuota(QuotaKeys.RequestPercentage) || (hasRecords && call.Throttle.IsOverQuota(byteRateKey))))
         {

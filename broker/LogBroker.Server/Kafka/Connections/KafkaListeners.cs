@@ -16,6 +16,7 @@ internal sealed class KafkaListeners(
     private readonly List<KafkaServer> _namedServers = [];
     private IReadOnlyList<IPEndPoint> _endPoints = options.KafkaEndPoints;
     private IReadOnlyList<IKafkaHandler>? _handlers;
+    private KafkaHandlerSettings? _settings;
     private KafkaServer? _server;
     private volatile string _advertised = "";
 
@@ -32,7 +33,7 @@ internal sealed class KafkaListeners(
     /// <returns>Null, or why an explicitly configured address cannot be bound.</returns>
     public async Task<string?> OpenAsync(IBroker broker)
     {
-        var settings = new KafkaHandlerSettings { Broker = broker, Config = options.Config, Authenticator = auth };
+        var settings = _settings ??= new KafkaHandlerSettings { Broker = broker, Config = options.Config, Authenticator = auth };
         for (int i = _namedServers.Count; i < _named.Length; i++)
         {
             ListenerPort port = _named[i];

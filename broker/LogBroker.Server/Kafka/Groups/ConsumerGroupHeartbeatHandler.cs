@@ -36,6 +36,11 @@ internal sealed class ConsumerGroupHeartbeatHandler(IBroker broker)
                 $"ServerAssignor {ShownValue.Of(assignor)} is not known; there are {GroupAssignors.Uniform} and {GroupAssignors.Range}");
         }
 
+        if (request.MemberEpoch == 0 && await broker.IsOnlyShareGroupAsync(request.GroupId, call.Aborted))
+        {
+            return Refused(KafkaError.GroupIdNotFound, $"group {ShownValue.Of(request.GroupId)} is a share group; choose another group.id");
+        }
+
         return request.MemberEpoch < 0 ? await LeaveAsync(request, call.Aborted) : await HeartbeatAsync(request, call);
     }
 

@@ -3,9 +3,10 @@ using LogBroker.Kafka;
 
 namespace LogBroker.Server;
 
-/// <summary>DeleteGroups: deletes empty groups, each independently.</summary>
-internal sealed class DeleteGroupsHandler(IBroker broker) : KafkaHandler<DeleteGroupsRequest, DeleteGroupsResponse>(
-    KafkaApi.DeleteGroups, DeleteGroupsRequest.VersionMin, DeleteGroupsRequest.VersionMax)
+/// <summary>DeleteGroups: deletes empty groups. If a consumer group and a queue share a name, the queue stays.</summary>
+internal sealed class DeleteGroupsHandler(IBroker broker, ShareGroupCoordinator shareGroups)
+    : KafkaHandler<DeleteGroupsRequest, DeleteGroupsResponse>(
+        KafkaApi.DeleteGroups, DeleteGroupsRequest.VersionMin, DeleteGroupsRequest.VersionMax)
 {
     /// <inheritdoc/>
     protected override async ValueTask<DeleteGroupsResponse?> RespondAsync(DeleteGroupsRequest request, KafkaCall call)
@@ -17,11 +18,15 @@ internal sealed class DeleteGroupsHandler(IBroker broker) : KafkaHandler<DeleteG
             results[i] = new DeleteGroupsResponse.DeletableGroupResult
             {
                 GroupId = group,
-                ErrorCode = GroupCodes.CodeOf(Permissions.CheckGroup(call.Caller, group)
-                    ?? await new AuditedChanges(broker, call.Caller, call.Aborted).DeleteGroup(group, validateOnly: false)),
+                ErrorCode = Permissions.CheckGroup(call.Caller, group) is { } denied ? GroupCodes.CodeOf(denied)
+                    : await DeleteAsync(group, call),
             };
         }
 
         return new DeleteGroupsResponse { Results = results };
     }
+
+    private async Task<short> DeleteAsync(string group, KafkaCall call) => await broker.IsOnlyShareGroupAsync(group, call.Aborted)
+        ? ShareErrors.OfGroup(await shareGroups.DeleteAsync(group, call))
+        : GroupCodes.CodeOf(await new AuditedChanges(broker, call.Caller, call.Aborted).DeleteGroup(group, validateOnly: false));
 }

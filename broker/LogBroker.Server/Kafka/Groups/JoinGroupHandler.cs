@@ -20,6 +20,11 @@ internal sealed class JoinGroupHandler(IBroker broker) : KafkaHandler<JoinGroupR
             return new() { ErrorCode = (short)KafkaError.GroupAuthorizationFailed, MemberId = request.MemberId };
         }
 
+        if (request.MemberId.Length == 0 && await broker.IsOnlyShareGroupAsync(request.GroupId, call.Aborted))
+        {
+            return new() { ErrorCode = (short)KafkaError.InconsistentGroupProtocol };
+        }
+
         bool hasRebalanceTimeout = call.Version >= VersionWithRebalanceTimeout;
         var join = new ClassicJoin(
             request.GroupId,

@@ -15,9 +15,9 @@ internal static class KafkaGroupHandlers
         new OffsetCommitHandler(settings.Broker),
         new OffsetFetchHandler(settings.Broker),
         new OffsetDeleteHandler(settings.Broker),
-        new ListGroupsHandler(settings.Broker),
+        new ListGroupsHandler(settings.Broker, new ShareGroupCoordinator(settings)),
         new DescribeGroupsHandler(settings.Broker),
         new ConsumerGroupDescribeHandler(settings.Broker),
-        new DeleteGroupsHandler(settings.Broker),
+        new DeleteGroupsHandler(settings.Broker, new ShareGroupCoordinator(settings)),
     ];
 }

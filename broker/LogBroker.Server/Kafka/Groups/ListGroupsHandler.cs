@@ -1,31 +1,37 @@
 using LogBroker.Cluster;
-using LogBroker.Coordinators;
 using LogBroker.Kafka;
 
 namespace LogBroker.Server;
 
 /// <summary>ListGroups: the groups that this node coordinates; clients ask every node.</summary>
-internal sealed class ListGroupsHandler(IBroker broker) : KafkaHandler<ListGroupsRequest, ListGroupsResponse>(
-    KafkaApi.ListGroups, ListGroupsRequest.VersionMin, ListGroupsRequest.VersionMax)
+internal sealed class ListGroupsHandler(IBroker broker, ShareGroupCoordinator shareGroups)
+    : KafkaHandler<ListGroupsRequest, ListGroupsResponse>(KafkaApi.ListGroups, ListGroupsRequest.VersionMin, ListGroupsRequest.VersionMax)
 {
     /// <inheritdoc/>
     protected override async ValueTask<ListGroupsResponse?> RespondAsync(ListGroupsRequest request, KafkaCall call)
     {
-        IReadOnlyList<GroupListing> groups = await broker.Groups.List(call.Aborted);
+        var consuming = (await broker.Groups.List(call.Aborted)).Select(g => new ListGroupsResponse.ListedGroup
+        {
+            GroupId = g.Group,
+            ProtocolType = g.Kafka.ProtocolType,
+            GroupState = g.Kafka.State,
+            GroupType = GroupCodes.NameOf(g.Kafka.Kind),
+        });
+        var sharing = (await shareGroups.ListAsync(call.Aborted)).Select(name => new ListGroupsResponse.ListedGroup
+        {
+            GroupId = name,
+            ProtocolType = ShareGroupCoordinator.GroupType,
+            GroupState = shareGroups.Members.StateOf(name).Name,
+            GroupType = ShareGroupCoordinator.GroupType,
+        });
         return new ListGroupsResponse
         {
             Groups =
             [
-                .. groups
-                    .Where(g => call.Caller.MayDescribeGroup(g.Group))
-                    .Where(g => Passes(request.StatesFilter, g.Kafka.State) && Passes(request.TypesFilter, GroupCodes.NameOf(g.Kafka.Kind)))
-                    .Select(g => new ListGroupsResponse.ListedGroup
-                    {
-                        GroupId = g.Group,
-                        ProtocolType = g.Kafka.ProtocolType,
-                        GroupState = g.Kafka.State,
-                        GroupType = GroupCodes.NameOf(g.Kafka.Kind),
-                    }),
+                .. consuming.Concat(sharing)
+                    .Where(g => call.Caller.MayDescribeGroup(g.GroupId))
+                    .Where(g => Passes(request.StatesFilter, g.GroupState) && Passes(request.TypesFilter, g.GroupType))
+                    .DistinctBy(g => g.GroupId),
             ],
         };
     }

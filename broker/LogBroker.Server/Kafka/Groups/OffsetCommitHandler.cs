@@ -40,7 +40,7 @@ internal sealed class OffsetCommitHandler(IBroker broker) : KafkaHandler<OffsetC
         {
             SupportsEpochs = call.Version >= VersionWithEpochs,
         };
-        (KafkaError error, KafkaError[] codes) = await broker.Groups.Classic.Commit(commit, call.Aborted);
+        (KafkaError error, KafkaError[] codes) = await broker.CommitUnlessShareGroupAsync(commit, call.Aborted);
         if (error == KafkaError.GroupIdNotFound && call.Version < VersionWithEpochs)
         {
             error = KafkaError.IllegalGeneration;

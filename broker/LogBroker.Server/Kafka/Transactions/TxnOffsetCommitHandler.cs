@@ -31,7 +31,7 @@ internal sealed class TxnOffsetCommitHandler(IBroker broker) : KafkaHandler<TxnO
             Transaction = new TransactionalWrite(new ProducerId(request.ProducerId), request.ProducerEpoch, sender),
         };
         (KafkaError error, KafkaError[] codes) = offsets.Length == 0
-            ? (KafkaError.None, []) : await broker.Groups.Classic.Commit(commit, call.Aborted);
+            ? (KafkaError.None, []) : await broker.CommitUnlessShareGroupAsync(commit, call.Aborted);
         error = error switch
         {
             KafkaError.GroupIdNotFound => KafkaError.IllegalGeneration,

@@ -58,6 +58,12 @@ public sealed class PermissionsTests(SecuredServer secured)
                     await admin.AskAsync(KafkaApi.OffsetCommit, samples.Of(KafkaApi.OffsetCommit), 8);
                 }
 
+                if (call.Name == nameof(KafkaApi.ShareAcknowledge))
+                {
+                    // Topics are checked only in an open share session.
+                    await caller.AskAsync(KafkaApi.ShareFetch, samples.Of(KafkaApi.ShareFetch), 2);
+                }
+
                 CallOutcome outcome = await call.Make(caller, samples);
                 if (outcome.IsRefused == Table[call.Name].All(role.Has))
                 {

@@ -75,12 +75,15 @@ internal sealed record SampleRequests(string Topic, string Group, Guid TopicId)
             Type? element = field.PropertyType.GetElementType();
             object? value = field.Name switch
             {
+                "AcknowledgementBatches" => null,
                 _ when element is { IsNested: true } => Fill(element),
                 "Name" or "Topic" or "TopicName" or "ResourceName" or "SubscribedTopicNames" => Topic,
                 "GroupId" or "GroupIds" or "Groups" or "GroupsNames" or "Key" or "CoordinatorKeys" => Group,
                 "TransactionalId" when !IsTransactional && message is ProduceRequest or InitProducerIdRequest => null,
                 "TransactionalId" or "TransactionalIds" => Group,
                 "Records" when IsTransactional => TransactionalBatch(),
+                "MemberId" when message is ShareFetchRequest or ShareAcknowledgeRequest => "member",
+                "ShareSessionEpoch" when message is ShareAcknowledgeRequest => 1,
                 "TopicId" => TopicId,
                 "Partitions" or "PartitionIndexes" => 0,
                 "ResourceType" => (sbyte)2,
