@@ -82,7 +82,7 @@ internal sealed class QueueRequestRouter(
             case Call.Redrive:
                 _entries.Redrive(replica, request, respond);
                 return null;
-            case Call.DeadLetters:
+            case Call.DeadLetters when request.DeadLetters.Length >= BatchHeader.Bytes:
                 new DeadLetterAppend(respond).Start(replica, request.DeadLetters.Memory);
                 return null;
             default:

@@ -141,6 +141,21 @@ public sealed class QueueDeliveryTests
     }
 
     [Fact]
+    public void ALeaderWhoseClockIsAheadStillWritesItsDeadLetters()
+    {
+        using var script = new QueueScript(ToDead, nodes: 3);
+        script.MoveLeader(Jobs, 1);
+        script.MoveLeader(Dead, 2);
+        script.Produce(2);
+        script.LeaderOf(Jobs).WallOffsetTicks = TimeSpan.TicksPerDay;
+        ScriptedWorker worker = script.Worker("a");
+        worker.Settle(Reject, worker.Fetch());
+
+        script.Until(() => script.Letters.Length == 2);
+        Assert.All(script.Letters, letter => Assert.InRange(script.NowMs - letter.TimestampMs, 0, 1_000));
+    }
+
+    [Fact]
     public void RecordsThatReplaceALostEndOfTheLogAreDelivered()
     {
         using var script = new QueueScript(topic: "durability=memory");
