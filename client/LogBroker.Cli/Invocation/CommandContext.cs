@@ -76,6 +76,9 @@ internal sealed class CommandContext
     /// <summary>True for the commands below <c>topic</c>.</summary>
     public bool IsTopicCommand => Arguments.CommandResult.Parent is CommandResult { Command.Name: "topic" };
 
+    /// <summary>True for the commands below <c>queue</c>.</summary>
+    public bool IsQueueCommand => Arguments.CommandResult.Parent is CommandResult { Command.Name: "queue" };
+
     /// <summary>True for the commands below <c>cluster</c>.</summary>
     public bool IsClusterCommand => Arguments.CommandResult.Parent is CommandResult { Command.Name: "cluster" };
 

@@ -154,7 +154,8 @@ internal static class ErrorText
             "unless an ACL denies it, an administrator can allow it with: " + command,
         ErrorCode.NodeHasReplicas => "preview the moves with --move --dry-run",
         ErrorCode.OutcomeUnknown when context.IsClusterCommand && failure.Topic is null => "the command is safe to repeat",
-        ErrorCode.UnknownQueue => "see: logbroker queue list",
+        ErrorCode.UnknownQueue => null, // the broker's message names the command
+        ErrorCode.OffsetOutOfRange when context.IsQueueCommand => "--partition chooses partitions; --to start and --to end fit all",
         ErrorCode.UnknownUser => "see: logbroker user list",
         ErrorCode.None when IsTlsFailure(failure) =>
             "for a broker without TLS leave out --tls, --tls-dir, --tls-ca and --user, also in the environment and the profile; "

@@ -74,7 +74,7 @@ internal sealed class QueuePeek(LogBrokerClient client, QueueDefinition queue, T
                 : null;
     }
 
-    private static OutputRecord Of(in ConsumedRecord record, QueueEntry entry) => WithContent(
+    private OutputRecord Of(in ConsumedRecord record, QueueEntry entry) => WithContent(
         new OutputRecord
         {
             { "topic", record.Topic },
@@ -82,15 +82,18 @@ internal sealed class QueuePeek(LogBrokerClient client, QueueDefinition queue, T
             { "offset", record.Offset },
             { "state", QueueRecords.Word(entry.State) },
             { "failures", entry.Failures },
-            { "dueMs", entry.DueAt?.ToUnixTimeMilliseconds(), TimestampText.Of(entry.DueAt?.ToUnixTimeMilliseconds() ?? -1) },
+            { "dueMs", entry.DueAt?.ToUnixTimeMilliseconds(), TimeUntil(entry.DueAt) },
             { "workerId", entry.WorkerId, null, false },
         },
         record.Copy());
 
+    private string TimeUntil(DateTimeOffset? due) =>
+        due - time.GetUtcNow() is not { } left ? "-" : left > TimeSpan.Zero ? $"in {HumanSize.Duration(left)}" : "now";
+
     private static OutputRecord WithContent(OutputRecord line, in ConsumedRecord record)
     {
         line.AddBytes("key", record.Key, shownCharsMax: 24);
-        line.AddBytes("value", record.Value, shownCharsMax: 60);
+        line.AddBytes("value", record.Value, shownCharsMax: 40);
         return line;
     }
 }

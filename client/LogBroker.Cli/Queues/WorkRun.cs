@@ -46,10 +46,11 @@ internal sealed class WorkRun(CommandContext context, string queue, JobProgram p
             throw _startFailure;
         }
 
+        long interrupted = Math.Min(_started, RunsMax) - _ended;
         context.ReportResult(
-            new OutputRecord { { "queue", queue }, { "succeeded", _ended - _failed }, { "failed", _failed } },
-            $"stopped after {HumanSize.Counted(_ended, "run")}: {HumanSize.Count(_ended - _failed)} succeeded, "
-            + $"{HumanSize.Count(_failed)} failed");
+            new OutputRecord { { "queue", queue }, { "succeeded", _ended - _failed }, { "failed", _failed }, { "interrupted", interrupted } },
+            $"stopped: {HumanSize.Count(_ended - _failed)} succeeded, {HumanSize.Count(_failed)} failed"
+            + (interrupted > 0 ? $", {HumanSize.Count(interrupted)} interrupted" : ""));
         return ct.IsCancellationRequested ? ExitCode.Interrupted : _failed > 0 ? ExitCode.Partial : ExitCode.Ok;
     }
 
