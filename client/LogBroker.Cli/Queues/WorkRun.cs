@@ -17,6 +17,9 @@ internal sealed class WorkRun(CommandContext context, string queue, JobProgram p
     private static readonly TimeSpan SignalDelayMax = TimeSpan.FromMilliseconds(100);
 
     private readonly CancellationTokenSource _stop = CancellationTokenSource.CreateLinkedTokenSource(ct);
+
+    /// <summary>Cancelled after the SDK has seen the stop. Only from then on does a cancelled call give its record back.</summary>
+    private readonly TaskCompletionSource _givingBack = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private CliException? _startFailure;
     private long _started;
     private long _ended;
@@ -31,10 +34,16 @@ internal sealed class WorkRun(CommandContext context, string queue, JobProgram p
     public async Task<ExitCode> RunAsync(LogBrokerClient client)
     {
         await using var watch = new StdoutWatch(context.Host, _stop);
+        using var stopWorker = new CancellationTokenSource();
+        await using CancellationTokenRegistration onStop = _stop.Token.Register(() =>
+        {
+            stopWorker.Cancel();
+            _givingBack.SetCanceled(stopWorker.Token);
+        });
         try
         {
             HandlerOptions settling = options with { IsRetriable = e => e is not JobFailedException { IsRejection: true } };
-            await client.HandleQueueAsync<byte[]?, byte[]?>(queue, HandleAsync, settling, cancellationToken: _stop.Token);
+            await client.HandleQueueAsync<byte[]?, byte[]?>(queue, HandleAsync, settling, cancellationToken: stopWorker.Token);
         }
         catch (OperationCanceledException) when (_stop.IsCancellationRequested)
         {
@@ -60,7 +69,7 @@ internal sealed class WorkRun(CommandContext context, string queue, JobProgram p
     {
         if (Interlocked.Increment(ref _started) > RunsMax)
         {
-            await Task.Delay(Timeout.Infinite, _stop.Token);
+            await _givingBack.Task;
         }
 
         JobFailedException? failure = await RunProgramAsync(record, attempt);
@@ -112,7 +121,12 @@ internal sealed class WorkRun(CommandContext context, string queue, JobProgram p
         string outcome = attempt.IsCancellationRequested
             ? $"killed after {HumanSize.Duration(context.Host.Time.GetElapsedTime(start))}, by --attempt-timeout or a lost lock"
             : $"failed with exit code {exit.Code}";
-        await Task.Delay(SignalDelayMax, context.Host.Time, _stop.Token);
+        await Task.Delay(SignalDelayMax, context.Host.Time, CancellationToken.None);
+        if (_stop.IsCancellationRequested)
+        {
+            await _givingBack.Task;
+        }
+
         return new JobFailedException(outcome, exit.Errors);
     }
 }
