@@ -3,26 +3,29 @@ using LogBroker.Client.Extensions;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 
-/// <summary>A registered producer and a hosted handler, with JSON by source generation, a retry and a dead letter.</summary>
+/// <summary>A registered producer and a hosted handler in a group and on a queue, with generated JSON, a retry and a dead letter.</summary>
 internal static partial class Smoke
 {
     static partial void StartHosted(string servers, CancellationToken cancellationToken, ref Task hosted) =>
-        hosted = RunHostedAsync(servers, cancellationToken);
+        hosted = Task.WhenAll(
+            RunHostedAsync(servers, isQueue: false, cancellationToken), RunHostedAsync(servers, isQueue: true, cancellationToken));
 
-    private static async Task RunHostedAsync(string servers, CancellationToken cancellationToken)
+    private static async Task RunHostedAsync(string servers, bool isQueue, CancellationToken cancellationToken)
     {
         var topic = "aot-hosted-" + Guid.NewGuid().ToString("N");
         var billed = new TaskCompletionSource<Order>(TaskCreationOptions.RunContinuationsAsynchronously);
-        await using var services = new ServiceCollection()
+        var registered = new ServiceCollection()
             .AddSingleton(billed)
             .AddLogBroker(settings =>
             {
                 settings.Servers = servers;
                 settings.Json.TypeInfoResolverChain.Add(OrderJson.Default);
             })
-            .AddLogBrokerProducer<string, Order>(topic)
-            .AddLogBrokerHandler<Billing>(topic, "billing", o => o with { Attempts = 2, RetryBackoff = TimeSpan.FromMilliseconds(1) })
-            .BuildServiceProvider();
+            .AddLogBrokerProducer<string, Order>(topic);
+        static HandlerOptions Quick(HandlerOptions o) => o with { Attempts = 2, RetryBackoff = TimeSpan.FromMilliseconds(1) };
+        await using var services = (isQueue
+            ? registered.AddLogBrokerQueueHandler<Billing>(topic, topic, Quick)
+            : registered.AddLogBrokerHandler<Billing>(topic, "billing", Quick)).BuildServiceProvider();
         var client = services.GetRequiredService<LogBrokerClient>();
         await client.Topics.CreateAsync(topic, cancellationToken: cancellationToken);
         var orders = services.GetRequiredService<IProducer<string, Order>>();

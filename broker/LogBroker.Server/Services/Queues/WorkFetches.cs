@@ -26,13 +26,15 @@ internal sealed class WorkFetches(IQueueWorker worker, TopicPartition[] partitio
     private (long Records, long Bytes) _credit;
     private (long Records, long Bytes) _reserved;
 
-    /// <summary>True after an empty fetch. Its credit then joins the next one, so that an idle stream keeps a single fetch.</summary>
-    private bool _isIdle;
+    /// <summary>
+    /// True if the last fetch got less than it could take. One fetch is enough then: more would only split the same records into smaller
+    /// deliveries.
+    /// </summary>
+    private bool _hasSpareCredit;
 
     public void AddCredit(int records, int bytes)
     {
         _credit = (Math.Min(_credit.Records + records, CreditRecordsMax), Math.Min(_credit.Bytes + bytes, int.MaxValue));
-        _isIdle &= records <= 0;
         if (records < 0 && _credit.Records < _reserved.Records)
         {
             Interrupt();
@@ -86,7 +88,7 @@ internal sealed class WorkFetches(IQueueWorker worker, TopicPartition[] partitio
         long records = ended.Deliveries.Sum(static d => d.Ranges.Sum(static r => r.Last - r.First + 1));
         _reserved = (_reserved.Records - fetch.RecordsMax, _reserved.Bytes - fetch.BytesMax);
         _credit = (_credit.Records - records, _credit.Bytes - bytes);
-        _isIdle = records == 0;
+        _hasSpareCredit = records < fetch.RecordsMax && 2 * bytes < fetch.BytesMax;
         throttle.Charge(QuotaKeys.ConsumerByteRate, bytes);
         Remove(ended.Deliveries.Where(static d => d.Error is not null).Select(static d => d.Partition));
         return ended;
@@ -110,7 +112,7 @@ internal sealed class WorkFetches(IQueueWorker worker, TopicPartition[] partitio
 
         // A fetch is charged when it ends, so several at once would overdraw a low quota.
         int bytesMax = throttle.CapFetchBytes(Limits.FetchBytesDefault);
-        int fetchesMax = _isIdle || bytesMax < Limits.FetchBytesDefault ? 1 : FetchesMax;
+        int fetchesMax = _hasSpareCredit || bytesMax < Limits.FetchBytesDefault ? 1 : FetchesMax;
         return records <= 0 || bytes <= 0 || _partitions.Length == 0 || _fetches.Count >= fetchesMax || IsThrottled()
             ? null
             : new QueueFetch(_partitions, (int)records, (int)Math.Min(bytes, bytesMax), Math.Min(waitMs, WaitMsMax));

@@ -1,0 +1,69 @@
+using LogBroker.Client;
+using LogBroker.Protocol;
+
+namespace LogBroker.EndToEnd.Tests;
+
+/// <summary>The permissions, quotas and audit of queues that the table of permissions cannot express.</summary>
+[Collection(SecuredDefinition.Name)]
+public sealed class QueueSecurityTests(SecuredServer secured)
+{
+    private QueuesAdmin Admin => secured.Admin.Queues;
+
+    [Fact]
+    public async Task A_dead_letter_topic_needs_the_permissions_to_copy_records_there()
+    {
+        string user = await secured.UserAsync("sorter");
+        await secured.Admin.Topics.EnsureAsync("payroll");
+        await using LogBrokerClient client = secured.Client(Credentials.Password(user, SecuredServer.Password));
+        await DeniedAsync("Write topic \"sorter.dead\"", client.Queues.CreateAsync(user, [user]));
+        await Admin.CreateAsync(user, ["payroll"]);
+        var redirect = new QueueUpdate { Set = new Dictionary<string, string> { [QueueSetting.DeadLetterTopic] = user } };
+        await DeniedAsync("Read all topics of queue \"sorter\"", client.Queues.UpdateAsync(user, redirect));
+        await DeniedAsync("Read topic \"payroll\"", client.Queues.UpdateAsync(user, new() { RemoveTopics = ["payroll"] }));
+        await DeniedAsync("dead-letter topic of queue \"sorter\"", client.Queues.RedriveAsync(user));
+
+        QueueDescription seen = await client.Queues.DescribeAsync(user);
+        Assert.Equal((0, 0, null), (seen.Partitions.Count, seen.Definition.Topics.Count, seen.Definition.DeadLetterTopic));
+        await Admin.CreateAsync("payroll", ["payroll"]);
+        Assert.Equal(user, (await client.Queues.ListAsync().SingleAsync()).Name);
+        await Admin.ResetAsync(user, Position.At(0));
+        await Admin.RedriveOffsetsAsync(user, "payroll", 0, [0]);
+        await Admin.DeleteAsync(user);
+        string audit = await File.ReadAllTextAsync(secured.AuditFile);
+        Assert.All(
+            ["created queue sorter: added topic payroll", "reset payroll/0", "redrove offsets of payroll/0", "deleted queue sorter"],
+            change => Assert.Contains(change, audit, StringComparison.Ordinal));
+    }
+
+    [Fact]
+    public async Task A_quota_delays_deliveries_but_not_accepts_and_a_revoked_permission_ends_the_worker()
+    {
+        string user = await secured.UserAsync("courier");
+        await Admin.CreateAsync(user, [user]);
+        await secured.Admin.Access.SetQuotaAsync(new(user), QuotaKeys.ConsumerByteRate, 10);
+        await using var producer = secured.Admin.CreateProducer<string, string>(user);
+        await producer.ProduceAsync("k", new string('x', 10_000));
+        await producer.ProduceAsync("k", "waits");
+        await using LogBrokerClient client = secured.Client(Credentials.Password(user, SecuredServer.Password));
+        Task worker = client.HandleQueueAsync<string, string>(user, user, (_, _) => Task.CompletedTask);
+        await UntilAsync(c => c is { Accepted: 1, Ready: 1, OldestReadyAge.TotalSeconds: > 0.5 });
+        await secured.Admin.Access.DeleteQuotaAsync(new(user), QuotaKeys.ConsumerByteRate);
+        await UntilAsync(c => c.Accepted == 2);
+
+        await secured.Admin.Access.CreateRulesAsync(
+            [new AccessRule("User:" + user, AccessOperation.Read, AccessResource.Topic, user) { Permission = AccessPermission.Deny }]);
+        await producer.ProduceAsync("k", "forbidden");
+        await DeniedAsync("Read topic \"courier\"", worker);
+        await UntilAsync(c => c is { Accepted: 2, Ready: 1 });
+        Assert.DoesNotContain(await Admin.ListEntriesAsync(user, user, 0), entry => entry.Failures > 0);
+
+        Task UntilAsync(Func<QueueRecordCounts, bool> holds) => Wait.UntilAsync(async () => holds((await Admin.DescribeAsync(user)).Total));
+    }
+
+    private static async Task DeniedAsync(string what, Task call)
+    {
+        var denial = await Assert.ThrowsAsync<LogBrokerException>(() => call.WaitAsync(TestClient.CallTime));
+        Assert.Equal(ErrorCode.NotAuthorized, denial.Reason);
+        Assert.EndsWith(what, denial.Message, StringComparison.Ordinal);
+    }
+}

@@ -1,0 +1,23 @@
+using System.Text;
+using LogBroker.Protocol;
+
+namespace LogBroker.Client.Tests;
+
+public sealed class DeliverAtTests
+{
+    [Fact]
+    public void It_is_one_header_rounded_up_in_any_order_of_initializers()
+    {
+        DateTimeOffset at = DateTimeOffset.FromUnixTimeMilliseconds(1_000).AddTicks(1);
+        RecordHeader[] own = [new("deliver-at", "5"u8.ToArray()), new("a", "b"u8.ToArray())];
+        var record = new ProducerRecord { DeliverAt = at, Headers = own };
+        Assert.All(
+            [record, record.Copy(), new ProducerRecord { Headers = own, DeliverAt = at }],
+            r => Assert.Equal((at, "a=b deliver-at=1001"), (r.DeliverAt, TextOf(r))));
+        Assert.Equal("a=b", TextOf(record with { DeliverAt = null }));
+        Assert.Same(own, new ProducerRecord { Headers = own, DeliverAt = null }.Headers);
+    }
+
+    private static string TextOf(ProducerRecord record) =>
+        string.Join(' ', record.Headers!.Select(h => $"{h.Key}={Encoding.UTF8.GetString(h.Value!.Value.Span)}"));
+}
