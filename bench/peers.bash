@@ -7,7 +7,7 @@ PATH=$PATH:/usr/sbin ip link set lo up
 # shellcheck source=tests/integration/smoke/broker.bash
 source "$(dirname "$0")/../tests/integration/smoke/broker.bash"
 export bench=$root/bench/LogBroker.Bench
-cd "$work"
+cd "$work" || exit
 export LOG_DIR=$work/logs
 
 wait_for_port() { timeout 90 bash -c "until : < /dev/tcp/127.0.0.1/$1; do sleep 0.2; done" 2> /dev/null; }

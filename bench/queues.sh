@@ -55,7 +55,7 @@ run_rabbitmq() {
   sed "s|=/usr/lib/erlang|='$erlang'|" "$erlang/bin/erl" > "$home/erl"
   chmod +x "$home/erl"
   echo 'listeners.tcp.1 = 127.0.0.1:5672' > "$home/rabbitmq.conf"
-  "$erlang"/erts-*/bin/epmd -address 127.0.0.1 2> epmd.err &
+  "$erlang/bin/epmd" -address 127.0.0.1 2> epmd.err &
   children+=("$!")
   wait_for_port 4369 || fail "epmd did not start"
   # With RABBITMQ_ALLOW_INPUT, the script replaces itself with the server.
@@ -64,7 +64,7 @@ run_rabbitmq() {
     RABBITMQ_ADVANCED_CONFIG_FILE=$home/none.config RABBITMQ_MNESIA_BASE=$home/data RABBITMQ_LOG_BASE=$home/logs \
     RABBITMQ_ENABLED_PLUGINS_FILE=$home/plugins RABBITMQ_ALLOW_INPUT=1 \
     RABBITMQ_SERVER_ADDITIONAL_ERL_ARGS='-noinput -start_epmd false -kernel inet_dist_use_interface {127,0,0,1}' \
-    "$unpacked"/rabbitmq/lib/rabbitmq_server-*/sbin/rabbitmq-server > rabbitmq.err 2>&1 &
+    "$unpacked/rabbitmq/bin/rabbitmq-server" > rabbitmq.err 2>&1 &
   children+=("$!")
   wait_for_port 5672 || fail "RabbitMQ did not start"
   ! ss -Hltn | awk '{ print $4 }' | grep -vE '^(127\.0\.0\.1|\[::1\]):' >&2 || fail "RabbitMQ listens beyond loopback"
