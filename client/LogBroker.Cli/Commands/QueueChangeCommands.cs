@@ -101,7 +101,8 @@ internal static class QueueChangeCommands
                         QueueDescription queue = await client.Queues.DescribeAsync(name, ct);
                         string left = HumanSize.Counted(queue.Total.Unfinished, "unfinished record");
                         string workers = HumanSize.Counted(queue.Workers.Count, "worker");
-                        ChangeConfirmation.DiffLine(context, '-', $"queue {name}: {(queue.IsComplete ? "" : "at least ")}{left}, {workers}");
+                        ChangeConfirmation.DiffLine(
+                            context, '-', $"queue {name}: {(queue.IsComplete ? "" : "at least ")}{left}, {workers}");
                         found.Add(name);
                     }
                     catch (LogBrokerException e) when (e.Reason == ErrorCode.UnknownQueue && context.Arguments.GetValue(ifExists))

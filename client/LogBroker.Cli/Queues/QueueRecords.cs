@@ -71,7 +71,8 @@ internal static class QueueRecords
 
     private static OutputRecord[] Settings(QueueDefinition queue) =>
     [
-        .. queue.Settings.Select(s => new OutputRecord { { "key", s.Key }, { "value", s.Value }, { "isDefault", s.IsDefault, null, false } }),
+        .. queue.Settings.Select(s =>
+            new OutputRecord { { "key", s.Key }, { "value", s.Value }, { "isDefault", s.IsDefault, null, false } }),
     ];
 
     private static OutputRecord Partition(QueuePartitionDescription partition)

@@ -57,7 +57,7 @@ internal sealed class WorkRun(CommandContext context, string queue, JobProgram p
 
         long interrupted = Math.Min(_started, RunsMax) - _ended;
         context.ReportResult(
-            new OutputRecord { { "queue", queue }, { "succeeded", _ended - _failed }, { "failed", _failed }, { "interrupted", interrupted } },
+            new OutputRecord { { "succeeded", _ended - _failed }, { "failed", _failed }, { "interrupted", interrupted } },
             $"stopped: {HumanSize.Count(_ended - _failed)} succeeded, {HumanSize.Count(_failed)} failed"
             + (interrupted > 0 ? $", {HumanSize.Count(interrupted)} interrupted" : ""));
         return ct.IsCancellationRequested ? ExitCode.Interrupted : _failed > 0 ? ExitCode.Partial : ExitCode.Ok;
