@@ -212,6 +212,62 @@ groups:
           description: >-
             A member crashes again and again, or misses its session timeout. Read the logs of its consumers.
 
+      - alert: LogBrokerQueueBlocked
+        expr: >-
+          sum by (job, queue, reason) (logbroker_queue_blocked_partitions{reason=~"memory|dead_letter_topic|coordinator|leader"}) > 0
+        for: 5m
+        labels:
+          severity: critical
+        annotations:
+          summary: "Queue {{ $labels.queue }} cannot deliver records: {{ $labels.reason }}."
+          description: >-
+            "logbroker queue describe" names the partitions, the cause and the way out.
+
+      - alert: LogBrokerQueueBehind
+        expr: >-
+          max by (job, queue) (logbroker_queue_oldest_ready_seconds) > 300 and on (job, queue) logbroker_queue_workers > 0
+        for: 10m
+        labels:
+          severity: warning
+        annotations:
+          summary: "Queue {{ $labels.queue }} is more than five minutes behind."
+          description: >-
+            Add workers, or raise their concurrency. "logbroker queue describe" shows whether the lock limit is reached.
+
+      - alert: LogBrokerQueueAbandoned
+        expr: >-
+          sum by (job, queue) (logbroker_queue_blocked_partitions{reason="no_worker"}) > 0 and on (job, queue)
+          max_over_time(logbroker_queue_workers[1d]) > 0
+        for: 15m
+        labels:
+          severity: warning
+        annotations:
+          summary: "Queue {{ $labels.queue }} has lost its workers, and records wait for them."
+          description: >-
+            Start its workers. If the queue is no longer needed, remove it with "logbroker queue delete", because retention may wait for
+            it.
+
+      - alert: LogBrokerQueueRecordsDead
+        expr: >-
+          sum by (job, queue) (increase(logbroker_queue_finished_total{outcome="dead"}[15m])) > 0
+        labels:
+          severity: warning
+        annotations:
+          summary: "Records of queue {{ $labels.queue }} were rejected or ran out of attempts."
+          description: >-
+            Their dead letters say why. Fix the cause, then run "logbroker queue redrive". A queue without a dead-letter topic has dropped
+            them.
+
+      - alert: LogBrokerQueueRecordsExpired
+        expr: >-
+          sum by (job, queue) (increase(logbroker_queue_finished_total{outcome="expired"}[15m])) > 0
+        labels:
+          severity: warning
+        annotations:
+          summary: "Records were deleted before queue {{ $labels.queue }} had finished them."
+          description: >-
+            Set retention.queues=wait on its topics, so that retention waits for the queue.
+
       - alert: LogBrokerTransactionOpen
         expr: logbroker_transaction_oldest_seconds > 300
         for: 1m

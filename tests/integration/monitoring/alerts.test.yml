@@ -326,6 +326,91 @@ tests:
               description: >-
                 A member crashes again and again, or misses its session timeout. Read the logs of its consumers.
 
+  - name: QueueBlocked
+    interval: 1m
+    input_series:
+      - { series: 'logbroker_queue_blocked_partitions{job="logbroker",instance="host1:7080",queue="billing",reason="dead_letter_topic"}', values: '0x9 1x60' }
+      - { series: 'logbroker_queue_blocked_partitions{job="logbroker",instance="host1:7080",queue="billing",reason="key"}', values: '1x70' }
+    alert_rule_test:
+      - { alertname: LogBrokerQueueBlocked, eval_time: 9m }
+      - alertname: LogBrokerQueueBlocked
+        eval_time: 17m
+        exp_alerts:
+          - exp_labels: { severity: critical, job: "logbroker", queue: "billing", reason: "dead_letter_topic" }
+            exp_annotations:
+              summary: "Queue billing cannot deliver records: dead_letter_topic."
+              description: >-
+                "logbroker queue describe" names the partitions, the cause and the way out.
+
+  - name: QueueBehind
+    interval: 1m
+    input_series:
+      - { series: 'logbroker_queue_oldest_ready_seconds{job="logbroker",instance="host1:7080",queue="billing"}', values: '5x9 400x60' }
+      - { series: 'logbroker_queue_workers{job="logbroker",instance="host1:7080",queue="billing"}', values: '2x70' }
+      - { series: 'logbroker_queue_oldest_ready_seconds{job="logbroker",instance="host1:7080",queue="unused"}', values: '400x70' }
+      - { series: 'logbroker_queue_workers{job="logbroker",instance="host1:7080",queue="unused"}', values: '0x70' }
+    alert_rule_test:
+      - { alertname: LogBrokerQueueBehind, eval_time: 9m }
+      - alertname: LogBrokerQueueBehind
+        eval_time: 22m
+        exp_alerts:
+          - exp_labels: { severity: warning, job: "logbroker", queue: "billing" }
+            exp_annotations:
+              summary: "Queue billing is more than five minutes behind."
+              description: >-
+                Add workers, or raise their concurrency. "logbroker queue describe" shows whether the lock limit is reached.
+
+  - name: QueueAbandoned
+    interval: 1m
+    input_series:
+      - { series: 'logbroker_queue_blocked_partitions{job="logbroker",instance="host1:7080",queue="billing",reason="no_worker"}', values: '0x9 1x60' }
+      - { series: 'logbroker_queue_workers{job="logbroker",instance="host1:7080",queue="billing"}', values: '2x9 0x60' }
+      - { series: 'logbroker_queue_blocked_partitions{job="logbroker",instance="host1:7080",queue="unused",reason="no_worker"}', values: '1x70' }
+      - { series: 'logbroker_queue_workers{job="logbroker",instance="host1:7080",queue="unused"}', values: '0x70' }
+    alert_rule_test:
+      - { alertname: LogBrokerQueueAbandoned, eval_time: 9m }
+      - alertname: LogBrokerQueueAbandoned
+        eval_time: 27m
+        exp_alerts:
+          - exp_labels: { severity: warning, job: "logbroker", queue: "billing" }
+            exp_annotations:
+              summary: "Queue billing has lost its workers, and records wait for them."
+              description: >-
+                Start its workers. If the queue is no longer needed, remove it with "logbroker queue delete", because retention may wait
+                for it.
+
+  - name: QueueRecordsDead
+    interval: 1m
+    input_series:
+      - { series: 'logbroker_queue_finished_total{job="logbroker",instance="host1:7080",queue="billing",outcome="dead"}', values: '0x9 1x60' }
+      - { series: 'logbroker_queue_finished_total{job="logbroker",instance="host1:7080",queue="billing",outcome="accepted"}', values: '0+9x70' }
+    alert_rule_test:
+      - { alertname: LogBrokerQueueRecordsDead, eval_time: 9m }
+      - alertname: LogBrokerQueueRecordsDead
+        eval_time: 12m
+        exp_alerts:
+          - exp_labels: { severity: warning, job: "logbroker", queue: "billing" }
+            exp_annotations:
+              summary: "Records of queue billing were rejected or ran out of attempts."
+              description: >-
+                Their dead letters say why. Fix the cause, then run "logbroker queue redrive". A queue without a dead-letter topic has
+                dropped them.
+
+  - name: QueueRecordsExpired
+    interval: 1m
+    input_series:
+      - { series: 'logbroker_queue_finished_total{job="logbroker",instance="host1:7080",queue="billing",outcome="expired"}', values: '0x9 1x60' }
+    alert_rule_test:
+      - { alertname: LogBrokerQueueRecordsExpired, eval_time: 9m }
+      - alertname: LogBrokerQueueRecordsExpired
+        eval_time: 12m
+        exp_alerts:
+          - exp_labels: { severity: warning, job: "logbroker", queue: "billing" }
+            exp_annotations:
+              summary: "Records were deleted before queue billing had finished them."
+              description: >-
+                Set retention.queues=wait on its topics, so that retention waits for the queue.
+
   - name: TransactionOpen
     interval: 1m
     input_series:

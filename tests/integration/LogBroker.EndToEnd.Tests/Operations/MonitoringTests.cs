@@ -21,6 +21,7 @@ public sealed class MonitoringTests(SecuredServer secured)
         await cluster.RunAsync("consume", "orders", "-g", "billing", "-n", "1");
         await using (var client = new LogBrokerClient(cluster.State.Servers))
         {
+            await client.Queues.CreateAsync("shipping", ["orders"]);
             await using Producer producer = client.CreateProducer();
             var refused = new ProducerRecord("x"u8.ToArray()) { ExpectedOffset = 99 };
             await Assert.ThrowsAnyAsync<LogBrokerException>(async () => await producer.ProduceAsync("orders", refused));
