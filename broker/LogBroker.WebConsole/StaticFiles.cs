@@ -1,28 +1,39 @@
 using System.Collections.Frozen;
+using System.Formats.Tar;
+using System.IO.Compression;
 using System.Reflection;
 using System.Security.Cryptography;
 using Microsoft.AspNetCore.Http;
 
 namespace LogBroker.WebConsole;
 
-/// <summary>Serves the files of the Assets directory, which are embedded in the assembly. Immutable.</summary>
+/// <summary>Serves the files of the Assets directory and of the chart library, which are embedded in the assembly. Immutable.</summary>
 internal sealed class StaticFiles
 {
     private const string Prefix = "/console/assets/";
     private const string Page = "index.html";
+    private const string ChartPackage = "uplot.tgz";
 
     private readonly FrozenDictionary<string, (byte[] Bytes, string Tag)> _files;
 
     public StaticFiles()
     {
         Assembly assembly = typeof(StaticFiles).Assembly;
-        _files = assembly.GetManifestResourceNames().ToFrozenDictionary(name => name, name =>
+        var files = assembly.GetManifestResourceNames().Where(name => name != ChartPackage).ToDictionary(name => name, name =>
         {
             using Stream stream = assembly.GetManifestResourceStream(name)!;
-            byte[] bytes = new byte[stream.Length];
-            stream.ReadExactly(bytes);
-            return (bytes, $"\"{Convert.ToHexStringLower(SHA256.HashData(bytes), 0, 12)}\"");
+            return Read(stream);
         });
+        using var package = new TarReader(new GZipStream(assembly.GetManifestResourceStream(ChartPackage)!, CompressionMode.Decompress));
+        while (package.GetNextEntry() is { } entry)
+        {
+            if (entry.Name is "package/dist/uPlot.esm.js" or "package/dist/uPlot.min.css")
+            {
+                files[Path.GetFileName(entry.Name)] = Read(entry.DataStream!);
+            }
+        }
+
+        _files = files.ToFrozenDictionary();
     }
 
     /// <summary>Sends an asset. Every other path gets the single page, whose scripts route to the view.</summary>
@@ -65,5 +76,12 @@ internal sealed class StaticFiles
         {
             await response.BodyWriter.WriteAsync(file.Bytes);
         }
+    }
+
+    private static (byte[] Bytes, string Tag) Read(Stream stream)
+    {
+        byte[] bytes = new byte[stream.Length];
+        stream.ReadExactly(bytes);
+        return (bytes, $"\"{Convert.ToHexStringLower(SHA256.HashData(bytes), 0, 12)}\"");
     }
 }

@@ -32,6 +32,10 @@ internal static class Routes
         ["DELETE group"] = Unary(GroupsApi.DeleteAsync),
         ["GET reset"] = Unary(GroupsApi.PlanAsync),
         ["POST reset"] = Unary(GroupsApi.ResetAsync),
+        ["GET queues"] = Unary(QueuesApi.ListAsync),
+        ["GET queue"] = Unary(QueuesApi.DescribeAsync),
+        ["GET dead-letters"] = Unary(QueuesApi.DeadLettersAsync),
+        ["POST redrive"] = Unary(QueuesApi.RedriveAsync),
     }.ToFrozenDictionary();
 
     private static Route Unary(Func<ApiCall, Task<object>> response) =>

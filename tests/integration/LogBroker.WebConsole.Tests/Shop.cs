@@ -51,8 +51,11 @@ public sealed class Shop : IAsyncDisposable
     {
         if (_server is null)
         {
-            _server = await ServerProcess.StartAsync(
-                arguments: ["--groups:offsetspartitions", "1", "--groups:initialrebalancedelay", "0", "--storage:cleanerinterval", "50ms"]);
+            _server = await ServerProcess.StartAsync(arguments:
+            [
+                "--groups:offsetspartitions", "1", "--groups:initialrebalancedelay", "0", "--storage:cleanerinterval", "50ms",
+                "--queues:partitions", "1",
+            ]);
             Client = new LogBrokerClient(_server.GrpcAddress);
             await WriteAsync(Client, "orders", 4, Enumerable.Range(0, Orders).Select(Order));
         }

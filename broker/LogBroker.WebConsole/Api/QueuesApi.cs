@@ -1,0 +1,50 @@
+using LogBroker.Client;
+
+namespace LogBroker.WebConsole;
+
+/// <summary>Work queues, their dead letters, and redrives.</summary>
+internal static class QueuesApi
+{
+    private const int LettersMax = 50;
+
+    public static async Task<object> ListAsync(ApiCall call) => await call.Client.Queues.DescribeAllAsync(call.Cancellation)
+        .Select(queue => new
+        {
+            queue.Name,
+            queue.Definition.Topics,
+            Workers = queue.Workers.Count,
+            Total = queue.IsComplete ? queue.Total : null,
+            BlockedBy = queue.Partitions.Select(p => p.BlockedBy).DefaultIfEmpty().Max(),
+        })
+        .ToListAsync(call.Cancellation);
+
+    public static async Task<object> DescribeAsync(ApiCall call) =>
+        await call.Client.Queues.DescribeAsync(call.Required("queue"), call.Cancellation);
+
+    /// <summary>The first dead letters that have not been redriven.</summary>
+    public static async Task<object> DeadLettersAsync(ApiCall call)
+    {
+        QueueDefinition queue = await call.Client.Queues.GetAsync(call.Required("queue"), call.Cancellation);
+        var letters = queue.DeadLetterTopic is null ? [] : await call.Client.Queues.ReadDeadLettersAsync(queue.Name, call.Cancellation)
+            .Take(LettersMax + 1)
+            .Select(dead => new { Record = RecordRow.Of(dead.Record), Origin = dead.Letter with { Details = "" } })
+            .ToListAsync(call.Cancellation);
+        return new { Topic = queue.DeadLetterTopic, Letters = letters.Take(LettersMax), HasMore = letters.Count > LettersMax };
+    }
+
+    /// <summary>Redrives one dead letter, named by its place in the dead-letter topic, or all.</summary>
+    public static async Task<object> RedriveAsync(ApiCall call)
+    {
+        Redrive request = await call.Exchange.ReadAsync<Redrive>();
+        var options = new RedriveOptions
+        {
+            Copy = request.Copy,
+            Filter = request.Only is { } only ? dead => new Place(dead.Record.Partition, dead.Record.Offset) == only : null,
+        };
+        return await call.Client.Queues.RedriveAsync(call.Required("queue"), options, call.Cancellation);
+    }
+
+    private sealed record Redrive(Place? Only, bool Copy);
+
+    private sealed record Place(int Partition, long Offset);
+}

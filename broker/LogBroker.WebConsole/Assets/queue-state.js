@@ -1,0 +1,41 @@
+// The counts of a queue and the reasons why it delivers nothing, as all queue pages show them.
+import { badge } from './widgets.js';
+
+/** @typedef {'ready' | 'held' | 'waiting' | 'blockedByKey' | 'deadLettering'} State */
+/** @typedef {Record<State | 'unfinished' | 'accepted' | 'dead' | 'expired' | 'invalidSchedules' | 'oldestReadyAge', number>} Counts */
+
+/**
+ * @template Row
+ * @typedef {[title: string, cell: (row: Row) => unknown, classes?: string]} Column
+ */
+
+/** @type {[State, string][]} */
+export const states = [
+    ['ready', 'Ready'], ['held', 'Held'], ['waiting', 'Waiting'], ['blockedByKey', 'Blocked by key'], ['deadLettering', 'Dead-lettering'],
+];
+
+/** @type {Record<string, [kind: string, title: string]>} */
+const reasons = {
+    noWorker: ['warn', 'No worker'],
+    lockLimit: ['warn', 'Lock limit'],
+    key: ['note', 'Waiting for keys'],
+    memory: ['bad', 'Memory limit'],
+    deadLetterTopic: ['bad', 'Dead letters fail'],
+    openTransaction: ['warn', 'Open transaction'],
+    coordinator: ['bad', 'No coordinator'],
+    leader: ['bad', 'No leader'],
+};
+
+/** @param {string} blockedBy */
+export const reasonOf = blockedBy => reasons[blockedBy] || ['warn', 'Blocked'];
+
+/**
+ * @param {string} blockedBy
+ * @param {Counts | null} counts
+ */
+export function queueBadge(blockedBy, counts) {
+    if (blockedBy !== 'none') return badge(...reasonOf(blockedBy));
+    if (!counts) return badge('note', 'Loading');
+    if (!counts.unfinished) return badge('good', 'Idle');
+    return badge('good', counts.unfinished === counts.waiting ? 'Waiting' : 'Working');
+}

@@ -1,0 +1,84 @@
+using System.Text.RegularExpressions;
+using LogBroker.Client;
+using static Microsoft.Playwright.Assertions;
+
+namespace LogBroker.WebConsole.Tests;
+
+/// <summary>The list of queues, and the page of one.</summary>
+public sealed class QueueTests(Chromium browser, Shop shop)
+{
+    private const string Reason = "<img src=x onerror=alert(1)> was refunded";
+
+    private static CancellationToken Cancellation => TestContext.Current.CancellationToken;
+
+    [HeavyFact]
+    public async Task A_queue_says_why_nothing_moves_and_its_dead_letters_are_redriven()
+    {
+        string site = await shop.SiteAsync();
+        await Shop.WriteAsync(shop.Client, "parcels", 2, Enumerable.Range(0, 100).Select(n => Shop.Order(n) with { Partition = n % 2 }));
+        await CreateAsync("shipping", "parcels", QueueSetting.Attempts, "1");
+        await using Tab tab = await browser.OpenAsync(site, "/");
+        await tab.Link("Queues").ClickAsync();
+        await Expect(tab.TableRow("shipping")).ToContainTextAsync("No workerparcels0100");
+        await tab.LookAsync("queues");
+        await tab.Link("shipping").ClickAsync();
+        await tab.SeesAsync("No worker: parcels/0 and 1 other partition");
+        await Expect(tab.Page.Locator(".legend .ready dd")).ToHaveTextAsync("100");
+        await Expect(tab.Page.Locator(".plot canvas")).ToHaveCountAsync(2);
+
+        var repaired = new TaskCompletionSource();
+        using var stop = CancellationTokenSource.CreateLinkedTokenSource(Cancellation);
+        Task worker = shop.Client.HandleQueueAsync<string, string>(
+            "shipping",
+            (order, _) => order.Value.Contains("refunded", StringComparison.Ordinal) && !repaired.Task.IsCompleted
+                ? throw new InvalidOperationException(Reason)
+                : Task.CompletedTask,
+            cancellationToken: stop.Token);
+        await Expect(tab.Page.Locator(".legend .accepted dd")).ToHaveTextAsync(new Regex("[1-9]"));
+        await tab.SeesAsync("Accepted97Dead3");
+        await Expect(tab.TableRow("gRPC")).ToHaveCountAsync(1);
+        await Expect(tab.TableRow(Reason)).ToHaveCountAsync(3);
+        await tab.LookAsync("queue");
+        await tab.AuditAsync();
+
+        repaired.SetResult();
+        await tab.Button("Redrive parcels/1 at 23").ClickAsync();
+        await tab.Button("Redrive").ClickAsync();
+        await tab.SeesAsync("Redrove 1 record");
+        await Expect(tab.TableRow(Reason)).ToHaveCountAsync(2);
+        await tab.LookAsync("dead-letters");
+
+        await shop.Client.Topics.DeleteRecordsAsync("parcels", new Dictionary<int, long> { [1] = 10 }, cancellationToken: Cancellation);
+        await tab.Button("Redrive all…").ClickAsync();
+        await tab.Button("Redrive").ClickAsync();
+        await tab.SeesAsync("Redrove 1 record. Not redriven: 1 no longer in the log");
+        await tab.Page.GetByLabel("write a copy").CheckAsync();
+        await tab.Button("Redrive").ClickAsync();
+        await tab.SeesAsync("None to redrive in parcels.dead");
+        await tab.SeesAsync("Accepted100");
+        await stop.CancelAsync();
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => worker);
+    }
+
+    [HeavyFact]
+    public async Task A_queue_with_any_name_is_found_and_its_deletion_is_noticed()
+    {
+        const string Name = "../<b>a & b</b>?#";
+        string site = await shop.SiteAsync();
+        await CreateAsync(Name, "orders", QueueSetting.DeadLetterTopic, "");
+        await using Tab tab = await browser.OpenAsync(site, "/console/queues?filter=nothing");
+        await tab.SeesAsync("No queue name contains this");
+        await tab.Field("Filter queues").FillAsync("A & B");
+        await tab.AuditAsync();
+        await tab.Link(Name).ClickAsync();
+        await tab.SeesAsync("The queue has no dead-letter topic");
+        await Expect(tab.Page.Locator("h1")).ToHaveTextAsync(Name);
+
+        await shop.Client.Queues.DeleteAsync(Name, cancellationToken: Cancellation);
+        await Expect(tab.Page.Locator("[role=alert]").First).ToContainTextAsync(Name);
+        await Expect(tab.Page.Locator(".legend .ready dd")).ToHaveTextAsync("–");
+    }
+
+    private Task<QueueDefinition> CreateAsync(string queue, string topic, string key, string value) =>
+        shop.Client.Queues.CreateAsync(queue, [topic], new Dictionary<string, string> { [key] = value }, cancellationToken: Cancellation);
+}
