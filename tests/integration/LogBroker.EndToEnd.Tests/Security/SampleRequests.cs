@@ -25,6 +25,9 @@ internal sealed record SampleRequests(string Topic, string Group, Guid TopicId)
         KafkaApi.DeleteGroups => new DeleteGroupsRequest { GroupsNames = [Group + "-gone"] },
         KafkaApi.Metadata => new MetadataRequest { Topics = [new() { Name = Topic }] },
         KafkaApi.SaslHandshake => new SaslHandshakeRequest { Mechanism = "PLAIN" },
+
+        // It creates a share group, whose name no consumer group could have afterwards.
+        KafkaApi.AlterShareGroupOffsets => (IKafkaMessage)(this with { Group = Group + "-shared" }).Fill(TypeOf(api, "Request")),
         _ => (IKafkaMessage)Fill(TypeOf(api, "Request")),
     };
 
