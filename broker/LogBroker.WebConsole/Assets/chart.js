@@ -73,6 +73,7 @@ export function chart(title, series, signal) {
             plot.setData(columns());
             showValues(plot.cursor.idx);
         };
+        legend.ontransitionend = redraw;
         signal.addEventListener('abort', () => {
             resizes.disconnect();
             plot.destroy();
