@@ -31,6 +31,7 @@ public sealed class LayeringTests
         ["LogBroker.WebConsole"] = ["LogBroker.Client", "LogBroker.Inspection", "LogBroker.Protocol"],
         ["LogBroker.Client"] = ["LogBroker.Protocol", "LogBroker.Rpc"],
         ["LogBroker.Inspection"] = ["LogBroker.Client", "LogBroker.Protocol"],
+        ["LogBroker.Mirror"] = ["LogBroker.Client", "LogBroker.Kafka", "LogBroker.Protocol"],
         // The broker in process, for tests of programs that use it: the one place in client/ that knows broker/.
         ["LogBroker.Testing"] =
         [
@@ -39,7 +40,10 @@ public sealed class LayeringTests
         ["LogBroker.Client.Extensions"] = ["LogBroker.Client"],
         ["LogBroker.Aspire.Hosting"] = [],
         // Cluster for `storage recover`, which reads the metadata log offline.
-        ["LogBroker.Cli"] = ["LogBroker.Client", "LogBroker.Inspection", "LogBroker.Cluster", "LogBroker.Storage", "LogBroker.Protocol"],
+        ["LogBroker.Cli"] =
+        [
+            "LogBroker.Client", "LogBroker.Inspection", "LogBroker.Mirror", "LogBroker.Cluster", "LogBroker.Storage", "LogBroker.Protocol",
+        ],
     };
 
     /// <summary>Packages of the layers that carry promises: pure, portable, or without ASP.NET.</summary>
