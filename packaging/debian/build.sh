@@ -17,6 +17,7 @@ gzip -9n "$package"/usr/share/man/man1/*
 put "$tree/NOTICES.txt" usr/share/doc/logbroker/NOTICES.txt
 put "$tree/LICENSE" usr/share/doc/logbroker/copyright
 put "$tree/systemd/logbrokerd.service" usr/lib/systemd/system/logbrokerd.service
+put "$tree/systemd/logbroker-mirror.service" usr/lib/systemd/system/logbroker-mirror.service
 put "$tree/systemd/logbroker.sysusers.conf" usr/lib/sysusers.d/logbroker.conf
 put "$here/logbroker.tmpfiles.conf" usr/lib/tmpfiles.d/logbroker.conf
 put "$here/logbrokerd.env" etc/logbroker/logbrokerd.env 640

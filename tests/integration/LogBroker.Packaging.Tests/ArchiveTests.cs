@@ -87,17 +87,19 @@ public sealed class ArchiveTests(PackagesFixture packages)
         }
     }
 
-    [HeavyFact]
-    public async Task The_unit_is_accepted_by_systemd()
+    [HeavyTheory]
+    [InlineData("logbrokerd.service", "Type=notify")]
+    [InlineData("logbroker-mirror.service", "Type=exec")]
+    public async Task The_unit_is_accepted_by_systemd(string name, string type)
     {
         if (!File.Exists("/usr/bin/systemd-analyze"))
         {
             Assert.Skip("no systemd-analyze on this machine");
         }
 
-        var unit = await File.ReadAllTextAsync(Path.Combine(packages.Unpacked, "systemd", "logbrokerd.service"));
-        Assert.Contains("Type=notify", unit, StringComparison.Ordinal);
-        var here = Path.Combine(packages.Root, "logbrokerd.service");
+        var unit = await File.ReadAllTextAsync(Path.Combine(packages.Unpacked, "systemd", name));
+        Assert.Contains(type, unit, StringComparison.Ordinal);
+        var here = Path.Combine(packages.Root, name);
         await File.WriteAllTextAsync(here, unit.Replace("/opt/logbroker", packages.Unpacked, StringComparison.Ordinal));
         var verified = await Command.RunAsync("systemd-analyze", ["verify", here], packages.Root, TimeSpan.FromMinutes(1));
         Assert.Equal("", verified.MustSucceed().Error);

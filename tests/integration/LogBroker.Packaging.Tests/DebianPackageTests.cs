@@ -27,7 +27,10 @@ public sealed class DebianPackageTests(PackagesFixture packages)
             ["logbroker", "logbrokerd"],
             name => Assert.True(File.Exists(root + new FileInfo(In("usr/bin/" + name)).LinkTarget), name + " leads nowhere"));
         Assert.All(
-            ["usr/share/man/man1/logbroker.1.gz", "usr/share/bash-completion/completions/logbroker"],
+            [
+                "usr/share/man/man1/logbroker.1.gz", "usr/share/bash-completion/completions/logbroker",
+                "usr/lib/systemd/system/logbroker-mirror.service", "opt/logbroker/lib/LogBroker.Mirror.dll",
+            ],
             file => Assert.True(File.Exists(In(file)), file + " is missing"));
         string start = File.ReadLines(In("usr/lib/systemd/system/logbrokerd.service"))
             .Single(line => line.StartsWith("ExecStart=", StringComparison.Ordinal))["ExecStart=".Length..];
