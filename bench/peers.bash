@@ -5,7 +5,7 @@
 [ -n "${IN_OWN_NETWORK:-}" ] || IN_OWN_NETWORK=1 exec unshare --net --map-root-user bash "$0" "$@"
 PATH=$PATH:/usr/sbin ip link set lo up
 # shellcheck source=tests/integration/smoke/broker.bash
-source "$(dirname "$0")/../tests/integration/smoke/broker.bash"
+source "$(dirname "${BASH_SOURCE[0]}")/../tests/integration/smoke/broker.bash"
 export bench=$root/bench/LogBroker.Bench
 cd "$work"
 export LOG_DIR=$work/logs

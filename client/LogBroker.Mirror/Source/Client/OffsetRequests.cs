@@ -17,8 +17,7 @@ internal sealed class OffsetRequests(BrokerRouter brokers)
         SourceMetadata metadata = await brokers.GetCachedMetadataAsync(cancellation);
         for (int attempt = 1; ; attempt++)
         {
-            Dictionary<SourcePartition, int> leaders = metadata.Topics
-                .SelectMany(topic => topic.Partitions.Select(p => (new SourcePartition(topic.Name, p.Index), p.Leader))).ToDictionary();
+            Dictionary<SourcePartition, int> leaders = LeadersOf(pending, metadata);
             foreach (SourcePartition partition in pending)
             {
                 offsets[partition] =
@@ -69,6 +68,12 @@ internal sealed class OffsetRequests(BrokerRouter brokers)
             return e;
         }
     }
+
+    /// <summary>Leaves out the partitions that do not exist.</summary>
+    private static Dictionary<SourcePartition, int> LeadersOf(SourcePartition[] partitions, SourceMetadata metadata) => metadata.Topics
+        .Join(partitions, topic => topic.Name, partition => partition.Topic, (topic, partition) => (partition, states: topic.Partitions))
+        .Where(pair => pair.partition.Index < pair.states.Count)
+        .ToDictionary(pair => pair.partition, pair => pair.states[pair.partition.Index].Leader);
 
     private static ListOffsetsRequest RequestOf(IEnumerable<SourcePartition> partitions, SourceOffsetKind kind)
     {
