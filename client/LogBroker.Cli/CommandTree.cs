@@ -37,6 +37,7 @@ internal sealed class CommandTree
         Root.Subcommands.Add(DeadLetterCommands.Create());
         Root.Subcommands.Add(TableCommands.Create());
         Root.Subcommands.Add(ClusterCommands.Create());
+        Root.Subcommands.Add(MirrorCommands.Create());
         Root.Subcommands.Add(TopCommand.Create());
         Root.Subcommands.Add(CertsCommands.Create());
         Root.Subcommands.Add(ProfileCommands.Create());

@@ -1,5 +1,6 @@
 using System.CommandLine;
 using LogBroker.Client;
+using LogBroker.Mirror.Rates;
 using LogBroker.Protocol;
 
 namespace LogBroker.Cli;
@@ -67,7 +68,7 @@ internal sealed class TopicCopyCommand
                 statePath is "" ? "--state needs the name of a file" : "--state keeps offsets, so it excludes a time in --until");
         }
 
-        RecordPacer? pacer = given.GetValue(_rate) is { } rate ? new RecordPacer(RecordRate.Parse(rate), context.Host.Time) : null;
+        RatePacer? pacer = given.GetValue(_rate) is { } rate ? new(RecordRate.Parse(rate).RecordsPerSecond, context.Host.Time) : null;
         var options = new ProducerOptions
         {
             Compression = ProduceCommand.CompressionOf(given.GetValue(_compression)),

@@ -1,4 +1,5 @@
 using LogBroker.Client;
+using LogBroker.Mirror.Rates;
 using LogBroker.Protocol;
 
 namespace LogBroker.Cli;
@@ -15,6 +16,7 @@ internal sealed class CopyRun(CommandContext context, LogBrokerClient client, To
 
     private readonly long _startedAt = context.Host.Time.GetTimestamp();
     private readonly CopyProgress _progress = new();
+    private readonly RecentRate _remaining = new(context.Host.Time);
     private readonly Lock _saveLock = new();
     private CopyState? _saved;
     private long _offsetsToCopy;
@@ -24,7 +26,7 @@ internal sealed class CopyRun(CommandContext context, LogBrokerClient client, To
     public string? StatePath { get; init; }
 
     /// <summary>Limits the rate; null for no limit.</summary>
-    public RecordPacer? Pacer { get; init; }
+    public RatePacer? Pacer { get; init; }
 
     /// <summary>
     /// True if <c>--until</c> is a time. That filters records throughout the partition, so no offset expresses the progress.
@@ -261,8 +263,10 @@ internal sealed class CopyRun(CommandContext context, LogBrokerClient client, To
     {
         long copied = _progress.Records;
         double seconds = Math.Max(0.001, context.Host.Time.GetElapsedTime(_startedAt).TotalSeconds);
+        bool hasEnd = plan.Until == Position.End && _offsetsToCopy > 0;
         return (
-            plan.Until == Position.End && _offsetsToCopy > 0 ? (double)copied / _offsetsToCopy : null,
-            $"{HumanSize.Counted(copied, "record")} copied, {HumanSize.Count((long)(copied / seconds))}/s");
+            hasEnd ? (double)copied / _offsetsToCopy : null,
+            $"{HumanSize.Counted(copied, "record")} copied, {HumanSize.Count((long)(copied / seconds))}/s"
+            + ProgressLine.TimeLeftText(hasEnd ? _remaining.TimeLeft(_offsetsToCopy - copied) : null));
     }
 }

@@ -1,4 +1,5 @@
 using LogBroker.Client;
+using LogBroker.Mirror.Rates;
 using LogBroker.Protocol;
 
 namespace LogBroker.Cli;
@@ -18,7 +19,7 @@ internal sealed class CopyWriter(string source, CopyTarget target, Producer prod
     private DeliveryCallback? _onDelivered;
 
     /// <summary>Limits the rate; null for no limit.</summary>
-    public RecordPacer? Pacer { get; init; }
+    public RatePacer? Pacer { get; init; }
 
     /// <summary>Called for a record that fails after <see cref="WriteAsync"/> has returned.</summary>
     public required Action<CliException> OnFailed { get; init; }
@@ -65,7 +66,7 @@ internal sealed class CopyWriter(string source, CopyTarget target, Producer prod
         {
             if (Pacer is not null)
             {
-                await Pacer.WaitAsync(ct);
+                await Pacer.WaitAsync(1, ct);
             }
 
             if (!mayBeRefused)

@@ -33,6 +33,9 @@ internal sealed class ProgressLine : IDisposable
         return line;
     }
 
+    /// <summary>The end of a line's text that shows the time left; empty without an estimate.</summary>
+    public static string TimeLeftText(TimeSpan? left) => left is { } time ? $", {HumanSize.Duration(time)} left" : "";
+
     /// <summary>Erases the line until it is drawn again.</summary>
     public void Clear()
     {

@@ -1,4 +1,5 @@
 using LogBroker.Client;
+using LogBroker.Mirror.Rates;
 using LogBroker.Protocol;
 
 namespace LogBroker.Cli;
@@ -53,14 +54,14 @@ internal sealed class AtomicProduceRun(CommandContext context, string topic, IRe
 
     private async Task EnqueueAsync(Transaction transaction, RecordRate? rate, CancellationToken ct)
     {
-        RecordPacer? pacer = rate is { } some ? new RecordPacer(some, context.Host.Time) : null;
+        RatePacer? pacer = rate is { } some ? new RatePacer(some.RecordsPerSecond, context.Host.Time) : null;
         for (long number = 1; await ReadAsync(ct) is { } record; number++)
         {
             if (number > skipped)
             {
                 if (pacer is not null)
                 {
-                    await pacer.WaitAsync(ct);
+                    await pacer.WaitAsync(1, ct);
                 }
 
                 await transaction.EnqueueAsync(topic, record, ct);

@@ -1,4 +1,5 @@
 using LogBroker.Client;
+using LogBroker.Mirror.Rates;
 using LogBroker.Protocol;
 
 namespace LogBroker.Cli;
@@ -105,7 +106,7 @@ internal sealed class ProduceRun(
     /// <summary>Enqueues all records. Returns the input error, or null.</summary>
     private async Task<CliException?> EnqueueAsync(Producer producer, RecordRate? rate, CancellationToken ct)
     {
-        RecordPacer? pacer = rate is { } some ? new RecordPacer(some, context.Host.Time) : null;
+        RatePacer? pacer = rate is { } some ? new RatePacer(some.RecordsPerSecond, context.Host.Time) : null;
         for (long number = 1; ; number++)
         {
             try
@@ -122,7 +123,7 @@ internal sealed class ProduceRun(
 
                 if (pacer is not null)
                 {
-                    await pacer.WaitAsync(ct);
+                    await pacer.WaitAsync(1, ct);
                 }
 
                 await EnqueueAsync(producer, record, number, ct);

@@ -1,0 +1,40 @@
+using LogBroker.Kafka;
+using LogBroker.Mirror.Batches;
+using LogBroker.Mirror.Source;
+using LogBroker.Protocol;
+
+namespace LogBroker.Mirror.Comparing;
+
+/// <summary>Checks that the source's log continues the target's: it is at least as long, and has the target's last batch.</summary>
+internal static class DivergenceCheck
+{
+    /// <exception cref="MirrorException">The logs have diverged.</exception>
+    public static async Task RunAsync(
+        MirrorClusters clusters, TopicPartition partition, TargetLog target, bool isCompacted, CancellationToken ct)
+    {
+        if (target.End == 0)
+        {
+            return;
+        }
+
+        long sourceEnd = await clusters.GetSourceOffsetAsync(partition, SourceOffsetKind.HighWatermark, ct);
+        if (sourceEnd < target.End)
+        {
+            // A new leader's high watermark may lag. Only a fetch shows whether the records are gone.
+            SourceLeader leader = await clusters.FindLeaderAsync(partition, ct);
+            using SourceFetch probe = await clusters.Source.FetchAsync(leader.Broker, [leader.At(target.End)], new(1, 1, default), ct);
+            throw probe.Partitions is [{ Error: KafkaError.OffsetOutOfRange }]
+                ? Diverged($"the source ends at offset {sourceEnd}, but the target at {target.End}")
+                : MirrorClusters.FailureOf(partition, KafkaError.OffsetNotAvailable);
+        }
+
+        var comparison = new PartitionComparison(clusters, partition, isCompacted) { IgnoresUnmatchedKeys = clusters.Options.AllowsGaps };
+        if (await comparison.RunAsync(Math.Max(target.Start, target.LastBatch?.Offset ?? 0), target.End, ct) is { } difference)
+        {
+            throw Diverged(difference.ToString());
+        }
+    }
+
+    private static MirrorException Diverged(string how) =>
+        new(ExitCode.Conflict, "the logs have diverged: " + how, MirrorException.RecopyHint);
+}

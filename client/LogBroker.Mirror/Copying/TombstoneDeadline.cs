@@ -1,0 +1,31 @@
+using LogBroker.Mirror.Topics;
+using LogBroker.Protocol;
+
+namespace LogBroker.Mirror.Copying;
+
+/// <summary>
+/// Tracks whether the source of a compacted partition may have removed a tombstone that the target needs. That takes at least
+/// <c>delete.retention.ms</c> from a moment at which the target needed none. Used by one cursor at a time.
+/// </summary>
+internal sealed class TombstoneDeadline(Func<TopicPair> topic, TimeProvider time)
+{
+    /// <summary>The check reads the whole partition. With a shorter interval, a large one would hardly be copied.</summary>
+    private const long IntervalMsMin = 600_000;
+
+    private long? _renewedAt;
+
+    /// <summary>True if the keys of both sides must be compared before the copy continues.</summary>
+    public bool NeedsCheck { get; private set; }
+
+    /// <summary>Records that the target is new, has caught up, or has passed the check.</summary>
+    public void Renew() => (_renewedAt, NeedsCheck) = (time.GetTimestamp(), false);
+
+    /// <summary>Called before a range is copied from which compaction has removed records.</summary>
+    public void OnCompactedRange()
+    {
+        TopicPair pair = topic();
+        long retentionMs = HumanUnits.TryParseMilliseconds(pair.Setting("delete.retention.ms"), out long ms) ? ms : 0;
+        NeedsCheck = pair.IsCompacted
+            && (_renewedAt is not { } at || time.GetElapsedTime(at).TotalMilliseconds > Math.Max(retentionMs, IntervalMsMin));
+    }
+}

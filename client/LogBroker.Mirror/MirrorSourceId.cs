@@ -1,0 +1,16 @@
+namespace LogBroker.Mirror;
+
+/// <summary>The value of <c>mirror.source</c>: the source's cluster id and, if it has one, a slash and its topic id.</summary>
+internal static class MirrorSourceId
+{
+    public static string Of(string clusterId, Guid topicId) =>
+        Uri.EscapeDataString(clusterId) + (topicId == Guid.Empty ? "" : $"/{topicId}");
+
+    public static string ClusterOf(string id) => Uri.UnescapeDataString(id.Split('/')[0]);
+
+    /// <summary>Explains why a mirror topic belongs to another source, or returns null. An upgraded source may gain topic ids.</summary>
+    public static string? FindMismatch(string id, string clusterId, Guid topicId) =>
+        ClusterOf(id) != clusterId ? $"it mirrors cluster {ClusterOf(id)}, but the source is cluster {clusterId}"
+        : id.Contains('/') && topicId != Guid.Empty && id != Of(clusterId, topicId) ? "the source's topic was deleted and created again"
+        : null;
+}

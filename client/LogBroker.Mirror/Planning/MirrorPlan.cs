@@ -1,0 +1,67 @@
+using LogBroker.Client;
+using LogBroker.Mirror.Access;
+using LogBroker.Mirror.Groups;
+using LogBroker.Mirror.Source;
+using LogBroker.Mirror.Topics;
+using LogBroker.Protocol;
+
+namespace LogBroker.Mirror.Planning;
+
+/// <summary>What <c>mirror run</c> would copy, and what would not carry over. Making it changes nothing.</summary>
+/// <param name="Topics">Each topic with the number of offsets to copy.</param>
+/// <param name="Groups">Each group with the number of its committed offsets.</param>
+/// <param name="Access">The ACLs and quotas to copy, if they were requested.</param>
+/// <param name="Notes">Everything that does not carry over as it is.</param>
+internal sealed record MirrorPlan(
+    IReadOnlyList<(SyncedTopic Topic, long Lag)> Topics,
+    IReadOnlyList<(string Group, int Partitions)> Groups,
+    AccessPlan? Access,
+    IReadOnlyList<MirrorNote> Notes)
+{
+    public static async Task<MirrorPlan> MakeAsync(MirrorClusters clusters, CancellationToken ct)
+    {
+        TopicListing listing = (await TopicListing.ReadAsync(clusters, ct)).RequireTopics();
+        SyncedTopic[] topics = await new TopicSync(clusters, validateOnly: true, clusters.Options.ConvertsExisting).RunAsync(listing, ct);
+        TopicPair[] copied = [.. topics.Where(t => t.Action != TopicAction.Skip).Select(t => t.Pair)];
+        HashSet<TopicPartition> partitions = [.. copied.SelectMany(p => p.Partitions)];
+        Dictionary<TopicPartition, long> firsts = await clusters.GetSourceOffsetsAsync(partitions, SourceOffsetKind.LogStart, ct);
+        Dictionary<TopicPartition, long> ends = await clusters.GetSourceOffsetsAsync(partitions, SourceOffsetKind.HighWatermark, ct);
+        foreach (SyncedTopic topic in topics.Where(t => t.Action is TopicAction.Continue or TopicAction.Convert))
+        {
+            foreach (ListedOffset end in await clusters.Target.ListOffsetsAsync(topic.Pair.Name, Position.End, null, ct))
+            {
+                var partition = new TopicPartition(end.Topic, end.Partition);
+                firsts[partition] = Math.Max(firsts.GetValueOrDefault(partition), end.Offset);
+            }
+        }
+
+        var groups = await new OffsetSync(clusters).ReadAsync(partitions.Contains, ct);
+        AccessPlan? access = clusters.Options.CopiesAccess ? await AccessPlan.ReadAsync(clusters, ct) : null;
+        return new MirrorPlan(
+            [.. topics.Select(t => (t, t.Pair.Partitions.Where(partitions.Contains).Sum(p => Math.Max(0, ends[p] - firsts[p]))))],
+            [.. groups.Where(g => g.Note is null).Select(g => (g.Group.Id, g.Offsets.Length)).OrderBy(g => g.Id, StringComparer.Ordinal)],
+            access,
+            [
+                .. listing.Notes, .. topics.SelectMany(t => t.Notes), .. groups.Select(g => g.Note).OfType<MirrorNote>(),
+                .. access?.Notes ?? [new MirrorNote("ACLs and quotas", "they are copied only with --access")], .. GeneralNotes(copied),
+            ]);
+    }
+
+    private static IEnumerable<MirrorNote> GeneralNotes(TopicPair[] topics)
+    {
+        foreach (TopicPair topic in topics)
+        {
+            if (topic.Source.Partitions is [var first, ..] && first.ReplicaCount > topic.Target!.ReplicationFactor)
+            {
+                yield return topic.Note($"its replication factor falls from {first.ReplicaCount} to {topic.Target.ReplicationFactor}");
+            }
+        }
+
+        if (topics.Any(t => t.Setting("cleanup.policy").Contains("delete", StringComparison.Ordinal) && t.Setting("retention.ms") != "-1"))
+        {
+            yield return new MirrorNote("retention", "after the switch, retention.ms counts from the time at which a record was copied");
+        }
+
+        yield return new MirrorNote("transactions", "only committed records are copied, without producer ids and transactional ids");
+    }
+}

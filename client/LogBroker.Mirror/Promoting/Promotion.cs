@@ -1,0 +1,157 @@
+using System.Collections.Concurrent;
+using LogBroker.Mirror.Batches;
+using LogBroker.Mirror.Comparing;
+using LogBroker.Mirror.Groups;
+using LogBroker.Mirror.Source;
+using LogBroker.Mirror.Topics;
+using LogBroker.Protocol;
+
+namespace LogBroker.Mirror.Promoting;
+
+/// <summary>One <c>mirror promote</c>: makes mirror topics writable, if all of them have everything that the source has.</summary>
+internal sealed class Promotion(MirrorClusters clusters)
+{
+    private const int ProblemsShownMax = 20;
+    private const int RecheckedOffsets = 1000;
+    private const string Refused = "nothing was promoted";
+    private const string CatchUpHint = "stop the source's producers, let 'mirror run' catch up, and repeat this command";
+    private const string LateWritesHint = "stop the source's producers, and produce those records to the target again";
+
+    private readonly ConcurrentDictionary<TopicPartition, TargetLog> _logs = [];
+
+    /// <summary>Promotes the selected topics, after <paramref name="confirm"/> has accepted their names.</summary>
+    public async Task<PromotedPartition[]> RunAsync(Func<string[], Task> confirm, CancellationToken ct)
+    {
+        TopicListing listing = (await TopicListing.ReadAsync(clusters, ct)).RequireTopics();
+        if (listing.Pairs.All(p => p.Target is null))
+        {
+            throw new MirrorException(ExitCode.NotFound, "the target has none of the selected topics", "copy them with 'mirror run' first");
+        }
+
+        Warn(listing.Notes.Concat(listing.Pairs.Where(p => p.Target is null).Select(p => p.Note("it is not mirrored"))));
+        await RecheckPromotedAsync([.. listing.Pairs.Where(p => p is { Target: not null, SourceId: null })], ct);
+        TopicPair[] topics = [.. listing.Pairs.Where(p => p.SourceId is not null)];
+        if (topics.Length == 0)
+        {
+            return [];
+        }
+
+        ThrowIfAny(Refused, topics.Where(t => !t.IsMirrored).Select(t => $"topic {t.Name}: {t.Mismatch}"), MirrorException.RecopyHint);
+        ThrowIfAny(Refused, topics.Where(t => t.PartitionMismatch is not null).Select(t => $"topic {t.Name}: {t.PartitionMismatch}"));
+        string[] names = [.. topics.Select(t => t.Name)];
+        await confirm(names);
+
+        TopicPartition[] partitions = [.. topics.SelectMany(t => t.Partitions)];
+        await CheckCompleteAsync(topics.ToDictionary(t => t.Name), partitions, ct);
+        await CopySettingsAndOffsetsAsync(listing with { Pairs = topics }, ct);
+        await WritableTopics.OpenAsync(clusters.Target, names, clusters.Options.Notify, ct);
+        await CheckNoLateWritesAsync(partitions, ct);
+        return [.. partitions.Select(p => new PromotedPartition(p, _logs[p].End, _logs[p].End, _logs[p].LastBatch?.TimestampMs))];
+    }
+
+    private static void ThrowIfAny(string outcome, IEnumerable<string> problems, string hint = CatchUpHint)
+    {
+        if (problems.Order(StringComparer.Ordinal).ToArray() is [_, ..] all)
+        {
+            string more = all.Length > ProblemsShownMax ? $"\n  and {all.Length - ProblemsShownMax} more" : "";
+            throw new MirrorException(ExitCode.Conflict, $"{outcome}:\n  {string.Join("\n  ", all.Take(ProblemsShownMax))}{more}", hint);
+        }
+    }
+
+    private Task<Dictionary<TopicPartition, long>> GetEndsAsync(IEnumerable<TopicPartition> partitions, CancellationToken ct) =>
+        clusters.GetSourceOffsetsAsync(partitions, SourceOffsetKind.HighWatermark, ct);
+
+    private async Task CheckCompleteAsync(Dictionary<string, TopicPair> topics, TopicPartition[] partitions, CancellationToken ct)
+    {
+        Dictionary<TopicPartition, long> earlier = await GetEndsAsync(partitions, ct);
+        await Task.Delay(clusters.Options.SyncInterval, clusters.Time, ct);
+        var diverged = new ConcurrentBag<string>();
+        await MirrorClusters.ForEachAsync(partitions, async (p, token) =>
+        {
+            try
+            {
+                _logs[p] = await TargetLog.ReadAsync(clusters.Target, p, token);
+                await DivergenceCheck.RunAsync(clusters, p, _logs[p], topics[p.Topic].IsCompacted, token);
+            }
+            catch (MirrorException e)
+            {
+                diverged.Add($"{p}: {e.Message}");
+            }
+        }, ct);
+        ThrowIfAny(Refused, diverged, MirrorException.RecopyHint + ", or keep it as it is with --force");
+
+        Dictionary<TopicPartition, long> stable = await clusters.GetSourceOffsetsAsync(partitions, SourceOffsetKind.LastStable, ct);
+        Dictionary<TopicPartition, long> ends = await GetEndsAsync(partitions, ct);
+        string? ProblemOf(TopicPartition p) =>
+            ends[p] != earlier[p] ? $"{p}: a producer still writes to the source, whose end moved from {earlier[p]} to {ends[p]}"
+            : stable[p] < ends[p] ? $"{p}: a transaction is open in the source, from offset {stable[p]}"
+            : _logs[p].End != ends[p] ? $"{p}: the copy ends at offset {_logs[p].End}, but the source at {ends[p]}"
+            : null;
+        ThrowIfAny(Refused, partitions.Select(ProblemOf).OfType<string>());
+    }
+
+    private async Task CopySettingsAndOffsetsAsync(TopicListing listing, CancellationToken ct)
+    {
+        SyncedTopic[] topics = await new TopicSync(clusters).RunAsync(listing, ct);
+        SyncedGroup[] groups = await new OffsetSync(clusters).RunAsync(p => _logs.GetValueOrDefault(p)?.End, ct);
+        MirrorNote[] notes = [.. topics.SelectMany(t => t.Notes), .. groups.Select(g => g.Note ?? g.Ahead).OfType<MirrorNote>()];
+        ThrowIfAny(
+            Refused, notes.Where(n => n.IsError).Select(n => $"{n.Subject}: {n.Text}"), "fix that, or narrow --topics or --groups");
+        Warn(notes.Concat(groups.Where(g => g is { Note: null, Group.State: not ("" or "Empty" or "Dead") })
+            .Select(g => OffsetSync.Note(g.Group.Id, "it still has members in the source; their later commits are not copied"))));
+    }
+
+    private async Task CheckNoLateWritesAsync(TopicPartition[] partitions, CancellationToken ct)
+    {
+        try
+        {
+            Dictionary<TopicPartition, long> ends = await GetEndsAsync(partitions, ct);
+            ThrowIfAny(
+                "the topics were promoted, but a producer wrote to the source meanwhile",
+                partitions.Where(p => ends[p] > _logs[p].End)
+                    .Select(p => $"{p}: the target may lack offsets {_logs[p].End} to {ends[p] - 1}"),
+                LateWritesHint);
+        }
+        catch (SourceException e)
+        {
+            string message = "the topics were promoted, but the source could not be checked for late records: " + e.Message;
+            throw new MirrorException(ExitCode.Unavailable, message, "repeat this command");
+        }
+    }
+
+    /// <summary>A repeated promotion must not hide records that only the source has.</summary>
+    private async Task RecheckPromotedAsync(TopicPair[] topics, CancellationToken ct)
+    {
+        var problems = new ConcurrentBag<string>();
+        Dictionary<TopicPartition, long> ends =
+            await clusters.GetSourceOffsetsAsync(topics.SelectMany(t => t.Partitions), SourceOffsetKind.LastStable, ct);
+        await MirrorClusters.ForEachAsync(topics.SelectMany(t => t.Partitions.Select(p => (t, p))), async (item, token) =>
+        {
+            (TopicPair topic, TopicPartition p) = item;
+            TargetLog log = p.Partition < topic.Target!.Partitions.Count
+                ? await TargetLog.ReadAsync(clusters.Target, p, token)
+                : new TargetLog(0, 0, null);
+            var comparison = new PartitionComparison(clusters, p, topic.IsCompacted) { IgnoresUnmatchedKeys = true };
+            if (log.End < ends[p])
+            {
+                problems.Add($"{p}: the target lacks offsets {log.End} to {ends[p] - 1}");
+            }
+            else if (await comparison.RunAsync(Math.Max(log.Start, ends[p] - RecheckedOffsets), ends[p], token) is { } difference)
+            {
+                problems.Add($"{p}: {difference}");
+            }
+        }, ct);
+        ThrowIfAny(
+            Refused + ", because topics that are already writable lack records of the source",
+            problems,
+            LateWritesHint + "; --exclude-topics promotes the other topics");
+    }
+
+    private void Warn(IEnumerable<MirrorNote> notes)
+    {
+        foreach (MirrorNote note in notes)
+        {
+            clusters.Options.Notify(note.ToString());
+        }
+    }
+}

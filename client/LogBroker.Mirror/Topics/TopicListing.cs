@@ -1,0 +1,42 @@
+using LogBroker.Client;
+using LogBroker.Mirror.Source;
+using LogBroker.Protocol;
+
+namespace LogBroker.Mirror.Topics;
+
+/// <summary>The selected topics of both clusters.</summary>
+/// <param name="TargetClusterId">The target's cluster id.</param>
+/// <param name="Pairs">The source's topics, by name.</param>
+/// <param name="Notes">Names the mirror topics that the source no longer has.</param>
+internal sealed record TopicListing(string TargetClusterId, IReadOnlyList<TopicPair> Pairs, IReadOnlyList<MirrorNote> Notes)
+{
+    public static async Task<TopicListing> ReadAsync(MirrorClusters clusters, CancellationToken ct)
+    {
+        SourceMetadata source = await clusters.GetSourceMetadataAsync(ct);
+        string targetId = (await clusters.Target.Cluster.GetMetadataAsync(null, ct)).ClusterId;
+        if (source.ClusterId == targetId)
+        {
+            throw new MirrorException(ExitCode.Usage, "the source and the target are the same cluster", "name the target with -s");
+        }
+
+        Dictionary<string, TopicDescription> targets = await clusters.Target.Topics.ListAsync(includeInternal: false, ct)
+            .Where(t => clusters.Options.IncludesTopic(t.Name)).ToDictionaryAsync(t => t.Name, cancellationToken: ct);
+        TopicPair[] pairs =
+        [
+            .. source.Topics.Where(t => !t.IsInternal && !TopicName.IsInternal(t.Name) && clusters.Options.IncludesTopic(t.Name))
+                .OrderBy(t => t.Name, StringComparer.Ordinal)
+                .Select(t => new TopicPair(source.ClusterId, t, targets.GetValueOrDefault(t.Name))),
+        ];
+        IEnumerable<MirrorNote> notes = targets.Values.ExceptBy(pairs.Select(p => p.Name), t => t.Name)
+            .Where(t => t.Mirror is { } mirror && MirrorSourceId.ClusterOf(mirror.Source) == source.ClusterId)
+            .Select(t => new MirrorNote(
+                "topic " + t.Name, "the source no longer lists it; the copy stays until you delete it, or promote it with --force"));
+        return new TopicListing(targetId, pairs, [.. notes]);
+    }
+
+    /// <summary>Returns this listing, and fails if it is empty.</summary>
+    public TopicListing RequireTopics() => Pairs.Count > 0 ? this : throw new MirrorException(
+        ExitCode.NotFound,
+        "no topic of the source is selected",
+        "--topics is a regular expression for the whole name, such as 'orders.*'; the source lists only topics that its user may describe");
+}

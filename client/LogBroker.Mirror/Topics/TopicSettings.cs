@@ -1,0 +1,39 @@
+using LogBroker.Client;
+using LogBroker.Mirror.Source;
+using LogBroker.Protocol;
+
+namespace LogBroker.Mirror.Topics;
+
+/// <summary>Decides which of a topic's settings are copied. Pure.</summary>
+internal static class TopicSettings
+{
+    /// <summary>Settings that refer to the source's own brokers or message formats.</summary>
+    private static readonly string[] NeverCopied =
+    [
+        MirrorsAdmin.SourceKey, "leader.replication.throttled.replicas", "follower.replication.throttled.replicas",
+        "message.format.version", "message.downconversion.enable",
+    ];
+
+    /// <summary>Returns what must be set so that the target's topic behaves like the source's.</summary>
+    public static Dictionary<string, string> ChangesOf(IEnumerable<SourceSetting> source, TopicDescription target)
+    {
+        var current = target.Config.ToDictionary(c => c.Key);
+
+        // The target lists some keys only when they are set. Their defaults are Kafka's.
+        bool NeedsChange(SourceSetting setting) => current.TryGetValue(setting.Name, out TopicConfigEntry? entry)
+            ? entry.Value != setting.Value || (setting.Source == SettingSource.Topic && entry.Origin != ConfigOrigin.Topic)
+            : setting.Source != SettingSource.Default;
+        return source.Where(s => s.Value is not null && !NeverCopied.Contains(s.Name) && NeedsChange(s))
+            .ToDictionary(s => s.Name, s => s.Value!);
+    }
+
+    /// <summary>Explains a setting that the target accepts but does not fully apply; otherwise null.</summary>
+    public static string? WarningOf(SourceSetting setting) => setting switch
+    {
+        { Name: "unclean.leader.election.enable", Value: "true" } =>
+            "unclean.leader.election.enable=true has no effect: only a replica with every acknowledged record is elected",
+        { Name: "max.message.bytes" } when long.TryParse(setting.Value, out long bytes) && bytes > Limits.BatchBytesMax =>
+            $"max.message.bytes is {bytes}, but a batch above {Limits.BatchBytesMax} bytes stops its partition",
+        _ => null,
+    };
+}
