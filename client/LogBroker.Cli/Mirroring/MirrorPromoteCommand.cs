@@ -15,7 +15,7 @@ internal sealed class MirrorPromoteCommand
     private readonly Option<bool> _force = Options.Switch("--force", null, "The source is lost: give up the records that were not copied.");
     private readonly Option<bool> _yes = new ChangeConfirmation().Yes;
     private readonly Option<long?> _gap = Options.Number(
-        "--gap", null, "N", "With --force: offsets to skip, more than were lost. Default: a billion.", 0, ForcedPromotion.GapDefault * 1000);
+        "--gap", null, "N", "With --force: offsets to skip, more than were lost. Default: a billion.", 0, Limits.ImportOffsetsMax);
 
     /// <summary>The command.</summary>
     public static CliCommand Create()

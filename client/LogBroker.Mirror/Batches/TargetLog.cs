@@ -14,8 +14,19 @@ internal sealed record TargetLog(long Start, long End, (long Offset, long Timest
     /// <summary>True if no record was ever copied, so that the copy may begin wherever the source starts.</summary>
     public bool IsNew => Start == 0 && LastBatch is null;
 
-    public static async Task<long> GetOffsetAsync(LogBrokerClient target, TopicPartition partition, Position at, CancellationToken ct) =>
-        (await target.ListOffsetsAsync(partition.Topic, at, [partition.Partition], ct))[0].Offset;
+    public static async Task<long> GetOffsetAsync(LogBrokerClient target, TopicPartition partition, Position at, CancellationToken ct)
+    {
+        try
+        {
+            return (await target.ListOffsetsAsync(partition.Topic, at, [partition.Partition], ct))[0].Offset;
+        }
+        catch (LogBrokerException e) when (e is { Reason: ErrorCode.UnknownTopicOrPartition, Partition: not null })
+        {
+            // The client's metadata is older than a partition that was added. Unlike a listing, a fetch refreshes it.
+            await ((Task)target.Mirrors.FetchAsync(partition, 0, 1, ct)).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            return (await target.ListOffsetsAsync(partition.Topic, at, [partition.Partition], ct))[0].Offset;
+        }
+    }
 
     public static async Task<TargetLog> ReadAsync(LogBrokerClient target, TopicPartition partition, CancellationToken ct)
     {

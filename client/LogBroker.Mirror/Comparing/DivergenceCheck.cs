@@ -8,9 +8,10 @@ namespace LogBroker.Mirror.Comparing;
 /// <summary>Checks that the source's log continues the target's: it is at least as long, and has the target's last batch.</summary>
 internal static class DivergenceCheck
 {
+    /// <summary>Compares from an offset, or from the last batch.</summary>
     /// <exception cref="MirrorException">The logs have diverged.</exception>
     public static async Task RunAsync(
-        MirrorClusters clusters, TopicPartition partition, TargetLog target, bool isCompacted, CancellationToken ct)
+        MirrorClusters clusters, TopicPartition partition, TargetLog target, bool isCompacted, CancellationToken ct, long? from = null)
     {
         if (target.End == 0)
         {
@@ -29,7 +30,7 @@ internal static class DivergenceCheck
         }
 
         var comparison = new PartitionComparison(clusters, partition, isCompacted) { IgnoresUnmatchedKeys = clusters.Options.AllowsGaps };
-        if (await comparison.RunAsync(Math.Max(target.Start, target.LastBatch?.Offset ?? 0), target.End, ct) is { } difference)
+        if (await comparison.RunAsync(from ?? Math.Max(target.Start, target.LastBatch?.Offset ?? 0), target.End, ct) is { } difference)
         {
             throw Diverged(difference.ToString());
         }

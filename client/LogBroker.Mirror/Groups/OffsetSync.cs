@@ -18,6 +18,9 @@ internal sealed record SyncedGroup(SourceGroup Group, MirrorNote? Ahead, MirrorN
 /// </summary>
 internal sealed class OffsetSync(MirrorClusters clusters)
 {
+    /// <summary>An unchanged offset is stored again at this age, so that it does not expire in the target.</summary>
+    private static readonly TimeSpan RenewalAge = TimeSpan.FromMinutes(10);
+
     public static MirrorNote Note(string group, string text, bool isError = false) => new("group " + ShownValue.Of(group), text, isError);
 
     /// <summary>Reads the selected groups, with their offsets in some partitions.</summary>
@@ -81,7 +84,8 @@ internal sealed class OffsetSync(MirrorClusters clusters)
     {
         try
         {
-            IReadOnlyList<GroupOffset> stored = await clusters.Target.Groups.GetCommittedAsync(group, ct);
+            IEnumerable<GroupOffset> stored = (await clusters.Target.Groups.GetCommittedAsync(group, ct))
+                .Where(o => clusters.Time.GetUtcNow() - o.CommittedAt < RenewalAge);
             MirroredOffset[] changed =
                 [.. offsets.Except(stored.Select(o => new MirroredOffset(new(o.Topic, o.Partition), o.Offset, o.Metadata)))];
             return changed.Length == 0 || await clusters.Target.Mirrors.CommitOffsetsAsync(group, changed, ct) == MirrorCommitResult.Stored

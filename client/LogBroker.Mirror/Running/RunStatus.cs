@@ -11,7 +11,8 @@ namespace LogBroker.Mirror.Running;
 /// <param name="Records">The records that this process has copied.</param>
 /// <param name="Bytes">The size of their batches.</param>
 internal sealed record RunStatus(
-    IReadOnlyList<PartitionStatus> Partitions, IReadOnlyList<SyncedGroup> Groups, IReadOnlyList<MirrorNote> Errors, long Records, long Bytes)
+    IReadOnlyList<PartitionStatus> Partitions, IReadOnlyList<SyncedGroup> Groups, IReadOnlyList<MirrorNote> Errors,
+    long Records, long Bytes)
 {
     private const int ProblemCharsMax = 300;
 

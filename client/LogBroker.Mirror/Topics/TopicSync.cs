@@ -165,7 +165,9 @@ internal sealed class TopicSync(MirrorClusters clusters, bool validateOnly = fal
                     throw new MirrorException(ExitCode.Conflict, why, MirrorException.RecopyHint);
                 }
 
-                await DivergenceCheck.RunAsync(clusters, partition, log, pair.IsCompacted, ct);
+                // In a compacted topic, records that a forced switch lost can pass for superseded ones, so all keys are compared.
+                long? from = pair.IsCompacted ? log.Start : null;
+                await DivergenceCheck.RunAsync(clusters, partition, log, pair.IsCompacted, ct, from);
             }
             catch (MirrorException e)
             {

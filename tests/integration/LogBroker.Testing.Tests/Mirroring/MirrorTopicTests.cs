@@ -1,0 +1,106 @@
+using LogBroker.Client;
+using LogBroker.Mirror.Planning;
+using LogBroker.Mirror.Source;
+using LogBroker.Protocol;
+
+namespace LogBroker.Testing.Tests.Mirroring;
+
+/// <summary>Topics, settings, ACLs and quotas follow the source.</summary>
+public sealed class MirrorTopicTests : MirrorScenario
+{
+    [Fact]
+    public async Task The_plan_changes_nothing_and_names_what_does_not_carry_over()
+    {
+        Source.Create("orders", 2, "retention.ms=5000", "remote.storage.enable=true", "vendor.tier=on", "max.message.bytes=99000000")
+            .Fill(9);
+        Source.Create("__consumer_offsets");
+        Source.Create("_schemas");
+        Source.Groups["billing"] = 1;
+        Options = Options with { CopiesAccess = true };
+        MirrorPlan plan = await MirrorPlan.MakeAsync(Clusters, Deadline);
+        Assert.Equal([("_schemas", 0L), ("orders", 9L)], plan.Topics.Select(t => (t.Topic.Pair.Name, t.Lag)));
+        Assert.Equal([("billing", 1)], plan.Groups);
+        Assert.All(
+            ["remote.storage.enable is not copied", "vendor.tier is not copied", "is 99000000", "falls from 3 to 1", "logbroker user set"],
+            part => Assert.Contains(part, string.Join('\n', plan.Notes)));
+        Assert.Empty(await Target.Topics.ListAsync().ToArrayAsync());
+
+        Assert.Empty((await CopyAsync()).Errors);
+        Assert.Equal("5000", await SettingAsync("retention.ms"));
+        Assert.All((await MirrorPlan.MakeAsync(Clusters, Deadline)).Topics, t => Assert.Equal((0, 0L), (t.Topic.Settings.Count, t.Lag)));
+    }
+
+    /// <summary>KAFKA-9981: MirrorMaker stops copying when partitions are added.</summary>
+    [Fact]
+    public async Task New_topics_partitions_and_settings_are_picked_up_and_a_deletion_is_not()
+    {
+        FakeLog log = Source.Create("orders", 1, "retention.ms=5000").Fill(10);
+        await using RunningMirror mirror = Start();
+        await mirror.UntilEndAsync(10);
+        Source.Topics["orders"] = Source.Topics["orders"] with
+        {
+            Logs = [log, new FakeLog().Fill(10)],
+            Settings = [new("retention.ms", "777000", SettingSource.Default)],
+        };
+        Source.Create("payments").Fill(10);
+        await mirror.UntilEndAsync(30);
+        await AssertVerifiedAsync();
+        Assert.Equal("777000", await SettingAsync("retention.ms"));
+        Source.Topics.TryRemove("orders", out _);
+        await UntilMessageAsync("topic orders: the source no longer lists it");
+        Assert.Equal(FakeLog.Filled(0, 10), Consume());
+    }
+
+    /// <summary>strimzi-kafka-operator 3375: MirrorMaker creates the topics of a recreated target, but copies no history.</summary>
+    [Fact]
+    public async Task A_recreated_source_topic_stops_and_is_copied_in_full_once_the_target_s_is_deleted()
+    {
+        Source.Create().Append("old=1");
+        await using RunningMirror mirror = Start();
+        await mirror.UntilEndAsync(1);
+        Source.Create().Fill(20);
+        await UntilMessageAsync("orders/0 stopped at offset 1: the source's topic was deleted and created again");
+        await Target.Topics.DeleteAsync("orders");
+        await mirror.UntilEndAsync(20);
+        await AssertCopiedAsync(FakeLog.Filled(0, 20));
+    }
+
+    [Theory]
+    [InlineData("delete")]
+    [InlineData("compact")]
+    public async Task A_target_with_other_records_is_not_converted(string policy)
+    {
+        Source.Create().Fill(10).Compact(0);
+        await Target.Topics.CreateAsync("orders", t => (t.Partitions, t.Config["cleanup.policy"]) = (1, policy));
+        await ProduceAsync(0);
+        Options = Options with { ConvertsExisting = true };
+        Assert.Contains("at offset 0, only the target has a record", Assert.Single((await CopyAsync()).Errors).Text);
+        await ProduceAsync(1);
+    }
+
+    [Theory]
+    [InlineData("Group:interns")]
+    [InlineData("User:CN=intern,O=Example")]
+    public async Task No_ACL_is_copied_while_a_DENY_cannot_be(string principal)
+    {
+        Source.Create();
+        var allow = new SourceAcl(SourceResourceType.Topic, "ord", true, "User:*", "*", SourceOperation.Write, IsDeny: false);
+        Source.Acls.AddRange(allow, allow with { Principal = principal, IsDeny = true });
+        Source.Quotas.Add(new(
+            new Dictionary<string, string?> { ["user"] = null },
+            new Dictionary<string, double> { ["producer_byte_rate"] = 1e9, ["controller_mutation_rate"] = 5 }));
+        Options = Options with { CopiesAccess = true };
+        Assert.Equal("ACLs", Assert.Single((await CopyAsync()).Errors).Subject);
+        Assert.Empty(await Target.Access.ListRulesAsync());
+        QuotaDescription quota = Assert.Single(await Target.Access.ListQuotasAsync());
+        Assert.Equal((new QuotaEntity(QuotaEntity.Default), 1e9), (quota.Entity, quota.Values.Single().Value));
+
+        Source.Acls[1] = allow with { IsDeny = true };
+        Assert.Empty((await CopyAsync()).Errors);
+        Assert.Equal(2, (await Target.Access.ListRulesAsync()).Count(r => r is { Name: "ord", Pattern: AccessPattern.Prefixed }));
+        await PromoteAsync();
+        await UntilMessageAsync("an ACL of the target still refuses all producers");
+    }
+
+    private async Task<string> SettingAsync(string key) => (await Target.Topics.GetAsync("orders")).Config.Single(c => c.Key == key).Value;
+}
