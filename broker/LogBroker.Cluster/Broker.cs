@@ -75,9 +75,12 @@ public sealed class Broker : IBroker, IAsyncDisposable
         CoordinatorTopic transactionsTopic = TopicOf(TransactionsTopic.Plan(settings.Transactions, settings.Groups));
         Transactions = new BrokerTransactions(
             self, settings.Transactions, cluster, _features, transactions.Host, transactionsTopic, offsetsTopic, router);
-        Groups = new BrokerGroups(self, settings.Groups, threads, cluster, coordinators, offsetsTopic, _features);
+        var groups = new BrokerGroups(self, settings.Groups, threads, cluster, coordinators, offsetsTopic, _features);
+        var barrier = new MetadataBarrier(self, peers, cluster);
+        Plugins.AddRange(barrier, new BrokerMirrors(self, cluster, barrier, groups));
+        Groups = groups;
         Queues = new BrokerQueues(queues, threads, watches, controller, _features, _topics, TopicOf(queues.StateTopic));
-        _writer = new PartitionWriter(env.Refusals, _changes, cluster, _features);
+        _writer = new PartitionWriter(env.Refusals, _changes, cluster, _features, barrier, new MirrorImports(cluster, env.Budget, barrier));
         _reader = new PartitionReader(self, peers, threads, _changes, cluster);
         _lookup = new PartitionLookup(peers, cluster, watches);
         _tables = new TableReader(self, tables, _changes, cluster);
@@ -130,6 +133,9 @@ public sealed class Broker : IBroker, IAsyncDisposable
 
     /// <inheritdoc/>
     public IQueues Queues { get; }
+
+    /// <inheritdoc/>
+    public IMirrors Mirrors => Plugins.OfType<BrokerMirrors>().Single();
 
     /// <inheritdoc/>
     public IAccess Access { get; }

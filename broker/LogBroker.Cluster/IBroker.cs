@@ -97,6 +97,9 @@ public interface IBroker
     /// <summary>Work queues.</summary>
     IQueues Queues { get; }
 
+    /// <summary>Mirror topics.</summary>
+    IMirrors Mirrors { get; }
+
     /// <summary>Users, ACLs and quotas.</summary>
     IAccess Access { get; }
 

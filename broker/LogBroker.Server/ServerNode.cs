@@ -349,6 +349,7 @@ internal static class ServerNode
         new GroupsService(broker, facts).AddTo(services);
         new QueuesService(broker, limits.Time).AddTo(services);
         new TransactionsService(broker, facts).AddTo(services);
+        new MirrorsService(broker, limits).AddTo(services);
         new AccessService(broker).AddTo(services);
         return services;
     }

@@ -58,6 +58,9 @@ public sealed partial class LogBrokerClient : IAsyncDisposable
     /// <summary>Lists and changes users, ACLs and quotas.</summary>
     public AccessAdmin Access { get; }
 
+    /// <summary>Copies another cluster's batches and group offsets into mirror topics.</summary>
+    public MirrorsAdmin Mirrors => field ??= new MirrorsAdmin(_calls, Metadata, _clusterCalls);
+
     internal BrokerCalls Calls => _calls;
 
     internal MetadataCache Metadata { get; }

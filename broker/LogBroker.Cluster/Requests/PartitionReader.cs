@@ -115,7 +115,7 @@ internal sealed class PartitionReader(LocalNode self, PeerRouter peers, IBrokerT
     private async ValueTask<Result<FoundOffset>> WithAge(PartitionReplica replica, FoundOffset response)
     {
         (PartitionLog log, Offset end, StableLog stable) = (replica.Log, replica.Context.LastStableOffset, replica.Context.Stable);
-        FirstRecord ReadOnce() => FirstRecord.Find(log, stable, response.Offset, end, withAge: true);
+        FirstRecord ReadOnce() => FirstRecord.Find(replica, stable, response.Offset, end, withAge: true);
         ColdReads? cold = log.IsProbablyCold(response.Offset, FirstRecord.LookAheadBytes) ? threads.Cold : null;
         FirstRecord first = cold is null ? ReadOnce() : await cold.Run(ReadOnce);
         return first.AppendedMs > 0

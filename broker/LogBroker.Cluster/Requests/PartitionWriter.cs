@@ -6,11 +6,19 @@ namespace LogBroker.Cluster;
 /// Routes produced batches to their partitions: runs the checks that need no queue on the caller's thread, then passes the batch to the
 /// replica. Stateless; allocates nothing for an accepted batch. Records rejections in <see cref="EarlierRefusals"/>.
 /// </summary>
-internal sealed class PartitionWriter(EarlierRefusals refusals, ChangeLock changes, ClusterView cluster, ClusterFeatures features)
+internal sealed class PartitionWriter(
+    EarlierRefusals refusals, ChangeLock changes, ClusterView cluster, ClusterFeatures features, MetadataBarrier barrier,
+    MirrorImports imports)
 {
     /// <summary>See <see cref="IBroker.Produce"/>.</summary>
     public ValueTask Produce(in ProduceCommand command, BatchBuffer batch, IProduceCallback callback)
     {
+        if (command.Import is not null)
+        {
+            Import(command, batch, callback);
+            return ValueTask.CompletedTask;
+        }
+
         if (batch.Length < BatchHeader.Bytes || new RecordBatch(batch.Span) is not { Magic: BatchHeader.Magic, IsControl: false } header)
         {
             return Route(command with { Transactional = null }, batch, callback, null); // validation rejects it
@@ -22,6 +30,19 @@ internal sealed class PartitionWriter(EarlierRefusals refusals, ChangeLock chang
             : Route(command with { Transactional = null }, batch, callback, error);
     }
 
+    private void Import(in ProduceCommand command, BatchBuffer batches, IProduceCallback callback)
+    {
+        if (Check(command) is { } error)
+        {
+            batches.Return();
+            callback.Completed(command.CorrelationId, ProduceOutcome.Of(error));
+        }
+        else
+        {
+            imports.Import(command with { Transactional = null, ExpectedKeyVersion = null }, batches, callback);
+        }
+    }
+
     /// <summary>No producer can have a transactional id before the feature is in use, but this node may not know yet.</summary>
     private BrokerError? CheckTransactions() => features.InUse.Contains(ClusterFeature.Transactions)
         ? null
@@ -29,7 +50,14 @@ internal sealed class PartitionWriter(EarlierRefusals refusals, ChangeLock chang
 
     private ValueTask Route(in ProduceCommand command, BatchBuffer batch, IProduceCallback callback, BrokerError? validationError)
     {
-        BrokerError? error = Check(command, out HostedPartition partition) ?? validationError;
+        HostedPartition partition = null!;
+        BrokerError? error = Check(command) ?? cluster.Find(command.Partition, out partition) ?? validationError;
+        if (error is null && partition.Replica!.Topic.Config.IsMirror)
+        {
+            // The refusal is final, so it must not rest on metadata from before a promotion. Nodes that support mirrors read all codecs.
+            return ProduceWhenEnabled(new ValueTask<BrokerError?>(barrier.Pass()), command, partition, batch, callback);
+        }
+
         CompressionCodec codec = batch.Length < BatchHeader.Bytes ? CompressionCodec.None : new RecordBatch(batch.Span).Codec;
         if (error is null && codec is CompressionCodec.Snappy or CompressionCodec.Lz4 or CompressionCodec.Zstd)
         {
@@ -70,12 +98,11 @@ internal sealed class PartitionWriter(EarlierRefusals refusals, ChangeLock chang
     {
         RecordRefusal(command.Partition, batch.Span, callback);
         batch.Return();
-        callback.Completed(command.CorrelationId, new ProduceOutcome(error, Offset.None, Epoch.None, ReachedDurability.None, false, -1));
+        callback.Completed(command.CorrelationId, ProduceOutcome.Of(error));
     }
 
-    private BrokerError? Check(in ProduceCommand command, out HostedPartition partition)
+    private BrokerError? Check(in ProduceCommand command)
     {
-        partition = null!;
         if (changes.IsStopping)
         {
             return PartitionErrors.ShuttingDown(command.Partition);
@@ -92,9 +119,7 @@ internal sealed class PartitionWriter(EarlierRefusals refusals, ChangeLock chang
                 ErrorCode.InvalidArgument, $"timeout_ms {command.TimeoutMs} is outside 1 to {Limits.ProduceTimeoutMsMax}");
         }
 
-        return TopicName.IsInternal(command.Partition.Topic)
-            ? PartitionErrors.Internal(command.Partition.Topic)
-            : cluster.Find(command.Partition, out partition);
+        return TopicName.IsInternal(command.Partition.Topic) ? PartitionErrors.Internal(command.Partition.Topic) : null;
     }
 
     /// <summary>

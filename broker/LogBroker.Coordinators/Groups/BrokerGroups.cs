@@ -70,20 +70,23 @@ internal sealed class BrokerGroups(
             return error;
         }
 
-        var errors = new BrokerError?[commit.Offsets.Count];
-        var topics = new TopicId[errors.Length];
-        for (int i = 0; i < errors.Length; i++)
-        {
-            OffsetToStore offset = commit.Offsets[i];
-            int metadataBytes = Encoding.UTF8.GetByteCount(offset.Metadata);
-            errors[i] = metadataBytes > MetadataBytesMax
-                ? GroupErrors.MetadataTooLarge(offset.Partition, metadataBytes, MetadataBytesMax)
-                : await CheckOffset(offset.Partition, offset.Offset, out topics[i]);
-        }
-
+        (TopicId[] topics, BrokerError?[] errors) = await CheckOffsets(commit.Offsets);
         BrokerError? refused = await coordinators.Host.Call<BrokerError?>(
             response => coordinator.Offsets.Commit(commit, topics, errors, response), cancellation);
         return refused is not null ? refused : (Result<BrokerError?[]>)errors;
+    }
+
+    /// <summary>Stores all or none of the offsets that a mirror has copied. The caller has checked that the topics are mirrors.</summary>
+    public async ValueTask<Result<OffsetImport>> Import(string group, IReadOnlyList<OffsetToStore> offsets, CancellationToken cancellation)
+    {
+        if ((coordinators.Find(group, out GroupCoordinator coordinator) ?? TooMany("offsets", offsets.Count)) is { } error)
+        {
+            return error;
+        }
+
+        (TopicId[] topics, BrokerError?[] errors) = await CheckOffsets(offsets);
+        return Array.Find(errors, e => e is not null) ?? await coordinators.Host.Call<Result<OffsetImport>>(
+            response => coordinator.Offsets.Import(group, offsets, topics, response), cancellation);
     }
 
     /// <inheritdoc/>
@@ -183,6 +186,22 @@ internal sealed class BrokerGroups(
     /// <summary>Returns an error if a request has too many entries, else null.</summary>
     public static BrokerError? TooMany(string field, int count) => count <= OffsetsPerCommitMax ? null : new BrokerError(
         ErrorCode.LimitExceeded, $"{field} has {count} entries, at most {OffsetsPerCommitMax} are allowed");
+
+    private async ValueTask<(TopicId[] Topics, BrokerError?[] Errors)> CheckOffsets(IReadOnlyList<OffsetToStore> offsets)
+    {
+        var errors = new BrokerError?[offsets.Count];
+        var topics = new TopicId[errors.Length];
+        for (int i = 0; i < errors.Length; i++)
+        {
+            OffsetToStore offset = offsets[i];
+            int metadataBytes = Encoding.UTF8.GetByteCount(offset.Metadata);
+            errors[i] = metadataBytes > MetadataBytesMax
+                ? GroupErrors.MetadataTooLarge(offset.Partition, metadataBytes, MetadataBytesMax)
+                : await CheckOffset(offset.Partition, offset.Offset, out topics[i]);
+        }
+
+        return (topics, errors);
+    }
 
     /// <summary>
     /// Returns null if the offset can be committed. An offset past the end is rejected only by a leader that has confirmed its leadership,

@@ -17,9 +17,12 @@ internal readonly record struct FirstRecord(long AppendedMs, bool OnlyMarkersFol
     private const int OnlyMarkersOffsetsMax = 10_000;
 
     /// <summary>Looks for the first record in [from, end).</summary>
-    public static FirstRecord Find(PartitionLog log, StableLog stable, Offset from, Offset end, bool withAge)
+    public static FirstRecord Find(PartitionReplica replica, StableLog stable, Offset from, Offset end, bool withAge)
     {
         bool mayHaveOnlyMarkers = stable.MayHaveMarkers && end - from <= OnlyMarkersOffsetsMax;
+
+        // A mirror stores the source's markers and aborted records as gaps, and a forced promotion ends the log with a large one.
+        mayHaveOnlyMarkers |= replica.Topic.IsOrWasMirror && (withAge || end - from <= OnlyMarkersOffsetsMax);
         if (!withAge && !mayHaveOnlyMarkers)
         {
             return default;
@@ -30,7 +33,7 @@ internal readonly record struct FirstRecord(long AppendedMs, bool OnlyMarkersFol
         Offset next = from;
         for (int i = 0; i < LookAheadReadsMax && next < end; i++)
         {
-            Result<LogSlice> read = log.Read(next, end, LookAheadBytes);
+            Result<LogSlice> read = replica.Log.Read(next, end, LookAheadBytes);
             using LogSlice? slice = read.IsOk ? read.Value : null;
             if (slice is not { Length: > 0 })
             {
@@ -39,7 +42,7 @@ internal readonly record struct FirstRecord(long AppendedMs, bool OnlyMarkersFol
 
             if (TryFind(slice, from, aborted, out Offset first, out long timestampMs))
             {
-                return new FirstRecord(withAge ? log.AppendedMsOf(first, timestampMs) : 0, OnlyMarkersFollow: false);
+                return new FirstRecord(withAge ? replica.Log.AppendedMsOf(first, timestampMs) : 0, OnlyMarkersFollow: false);
             }
 
             next = slice.NextOffset;

@@ -128,7 +128,7 @@ internal sealed class GroupLags(
         Offset from = Offset.Max(next, bounds.LogStart);
         StableLog stable = replica.Context.Stable;
         Offset end = stable.LastStableOffset(bounds);
-        FirstRecord first = FirstRecord.Find(replica.Log, stable, from, end, withAge);
+        FirstRecord first = FirstRecord.Find(replica, stable, from, end, withAge);
         return new PartitionEnd(bounds.LogStart, first.OnlyMarkersFollow ? Offset.Min(from, end) : end, first.AppendedMs);
     }
 

@@ -10,7 +10,11 @@ namespace LogBroker.Coordinators;
 /// <param name="Metadata">The metadata string that the client committed.</param>
 /// <param name="CommittedAtMs">Milliseconds since 1970-01-01.</param>
 /// <param name="Topic">The topic's id at the time of the commit.</param>
-internal sealed record CommittedEntry(long Offset, int LeaderEpoch, string Metadata, long CommittedAtMs, TopicId Topic);
+internal sealed record CommittedEntry(long Offset, int LeaderEpoch, string Metadata, long CommittedAtMs, TopicId Topic)
+{
+    /// <summary>True if a mirror copied it from another cluster. Needs <see cref="ClusterFeature.Mirror"/>.</summary>
+    public bool IsImported { get; init; }
+}
 
 /// <summary>
 /// Encodes committed offsets in Kafka's layout: key version 1 (group, topic, partition), value version 4. The value's tagged field is the
@@ -23,6 +27,9 @@ internal static class OffsetRecord
 
     private const short ValueVersion = 4;
     private const int IdBytes = 16;
+
+    /// <summary>The tagged field 100, without content, which marks an imported offset.</summary>
+    private static ReadOnlySpan<byte> ImportedField => [100, 0];
 
     /// <summary>The key of a partition's offset in a group.</summary>
     public static byte[] Key(string group, TopicPartition partition)
@@ -68,11 +75,11 @@ internal static class OffsetRecord
         at += Encoding.UTF8.GetBytes(entry.Metadata, value.AsSpan(at));
         BinaryPrimitives.WriteInt64BigEndian(value.AsSpan(at), entry.CommittedAtMs);
         at += 8;
-        value[at] = 1; // one tagged field
+        value[at] = (byte)(entry.IsImported ? 2 : 1); // the number of tagged fields
         value[at + 1] = 0; // the topic's id
         value[at + 2] = IdBytes;
         entry.Topic.Value.TryWriteBytes(value.AsSpan(at + 3), bigEndian: true, out _);
-        return value;
+        return entry.IsImported ? [.. value, .. ImportedField] : value;
     }
 
     /// <summary>Parses a value; null if it is unreadable.</summary>
@@ -86,7 +93,9 @@ internal static class OffsetRecord
         ReadOnlySpan<byte> rest = value[14..];
         int lengthBytes = ReadUnsigned(rest, out uint lengthPlusOne);
         long textBytes = (long)lengthPlusOne - 1;
-        if (lengthBytes == 0 || textBytes < 0 || rest.Length != lengthBytes + textBytes + 8 + 3 + IdBytes)
+        long extraBytes = rest.Length - (lengthBytes + textBytes + 8 + 3 + IdBytes);
+        bool isImported = extraBytes == ImportedField.Length && rest.EndsWith(ImportedField);
+        if (lengthBytes == 0 || textBytes < 0 || (extraBytes != 0 && !isImported))
         {
             return null;
         }
@@ -98,7 +107,10 @@ internal static class OffsetRecord
             BinaryPrimitives.ReadInt32BigEndian(value[10..]),
             Encoding.UTF8.GetString(text),
             BinaryPrimitives.ReadInt64BigEndian(rest),
-            new TopicId(new Guid(rest[11..], bigEndian: true)));
+            new TopicId(new Guid(rest.Slice(11, IdBytes), bigEndian: true)))
+        {
+            IsImported = isImported,
+        };
     }
 
     private static int WriteText(Span<byte> into, int at, string text, int bytes)

@@ -206,6 +206,7 @@ internal sealed class ClusterFeatures(LocalNode self, PeerRouter peers, ClusterV
         ClusterFeature.Recovery => "recoveries from a lost majority",
         ClusterFeature.Transactions => "transactions",
         ClusterFeature.Queues => "queues",
+        ClusterFeature.Mirror => "mirror topics",
         _ => $"requests that use {ClusterFeatureName.Of(feature)}",
     };
 

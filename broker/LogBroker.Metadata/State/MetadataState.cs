@@ -121,7 +121,7 @@ public sealed class MetadataState(TopicConfig topicDefaults, TopicInfo metadataT
                 Queues = Queues.With(changed.Queue.StoredAt(offset));
                 break;
             default:
-                ApplyToTopics(record, offset);
+                ApplyToTopics(record, offset, timeMs);
                 break;
         }
     }
@@ -133,7 +133,7 @@ public sealed class MetadataState(TopicConfig topicDefaults, TopicInfo metadataT
     internal PartitionInfo? Find(PartitionId id) =>
         Topic(id.Topic) is { } topic && (uint)id.Index < (uint)topic.PartitionCount ? new PartitionInfo(topic, id.Index) : null;
 
-    private void ApplyToTopics(MetadataRecord record, long offset)
+    private void ApplyToTopics(MetadataRecord record, long offset, long timeMs)
     {
         switch (record)
         {
@@ -148,7 +148,9 @@ public sealed class MetadataState(TopicConfig topicDefaults, TopicInfo metadataT
                     created.RequestId)));
                 break;
             case MetadataRecord.ConfigChanged changed when _topics.TryGetValue(changed.Id, out TopicInfo? topic):
-                Put(topic with { Overrides = changed.Overrides, Config = Effective(changed.Overrides) });
+                TopicConfig config = Effective(changed.Overrides);
+                long mirrorChangedAtMs = config.MirrorSource == topic.Config.MirrorSource ? topic.MirrorChangedAtMs : timeMs;
+                Put(topic with { Overrides = changed.Overrides, Config = config, MirrorChangedAtMs = mirrorChangedAtMs });
                 break;
             case MetadataRecord.RecompressionEnabled enabled when _topics.TryGetValue(enabled.Id, out TopicInfo? topic):
                 Put(topic with { IsRecompressionEnabled = true });

@@ -58,6 +58,9 @@ public static class TopicConfigKeys
     /// <summary>The key that makes retention wait for queues.</summary>
     public const string RetentionQueues = "retention.queues";
 
+    /// <summary>The key that makes a topic a mirror.</summary>
+    public const string MirrorSource = "mirror.source";
+
     /// <summary>The longest string in a metadata record. Kafka has the same limit.</summary>
     private const int ValueBytesMax = short.MaxValue;
 
@@ -147,6 +150,10 @@ public static class TopicConfigKeys
         Level("gzip", -1, -1, 9, c => c.GzipLevel, (c, v) => c with { GzipLevel = v }),
         Level("lz4", 9, 1, 17, c => c.Lz4Level, (c, v) => c with { Lz4Level = v }),
         Level("zstd", 3, -131_072, 22, c => c.ZstdLevel, (c, v) => c with { ZstdLevel = v }),
+        Identifier(MirrorSource,
+            "Identifies the topic of another cluster that logbroker mirror copies into this one. While it is set, producers are refused "
+            + "and retention deletes nothing.",
+            Limits.MirrorSourceCharsMax, c => c.MirrorSource, (c, v) => c with { MirrorSource = v }),
         Choice(RetentionQueues,
             "wait: retention deletes no record that a queue has not finished. ignore: it does, and the queue counts it as expired.",
             [("ignore", false), ("wait", true)],

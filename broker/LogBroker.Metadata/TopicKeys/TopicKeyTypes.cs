@@ -23,6 +23,18 @@ internal static class TopicKeyTypes
         string key, string documentation, int min, int max, Func<TopicConfig, long> get, Func<TopicConfig, int, TopicConfig> set) =>
         Number(key, documentation, TryParseInteger, "a whole number", "", min, max, false, get, (c, v) => set(c, (int)v));
 
+    /// <summary>Printable ASCII without spaces; empty for none.</summary>
+    public static TopicConfigKey Identifier(
+        string key, string documentation, int charsMax, Func<TopicConfig, string> get, Func<TopicConfig, string, TopicConfig> set) => new(
+        key,
+        documentation,
+        (config, text) => text.Length <= charsMax && !text.AsSpan().ContainsAnyExceptInRange('!', '~')
+            ? set(config, text)
+            : new BrokerError(
+                ErrorCode.InvalidConfig,
+                $"{key}: {ShownValue.Of(text)} must have at most {charsMax} printable ASCII characters, and no spaces"),
+        get);
+
     /// <summary>A compression level. Kafka's default level stands for the codec's own default.</summary>
     public static TopicConfigKey Level(
         string codec, int defaultValue, int min, int max, Func<TopicConfig, int?> get, Func<TopicConfig, int?, TopicConfig> set) => Integer(

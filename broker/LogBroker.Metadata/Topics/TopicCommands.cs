@@ -263,7 +263,7 @@ internal sealed class TopicCommands(
         }
 
         PartitionReplica replica = hosted.Replica!;
-        if (replica.View.Serves && replica.Topic.Config.Cleanup == TopicCleanup.Compact)
+        if (replica.View.Serves && replica.Topic.Config is { Cleanup: TopicCleanup.Compact, IsMirror: false })
         {
             return PartitionErrors.CompactedOnly(partition);
         }

@@ -16,6 +16,11 @@ internal sealed class TopicSettingsGate(LocalNode self, ClusterFeatures features
             return withoutQueues;
         }
 
+        if (topic.Config.IsMirror && await Enable(ClusterFeature.Mirror, validateOnly) is { } withoutMirror)
+        {
+            return withoutMirror;
+        }
+
         string? gatedKey = set.Keys.FirstOrDefault(key => TopicConfigKeys.Find(key)!.NeedsFeature(topic.Config, topic.ReplicationFactor));
         bool enablesRecompression = topic.IgnoresCompressionType && set.ContainsKey(TopicConfigKeys.CompressionType);
         if (gatedKey is null && !enablesRecompression)

@@ -46,13 +46,19 @@ public enum ClusterFeature
 
     /// <summary>Work queues: metadata records of kind 19, their peer messages, and retention that waits for them.</summary>
     Queues,
+
+    /// <summary>Mirror topics, to which an older node would let producers write, and the group offsets that a mirror has copied.</summary>
+    Mirror,
 }
 
 /// <summary>The feature names used in the metadata log and on the wire. They never change.</summary>
 public static class ClusterFeatureName
 {
     private static readonly string[] Names =
-        ["codecs", "classic-groups", "access", "membership", "topic-settings", "recovery", "peer-secret-tls", "transactions", "queues"];
+    [
+        "codecs", "classic-groups", "access", "membership", "topic-settings", "recovery", "peer-secret-tls", "transactions", "queues",
+        "mirror",
+    ];
 
     /// <summary>The features that this version supports.</summary>
     public static IReadOnlyList<ClusterFeature> All { get; } = [.. Names.Select((_, at) => (ClusterFeature)at)];

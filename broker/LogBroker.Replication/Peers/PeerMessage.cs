@@ -103,6 +103,9 @@ public abstract record PluginMessage : PeerMessage;
 /// <summary>A request or response about work queues. Sent only if all nodes support <see cref="ClusterFeature.Queues"/>.</summary>
 public sealed record QueueMessage(Protocol.Peer.V1.QueueFrame Frame) : PluginMessage;
 
+/// <summary>Requests the metadata log's high watermark, or responds. Sent only to nodes with <see cref="ClusterFeature.Mirror"/>.</summary>
+public sealed record MetadataEndMessage(Protocol.Peer.V1.MetadataEndFrame Frame) : PluginMessage;
+
 /// <summary>Asks the controller to mark a feature as in use; repeated until it is. Sent only to nodes known to support it.</summary>
 public sealed record FeatureRequest(ClusterFeature Feature) : PeerMessage;
 

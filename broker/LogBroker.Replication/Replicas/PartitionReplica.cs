@@ -191,6 +191,10 @@ internal sealed class PartitionReplica
     public ValueTask Produce(in ProduceCommand command, BatchBuffer batch, IProduceCallback callback, bool isInternal) =>
         _appends.Produce(command, batch, callback, isInternal);
 
+    /// <summary>Accepts batches that <see cref="BatchImport"/> has converted; the result goes to the callback. Any thread.</summary>
+    public void Import(in ProduceCommand command, BatchBuffer batches, int records, IProduceCallback callback) =>
+        _appends.Import(command, batches, records, callback);
+
     /// <summary>An election tick. Any thread.</summary>
     public void Tick(bool isLeaderReachable) => Inbox.Tick(isLeaderReachable);
 

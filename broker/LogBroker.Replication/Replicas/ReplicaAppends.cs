@@ -28,18 +28,7 @@ internal sealed class ReplicaAppends(ReplicaContext replica, ReplicaProducers pr
     public ValueTask Produce(in ProduceCommand command, BatchBuffer batch, IProduceCallback callback, bool isInternal)
     {
         TopicInfo topic = replica.Topic;
-        var entry = new ProduceEntry
-        {
-            Callback = callback,
-            CorrelationId = command.CorrelationId,
-            Acks = command.Acks,
-            LeaderEpoch = command.LeaderEpoch,
-            ExpectedOffset = command.ExpectedOffset,
-            ExpectedKeyVersion = command.ExpectedKeyVersion,
-            DeadlineMs = replica.Self.MonotonicMs + command.TimeoutMs,
-            Producer = ProducerBatch.None,
-            Transactional = command.Transactional,
-        };
+        ProduceEntry entry = EntryOf(command, callback);
         BatchRules rules = RulesOf(topic, command);
         entry.Error = ReserveAndValidate(batch, rules, isInternal, out BatchFacts facts);
         if (entry.Error is { Code: ErrorCode.CorruptBatch } && rules.IsFromKafka && BatchMender.Rebuild(batch.Span) is { } rebuilt)
@@ -76,6 +65,24 @@ internal sealed class ReplicaAppends(ReplicaContext replica, ReplicaProducers pr
         return _queue.WhenCapacity();
     }
 
+    /// <summary>Queues batches that <see cref="BatchImport"/> has converted. Any thread; the result goes to the callback.</summary>
+    public void Import(in ProduceCommand command, BatchBuffer batches, int records, IProduceCallback callback)
+    {
+        ProduceEntry entry = EntryOf(command, callback);
+        if (_queue.TryReserve(batches.Length))
+        {
+            (entry.Buffer, entry.RecordsCount) = (batches, records);
+        }
+        else
+        {
+            entry.Error = PartitionErrors.Busy(replica.Name, batches.Length);
+            batches.Return();
+        }
+
+        _queue.Put(entry);
+        replica.Scheduler.ScheduleSubmitted();
+    }
+
     /// <summary>Appends the queued batches in groups, one write per group. On the loop.</summary>
     public void AppendWaiting()
     {
@@ -97,6 +104,20 @@ internal sealed class ReplicaAppends(ReplicaContext replica, ReplicaProducers pr
             AppendGroup();
         }
     }
+
+    private ProduceEntry EntryOf(in ProduceCommand command, IProduceCallback callback) => new()
+    {
+        Callback = callback,
+        CorrelationId = command.CorrelationId,
+        Acks = command.Acks,
+        LeaderEpoch = command.LeaderEpoch,
+        ExpectedOffset = command.ExpectedOffset,
+        ExpectedKeyVersion = command.ExpectedKeyVersion,
+        DeadlineMs = replica.Self.MonotonicMs + command.TimeoutMs,
+        Producer = ProducerBatch.None,
+        Transactional = command.Transactional,
+        Import = command.Import,
+    };
 
     /// <summary>Removes from the group the transactional batches that <see cref="IAppendGate"/> holds back.</summary>
     private void RemoveHeld()
@@ -176,7 +197,7 @@ internal sealed class ReplicaAppends(ReplicaContext replica, ReplicaProducers pr
         _groupLeadershipCheck = 0;
         int batches = 0;
         int bytes = 0;
-        int records = 0;
+        long records = 0;
         Offset next = replica.Core.End;
         long nowMs = replica.Self.MonotonicMs;
         long wallClockMs = replica.Self.WallClockMs;
@@ -195,12 +216,7 @@ internal sealed class ReplicaAppends(ReplicaContext replica, ReplicaProducers pr
                 BatchHeader.StampAppendTime(batch, ack.AppendTimeMs);
             }
 
-            if (batches == _batches.Length)
-            {
-                Array.Resize(ref _batches, 2 * batches);
-            }
-
-            _batches[batches++] = entry.Buffer.Memory;
+            batches = AddBatches(entry.Buffer.Memory, batches);
             next = ack.NextOffset;
             bytes += entry.Buffer.Length;
             records += entry.RecordsCount;
@@ -220,6 +236,24 @@ internal sealed class ReplicaAppends(ReplicaContext replica, ReplicaProducers pr
         {
             acks.Add(ack);
         }
+    }
+
+    /// <summary>Adds the batches of one entry to those that the group writes, and returns their new count.</summary>
+    private int AddBatches(Memory<byte> batches, int count)
+    {
+        while (!batches.IsEmpty)
+        {
+            if (count == _batches.Length)
+            {
+                Array.Resize(ref _batches, 2 * count);
+            }
+
+            int bytes = (int)BatchHeader.ReadTotalBytes(batches.Span);
+            _batches[count++] = batches[..bytes];
+            batches = batches[bytes..];
+        }
+
+        return count;
     }
 
     /// <summary>Decides on one batch: refused, duplicate, or next in the log at <paramref name="next"/>.</summary>
@@ -263,8 +297,9 @@ internal sealed class ReplicaAppends(ReplicaContext replica, ReplicaProducers pr
         }
 
         ack.BaseOffset = next;
-        ack.NextOffset = next + new RecordBatch(entry.Buffer.Span).LastOffsetDelta + 1;
-        ack.AppendTimeMs = replica.Topic.Config.TimestampType == TopicTimestampType.LogAppendTime ? wallClockMs : -1;
+        ack.NextOffset = entry.Import?.End ?? (next + new RecordBatch(entry.Buffer.Span).LastOffsetDelta + 1);
+        bool stampsTime = entry.Import is null && replica.Topic.Config.TimestampType == TopicTimestampType.LogAppendTime;
+        ack.AppendTimeMs = stampsTime ? wallClockMs : -1;
         foreach (IAppendCheck check in replica.Hooks.Checks)
         {
             check.OnAccepted(entry, ack);
@@ -385,7 +420,7 @@ internal sealed class ReplicaAppends(ReplicaContext replica, ReplicaProducers pr
     }
 
     /// <summary>Writes the group. Batches that the log rejects fail, as do their duplicates and batches validated against them.</summary>
-    private void Write(int batches, int bytes, int records)
+    private void Write(int batches, int bytes, long records)
     {
         AppendOutcome outcome = replica.Log.Append(_batches.AsSpan(0, batches), replica.Core.Epoch, replica.Self.WallClockMs);
         Array.Clear(_batches, 0, batches);

@@ -61,6 +61,9 @@ public readonly record struct ProduceCommand(
     /// <summary>Required for a transactional batch. The listener has checked the caller's permission on the id.</summary>
     public TransactionalSender? Transactional { get; init; }
 
+    /// <summary>Makes it an import into a mirror topic (see <see cref="BatchImport"/>) at <see cref="ExpectedOffset"/>.</summary>
+    public ImportedRange? Import { get; init; }
+
     /// <summary>True for a Kafka client, whose batch <see cref="BatchMender"/> validates and normalizes.</summary>
     public bool IsFromKafka { get; init; }
 
@@ -70,6 +73,11 @@ public readonly record struct ProduceCommand(
     /// <summary>True while nodes of version 0.1.0 must be able to decompress the batch.</summary>
     internal bool IsForFirstRelease { get; init; }
 }
+
+/// <summary>The parameters of an import into a mirror topic.</summary>
+/// <param name="Source">The value that the topic's mirror.source must have.</param>
+/// <param name="End">The partition's end after the import.</param>
+public sealed record ImportedRange(string Source, Offset End);
 
 /// <summary>The sender of transactional batches or offsets.</summary>
 /// <param name="Id">Its transactional id.</param>
@@ -93,6 +101,9 @@ public readonly record struct ProduceOutcome(
 {
     /// <summary>The node that a reassignment will probably make the leader, or none.</summary>
     public NodeId NextLeader { get; init; }
+
+    /// <summary>The result of a batch that was refused before it reached its partition.</summary>
+    public static ProduceOutcome Of(BrokerError error) => new(error, Offset.None, Epoch.None, ReachedDurability.None, false, -1);
 }
 
 /// <summary>The callback for produce results. Called on the broker's own threads: hand off and return, never block or throw.</summary>

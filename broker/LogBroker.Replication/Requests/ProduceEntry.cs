@@ -35,6 +35,9 @@ internal struct ProduceEntry
     /// <summary>Null unless the batch is transactional.</summary>
     public TransactionalSender? Transactional;
 
+    /// <summary>Set if <see cref="Buffer"/> holds imported batches, which may be several.</summary>
+    public ImportedRange? Import;
+
     /// <summary>See <see cref="PendingAck.Relay"/>.</summary>
     public IAckRelay? Relay;
 }

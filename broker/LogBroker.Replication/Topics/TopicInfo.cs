@@ -30,6 +30,12 @@ public sealed record TopicInfo(
     /// <summary>True when compression.type names a codec and has no effect.</summary>
     public bool IgnoresCompressionType => Config.Compression is not null && !IsRecompressionEnabled;
 
+    /// <summary>When mirror.source last changed, by the controller's clock; 0 if it has not changed since the topic was created.</summary>
+    public long MirrorChangedAtMs { get; init; }
+
+    /// <summary>True if its logs may have imported batches.</summary>
+    public bool IsOrWasMirror => Config.IsMirror || MirrorChangedAtMs > 0;
+
     /// <summary>The initial placement of each partition. Reassignments never change it (R27).</summary>
     public IReadOnlyList<PartitionPlacement> Placements { get; init; } = [];
 

@@ -7,7 +7,7 @@ namespace LogBroker.Replication;
 /// coordinator's decision is committed before a marker is sent, so readers may pass a transaction as soon as its commit marker is appended
 /// (T18). Used only from the partition's loop. Rules: docs/internals/transactions.md.
 /// </summary>
-internal sealed class LeaderMarkers(LocalNode self, Func<long> committedPosition) : IMarkerLog
+internal sealed class LeaderMarkers(PartitionReplica replica, Func<long> committedPosition) : IMarkerLog
 {
     private readonly List<Pending> _unwritten = [];
     private readonly List<Pending> _uncommitted = [];
@@ -24,6 +24,28 @@ internal sealed class LeaderMarkers(LocalNode self, Func<long> committedPosition
     public void AppendMarker(ProducerId producer, Marker marker, Action<long> appended) =>
         _unwritten.Add(new Pending(producer, marker, appended));
 
+    /// <summary>
+    /// Omits the marker in a mirror topic, where it would take the offset of a source's record. A leadership check replaces its commit,
+    /// because a deposed leader cannot know that the transaction wrote nothing. A failed check also closes the gate.
+    /// </summary>
+    public bool TryOmitMarker(Action<long> omitted)
+    {
+        if (!replica.Topic.Config.IsMirror || _unwritten.Count > 0)
+        {
+            return false;
+        }
+
+        long position = _uncommitted is [.., var last] ? last.Next.Value : CommittedPosition;
+        replica.ConfirmLeadership(isLeader =>
+        {
+            if (isLeader)
+            {
+                omitted(position);
+            }
+        });
+        return true;
+    }
+
     /// <summary>Adds the markers that wait to be appended; false if there are none. Nothing waits for their acknowledgements.</summary>
     public bool TryTake(List<ProduceEntry> into)
     {
@@ -31,7 +53,7 @@ internal sealed class LeaderMarkers(LocalNode self, Func<long> committedPosition
         {
             var buffer = BatchBuffer.Rent(TransactionMarker.Bytes);
             (bool commits, TransactionName next) = pending.Marker;
-            TransactionMarker.Write(buffer.Span, pending.Producer, next.Epoch, next.Number, commits, self.WallClockMs);
+            TransactionMarker.Write(buffer.Span, pending.Producer, next.Epoch, next.Number, commits, replica.Self.WallClockMs);
             into.Add(new ProduceEntry
             {
                 Callback = pending,

@@ -219,7 +219,7 @@ internal sealed class PartitionTransactions : IReplicaHook, IAppendCheck, IAppen
             return null;
         }
 
-        _markers = new LeaderMarkers(_replica.Self, () => _index.Index.Covered.Value);
+        _markers = new LeaderMarkers(_replica, () => _index.Index.Covered.Value);
         var gate = new TransactionGate(_replica.Self, _replica.Id, _markers, _participants.Router);
         foreach (OpenTransaction transaction in Open)
         {

@@ -62,6 +62,7 @@ internal sealed partial class TransactionGate
 
     private void AppendMarker(GateProducer producer, Marker marker)
     {
+        bool hasWritten = producer.IsOpen;
         (producer.Floor, producer.FloorPosition) = (marker.Next, long.MaxValue);
         (producer.IsOpen, producer.IsNumberUnknown, producer.OutcomeRequestId) = (false, false, 0);
         if (producer.Admission is { } admission && admission.Name.IsBefore(marker.Next))
@@ -71,14 +72,19 @@ internal sealed partial class TransactionGate
             admission.Revoke();
         }
 
-        log.AppendMarker(producer.Id, marker, position =>
+        void OnAppended(long position)
         {
             if (producer.Floor == marker.Next)
             {
                 producer.FloorPosition = position;
                 ReportAppended(producer);
             }
-        });
+        }
+
+        if (hasWritten || !log.TryOmitMarker(position => { OnAppended(position); OnCommitted(); }))
+        {
+            log.AppendMarker(producer.Id, marker, OnAppended);
+        }
 
         // A held write of the marker's own epoch may belong to the transaction that has ended, so it must not join the next one.
         bool keepsEpoch = marker.Next.Number > 0;

@@ -12,6 +12,11 @@ internal interface IMarkerLog
     /// Appends a marker before any later write, and calls back with its position. If that fails, the gate must be closed.
     /// </summary>
     void AppendMarker(ProducerId producer, Marker marker, Action<long> appended);
+
+    /// <summary>
+    /// Returns true if a transaction that wrote nothing here ends without a marker. Then it calls back like <see cref="AppendMarker"/>.
+    /// </summary>
+    bool TryOmitMarker(Action<long> omitted) => false;
 }
 
 /// <summary>

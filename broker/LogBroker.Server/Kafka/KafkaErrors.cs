@@ -39,7 +39,7 @@ internal static class KafkaErrors
         ErrorCode.EmptyBatch or ErrorCode.RecordWithoutKey or ErrorCode.CorruptBatch => KafkaError.InvalidRecord,
         ErrorCode.RecordTooLarge => KafkaError.MessageTooLarge,
         ErrorCode.UnsupportedCompression => KafkaError.UnsupportedCompressionType,
-        ErrorCode.LimitExceeded => KafkaError.PolicyViolation,
+        ErrorCode.LimitExceeded or ErrorCode.MirrorTopic => KafkaError.PolicyViolation,
         ErrorCode.UnknownTopicOrPartition => KafkaError.UnknownTopicOrPartition,
         ErrorCode.TopicAlreadyExists => KafkaError.TopicAlreadyExists,
         ErrorCode.OffsetOutOfRange => KafkaError.OffsetOutOfRange,

@@ -120,6 +120,7 @@ internal sealed class GrpcPeerTransport : IPeerTransport
         {
             CompactionMessage => ClusterFeature.Transactions,
             QueueMessage => ClusterFeature.Queues,
+            MetadataEndMessage => ClusterFeature.Mirror,
             _ => null,
         };
         if (_connections?.NodeOf(to)?.LinkOf(frame.IsResponse ? LinkSide.Accepted : LinkSide.Dialed) is { } link

@@ -59,6 +59,7 @@ internal static class PeerTranslation
         TransactionsTopicRequest => new PeerFrame(PeerFrameKind.TransactionsTopic, message, new Wire.TransactionsTopicFrame()),
         CompactionMessage compaction => new PeerFrame(PeerFrameKind.Compaction, message, TransactionTranslation.ToWire(compaction)),
         QueueMessage queue => new PeerFrame(PeerFrameKind.Queue, message, queue.Frame),
+        MetadataEndMessage end => new PeerFrame(PeerFrameKind.MetadataEnd, message, end.Frame),
         _ => throw new ArgumentException($"{message.GetType()} has no form on the wire", nameof(message)),
     };
 
@@ -99,6 +100,7 @@ internal static class PeerTranslation
         Wire.TransactionsTopicFrame => new TransactionsTopicRequest(),
         Wire.CompactionFrame compaction => TransactionTranslation.ToMessage(compaction),
         Wire.QueueFrame queue => new QueueMessage(queue),
+        Wire.MetadataEndFrame end => new MetadataEndMessage(end),
         _ => throw PeerViolation.Create($"a {body.Descriptor.Name}, which is not a valid peer message"),
     };
 

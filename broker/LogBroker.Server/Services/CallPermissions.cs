@@ -37,6 +37,9 @@ internal static class CallPermissions
         DescribeGroupRequest r => caller.CheckGroup(Describe, r.Group),
         DeleteGroupRequest r => caller.CheckGroup(Delete, r.Group),
 
+        ImportOffsetsRequest r => caller.CheckGroup(Read, r.Group) ?? caller.CheckTopics(Alter, r.Offsets.Select(o => o.Topic)),
+        ReportLagRequest r => caller.CheckTopics(Alter, r.Topics.Select(t => t.Topic)),
+
         FindTransactionCoordinatorRequest r => caller.CheckTransactionalId(Describe, r.TransactionalId),
         DescribeTransactionRequest r => caller.CheckTransactionalId(Describe, r.TransactionalId),
         InitTransactionsRequest r => caller.CheckTransactionalId(Write, r.TransactionalId),

@@ -65,7 +65,12 @@ internal sealed class ProduceInMarshaller : Marshaller<ProduceIn>
             Kind = view.Kind,
             Head = new ProduceHead(
                 view.CorrelationId, _names.Get(view.Topic), view.Partition, view.Acks, view.TimeoutMs, view.LeaderEpoch,
-                view.ExpectedOffset, view.ExpectedKeyVersion),
+                view.ExpectedOffset, view.ExpectedKeyVersion)
+            {
+                MirrorSource = view.MirrorSource.IsEmpty ? null : Encoding.UTF8.GetString(
+                    view.MirrorSource.Slice(0, Math.Min(view.MirrorSource.Length, Limits.MirrorSourceCharsMax + 1))),
+                EndOffset = view.EndOffset,
+            },
             Records = BatchBuffer.CopyOf(view.Records),
         };
     }

@@ -45,6 +45,9 @@ internal sealed class ProduceStream : IProduceCallback, IDisposable
             static state => ((ProduceStream)state!).SendHeartbeatIfIdle(), this, limits.HeartbeatInterval, limits.HeartbeatInterval);
     }
 
+    /// <summary>True if the stream imports into mirror topics.</summary>
+    public bool IsImport { get; init; }
+
     /// <summary>Null unless the stream was opened with a transactional id.</summary>
     public TransactionalSender? Transactional { get; set; }
 
@@ -70,7 +73,8 @@ internal sealed class ProduceStream : IProduceCallback, IDisposable
 
         _call.Throttle.Charge(QuotaKeys.ProducerByteRate, message.Records.Length);
         BrokerError? denied = Transactional is { } sender ? _call.Caller.CheckTransactionalId(AccessOperation.Write, sender.Id) : null;
-        if ((denied ?? _call.Caller.CheckTopic(AccessOperation.Write, head.Topic) ?? Check(head)) is { } error)
+        denied ??= _call.Caller.CheckTopic(IsImport ? AccessOperation.Alter : AccessOperation.Write, head.Topic);
+        if ((denied ?? Check(head)) is { } error)
         {
             message.Records.Return();
             Completed((ulong)slot, new ProduceOutcome { Error = error });
@@ -87,6 +91,7 @@ internal sealed class ProduceStream : IProduceCallback, IDisposable
             ExpectedOffset = head.ExpectedOffset,
             ExpectedKeyVersion = head.ExpectedKeyVersion,
             Transactional = Transactional,
+            Import = IsImport ? new ImportedRange(head.MirrorSource ?? "", new Offset(head.EndOffset)) : null,
             IsOnlyInFlight = _inFlight.Count == 1,
         };
         await Produce(command, message.Records);

@@ -15,14 +15,19 @@ internal sealed class ProducerService(IBroker broker, StreamLimits limits)
     public void AddTo(GrpcServices services)
     {
         var table = new ServiceTable(services, ServiceNames.Producer);
-        table.Duplex(nameof(Produce), new ProduceInMarshaller(), new ProduceOutMarshaller(), Produce);
+        AddStream(table, nameof(Produce), isImport: false);
         table.Unary<InitProducerRequest, InitProducerResponse>(nameof(InitProducer), InitProducer);
     }
 
+    /// <summary>Registers a stream of batches: those of a producer, or imports into mirror topics.</summary>
+    public void AddStream(ServiceTable table, string name, bool isImport) => table.Duplex(
+        name, new ProduceInMarshaller(), new ProduceOutMarshaller(),
+        (requests, responses, context) => Produce(requests, responses, isImport, context));
+
     private async Task Produce(
-        IAsyncStreamReader<ProduceIn> requests, IServerStreamWriter<ProduceOut> responses, ServerCallContext context)
+        IAsyncStreamReader<ProduceIn> requests, IServerStreamWriter<ProduceOut> responses, bool isImport, ServerCallContext context)
     {
-        using var stream = new ProduceStream(broker, limits, AuthorizedCall.Of(context));
+        using var stream = new ProduceStream(broker, limits, AuthorizedCall.Of(context)) { IsImport = isImport };
         using var drain = CancellationTokenSource.CreateLinkedTokenSource(context.CancellationToken);
         using var stopping = context.Stopping.Register(() =>
         {

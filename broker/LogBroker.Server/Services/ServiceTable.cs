@@ -20,6 +20,7 @@ internal sealed class ServiceTable(GrpcServices services, string service)
         ClusterReflection.Descriptor.Services[0],
         ConsumerReflection.Descriptor.Services[0],
         GroupsReflection.Descriptor.Services[0],
+        MirrorsReflection.Descriptor.Services[0],
         ProducerReflection.Descriptor.Services[0],
         QueuesReflection.Descriptor.Services[0],
         TablesReflection.Descriptor.Services[0],

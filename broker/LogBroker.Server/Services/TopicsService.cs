@@ -129,6 +129,11 @@ internal sealed class TopicsService(IBroker broker)
         }
 
         var error = ErrorMap.TooMany("partitions", request.Partitions.Count, Limits.PartitionsPerFetchMax);
+        if (request.MirrorSource.Length > 0)
+        {
+            error ??= await broker.Mirrors.CheckSource(request.Topic, request.MirrorSource, context.CancellationToken);
+        }
+
         // Pass 0 validates all partitions, before pass 1 changes any.
         for (int pass = request.ValidateOnly ? 1 : 0; error is null && pass < 2; pass++)
         {
@@ -176,6 +181,12 @@ internal sealed class TopicsService(IBroker broker)
         if (!caller.May(AccessOperation.DescribeConfigs, AccessResource.Topic, topic.Name))
         {
             return message;
+        }
+
+        if (topic.Config.IsMirror)
+        {
+            (MirrorLag? lag, long ageMs) = broker.Mirrors.LastReport(topic.Id).GetValueOrDefault();
+            message.Mirror = new TopicMirror { Source = topic.Config.MirrorSource, LastReport = lag, ReportAgeMs = ageMs };
         }
 
         foreach (var key in TopicConfigKeys.All.Where(key => !key.IsListedOnlyWhenSet || topic.Overrides.ContainsKey(key.Key)))

@@ -52,6 +52,12 @@ public sealed record TopicConfig
     /// <summary>True if retention keeps the records that a queue has not finished.</summary>
     public bool RetentionWaitsForQueues { get; init; }
 
+    /// <summary>mirror.source: identifies the topic of another cluster that this one copies; empty for an ordinary topic.</summary>
+    public string MirrorSource { get; init; } = "";
+
+    /// <summary>True for a mirror topic, which takes only imported batches.</summary>
+    public bool IsMirror => MirrorSource.Length > 0;
+
     /// <summary>segment.bytes: a segment is rolled before it grows beyond this.</summary>
     public int SegmentBytesMax { get; init; } = Limits.SegmentBytesDefault;
 
@@ -97,8 +103,8 @@ public sealed record TopicConfig
     /// <summary>True when the newest record of each key is kept and older ones are not.</summary>
     public bool IsCompacted => (Cleanup & TopicCleanup.Compact) != 0;
 
-    /// <summary>True when old segments are deleted.</summary>
-    public bool HasDeletePolicy => (Cleanup & TopicCleanup.Delete) != 0;
+    /// <summary>True when old segments are deleted by age and size. A mirror topic follows its source's log start instead.</summary>
+    public bool HasDeletePolicy => (Cleanup & TopicCleanup.Delete) != 0 && !IsMirror;
 
     /// <summary>Age of a segment at which it is rolled: segment.ms, or less when its records must be compacted earlier.</summary>
     public long RollMsMax => IsCompacted ? Math.Min(SegmentAgeMsMax, Math.Max(1, CompactionLagMsMax)) : SegmentAgeMsMax;

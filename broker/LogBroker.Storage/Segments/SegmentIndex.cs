@@ -19,6 +19,7 @@ internal sealed class SegmentIndex(string directory, Offset baseOffset)
     /// <summary>The capacity of a 10 MiB time index, as in Kafka. The segment is rolled before more entries are needed.</summary>
     public const int EntriesMax = 873_813;
 
+    public const int RelativeOffsetMax = int.MaxValue;
     public const int OffsetEntryBytes = 8;
     public const int TimeEntryBytes = 12;
 
@@ -44,8 +45,16 @@ internal sealed class SegmentIndex(string directory, Offset baseOffset)
     public bool IsFull => _open is { } open && Math.Max(open.Offsets.Length, open.Times.Length) >= EntriesMax - 1;
 
     /// <summary>Adds a batch with records that begins at a byte; the interval decides whether it gets entries.</summary>
-    public void Add(RecordBatch batch, long position, int intervalBytes) =>
-        Add((int)(batch.LastOffset - baseOffset), (int)position, batch.TotalBytes, batch.MaxTimestampMs, intervalBytes);
+    /// <remarks>
+    /// A segment is never rolled after an epoch marker, so the batch after one may end beyond <see cref="RelativeOffsetMax"/>. Such a batch
+    /// gets no entries, and readers reach it by scanning. If it has the largest timestamp, the closing time entry names that limit.
+    /// </remarks>
+    public void Add(RecordBatch batch, long position, int intervalBytes)
+    {
+        long last = batch.LastOffset - baseOffset;
+        int interval = last < RelativeOffsetMax ? intervalBytes : int.MaxValue;
+        Add((int)Math.Min(last, RelativeOffsetMax), (int)position, batch.TotalBytes, batch.MaxTimestampMs, interval);
+    }
 
     /// <summary>Like the other overload, for a batch given by its fields.</summary>
     public void Add(int lastRelativeOffset, int position, int bytes, long maxTimestampMs, int intervalBytes)

@@ -35,13 +35,14 @@ internal static class IndexCheck
 
     private static void CheckTimes(IDisk disk, string path, Offset baseOffset, SegmentWalk walk)
     {
-        Dictionary<Offset, long> timestamps = walk.Locations.ToDictionary(p => p.LastOffset, p => p.MaxTimestampMs);
+        Offset limit = baseOffset + SegmentIndex.RelativeOffsetMax;
+        HashSet<(Offset, long)> batches = [.. walk.Locations.Select(p => (Offset.Min(p.LastOffset, limit), p.MaxTimestampMs))];
         byte[] bytes = ReadWhole(disk, path, SegmentIndex.TimeEntryBytes, walk);
         for (int at = 0; at < bytes.Length; at += SegmentIndex.TimeEntryBytes)
         {
             long timestampMs = BinaryPrimitives.ReadInt64BigEndian(bytes.AsSpan(at));
             Offset offset = baseOffset + BinaryPrimitives.ReadInt32BigEndian(bytes.AsSpan(at + 8));
-            if (!timestamps.TryGetValue(offset, out long found) || found != timestampMs)
+            if (!batches.Contains((offset, timestampMs)))
             {
                 Report(walk, path, at, $"entry (timestamp {timestampMs}, offset {offset}) names no batch");
                 return;

@@ -20,8 +20,9 @@ internal sealed class AppendConditions(PartitionReplica replica, ReplicaTable ta
     /// <summary>Tracks an accepted batch, so that later conditions in the same append group see it.</summary>
     public void OnAccepted(in ProduceEntry entry, in PendingAck ack)
     {
-        if (_tail is not { } tail)
+        if (_tail is not { } tail || entry.Import is not null)
         {
+            _tail = null; // imported keys are not tracked: the next condition starts a new tail
             return;
         }
 

@@ -38,11 +38,12 @@ internal sealed record RecordLoss(long Records, long Expired, long? RetentionMs,
             : null;
     }
 
-    /// <summary>The value of a key; unlimited when it is negative, or when the topic lacks the cleanup policy that uses it.</summary>
+    /// <summary>The value of a key; unlimited when it is negative, or when the topic does not apply the policy that uses it.</summary>
     private static long LimitOf(TopicDescription topic, string policy, string key)
     {
         string ValueOf(string name) => topic.Config.FirstOrDefault(c => c.Key == name)?.Value ?? "";
         return ValueOf("cleanup.policy").Contains(policy, StringComparison.OrdinalIgnoreCase)
+            && (topic.Mirror is null || policy != "delete")
             && long.TryParse(ValueOf(key), CultureInfo.InvariantCulture, out long limit) && limit >= 0 ? limit : long.MaxValue;
     }
 

@@ -95,6 +95,9 @@ internal static class TopicsApi
         Records = topic.Partitions.Sum(p => Math.Max(0, p.HighWatermark - p.LogStartOffset)),
         Bytes = topic.Partitions.Sum(p => p.SizeBytes),
         Offline = topic.Partitions.Count(p => p.State != PartitionState.Online),
+        Mirror = topic.Mirror is { } mirror
+            ? new { mirror.Source, Lag = MirrorText.Lag(mirror), IsStale = MirrorText.IsStale(mirror), mirror.LastReport?.Problem }
+            : null,
 
         // Null for a user who may not read the configuration.
         IsTable = topic.Config.FirstOrDefault(c => c.Key == "cleanup.policy")?.Value.Contains("compact", StringComparison.Ordinal),

@@ -103,6 +103,13 @@ const tabs = {
     settings: ['Settings', topicSettingsView],
 };
 
+function mirrorNotice({ summary: { mirror } }) {
+    return mirror && notice(mirror.isStale || mirror.problem ? 'warn' : 'note',
+        h('p', `A mirror of ${mirror.source}. It refuses producers until it is promoted.`),
+        h('p', `Lag: ${mirror.lag}.`),
+        mirror.problem ? h('p', mirror.problem) : null);
+}
+
 export function topicView(context) {
     const { topic, tab, signal } = context;
     const view = tab === 'record' ? recordView : Object.hasOwn(tabs, tab) && tabs[tab][1];
@@ -112,15 +119,18 @@ export function topicView(context) {
     // When this fails, the tab fails too, and says why.
     const describe = () => ask('GET topic', { topic }, { signal }).then(({ summary }) => {
         update(facts, [
-            (summary.isTable && summary.records ? 'at most ' : '') + counted(summary.records, 'record'), size(summary.bytes),
-            counted(summary.partitions, 'partition'), counted(summary.replicas, 'replica'),
+            ((summary.isTable || summary.mirror) && summary.records ? 'at most ' : '') + counted(summary.records, 'record'),
+            size(summary.bytes), counted(summary.partitions, 'partition'), counted(summary.replicas, 'replica'),
         ].join(' · '));
         return summary;
     }, () => null);
+    const head = heading(topic, { above: ['Topics', '/console/topics'], below: facts });
+    const described = describe();
+    described.then(known => known?.mirror && head.after(refreshed(signal, () => ask('GET topic', { topic }, { signal }), mirrorNotice)));
     return [
-        heading(topic, { above: ['Topics', '/console/topics'], below: facts }),
+        head,
         links('tabs', 'Topic', Object.entries(tabs).map(([name, [title]]) =>
             [title, topicAddress(topic, name), name === (tab === 'record' ? 'records' : tab)])),
-        view({ ...context, summary: describe(), describe }),
+        view({ ...context, summary: described, describe }),
     ];
 }

@@ -5,11 +5,12 @@ import { badge, check, confirm, empty, field, heading, input, refreshed, searchB
 
 const columns = [
     ['Topic', topic => [h('a', { href: topicAddress(topic.name) }, topic.name),
-        topic.isInternal ? h('span.tag', 'internal') : topic.isTable && h('span.tag', 'table')], 'name'],
+        topic.isInternal ? h('span.tag', 'internal') : topic.isTable && h('span.tag', 'table'),
+        topic.mirror && h('span.tag', 'mirror')], 'name'],
     ['State', topic => (topic.offline ? badge('bad', `${topic.offline} offline`) : stateBadge('online'))],
     ['Partitions', topic => count(topic.partitions), 'number.wide'],
     ['Replicas', topic => count(topic.replicas), 'number.wide'],
-    ['Records', topic => (topic.isTable && topic.records ? '≤ ' : '') + count(topic.records), 'number'],
+    ['Records', topic => ((topic.isTable || topic.mirror) && topic.records ? '≤ ' : '') + count(topic.records), 'number'],
     ['Size', topic => size(topic.bytes), 'number.wide'],
 ];
 

@@ -24,15 +24,28 @@ internal static class TopicRecords
     }
 
     /// <summary>All details of a topic, as shown by <c>topic describe</c> and by the commands that change it.</summary>
-    public static OutputRecord Details(TopicDescription topic) => new()
+    public static OutputRecord Details(TopicDescription topic)
     {
-        { "name", topic.Name },
-        { "topicId", topic.TopicId },
-        { "replicationFactor", topic.ReplicationFactor },
-        { "internal", topic.IsInternal },
-        { "partitions", topic.Partitions.Select(Partition).ToArray() },
-        { "config", topic.Config.Select(Config).ToArray() },
-    };
+        var details = new OutputRecord
+        {
+            { "name", topic.Name },
+            { "topicId", topic.TopicId },
+            { "replicationFactor", topic.ReplicationFactor },
+            { "internal", topic.IsInternal },
+            { "partitions", topic.Partitions.Select(Partition).ToArray() },
+            { "config", topic.Config.Select(Config).ToArray() },
+        };
+        if (topic.Mirror is { LastReport: var report } mirror)
+        {
+            details.Add("mirrorSource", mirror.Source);
+            details.Add("mirrorLag", report?.LagRecords, MirrorText.Lag(mirror));
+            details.Add("mirrorLagMs", (long?)report?.LagTime?.TotalMilliseconds, inTable: false);
+            details.Add("mirrorReportAgeMs", report is null ? null : (long)mirror.ReportAge.TotalMilliseconds, inTable: false);
+            details.Add("mirrorProblem", report?.Problem ?? "", inTable: report?.Problem.Length > 0);
+        }
+
+        return details;
+    }
 
     /// <summary>A configuration key of a topic.</summary>
     public static OutputRecord Config(TopicConfigEntry entry) => new()

@@ -13,7 +13,24 @@ public sealed record TopicDescription(
     IReadOnlyList<PartitionDescription> Partitions,
     IReadOnlyList<TopicConfigEntry> Config,
     bool IsInternal,
-    int ReplicationFactor);
+    int ReplicationFactor)
+{
+    /// <summary>Null unless it is a mirror topic, and the caller may see its configuration.</summary>
+    public MirrorStatus? Mirror { get; init; }
+}
+
+/// <summary>The source of a mirror topic, and how far the copy is.</summary>
+/// <param name="Source">The value of <c>mirror.source</c>.</param>
+/// <param name="LastReport">What the mirror last reported; null if the node has had no report since it started.</param>
+/// <param name="ReportAge">The time since that report.</param>
+public sealed record MirrorStatus(string Source, MirrorReport? LastReport, TimeSpan ReportAge);
+
+/// <summary>The lag of a mirror topic.</summary>
+/// <param name="Topic">The topic.</param>
+/// <param name="LagRecords">The offsets that are not copied yet, over all partitions.</param>
+/// <param name="LagTime">How far the copy is behind in time, if known.</param>
+/// <param name="Problem">Why the copy has stopped or waits; empty if it does not.</param>
+public sealed record MirrorReport(string Topic, long LagRecords, TimeSpan? LagTime = null, string Problem = "");
 
 /// <summary>A snapshot of a partition.</summary>
 /// <param name="Partition">Its number, from 0.</param>

@@ -97,7 +97,8 @@ internal sealed class LeaderCalls(BrokerCalls calls)
         }
     }
 
-    private async Task<TResponse> CallServerAsync<TRequest, TResponse>(
+    /// <summary>Sends one request to one server, within a timeout.</summary>
+    public async Task<TResponse> CallServerAsync<TRequest, TResponse>(
         string server,
         Method<TRequest, TResponse> method,
         TRequest request,

@@ -13,6 +13,9 @@ internal sealed class RecordsDeletion(
 {
     private readonly Dictionary<int, long> _done = [];
 
+    /// <summary>If not empty, the value that the topic's mirror.source must have.</summary>
+    public string MirrorSource { get; init; } = "";
+
     /// <summary>The new log start of each partition.</summary>
     /// <exception cref="LogBrokerException">For the first partition that fails permanently.</exception>
     public async Task<IReadOnlyDictionary<int, long>> RunAsync(CancellationToken cancellation)
@@ -61,7 +64,7 @@ internal sealed class RecordsDeletion(
     /// <exception cref="LogBrokerException">It failed permanently.</exception>
     private async Task<LogBrokerException?> SendAsync(string server, int[] some, CallInfo callInfo, CancellationToken cancellation)
     {
-        var request = new DeleteRecordsRequest { Topic = topic, ValidateOnly = validateOnly };
+        var request = new DeleteRecordsRequest { Topic = topic, ValidateOnly = validateOnly, MirrorSource = MirrorSource };
         request.Partitions.Add(some.Select(p => new DeleteRecordsPartition { Partition = p, BeforeOffset = beforeOffsets[p] }));
         try
         {

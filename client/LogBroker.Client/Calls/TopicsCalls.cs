@@ -87,7 +87,13 @@ internal sealed partial class TopicsCalls(BrokerCalls calls, MetadataCache metad
         [.. topic.Partitions.OrderBy(p => p.Partition_).Select(Describe)],
         [.. topic.Config.Select(c => new TopicConfigEntry(c.Key, c.Value, (ConfigOrigin)c.Origin, c.Documentation))],
         topic.Internal,
-        topic.ReplicationFactor);
+        topic.ReplicationFactor)
+    {
+        Mirror = topic.Mirror is { } m ? new(m.Source, Describe(m.LastReport), TimeSpan.FromMilliseconds(m.ReportAgeMs)) : null,
+    };
+
+    private static MirrorReport? Describe(MirrorLag? lag) =>
+        lag is null ? null : new(lag.Topic, lag.Records, lag.HasTimeMs ? TimeSpan.FromMilliseconds(lag.TimeMs) : null, lag.Problem);
 
     private static PartitionDescription Describe(Partition p) => new(
         p.Partition_,

@@ -85,6 +85,9 @@ internal static class BatchErrors
             Metadata = new Dictionary<string, string> { ["size"] = Number(bytes), ["limit"] = Number(bytesMax) },
         };
 
+    public static BrokerError TooManyRecords(int count) =>
+        Argument(ErrorCode.LimitExceeded, "recordsCount", $"{Number(count)} > max {Number(Limits.RecordsPerBatchMax)}");
+
     public static BrokerError DecompressesTooMuch(int compressedBytes, long inflatedBytesMax) =>
         new(
             ErrorCode.RecordTooLarge,

@@ -181,10 +181,7 @@ public static class BatchValidator
 
         if (count > Limits.RecordsPerBatchMax)
         {
-            return BatchErrors.Argument(
-                ErrorCode.LimitExceeded,
-                "recordsCount",
-                $"{BatchErrors.Number(count)} > max {BatchErrors.Number(Limits.RecordsPerBatchMax)}");
+            return BatchErrors.TooManyRecords(count);
         }
 
         return batch.BaseOffset != Offset.Zero

@@ -4,7 +4,7 @@ namespace LogBroker.Protocol;
 
 /// <summary>
 /// A batch that compaction has emptied: only a 61-byte header that covers its offset range, so that the log has no gaps. Every record in
-/// the range was committed, and has been superseded or deleted.
+/// the range was committed, and has been superseded or deleted. In a mirror topic it also covers the gaps of the source.
 /// <code>
 ///   baseOffset, lastOffsetDelta  the range; of one batch, or of neighbours of one leader epoch made into one
 ///   batchLength                  49           recordsCount               0

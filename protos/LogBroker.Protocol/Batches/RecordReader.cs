@@ -110,7 +110,7 @@ public struct RecordReader
     /// </summary>
     public static BrokerError? TryOpen(ReadOnlyMemory<byte> bytes, int inflatedBytesMax, RecordMemory memory, out RecordReader reader)
     {
-        BrokerError? error = TryCheck(bytes, out RecordBatch batch);
+        BrokerError? error = TryCheck(bytes.Span, out RecordBatch batch);
         bool isCompressed = error is null && batch.Codec != CompressionCodec.None;
         if (isCompressed)
         {
@@ -154,9 +154,10 @@ public struct RecordReader
         return true;
     }
 
-    private static BrokerError? TryCheck(ReadOnlyMemory<byte> bytes, out RecordBatch batch)
+    /// <summary>Checks the length, header and CRC of the batch at the start of these bytes.</summary>
+    internal static BrokerError? TryCheck(ReadOnlySpan<byte> bytes, out RecordBatch batch)
     {
-        BatchFault fault = RecordBatch.TryParse(bytes.Span, int.MaxValue, out batch);
+        BatchFault fault = RecordBatch.TryParse(bytes, int.MaxValue, out batch);
         if (fault == BatchFault.None)
         {
             fault = batch.Check();
@@ -167,7 +168,7 @@ public struct RecordReader
             BatchFault.None => null,
             BatchFault.Incomplete => BatchErrors.Corrupt(bytes.Length, "the bytes end before the batch does"),
             BatchFault.BadLength => BatchErrors.Corrupt(BatchHeader.BatchLengthAt, "length is out of range"),
-            BatchFault.BadMagic => BatchErrors.Magic(bytes.Span[BatchHeader.MagicAt]),
+            BatchFault.BadMagic => BatchErrors.Magic(bytes[BatchHeader.MagicAt]),
             BatchFault.BadCrc => BatchErrors.Crc(batch.Crc, batch.ComputeCrc()),
             _ => BatchErrors.Corrupt(BatchHeader.AttributesAt, "header fields contradict each other"),
         };

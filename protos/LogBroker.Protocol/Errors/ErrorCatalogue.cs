@@ -286,6 +286,12 @@ public static class ErrorCatalogue
         new(ErrorCode.QueueAlreadyExists, "QUEUE_ALREADY_EXISTS", CanonicalStatus.AlreadyExists, false, ExitCode.Conflict,
             "A queue of this name exists.",
             "Use it, or choose another name."),
+        new(ErrorCode.MirrorTopic, "MIRROR_TOPIC", CanonicalStatus.FailedPrecondition, false, ExitCode.Conflict,
+            "The topic is a mirror of another cluster's topic, and refuses producers; nothing was written.",
+            "Write to the source, or promote the topic."),
+        new(ErrorCode.NotAMirror, "NOT_A_MIRROR", CanonicalStatus.FailedPrecondition, false, ExitCode.Conflict,
+            "The topic is not a mirror of the named source, for example because it was promoted; nothing was changed.",
+            "Stop mirroring this topic."),
     ];
 
     // Plain dictionaries with int and string keys are precompiled in .NET, so a process's first error does not wait for the JIT.

@@ -200,4 +200,10 @@ public enum ErrorCode
 
     /// <summary>A queue of this name exists.</summary>
     QueueAlreadyExists = 121,
+
+    /// <summary>The topic is a mirror of another cluster's topic, and refuses producers.</summary>
+    MirrorTopic = 130,
+
+    /// <summary>The topic is not a mirror of the named source.</summary>
+    NotAMirror = 131,
 }

@@ -87,6 +87,12 @@ public static class Limits
     /// <summary>Bytes of one produce stream that may wait for their acks.</summary>
     public const long BytesInFlightPerStreamMax = 64L * 1024 * 1024;
 
+    /// <summary>Most offsets that one import into a mirror topic covers. A gap needs a segment for every 2^31 offsets.</summary>
+    public const long ImportOffsetsMax = 1L << 42;
+
+    /// <summary>Longest value of mirror.source, in characters.</summary>
+    public const int MirrorSourceCharsMax = 255;
+
     /// <summary>Batches per producer id and partition of which the sequence numbers are remembered.</summary>
     public const int ProducerWindowBatches = 5;
 

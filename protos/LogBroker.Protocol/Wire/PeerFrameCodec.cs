@@ -97,6 +97,9 @@ public enum PeerFrameKind
 
     /// <summary>A request or response about work queues.</summary>
     Queue = 30,
+
+    /// <summary>A request for the metadata log's high watermark, or its response.</summary>
+    MetadataEnd = 31,
 }
 
 /// <summary>
@@ -138,7 +141,7 @@ public static class PeerFrameCodec
         }
 
         uint field = tag >> 3;
-        if (field is 0 or > (uint)PeerFrameKind.Queue)
+        if (field is 0 or > (uint)PeerFrameKind.MetadataEnd)
         {
             return false;
         }

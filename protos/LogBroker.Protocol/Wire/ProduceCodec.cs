@@ -13,7 +13,14 @@ public readonly record struct ProduceHead(
     int TimeoutMs,
     int LeaderEpoch,
     long? ExpectedOffset = null,
-    long? ExpectedKeyVersion = null);
+    long? ExpectedKeyVersion = null)
+{
+    /// <summary>For an import: the value that the topic's mirror.source must have. Else null.</summary>
+    public string? MirrorSource { get; init; }
+
+    /// <summary>For an import: the partition's end after it.</summary>
+    public long EndOffset { get; init; }
+}
 
 /// <summary>Which member of the oneof a <c>ProduceRequest</c> has.</summary>
 public enum ProduceRequestKind
@@ -67,6 +74,12 @@ public struct ProduceRequestView
     /// <summary>Batch: not checked; null when it is not there.</summary>
     public long? ExpectedKeyVersion { get; internal set; }
 
+    /// <summary>Batch: UTF-8, not checked; empty unless it is an import.</summary>
+    public ReadOnlySequence<byte> MirrorSource { get; internal set; }
+
+    /// <summary>Batch: not checked.</summary>
+    public long EndOffset { get; internal set; }
+
     /// <summary>Batch: the bytes of the record batch, not checked.</summary>
     public ReadOnlySequence<byte> Records { get; internal set; }
 }
@@ -90,6 +103,8 @@ public static class ProduceCodec
     private const int LeaderEpochField = 6;
     private const int ExpectedOffsetField = 7;
     private const int ExpectedKeyVersionField = 8;
+    private const int MirrorSourceField = 9;
+    private const int EndOffsetField = 10;
     private const int RecordsField = 15;
 
     /// <summary>Bytes of the whole message: head and records.</summary>
@@ -114,6 +129,8 @@ public static class ProduceCodec
         writer.Field(LeaderEpochField, head.LeaderEpoch);
         writer.Optional(ExpectedOffsetField, head.ExpectedOffset);
         writer.Optional(ExpectedKeyVersionField, head.ExpectedKeyVersion);
+        writer.Field(MirrorSourceField, head.MirrorSource ?? "", MirrorSourceBytes(head));
+        writer.Field(EndOffsetField, head.EndOffset);
         if (recordsBytes != 0)
         {
             writer.Length(RecordsField, recordsBytes);
@@ -175,7 +192,11 @@ public static class ProduceCodec
         + WireFormat.FieldSize(head.LeaderEpoch)
         + WireFormat.OptionalSize(head.ExpectedOffset)
         + WireFormat.OptionalSize(head.ExpectedKeyVersion)
+        + WireFormat.BytesSize(MirrorSourceBytes(head))
+        + WireFormat.FieldSize(head.EndOffset)
         + WireFormat.BytesSize(recordsBytes);
+
+    private static int MirrorSourceBytes(in ProduceHead head) => head.MirrorSource is { } source ? Encoding.UTF8.GetByteCount(source) : 0;
 
     private static bool TryMergeBody(in ReadOnlySequence<byte> body, ref ProduceRequestView request)
     {
@@ -257,6 +278,14 @@ public static class ProduceCodec
             case ExpectedKeyVersionField << 3:
                 isRead = reader.TryReadInt64(out long expectedKeyVersion);
                 request.ExpectedKeyVersion = expectedKeyVersion;
+                return isRead;
+            case (MirrorSourceField << 3) | WireFormat.LengthDelimited:
+                isRead = reader.TryReadBytes(out ReadOnlySequence<byte> source);
+                request.MirrorSource = source;
+                return isRead;
+            case EndOffsetField << 3:
+                isRead = reader.TryReadInt64(out long endOffset);
+                request.EndOffset = endOffset;
                 return isRead;
             case (RecordsField << 3) | WireFormat.LengthDelimited:
                 isRead = reader.TryReadBytes(out ReadOnlySequence<byte> records);

@@ -15,6 +15,9 @@ public static class ServiceNames
     /// <summary>Consumer groups.</summary>
     public const string Groups = "logbroker.v1.Groups";
 
+    /// <summary>Mirror topics.</summary>
+    public const string Mirrors = "logbroker.v1.Mirrors";
+
     /// <summary>The node-to-node protocol.</summary>
     public const string Peer = "logbroker.peer.v1.Peer";
 

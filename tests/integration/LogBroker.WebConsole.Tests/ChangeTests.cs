@@ -44,6 +44,22 @@ public sealed class ChangeTests(Chromium browser, Shop shop)
         Assert.False(await shop.Client.Topics.ListAsync(false, Cancellation).AnyAsync(topic => topic.Name == "returns", Cancellation));
     }
 
+    [HeavyFact]
+    public async Task A_mirror_topic_shows_its_source_and_the_reported_lag()
+    {
+        string site = await shop.SiteAsync();
+        await shop.Client.Topics.CreateAsync("copied", t => t.Config[MirrorsAdmin.SourceKey] = "<b>eu/7", cancellationToken: Cancellation);
+        await using Tab tab = await browser.OpenAsync(site, "/console/topics");
+        await Expect(tab.TableRow("copied")).ToContainTextAsync("mirror");
+        await tab.Link("copied").ClickAsync();
+        await tab.SeesAsync("A mirror of <b>eu/7");
+        await tab.SeesAsync("Lag: not reported");
+        await shop.Client.Mirrors.ReportAsync([new MirrorReport("copied", 1_200, null, "A transaction is open.")], Cancellation);
+        await tab.SeesAsync("Lag: 1,200 records, reported");
+        await tab.SeesAsync("A transaction is open.");
+        await tab.LookAsync("mirror-topic");
+    }
+
     /// <summary>7 and Enter, meant as days, emptied the topic.</summary>
     [HeavyFact]
     public async Task A_setting_that_deletes_records_shows_them_and_asks_again()

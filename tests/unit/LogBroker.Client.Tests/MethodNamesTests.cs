@@ -16,6 +16,7 @@ public sealed class MethodNamesTests
             ClusterReflection.Descriptor,
             ConsumerReflection.Descriptor,
             GroupsReflection.Descriptor,
+            MirrorsReflection.Descriptor,
             ProducerReflection.Descriptor,
             QueuesReflection.Descriptor,
             TablesReflection.Descriptor,

@@ -63,6 +63,8 @@ internal sealed class AlterConfigsHandler(IBroker broker)
             }
         }
 
-        return new AlterTopicCommand(topic.Name, set, [.. topic.Overrides.Keys.Where(k => !set.ContainsKey(k))], validateOnly);
+        // A tool that does not know mirror.source must not promote a mirror topic by leaving the key out.
+        string[] unset = [.. topic.Overrides.Keys.Where(k => !set.ContainsKey(k) && k != TopicConfigKeys.MirrorSource)];
+        return new AlterTopicCommand(topic.Name, set, unset, validateOnly);
     }
 }

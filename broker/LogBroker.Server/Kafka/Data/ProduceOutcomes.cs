@@ -40,6 +40,5 @@ internal sealed class ProduceOutcomes
     }
 
     /// <summary>Rejects a batch without submitting it to the broker.</summary>
-    public void Refuse(int batch, BrokerError error) =>
-        Set(batch, new ProduceOutcome(error, Offset.None, Epoch.None, ReachedDurability.None, IsDuplicate: false, AppendTimeMs: -1));
+    public void Refuse(int batch, BrokerError error) => Set(batch, ProduceOutcome.Of(error));
 }

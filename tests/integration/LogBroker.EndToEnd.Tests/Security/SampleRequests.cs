@@ -17,7 +17,7 @@ internal sealed record SampleRequests(string Topic, string Group, Guid TopicId)
 
     /// <summary>The messages of a gRPC call: one, or for a produce stream its opening and a batch.</summary>
     public IEnumerable<IMessage> Of(MethodDescriptor method) =>
-        Enumerable.Range(0, method.Name == "Produce" ? 2 : 1).Select(choice => Fill(method.InputType, choice));
+        Enumerable.Range(0, method.Name is "Produce" or "Import" ? 2 : 1).Select(choice => Fill(method.InputType, choice));
 
     public IKafkaMessage Of(KafkaApi api) => api switch
     {

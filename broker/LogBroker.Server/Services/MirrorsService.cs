@@ -1,0 +1,59 @@
+using Grpc.Core;
+using LogBroker.Cluster;
+using LogBroker.Coordinators;
+using LogBroker.Protocol;
+using LogBroker.Protocol.V1;
+using LogBroker.Rpc.Server;
+
+namespace LogBroker.Server;
+
+/// <summary>The gRPC service logbroker.v1.Mirrors. Only translates between messages and broker calls.</summary>
+internal sealed class MirrorsService(IBroker broker, StreamLimits limits)
+{
+    private const int ProblemCharsMax = 1_000;
+    private const long TimeMsMax = long.MaxValue / TimeSpan.TicksPerMillisecond;
+
+    /// <summary>Registers the methods.</summary>
+    public void AddTo(GrpcServices services)
+    {
+        var table = new ServiceTable(services, ServiceNames.Mirrors);
+        new ProducerService(broker, limits).AddStream(table, "Import", isImport: true);
+        table.Unary<ImportOffsetsRequest, ImportOffsetsResponse>(nameof(ImportOffsets), ImportOffsets);
+        table.Unary<ReportLagRequest, ReportLagResponse>(nameof(ReportLag), ReportLag);
+    }
+
+    private async Task<ImportOffsetsResponse> ImportOffsets(ImportOffsetsRequest request, ServerCallContext context)
+    {
+        OffsetToStore[] offsets = [.. request.Offsets.Select(o => new OffsetToStore(new(o.Topic, o.Partition), o.Offset, -1, o.Metadata))];
+        Result<OffsetImport> result = await broker.Mirrors.ImportOffsets(request.Group, offsets, context.CancellationToken);
+        return result.IsOk
+            ? new ImportOffsetsResponse { Result = (ImportOffsetsResponse.Types.Result)result.Value }
+            : ErrorMap.Refuse<ImportOffsetsResponse>(context, result.Error);
+    }
+
+    private Task<ReportLagResponse> ReportLag(ReportLagRequest request, ServerCallContext context)
+    {
+        if (request.Topics.Select(Check).FirstOrDefault(e => e is not null) is { } error)
+        {
+            return Task.FromResult(ErrorMap.Refuse<ReportLagResponse>(context, error));
+        }
+
+        foreach (MirrorLag lag in request.Topics)
+        {
+            // A copy, because the request's unknown fields may have any size.
+            var kept = new MirrorLag { Topic = lag.Topic, Records = lag.Records };
+            kept.Problem = string.Concat(lag.Problem.EnumerateRunes().Take(ProblemCharsMax));
+            if (lag.HasTimeMs)
+            {
+                kept.TimeMs = lag.TimeMs;
+            }
+
+            broker.Mirrors.Report(kept);
+        }
+
+        return Task.FromResult(new ReportLagResponse());
+    }
+
+    private static BrokerError? Check(MirrorLag lag) =>
+        ErrorMap.OutOfRange("records", lag.Records, 0, long.MaxValue) ?? ErrorMap.OutOfRange("time_ms", lag.TimeMs, 0, TimeMsMax);
+}

@@ -1,0 +1,29 @@
+using LogBroker.Protocol;
+
+namespace LogBroker.Client;
+
+/// <summary>An offset that a group has committed at the source.</summary>
+/// <param name="Partition">A partition of a mirror topic.</param>
+/// <param name="Offset">The next offset to read; not beyond the end of the copy.</param>
+/// <param name="Metadata">The text that was committed with it.</param>
+public sealed record MirroredOffset(TopicPartition Partition, long Offset, string Metadata);
+
+/// <summary>The result of <see cref="MirrorsAdmin.CommitOffsetsAsync"/>; numbers as on the wire.</summary>
+public enum MirrorCommitResult
+{
+    /// <summary>The offsets were stored.</summary>
+    Stored = 0,
+
+    /// <summary>The group was left alone, because it has members in this cluster.</summary>
+    GroupHasMembers = 1,
+
+    /// <summary>The group was left alone, because it has committed an offset of a mirror topic since that topic became a mirror.</summary>
+    GroupHasOwnCommits = 2,
+}
+
+/// <summary>The result of <see cref="MirrorsAdmin.FetchAsync"/>.</summary>
+/// <param name="Batches">Whole record batches. The first may begin before the requested offset, or after it if a gap was skipped.</param>
+/// <param name="NextOffset">The offset to fetch next.</param>
+/// <param name="LogStartOffset">The partition's first offset.</param>
+/// <param name="HighWatermark">The offset after the last one that can be read.</param>
+public sealed record FetchedBatches(ReadOnlyMemory<byte> Batches, long NextOffset, long LogStartOffset, long HighWatermark);
