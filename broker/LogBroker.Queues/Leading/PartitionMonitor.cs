@@ -138,7 +138,7 @@ internal sealed class PartitionMonitor(QueueNode node, QueuePartition partition)
             SliceReads.Run(
                 Replica,
                 partition.Reader.DecompressesMuch || Replica.Log.IsProbablyCold(offset, FirstRecord.LookAheadBytes),
-                () => FirstRecord.Find(Replica.Log, Replica.Context.Stable, offset, new Offset(end), withAge: true),
+                () => FirstRecord.Find(Replica, Replica.Context.Stable, offset, new Offset(end), withAge: true),
                 first => _oldest.AppendedMs = first.AppendedMs);
         }
 
