@@ -86,7 +86,6 @@ public sealed class Broker : IBroker, IAsyncDisposable
         // Peer messages, metrics and ticks.
         var groupLags = new GroupLags(self, peers, metrics, threads, cluster, coordinators);
         var calls = new NodeCalls(self, peers, _changes);
-        NodeCalls = calls;
         _messages = new NodeMessages(
             threads, _changes, cluster, membership, _features, offsetsTopic, transactionsTopic, router, groupLags, calls, loads, completed,
             recovery, Plugins);
@@ -138,7 +137,7 @@ public sealed class Broker : IBroker, IAsyncDisposable
     public IMoves Moves { get; }
 
     /// <inheritdoc/>
-    public INodeCalls NodeCalls { get; }
+    public INodeCalls NodeCalls => _messages.Calls;
 
     /// <inheritdoc/>
     public NodeId NodeId => _env.Self.Id;

@@ -17,6 +17,8 @@ internal sealed class NodeMessages(
     SurvivorRecovery recovery,
     List<IReplicaPlugin> plugins) : INodeMessages
 {
+    public INodeCalls Calls => calls;
+
     public void LinkUp(PeerIdentity peer)
     {
         if (!changes.IsStopping)
