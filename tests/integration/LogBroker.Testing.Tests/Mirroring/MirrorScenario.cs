@@ -6,6 +6,7 @@ using LogBroker.Mirror.Copying;
 using LogBroker.Mirror.Promoting;
 using LogBroker.Mirror.Running;
 using LogBroker.Mirror.Verifying;
+using StockConsumer = Confluent.Kafka.IConsumer<string, string>;
 
 namespace LogBroker.Testing.Tests.Mirroring;
 
@@ -83,7 +84,7 @@ public abstract class MirrorScenario(int nodes = 1) : IAsyncLifetime
         Assert.Equal(offset, (await producer.ProduceAsync("orders", record)).Offset);
     }
 
-    internal IConsumer<string, string> CreateConsumer(string group) => new ConsumerBuilder<string, string>(new ConsumerConfig
+    internal StockConsumer CreateConsumer(string group) => new ConsumerBuilder<string, string>(new ConsumerConfig
     {
         BootstrapServers = Broker.KafkaServers,
         GroupId = group,
@@ -91,14 +92,14 @@ public abstract class MirrorScenario(int nodes = 1) : IAsyncLifetime
         EnablePartitionEof = true,
         CheckCrcs = true,
         FetchWaitMaxMs = 10,
-        AutoOffsetReset = AutoOffsetReset.Error,
+        AutoOffsetReset = Confluent.Kafka.AutoOffsetReset.Error,
         IsolationLevel = IsolationLevel.ReadUncommitted,
     }).Build();
 
     /// <summary>Reads orders/0 to its end with librdkafka: from an offset, the group's offset, or the start.</summary>
     internal List<string> Consume(string? group = null, long? from = null)
     {
-        using IConsumer<string, string> consumer = CreateConsumer(group ?? "none");
+        using StockConsumer consumer = CreateConsumer(group ?? "none");
         consumer.Assign(new TopicPartitionOffset("orders", 0, from ?? (group is null ? Offset.Beginning : Offset.Stored).Value));
         List<string> records = [];
         while (consumer.Consume(Deadline) is { IsPartitionEOF: false } read)
