@@ -218,7 +218,7 @@ internal sealed class SimLogModel(SimDisk disk, string directory, SimPartition p
             chain,
             batch.BaseOffset,
             isRow,
-            isRow ? 0 : BodyOf(batch.Bytes),
+            isRow ? 0 : batch.IsEmpty ? chain : BodyOf(batch.Bytes), // gaps of a mirror topic differ only in their position
             batch.ProducerId,
             batch.ProducerEpoch,
             batch.BaseSequence,

@@ -49,7 +49,7 @@ public sealed class MirrorTopicTests(MirrorTarget target) : IClassFixture<Mirror
     public async Task A_group_that_has_only_a_gap_left_has_no_lag()
     {
         await Client.Mirrors.CommitOffsetsAsync("done", [new(await target.FillAsync("lagged"), Offsets[^1] + 1, "")]);
-        Assert.Equal(0, Assert.Single((await Client.Groups.GetLagAsync("done")).Partitions).Lag);
+        Assert.Equal(0, Assert.Single((await Client.Groups.GetLagAsync("done")).Partitions).Records);
     }
 
     [Fact]
