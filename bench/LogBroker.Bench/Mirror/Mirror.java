@@ -19,8 +19,8 @@ public final class Mirror {
     private static final int VALUE_BYTES = 1_000;
     private static final int RECORDS_PER_BATCH = 250;
     private static final int RATE = 20_000;
-    private static final int WARMUP_RECORDS = 12 * RATE;
-    private static final int MEASURED_RECORDS = 8 * RATE;
+    private static final int WARMUP_RECORDS = 7 * RATE;
+    private static final int MEASURED_RECORDS = 5 * RATE;
 
     public static void main(String[] args) throws Exception {
         switch (args[0]) {
