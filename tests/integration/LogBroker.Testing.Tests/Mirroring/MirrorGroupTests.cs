@@ -61,7 +61,7 @@ public sealed class MirrorGroupTests : MirrorScenario
         await AssertVerifiedAsync();
         using IConsumer<string, string> consumer = CreateConsumer("billing");
         TopicPartitionOffset committed = consumer.Committed([new("orders", 0)], TimeSpan.FromMinutes(1)).Single();
-        Assert.Null(committed.LeaderEpoch);
+        Assert.Equal(-1, committed.LeaderEpoch);
         consumer.Assign(committed);
         ConsumeResult<string, string> next = consumer.Consume(Deadline);
         Assert.Equal(10, next.Offset.Value);

@@ -12,11 +12,11 @@ public sealed class MirrorGuideTests : TwoClusters
     public async Task Moving_from_Kafka()
     {
         await SucceedAsync("consume orders -g billing --from start -n 2 -s east:7070");
-        await SucceedAsync("acl allow shop --producer --topic orders -s east:7070");
+        await SucceedAsync("quota set user=shop producer_byte_rate=1MiB -s east:7070");
         await TypeAsync("moving-from-kafka.md", new() { ["5. Switch"] = () => ProduceAsync("east", "d") });
         await ProduceAsync("west", "e");
         Assert.Equal("2 c\n3 d\n4 e\n", await ConsumeAsync("west", "-g billing -n 3"));
-        Assert.Contains("shop", (await SucceedAsync("acl list -s west:7070")).Output);
+        Assert.Contains("shop", (await SucceedAsync("quota list -s west:7070")).Output);
     }
 
     [Fact]
