@@ -16,7 +16,7 @@ broker_flags=(--data-dir data --grpc 127.0.0.1:7070 --http 127.0.0.1:7072 --kafk
 javac -proc:none -cp "$KAFKA_HOME/libs/*" -d . "$bench/Mirror/Mirror.java"
 
 report() { sed "s/^/$partitions\t/"; }
-load_java() { timeout 300 java -Xms512m -Xmx512m -XX:+UseSerialGC -cp "$KAFKA_HOME/libs/*:." Mirror "$@" 2> load.err; }
+load_java() { timeout --foreground 300 java -Xms512m -Xmx512m -XX:+UseSerialGC -cp "$KAFKA_HOME/libs/*:." Mirror "$@" 2> load.err; }
 peak_mb() { awk '$1 == "VmHWM:" { printf "%.0f", $2 * 1024 / 1e6; found = 1 } END { exit !found }' "/proc/$1/status" 2> /dev/null; }
 
 measure_write() {

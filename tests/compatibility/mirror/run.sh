@@ -28,7 +28,7 @@ wait_until() {
 }
 
 has_lines() { [ "$(wc -l < "$1")" -ge "$2" ]; }
-read_java() { timeout 120 "${java[@]}" Read "$@" 2> java.err || fail "Java's consumer did not reach the end at $1"; }
+read_java() { timeout --foreground 120 "${java[@]}" Read "$@" 2> java.err || fail "Java's consumer did not reach the end at $1"; }
 
 # read_confluent SERVERS FILE COUNT: reads at least COUNT records, and commits.
 read_confluent() {
@@ -48,7 +48,7 @@ start_mirror() {
 has_topic() { "$logbroker" topic describe orders > /dev/null 2>&1; }
 
 await_progress() {
-  timeout 120 "$logbroker" consume orders --partition 0 --from end --follow -n 300 > /dev/null 2> progress.err || fail "no progress $1"
+  timeout --foreground 120 "$logbroker" consume orders --partition 0 --from end --follow -n 300 > /dev/null 2> progress.err || fail "no progress $1"
 }
 
 kill_mirror_and_leader() {
@@ -90,7 +90,7 @@ touch stop
 wait "$load" || fail "the load failed"
 kill -TERM "$mirror"
 wait "$mirror" || fail "the mirror ended with $? after SIGTERM"
-timeout 120 "$logbroker" mirror run "$kafka" --until-caught-up >> mirror.err 2>&1 || fail "the mirror did not catch up"
+timeout --foreground 120 "$logbroker" mirror run "$kafka" --until-caught-up >> mirror.err 2>&1 || fail "the mirror did not catch up"
 "$logbroker" mirror verify "$kafka" > verify.err 2>&1 || fail "verify failed"
 "$logbroker" mirror promote "$kafka" --yes > promote.err 2>&1 || fail "promote failed"
 pass "verify and promote succeed after kill -9 of the mirror and of a target node"
