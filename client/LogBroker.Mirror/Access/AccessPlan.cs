@@ -64,6 +64,8 @@ internal sealed class AccessPlan
         bool mapsSubjects = acls.Any(HasSubject) && (await clusters.Target.Cluster.ListConfigAsync(ct))
             .Any(c => c is { Key: "Auth:PrincipalMappingRules", Value.Length: > 0 });
         HashSet<AccessRule> existing = [.. await clusters.Target.Access.ListRulesAsync(null, ct)];
+        string[] writable = await clusters.Target.Topics.ListAsync(false, ct)
+            .Where(t => t.Mirror is null).Select(t => t.Name).ToArrayAsync(ct);
         bool losesDeny = false;
         foreach (SourceAcl acl in acls)
         {
@@ -80,6 +82,11 @@ internal sealed class AccessPlan
                 losesDeny |= acl.IsDeny && applies;
                 string shown = $"{ShownValue.Of(acl.Principal)} {acl.Operation} {acl.ResourceType} {ShownValue.Of(acl.ResourceName)}";
                 Notes.Add(new MirrorNote($"ACL {(acl.IsDeny ? "DENY" : "ALLOW")} {shown}", "it is not copied: " + obstacle));
+            }
+            else if (acl is { IsDeny: true, Principal: "User:*", Host: AccessRule.Any, Operation: SourceOperation.Write }
+                && rule.Resource == AccessResource.Topic && !existing.Contains(rule) && writable.FirstOrDefault(rule.Covers) is { } topic)
+            {
+                Notes.Add(new MirrorNote($"ACL {rule}", $"it is not copied, because it would stop the producers of topic {topic}"));
             }
             else if (existing.Add(rule))
             {

@@ -8,14 +8,14 @@ namespace LogBroker.Mirror.Comparing;
 /// <summary>Checks that the source's log continues the target's: it is at least as long, and has the target's last batch.</summary>
 internal static class DivergenceCheck
 {
-    /// <summary>Compares from an offset, or from the last batch.</summary>
+    /// <summary>Compares from an offset, or from the last batch. Returns the number of equal records.</summary>
     /// <exception cref="MirrorException">The logs have diverged.</exception>
-    public static async Task RunAsync(
+    public static async Task<long> RunAsync(
         MirrorClusters clusters, TopicPartition partition, TargetLog target, bool isCompacted, CancellationToken ct, long? from = null)
     {
         if (target.End == 0)
         {
-            return;
+            return 0;
         }
 
         long sourceEnd = await clusters.GetSourceOffsetAsync(partition, SourceOffsetKind.HighWatermark, ct);
@@ -29,11 +29,17 @@ internal static class DivergenceCheck
                 : MirrorClusters.FailureOf(partition, KafkaError.OffsetNotAvailable);
         }
 
-        var comparison = new PartitionComparison(clusters, partition, isCompacted) { IgnoresUnmatchedKeys = clusters.Options.AllowsGaps };
+        bool isLenient = clusters.Options.AllowsGaps && from is null;
+        var comparison = new PartitionComparison(clusters, partition, isCompacted) { IgnoresUnmatchedKeys = isLenient };
         if (await comparison.RunAsync(from ?? Math.Max(target.Start, target.LastBatch?.Offset ?? 0), target.End, ct) is { } difference)
         {
             throw Diverged(difference.ToString());
         }
+
+        // If compaction has removed the whole batch from the source, only earlier records can show that the logs are the same.
+        return isCompacted && !isLenient && from is null && comparison.Records == 0
+            ? await RunAsync(clusters, partition, target, isCompacted, ct, target.Start)
+            : comparison.Records;
     }
 
     private static MirrorException Diverged(string how) =>

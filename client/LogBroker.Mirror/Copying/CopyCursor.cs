@@ -79,7 +79,7 @@ internal sealed class CopyCursor(CopyPipeline pipeline, SourceLeader leader, str
         }
         else if (Progress.Status.End >= fetched.LastStableOffset)
         {
-            Tombstones?.Renew();
+            Tombstones?.OnCaughtUp();
         }
 
         return import;

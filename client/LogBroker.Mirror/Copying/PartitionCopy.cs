@@ -13,7 +13,8 @@ namespace LogBroker.Mirror.Copying;
 /// </summary>
 internal sealed class PartitionCopy : IAsyncDisposable
 {
-    private const string OtherMirror = "another mirror is writing to the target";
+    public const string OtherMirror = "another mirror is writing to the target";
+
     private const string GapsHint = "--allow-gaps accepts that, or " + MirrorException.RecopyHint;
 
     private readonly CopyPipeline _pipeline;

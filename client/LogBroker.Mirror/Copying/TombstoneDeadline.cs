@@ -13,19 +13,25 @@ internal sealed class TombstoneDeadline(Func<TopicPair> topic, TimeProvider time
     private const long IntervalMsMin = 600_000;
 
     private long? _renewedAt;
+    private bool _wasCheckedWhileBehind;
 
     /// <summary>True if the keys of both sides must be compared before the copy continues.</summary>
     public bool NeedsCheck { get; private set; }
 
-    /// <summary>Records that the target is new, has caught up, or has passed the check.</summary>
+    /// <summary>Records that the target is new, or has passed the check.</summary>
     public void Renew() => (_renewedAt, NeedsCheck) = (time.GetTimestamp(), false);
+
+    /// <summary>A tombstone that a check saw ahead of the copy may have expired before the copy reached it, so it is repeated.</summary>
+    public void OnCaughtUp() => (_renewedAt, NeedsCheck, _wasCheckedWhileBehind) = (time.GetTimestamp(), _wasCheckedWhileBehind, false);
 
     /// <summary>Called before a range is copied from which compaction has removed records.</summary>
     public void OnCompactedRange()
     {
         TopicPair pair = topic();
         long retentionMs = HumanUnits.TryParseMilliseconds(pair.Setting("delete.retention.ms"), out long ms) ? ms : 0;
-        NeedsCheck = pair.IsCompacted
+        bool isDue = pair.IsCompacted
             && (_renewedAt is not { } at || time.GetElapsedTime(at).TotalMilliseconds > Math.Max(retentionMs, IntervalMsMin));
+        NeedsCheck |= isDue;
+        _wasCheckedWhileBehind |= isDue;
     }
 }

@@ -44,8 +44,9 @@ internal sealed class Promotion(MirrorClusters clusters)
         TopicPartition[] partitions = [.. topics.SelectMany(t => t.Partitions)];
         await CheckCompleteAsync(topics.ToDictionary(t => t.Name), partitions, ct);
         await CopySettingsAndOffsetsAsync(listing with { Pairs = topics }, ct);
+        ThrowIfAny(Refused, await FindChangedTopicsAsync(topics, ct));
         await WritableTopics.OpenAsync(clusters.Target, names, clusters.Options.Notify, ct);
-        await CheckNoLateWritesAsync(partitions, ct);
+        await CheckNoLateWritesAsync(topics, partitions, ct);
         return [.. partitions.Select(p => new PromotedPartition(p, _logs[p].End, _logs[p].End, _logs[p].LastBatch?.TimestampMs))];
     }
 
@@ -101,10 +102,18 @@ internal sealed class Promotion(MirrorClusters clusters)
             .Select(g => OffsetSync.Note(g.Group.Id, "it still has members in the source; their later commits are not copied"))));
     }
 
-    private async Task CheckNoLateWritesAsync(TopicPartition[] partitions, CancellationToken ct)
+    private async Task<IEnumerable<string>> FindChangedTopicsAsync(TopicPair[] topics, CancellationToken ct)
+    {
+        var now = (await clusters.Source.GetMetadataAsync(ct)).Topics.Select(t => (t.Name, t.Id, t.Partitions.Count)).ToHashSet();
+        return topics.Where(t => !now.Contains((t.Name, t.Source.Id, t.Source.Partitions.Count)))
+            .Select(t => $"topic {t.Name}: the source has added partitions to it or deleted it meanwhile");
+    }
+
+    private async Task CheckNoLateWritesAsync(TopicPair[] topics, TopicPartition[] partitions, CancellationToken ct)
     {
         try
         {
+            ThrowIfAny("the topics were promoted, but may lack records", await FindChangedTopicsAsync(topics, ct), LateWritesHint);
             Dictionary<TopicPartition, long> ends = await GetEndsAsync(partitions, ct);
             ThrowIfAny(
                 "the topics were promoted, but a producer wrote to the source meanwhile",
@@ -125,6 +134,7 @@ internal sealed class Promotion(MirrorClusters clusters)
         var problems = new ConcurrentBag<string>();
         Dictionary<TopicPartition, long> ends =
             await clusters.GetSourceOffsetsAsync(topics.SelectMany(t => t.Partitions), SourceOffsetKind.LastStable, ct);
+        Dictionary<TopicPartition, long> highWatermarks = await GetEndsAsync(ends.Keys, ct);
         await MirrorClusters.ForEachAsync(topics.SelectMany(t => t.Partitions.Select(p => (t, p))), async (item, token) =>
         {
             (TopicPair topic, TopicPartition p) = item;
@@ -135,6 +145,10 @@ internal sealed class Promotion(MirrorClusters clusters)
             if (log.End < ends[p])
             {
                 problems.Add($"{p}: the target lacks offsets {log.End} to {ends[p] - 1}");
+            }
+            else if (highWatermarks[p] > ends[p])
+            {
+                problems.Add($"{p}: a transaction is open in the source, from offset {ends[p]}");
             }
             else if (await comparison.RunAsync(Math.Max(log.Start, ends[p] - RecheckedOffsets), ends[p], token) is { } difference)
             {

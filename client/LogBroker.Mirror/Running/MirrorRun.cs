@@ -74,9 +74,14 @@ internal sealed class MirrorRun : IAsyncDisposable
         await _pipeline.DisposeAsync();
     }
 
+    /// <summary>True if the source has not failed since the logs were last compared.</summary>
+    private static bool IsFollowing(PartitionStatus status) =>
+        status is { Phase: CopyPhase.Copying } or { Problem: PartitionCopy.OtherMirror };
+
     private async Task WaitUntilCaughtUpAsync(CancellationToken ct)
     {
-        while (_partitions.Any(p => p.Value.Progress.Status is { HasCaughtUp: false, IsDenied: false, Phase: not CopyPhase.Stopped }))
+        while (_partitions.Any(p => p.Value.Progress.Status is { IsDenied: false, Phase: not CopyPhase.Stopped } status
+            && !(status.HasCaughtUp && IsFollowing(status))))
         {
             await Task.Delay(PollInterval, _clusters.Time, ct);
         }
@@ -136,7 +141,7 @@ internal sealed class MirrorRun : IAsyncDisposable
     private async Task<IEnumerable<MirrorNote>> SyncOffsetsAsync(CancellationToken ct)
     {
         long? EndOf(TopicPartition partition) => _partitions.GetValueOrDefault(partition)?.Progress.Status
-            is { Phase: not CopyPhase.Stopped, SourceStable: not null } status ? status.End : null;
+            is { } status && IsFollowing(status) ? status.End : null;
         _groups = await new OffsetSync(_clusters).RunAsync(EndOf, ct);
         return _groups.Select(g => g.Note).OfType<MirrorNote>();
     }

@@ -167,7 +167,10 @@ internal sealed class TopicSync(MirrorClusters clusters, bool validateOnly = fal
 
                 // In a compacted topic, records that a forced switch lost can pass for superseded ones, so all keys are compared.
                 long? from = pair.IsCompacted ? log.Start : null;
-                await DivergenceCheck.RunAsync(clusters, partition, log, pair.IsCompacted, ct, from);
+                if (await DivergenceCheck.RunAsync(clusters, partition, log, pair.IsCompacted, ct, from) == 0 && log.LastBatch is not null)
+                {
+                    throw new MirrorException(ExitCode.Conflict, "the source has none of the target's records", MirrorException.RecopyHint);
+                }
             }
             catch (MirrorException e)
             {

@@ -86,5 +86,19 @@ public sealed class MirrorPromoteTests : MirrorScenario
         Assert.Equal(5, await CommittedAsync("billing"));
     }
 
+    [Fact]
+    public async Task A_partition_added_during_promote_and_a_transaction_opened_after_it_are_named()
+    {
+        FakeLog log = Source.Create().Fill(10);
+        await CopyAsync();
+        FakeTopic grown = Source.Topics["orders"] with { Logs = [log, new FakeLog().Fill(1)] };
+        Source.BeforeCall = call => Source.Topics["orders"] = call == nameof(FakeKafka.ListGroupsAsync) ? grown : Source.Topics["orders"];
+        Assert.Contains("nothing was promoted:\n  topic orders: the source has added partitions", await RefusalAsync());
+        await CopyAsync();
+        await PromoteAsync();
+        log.Append("late=1", 3, inTransaction: true);
+        Assert.Contains("orders/0: a transaction is open in the source, from offset 10", await RefusalAsync());
+    }
+
     private async Task<string> RefusalAsync() => (await Assert.ThrowsAsync<MirrorException>(PromoteAsync)).Message;
 }

@@ -104,6 +104,15 @@ public sealed class MirrorRecordTests : MirrorScenario
         Assert.Contains("a tombstone expired in the source before it was copied: at offset 0", await CopyUntilStoppedAsync());
     }
 
+    [Fact]
+    public async Task Compaction_of_the_last_copied_batch_does_not_hide_a_lost_tail()
+    {
+        FakeLog log = Source.Create("orders", 1, "cleanup.policy=compact").Append("a=1").Append("b=1");
+        await CopyAsync();
+        log.ElectUncleanly(0, l => l.Append("c=1").Append("b=2").Append("b=3").Compact(1));
+        Assert.Contains("diverged: at offset 0", await CopyUntilStoppedAsync());
+    }
+
     /// <summary>strimzi-kafka-operator 11037: MirrorMaker's task fails for good at the first large record.</summary>
     [Fact]
     public async Task A_batch_above_the_topic_s_limit_and_the_fetch_size_is_copied()

@@ -75,6 +75,8 @@ public sealed class MirrorTopicTests : MirrorScenario
         await ProduceAsync(0);
         Options = Options with { ConvertsExisting = true };
         Assert.Contains("at offset 0, only the target has a record", Assert.Single((await CopyAsync()).Errors).Text);
+        Source.Topics["orders"].Logs[0].Start = 1;
+        Assert.Contains("the source has none of the target's records", Assert.Single((await CopyAsync()).Errors).Text);
         await ProduceAsync(1);
     }
 
@@ -100,6 +102,10 @@ public sealed class MirrorTopicTests : MirrorScenario
         Assert.Equal(2, (await Target.Access.ListRulesAsync()).Count(r => r is { Name: "ord", Pattern: AccessPattern.Prefixed }));
         await PromoteAsync();
         await UntilMessageAsync("an ACL of the target still refuses all producers");
+        await Target.Access.DeleteRulesAsync(new AccessRuleFilter { Permission = AccessPermission.Deny });
+        Source.Create("payments");
+        await CopyAsync();
+        Assert.Equal(AccessPermission.Allow, Assert.Single(await Target.Access.ListRulesAsync()).Permission);
     }
 
     private async Task<string> SettingAsync(string key) => (await Target.Topics.GetAsync("orders")).Config.Single(c => c.Key == key).Value;
