@@ -158,9 +158,16 @@ public sealed class MirrorRecordTests : MirrorScenario
         long heldMax = 0;
         await using RunningMirror mirror = Start();
         await mirror.UntilAsync(s => s.Count(CopyPhase.Copying) == 1);
-        Source.BeforeCall = _ => heldMax = Math.Max(heldMax, Source.HeldBytes);
         Broker.Nodes[0].PauseDisk();
-        Enumerable.Range(0, 20).ToList().ForEach(_ => log.Append([.. batch]));
+        Source.BeforeCall = call =>
+        {
+            // Each fetch finds one batch, so that the seventh response, which must wait, is never empty.
+            if (call == nameof(FakeKafka.FetchAsync) && log.End < 20)
+            {
+                heldMax = Math.Max(heldMax, Source.HeldBytes);
+                log.Append([.. batch]);
+            }
+        };
         await Wait.UntilAsync(() => Source.HeldBytes >= 7 * batch.Length);
         Broker.Nodes[0].ResumeDisk();
         await mirror.UntilEndAsync(20);
