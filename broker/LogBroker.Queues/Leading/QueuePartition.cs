@@ -21,7 +21,7 @@ internal sealed class QueuePartition
     private readonly PendingOperations _operations = new();
     private QueueConfig _config;
     private long? _truncateAt;
-    private long _committedStart;
+    private long _deletableBefore; // as of the last commit
     private long _memoryBytes;
     private long _polledEnd;
     private bool _isClosed;
@@ -66,8 +66,22 @@ internal sealed class QueuePartition
     /// <summary>When the next poll has something to do, in monotonic time.</summary>
     public long WakeAtMs { get; private set; }
 
-    /// <summary>Retention must keep the records from here on; all of them until the first commit (Q20).</summary>
-    public long RetainedFrom => Math.Min(_committedStart, Machine?.State.Start ?? 0);
+    /// <summary>
+    /// Commits that the finished records before an offset may be deleted, and returns the offset that is committed so far (Q20). Otherwise
+    /// a deposed leader could delete a record that its successor redrives.
+    /// </summary>
+    public long AllowDeletion(long before)
+    {
+        QueueHead head = Machine!.State.Head;
+        bool isLastDeletionDone = head.DeletableBefore <= Replica.Log.Bounds.LogStart.Value;
+        if (isLastDeletionDone && _truncateAt is null)
+        {
+            head.DeletableBefore = before;
+            AfterCommit(Replica.Maintain);
+        }
+
+        return _deletableBefore;
+    }
 
     public void Wake() => WakeAtMs = 0;
 
@@ -240,11 +254,10 @@ internal sealed class QueuePartition
         }
 
         (QueueHead head, List<QueueStateItem> items) = machine.State.TakeWrite();
-        long start = machine.State.Start;
         _operations.OnWriteStarted();
         Coordinator.Write(head, items, committed: () =>
         {
-            _committedStart = start;
+            _deletableBefore = head.DeletableBefore;
             Monitor.OnCommitted(head);
             _operations.OnCommitted();
             Fetches.DeliverAcquired(machine);

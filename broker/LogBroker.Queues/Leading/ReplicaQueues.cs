@@ -18,22 +18,6 @@ internal sealed class ReplicaQueues(QueueNode node, PartitionReplica replica) : 
     /// <summary>Any thread may read the array.</summary>
     public QueuePartition[] Partitions => _partitions;
 
-    /// <inheritdoc/>
-    public Offset? RetainedFrom
-    {
-        get
-        {
-            if (!replica.Topic.Config.RetentionWaitsForQueues)
-            {
-                return null;
-            }
-
-            bool knowsAllQueues = node.Cluster.MayMissTopics is null; // first, because the metadata may catch up meanwhile
-            Reconcile();
-            return knowsAllQueues ? _partitions.Min(p => (Offset?)new Offset(p.RetainedFrom)) : Offset.Zero;
-        }
-    }
-
     /// <summary>Null for a replica of an internal topic. Any thread.</summary>
     public static ReplicaQueues? Of(PartitionReplica replica) => replica.Hooks.Find<ReplicaQueues>();
 
@@ -102,6 +86,21 @@ internal sealed class ReplicaQueues(QueueNode node, PartitionReplica replica) : 
         {
             replica.Schedule();
         }
+    }
+
+    /// <inheritdoc/>
+    public Offset LimitRetention(Offset wanted)
+    {
+        if (!replica.Topic.Config.RetentionWaitsForQueues)
+        {
+            return wanted;
+        }
+
+        long limit = node.Cluster.MayMissTopics is null ? wanted.Value : 0; // first, because the metadata may catch up meanwhile
+        Reconcile();
+        limit = _partitions.Select(partition => partition.Machine?.State.Start ?? 0).Append(limit).Min();
+        bool deletesAny = limit > replica.Log.Bounds.LogStart.Value;
+        return new Offset(deletesAny ? _partitions.Select(partition => partition.AllowDeletion(limit)).Append(limit).Min() : limit);
     }
 
     /// <inheritdoc/>

@@ -89,7 +89,7 @@ internal sealed class QueueCursor(QueueState state)
     /// <summary>Makes a finished record ready again (Q19).</summary>
     public RedriveOutcome Redrive(ScannedRecord record, long nowMs)
     {
-        if (record.Offset < _trimmedTo)
+        if (record.Offset < Math.Max(_trimmedTo, state.Head.DeletableBefore))
         {
             return RedriveOutcome.Gone;
         }
@@ -138,6 +138,7 @@ internal sealed class QueueCursor(QueueState state)
     /// <summary>Forgets the records from an offset on, which the log has lost (Q7). Returns false if it needs another write.</summary>
     public bool TryTruncate(long end, Epoch epoch)
     {
+        state.Head.DeletableBefore = Math.Min(state.Head.DeletableBefore, end);
         Remove(state.Entries.OffsetsFrom(end));
         if (state.Head.Plan?.Offsets.Any(offset => offset >= end) == true)
         {

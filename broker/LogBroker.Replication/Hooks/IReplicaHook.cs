@@ -11,9 +11,6 @@ internal interface IReplicaHook
     /// <summary>The offset that the hook has applied, if it must see every tombstone. Compaction keeps the tombstones after it.</summary>
     Offset? Applied => null;
 
-    /// <summary>The offset from which retention must keep records for the hook, if any. An explicit deletion ignores it.</summary>
-    Offset? RetainedFrom => null;
-
     /// <summary>True if it reads committed records on a follower, which must then learn of each new high watermark promptly.</summary>
     bool ReadsCommittedRecords => false;
 
@@ -45,6 +42,9 @@ internal interface IReplicaHook
 
     /// <summary>Called when the topic's configuration may have changed.</summary>
     void OnConfigured() { }
+
+    /// <summary>Called on the leader before retention advances the log start. Returns how far it may go.</summary>
+    Offset LimitRetention(Offset wanted) => wanted;
 
     /// <summary>Called at the interval of retention checks.</summary>
     void Maintain() { }

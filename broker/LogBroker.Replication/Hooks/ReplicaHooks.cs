@@ -16,12 +16,11 @@ internal sealed class ReplicaHooks
     /// <summary>The lowest <see cref="IReplicaHook.Applied"/>, or null.</summary>
     public Offset? Applied => _hooks.Min(hook => hook.Applied);
 
-    /// <summary>The lowest <see cref="IReplicaHook.RetainedFrom"/>, or null. Partition loop only.</summary>
-    public Offset? RetainedFrom => _hooks.Min(hook => hook.RetainedFrom);
-
     public bool ReadCommittedRecords => Array.Exists(_hooks, static hook => hook.ReadsCommittedRecords);
 
     public bool NeedsProducer(ProducerId producer) => producer.IsTransactional && Gate?.IsInTransaction(producer) == true;
+
+    public Offset LimitRetention(Offset wanted) => _hooks.Aggregate(wanted, static (start, hook) => hook.LimitRetention(start));
 
     public void Add(IReplicaHook hook) => _hooks = [.. _hooks, hook];
 

@@ -104,7 +104,7 @@ internal sealed class ReplicaLogStart(ReplicaContext replica, ReplicaProducers p
     public void ApplyRetention()
     {
         Offset start = Offset.Min(replica.Log.RetentionStart(replica.Self.DeletionClockMs), replica.Stable.StableLimit);
-        start = Offset.Min(start, replica.Hooks.RetainedFrom ?? start);
+        start = replica.Hooks.LimitRetention(start);
         if (start > replica.Core.LogStart)
         {
             _ = TryAdvance(start);

@@ -207,6 +207,22 @@ public sealed class QueueDeliveryTests
         Assert.Equal(Range(2 + expired, 4 - expired), script.Worker("a").Drain());
     }
 
+    /// <summary>The new leader adopts the old one's log start when that returns, which would expire a record redriven meanwhile.</summary>
+    [Fact]
+    public void ARecordThatAnEarlierLeaderHasDeletedIsNotRedriven()
+    {
+        using var script = new QueueScript(nodes: 3, topic: "retention.queues=wait retention.ms=1000 segment.ms=1000");
+        script.Produce(2);
+        script.Worker("a").Drain();
+        PartitionReplica replica = script.LeaderOf(Jobs).Broker!.Hosted.Find(Jobs.Topic)!.Partitions[0].Replica!;
+        script.Cluster.Network.Withholds = _ => replica.Log.Bounds.LogStart.Value > 0;
+        script.Script.RunUntil(() => replica.Log.Bounds.LogStart.Value > 0);
+        script.LeaderOf(Jobs).Kill(TestKit.LossMode.KeepAll);
+        script.Cluster.Network.Withholds = null;
+
+        Assert.Equal([RedriveOutcome.Gone], script.Redrive(1));
+    }
+
     [Fact]
     public void DescribeSaysWhyNothingMoves()
     {
