@@ -59,7 +59,11 @@ internal sealed class GroupOffsets(
         WhenAdmitted(id, transaction: null, error => response(error!), _ =>
         {
             CoordinatedGroup? group = groups.Find(id);
-            if (group?.MembersCount > 0)
+            if (!topics.All(topic => groups.TopicOf(topic) is { Config.IsMirror: true }))
+            {
+                response(new BrokerError(ErrorCode.NotAMirror, "a topic was promoted while its offsets waited; nothing was stored"));
+            }
+            else if (group?.MembersCount > 0)
             {
                 response(OffsetImport.GroupHasMembers);
             }
