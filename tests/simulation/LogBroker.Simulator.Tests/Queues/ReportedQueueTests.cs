@@ -391,6 +391,48 @@ public sealed class ReportedQueueTests
         Assert.Empty(other.Fetch());
     }
 
+    /// <summary>pulsar#2584: it came after twice the lock time.</summary>
+    [Fact]
+    public void AnUnsettledRecordComesAgainAfterOneLockTime()
+    {
+        using var script = new QueueScript(ShortLock);
+        script.Produce(1);
+        script.Worker("frozen").Fetch();
+        long deliveredMs = script.NowMs;
+
+        Assert.Equal([0], script.Worker("b").Fetch(waitMs: 10_000));
+        Assert.InRange(script.NowMs - deliveredMs, 1_000, 1_020);
+    }
+
+    /// <summary>rabbitmq-server#4305: a late acknowledgement settled a later delivery.</summary>
+    [Fact]
+    public void ASettlementFromBeforeARestartDoesNotSettleTheNextAttempt()
+    {
+        using var script = new QueueScript(ShortLock);
+        script.Produce(1);
+        script.Worker("a").Fetch();
+        script.CrashLeader();
+        ScriptedWorker worker = script.Worker("a");
+        worker.Fetch(waitMs: 10_000);
+
+        Assert.Equal([SettleOutcome.LockLost], worker.TrySettle(new Settlement(0, 0, Accept, Attempt: 1)).Value);
+        Assert.Equal([SettleOutcome.Done], worker.TrySettle(new Settlement(0, 0, Accept, Attempt: 2)).Value);
+    }
+
+    /// <summary>nats-server#6387: the retry stayed, and slowed the consumer down.</summary>
+    [Fact]
+    public void ARecordThatIsDeletedDuringItsBackoffFreesItsKey()
+    {
+        using var script = new QueueScript("queue.order=key queue.backoff.ms=3600000");
+        script.Produce(2, key: _ => "k");
+        ScriptedWorker worker = script.Worker("a");
+        worker.Settle(Release, worker.Fetch());
+        script.Call(b => b.DeleteRecords(Jobs, new Offset(1), false, default));
+
+        Assert.Equal([1], worker.Drain());
+        Assert.Equal((1, 0), (script.Counts.Expired, script.Counts.Unfinished));
+    }
+
     /// <summary>Three nodes: the first leads the jobs, and the second coordinates.</summary>
     private static QueueScript Spread(string settings)
     {
