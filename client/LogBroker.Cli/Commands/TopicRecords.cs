@@ -35,15 +35,27 @@ internal static class TopicRecords
             { "partitions", topic.Partitions.Select(Partition).ToArray() },
             { "config", topic.Config.Select(Config).ToArray() },
         };
+        OutputRecord? mirrored = null;
         if (topic.Mirror is { LastReport: var report } mirror)
         {
-            details.Add("mirrorSource", mirror.Source);
-            details.Add("mirrorLag", report?.LagRecords, MirrorText.Lag(mirror));
-            details.Add("mirrorLagMs", (long?)report?.LagTime?.TotalMilliseconds, inTable: false);
-            details.Add("mirrorReportAgeMs", report is null ? null : (long)mirror.ReportAge.TotalMilliseconds, inTable: false);
-            details.Add("mirrorProblem", report?.Problem ?? "", inTable: report?.Problem.Length > 0);
+            details.Add("mirrorSource", mirror.Source, inJson: false);
+            details.Add("mirrorLag", report?.LagRecords, MirrorText.Lag(mirror), inJson: false);
+            details.Add("mirrorProblem", report?.Problem ?? "", inTable: report?.Problem.Length > 0, inJson: false);
+            OutputRecord? lag = report is null ? null : new OutputRecord
+            {
+                { "records", report.LagRecords },
+                { "timeMs", (long?)report.LagTime?.TotalMilliseconds },
+                { "problem", report.Problem },
+            };
+            mirrored = new OutputRecord
+            {
+                { "source", mirror.Source },
+                { "lastReport", lag },
+                { "reportAgeMs", report is null ? null : (long)mirror.ReportAge.TotalMilliseconds },
+            };
         }
 
+        details.Add("mirror", mirrored, inTable: false);
         return details;
     }
 

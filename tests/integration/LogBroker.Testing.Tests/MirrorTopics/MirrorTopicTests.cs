@@ -152,8 +152,9 @@ public sealed class MirrorTopicTests(MirrorTarget target) : IClassFixture<Mirror
         string table = await DescribeAsync("table");
         Assert.Matches(@"mirror lag +1,200 records \(3.*\), reported .* ago", table);
         Assert.DoesNotContain("\u001b[2J", table, StringComparison.Ordinal);
-        JsonElement json = JsonElement.Parse(await DescribeAsync("json"));
-        Assert.Equal((Source, "1200"), (json.GetProperty("mirrorSource").GetString(), json.GetProperty("mirrorLag").ToString()));
+        JsonElement json = JsonElement.Parse(await DescribeAsync("json")).GetProperty("mirror");
+        Assert.Equal(Source, json.GetProperty("source").GetString());
+        Assert.Equal("1200", json.GetProperty("lastReport").GetProperty("records").ToString());
 
         async Task<string> DescribeAsync(string format) =>
             (await CliRun.With(["topic", "describe", "shown", "-o", format, "-s", target.Server.Servers])).MustSucceed().Output;
