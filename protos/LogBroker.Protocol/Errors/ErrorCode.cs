@@ -206,4 +206,31 @@ public enum ErrorCode
 
     /// <summary>The topic is not a mirror of the named source.</summary>
     NotAMirror = 131,
+
+    /// <summary>The schema registry has no such subject, or it is soft-deleted.</summary>
+    UnknownSubject = 140,
+
+    /// <summary>The subject has no such version, or it is soft-deleted.</summary>
+    UnknownSchemaVersion = 141,
+
+    /// <summary>No schema has this id or guid, or the subject has no version with this schema.</summary>
+    UnknownSchema = 142,
+
+    /// <summary>A schema cannot be parsed, or one of its references does not exist.</summary>
+    InvalidSchema = 143,
+
+    /// <summary>The schema breaks the subject's compatibility level; nothing was changed.</summary>
+    IncompatibleSchema = 144,
+
+    /// <summary>The id, guid or version of an imported schema already has another schema; nothing was changed.</summary>
+    SchemaConflict = 145,
+
+    /// <summary>Another schema refers to the version, so it was not deleted.</summary>
+    SchemaReferenced = 146,
+
+    /// <summary>Only soft-deleted versions can be deleted permanently; nothing was changed.</summary>
+    SchemaNotSoftDeleted = 147,
+
+    /// <summary>The mode of the subject or the registry does not allow the change; nothing was changed.</summary>
+    WrongSchemaMode = 148,
 }

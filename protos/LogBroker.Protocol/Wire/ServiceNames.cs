@@ -27,6 +27,9 @@ public static class ServiceNames
     /// <summary>Work queues.</summary>
     public const string Queues = "logbroker.v1.Queues";
 
+    /// <summary>The schema registry.</summary>
+    public const string Schemas = "logbroker.v1.Schemas";
+
     /// <summary>Look-ups by key.</summary>
     public const string Tables = "logbroker.v1.Tables";
 
