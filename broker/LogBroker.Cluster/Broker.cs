@@ -77,7 +77,9 @@ public sealed class Broker : IBroker, IAsyncDisposable
             self, settings.Transactions, cluster, _features, transactions.Host, transactionsTopic, offsetsTopic, router);
         var groups = new BrokerGroups(self, settings.Groups, threads, cluster, coordinators, offsetsTopic, _features);
         var barrier = new MetadataBarrier(self, peers, cluster);
-        Plugins.AddRange(barrier, new BrokerMirrors(self, cluster, barrier, groups));
+        var registry = new RegistryCommands(self, peers, threads, cluster, controller, _features, watches);
+        Plugins.AddRange(barrier, new BrokerMirrors(self, cluster, barrier, groups), registry);
+        Schemas = new BrokerSchemas(cluster, _features, barrier, watches, registry);
         Groups = groups;
         Queues = new BrokerQueues(queues, threads, watches, controller, _features, _topics, TopicOf(queues.StateTopic));
         _writer = new PartitionWriter(env.Refusals, _changes, cluster, _features, barrier, new MirrorImports(cluster, env.Budget, barrier));
@@ -135,6 +137,9 @@ public sealed class Broker : IBroker, IAsyncDisposable
 
     /// <inheritdoc/>
     public IMirrors Mirrors => Plugins.OfType<BrokerMirrors>().Single();
+
+    /// <inheritdoc/>
+    public ISchemas Schemas { get; }
 
     /// <inheritdoc/>
     public IAccess Access { get; }

@@ -100,6 +100,9 @@ public interface IBroker
     /// <summary>Mirror topics.</summary>
     IMirrors Mirrors { get; }
 
+    /// <summary>The schema registry's data.</summary>
+    ISchemas Schemas { get; }
+
     /// <summary>Users, ACLs and quotas.</summary>
     IAccess Access { get; }
 

@@ -207,6 +207,7 @@ internal sealed class ClusterFeatures(LocalNode self, PeerRouter peers, ClusterV
         ClusterFeature.Transactions => "transactions",
         ClusterFeature.Queues => "queues",
         ClusterFeature.Mirror => "mirror topics",
+        ClusterFeature.Schemas => "schemas",
         _ => $"requests that use {ClusterFeatureName.Of(feature)}",
     };
 

@@ -1,5 +1,6 @@
 using System.Buffers.Binary;
 using System.Text;
+using Google.Protobuf;
 using LogBroker.Protocol;
 
 namespace LogBroker.Metadata;
@@ -29,6 +30,7 @@ namespace LogBroker.Metadata;
 ///  17 recompression on     16 bytes topic id; needs the feature "topic-settings"
 ///  18 partition recovered  as 15 | i32 epoch | i64 offset at which the epoch begins; needs the feature "recovery"
 ///  19 queue changed        a StoredQueue of queue_state.proto; needs the feature "queues"
+///  20 registry changed     a RegistryChange of registry.proto; needs the feature "schemas"
 /// </code>
 /// A reader that finds another version or kind stops: the log was written by a newer version. Immutable.
 /// </summary>
@@ -57,6 +59,7 @@ public abstract record MetadataRecord
         RecompressionEnabled = 17,
         PartitionRecovered = 18,
         QueueChanged = 19,
+        RegistryChanged = 20,
     }
 
     /// <summary>Creates a topic.</summary>
@@ -123,6 +126,9 @@ public abstract record MetadataRecord
     /// <summary>Creates, replaces or deletes the definition of a queue.</summary>
     public sealed record QueueChanged(QueueInfo Queue) : MetadataRecord;
 
+    /// <summary>Changes one subject of the schema registry.</summary>
+    public sealed record RegistryChanged(Protocol.Peer.V1.RegistryChange Change) : MetadataRecord;
+
     /// <summary>Serializes the record.</summary>
     public byte[] Write()
     {
@@ -185,6 +191,9 @@ public abstract record MetadataRecord
                 break;
             case QueueChanged changed:
                 bytes.Write([(byte)Kind.QueueChanged, .. QueueInfoCodec.Write(changed.Queue)]);
+                break;
+            case RegistryChanged registry:
+                bytes.Write([(byte)Kind.RegistryChanged, .. registry.Change.ToByteArray()]);
                 break;
             default:
                 WriteMembershipRecord(bytes);
@@ -256,6 +265,11 @@ public abstract record MetadataRecord
         if ((Kind)value[1] == Kind.QueueChanged)
         {
             return QueueInfoCodec.Read(value[2..]);
+        }
+
+        if ((Kind)value[1] == Kind.RegistryChanged)
+        {
+            return RegistryChangeCodec.Read(value[2..]);
         }
 
         var reader = new Reader(value[2..]);

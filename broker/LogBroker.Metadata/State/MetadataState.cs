@@ -21,9 +21,13 @@ public sealed class MetadataState(TopicConfig topicDefaults, TopicInfo metadataT
 
     private TopicCatalog? _catalog;
     private volatile AccessState _access = AccessState.Empty;
+    private volatile SchemaCatalog? _schemas; // null until it is needed, so that startup does not pay for its collections
 
     /// <summary>Users, ACLs and quotas. Thread-safe.</summary>
     public AccessState Access => _access;
+
+    /// <summary>The schema registry's data. Thread-safe.</summary>
+    public SchemaCatalog Schemas => _schemas ?? SchemaCatalog.Empty;
 
     /// <summary>The definitions of queues.</summary>
     internal QueueCatalog Queues { get; private set; } = QueueCatalog.Empty;
@@ -116,6 +120,10 @@ public sealed class MetadataState(TopicConfig topicDefaults, TopicInfo metadataT
                 break;
             case MetadataRecord.FeatureUsed used:
                 _featuresInUse.Add(used.Feature);
+                _schemas = used.Feature == ClusterFeature.Recovery ? Schemas.AfterRecovery() : _schemas; // every recovery writes it anew
+                break;
+            case MetadataRecord.RegistryChanged registry:
+                _schemas = Schemas.With(registry.Change, offset);
                 break;
             case MetadataRecord.QueueChanged changed:
                 Queues = Queues.With(changed.Queue.StoredAt(offset));

@@ -49,6 +49,9 @@ public enum ClusterFeature
 
     /// <summary>Mirror topics, to which an older node would let producers write, and the group offsets that a mirror has copied.</summary>
     Mirror,
+
+    /// <summary>The schema registry: metadata records of kind 20, and its peer messages.</summary>
+    Schemas,
 }
 
 /// <summary>The feature names used in the metadata log and on the wire. They never change.</summary>
@@ -57,7 +60,7 @@ public static class ClusterFeatureName
     private static readonly string[] Names =
     [
         "codecs", "classic-groups", "access", "membership", "topic-settings", "recovery", "peer-secret-tls", "transactions", "queues",
-        "mirror",
+        "mirror", "schemas",
     ];
 
     /// <summary>The features that this version supports.</summary>

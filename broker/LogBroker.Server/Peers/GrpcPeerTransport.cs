@@ -121,6 +121,7 @@ internal sealed class GrpcPeerTransport : IPeerTransport
             CompactionMessage => ClusterFeature.Transactions,
             QueueMessage => ClusterFeature.Queues,
             MetadataEndMessage => ClusterFeature.Mirror,
+            RegistryMessage => ClusterFeature.Schemas,
             _ => null,
         };
         if (_connections?.NodeOf(to)?.LinkOf(frame.IsResponse ? LinkSide.Accepted : LinkSide.Dialed) is { } link

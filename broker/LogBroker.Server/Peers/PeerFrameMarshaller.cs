@@ -96,6 +96,7 @@ internal sealed class PeerFrameMarshaller : Marshaller<PeerFrame>
             PeerFrameKind.Compaction => Translate(kind, Parse(Wire.CompactionFrame.Parser, member)),
             PeerFrameKind.Queue => Translate(kind, Parse(Wire.QueueFrame.Parser, member)),
             PeerFrameKind.MetadataEnd => Translate(kind, Parse(Wire.MetadataEndFrame.Parser, member)),
+            PeerFrameKind.Registry => Translate(kind, Parse(Wire.RegistryFrame.Parser, member)),
             _ => Translate(kind, Parse(Wire.Registration.Parser, member)),
         };
     }

@@ -35,7 +35,7 @@ internal sealed class PeerOutbox(int messagesMax)
             {
                 isAdded = true;
                 _entryBytes += bytes;
-                (bytes > 0 || frame.Kind == PeerFrameKind.Queue ? _entries : _control).Enqueue(frame);
+                (bytes > 0 || frame.Kind is PeerFrameKind.Queue or PeerFrameKind.Registry ? _entries : _control).Enqueue(frame);
                 (waiter, _waiter) = (_waiter, null);
             }
         }

@@ -60,6 +60,7 @@ internal static class PeerTranslation
         CompactionMessage compaction => new PeerFrame(PeerFrameKind.Compaction, message, TransactionTranslation.ToWire(compaction)),
         QueueMessage queue => new PeerFrame(PeerFrameKind.Queue, message, queue.Frame),
         MetadataEndMessage end => new PeerFrame(PeerFrameKind.MetadataEnd, message, end.Frame),
+        RegistryMessage registry => new PeerFrame(PeerFrameKind.Registry, message, registry.Frame),
         _ => throw new ArgumentException($"{message.GetType()} has no form on the wire", nameof(message)),
     };
 
@@ -101,6 +102,7 @@ internal static class PeerTranslation
         Wire.CompactionFrame compaction => TransactionTranslation.ToMessage(compaction),
         Wire.QueueFrame queue => new QueueMessage(queue),
         Wire.MetadataEndFrame end => new MetadataEndMessage(end),
+        Wire.RegistryFrame registry => new RegistryMessage(registry),
         _ => throw PeerViolation.Create($"a {body.Descriptor.Name}, which is not a valid peer message"),
     };
 

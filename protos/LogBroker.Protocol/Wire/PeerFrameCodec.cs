@@ -100,6 +100,9 @@ public enum PeerFrameKind
 
     /// <summary>A request for the metadata log's high watermark, or its response.</summary>
     MetadataEnd = 31,
+
+    /// <summary>A change of the schema registry, or its response.</summary>
+    Registry = 32,
 }
 
 /// <summary>
@@ -141,7 +144,7 @@ public static class PeerFrameCodec
         }
 
         uint field = tag >> 3;
-        if (field is 0 or > (uint)PeerFrameKind.MetadataEnd)
+        if (field is 0 or > (uint)PeerFrameKind.Registry)
         {
             return false;
         }

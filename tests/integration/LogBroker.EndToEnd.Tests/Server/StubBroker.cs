@@ -49,6 +49,8 @@ internal sealed class StubBroker(int nodeId) : IBroker
 
     public IMirrors Mirrors => throw new NotSupportedException();
 
+    public ISchemas Schemas => throw new NotSupportedException();
+
     public IAccess Access => throw new NotSupportedException();
 
     /// <summary>What changes of nodes and replicas do.</summary>

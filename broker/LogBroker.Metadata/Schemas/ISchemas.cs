@@ -1,0 +1,26 @@
+using LogBroker.Protocol;
+using LogBroker.Protocol.Peer.V1;
+
+namespace LogBroker.Metadata;
+
+/// <summary>The schema registry's data in the cluster metadata, on any node. It parses nothing and knows no callers. Thread-safe.</summary>
+public interface ISchemas
+{
+    /// <summary>The catalog that this node has applied. It may lag behind the controller's. Cheap to read.</summary>
+    SchemaCatalog Catalog { get; }
+
+    /// <summary>Waits until <see cref="Catalog"/> has every change that was committed before the call. The error is retriable.</summary>
+    ValueTask<BrokerError?> CatchUp(CancellationToken cancellation);
+
+    /// <summary>
+    /// Returns a schema with its references. It completes synchronously if this node has it. Otherwise it catches up before it reports
+    /// <see cref="ErrorCode.UnknownSchema"/>, which costs a request to the controller; any other error is retriable.
+    /// </summary>
+    ValueTask<Result<ResolvedSchema>> Find(int id, CancellationToken cancellation);
+
+    /// <inheritdoc cref="Find(int, CancellationToken)"/>
+    ValueTask<Result<ResolvedSchema>> Find(Guid schemaGuid, CancellationToken cancellation);
+
+    /// <summary>Has the controller execute a command. Its change is committed on return, but this node may not have applied it yet.</summary>
+    Task<Result<RegistryOutcome>> Change(RegistryCommand command, CancellationToken cancellation);
+}
