@@ -1,0 +1,128 @@
+using System.Buffers;
+using System.Diagnostics.CodeAnalysis;
+using System.Security.Cryptography;
+using System.Text.Json;
+using LogBroker.Protocol;
+
+namespace LogBroker.Schemas;
+
+/// <summary>A valid schema with its references. Immutable and thread-safe.</summary>
+public abstract class ParsedSchema
+{
+    private protected ParsedSchema(IReadOnlyList<SchemaReference> references) => References = references;
+
+    /// <summary>The language of the schema.</summary>
+    public abstract SchemaType Type { get; }
+
+    /// <summary>The text that a registry stores and returns: JSON without spaces, or a <c>.proto</c> file. It parses to an equal schema.</summary>
+    public abstract string Text { get; }
+
+    /// <summary>For Protobuf, the <c>FileDescriptorProto</c> in base64; otherwise the same as <see cref="Text"/>.</summary>
+    public virtual string Serialized => Text;
+
+    /// <summary>The schemas that this one refers to directly.</summary>
+    public IReadOnlyList<SchemaReference> References { get; }
+
+    /// <summary>Parses a schema. It never reads a file or an address (G11).</summary>
+    /// <param name="type">The language.</param>
+    /// <param name="text">The schema; for Protobuf, a <c>.proto</c> file or a <c>FileDescriptorProto</c> in base64.</param>
+    /// <param name="references">The schemas that it refers to directly.</param>
+    /// <exception cref="InvalidSchemaException">The text is not valid, or exceeds a limit.</exception>
+    public static ParsedSchema Parse(SchemaType type, string text, IReadOnlyList<SchemaReference>? references = null)
+    {
+        text = text.TrimStart('\ufeff');
+        SchemaReference[] direct = [.. references ?? []];
+        SchemaBounds.Check(type, text, direct);
+        return type switch
+        {
+            SchemaType.Avro => new Avro.AvroSchema(text, direct),
+            SchemaType.Protobuf => new Protobuf.ProtobufSchema(text, direct),
+            SchemaType.Json => new Json.JsonSchema(text, direct),
+            _ => throw new ArgumentOutOfRangeException(nameof(type)),
+        };
+    }
+
+    /// <summary>
+    /// Returns 64 hex digits that are the same for equal schemas (G7, G8, G10). They cover the type but not the references, which the
+    /// caller compares by name, subject and version.
+    /// </summary>
+    /// <param name="normalize">Also ignores the order of a JSON Schema's keys.</param>
+    public string EqualityKey(bool normalize) => Convert.ToHexStringLower(SHA256.HashData([(byte)Type, .. CanonicalForm(normalize)]));
+
+    /// <summary>Returns the reasons why this schema cannot read what <paramref name="writer"/> wrote; none if it can (G12 to G14).</summary>
+    public IReadOnlyList<string> CheckReads(ParsedSchema writer) => CheckReads(writer, new SchemaRoles("the reader", "the writer"));
+
+    /// <summary>Appends a framed key or value as JSON (G17, G18). It allocates nothing, and appends nothing if it fails.</summary>
+    /// <param name="frame">A frame with the id of this schema.</param>
+    /// <param name="json">Receives one JSON value in UTF-8, on one line.</param>
+    /// <param name="reason">Why the bytes are not a record of this schema.</param>
+    public bool TryDecode(in SchemaFrame frame, IBufferWriter<byte> json, [NotNullWhen(false)] out string? reason) =>
+        TryDecode(frame.Payload, frame.HeaderIndexes, frame.IsInHeader, json, out reason);
+
+    /// <summary>Appends a payload as JSON (G17, G18). It allocates nothing, and appends nothing if it fails.</summary>
+    /// <param name="payload">The bytes after the id; for Protobuf they begin with the message indexes.</param>
+    /// <param name="json">Receives one JSON value in UTF-8, on one line.</param>
+    /// <param name="reason">Why the bytes are not a record of this schema.</param>
+    public bool TryDecode(ReadOnlySpan<byte> payload, IBufferWriter<byte> json, [NotNullWhen(false)] out string? reason) =>
+        TryDecode(payload, [], isInHeader: false, json, out reason);
+
+    /// <summary>
+    /// Appends the payload for a JSON value in the form that decoding writes. <see cref="SchemaFrame.WriteId"/> writes what comes before.
+    /// </summary>
+    /// <param name="json">One JSON value in UTF-8.</param>
+    /// <param name="messageName">The Protobuf message; null for the first one, and for the other languages.</param>
+    /// <param name="payload">Receives the bytes after the id, including Protobuf's message indexes; nothing if the value is refused.</param>
+    /// <exception cref="SchemaMismatchException">The text is not JSON, or does not fit the schema.</exception>
+    public void Encode(ReadOnlySpan<byte> json, string? messageName, IBufferWriter<byte> payload)
+    {
+        CheckMessageName(messageName);
+        using JsonDocument document = JsonInput.Parse(json);
+        var bytes = new ArrayBufferWriter<byte>(Math.Max(json.Length, 16));
+        Encode(document.RootElement, messageName, bytes);
+        payload.Write(bytes.WrittenSpan);
+    }
+
+    /// <summary>Checks the message name that will be passed to <c>Encode</c>.</summary>
+    /// <exception cref="SchemaMismatchException">The schema has no such message.</exception>
+    public virtual void CheckMessageName(string? messageName)
+    {
+        if (messageName is not null)
+        {
+            throw new SchemaMismatchException($"only Protobuf schemas have messages, but this one is {Type}; leave out the message name");
+        }
+    }
+
+    internal IReadOnlyList<string> CheckReads(ParsedSchema writer, SchemaRoles roles)
+    {
+        var conflicts = new Conflicts(roles);
+        if (writer.Type != Type)
+        {
+            conflicts.Add("the schema", $"{roles.Reader} is {Type}, but {roles.Writer} is {writer.Type}; use another subject");
+        }
+        else
+        {
+            FindConflicts(writer, conflicts);
+        }
+
+        return conflicts.Messages;
+    }
+
+    private protected abstract byte[] CanonicalForm(bool normalize);
+
+    private protected abstract void FindConflicts(ParsedSchema writer, Conflicts conflicts);
+
+    /// <summary>Returns null, or the reason for the failure.</summary>
+    private protected abstract string? Decode(ReadOnlySpan<byte> payload, ReadOnlySpan<byte> indexes, bool isInHeader, ref JsonOutput json);
+
+    private protected abstract void Encode(JsonElement value, string? messageName, ArrayBufferWriter<byte> payload);
+
+    private bool TryDecode(
+        ReadOnlySpan<byte> payload, ReadOnlySpan<byte> indexes, bool isInHeader, IBufferWriter<byte> json,
+        [NotNullWhen(false)] out string? reason)
+    {
+        var output = new JsonOutput(json, payload.Length);
+        reason = Decode(payload, indexes, isInHeader, ref output);
+        reason = output.Finish(reason);
+        return reason is null;
+    }
+}

@@ -1,0 +1,23 @@
+namespace LogBroker.Schemas;
+
+/// <summary>The limits of schemas and of decoded records (G16, G18).</summary>
+public static class SchemaLimits
+{
+    /// <summary>The size of a schema's text in UTF-8.</summary>
+    public const int TextBytesMax = 1024 * 1024;
+
+    /// <summary>The nesting of brackets in a schema's text. An Avro record in an optional field takes four levels.</summary>
+    public const int NestingMax = 128;
+
+    /// <summary>The number of schemas that one schema refers to, directly or through others.</summary>
+    public const int ReferencesMax = 1000;
+
+    /// <summary>The nesting of objects and arrays in a decoded record.</summary>
+    public const int RecordDepthMax = 64;
+
+    /// <summary>The size of a decoded record's JSON.</summary>
+    public const int DecodedBytesMax = 64 * 1024 * 1024;
+
+    /// <summary>The number of messages that a compatibility check returns.</summary>
+    public const int MessagesMax = 50;
+}
