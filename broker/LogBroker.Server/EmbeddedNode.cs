@@ -36,8 +36,8 @@ internal sealed record EmbeddedNodeSettings
 }
 
 /// <summary>
-/// Runs a broker, with its gRPC, Kafka and peer ports, inside another program. It is wired like <see cref="ServerNode"/>, but without
-/// signals, console, HTTP and telemetry. Call the methods that start and stop it one at a time.
+/// Runs a broker, with its gRPC, Kafka, registry and peer ports, inside another program. It is wired like <see cref="ServerNode"/>, but
+/// without signals, console, HTTP and telemetry. Call the methods that start and stop it one at a time.
 /// </summary>
 internal sealed class EmbeddedNode : IAsyncDisposable
 {
@@ -48,6 +48,7 @@ internal sealed class EmbeddedNode : IAsyncDisposable
     private readonly NodeHealth _health;
     private readonly Authenticator _authenticator;
     private readonly KafkaListeners _kafka;
+    private readonly RegistryListener _registry;
     private readonly GrpcPorts _ports;
     private GrpcPeerTransport? _peers;
     private GrpcServer? _grpc;
@@ -61,6 +62,7 @@ internal sealed class EmbeddedNode : IAsyncDisposable
         _health = new NodeHealth(_grpcHealth);
         _authenticator = new Authenticator(options.Security, TimeProvider.System, loggers);
         _kafka = new KafkaListeners(options, _authenticator, _metrics, loggers);
+        _registry = new RegistryListener(options, _authenticator, loggers);
         _ports = new GrpcPorts(options, _authenticator);
     }
 
@@ -123,7 +125,7 @@ internal sealed class EmbeddedNode : IAsyncDisposable
         }
 
         _grpc = grpc;
-        if (await _kafka.OpenAsync(Broker) is { } fault)
+        if ((await _kafka.OpenAsync(Broker) ?? await _registry.OpenAsync(Broker.Schemas)) is { } fault)
         {
             throw new IOException(fault);
         }
@@ -138,7 +140,7 @@ internal sealed class EmbeddedNode : IAsyncDisposable
         if (_grpc is { } grpc)
         {
             _grpc = null;
-            await Task.WhenAll(grpc.StopAsync(TimeSpan.Zero), _kafka.CloseAsync(TimeSpan.Zero));
+            await Task.WhenAll(grpc.StopAsync(TimeSpan.Zero), _kafka.CloseAsync(TimeSpan.Zero), _registry.CloseAsync(TimeSpan.Zero));
         }
     }
 
@@ -167,7 +169,7 @@ internal sealed class EmbeddedNode : IAsyncDisposable
 
         if (_grpc is { } grpc)
         {
-            await Task.WhenAll(grpc.StopAsync(stopTimeout), _kafka.CloseAsync(stopTimeout));
+            await Task.WhenAll(grpc.StopAsync(stopTimeout), _kafka.CloseAsync(stopTimeout), _registry.CloseAsync(stopTimeout));
         }
 
         await Broker.StopAsync(CancellationToken.None);

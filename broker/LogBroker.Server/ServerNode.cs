@@ -78,6 +78,7 @@ internal static class ServerNode
 
         var fatal = new ServerFatalFailure(options.Config.Duration(ConfigTable.FailureBackoff), signals.Requested, log);
         await using var kafka = new KafkaListeners(options, auth, metrics, loggers);
+        await using var registry = new RegistryListener(options, auth, loggers);
         var ports = new GrpcPorts(options, auth);
         var settings = WithAddresses(SettingsOf(options, cluster, () => Volatile.Read(ref advertised).Length > 0), ports, kafka);
         var opened = await OpenAsync(options, settings, peers, loggers, fatal, progress, signals.Requested);
@@ -94,7 +95,7 @@ internal static class ServerNode
         facts = facts with { InsecurePorts = options.InsecurePortsWith(() => peers?.BoundEndPoints ?? []) };
         await using var grpc = new GrpcServer(
             GrpcOptions(options, broker, ports, metrics), Services(broker, facts, options, grpcHealth), loggers);
-        if ((auth.Open(broker.Access) ?? await OpenListenersAsync(options, broker, grpc, ports, kafka)) is { } listenerError)
+        if ((auth.Open(broker.Access) ?? await OpenListenersAsync(options, broker, grpc, ports, kafka, registry)) is { } listenerError)
         {
             return ExitWithError(ServerExit.Failed, listenerError);
         }
@@ -102,12 +103,12 @@ internal static class ServerNode
         Volatile.Write(ref advertised, options.AddressOf(options.Advertised, grpc.BoundEndPoints[0]));
         http.ConsoleRouter.Open(advertised, grpc.BoundEndPoints[0]);
         health.Serving(broker);
-        LogReady(options, log, broker, ports, kafka, http, peers, advertised);
+        LogReady(options, log, broker, ports, kafka, http, registry, peers, advertised);
         progress.Ready($"serving gRPC on {grpc.BoundEndPoints[0]}");
         WarmUp(cluster);
         await UntilStoppedAsync(options, log, signals, removed.Task);
         health.Draining();
-        await StopAsync(options, broker, grpc, kafka, log);
+        await StopAsync(options, broker, grpc, kafka, registry, log);
         return removed.Task.IsCompleted ? ExitWithError(ServerExit.Configuration, await removed.Task) : ServerExit.Ok;
     }
 
@@ -127,8 +128,10 @@ internal static class ServerNode
         : null;
 
     private static async Task<string?> OpenListenersAsync(
-        BrokerOptions options, Broker broker, GrpcServer grpc, GrpcPorts ports, KafkaListeners kafka) =>
-        await BindAsync(() => ports.StartAsync(grpc), options, ConfigTable.ListenGrpc) ?? await kafka.OpenAsync(broker);
+        BrokerOptions options, Broker broker, GrpcServer grpc, GrpcPorts ports, KafkaListeners kafka, RegistryListener registry) =>
+        await BindAsync(() => ports.StartAsync(grpc), options, ConfigTable.ListenGrpc)
+        ?? await kafka.OpenAsync(broker)
+        ?? await registry.OpenAsync(broker.Schemas);
 
     /// <summary>Starts a listener. Returns the bind error, or null.</summary>
     private static async Task<string?> BindAsync(Func<Task> start, BrokerOptions options, ConfigKey address)
@@ -145,12 +148,13 @@ internal static class ServerNode
     }
 
     /// <summary>Transfers leadership first, then lets calls finish and flushes the logs.</summary>
-    private static async Task StopAsync(BrokerOptions options, Broker broker, GrpcServer grpc, KafkaListeners kafka, ILogger log)
+    private static async Task StopAsync(
+        BrokerOptions options, Broker broker, GrpcServer grpc, KafkaListeners kafka, RegistryListener registry, ILogger log)
     {
         long stoppedAt = TimeProvider.System.GetTimestamp();
         var stopTimeout = options.Config.Duration(ConfigTable.NodeStopTimeout);
         await TransferLeadershipAsync(broker, stopTimeout, log);
-        await Task.WhenAll(grpc.StopAsync(stopTimeout), kafka.CloseAsync(stopTimeout));
+        await Task.WhenAll(grpc.StopAsync(stopTimeout), kafka.CloseAsync(stopTimeout), registry.CloseAsync(stopTimeout));
         await broker.StopAsync(CancellationToken.None);
         Log.Stopped(log, TimeProvider.System.GetElapsedTime(stoppedAt).TotalSeconds);
     }
@@ -350,6 +354,7 @@ internal static class ServerNode
         new QueuesService(broker, limits.Time).AddTo(services);
         new TransactionsService(broker, facts).AddTo(services);
         new MirrorsService(broker, limits).AddTo(services);
+        new SchemasService(broker).AddTo(services);
         new AccessService(broker).AddTo(services);
         return services;
     }
@@ -372,11 +377,12 @@ internal static class ServerNode
         GrpcPorts grpc,
         KafkaListeners kafka,
         HttpServer http,
+        RegistryListener registry,
         GrpcPeerTransport? peers,
         string advertised)
     {
         var endPoints = grpc.EndPoints.Concat(http.BoundEndPoints).Concat(kafka.BoundEndPoints)
-            .Concat(kafka.Named.SelectMany(port => port.EndPoints));
+            .Concat(registry.BoundEndPoints).Concat(kafka.Named.SelectMany(port => port.EndPoints));
         foreach (var endPoint in endPoints.Where(e => !options.Security.Authenticates && !IPAddress.IsLoopback(e.Address)))
         {
             Log.Insecure(log, endPoint.ToString());
@@ -386,7 +392,7 @@ internal static class ServerNode
         Log.Serving(log, string.Join(", ", grpc.Default), advertised, string.Join(", ", http.BoundEndPoints), console);
         string peer = peers?.BoundEndPoints is [var bound, ..] ? $"peer={bound} " : "";
         string kafkaField = kafka.BoundEndPoints.Count == 0 ? "" : $"kafka={kafka.BoundEndPoints[0]} ";
-        string named = "";
+        string named = registry.BoundEndPoints is [var rest, ..] ? $"registry={rest} " : "";
         foreach (var (kind, listener, at, address) in grpc.Named.Concat(kafka.Named))
         {
             Log.Listening(log, listener.Name, kind.Name, listener.Security.Name, string.Join(", ", at), address.ToString());

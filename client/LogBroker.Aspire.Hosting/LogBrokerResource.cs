@@ -11,6 +11,7 @@ public sealed class LogBrokerResource(string name, string workingDirectory)
     internal const string Grpc = "grpc";
     internal const string Kafka = "kafka";
     internal const string Http = "http";
+    internal const string Registry = "registry";
 
     /// <summary>Where the SDK and the command line connect.</summary>
     public EndpointReference GrpcEndpoint => field ??= new EndpointReference(this, Grpc);
@@ -21,14 +22,22 @@ public sealed class LogBrokerResource(string name, string workingDirectory)
     /// <summary>Where the console, health and metrics are served.</summary>
     public EndpointReference HttpEndpoint => field ??= new EndpointReference(this, Http);
 
+    /// <summary>Where the schema registry's REST API is served, after <see cref="LogBrokerResources.WithSchemaRegistry"/>.</summary>
+    public EndpointReference RegistryEndpoint => field ??= new EndpointReference(this, Registry);
+
     /// <summary>The gRPC address as <c>HOST:PORT</c>: what a client takes as its servers.</summary>
     public ReferenceExpression ConnectionStringExpression => AddressOf(GrpcEndpoint);
 
     /// <summary>The <c>bootstrap.servers</c> of Kafka's clients.</summary>
     public ReferenceExpression KafkaServersExpression => AddressOf(KafkaEndpoint);
 
+    /// <summary>The <c>schema.registry.url</c> of Confluent's serializers.</summary>
+    public ReferenceExpression SchemaRegistryUrlExpression => ReferenceExpression.Create($"http://{AddressOf(RegistryEndpoint)}");
+
     /// <summary>Where the data is kept; null for a temporary directory.</summary>
     public string? DataDirectory { get; internal set; }
+
+    internal bool ServesRegistry { get; set; }
 
     /// <summary>Where the server's package comes from; null for the configured NuGet sources.</summary>
     internal string? ServerSource { get; set; }
@@ -37,7 +46,11 @@ public sealed class LogBrokerResource(string name, string workingDirectory)
     internal string? ServerVersion { get; set; }
 
     IEnumerable<KeyValuePair<string, ReferenceExpression>> IResourceWithConnectionString.GetConnectionProperties() =>
-        [new("Servers", ConnectionStringExpression), new("KafkaServers", KafkaServersExpression)];
+    [
+        new("Servers", ConnectionStringExpression),
+        new("KafkaServers", KafkaServersExpression),
+        .. ServesRegistry ? [new("SchemaRegistryUrl", SchemaRegistryUrlExpression)] : (KeyValuePair<string, ReferenceExpression>[])[],
+    ];
 
     // Not "localhost": clients would try IPv6 first, where the server does not listen.
     private static ReferenceExpression AddressOf(EndpointReference endpoint) =>

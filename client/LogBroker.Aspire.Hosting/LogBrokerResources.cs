@@ -61,6 +61,19 @@ public static class LogBrokerResources
         return builder;
     }
 
+    /// <summary>Serves the schema registry's REST API, for Confluent's serializers.</summary>
+    /// <param name="builder">The broker.</param>
+    /// <param name="port">Its port; null for a free one.</param>
+    public static IResourceBuilder<LogBrokerResource> WithSchemaRegistry(this IResourceBuilder<LogBrokerResource> builder, int? port = null)
+    {
+        ArgumentNullException.ThrowIfNull(builder);
+        builder.Resource.ServesRegistry = true;
+        return builder
+            .WithHttpEndpoint(port, name: LogBrokerResource.Registry, isProxied: false)
+            .WithUrlForEndpoint(LogBrokerResource.Registry, static url => url.DisplayText = "Schema registry")
+            .WithEnvironment("LOGBROKER__Listen__Registry", ListenAddressOf(builder.Resource.RegistryEndpoint));
+    }
+
     /// <summary>Sets a key of the broker's configuration. The broker refuses an unknown key or a bad value when it starts.</summary>
     /// <param name="builder">The broker.</param>
     /// <param name="key">Section and key, such as <c>TopicDefaults:Partitions</c>.</param>

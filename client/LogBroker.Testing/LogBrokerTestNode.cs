@@ -18,6 +18,7 @@ public sealed class LogBrokerTestNode
     private readonly string _dataDirectory;
     private readonly int _port;
     private readonly int? _kafkaPort;
+    private readonly string _registryAddress;
     private readonly MemoryDisk? _memory;
     private readonly MemoryStateStore? _memoryState;
     private readonly SemaphoreSlim _changes = new(1, 1);
@@ -30,12 +31,13 @@ public sealed class LogBrokerTestNode
     private TaskCompletionSource _ended = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
     internal LogBrokerTestNode(
-        int id, int peerPort, int port, int? kafkaPort, LogBrokerTestServerOptions options, string? directory)
+        int id, int peerPort, int port, int? kafkaPort, int? registryPort, LogBrokerTestServerOptions options, string? directory)
     {
         Id = id;
         PeerAddress = string.Create(CultureInfo.InvariantCulture, $"127.0.0.1:{peerPort}");
         _port = port;
         _kafkaPort = kafkaPort;
+        _registryAddress = registryPort is null ? "" : string.Create(CultureInfo.InvariantCulture, $"127.0.0.1:{registryPort}");
         _options = options;
         _dataDirectory = (directory ?? "/memory") + "/node-" + id.ToString(CultureInfo.InvariantCulture);
         if (directory is null)
@@ -53,6 +55,9 @@ public sealed class LogBrokerTestNode
 
     /// <summary>HOST:PORT for Kafka clients, the same through restarts; "" when they are not served.</summary>
     public string KafkaServer => _kafkaPort is { } port ? string.Create(CultureInfo.InvariantCulture, $"127.0.0.1:{port}") : "";
+
+    /// <summary>The address of the schema registry's REST API, the same through restarts; "" when it is not served.</summary>
+    public string RegistryUrl => _registryAddress.Length == 0 ? "" : $"http://{_registryAddress}";
 
     /// <summary>True from a start to the next stop, kill or failure.</summary>
     public bool IsRunning => _node is not null;
@@ -280,6 +285,7 @@ public sealed class LogBrokerTestNode
             ["Node:Id"] = Id.ToString(CultureInfo.InvariantCulture),
             ["Listen:Grpc"] = Server,
             ["Listen:Kafka"] = KafkaServer,
+            ["Listen:Registry"] = _registryAddress,
             ["Listen:Http"] = "127.0.0.1:0",
             ["Storage:DataDirectory"] = _dataDirectory,
         };

@@ -47,6 +47,12 @@ public sealed class LogBrokerTestServer : IAsyncDisposable
     /// </summary>
     public string KafkaServers => string.Join(',', Nodes.Select(n => n.KafkaServer).Where(server => server.Length > 0));
 
+    /// <summary>
+    /// What Confluent's serializers take as <c>schema.registry.url</c>: the address of each node, separated by commas; "" unless
+    /// <see cref="LogBrokerTestServerOptions.ServesRegistry"/> is true.
+    /// </summary>
+    public string RegistryUrls => string.Join(',', Nodes.Select(n => n.RegistryUrl).Where(url => url.Length > 0));
+
     /// <summary>The temporary directory, or null in memory.</summary>
     public string? DirectoryPath => _directory;
 
@@ -161,7 +167,7 @@ public sealed class LogBrokerTestServer : IAsyncDisposable
 
     private LogBrokerTestNode[] NewNodes(int firstId, int count)
     {
-        var held = new HeldPorts((_options.ServesKafka ? 3 : 2) * count);
+        var held = new HeldPorts((2 + (_options.ServesKafka ? 1 : 0) + (_options.ServesRegistry ? 1 : 0)) * count);
         _ports.Add(held);
         if (_options.IsPortable)
         {
@@ -172,7 +178,8 @@ public sealed class LogBrokerTestServer : IAsyncDisposable
         return
         [
             .. Enumerable.Range(0, count).Select(i => new LogBrokerTestNode(
-                firstId + i, ports[i], ports[count + i], _options.ServesKafka ? ports[(2 * count) + i] : null, _options, _directory)),
+                firstId + i, ports[i], ports[count + i], _options.ServesKafka ? ports[(2 * count) + i] : null,
+                _options.ServesRegistry ? ports[^(i + 1)] : null, _options, _directory)),
         ];
     }
 

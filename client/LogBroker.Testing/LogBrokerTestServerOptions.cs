@@ -21,6 +21,12 @@ public sealed record LogBrokerTestServerOptions
     public bool ServesKafka { get; init; }
 
     /// <summary>
+    /// True: the schema registry's REST API is served too, see <see cref="LogBrokerTestServer.RegistryUrls"/>. Default false; the SDK's
+    /// <c>client.Schemas</c> works without it.
+    /// </summary>
+    public bool ServesRegistry { get; init; }
+
+    /// <summary>
     /// The wall clock for records, retention, tombstones and table TTLs. Timeouts use the machine's monotonic clock, because sockets do.
     /// Default: the system clock.
     /// </summary>

@@ -30,6 +30,9 @@ internal sealed record BrokerOptions
     /// <summary>Where HTTP listens.</summary>
     public required IReadOnlyList<IPEndPoint> HttpEndPoints { get; init; }
 
+    /// <summary>Where the schema registry's REST API listens; empty if it is disabled.</summary>
+    public IReadOnlyList<IPEndPoint> RegistryEndPoints { get; init; } = [];
+
     /// <summary>The advertised gRPC address, or null for the bound address.</summary>
     public HostPort? Advertised { get; init; }
 
@@ -53,6 +56,7 @@ internal sealed record BrokerOptions
                    (ListenerKind.Grpc, Security.DefaultListener, GrpcEndPoints),
                    (ListenerKind.Kafka, Security.DefaultListener, KafkaEndPoints),
                    (ListenerKind.Http, Security.DefaultListener, HttpEndPoints),
+                   (ListenerKind.Registry, Security.DefaultListener, RegistryEndPoints),
                    .. ListenerPorts.Select(named => (named.Kind, named.Listener, named.EndPoints)),
                ])
            from at in port.At
@@ -105,14 +109,9 @@ internal sealed record BrokerOptions
                 "give each a port of its own"));
         }
 
-        var kafka = config.Text(ConfigTable.ListenKafka).Length > 0 ? Listen(config, ConfigTable.ListenKafka, found) : [];
         var others = grpc.Concat(http).Concat(cluster?.EndPoints ?? []);
-        if (IsExplicit(config, ConfigTable.ListenKafka) && kafka.Any(k => k.Port != 0 && others.Contains(k)))
-        {
-            found.Add(config.Error(ConfigTable.ListenKafka, "has the same address as another port of this node",
-                "give each a port of its own"));
-        }
-
+        var kafka = ListenIfSet(config, ConfigTable.ListenKafka, others, found);
+        var registry = ListenIfSet(config, ConfigTable.ListenRegistry, others.Concat(kafka), found);
         var advertised = AdvertisedAddressOf(config, ConfigTable.NodeAdvertisedGrpc, ConfigTable.ListenGrpc, grpc, found);
         var advertisedKafka = AdvertisedAddressOf(config, ConfigTable.NodeAdvertisedKafka, ConfigTable.ListenKafka, kafka, found);
         var topics = TopicConfigKeys.Resolve(
@@ -129,7 +128,7 @@ internal sealed record BrokerOptions
 
         found.AddRange(ValidateGroupTimeouts(config));
         found.AddRange(ConsoleKeys.Validate(config));
-        var ports = ListenerPort.From(config, others.Concat(kafka), found);
+        var ports = ListenerPort.From(config, others.Concat(kafka).Concat(registry), found);
         string kafkaHost = advertisedKafka?.Host ?? config.Text(ConfigTable.NodeHost);
         found.AddRange(cluster is null ? [] : ListenerPort.CheckSize(config, ports, kafkaHost));
         var security = SecurityOptions.From(config, cluster, ports, found);
@@ -141,6 +140,7 @@ internal sealed record BrokerOptions
             KafkaEndPoints = kafka,
             ListenerPorts = ports,
             HttpEndPoints = http,
+            RegistryEndPoints = registry,
             Advertised = advertised,
             AdvertisedKafka = advertisedKafka,
             DataDirectory = Path.GetFullPath(config.Text(ConfigTable.DataDirectory)),
@@ -162,6 +162,19 @@ internal sealed record BrokerOptions
     {
         HostPort.TryParse(config.Text(key), out var at);
         return Listen(config, key, Listener.DefaultName, at, errors);
+    }
+
+    /// <summary>Resolves the address of a port that can be disabled, and checks that no other port was given the same.</summary>
+    private static IReadOnlyList<IPEndPoint> ListenIfSet(
+        EffectiveConfig config, ConfigKey key, IEnumerable<IPEndPoint> others, List<ConfigError> errors)
+    {
+        var endPoints = config.Text(key).Length > 0 ? Listen(config, key, errors) : [];
+        if (IsExplicit(config, key) && endPoints.Any(at => at.Port != 0 && others.Contains(at)))
+        {
+            errors.Add(config.Error(key, "has the same address as another port of this node", "give each a port of its own"));
+        }
+
+        return endPoints;
     }
 
     /// <summary>Resolves an address of a listener, and checks that it is not open to other machines by mistake.</summary>

@@ -50,6 +50,11 @@ internal static class ConfigTable
         "The address of the HTTP/1.1 listener for the console, health checks and metrics.")
     { ShortFlag = "--http" };
 
+    public static readonly ConfigKey ListenRegistry = new("Listen:Registry", ConfigType.Endpoint, "",
+        "The address of the schema registry's REST API, usually with port 8081. It has the TLS and authentication of Listen:Http. "
+        + "Empty: disabled; schemas are then served only over gRPC.")
+    { AllowsEmpty = true, ShortFlag = "--registry" };
+
     public static readonly ConfigKey ListenPeer = new("Listen:Peer", ConfigType.Endpoint, "",
         "The address of the listener for the other nodes (HTTP/2). Empty: the address of this node in Cluster:Peers, or the one "
         + "with which it was added. Without a certificate or Cluster:PeerSecretFile it must be loopback.")
@@ -295,7 +300,7 @@ internal static class ConfigTable
     public static IReadOnlyList<ConfigKey> All { get; } =
     [
         NodeId, NodeRack, NodeHost, NodeAdvertisedGrpc, NodeAdvertisedKafka, NodeStopTimeout,
-        ListenGrpc, ListenKafka, ListenHttp, ListenPeer, ListenInsecure,
+        ListenGrpc, ListenKafka, ListenHttp, ListenRegistry, ListenPeer, ListenInsecure,
         .. ListenerKeys.Section,
         ClusterPeers, ClusterKeys.Join, ClusterPeerSecretFile, SecurityKeys.PeerTls, ClusterKeys.MetadataVoters, ClusterKeys.AutoBalance,
         .. SecurityKeys.Sections,

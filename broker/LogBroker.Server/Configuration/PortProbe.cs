@@ -10,6 +10,7 @@ internal static class PortProbe
     public static ConfigError? Check(BrokerOptions options) =>
         Check(options, ConfigTable.ListenGrpc, options.GrpcEndPoints)
         ?? Check(options, ConfigTable.ListenHttp, options.HttpEndPoints)
+        ?? Check(options, ConfigTable.ListenRegistry, options.RegistryEndPoints)
         ?? (options.IsKafkaExplicit ? Check(options, ConfigTable.ListenKafka, options.KafkaEndPoints) : null)
         ?? options.ListenerPorts.Select(port => Check(options, port.Key, port.EndPoints)).FirstOrDefault(error => error is not null)
         ?? (options.Cluster is { } cluster ? Check(options, cluster.EndPointsKey, cluster.EndPoints) : null);

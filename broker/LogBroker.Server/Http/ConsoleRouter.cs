@@ -53,9 +53,7 @@ internal sealed class ConsoleRouter(BrokerOptions options, Authenticator auth, I
     {
         string host = request.Headers.Host.ToString();
         string name = new HostString(host).Host.TrimEnd('.');
-
-        // A foreign page can make its own name resolve to this node (DNS rebinding). It cannot do that with an IP address.
-        if (!IPAddress.TryParse(name, out _) && !KnownHosts().Contains(name, StringComparer.OrdinalIgnoreCase))
+        if (!HttpPort.IsKnownHost(options, name))
         {
             return $"the console is not served under the host name {ShownValue.Of(name)}; if that name is this node's, "
                 + $"add it to {ConsoleKeys.AllowedHosts.Name}";
@@ -109,12 +107,4 @@ internal sealed class ConsoleRouter(BrokerOptions options, Authenticator auth, I
     /// </summary>
     private static bool AcceptsHtml(string accept) => accept.StartsWith("text/html", StringComparison.OrdinalIgnoreCase)
         && !accept.Contains("image/gif", StringComparison.OrdinalIgnoreCase);
-
-    private IEnumerable<string> KnownHosts() => SecurityOptions.ListOf(options.Config, ConsoleKeys.AllowedHosts)
-        .Concat(["localhost", options.Config.Text(ConfigTable.NodeHost)])
-        .Concat(((ConfigKey[])[ConfigTable.ListenHttp, ConfigTable.NodeAdvertisedGrpc, ConfigTable.NodeAdvertisedKafka])
-            .Select(key => HostPort.HostOf(options.Config.Text(key))))
-        .Concat(options.ListenerPorts.Select(port => port.Advertised.Host))
-        .Select(host => host.TrimEnd('.'))
-        .Where(host => host.Length > 0);
 }

@@ -16,13 +16,12 @@ internal readonly record struct HttpPage(int Status, string ContentType, string 
 
 /// <summary>
 /// Serves health and metrics over HTTP/1.1, on a separate port because one cleartext port cannot speak both HTTP/1.1 and gRPC. GET and HEAD
-/// only. Browser requests go to <see cref="ConsoleRouter"/>. Every Kestrel limit is set explicitly.
+/// only. Browser requests go to <see cref="ConsoleRouter"/>.
 /// </summary>
 internal sealed class HttpServer : IHttpApplication<IFeatureCollection>, IAsyncDisposable
 {
     private const string ProbesPath = "/healthz/";
     private const string PlainText = "text/plain; charset=utf-8";
-    private static readonly TimeSpan IdleTimeout = TimeSpan.FromSeconds(75);
     private static readonly TimeSpan StopTimeout = TimeSpan.FromSeconds(1);
 
     private readonly KestrelServer _kestrel;
@@ -37,26 +36,13 @@ internal sealed class HttpServer : IHttpApplication<IFeatureCollection>, IAsyncD
         _logger = loggers.CreateLogger<HttpServer>();
         ConsoleRouter = new ConsoleRouter(options, auth, loggers);
         _limit = new HttpConnectionLimit(options.Config.Number(ConfigTable.MaxHttpConnections));
-        var kestrel = new KestrelServerOptions { AddServerHeader = false, AllowSynchronousIO = false };
-        kestrel.Limits.MaxConcurrentUpgradedConnections = 0;
-        kestrel.Limits.KeepAliveTimeout = IdleTimeout;
-        kestrel.Limits.RequestHeadersTimeout = options.Config.Duration(ConfigTable.HandshakeTimeout);
-        kestrel.Limits.MaxRequestBodySize = 0;
-        kestrel.Limits.MaxRequestLineSize = 4 * 1024;
-        kestrel.Limits.MaxRequestHeadersTotalSize = (16 * 1024) + auth.Options.TokenBytesMax;
-        kestrel.Limits.MaxRequestHeaderCount = 50;
+        var kestrel = HttpPort.OptionsOf(options);
         foreach (var endPoint in options.HttpEndPoints)
         {
             kestrel.Listen(endPoint, listen =>
             {
-                listen.Protocols = HttpProtocols.Http1;
                 listen.Use(next => connection => _limit.ServeAsync(connection, next));
-                auth.SecurePort(listen, ListenerKind.Http);
-                if (!options.Security.EncryptsClients)
-                {
-                    TlsPort.RefuseTls(listen, ListenerKind.Http, options.Security.HandshakeTimeout, _logger);
-                }
-
+                HttpPort.Secure(listen, ListenerKind.Http, auth, _logger);
                 _listens.Add(listen);
             });
         }

@@ -15,6 +15,9 @@ internal static partial class Log
     [LoggerMessage(1039, LogLevel.Information, "Listener {Name} serves {Api} with {Security} on {Bound}, advertised as {Advertised}")]
     public static partial void Listening(ILogger logger, string name, string api, string security, string bound, string advertised);
 
+    [LoggerMessage(1951, LogLevel.Information, "Serving the schema registry's REST API on {Bound}")]
+    public static partial void ServingRegistry(ILogger logger, string bound);
+
     [LoggerMessage(1003, LogLevel.Warning,
         "Listening on {Address} without authentication: any client that connects can read and delete everything")]
     public static partial void Insecure(ILogger logger, string address);

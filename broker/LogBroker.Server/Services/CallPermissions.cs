@@ -61,6 +61,11 @@ internal static class CallPermissions
         CancelMovesRequest r => caller.CheckCluster(Alter) ?? CheckUserTopics(caller, r.Partitions.Select(p => p.Topic)),
         ListMovesRequest => caller.CheckCluster(Describe),
 
+        // The schema registry checks these itself, in the same way for its REST API.
+        GetSchemaRequest or ListSubjectsRequest or ListSchemaVersionsRequest or GetSchemaVersionRequest or FindSchemaRequest => null,
+        RegisterSchemaRequest or ImportSchemaRequest or CheckSchemaRequest or DeleteSchemasRequest => null,
+        GetSubjectConfigRequest or UpdateSubjectConfigRequest => null,
+
         // The lists leave out what the caller may not see.
         ListTopicsRequest or ListGroupsRequest or ListTransactionsRequest or ListQueuesRequest or WhoAmIRequest => null,
         _ => CheckQueueRequest(caller, request),

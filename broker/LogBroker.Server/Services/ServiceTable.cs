@@ -23,6 +23,7 @@ internal sealed class ServiceTable(GrpcServices services, string service)
         MirrorsReflection.Descriptor.Services[0],
         ProducerReflection.Descriptor.Services[0],
         QueuesReflection.Descriptor.Services[0],
+        SchemasReflection.Descriptor.Services[0],
         TablesReflection.Descriptor.Services[0],
         TopicsReflection.Descriptor.Services[0],
         TransactionsReflection.Descriptor.Services[0],

@@ -18,7 +18,8 @@ internal static class DevUpCommand
         Option<string?> directory = DevCommands.DirectoryOption();
         Option<long?> nodes = Options.Number("--nodes", "-n", "N", $"The number of nodes; default {NodesDefault}.", 1, NodesMax);
         Option<long?> basePort = Options.Number(
-            "--base-port", null, "PORT", "Node N serves gRPC on PORT + 10 (N - 1), and peers, HTTP, Kafka next to it; default: free ports.",
+            "--base-port", null, "PORT",
+            "Node N serves gRPC on PORT + 10 (N - 1), and peers, HTTP, Kafka, schemas next to it; default: free ports.",
             1024, BasePortMax);
         Option<string?> server = Options.Text(
             "--server-path", null, "FILE",
@@ -142,6 +143,7 @@ internal static class DevUpCommand
         }
 
         context.Info($"Kafka clients: bootstrap.servers={state.KafkaServers}");
+        context.Info($"schema registry: schema.registry.url={state.RegistryUrls}");
         context.Info($"data and logs are in {root}; try: logbroker cluster status, logbroker dev kill 1, logbroker dev down");
         context.Host.Stdout.Write(Encoding.UTF8.GetBytes($"export LOGBROKER_SERVERS={state.Servers}\n"));
     }

@@ -5,9 +5,9 @@ using LogBroker.Protocol;
 namespace LogBroker.Cli;
 
 /// <summary>
-/// Chooses loopback ports for a local cluster: ten for each node, of which gRPC, peers, HTTP and Kafka take the first four. They are
-/// outside the ephemeral port range. Otherwise a node that dials a dead node's port could get that same port as its source port, and
-/// connect to itself.
+/// Chooses loopback ports for a local cluster: ten for each node, of which gRPC, peers, HTTP, Kafka and the schema registry take the
+/// first five. They are outside the ephemeral port range. Otherwise a node that dials a dead node's port could get that same port as its
+/// source port, and connect to itself.
 /// </summary>
 internal static class DevPorts
 {
@@ -46,7 +46,7 @@ internal static class DevPorts
         [.. Enumerable.Range(0, nodes).Select(i =>
             new DevNode(i + 1, basePort + (PerNode * i), basePort + (PerNode * i) + 1, basePort + (PerNode * i) + 2, null))];
 
-    private static IEnumerable<int> Ports(DevNode node) => [node.GrpcPort, node.PeerPort, node.HttpPort, node.KafkaPort];
+    private static IEnumerable<int> Ports(DevNode node) => [node.GrpcPort, node.PeerPort, node.HttpPort, node.KafkaPort, node.RegistryPort];
 
     private static bool IsFree(int port)
     {

@@ -13,6 +13,7 @@ internal static class DevRecords
             { "running", running, $"{running} of {state.Nodes.Count} nodes" },
             { "servers", state.Servers },
             { "kafkaServers", state.KafkaServers },
+            { "registryUrls", state.RegistryUrls },
             { "dir", directory },
             { "serverCommand", string.Join(' ', state.ServerCommand) },
             { "nodes", state.Nodes.Select(n => Node(directory, n)).ToArray() },

@@ -14,6 +14,9 @@ internal sealed record DevNode(int NodeId, int GrpcPort, int PeerPort, int HttpP
     /// <summary>The port for Kafka clients: the node's fourth port.</summary>
     public int KafkaPort => GrpcPort + 3;
 
+    /// <summary>The port of the schema registry's REST API: the node's fifth port.</summary>
+    public int RegistryPort => GrpcPort + 4;
+
     /// <summary>HOST:PORT for clients.</summary>
     public string Address => $"127.0.0.1:{GrpcPort}";
 
@@ -33,6 +36,9 @@ internal sealed record DevState(IReadOnlyList<string> ServerCommand, IReadOnlyLi
 
     /// <summary>The bootstrap.servers for Kafka clients.</summary>
     public string KafkaServers => string.Join(',', Nodes.Select(n => $"127.0.0.1:{n.KafkaPort}"));
+
+    /// <summary>The schema.registry.url for Confluent's serializers.</summary>
+    public string RegistryUrls => string.Join(',', Nodes.Select(n => $"http://127.0.0.1:{n.RegistryPort}"));
 
     /// <summary>The file in a directory.</summary>
     public static string PathIn(string directory) => Path.Combine(directory, "cluster.json");

@@ -22,10 +22,11 @@ public sealed class LayeringTests
         ["LogBroker.Coordinators"] = ["LogBroker.Metadata"],
         ["LogBroker.Views"] = ["LogBroker.Metadata"],
         ["LogBroker.Queues"] = ["LogBroker.Coordinators"],
+        ["LogBroker.Registry"] = ["LogBroker.Metadata", "LogBroker.Schemas"],
         ["LogBroker.Cluster"] = ["LogBroker.Queues", "LogBroker.Views"],
         ["LogBroker.Server"] =
         [
-            "LogBroker.Cluster", "LogBroker.Raft", "LogBroker.Storage", "LogBroker.Protocol",
+            "LogBroker.Cluster", "LogBroker.Registry", "LogBroker.Raft", "LogBroker.Storage", "LogBroker.Protocol",
             "LogBroker.Rpc", "LogBroker.Rpc.Server", "LogBroker.Kafka", "LogBroker.WebConsole",
         ],
         // A client like any other: it knows nothing of the broker that serves it.

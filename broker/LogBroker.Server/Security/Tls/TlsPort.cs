@@ -140,7 +140,8 @@ internal sealed class TlsPort(ListenerKind listener, TlsCertificates certificate
                 break;
             default:
                 LogClosed(_plaintext, connection, $"it speaks plaintext, and this port needs TLS: {listener.TlsHint}");
-                await connection.Transport.Output.WriteAsync(listener == ListenerKind.Http ? HttpHint : Alert);
+                bool isHttp = listener == ListenerKind.Http || listener == ListenerKind.Registry;
+                await connection.Transport.Output.WriteAsync(isHttp ? HttpHint : Alert);
                 break;
         }
     }

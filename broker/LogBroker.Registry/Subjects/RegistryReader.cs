@@ -1,0 +1,119 @@
+using static LogBroker.Registry.RegistryException;
+
+namespace LogBroker.Registry;
+
+/// <summary>A version, and the catalog in which it was found.</summary>
+public sealed record FoundVersion(SchemaCatalog Catalog, SchemaVersion Version)
+{
+    /// <summary>The version's schema.</summary>
+    public SchemaEntry Schema => Catalog.SchemaOf(Version);
+}
+
+/// <summary>Serves one caller's reads of the registry, for gRPC and REST alike. Refusals are <see cref="RegistryException"/>s.</summary>
+/// <remarks>Rule numbers refer to docs/internals/registry.md.</remarks>
+public sealed class RegistryReader(ISchemas schemas, SchemaParser parser, IRegistryCaller caller, CancellationToken cancellation)
+{
+    /// <summary>Returns the subjects with visible versions that the caller may describe, in order of name.</summary>
+    public async Task<(SchemaCatalog Catalog, IEnumerable<SubjectInfo> Subjects)> ListSubjects(string prefix, bool includeDeleted)
+    {
+        SchemaCatalog catalog = await Current();
+        return (catalog, catalog.Subjects.Where(
+            s => s.Name.StartsWith(prefix, StringComparison.Ordinal) && s.Visible(includeDeleted).Any() && caller.MaySee(s.Name)));
+    }
+
+    /// <summary>Returns a subject's versions, oldest first.</summary>
+    public async Task<SchemaVersion[]> ListVersions(string subject, bool includeDeleted)
+    {
+        caller.Require(AccessOperation.Describe, subject);
+        return ValueOf((await Current()).Subject(subject).List(includeDeleted));
+    }
+
+    /// <summary>Returns a version by its number.</summary>
+    public Task<FoundVersion> GetVersion(string subject, int version, bool includeDeleted)
+    {
+        caller.Require(AccessOperation.Describe, subject);
+        return Find(catalog => Task.FromResult(ValueOf(catalog.Subject(subject).Find(version, includeDeleted))));
+    }
+
+    /// <summary>Returns the version of a subject that has a schema.</summary>
+    public Task<FoundVersion> FindVersion(string subject, SchemaDefinition schema, bool normalize, bool includeDeleted)
+    {
+        caller.Require(AccessOperation.Describe, subject, schema);
+        return Find(async catalog =>
+        {
+            ThrowIf(catalog.Subject(subject).Find(SchemaVersion.Latest, includeDeleted).Error);
+            var (_, body) = await parser.Parse(catalog, schema, allowsDeletedReferences: true, cancellation);
+            return catalog.FindVersion(subject, body, normalize, includeDeleted) ?? throw new RegistryException(
+                new BrokerError(ErrorCode.UnknownSchema, $"schema not found in {SchemaErrors.Describe(subject)}; register it first"));
+        });
+    }
+
+    /// <summary>Returns the reasons why a schema is incompatible with one version or, for null, could not be registered.</summary>
+    public async Task<IReadOnlyList<string>> Check(string subject, SchemaDefinition schema, int? version, SchemaCompatibility? level)
+    {
+        caller.Require(AccessOperation.Describe, subject, schema);
+        SchemaCatalog catalog = await Current();
+        SchemaVersion[] earlier = [.. catalog.Subject(subject).Visible(includeDeleted: false)];
+        earlier = version is null || (version == SchemaVersion.Latest && earlier.Length == 0)
+            ? earlier
+            : [ValueOf(catalog.Subject(subject).Find(version.Value, includeDeleted: false))];
+        var (parsed, body) = await parser.Parse(catalog, schema, allowsDeletedReferences: false, cancellation);
+        return version is null && level is null && catalog.FindVersion(subject, body, normalize: false, includeDeleted: false) is not null
+            ? []
+            : await parser.Check(catalog, parsed, level ?? catalog.SettingsOf(subject).Compatibility, earlier, cancellation);
+    }
+
+    /// <summary>Returns a subject's settings or, for null, the registry's.</summary>
+    public async Task<SubjectSettings> GetSettings(string? subject)
+    {
+        if (subject is not null)
+        {
+            caller.Require(AccessOperation.Describe, subject);
+        }
+
+        return (await Current()).SettingsOf(subject ?? "");
+    }
+
+    /// <summary>Returns the schema of an id, or of a guid if the id is null.</summary>
+    internal async Task<(SchemaCatalog Catalog, SchemaEntry Schema)> GetSchema(int? id, Guid guid)
+    {
+        id = ValueOf(id is null ? await schemas.Find(guid, cancellation) : await schemas.Find(id.Value, cancellation)).Schema.Id;
+        SchemaCatalog catalog = schemas.Catalog;
+        return (catalog, catalog.Find(id.Value) ?? throw new RegistryException(SchemaErrors.UnknownSchema($"{id}")));
+    }
+
+    /// <summary>Returns the versions that have an id, without those that the caller may not describe.</summary>
+    internal async Task<IEnumerable<SchemaVersion>> ListVersionsOf(int id, bool includeDeleted)
+    {
+        SchemaCatalog catalog = await Current();
+        return Visible(catalog, catalog.Find(id) ?? throw new RegistryException(SchemaErrors.UnknownSchema($"{id}")), includeDeleted);
+    }
+
+    /// <summary>Returns the ids of the schemas that refer to a version and have a version that the caller may describe.</summary>
+    internal IEnumerable<int> ReferrersOf(FoundVersion found) => found.Catalog.ReferrersOf(found.Version)
+        .Where(schema => Visible(found.Catalog, schema, includeDeleted: false).Any()).Select(schema => schema.Schema.Id);
+
+    private IEnumerable<SchemaVersion> Visible(SchemaCatalog catalog, SchemaEntry schema, bool includeDeleted) =>
+        catalog.VersionsOf(schema).Where(version => (includeDeleted || !version.IsDeleted) && caller.MaySee(version.Subject));
+
+    private async Task<SchemaCatalog> Current()
+    {
+        ThrowIf(await schemas.CatchUp(cancellation));
+        return schemas.Catalog;
+    }
+
+    /// <summary>Without a controller a node returns what it has, but never "not found" (G4).</summary>
+    private async Task<FoundVersion> Find(Func<SchemaCatalog, Task<SchemaVersion>> find)
+    {
+        BrokerError? behind = await schemas.CatchUp(cancellation);
+        SchemaCatalog catalog = schemas.Catalog;
+        try
+        {
+            return new FoundVersion(catalog, await find(catalog));
+        }
+        catch (RegistryException) when (behind is not null)
+        {
+            throw new RegistryException(behind);
+        }
+    }
+}

@@ -1,0 +1,181 @@
+using System.Security.Cryptography;
+using System.Text;
+using Google.Protobuf;
+using LogBroker.Protocol.Peer.V1;
+using LogBroker.Schemas;
+
+namespace LogBroker.Registry;
+
+/// <summary>
+/// Parses the schemas of requests and of the catalog. It limits how many threads do that at once, and caches stored schemas by their id,
+/// which never changes its schema. Thread-safe.
+/// </summary>
+public sealed class SchemaParser
+{
+    private const int CachedCharsMax = 2 * RegistryLimits.DependencyCharsMax;
+    private const int CachedSchemasMax = 10_000;
+
+    private readonly SemaphoreSlim _threads = new(Math.Max(2, Environment.ProcessorCount / 2));
+    private readonly Dictionary<int, ParsedSchema> _cache = [];
+    private long _cachedChars;
+
+    /// <summary>Parses a request's schema, and returns it with the form in which it would be stored.</summary>
+    internal Task<(ParsedSchema Parsed, SchemaBody Body)> Parse(
+        SchemaCatalog catalog, SchemaDefinition schema, bool allowsDeletedReferences, CancellationToken cancellation)
+    {
+        if (!Enum.IsDefined(schema.Format))
+        {
+            throw Invalid($"format {(int)schema.Format} is unknown; give one of {string.Join(", ", RegistryNames.Formats)}");
+        }
+
+        CheckSize(schema.Text, SchemaLimits.TextBytesMax);
+        (SubjectReference Reference, int Id)[] references = Resolve(catalog, schema.References, allowsDeletedReferences);
+        return Run(cancellation, () =>
+        {
+            ParsedSchema parsed = Parse(schema.Format, schema.Text, references, ParseDependencies(catalog, catalog.DependenciesOf(references)));
+            CheckSize(parsed.Text, RegistryLimits.TextBytesMax);
+            return (parsed, BodyOf(schema.Format, parsed, references));
+        });
+    }
+
+    /// <summary>Returns the reasons why a level refuses a schema after these versions, which are ordered oldest first.</summary>
+    internal Task<IReadOnlyList<string>> Check(
+        SchemaCatalog catalog, ParsedSchema schema, SchemaCompatibility level, SchemaVersion[] versions, CancellationToken cancellation)
+    {
+        var rule = Enum.Parse<CompatibilityLevel>(level.ToString());
+        int count = rule == CompatibilityLevel.None ? 0 : rule.IsTransitive() ? versions.Length : 1;
+        return Run(cancellation, () => Enumerable.Reverse(versions).Take(count).DistinctBy(version => version.Id)
+            .Select(ProblemsWith).FirstOrDefault(problems => problems.Count > 0, []));
+
+        IReadOnlyList<string> ProblemsWith(SchemaVersion version)
+        {
+            cancellation.ThrowIfCancellationRequested();
+            return rule.Check(schema, [(version.Version, ParseStored(catalog, catalog.SchemaOf(version)))]);
+        }
+    }
+
+    /// <summary>Returns a Protobuf schema as a <c>FileDescriptorProto</c> in base64, and any other as its text.</summary>
+    internal async Task<string> Serialize(SchemaCatalog catalog, SchemaEntry schema, CancellationToken cancellation) =>
+        schema.Schema.Definition.Format == SchemaFormat.Protobuf
+            ? await Run(cancellation, () => ParseStored(catalog, schema).Serialized)
+            : schema.Schema.Definition.Text;
+
+    private static RegistryException Invalid(string message) => new(new BrokerError(ErrorCode.InvalidSchema, message));
+
+    private static void CheckSize(string text, int bytesMax)
+    {
+        if (Encoding.UTF8.GetByteCount(text) is var bytes && bytes > bytesMax)
+        {
+            throw new RegistryException(SchemaErrors.TooLarge(
+                $"the schema has {bytes} bytes, at most {RegistryLimits.TextBytesMax} are stored; split it with references"));
+        }
+    }
+
+    private static (SubjectReference Reference, int Id)[] Resolve(
+        SchemaCatalog catalog, IReadOnlyList<SubjectReference> references, bool includeDeleted)
+    {
+        List<(SubjectReference Reference, int Id)> resolved = [];
+        foreach (SubjectReference reference in references)
+        {
+            Result<SchemaVersion> target = catalog.Subject(reference.Subject).Find(reference.Version, includeDeleted);
+            string? problem = SchemaErrors.CheckName("name", reference.Name)?.Message
+                ?? (resolved.Exists(other => other.Reference.Name == reference.Name) ? "the name is given twice" : null)
+                ?? (target.IsOk ? null : $"{target.Error.Message}; register it first");
+            resolved.Add(problem is null
+                ? (reference with { Version = target.Value.Version }, target.Value.Id)
+                : throw Invalid($"reference {ShownValue.Of(reference.Name)}: {problem}"));
+        }
+
+        IReadOnlyList<ReferencedSchema> all = catalog.DependenciesOf(resolved);
+        long chars = all.Sum(dependency => (long)dependency.Schema.Definition.Text.Length);
+        return all.Count <= RegistryLimits.DependenciesMax && chars <= RegistryLimits.DependencyCharsMax
+            ? [.. resolved]
+            : throw new RegistryException(SchemaErrors.TooLarge(
+                $"the references lead to {all.Count} schemas of {chars} characters, at most {RegistryLimits.DependenciesMax} of "
+                    + $"{RegistryLimits.DependencyCharsMax} are allowed"));
+    }
+
+    private static SchemaBody BodyOf(SchemaFormat format, ParsedSchema parsed, (SubjectReference Reference, int Id)[] references)
+    {
+        // The references are part of the schema, but their order is not (G2). Names have no control characters.
+        string tail = string.Concat(references.OrderBy(r => r.Reference.Name, StringComparer.Ordinal)
+            .Select(r => $"\n{r.Reference.Name}\n{r.Reference.Subject}\n{r.Reference.Version}\n{r.Id}"));
+        ByteString KeyOf(bool normalize) => ByteString.CopyFrom(SHA256.HashData(Encoding.UTF8.GetBytes(parsed.EqualityKey(normalize) + tail)));
+        Guid guid = SchemaGuid.Of(parsed.Text, references.Select(r => (r.Reference.Name, r.Reference.Subject, r.Reference.Version)));
+        return new SchemaBody
+        {
+            Format = (int)format,
+            Text = parsed.Text,
+            Guid = ByteString.CopyFrom(guid.ToByteArray(bigEndian: true)),
+            Key = KeyOf(normalize: false),
+            NormalizedKey = KeyOf(normalize: true),
+            References =
+            {
+                references.Select(r => new SchemaBody.Types.Reference
+                {
+                    Name = r.Reference.Name, Subject = r.Reference.Subject, Version = r.Reference.Version, Id = r.Id,
+                }),
+            },
+        };
+    }
+
+    private async Task<T> Run<T>(CancellationToken cancellation, Func<T> work)
+    {
+        await _threads.WaitAsync(cancellation);
+        try
+        {
+            return work();
+        }
+        catch (InvalidSchemaException e)
+        {
+            throw Invalid(e.Message);
+        }
+        finally
+        {
+            _threads.Release();
+        }
+    }
+
+    private ParsedSchema ParseStored(SchemaCatalog catalog, SchemaEntry entry) =>
+        Cached(entry, () => ParseDependencies(catalog, catalog.Resolve(entry).Dependencies));
+
+    /// <summary>Each dependency comes after those that it refers to, so one pass without recursion parses all.</summary>
+    private Dictionary<int, ParsedSchema> ParseDependencies(SchemaCatalog catalog, IReadOnlyList<ReferencedSchema> dependencies)
+    {
+        Dictionary<int, ParsedSchema> parsed = [];
+        foreach (int id in dependencies.Select(dependency => dependency.Schema.Id).Distinct())
+        {
+            parsed[id] = Cached(catalog.Find(id)!, () => parsed);
+        }
+
+        return parsed;
+    }
+
+    private ParsedSchema Cached(SchemaEntry entry, Func<Dictionary<int, ParsedSchema>> dependencies)
+    {
+        (int id, _, (SchemaFormat format, string text, IReadOnlyList<SubjectReference> references)) = entry.Schema;
+        lock (_cache)
+        {
+            if (_cache.TryGetValue(id, out ParsedSchema? known))
+            {
+                return known;
+            }
+        }
+
+        ParsedSchema parsed = Parse(format, text, references.Zip(entry.ReferenceIds), dependencies());
+        lock (_cache)
+        {
+            if ((_cachedChars += text.Length) > CachedCharsMax || _cache.Count >= CachedSchemasMax)
+            {
+                _cache.Clear();
+                _cachedChars = text.Length;
+            }
+
+            return _cache[id] = parsed;
+        }
+    }
+
+    private static ParsedSchema Parse(
+        SchemaFormat format, string text, IEnumerable<(SubjectReference Reference, int Id)> references, Dictionary<int, ParsedSchema> byId) =>
+        ParsedSchema.Parse((SchemaType)format, text, [.. references.Select(r => new SchemaReference(r.Reference.Name, byId[r.Id]))]);
+}

@@ -1,0 +1,14 @@
+using LogBroker.Protocol;
+using LogBroker.Registry;
+
+namespace LogBroker.Server;
+
+/// <summary>A caller as the schema registry sees it.</summary>
+internal sealed class RegistryCaller(Caller caller) : IRegistryCaller
+{
+    public bool MayDescribe(string topic) => caller.MayDescribeTopic(topic);
+
+    public BrokerError? Check(AccessOperation operation, AccessResource resource, string name) => caller.Check(operation, resource, name);
+
+    public void AuditChange(string what, BrokerError? failure) => caller.AuditChange(what, failure);
+}
