@@ -39,12 +39,15 @@ services:
     ports:
       - 127.0.0.1:7070:17070
       - 127.0.0.1:7080:7080
+      - 127.0.0.1:7081:8081
       - 127.0.0.1:9092:19092
       - 127.0.0.1:7170:17170
       - 127.0.0.1:7180:7180
+      - 127.0.0.1:7181:8181
       - 127.0.0.1:9192:19192
       - 127.0.0.1:7270:17270
       - 127.0.0.1:7280:7280
+      - 127.0.0.1:7281:8281
       - 127.0.0.1:9292:19292
 
   node1:
@@ -54,6 +57,7 @@ services:
       LOGBROKER__Node__Id: "1"
       LOGBROKER__Listen__Grpc: 0.0.0.0:7070
       LOGBROKER__Listen__Http: 0.0.0.0:7080
+      LOGBROKER__Listen__Registry: 0.0.0.0:8081
       LOGBROKER__Listen__Kafka: 0.0.0.0:9092
       LOGBROKER__Listeners__Grpc: host://:17070
       LOGBROKER__Listeners__Kafka: host://:19092
@@ -69,6 +73,7 @@ services:
       LOGBROKER__Node__Id: "2"
       LOGBROKER__Listen__Grpc: 0.0.0.0:7170
       LOGBROKER__Listen__Http: 0.0.0.0:7180
+      LOGBROKER__Listen__Registry: 0.0.0.0:8181
       LOGBROKER__Listen__Kafka: 0.0.0.0:9192
       LOGBROKER__Listeners__Grpc: host://:17170
       LOGBROKER__Listeners__Kafka: host://:19192
@@ -84,6 +89,7 @@ services:
       LOGBROKER__Node__Id: "3"
       LOGBROKER__Listen__Grpc: 0.0.0.0:7270
       LOGBROKER__Listen__Http: 0.0.0.0:7280
+      LOGBROKER__Listen__Registry: 0.0.0.0:8281
       LOGBROKER__Listen__Kafka: 0.0.0.0:9292
       LOGBROKER__Listeners__Grpc: host://:17270
       LOGBROKER__Listeners__Kafka: host://:19292

@@ -4,7 +4,7 @@
 #   docker compose -f deploy/compose.yaml up --wait
 #
 # Containers of this network connect to logbroker:7070 or logbroker:9092. Programs on this machine connect to the same ports of localhost,
-# which lead to the listener `host`.
+# which lead to the listener `host`. The schema registry is at logbroker:8081, and at localhost:7081, so that 8081 stays free.
 name: logbroker
 
 services:
@@ -16,6 +16,7 @@ services:
       dockerfile: deploy/Containerfile
     environment:
       LOGBROKER__Listen__Insecure: "true"
+      LOGBROKER__Listen__Registry: 0.0.0.0:8081
       LOGBROKER__Node__Host: ${LOGBROKER_HOST:-logbroker}
       LOGBROKER__Listeners__Grpc: host://:17070
       LOGBROKER__Listeners__Kafka: host://:19092
@@ -24,6 +25,7 @@ services:
     ports:
       - 127.0.0.1:7070:17070
       - 127.0.0.1:7080:7080
+      - 127.0.0.1:7081:8081
       - 127.0.0.1:9092:19092
     volumes:
       - data:/var/lib/logbroker

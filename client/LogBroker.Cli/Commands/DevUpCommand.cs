@@ -24,9 +24,10 @@ internal static class DevUpCommand
         Option<string?> server = Options.Text(
             "--server-path", null, "FILE",
             "The logbrokerd to run; default LOGBROKERD, then beside this program, on the PATH, or in a checkout.");
+        Option<bool> registry = Options.Switch("--registry", null, "Also serve the schema registry's REST API; the cluster remembers it.");
         return new CliCommand("up", "Start a local cluster, and show how to use it.")
         {
-            Options = { nodes, directory, basePort, server },
+            Options = { nodes, directory, basePort, server, registry },
             Examples =
             [
                 ("dev up", "three nodes on this machine"),
@@ -43,7 +44,8 @@ internal static class DevUpCommand
                 string root = DevCommands.DirectoryOf(context, directory);
                 int? count = (int?)context.Arguments.GetValue(nodes);
                 int? port = (int?)context.Arguments.GetValue(basePort);
-                DevState state = Start(context, root, count, port, context.Arguments.GetValue(server), out int started);
+                DevState state = Start(
+                    context, root, count, port, context.Arguments.GetValue(server), context.Arguments.GetValue(registry), out int started);
                 context.UseServers(state.Servers);
                 string summary = await WaitAsync(context, root, state, ct);
                 Report(context, root, DevState.Load(root) ?? state, summary, started);
@@ -52,7 +54,8 @@ internal static class DevUpCommand
         };
     }
 
-    private static DevState Start(CommandContext context, string root, int? count, int? basePort, string? serverPath, out int started)
+    private static DevState Start(
+        CommandContext context, string root, int? count, int? basePort, string? serverPath, bool servesRegistry, out int started)
     {
         using DevCluster cluster = DevCluster.OpenOrCreate(
             root, () => new DevState(FindServer(context, serverPath), DevPorts.Choose(count ?? NodesDefault, basePort, root)));
@@ -70,6 +73,11 @@ internal static class DevUpCommand
                 ExitCode.Conflict,
                 $"the cluster in {root} has base port {cluster.State.Nodes[0].GrpcPort}, not {port}",
                 "remove it with logbroker dev down --wipe, or choose another --dir");
+        }
+
+        if (servesRegistry)
+        {
+            cluster.EnableRegistry();
         }
 
         if (serverPath is not null || !File.Exists(cluster.State.ServerCommand[^1]))
@@ -143,7 +151,11 @@ internal static class DevUpCommand
         }
 
         context.Info($"Kafka clients: bootstrap.servers={state.KafkaServers}");
-        context.Info($"schema registry: schema.registry.url={state.RegistryUrls}");
+        if (state.ServesRegistry)
+        {
+            context.Info($"schema registry: schema.registry.url={state.RegistryUrls}");
+        }
+
         context.Info($"data and logs are in {root}; try: logbroker cluster status, logbroker dev kill 1, logbroker dev down");
         context.Host.Stdout.Write(Encoding.UTF8.GetBytes($"export LOGBROKER_SERVERS={state.Servers}\n"));
     }

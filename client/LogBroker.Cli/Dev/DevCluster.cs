@@ -112,6 +112,20 @@ internal sealed class DevCluster : IDisposable
         State.Save(Root);
     }
 
+    /// <summary>Makes the nodes serve the schema registry's REST API from their next start.</summary>
+    /// <exception cref="CliException">A node is running without it.</exception>
+    public void EnableRegistry()
+    {
+        if (!State.ServesRegistry && State.Nodes.Any(n => n.Condition != ProcessCondition.Gone))
+        {
+            throw new CliException(
+                ExitCode.Conflict, $"the cluster in {Root} runs without --registry", "stop it first with logbroker dev down; its data stays");
+        }
+
+        State = State with { ServesRegistry = true };
+        State.Save(Root);
+    }
+
     /// <summary>Sends SIGKILL and waits until the process is gone.</summary>
     public static async Task KillAsync(DevNode node, TimeProvider time, CancellationToken ct)
     {
@@ -247,6 +261,7 @@ internal sealed class DevCluster : IDisposable
             "--grpc", node.Address,
             "--http", $"127.0.0.1:{node.HttpPort}",
             "--kafka", $"127.0.0.1:{node.KafkaPort}",
+            .. State.ServesRegistry ? (string[])["--registry", $"127.0.0.1:{node.RegistryPort}"] : [],
         ];
         if (State.Nodes.Count > 1)
         {

@@ -37,8 +37,11 @@ internal sealed record DevState(IReadOnlyList<string> ServerCommand, IReadOnlyLi
     /// <summary>The bootstrap.servers for Kafka clients.</summary>
     public string KafkaServers => string.Join(',', Nodes.Select(n => $"127.0.0.1:{n.KafkaPort}"));
 
-    /// <summary>The schema.registry.url for Confluent's serializers.</summary>
-    public string RegistryUrls => string.Join(',', Nodes.Select(n => $"http://127.0.0.1:{n.RegistryPort}"));
+    /// <summary>True if the nodes serve the schema registry's REST API. It is optional, because older servers refuse its flag.</summary>
+    public bool ServesRegistry { get; init; }
+
+    /// <summary>The schema.registry.url for Confluent's serializers, or null.</summary>
+    public string? RegistryUrls => ServesRegistry ? string.Join(',', Nodes.Select(n => $"http://127.0.0.1:{n.RegistryPort}")) : null;
 
     /// <summary>The file in a directory.</summary>
     public static string PathIn(string directory) => Path.Combine(directory, "cluster.json");
@@ -64,7 +67,10 @@ internal sealed record DevState(IReadOnlyList<string> ServerCommand, IReadOnlyLi
 
             return new DevState(
                 [.. root.GetProperty("serverCommand").EnumerateArray().Select(word => word.GetString()!)],
-                [.. root.GetProperty("nodes").EnumerateArray().Select(ReadNode)]);
+                [.. root.GetProperty("nodes").EnumerateArray().Select(ReadNode)])
+            {
+                ServesRegistry = root.TryGetProperty("registry", out JsonElement registry) && registry.GetBoolean(),
+            };
         }
         catch (Exception e) when (e is JsonException or KeyNotFoundException or FormatException or InvalidOperationException)
         {
@@ -81,6 +87,7 @@ internal sealed record DevState(IReadOnlyList<string> ServerCommand, IReadOnlyLi
         {
             json.WriteStartObject();
             json.WriteNumber("version", Version);
+            json.WriteBoolean("registry", ServesRegistry);
             json.WriteStartArray("serverCommand");
             foreach (string word in ServerCommand)
             {

@@ -32,6 +32,9 @@ storage:
   # Empty: the cluster's default class.
   className: ""
 
+# Serves the schema registry's REST API on port 8081 of the Service RELEASE.
+schemaRegistry: false
+
 # More options of the broker, such as "TopicDefaults:Partitions": 6. `logbrokerd config docs` explains them.
 config: {}
 # More environment variables, as in a container's `env`.

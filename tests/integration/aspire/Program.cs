@@ -27,12 +27,14 @@ var builder = DistributedApplication.CreateBuilder(new DistributedApplicationOpt
 builder.Configuration["ASPIRE_DASHBOARD_OTLP_HTTP_ENDPOINT_URL"] = collector.Urls.Single();
 builder.Services.AddLogging(logs => logs.SetMinimumLevel(LogLevel.Warning).AddFilter("Microsoft.Extensions.Diagnostics", LogLevel.None));
 var log = builder.AddLogBroker("log").WithServerPackage(version, feed)
-    .WithDataDirectory(data).WithSetting("Telemetry:OtlpInterval", "500ms");
+    .WithDataDirectory(data).WithSchemaRegistry().WithSetting("Telemetry:OtlpInterval", "500ms");
 builder.AddLogBroker("audit").WithServerPackage(version, feed);
 object? kafka = null;
+object? registry = null;
 var orders = builder.AddProject<Projects.OrderService>("orders", launchProfileName: null)
     .WithHttpEndpoint().WithHttpHealthCheck("/health").WithReference(log).WaitFor(log)
-    .WithEnvironment(context => { kafka = context.EnvironmentVariables["LOG_KAFKASERVERS"]; });
+    .WithEnvironment(context => { kafka = context.EnvironmentVariables["LOG_KAFKASERVERS"]; })
+    .WithEnvironment(context => { registry = context.EnvironmentVariables["LOG_SCHEMAREGISTRYURL"]; });
 
 await using var app = builder.Build();
 using var deadline = new CancellationTokenSource(TimeSpan.FromMinutes(5));
@@ -54,6 +56,9 @@ try
     await ConnectAsync((IValueProvider)kafka!);
     await metricsCame.Task.WaitAsync(deadline.Token);
     Console.WriteLine("PASS aspire: the Kafka port is open, and the broker's metrics came by OTLP");
+
+    string? registryUrl = await ((IValueProvider)registry!).GetValueAsync(deadline.Token);
+    Console.WriteLine($"PASS aspire: the schema registry serves {await http.GetStringAsync($"{registryUrl}/schemas/types")}");
 
     var restart = await app.ResourceCommands.ExecuteCommandAsync("log", KnownResourceCommands.RestartCommand, deadline.Token);
     if (!restart.Success)

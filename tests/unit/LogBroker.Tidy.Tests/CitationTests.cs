@@ -4,7 +4,7 @@ namespace LogBroker.Tidy.Tests;
 
 /// <summary>
 /// Whoever reads a number in a comment, in a document or in the name of a test finds its text: R, C and S in docs/internals/replication.md,
-/// T and X in docs/internals/transactions.md, Q in docs/internals/queues.md,
+/// T and X in docs/internals/transactions.md, Q in docs/internals/queues.md, G in docs/internals/registry.md,
 /// faults and inputs in docs/internals/faults.md, W in the catalogue of workloads.
 /// </summary>
 public sealed partial class CitationTests
@@ -12,6 +12,7 @@ public sealed partial class CitationTests
     private const string ReplicationPage = "docs/internals/replication.md";
     private const string TransactionsPage = "docs/internals/transactions.md";
     private const string QueuesPage = "docs/internals/queues.md";
+    private const string RegistryPage = "docs/internals/registry.md";
     private const string FaultsPage = "docs/internals/faults.md";
 
     [Fact]
@@ -23,6 +24,7 @@ public sealed partial class CitationTests
             .. Rule().Matches(page).Select(m => m.Groups[1].Value),
             .. Rule().Matches(Repository.Read(TransactionsPage)).Select(m => m.Groups[1].Value),
             .. Rule().Matches(Repository.Read(QueuesPage)).Select(m => m.Groups[1].Value),
+            .. Rule().Matches(Repository.Read(RegistryPage)).Select(m => m.Groups[1].Value),
             .. ScriptRow().Matches(page).Select(m => m.Groups[1].Value),
             .. ScriptRow().Matches(Repository.Read(TransactionsPage)).Select(m => m.Groups[1].Value),
             .. Workload().Matches(Repository.Read("bench/LogBroker.Bench/Plan/WorkloadCatalogue.cs")).Select(m => m.Groups[1].Value),
@@ -79,7 +81,7 @@ public sealed partial class CitationTests
         }
     }
 
-    [GeneratedRegex(@"^\*\*([RCTQ]\d+)[. ]", RegexOptions.Multiline)]
+    [GeneratedRegex(@"^\*\*([RCTQG]\d+)[. ]", RegexOptions.Multiline)]
     private static partial Regex Rule();
 
     [GeneratedRegex(@"^\| `([SX]\d+)(_\w+)` \|", RegexOptions.Multiline)]

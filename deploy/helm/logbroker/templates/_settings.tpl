@@ -10,6 +10,9 @@ Node:Host: $(POD_NAME).{{ include "logbroker.domain" . }}
 Listen:Grpc: "{{ $any }}:7070"
 Listen:Http: "{{ $any }}:7080"
 Listen:Kafka: "{{ $any }}:9092"
+{{- if .Values.schemaRegistry }}
+Listen:Registry: "{{ $any }}:8081"
+{{- end }}
 Console:AllowedHosts: {{ concat $hosts .Values.consoleHosts (list (.Values.ingress).host) | compact | join "," | quote }}
 {{- if or (gt (int .Values.nodes) 1) .Values.singleNodeCluster }}
 Listen:Peer: "{{ $any }}:7071"

@@ -34,3 +34,6 @@ spec:
     - { name: tcp-grpc, port: 7070, targetPort: grpc }
     - {{ include "logbroker.httpPort" . }}
     - { name: tcp-kafka, port: 9092, targetPort: kafka }
+    {{- if .Values.schemaRegistry }}
+    - { name: registry, port: 8081, targetPort: registry, appProtocol: {{ ternary "http" "https" .Values.insecure }} }
+    {{- end }}

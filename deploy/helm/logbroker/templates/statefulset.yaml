@@ -68,6 +68,9 @@ spec:
             - { name: peer, containerPort: 7071 }
             - { name: http, containerPort: 7080 }
             - { name: kafka, containerPort: 9092 }
+            {{- if .Values.schemaRegistry }}
+            - { name: registry, containerPort: 8081 }
+            {{- end }}
             {{- if (.Values.external).host }}
             - { name: grpc-external, containerPort: 17070 }
             - { name: kafka-external, containerPort: 19092 }

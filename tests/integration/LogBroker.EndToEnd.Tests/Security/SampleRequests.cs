@@ -48,11 +48,11 @@ internal sealed record SampleRequests(string Topic, string Group, Guid TopicId)
         {
             object? value = field switch
             {
-                { IsMap: true } or { Name: "error" or "held" or "filters" } => null,
+                { IsMap: true } or { Name: "error" or "held" or "filters" or "references" } => null,
                 { Name: "transaction" } or { Name: "transactional_id", ContainingType.Name: "ProduceOpen" } when !IsTransactional => null,
                 { RealContainingOneof: { } oneOf } when oneOf.Fields[choice] != field => null,
                 { FieldType: FieldType.Message } => Fill(field.MessageType),
-                { Name: "topic" or "topics" or "name" } => Topic,
+                { Name: "topic" or "topics" or "name" or "subject", FieldType: FieldType.String } => Topic,
                 { Name: "group" or "queue" or "transactional_id" } => Group,
                 { Name: "validate_only" } => true,
                 _ => null,

@@ -47,6 +47,7 @@ public sealed class SecuredServer : IAsyncLifetime
             "--tls-dir", NodeDirectory, "--super-user", "admin", "--auth:tokenissuer", Provider.Issuer, "--logging:level", "Debug",
             "--groups:offsetspartitions", "1", "--groups:initialrebalancedelay", "0", "--topicdefaults:partitions", "1",
             "--grpc-listeners", Listeners, "--kafka-listeners", Listeners, "--listener-security", "mesh:SASL_PLAINTEXT",
+            "--registry", "127.0.0.1:0",
         ]);
         string admin = Authority.Write(_directory.File("admin"), Authority.Issue("admin"));
         Admin = new LogBrokerClient(new LogBrokerClientOptions { Servers = Server.GrpcAddress, Tls = TlsOptions.FromDirectory(admin) });

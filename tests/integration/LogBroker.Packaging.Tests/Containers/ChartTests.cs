@@ -144,8 +144,10 @@ public sealed class ChartTests(PackagesFixture packages)
         Release release = await Release.RenderAsync(
             "insecure=true,nodes=1,ipv6=true,antiAffinity=preferred,consoleHosts={log.example},config.Storage:SegmentBytes=1073741824,"
             + "env[0].name=TZ,env[0].value=UTC,nodeSelector.disk=ssd,tolerations[0].key=log,priorityClassName=high,podLabels.team=shop,"
-            + "podAnnotations.note=text,image.pullSecrets={pull},storage.className=fast,singleNodeCluster=true");
+            + "podAnnotations.note=text,image.pullSecrets={pull},storage.className=fast,singleNodeCluster=true,schemaRegistry=true");
         Assert.Empty(release.Objects.OfType<V1PodDisruptionBudget>());
+        Assert.Single(release.Objects.OfType<V1Service>(), service => service.Spec.Ports.Any(port => port.Port == 8081));
+        Assert.Equal("*:8081", release.EnvironmentOf(1).Single(variable => variable.Key == "LOGBROKER__Listen__Registry").Value);
         Assert.Equal("ssd", release.Nodes.Spec.Template.Spec.NodeSelector["disk"]);
         (string, string?)[] environment = [.. release.EnvironmentOf(1).Select(variable => (variable.Key, (string?)variable.Value))];
         string logbrokerd = Path.Combine(packages.Unpacked, "logbrokerd");

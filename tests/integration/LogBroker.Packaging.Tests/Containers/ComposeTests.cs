@@ -64,6 +64,7 @@ public sealed class ComposeTests(PackagesFixture packages)
         string PortOf(string key) =>
             node.Environment.Last(v => v.StartsWith($"LOGBROKER__{key}=", StringComparison.Ordinal)).Split(':')[^1];
         Assert.Contains(PortOf("Listen__Http"), targets.Values);
+        Assert.Contains(PortOf("Listen__Registry"), targets.Values);
         Assert.All(["Grpc", "Kafka"], api => Assert.Equal(PortOf("Listeners__" + api), targets[PortOf("Listeners__Advertised" + api)]));
         Command nodes = await network.RunAsync(host, node.Client(["cluster", "nodes", "-s", $"{host}:{PortOf("Listeners__Grpc")}"]));
         Assert.Contains("localhost:" + PortOf("Listeners__AdvertisedGrpc"), nodes.MustSucceed().Output, StringComparison.Ordinal);

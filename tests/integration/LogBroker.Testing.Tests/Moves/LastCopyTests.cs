@@ -110,6 +110,28 @@ public sealed class LastCopyTests : IAsyncLifetime
         Assert.Equal("kept\nkept\n", kept.MustSucceed().Output);
     }
 
+    [Fact]
+    public async Task Schemas_survive_and_the_id_of_a_lost_one_is_not_given_again()
+    {
+        async Task<int> RegisterAsync(string type) =>
+            (await _client.Schemas.RegisterAsync(type, new SchemaDefinition(SchemaFormat.Avro, $"\"{type}\""))).Version.Id;
+        int kept = await RegisterAsync("int");
+        await using (var first = new LogBrokerClient(Node(1).Server))
+        {
+            await first.Schemas.GetAsync(kept);
+        }
+
+        await StopWhenInSyncAsync(1);
+        int lost = await RegisterAsync("long");
+        await Task.WhenAll(Node(2).KillAsync(), Node(3).KillAsync());
+        (await RecoverAsync(1, "2,3", "--apply")).MustSucceed();
+        await Node(1).StartAsync();
+
+        Assert.True(await RegisterAsync("string") > lost);
+        Assert.Equal("\"int\"", (await _client.Schemas.GetAsync(kept)).Schema.Definition.Text);
+        Assert.Equal(ErrorCode.UnknownSchema, (await Assert.ThrowsAsync<LogBrokerException>(() => _client.Schemas.GetAsync(lost))).Reason);
+    }
+
     private static IAsyncEnumerable<string> ValuesOf(IAsyncEnumerable<ConsumedRecord> records) =>
         records.Select(record => Encoding.UTF8.GetString(record.Value!.Value.Span));
 

@@ -1,0 +1,71 @@
+using System.Net;
+using System.Net.Http.Json;
+using LogBroker.Protocol;
+
+namespace LogBroker.EndToEnd.Tests;
+
+/// <summary>The REST API of the schema registry on a secured broker. <see cref="PermissionsTests"/> covers its gRPC service.</summary>
+[Collection(SecuredDefinition.Name)]
+public sealed class RegistrySecurityTests(SecuredServer secured)
+{
+    private string Address => secured.Server.Ready.Fields["registry"];
+
+    [Fact]
+    public async Task G15_A_subject_has_the_ACLs_of_its_topic_and_changes_are_audited()
+    {
+        string user = await secured.UserAsync("baker");
+        var secret = new SchemaDefinition(SchemaFormat.Avro, """{"type":"record","name":"Salary","fields":[]}""");
+        int id = (await secured.Admin.Schemas.RegisterAsync("salaries-value", secret)).Version.Id;
+        using HttpClient http = secured.Http();
+        Assert.Equal(HttpStatusCode.Unauthorized, (await SendAsync(http, "GET /subjects")).Status);
+        http.DefaultRequestHeaders.Add("Authorization", SecuredServer.Basic(user));
+
+        var body = new { schema = "\"long\"" };
+        var withReference = new { body.schema, references = new[] { new { name = "Salary", subject = "salaries-value", version = 1 } } };
+        (string Route, object? Body, HttpStatusCode Status)[] requests =
+        [
+            ("POST /subjects/baker-value/versions", body, HttpStatusCode.OK),
+            ("PUT /config/baker-key", new { compatibility = "FULL" }, HttpStatusCode.OK),
+            ($"GET /schemas/ids/{id}", null, HttpStatusCode.OK),
+            ("POST /subjects/baker-other/versions", body, HttpStatusCode.Forbidden),
+            ("POST /subjects/baker-key/versions", withReference, HttpStatusCode.Forbidden),
+            ("GET /subjects/salaries-value/versions/1", null, HttpStatusCode.Forbidden),
+            ("GET /subjects/absent-value/versions/1", null, HttpStatusCode.Forbidden),
+            ("DELETE /subjects/salaries-value", null, HttpStatusCode.Forbidden),
+            ("PUT /config", new { compatibility = "NONE" }, HttpStatusCode.Forbidden),
+            ("PUT /mode/baker-key", new { mode = "IMPORT" }, HttpStatusCode.OK),
+            ("POST /subjects/baker-key/versions", new { body.schema, id = 5000 }, HttpStatusCode.Forbidden),
+        ];
+        foreach ((string route, object? content, HttpStatusCode status) in requests)
+        {
+            Assert.Equal((route, status), (route, (await SendAsync(http, route, content)).Status));
+        }
+
+        foreach (string list in (string[])["/subjects", "/schemas", $"/schemas/ids/{id}/subjects", $"/schemas/ids/{id}/versions"])
+        {
+            Assert.DoesNotContain("salaries", await http.GetStringAsync($"https://{Address}{list}"), StringComparison.Ordinal);
+        }
+
+        string audit = await File.ReadAllTextAsync(secured.AuditFile);
+        Assert.All(
+            ["registered subject baker-value, version 1, with id", "configured subject baker-key: compatibility=FULL", "Delete topic"],
+            line => Assert.Contains(line, audit, StringComparison.Ordinal));
+    }
+
+    [Fact]
+    public async Task A_certificate_authenticates_and_plaintext_gets_a_hint()
+    {
+        using HttpClient admin = secured.Http(secured.Authority.Issue("admin"));
+        Assert.Equal(HttpStatusCode.OK, (await SendAsync(admin, "GET /config")).Status);
+        using HttpResponseMessage plain = await admin.GetAsync($"http://{Address}/config");
+        Assert.Equal("This port needs https://\n", await plain.Content.ReadAsStringAsync());
+    }
+
+    private async Task<(HttpStatusCode Status, string Text)> SendAsync(HttpClient http, string route, object? body = null)
+    {
+        using var request = new HttpRequestMessage(new HttpMethod(route.Split(' ')[0]), $"https://{Address}{route.Split(' ')[1]}");
+        request.Content = body is null ? null : JsonContent.Create(body);
+        using HttpResponseMessage response = await http.SendAsync(request);
+        return (response.StatusCode, await response.Content.ReadAsStringAsync());
+    }
+}

@@ -1,0 +1,60 @@
+using System.Text.RegularExpressions;
+using LogBroker.Client;
+using LogBroker.Protocol;
+
+namespace LogBroker.EndToEnd.Tests;
+
+/// <summary>The schema registry in a real logbrokerd. Its API is tested in tests/integration/LogBroker.Testing.Tests/Registry.</summary>
+public sealed partial class RegistryProcessTests
+{
+    private const string Parsers = @"(LogBroker\.Schemas|/Avro|protobuf-net[.\w]*)\.dll";
+    private const string Registry = @"LogBroker\.Registry\.dll";
+
+    private static readonly string[] Flags = ["--registry", "127.0.0.1:0"];
+
+    [Fact]
+    public async Task No_parser_is_loaded_until_a_request_brings_a_schema_even_if_schemas_are_stored()
+    {
+        using var directory = new TestDirectory();
+        var schema = new SchemaDefinition(SchemaFormat.Avro, "\"long\"");
+        await using (ServerProcess off = await ServerProcess.StartAsync(directory.File("data")))
+        {
+            await using var client = new LogBrokerClient(off.GrpcAddress);
+            await client.Topics.EnsureAsync("t");
+            Assert.DoesNotContain("registry", off.Ready.Fields.Keys);
+            Assert.DoesNotMatch($"{Registry}|{Parsers}", MapsOf(off));
+            await client.Schemas.RegisterAsync("s", schema);
+            Assert.Matches(Parsers, MapsOf(off));
+            await off.KillAsync();
+        }
+
+        await using ServerProcess on = await ServerProcess.StartAsync(directory.File("data"), Flags);
+        Assert.DoesNotMatch($"{Registry}|{Parsers}", MapsOf(on));
+        using var http = new HttpClient(new SocketsHttpHandler { UseProxy = false });
+        Assert.Equal(schema.Text, await http.GetStringAsync($"http://{on.Ready.Fields["registry"]}/schemas/ids/1/schema"));
+        Assert.Matches(Registry, MapsOf(on));
+        Assert.Equal(0, await on.StopAsync());
+    }
+
+    /// <summary>Each comment in the guide's shell blocks is a part of what the command before it prints.</summary>
+    [Fact]
+    public async Task The_commands_of_the_guide_print_what_it_shows()
+    {
+        await using ServerProcess server = await ServerProcess.StartAsync(arguments: Flags);
+        string guide = await File.ReadAllTextAsync(Path.Combine(RepositoryRoot.Path, "docs", "guides", "schema-registry.md"));
+        Assert.Contains("logbrokerd --registry 127.0.0.1:8081\n", guide, StringComparison.Ordinal);
+        MatchCollection steps = CurlStep().Matches(guide);
+        Assert.Equal(guide.Split("\ncurl ").Length - 1, steps.Count);
+        foreach (Match step in steps)
+        {
+            string command = step.Groups[1].Value.Replace("localhost:8081", server.Ready.Fields["registry"], StringComparison.Ordinal);
+            ProgramResult typed = await ProgramRun.RunAsync("bash", ["-c", command], new() { ["no_proxy"] = "127.0.0.1" });
+            Assert.Contains(step.Groups[2].Value, typed.Output, StringComparison.Ordinal);
+        }
+    }
+
+    private static string MapsOf(ServerProcess server) => File.ReadAllText($"/proc/{server.ProcessId}/maps");
+
+    [GeneratedRegex(@"^(curl (?s:.*?))^# (.*)$", RegexOptions.Multiline)]
+    private static partial Regex CurlStep();
+}

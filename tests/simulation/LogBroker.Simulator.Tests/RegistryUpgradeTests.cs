@@ -1,0 +1,48 @@
+using LogBroker.Protocol;
+using LogBroker.Protocol.Peer.V1;
+using LogBroker.TestKit;
+
+namespace LogBroker.Simulator.Tests;
+
+/// <summary>The schema registry in a cluster with nodes of older versions.</summary>
+public sealed class RegistryUpgradeTests
+{
+    private static readonly RegistryCommand Change = new() { Configure = new() { Compatibility = (int)SchemaCompatibility.Full } };
+
+    /// <summary>A node without the feature "mirror" does not know the request with which a node catches up either.</summary>
+    [Theory]
+    [InlineData(ClusterFeature.Schemas)]
+    [InlineData(ClusterFeature.Mirror)]
+    public void AnOlderNodeKeepsTheRegistryEmptyAndCannotReturnOnceItWasChanged(ClusterFeature firstUnknown)
+    {
+        ClusterFeature[] older = [.. ClusterFeatureName.All.Where(feature => feature < firstUnknown)];
+        Script script = Script.Start(3, prepare: cluster => cluster.Nodes[2].Reads = older);
+        script.Ask(b => b.TransferLeader(new(SimCluster.MetadataTopic, 0), new NodeId(3), CancellationToken.None));
+        script.Converge();
+        Assert.Equal(ErrorCode.UnknownSchema, script.AskOnce(1, b => b.Schemas.Find(1, default))?.Error?.Code);
+        Assert.Matches("schemas .* node 3", Send(Change)?.Error?.Message);
+
+        // A command without an effect leaves the way back open.
+        Restart(ClusterFeatureName.All);
+        Assert.False(script.Ask<RegistryOutcome>(b => new(b.Schemas.Change(new() { Configure = new() }, default))).Changed);
+        Restart(older);
+        Restart(ClusterFeatureName.All);
+
+        Assert.True(Send(Change)?.Value.Changed);
+        script.RunUntil(() => script.Node(3).Broker!.Schemas.Catalog.SettingsOf("s").Compatibility == SchemaCompatibility.Full);
+        script.Node(3).MayDie = true;
+        Restart(older);
+        Assert.Contains("schemas", script.Node(3).Refusal?.Message, StringComparison.Ordinal);
+
+        Result<RegistryOutcome>? Send(RegistryCommand command) => script.AskOnce<RegistryOutcome>(1, b => new(b.Schemas.Change(command, default)));
+
+        void Restart(IReadOnlyList<ClusterFeature> reads)
+        {
+            script.Run(100);
+            script.Node(3).Kill(LossMode.KeepAll);
+            script.Node(3).Reads = reads;
+            script.Node(3).Start();
+            script.Run(3_000);
+        }
+    }
+}
