@@ -21,7 +21,9 @@ public static class Compatibility
     public static bool IsTransitive(this CompatibilityLevel level) =>
         level is CompatibilityLevel.BackwardTransitive or CompatibilityLevel.ForwardTransitive or CompatibilityLevel.FullTransitive;
 
-    /// <summary>Returns the reasons why the level refuses the schema, for the newest version that conflicts; none if it is allowed.</summary>
+    /// <summary>
+    /// Returns the reasons why the level refuses the schema, for the newest version that conflicts; none if it is allowed.
+    /// </summary>
     /// <param name="level">The subject's level.</param>
     /// <param name="schema">The new schema.</param>
     /// <param name="earlier">The subject's versions, oldest first. Only the last is used unless the level is transitive.</param>

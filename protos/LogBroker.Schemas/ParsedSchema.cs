@@ -14,7 +14,9 @@ public abstract class ParsedSchema
     /// <summary>The language of the schema.</summary>
     public abstract SchemaType Type { get; }
 
-    /// <summary>The text that a registry stores and returns: JSON without spaces, or a <c>.proto</c> file. It parses to an equal schema.</summary>
+    /// <summary>
+    /// The text that a registry stores and returns: JSON without spaces, or a <c>.proto</c> file. It parses to an equal schema.
+    /// </summary>
     public abstract string Text { get; }
 
     /// <summary>For Protobuf, the <c>FileDescriptorProto</c> in base64; otherwise the same as <see cref="Text"/>.</summary>
@@ -35,9 +37,9 @@ public abstract class ParsedSchema
         SchemaBounds.Check(type, text, direct);
         return type switch
         {
-            SchemaType.Avro => new Avro.AvroSchema(text, direct),
-            SchemaType.Protobuf => new Protobuf.ProtobufSchema(text, direct),
-            SchemaType.Json => new Json.JsonSchema(text, direct),
+            SchemaType.Avro => new AvroSchema(text, direct),
+            SchemaType.Protobuf => new ProtobufSchema(text, direct),
+            SchemaType.Json => new JsonSchema(text, direct),
             _ => throw new ArgumentOutOfRangeException(nameof(type)),
         };
     }
@@ -49,7 +51,9 @@ public abstract class ParsedSchema
     /// <param name="normalize">Also ignores the order of a JSON Schema's keys.</param>
     public string EqualityKey(bool normalize) => Convert.ToHexStringLower(SHA256.HashData([(byte)Type, .. CanonicalForm(normalize)]));
 
-    /// <summary>Returns the reasons why this schema cannot read what <paramref name="writer"/> wrote; none if it can (G12 to G14).</summary>
+    /// <summary>
+    /// Returns the reasons why this schema cannot read what <paramref name="writer"/> wrote; none if it can (G12 to G14).
+    /// </summary>
     public IReadOnlyList<string> CheckReads(ParsedSchema writer) => CheckReads(writer, new SchemaRoles("the reader", "the writer"));
 
     /// <summary>Appends a framed key or value as JSON (G17, G18). It allocates nothing, and appends nothing if it fails.</summary>
@@ -71,7 +75,8 @@ public abstract class ParsedSchema
     /// </summary>
     /// <param name="json">One JSON value in UTF-8.</param>
     /// <param name="messageName">The Protobuf message; null for the first one, and for the other languages.</param>
-    /// <param name="payload">Receives the bytes after the id, including Protobuf's message indexes; nothing if the value is refused.</param>
+    /// <param name="payload">Receives the bytes after the id, including Protobuf's message indexes; nothing if the value is
+    /// refused.</param>
     /// <exception cref="SchemaMismatchException">The text is not JSON, or does not fit the schema.</exception>
     public void Encode(ReadOnlySpan<byte> json, string? messageName, IBufferWriter<byte> payload)
     {

@@ -6,8 +6,11 @@ public static class SchemaLimits
     /// <summary>The size of a schema's text in UTF-8.</summary>
     public const int TextBytesMax = 1024 * 1024;
 
-    /// <summary>The nesting of brackets in a schema's text. An Avro record in an optional field takes four levels.</summary>
+    /// <summary>The nesting of brackets in Avro and JSON Schema. An Avro record in an optional field takes four levels.</summary>
     public const int NestingMax = 128;
+
+    /// <summary>The nesting of brackets in a <c>.proto</c> file, as in protoc.</summary>
+    public const int ProtobufNestingMax = 32;
 
     /// <summary>The number of schemas that one schema refers to, directly or through others.</summary>
     public const int ReferencesMax = 1000;

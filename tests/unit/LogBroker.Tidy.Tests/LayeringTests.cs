@@ -56,7 +56,7 @@ public sealed class LayeringTests
         ],
         ["LogBroker.Rpc"] = ["Google.Protobuf", "Google.Api.CommonProtos", "Microsoft.Extensions.Logging.Abstractions"],
         ["LogBroker.Kafka"] = [],
-        ["LogBroker.Schemas"] = ["Apache.Avro", "Google.Api.CommonProtos", "Google.Protobuf", "protobuf-net.Reflection"],
+        ["LogBroker.Schemas"] = ["Google.Api.CommonProtos", "Google.Protobuf", "protobuf-net", "protobuf-net.Reflection"],
         ["LogBroker.Raft"] = [],
         ["LogBroker.Storage"] = ["Microsoft.Extensions.Logging.Abstractions", "RocksDB"],
         ["LogBroker.Replication"] = ["Microsoft.Extensions.Logging.Abstractions"],

@@ -1,0 +1,236 @@
+using System.Buffers;
+using System.Runtime.InteropServices;
+using System.Text;
+using System.Text.Json;
+
+namespace LogBroker.Schemas;
+
+/// <summary>Writes JSON in Avro's binary encoding. It reads what <see cref="AvroDecoder"/> writes, and unions with a wrapper too.</summary>
+internal sealed class AvroEncoder(ArrayBufferWriter<byte> output, long steps)
+{
+    private long _stepsLeft = steps;
+
+    /// <summary>True within a field's default, where bytes are Latin-1 text and logical types have their underlying form.</summary>
+    private bool _isInDefault;
+
+    public static void Encode(AvroType root, JsonElement value, ArrayBufferWriter<byte> payload)
+    {
+        if (root is { Kind: AvroKind.Bytes, Logical: AvroLogicalType.None })
+        {
+            payload.Write(JsonScalars.GetBase64(value) ?? throw Expected(root, value).ToException());
+        }
+        else if (new AvroEncoder(payload, 1_000_000 + (50L * JsonMarshal.GetRawUtf8Value(value).Length)).Value(root, value, 0) is { } bad)
+        {
+            throw bad.ToException();
+        }
+    }
+
+    private static Mismatch Expected(AvroType type, JsonElement value) => Mismatch.Expected(
+        AvroLogicalTypes.Describe(type) ?? type.Kind switch
+        {
+            AvroKind.Int => $"an int from {int.MinValue} to {int.MaxValue}",
+            AvroKind.Bytes => "bytes in base64",
+            AvroKind.Fixed => $"{type.Size} bytes in base64",
+            AvroKind.Enum => $"one of {MessageText.List(type.Symbols)}",
+            AvroKind.Union => $"one of {type}",
+            AvroKind.Record or AvroKind.Map => $"an object for {type}",
+            AvroKind.Null => "null",
+            AvroKind.Array => "an array",
+            _ => $"a {type}",
+        },
+        value);
+
+    /// <summary>Orders the branches of a union, so that text is not taken for base64 and a double keeps its digits.</summary>
+    private static int Preference(AvroType branch) => branch.Kind switch
+    {
+        AvroKind.Bytes or AvroKind.Fixed when branch.Logical != AvroLogicalType.Uuid => 3,
+        AvroKind.Float => 4,
+        AvroKind.Double => 2,
+        AvroKind.String or AvroKind.Map => 1,
+        _ => 0,
+    };
+
+    private Mismatch? Value(AvroType type, JsonElement value, int depth)
+    {
+        if (--_stepsLeft < 0)
+        {
+            throw new SchemaMismatchException("the value's unions and defaults take too many steps; name a branch as {\"TYPE\": value}");
+        }
+
+        if (type.Kind is AvroKind.Record or AvroKind.Array or AvroKind.Map && ++depth > SchemaLimits.RecordDepthMax)
+        {
+            return Mismatch.TooDeep;
+        }
+
+        return (type.Kind, value.ValueKind) switch
+        {
+            (AvroKind.Union, _) => Union(type, value, depth),
+            (AvroKind.Record, JsonValueKind.Object) => Record(type, value, depth),
+            (AvroKind.Array, JsonValueKind.Array) => Items(type, value, depth),
+            (AvroKind.Map, JsonValueKind.Object) => Entries(type, value, depth),
+            _ => TryScalar(type, value) ? null : Expected(type, value),
+        };
+    }
+
+    private bool TryScalar(AvroType type, JsonElement value)
+    {
+        bool isText = value.ValueKind == JsonValueKind.String;
+        switch (type.Kind)
+        {
+            case AvroKind.Null:
+                return value.ValueKind == JsonValueKind.Null;
+            case AvroKind.Boolean when value.ValueKind is JsonValueKind.True or JsonValueKind.False:
+                output.WriteVarint(value.GetBoolean() ? 1u : 0);
+                return true;
+            case AvroKind.Int or AvroKind.Long when isText && type.Logical != AvroLogicalType.None:
+                long? time = AvroLogicalTypes.ParseTime(type, value.GetString()!);
+                output.WriteZigZag(time ?? 0);
+                return time is not null;
+            case AvroKind.Int or AvroKind.Long:
+                long max = type.Kind == AvroKind.Int ? int.MaxValue : long.MaxValue;
+                bool fits = JsonScalars.TryGetInteger(value, -max - 1, max, allowsString: false, out Int128 number);
+                output.WriteZigZag((long)number);
+                return fits;
+            case AvroKind.Float or AvroKind.Double when JsonScalars.TryGetFloat(value, type.Kind == AvroKind.Float, out ulong bits):
+                output.WriteWord(bits, type.Kind == AvroKind.Float ? sizeof(float) : sizeof(double));
+                return true;
+            case AvroKind.String when isText:
+                WriteSized(Encoding.UTF8.GetBytes(value.GetString()!));
+                return true;
+            case AvroKind.Enum when isText:
+                int symbol = Array.IndexOf(type.Symbols, value.GetString());
+                output.WriteZigZag(symbol);
+                return symbol >= 0;
+            case AvroKind.Bytes when Bytes(type, value) is { } bytes:
+                WriteSized(bytes);
+                return true;
+            case AvroKind.Fixed when Bytes(type, value) is { } bytes && bytes.Length == type.Size:
+                output.Write(bytes);
+                return true;
+            default:
+                return false;
+        }
+    }
+
+    private byte[]? Bytes(AvroType type, JsonElement value) =>
+        _isInDefault && value.ValueKind == JsonValueKind.String ? Encoding.Latin1.GetBytes(value.GetString()!)
+        : type.Logical == AvroLogicalType.None ? JsonScalars.GetBase64(value)
+        : AvroLogicalTypes.ParseBytes(type, value);
+
+    private void WriteSized(byte[] bytes)
+    {
+        _stepsLeft -= bytes.Length / 16;
+        output.WriteZigZag(bytes.Length);
+        output.Write(bytes);
+    }
+
+    private Mismatch? Union(AvroType union, JsonElement value, int depth)
+    {
+        int start = output.WrittenCount;
+        Mismatch? closest = null;
+        foreach ((int index, AvroType branch) in union.Branches.Index().OrderBy(b => _isInDefault ? 0 : Preference(b.Item)))
+        {
+            if (Branch(index, branch, value, depth, start) is not { } mismatch)
+            {
+                return null;
+            }
+
+            bool isOnly = branch.Kind != AvroKind.Null && union.Branches is [{ Kind: AvroKind.Null }, _] or [_, { Kind: AvroKind.Null }];
+            closest = isOnly || mismatch.Path.Length > (closest?.Path.Length ?? 0) ? mismatch : closest;
+        }
+
+        if (value.ValueKind == JsonValueKind.Object && value.GetPropertyCount() == 1)
+        {
+            JsonProperty wrapper = value.EnumerateObject().First();
+            int index = Array.FindIndex(union.Branches, b => wrapper.NameEquals(b.FullName) || wrapper.NameEquals(b.Name));
+            if (index >= 0)
+            {
+                return Branch(index, union.Branches[index], wrapper.Value, depth, start);
+            }
+        }
+
+        return closest ?? Expected(union, value);
+    }
+
+    private Mismatch? Branch(int index, AvroType branch, JsonElement value, int depth, int start)
+    {
+        // Drops what an earlier branch wrote; the bytes before it stay in the buffer.
+        output.ResetWrittenCount();
+        output.Advance(start);
+        output.WriteZigZag(index);
+        return Value(branch, value, depth);
+    }
+
+    private Mismatch? Record(AvroType type, JsonElement value, int depth)
+    {
+        Dictionary<string, JsonElement> given = JsonInput.Properties(value);
+        _stepsLeft -= given.Count;
+        foreach (AvroField field in type.Fields)
+        {
+            Mismatch? mismatch = given.Remove(field.Name, out JsonElement member)
+                ? Value(field.Type, member, depth)
+                : Default(field, depth);
+            if (mismatch is not null)
+            {
+                return mismatch.In(field.Name);
+            }
+        }
+
+        return given.Count == 0 || _isInDefault
+            ? null
+            : new Mismatch($"{type} has no such field; it has {MessageText.List(type.Fields.Select(f => f.Name))}").In(given.Keys.First());
+    }
+
+    private Mismatch? Default(AvroField field, int depth)
+    {
+        if (field.Default is not { } fallback)
+        {
+            return new Mismatch($"the field is missing and has no default; add a value of type {field.Type}");
+        }
+
+        bool wasInDefault = _isInDefault;
+        _isInDefault = true;
+        Mismatch? mismatch = Value(field.Type, fallback, depth);
+        _isInDefault = wasInDefault;
+        return mismatch is null ? null : new Mismatch($"the field is missing, and its default is not of type {field.Type}; add a value");
+    }
+
+    private Mismatch? Items(AvroType type, JsonElement value, int depth)
+    {
+        if (value.GetArrayLength() > 0)
+        {
+            output.WriteZigZag(value.GetArrayLength());
+        }
+
+        foreach ((int index, JsonElement item) in value.EnumerateArray().Index())
+        {
+            if (Value(type.Element, item, depth) is { } mismatch)
+            {
+                return mismatch.At(index);
+            }
+        }
+
+        output.WriteZigZag(0);
+        return null;
+    }
+
+    private Mismatch? Entries(AvroType type, JsonElement value, int depth)
+    {
+        if (value.GetPropertyCount() > 0)
+        {
+            output.WriteZigZag(value.GetPropertyCount());
+        }
+
+        foreach (JsonProperty entry in value.EnumerateObject())
+        {
+            WriteSized(Encoding.UTF8.GetBytes(entry.Name));
+            if (Value(type.Element, entry.Value, depth) is { } mismatch)
+            {
+                return mismatch.In(entry.Name);
+            }
+        }
+
+        output.WriteZigZag(0);
+        return null;
+    }
+}

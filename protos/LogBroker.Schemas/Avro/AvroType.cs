@@ -1,0 +1,77 @@
+using System.Text.Json;
+
+namespace LogBroker.Schemas;
+
+internal enum AvroKind
+{
+    Null,
+    Boolean,
+    Int,
+    Long,
+    Float,
+    Double,
+    Bytes,
+    String,
+    Record,
+    Enum,
+    Fixed,
+    Array,
+    Map,
+    Union,
+}
+
+internal enum AvroLogicalType
+{
+    None,
+    Decimal,
+    Uuid,
+    Date,
+    Time,
+    Timestamp,
+    LocalTimestamp,
+}
+
+/// <summary>A field of an Avro record. <c>JsonKey</c> is its name in quotes with the colon.</summary>
+internal sealed record AvroField(string Name, AvroType Type, JsonElement? Default, string[] Aliases, byte[] JsonKey);
+
+/// <summary>A type in an Avro schema. Records may form cycles. Only <see cref="AvroParser"/> changes it.</summary>
+internal sealed class AvroType(AvroKind kind)
+{
+    public AvroKind Kind { get; } = kind;
+
+    /// <summary>The name of a record, enum or fixed type with its namespace; otherwise the kind, such as <c>long</c>.</summary>
+    public string FullName { get; set; } = kind.ToString().ToLowerInvariant();
+
+    public string Name => FullName[(FullName.LastIndexOf('.') + 1)..];
+
+    public bool IsNamed => Kind is AvroKind.Record or AvroKind.Enum or AvroKind.Fixed;
+
+    /// <summary>Full names.</summary>
+    public string[] Aliases { get; set; } = [];
+
+    public AvroField[] Fields { get; set; } = [];
+
+    public string[] Symbols { get; set; } = [];
+
+    public byte[][] JsonSymbols { get; set; } = [];
+
+    public bool HasDefaultSymbol { get; set; }
+
+    public int Size { get; set; }
+
+    /// <summary>The type of an array's items or a map's values.</summary>
+    public AvroType Element { get; set; } = null!;
+
+    public AvroType[] Branches { get; set; } = [];
+
+    public AvroLogicalType Logical { get; set; }
+
+    /// <summary>The decimal places of a decimal, or those of a second in a time.</summary>
+    public int Scale { get; set; }
+
+    public int Precision { get; set; }
+
+    public override string ToString() => Kind == AvroKind.Union ? $"[{MessageText.List(Branches.Select(b => b.FullName))}]"
+        : IsNamed ? $"{Kind.ToString().ToLowerInvariant()} {MessageText.Short(FullName)}"
+        : FullName;
+}

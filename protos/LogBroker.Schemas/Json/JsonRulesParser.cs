@@ -1,0 +1,249 @@
+using System.Text.Json;
+
+namespace LogBroker.Schemas;
+
+/// <summary>
+/// Builds the rules of a JSON Schema of draft 4 to 2020-12. It works through a queue, because references can chain to any depth.
+/// Keywords that no draft defines are annotations.
+/// </summary>
+internal sealed class JsonRulesParser
+{
+    private static readonly (string Keyword, JsonKinds Kinds)[] BoundKeywords =
+    [
+        ("minimum", JsonKinds.Number), ("maximum", JsonKinds.Number), ("exclusiveMinimum", JsonKinds.Number),
+        ("exclusiveMaximum", JsonKinds.Number), ("minLength", JsonKinds.String), ("maxLength", JsonKinds.String),
+        ("minItems", JsonKinds.Array), ("maxItems", JsonKinds.Array), ("minProperties", JsonKinds.Object),
+        ("maxProperties", JsonKinds.Object),
+    ];
+
+    private static readonly string[] Combinators = ["allOf", "anyOf", "oneOf", "$ref", "if", "dependentSchemas"];
+
+    private readonly Dictionary<(JsonSchemaFile, int), JsonRules> _known = [];
+    private readonly Dictionary<(JsonSchemaFile, int), Dictionary<string, JsonElement>> _members = [];
+    private readonly Queue<(JsonRules Rules, Place Place)> _pending = [];
+    private Dictionary<string, JsonElement> _keys = [];
+    private Place _place = null!;
+
+    public static JsonRules Parse(JsonSchemaFile file)
+    {
+        var parser = new JsonRulesParser();
+        JsonRules root = parser.RulesOf(file.Root, new Place(file, file.Root, "#"));
+        while (parser._pending.TryDequeue(out (JsonRules Rules, Place Place) next))
+        {
+            parser.Fill(next.Rules, next.Place);
+        }
+
+        return root;
+    }
+
+    private InvalidSchemaException Invalid(string keyword, string expected) =>
+        new($"{_place.Path}: \"{keyword}\" must be {expected}, but is {MessageText.Of(_keys[keyword])}");
+
+    private JsonRules RulesOf(JsonElement json, Place place)
+    {
+        if (json.ValueKind is not (JsonValueKind.Object or JsonValueKind.True or JsonValueKind.False))
+        {
+            throw new InvalidSchemaException($"{place.Path}: a schema must be an object, true or false, but is {MessageText.Of(json)}");
+        }
+
+        (JsonSchemaFile, int) key = (place.File, place.File.OffsetOf(json));
+        if (!_known.TryGetValue(key, out JsonRules? rules))
+        {
+            _known[key] = rules = new JsonRules(json) { Kinds = json.ValueKind == JsonValueKind.False ? JsonKinds.None : JsonKinds.All };
+            if (json.ValueKind == JsonValueKind.Object)
+            {
+                _pending.Enqueue((rules, place));
+            }
+        }
+
+        return rules;
+    }
+
+    private JsonRules Child(JsonElement json, string name) => RulesOf(json, _place with { Path = MessageText.Child(_place.Path, name) });
+
+    private JsonRules? Schema(string keyword) => _keys.TryGetValue(keyword, out JsonElement json) ? Child(json, keyword) : null;
+
+    private JsonElement? Get(string keyword, JsonValueKind kind) => !_keys.TryGetValue(keyword, out JsonElement json) ? null
+        : json.ValueKind == kind ? json
+        : throw Invalid(keyword, $"a JSON {kind.ToString().ToLowerInvariant()}");
+
+    private double? Number(string keyword) => Get(keyword, JsonValueKind.Number)?.GetDouble();
+
+    private bool Is(string keyword, JsonValueKind kind) => _keys.GetValueOrDefault(keyword).ValueKind == kind;
+
+    private JsonRules[]? Schemas(string keyword) =>
+        Get(keyword, JsonValueKind.Array)?.EnumerateArray().Select((json, i) => Child(json, $"{keyword}[{i}]")).ToArray();
+
+    private Dictionary<string, JsonElement> Members(string keyword) =>
+        Get(keyword, JsonValueKind.Object) is { } json ? JsonInput.Properties(json) : [];
+
+    private string[] Strings(JsonElement list, string keyword) =>
+        list.ValueKind == JsonValueKind.Array && list.EnumerateArray().All(item => item.ValueKind == JsonValueKind.String)
+            ? [.. list.EnumerateArray().Select(item => item.GetString()!)]
+            : throw Invalid(keyword, "made of names in an array");
+
+    private void Fill(JsonRules rules, Place place)
+    {
+        _keys = JsonInput.Properties(rules.Source);
+        _place = Is("$id", JsonValueKind.String) && !_keys["$id"].GetString()!.StartsWith('#')
+            ? place with { Resource = rules.Source }
+            : place;
+        FillValues(rules);
+        rules.AllOf.AddRange(Schemas("allOf") ?? []);
+        if (Get("$ref", JsonValueKind.String) is { } reference)
+        {
+            rules.AllOf.Add(Resolve(reference.GetString()!));
+        }
+
+        if (Schemas("anyOf") is { } any)
+        {
+            rules.Choices.Add((any, false));
+        }
+
+        if (Schemas("oneOf") is { } one)
+        {
+            rules.Choices.Add((one, true));
+        }
+
+        rules.Not = Schema("not");
+        if (Schema("if") is { } condition)
+        {
+            rules.Condition = (condition, Schema("then") ?? JsonRules.Anything, Schema("else") ?? JsonRules.Anything);
+        }
+
+        // Without combinators, "unevaluated" means the same as "additional".
+        bool isPlain = !Combinators.Any(_keys.ContainsKey);
+        if (_keys.Keys.Any(k => k.EndsWith("roperties", StringComparison.Ordinal) || k.StartsWith("depend", StringComparison.Ordinal)
+            || k is "required" or "propertyNames"))
+        {
+            rules.Object = ObjectRules(isPlain);
+        }
+
+        if (_keys.Keys.Any(k => k.EndsWith("tems", StringComparison.Ordinal) || k == "contains"))
+        {
+            rules.Array = ArrayRules(isPlain);
+        }
+
+        rules.Opaque.AddRange(_keys.Keys.Where(k => k is "$dynamicRef" or "$recursiveRef"
+            || (k is "unevaluatedProperties" or "unevaluatedItems" && !isPlain && !Is(k, JsonValueKind.True))));
+    }
+
+    private void FillValues(JsonRules rules)
+    {
+        if (_keys.TryGetValue("type", out JsonElement type))
+        {
+            string[] names = type.ValueKind == JsonValueKind.String ? [type.GetString()!] : Strings(type, "type");
+            rules.Kinds = names.Aggregate(JsonKinds.None, (kinds, name) => kinds |
+                (name is "null" or "boolean" or "object" or "array" or "string" or "integer" or "number"
+                    ? Enum.Parse<JsonKinds>(name, ignoreCase: true)
+                    : throw Invalid("type", "null, boolean, object, array, string, integer or number")));
+        }
+
+        IEnumerable<JsonElement>? values = _keys.TryGetValue("const", out JsonElement only)
+            ? new[] { only }
+            : Get("enum", JsonValueKind.Array)?.EnumerateArray();
+        rules.Values = values?.DistinctBy(JsonValues.Key).ToDictionary(JsonValues.Key);
+        foreach ((string keyword, JsonKinds kinds) in BoundKeywords)
+        {
+            // In draft 4, exclusiveMinimum and exclusiveMaximum are flags of minimum and maximum.
+            bool isExclusive = keyword[0] == 'e';
+            if (!(isExclusive && (Is(keyword, JsonValueKind.True) || Is(keyword, JsonValueKind.False))) && Number(keyword) is { } limit)
+            {
+                isExclusive |= kinds == JsonKinds.Number && Is("exclusiveM" + keyword[1..], JsonValueKind.True);
+                rules.Bounds.Add(new JsonBound(keyword, kinds, limit, keyword.Contains("ax", StringComparison.Ordinal), isExclusive));
+            }
+        }
+
+        rules.MultipleOf = Number("multipleOf") is var factor && factor <= 0 ? throw Invalid("multipleOf", "greater than 0") : factor;
+        rules.Pattern = Get("pattern", JsonValueKind.String) is { } pattern ? new JsonPattern(pattern.GetString()!) : null;
+    }
+
+    private JsonObjectRules ObjectRules(bool isPlain)
+    {
+        Dictionary<string, string[]> required =
+            Members("dependentRequired").ToDictionary(d => d.Key, d => Strings(d.Value, "dependentRequired"));
+        Dictionary<string, JsonRules> schemas = Members("dependentSchemas").ToDictionary(d => d.Key, d => Child(d.Value, d.Key));
+        foreach ((string name, JsonElement dependency) in Members("dependencies"))
+        {
+            if (dependency.ValueKind == JsonValueKind.Array)
+            {
+                required[name] = Strings(dependency, "dependencies");
+            }
+            else
+            {
+                schemas[name] = Child(dependency, name);
+            }
+        }
+
+        // Generators still write draft 3's "required": true, which later drafts ignore.
+        bool isFlag = Is("required", JsonValueKind.True) || Is("required", JsonValueKind.False);
+        return new JsonObjectRules(
+            Members("properties").ToDictionary(p => p.Key, p => Child(p.Value, p.Key)),
+            [.. Members("patternProperties").Select(p => (new JsonPattern(p.Key), Child(p.Value, p.Key)))],
+            Schema("additionalProperties") ?? (isPlain ? Schema("unevaluatedProperties") : null),
+            !isFlag && _keys.TryGetValue("required", out JsonElement names) ? [.. Strings(names, "required")] : [],
+            Schema("propertyNames"),
+            required,
+            schemas);
+    }
+
+    private JsonArrayRules ArrayRules(bool isPlain)
+    {
+        bool isOldTuple = Is("items", JsonValueKind.Array);
+        return new JsonArrayRules(
+            Schemas(isOldTuple ? "items" : "prefixItems") ?? [],
+            Schema(isOldTuple ? "additionalItems" : "items") ?? (isPlain ? Schema("unevaluatedItems") : null),
+            Is("uniqueItems", JsonValueKind.True),
+            Schema("contains"),
+            Number("minContains") ?? 1,
+            Number("maxContains") ?? double.PositiveInfinity);
+    }
+
+    private JsonRules Resolve(string reference)
+    {
+        string[] parts = reference.Split('#', 2);
+        string fragment = parts.Length == 2 ? Uri.UnescapeDataString(parts[1]) : "";
+        (JsonSchemaFile File, JsonElement Root)? resource = parts[0].Length == 0
+            ? (_place.File, _place.Resource)
+            : _place.File.FindResource(parts[0]);
+        if (resource is var (file, root) && (Follow(file, root, fragment) ?? Follow(file, file.Root, fragment)) is { } target)
+        {
+            return RulesOf(target, new Place(file, root, MessageText.Short(reference)));
+        }
+
+        return resource is null && parts[0].Contains("://json-schema.org/", StringComparison.Ordinal)
+            ? JsonRules.Anything
+            : throw new InvalidSchemaException($"{_place.Path}: \"$ref\": \"{MessageText.Short(reference)}\" " + (resource is null
+                ? "is not among the references, and addresses are never fetched; register that schema, and add a reference with this name"
+                : "names a place that does not exist"));
+    }
+
+    private JsonElement? Follow(JsonSchemaFile file, JsonElement at, string fragment)
+    {
+        if (fragment is [not '/', ..])
+        {
+            return file.FindAnchor(fragment);
+        }
+
+        foreach (string step in fragment.Split('/').Skip(1))
+        {
+            (JsonSchemaFile, int) key = (file, file.OffsetOf(at));
+            if (!_members.TryGetValue(key, out Dictionary<string, JsonElement>? members))
+            {
+                _members[key] = members = at.ValueKind == JsonValueKind.Object ? JsonInput.Properties(at)
+                    : at.ValueKind == JsonValueKind.Array ? at.EnumerateArray().Index().ToDictionary(i => $"{i.Index}", i => i.Item)
+                    : [];
+            }
+
+            if (!members.TryGetValue(step.Replace("~1", "/").Replace("~0", "~"), out at))
+            {
+                return null;
+            }
+        }
+
+        return at;
+    }
+
+    /// <summary>Where a schema stands. <c>Resource</c> is the nearest enclosing schema with an <c>$id</c>.</summary>
+    private sealed record Place(JsonSchemaFile File, JsonElement Resource, string Path);
+}

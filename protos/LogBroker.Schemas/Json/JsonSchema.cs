@@ -1,0 +1,106 @@
+using System.Buffers;
+using System.Runtime.InteropServices;
+using System.Text;
+using System.Text.Json;
+using System.Text.Unicode;
+
+namespace LogBroker.Schemas;
+
+/// <summary>A JSON Schema. Its payloads are JSON already: decoding checks the syntax, and encoding checks the schema.</summary>
+internal sealed class JsonSchema : ParsedSchema
+{
+    private static readonly SearchValues<byte> SpaceOrQuote = SearchValues.Create(" \t\r\n\""u8);
+
+    private readonly JsonSchemaFile _file;
+    private readonly JsonRules _root;
+
+    public JsonSchema(string text, SchemaReference[] references)
+        : base(references)
+    {
+        _file = new JsonSchemaFile(JsonInput.ParseSchema(text), [.. references.Select(r => (r.Name, ((JsonSchema)r.Schema)._file))]);
+        _root = JsonRulesParser.Parse(_file);
+        Text = JsonInput.StoredText(_file.Root);
+    }
+
+    public override SchemaType Type => SchemaType.Json;
+
+    public override string Text { get; }
+
+    private protected override byte[] CanonicalForm(bool normalize) =>
+        normalize ? JsonInput.Write(writer => JsonInput.WriteSorted(_file.Root, writer)) : Encoding.UTF8.GetBytes(Text);
+
+    private protected override void FindConflicts(ParsedSchema writer, Conflicts conflicts) =>
+        new JsonCompatibility(conflicts).Check(_root, ((JsonSchema)writer)._root);
+
+    private protected override string? Decode(ReadOnlySpan<byte> payload, ReadOnlySpan<byte> indexes, bool isInHeader, ref JsonOutput json)
+    {
+        payload = payload.StartsWith(Encoding.UTF8.Preamble) ? payload[3..] : payload;
+        if (!IsJson(payload))
+        {
+            return "the payload is not JSON in UTF-8, or nests deeper than the limit of 64";
+        }
+
+        if (payload.ContainsAny("\t\r\n"u8))
+        {
+            WriteWithoutSpaces(payload, ref json);
+        }
+        else
+        {
+            json.Write(payload);
+        }
+
+        return null;
+    }
+
+    private protected override void Encode(JsonElement value, string? messageName, ArrayBufferWriter<byte> payload)
+    {
+        ReadOnlySpan<byte> json = JsonMarshal.GetRawUtf8Value(value);
+        if (new JsonValidator(1_000_000 + (50L * json.Length)).Check(_root, value) is { } mismatch)
+        {
+            throw mismatch.ToException();
+        }
+
+        payload.Write(json);
+    }
+
+    /// <summary>The reader reports malformed text only by an exception, so this allocates for such a record.</summary>
+    private static bool IsJson(ReadOnlySpan<byte> payload)
+    {
+        if (!Utf8.IsValid(payload))
+        {
+            return false;
+        }
+
+        var reader = new Utf8JsonReader(payload, new JsonReaderOptions { MaxDepth = SchemaLimits.RecordDepthMax });
+        try
+        {
+            return reader.Read() && reader.TrySkip() && !reader.Read();
+        }
+        catch (JsonException)
+        {
+            return false;
+        }
+    }
+
+    private static void WriteWithoutSpaces(ReadOnlySpan<byte> valid, ref JsonOutput json)
+    {
+        while (valid.IndexOfAny(SpaceOrQuote) is >= 0 and var at)
+        {
+            int end = at + 1;
+            if (valid[at] == '"')
+            {
+                while (valid[end] != '"')
+                {
+                    end += valid[end] == '\\' ? 2 : 1;
+                }
+
+                at = ++end;
+            }
+
+            json.Write(valid[..at]);
+            valid = valid[end..];
+        }
+
+        json.Write(valid);
+    }
+}

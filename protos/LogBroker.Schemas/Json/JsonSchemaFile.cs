@@ -1,0 +1,95 @@
+using System.Runtime.InteropServices;
+using System.Text.Json;
+
+namespace LogBroker.Schemas;
+
+/// <summary>The JSON of one registered schema, and the places in it and in its references that a <c>$ref</c> can name (G11).</summary>
+internal sealed class JsonSchemaFile
+{
+    private readonly Dictionary<string, JsonElement> _identified = [];
+    private readonly (string Name, JsonSchemaFile File)[] _references;
+
+    public JsonSchemaFile(JsonElement root, (string Name, JsonSchemaFile File)[] references)
+    {
+        Root = root;
+        _references = references;
+        Collect(root);
+    }
+
+    public JsonElement Root { get; }
+
+    /// <summary>Returns the offset of an element in the text, which identifies it.</summary>
+    public int OffsetOf(JsonElement element)
+    {
+        JsonMarshal.GetRawUtf8Value(Root).Overlaps(JsonMarshal.GetRawUtf8Value(element), out int offset);
+        return offset;
+    }
+
+    /// <summary>
+    /// Finds a schema by its <c>$id</c> or by the name of a reference. A relative address matches the end of an absolute one.
+    /// </summary>
+    public (JsonSchemaFile File, JsonElement Root)? FindResource(string address)
+    {
+        if (Array.Find(_references, r => r.Name == address).File is { } named)
+        {
+            return (named, named.Root);
+        }
+
+        if (_identified.TryGetValue(address, out JsonElement own))
+        {
+            return (this, own);
+        }
+
+        foreach ((string name, JsonSchemaFile file) in _references)
+        {
+            if (file._identified.TryGetValue(address, out JsonElement inner))
+            {
+                return (file, inner);
+            }
+
+            if (EndsWithPath(name, address) || EndsWithPath(address, name))
+            {
+                return (file, file.Root);
+            }
+        }
+
+        return _identified.Keys.FirstOrDefault(id => EndsWithPath(id, address)) is { } relative ? (this, _identified[relative]) : null;
+    }
+
+    public JsonElement? FindAnchor(string name) => _identified.TryGetValue("#" + name, out JsonElement found) ? found : null;
+
+    private static bool EndsWithPath(string whole, string end)
+    {
+        ReadOnlySpan<char> tail = end.AsSpan().TrimStart("./");
+        return whole.AsSpan().EndsWith(tail) && (whole.Length == tail.Length || whole[^(tail.Length + 1)] == '/');
+    }
+
+    private void Collect(JsonElement element)
+    {
+        if (element.ValueKind == JsonValueKind.Array)
+        {
+            foreach (JsonElement item in element.EnumerateArray())
+            {
+                Collect(item);
+            }
+        }
+        else if (element.ValueKind == JsonValueKind.Object)
+        {
+            foreach (JsonProperty property in element.EnumerateObject())
+            {
+                if (property.Value.ValueKind != JsonValueKind.String)
+                {
+                    Collect(property.Value);
+                }
+                else if (property.Name is "$id" or "id")
+                {
+                    _identified.TryAdd(property.Value.GetString()!.TrimEnd('#'), element);
+                }
+                else if (property.Name is "$anchor" or "$dynamicAnchor")
+                {
+                    _identified.TryAdd("#" + property.Value.GetString(), element);
+                }
+            }
+        }
+    }
+}

@@ -1,0 +1,126 @@
+using System.Runtime.CompilerServices;
+using System.Text;
+using System.Text.RegularExpressions;
+
+namespace LogBroker.Schemas;
+
+/// <summary>
+/// The text of a <c>.proto</c> file, checked against the limits and without its comments (G16). The parser reads it one statement
+/// at a time, so each read can check the depth of the stack.
+/// </summary>
+internal sealed partial class ProtoSource : TextReader
+{
+    /// <summary>The parser compares each name with all earlier ones of its message or file.</summary>
+    public const int DeclarationsMax = 5000;
+
+    private const int NameCharsMax = 512;
+
+    private readonly List<(string Text, int Line)> _statements = [];
+    private readonly Stack<(char Closer, int Count, bool IsEnum)> _blocks = [];
+    private readonly List<string> _tokens = [];
+    private int _line = 1;
+    private int _next;
+
+    public ProtoSource(string text)
+    {
+        _blocks.Push(('\0', 0, false));
+        foreach (ValueMatch match in Token().EnumerateMatches(text))
+        {
+            ReadOnlySpan<char> token = text.AsSpan(match.Index, match.Length);
+            if (token is "\"" or "'" or "/*")
+            {
+                throw Invalid($"the {(token is "/*" ? "comment" : "string")} that begins with {token} has no end");
+            }
+
+            if (!char.IsWhiteSpace(token[0]) && !token.StartsWith("//") && !token.StartsWith("/*"))
+            {
+                Add(token.ToString());
+            }
+            else if (token.Contains('\n'))
+            {
+                _line += token.Count('\n');
+            }
+        }
+
+        if (_blocks.Count > 1)
+        {
+            throw Invalid($"the file ends, but a {_blocks.Peek().Closer} is missing");
+        }
+
+        EndStatement();
+    }
+
+    /// <summary>The imported paths, in order.</summary>
+    public List<(string Path, bool IsPublic)> Imports { get; } = [];
+
+    public override string? ReadLine()
+    {
+        RuntimeHelpers.EnsureSufficientExecutionStack();
+        return _next < _statements.Count ? _statements[_next++].Text : null;
+    }
+
+    /// <summary>Translates a line number of the parser to that of the file.</summary>
+    public int LineOf(int parserLine) =>
+        _statements.Count == 0 ? 1 : _statements[Math.Clamp(parserLine - 1, 0, _statements.Count - 1)].Line;
+
+    [GeneratedRegex("""\s+|//[^\n]*|/\*(?s:.*?)\*/|/\*|"(?>(?:[^"\\\r\n]+|\\[^\r\n])*)"|'(?>(?:[^'\\\r\n]+|\\[^\r\n])*)'|[\w.+-]+|.""")]
+    private static partial Regex Token();
+
+    private InvalidSchemaException Invalid(string problem) => new($"line {_line}: {problem}");
+
+    private void Add(string token)
+    {
+        if (token.Length > NameCharsMax && token[0] is not ('"' or '\''))
+        {
+            throw Invalid($"a name has {token.Length} characters, but the limit is {NameCharsMax}");
+        }
+
+        if (token is "}" or "]" && _blocks.Pop().Closer != token[0])
+        {
+            throw Invalid($"this {token} closes nothing, or another kind of bracket");
+        }
+
+        if (token is ";" or "{" or ",")
+        {
+            Count();
+        }
+
+        if (token is "{" or "[")
+        {
+            _blocks.Push((token == "{" ? '}' : ']', 0, _tokens is [.., "enum", _]));
+            if (_blocks.Count > SchemaLimits.ProtobufNestingMax + 1)
+            {
+                throw Invalid($"the schema nests deeper than the limit of {SchemaLimits.ProtobufNestingMax}");
+            }
+        }
+
+        _tokens.Add(token);
+        if (token is ";" or "{" or "}")
+        {
+            EndStatement();
+        }
+    }
+
+    private void Count()
+    {
+        (char closer, int count, bool isEnum) = _blocks.Pop();
+        _blocks.Push((closer, ++count, isEnum));
+        if (count > DeclarationsMax && !isEnum)
+        {
+            throw Invalid($"a message or file has more than the limit of {DeclarationsMax} declarations");
+        }
+    }
+
+    private void EndStatement()
+    {
+        if (_blocks.Count == 1 && _tokens is ["import", .., ['"' or '\'', .., _] path, ";"])
+        {
+            Imports.Add((path[1..^1], _tokens[1] == "public"));
+            // The parser does not need imports, and knows no weak ones.
+            _tokens.Clear();
+        }
+
+        _statements.Add((new StringBuilder().AppendJoin(' ', _tokens).ToString(), _line));
+        _tokens.Clear();
+    }
+}
