@@ -30,7 +30,8 @@ internal sealed class RegistryCommands(
         BrokerError? unknown = null;
         while (true)
         {
-            Result<RegistryOutcome> result = cluster.NotReady ?? features.Refusal(ClusterFeature.Schemas) ?? await SendOnce(command, cancellation);
+            Result<RegistryOutcome> result =
+                cluster.NotReady ?? features.Refusal(ClusterFeature.Schemas) ?? await SendOnce(command, cancellation);
             if (result.IsOk)
             {
                 result.Value.Changed |= unknown is not null;
@@ -99,7 +100,7 @@ internal sealed class RegistryCommands(
             {
                 { Outcome: { } outcome } => outcome,
                 { Error: { } error } => new BrokerError((ErrorCode)error.Code, error.Message) { Metadata = error.Details },
-                _ => new BrokerError(ErrorCode.OutcomeUnknown, $"the controller, node {to}, did not respond; the change may have been made"),
+                _ => new BrokerError(ErrorCode.OutcomeUnknown, $"the controller, node {to}, did not respond; the outcome is unknown"),
             };
         }
         finally

@@ -21,6 +21,6 @@ public interface ISchemas
     /// <inheritdoc cref="Find(int, CancellationToken)"/>
     ValueTask<Result<ResolvedSchema>> Find(Guid schemaGuid, CancellationToken cancellation);
 
-    /// <summary>Has the controller execute a command. Its change is committed on return, but this node may not have applied it yet.</summary>
+    /// <summary>Has the controller execute a command. Its change is committed on return, but may not be applied here yet.</summary>
     Task<Result<RegistryOutcome>> Change(RegistryCommand command, CancellationToken cancellation);
 }

@@ -175,7 +175,8 @@ public sealed record SchemaCatalog
             Bytes = Bytes + entry.Bytes,
             ById = ById.SetItem(id, entry),
             ByGuid = ByGuid.SetItem(guid, ByGuid.GetValueOrDefault(guid, []).RemoveAll(other => !ById[other].Exists).Add(id)),
-            ByNormalizedKey = ByNormalizedKey.SetItem(entry.NormalizedKey, ByNormalizedKey.GetValueOrDefault(entry.NormalizedKey, []).Add(id)),
+            ByNormalizedKey =
+                ByNormalizedKey.SetItem(entry.NormalizedKey, ByNormalizedKey.GetValueOrDefault(entry.NormalizedKey, []).Add(id)),
             ByReference = definition.References.Select(r => (r.Subject, r.Version))
                 .Aggregate(ByReference, (index, to) => index.SetItem(to, index.GetValueOrDefault(to, []).Add(id))),
         };

@@ -9,7 +9,8 @@ internal static class SchemaDeletion
 {
     public static Result<SchemaPlan> Plan(SchemaCatalog catalog, SubjectInfo subject, RegistryCommand.Types.Delete command)
     {
-        Result<SchemaVersion[]> chosen = command.HasVersion ? One(subject, command.Version, command.Permanent) : All(subject, command.Permanent);
+        Result<SchemaVersion[]> chosen =
+            command.HasVersion ? One(subject, command.Version, command.Permanent) : All(subject, command.Permanent);
         if (!chosen.IsOk)
         {
             return chosen.Error;
@@ -45,7 +46,7 @@ internal static class SchemaDeletion
             (false, true, true) => WithRestCode(
                 40405, ErrorCode.SchemaNotSoftDeleted, $"{Describe(subject.Name)} must be soft-deleted before it is deleted permanently"),
             (false, false, false) => WithRestCode(
-                40404, ErrorCode.UnknownSubject, $"{Describe(subject.Name)} is soft-deleted already; delete it permanently to remove it"),
+                40404, ErrorCode.UnknownSubject, $"{Describe(subject.Name)} is soft-deleted already; delete it permanently"),
             _ => subject.List(includeDeleted: isPermanent),
         };
 
@@ -57,7 +58,7 @@ internal static class SchemaDeletion
             (false, true) => WithRestCode(
                 40407, ErrorCode.SchemaNotSoftDeleted, $"{Describe(found.Value)} must be soft-deleted before it is deleted permanently"),
             (true, false) => WithRestCode(
-                40406, ErrorCode.UnknownSchemaVersion, $"{Describe(found.Value)} is soft-deleted already; delete it permanently to remove it"),
+                40406, ErrorCode.UnknownSchemaVersion, $"{Describe(found.Value)} is soft-deleted already; delete it permanently"),
             _ => (Result<SchemaVersion[]>)new[] { found.Value },
         };
     }

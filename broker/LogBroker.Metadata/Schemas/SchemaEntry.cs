@@ -5,7 +5,7 @@ using LogBroker.Protocol.Peer.V1;
 
 namespace LogBroker.Metadata;
 
-/// <summary>A schema id in the catalog. The entry outlives a permanent deletion, without its text, so that the id stays taken (G1).</summary>
+/// <summary>A schema id in the catalog. It outlives a permanent deletion, without its text, so that the id stays taken (G1).</summary>
 /// <param name="Schema">The schema.</param>
 /// <param name="Key">The hash that equal schemas share.</param>
 /// <param name="NormalizedKey">The same hash after normalization.</param>

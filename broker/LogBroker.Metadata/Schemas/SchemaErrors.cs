@@ -39,7 +39,8 @@ public static class SchemaErrors
 
     /// <summary>A subject has no visible version.</summary>
     public static BrokerError UnknownSubject(SubjectInfo subject) => new(
-        ErrorCode.UnknownSubject, $"subject {ShownValue.Of(subject.Name)} not found{(subject.Versions.IsEmpty ? "" : ": it is soft-deleted")}");
+        ErrorCode.UnknownSubject,
+        $"subject {ShownValue.Of(subject.Name)} not found{(subject.Versions.IsEmpty ? "" : ": it is soft-deleted")}");
 
     /// <summary>A subject's mode does not allow a change.</summary>
     public static BrokerError WrongMode(string subject, SchemaMode mode, SchemaMode needed) => new(

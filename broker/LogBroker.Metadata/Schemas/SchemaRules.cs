@@ -151,14 +151,15 @@ internal static class SchemaRules
             : next.Bytes > RegistryLimits.BytesMax ? TooLarge(
                 $"the registry would hold {next.Bytes} bytes, at most {RegistryLimits.BytesMax}; delete unused subjects permanently")
             : next.LoggedBytes > RegistryLimits.LoggedBytesMax ? TooLarge(
-                $"the registry would have written {next.LoggedBytes} bytes of metadata, at most {RegistryLimits.LoggedBytesMax} in the life "
-                    + "of a cluster; import its schemas into a new cluster")
+                $"the registry would have written {next.LoggedBytes} bytes of metadata, at most {RegistryLimits.LoggedBytesMax} in the "
+                    + "life of a cluster; import its schemas into a new cluster")
             : null;
     }
 
     private static SchemaPlan Unchanged(SchemaVersion version) => new(null, new() { Versions = { version.Version }, Id = version.Id });
 
-    private static BrokerError Outdated(string subject) => new(CheckOutdated, $"{Describe(subject)} was changed at the same time; try again");
+    private static BrokerError Outdated(string subject) =>
+        new(CheckOutdated, $"{Describe(subject)} was changed at the same time; try again");
 
     private static BrokerError Conflict(string what) => new(ErrorCode.SchemaConflict, $"{what}; nothing was imported");
 }

@@ -43,8 +43,9 @@ internal static class Routes
     /// </summary>
     public static (Func<RestCall, Task<object>> Serve, string[] Values) Find(string method, string rawTarget)
     {
-        string path = (rawTarget.StartsWith('/') || !Uri.TryCreate(rawTarget, UriKind.Absolute, out Uri? url) ? rawTarget : url.AbsolutePath)
-            .Split('?')[0];
+        string path = !rawTarget.StartsWith('/') && Uri.TryCreate(rawTarget, UriKind.Absolute, out Uri? url)
+            ? url.AbsolutePath
+            : rawTarget.Split('?')[0];
 
         // A base address that ends with a slash makes some clients send two. An empty subject must not select the registry's settings.
         string[] segments = path.TrimStart('/').Split('/');

@@ -21,7 +21,7 @@ internal sealed record SchemaRequest(
         var kind => kind is JsonValueKind.Undefined or JsonValueKind.Null or JsonValueKind.False,
     };
 
-    /// <summary>Refuses rules and metadata rather than drop them: a client that relies on a rule, such as encryption, must notice.</summary>
+    /// <summary>Refuses rules and metadata rather than drop them: a client that relies on encryption by a rule must notice.</summary>
     public SchemaDefinition ToDefinition()
     {
         if (!IsEmpty(Metadata) || !IsEmpty(RuleSet))

@@ -137,12 +137,14 @@ public sealed class RegistryWriter(ISchemas schemas, SchemaParser parser, IRegis
         {
             if (set.HasCompatibility)
             {
-                yield return set.Compatibility == 0 ? "unset compatibility" : $"compatibility={RegistryNames.Levels[set.Compatibility - 1]}";
+                yield return set.Compatibility == 0
+                    ? "unset compatibility"
+                    : $"compatibility={RegistryNames.Of((SchemaCompatibility)set.Compatibility)}";
             }
 
             if (set.HasMode)
             {
-                yield return set.Mode == 0 ? "unset mode" : $"mode={RegistryNames.Modes[set.Mode - 1]}";
+                yield return set.Mode == 0 ? "unset mode" : $"mode={RegistryNames.Of((SchemaMode)set.Mode)}";
             }
         }
     }

@@ -32,7 +32,8 @@ public sealed class SchemaParser
         (SubjectReference Reference, int Id)[] references = Resolve(catalog, schema.References, allowsDeletedReferences);
         return Run(cancellation, () =>
         {
-            ParsedSchema parsed = Parse(schema.Format, schema.Text, references, ParseDependencies(catalog, catalog.DependenciesOf(references)));
+            ParsedSchema parsed =
+                Parse(schema.Format, schema.Text, references, ParseDependencies(catalog, catalog.DependenciesOf(references)));
             CheckSize(parsed.Text, RegistryLimits.TextBytesMax);
             return (parsed, BodyOf(schema.Format, parsed, references));
         });
@@ -100,7 +101,8 @@ public sealed class SchemaParser
         // The references are part of the schema, but their order is not (G2). Names have no control characters.
         string tail = string.Concat(references.OrderBy(r => r.Reference.Name, StringComparer.Ordinal)
             .Select(r => $"\n{r.Reference.Name}\n{r.Reference.Subject}\n{r.Reference.Version}\n{r.Id}"));
-        ByteString KeyOf(bool normalize) => ByteString.CopyFrom(SHA256.HashData(Encoding.UTF8.GetBytes(parsed.EqualityKey(normalize) + tail)));
+        ByteString KeyOf(bool normalize) =>
+            ByteString.CopyFrom(SHA256.HashData(Encoding.UTF8.GetBytes(parsed.EqualityKey(normalize) + tail)));
         Guid guid = SchemaGuid.Of(parsed.Text, references.Select(r => (r.Reference.Name, r.Reference.Subject, r.Reference.Version)));
         return new SchemaBody
         {
@@ -176,6 +178,9 @@ public sealed class SchemaParser
     }
 
     private static ParsedSchema Parse(
-        SchemaFormat format, string text, IEnumerable<(SubjectReference Reference, int Id)> references, Dictionary<int, ParsedSchema> byId) =>
+        SchemaFormat format,
+        string text,
+        IEnumerable<(SubjectReference Reference, int Id)> references,
+        Dictionary<int, ParsedSchema> byId) =>
         ParsedSchema.Parse((SchemaType)format, text, [.. references.Select(r => new SchemaReference(r.Reference.Name, byId[r.Id]))]);
 }

@@ -24,8 +24,10 @@ internal sealed class SchemaCalls(ISchemas schemas)
             {
                 GetSchemaRequest r => await GetSchema(r, cancellation),
                 ListSubjectsRequest r => await ListSubjects(reader, r),
-                ListSchemaVersionsRequest r =>
-                    new ListSchemaVersionsResponse { Versions = { (await reader.ListVersions(r.Subject, r.IncludeDeleted)).Select(ToMessage) } },
+                ListSchemaVersionsRequest r => new ListSchemaVersionsResponse
+                {
+                    Versions = { (await reader.ListVersions(r.Subject, r.IncludeDeleted)).Select(ToMessage) },
+                },
                 GetSchemaVersionRequest r =>
                     ResponseOf(await reader.GetVersion(r.Subject, r.HasVersion ? r.Version : SchemaVersion.Latest, r.IncludeDeleted)),
                 RegisterSchemaRequest r => ResponseOf(await writer.Register(r.Subject, DefinitionOf(r.Schema), r.Normalize)),
@@ -33,11 +35,14 @@ internal sealed class SchemaCalls(ISchemas schemas)
                     ResponseOf(await writer.Import(VersionOf(r.Version ?? new()), DefinitionOf(r.Schema), NullIfEmpty(r.Guid))),
                 FindSchemaRequest r => new FindSchemaResponse
                 {
-                    Version = ToMessage((await reader.FindVersion(r.Subject, DefinitionOf(r.Schema), r.Normalize, r.IncludeDeleted)).Version),
+                    Version = ToMessage(
+                        (await reader.FindVersion(r.Subject, DefinitionOf(r.Schema), r.Normalize, r.IncludeDeleted)).Version),
                 },
                 CheckSchemaRequest r => await Check(reader, r),
-                DeleteSchemasRequest r =>
-                    new DeleteSchemasResponse { Versions = { await writer.Delete(r.Subject, r.HasVersion ? r.Version : null, r.Permanent) } },
+                DeleteSchemasRequest r => new DeleteSchemasResponse
+                {
+                    Versions = { await writer.Delete(r.Subject, r.HasVersion ? r.Version : null, r.Permanent) },
+                },
                 GetSubjectConfigRequest r => ResponseOf(await reader.GetSettings(NullIfEmpty(r.Subject))),
                 _ => await Configure(writer, (UpdateSubjectConfigRequest)request),
             };
@@ -121,7 +126,7 @@ internal sealed class SchemaCalls(ISchemas schemas)
             ? await schemas.Find(request.Id, cancellation)
             : await schemas.Find(RegistryWriter.ParseGuid(request.Guid), cancellation);
         return found.IsOk
-            ? new GetSchemaResponse { Schema = ToMessage(found.Value.Schema), Dependencies = { found.Value.Dependencies.Select(ToMessage) } }
+            ? new() { Schema = ToMessage(found.Value.Schema), Dependencies = { found.Value.Dependencies.Select(ToMessage) } }
             : throw new RegistryException(found.Error);
     }
 }

@@ -119,7 +119,7 @@ internal sealed class DevCluster : IDisposable
         if (!State.ServesRegistry && State.Nodes.Any(n => n.Condition != ProcessCondition.Gone))
         {
             throw new CliException(
-                ExitCode.Conflict, $"the cluster in {Root} runs without --registry", "stop it first with logbroker dev down; its data stays");
+                ExitCode.Conflict, $"the cluster in {Root} runs without --registry", "stop it first with: logbroker dev down");
         }
 
         State = State with { ServesRegistry = true };

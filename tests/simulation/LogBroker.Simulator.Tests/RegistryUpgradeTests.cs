@@ -34,7 +34,8 @@ public sealed class RegistryUpgradeTests
         Restart(older);
         Assert.Contains("schemas", script.Node(3).Refusal?.Message, StringComparison.Ordinal);
 
-        Result<RegistryOutcome>? Send(RegistryCommand command) => script.AskOnce<RegistryOutcome>(1, b => new(b.Schemas.Change(command, default)));
+        Result<RegistryOutcome>? Send(RegistryCommand command) =>
+            script.AskOnce<RegistryOutcome>(1, b => new(b.Schemas.Change(command, default)));
 
         void Restart(IReadOnlyList<ClusterFeature> reads)
         {

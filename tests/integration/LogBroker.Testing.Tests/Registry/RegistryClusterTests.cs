@@ -74,15 +74,16 @@ public sealed class RegistryClusterTests : IAsyncLifetime
     [Fact]
     public async Task G3_Of_versions_that_exclude_each_other_one_wins_and_equal_ones_share_a_version()
     {
-        string[] types = ["int", "boolean", "string"];
+        string[] fields = ["f:int=0", "f:boolean=true", "f:string=\"\""];
         for (int round = 0; round < 5; round++)
         {
             string subject = $"s{round}";
             await _rest[0].RegisterAsync(subject, Record("R"));
             int[] codes = await Task.WhenAll(_rest.Select((rest, node) => rest.CodeAsync(
-                $"POST /subjects/{subject}/versions", new { schema = Record("R", $"f:{types[node]}={(node == 0 ? "0" : node == 1 ? "true" : "\"\"")}") })));
+                $"POST /subjects/{subject}/versions", new { schema = Record("R", fields[node]) })));
             Assert.Equal([200, 409, 409], codes.Order());
-            Assert.Single((await Task.WhenAll(_rest.Select(rest => rest.RegisterAsync($"same{round}", Record($"Same{round}"))))).Distinct());
+            string same = $"Same{round}";
+            Assert.Single((await Task.WhenAll(_rest.Select(rest => rest.RegisterAsync(same, Record(same))))).Distinct());
         }
     }
 

@@ -34,7 +34,8 @@ public sealed class ReportedRegistryTests : OneRegistry
         Assert.Matches(@"map<string, *\S*Value> fields = 1;", text);
 
         Assert.Equal((1, 1), await Rest.RegisterAsync("by-build", "// Written by hand.\r\n" + text, "PROTOBUF"));
-        JsonNode found = await Rest.SendAsync("POST /subjects/by-build?format=serialized", new { schema = descriptor, schemaType = "PROTOBUF" });
+        JsonNode found =
+            await Rest.SendAsync("POST /subjects/by-build?format=serialized", new { schema = descriptor, schemaType = "PROTOBUF" });
         var returned = Google.Protobuf.Reflection.FileDescriptorProto.Parser.ParseFrom(ByteString.FromBase64((string)found["schema"]!));
         Assert.Equal(["Struct", "Value", "ListValue"], returned.MessageType.Select(message => message.Name));
     }
@@ -79,7 +80,8 @@ public sealed class ReportedRegistryTests : OneRegistry
         await Server.Nodes[0].StartAsync();
 
         Assert.Equal(before, await Rest.TextAsync("GET /schemas?deleted=true"));
-        Assert.Equal(("['kept']", "['hidden']"), (await Rest.TextAsync("GET /subjects"), await Rest.TextAsync("GET /subjects?deletedOnly=true")));
+        Assert.Equal("['kept']", await Rest.TextAsync("GET /subjects"));
+        Assert.Equal("['hidden']", await Rest.TextAsync("GET /subjects?deletedOnly=true"));
         Assert.Equal((4, 1), await Rest.RegisterAsync("new", Record("new")));
     }
 
@@ -88,7 +90,8 @@ public sealed class ReportedRegistryTests : OneRegistry
     public async Task G14_The_refusal_of_a_new_property_names_the_way_out()
     {
         await Rest.RegisterAsync("s", """{"type":"object","properties":{"a":{"type":"string"}}}""", "JSON");
-        var added = new { schema = """{"type":"object","properties":{"a":{"type":"string"},"b":{"type":"string"}}}""", schemaType = "JSON" };
+        var added =
+            new { schema = """{"type":"object","properties":{"a":{"type":"string"},"b":{"type":"string"}}}""", schemaType = "JSON" };
         Assert.Matches("^{'error_code':409.*additionalProperties", await Rest.TextAsync("POST /subjects/s/versions", added));
     }
 }

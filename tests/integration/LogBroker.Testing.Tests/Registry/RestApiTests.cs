@@ -41,17 +41,20 @@ public sealed class RestApiTests : OneRegistry
         JsonNode refusal = await Rest.SendAsync("POST /subjects/s/versions", new { schema = Breaking });
         Assert.Equal(409, CodeOf(refusal));
         Assert.Matches("BACKWARD.*city", (string)refusal["message"]!);
-        Assert.Equal("{'is_compatible':true}", await Rest.TextAsync("POST /compatibility/subjects/s/versions/latest", new { schema = Second }));
+        Assert.Equal(
+            "{'is_compatible':true}", await Rest.TextAsync("POST /compatibility/subjects/s/versions/latest", new { schema = Second }));
         Assert.Equal("{'is_compatible':true}", await Rest.TextAsync("POST /compatibility/subjects/new/versions", new { schema = Second }));
 
         await Rest.RegisterAsync("s", Record("Order", "id:long", "city:string=\"\""));
         Assert.Equal(40408, await Rest.CodeAsync("GET /config/s"));
         Assert.Equal("{'compatibilityLevel':'BACKWARD'}", await Rest.TextAsync("GET /config/s?defaultToGlobal=true"));
-        Assert.Equal("{'compatibility':'BACKWARD_TRANSITIVE'}", await Rest.TextAsync("PUT /config", new { compatibility = "backward_transitive" }));
+        Assert.Equal(
+            "{'compatibility':'BACKWARD_TRANSITIVE'}", await Rest.TextAsync("PUT /config", new { compatibility = "backward_transitive" }));
         Assert.Matches(
             "^{'is_compatible':false,'messages':.*version 1",
             await Rest.TextAsync("POST /compatibility/subjects/s/versions?verbose=true", new { schema = Breaking }));
-        Assert.Equal("{'is_compatible':true}", await Rest.TextAsync("POST /compatibility/subjects/s/versions/2", new { schema = Breaking }));
+        Assert.Equal(
+            "{'is_compatible':true}", await Rest.TextAsync("POST /compatibility/subjects/s/versions/2", new { schema = Breaking }));
 
         await Rest.SendAsync("PUT /config/s", new { compatibility = "NONE" });
         Assert.Equal((3, 3), await Rest.RegisterAsync("s", "\"string\""));
@@ -126,7 +129,8 @@ public sealed class RestApiTests : OneRegistry
         Assert.Equal("{'mode':'IMPORT'}", await Rest.TextAsync("PUT /mode/s?force=true", new { mode = "IMPORT" }));
         Assert.Equal(42205, await Rest.CodeAsync("POST /subjects/s/versions", new { schema = Second }));
         Assert.Equal(42207, await Rest.CodeAsync("POST /subjects/s/versions", new { schema = Breaking, id = 1 }));
-        Assert.Contains("'version':5,'id':9", await Rest.TextAsync("POST /subjects/s/versions", new { schema = Breaking, id = 9, version = 5 }));
+        Assert.Contains(
+            "'version':5,'id':9", await Rest.TextAsync("POST /subjects/s/versions", new { schema = Breaking, id = 9, version = 5 }));
     }
 
     [Fact]
@@ -153,9 +157,11 @@ public sealed class RestApiTests : OneRegistry
             (42201, "POST /subjects/s/versions", new { schema = "{" }),
             (42201, "POST /subjects/s/versions", new { schema = Second, schemaType = "XML" }),
             (42201, "POST /subjects/s/versions", new { schema = Second, references = new object?[] { null } }),
-            (42201, "POST /subjects/s/versions", new { schema = Second, ruleSet = new { domainRules = new[] { new { name = "encrypt" } } } }),
+            (42201, "POST /subjects/s/versions",
+                new { schema = Second, ruleSet = new { domainRules = new[] { new { name = "encrypt" } } } }),
             (42201, "POST /subjects/s/versions", new { schema = new string('[', 500_000) }),
-            (42209, "POST /subjects/t/versions", new { schema = $$"""{"type":"fixed","name":"F","size":1,"doc":"{{new string('x', 1_000_000)}}"}""" }),
+            (42209, "POST /subjects/t/versions",
+                new { schema = $$"""{"type":"fixed","name":"F","size":1,"doc":"{{new string('x', 1_000_000)}}"}""" }),
             (400, "POST /subjects/s/versions", new { schema = new { type = "string" } }),
             (400, "POST /subjects/s/versions", new StringContent("""{"schema":"\ud800"}""", Encoding.UTF8, "application/json")),
             (415, "POST /subjects/s/versions", new StringContent("schema=1")),

@@ -39,9 +39,11 @@ internal sealed class RestClient(HttpClient http) : IDisposable
     public async Task<string> TextAsync(string route, object? body = null) =>
         (await SendAsync(route, body)).ToJsonString().Replace('"', '\'');
 
-    public async Task<(int Id, int Version)> RegisterAsync(string subject, string schema, string? schemaType = null, object[]? references = null)
+    public async Task<(int Id, int Version)> RegisterAsync(
+        string subject, string schema, string? schemaType = null, object[]? references = null)
     {
-        JsonNode response = await SendAsync($"POST /subjects/{Uri.EscapeDataString(subject)}/versions", new { schema, schemaType, references });
+        JsonNode response =
+            await SendAsync($"POST /subjects/{Uri.EscapeDataString(subject)}/versions", new { schema, schemaType, references });
         Assert.True(CodeOf(response) == 200, response.ToJsonString());
         return ((int)response["id"]!, (int)response["version"]!);
     }

@@ -35,7 +35,8 @@ public sealed class SchemasAdminTests : OneRegistry
 
         await schemas.SetCompatibilityAsync("s", null);
         await schemas.SetModeAsync(null, SchemaMode.ReadOnly);
-        Assert.Equal(new SubjectSettings(SchemaCompatibility.Backward, SchemaMode.ReadOnly, null, null), await schemas.GetSettingsAsync("s"));
+        Assert.Equal(
+            new SubjectSettings(SchemaCompatibility.Backward, SchemaMode.ReadOnly, null, null), await schemas.GetSettingsAsync("s"));
         Assert.Equal(ErrorCode.InvalidArgument, await ReasonAsync(schemas.SetModeAsync("s", (SchemaMode)9)));
         Assert.Equal(ErrorCode.InvalidSchema, await ReasonAsync(schemas.CheckAsync("s", First with { Format = (SchemaFormat)9 })));
     }
@@ -87,6 +88,26 @@ public sealed class SchemasAdminTests : OneRegistry
         Assert.Null(await Schemas.FindAsync("json", reordered));
         Assert.Equal(2, (await Schemas.FindAsync("json", reordered, normalize: true))?.Id);
         Assert.Equal(2, (await Schemas.RegisterAsync("other", reordered, normalize: true)).Version.Id);
+    }
+
+    /// <summary>The records hold the hashes by which schemas are found, so this also fails if the rules of equality change.</summary>
+    [Fact]
+    public async Task The_metadata_records_are_those_that_released_versions_wrote()
+    {
+        await Schemas.RegisterAsync("avro", First);
+        await Schemas.RegisterAsync("user", Avro(Record("User", "order:Order"), new SubjectReference("Order", "avro", 1)));
+        await Schemas.RegisterAsync("json", new(SchemaFormat.Json, """{"type":"object","required":["id"]}"""));
+        await Schemas.RegisterAsync("proto", new(SchemaFormat.Protobuf, """syntax = "proto3"; message M { map<string, M> m = 1; }"""));
+        await Schemas.ImportAsync(new("copy", 3, 1, IsDeleted: true), First);
+        await Schemas.DeleteAsync("copy", permanent: true);
+        await Schemas.SetCompatibilityAsync(null, SchemaCompatibility.Full);
+
+        await using LogBrokerClient client = Server.CreateClient();
+        string[] written = await client.ReadAsync(TopicName.ClusterMetadata, Position.Start, Position.End)
+            .Select(record => Convert.ToHexStringLower(record.Value!.Value.Span))
+            .Where(hex => hex.StartsWith("0114", StringComparison.Ordinal)).ToArrayAsync();
+        string golden = await File.ReadAllTextAsync(Path.Combine(RepositoryRoot.Path, "tests/golden/registry-changes.hex"));
+        Assert.True(golden.Split('\n', StringSplitOptions.RemoveEmptyEntries).SequenceEqual(written), string.Join('\n', written));
     }
 
     [HeavyFact]
