@@ -13,10 +13,10 @@ public sealed partial class LogBrokerClient
     /// <param name="query">What to look for, and where.</param>
     /// <param name="cancellationToken">Throws <see cref="OperationCanceledException"/>. Leaving the loop also stops the search.</param>
     /// <returns>Records whose bytes stay valid. They share buffers, so <see cref="ConsumedRecord.Copy"/> them if you keep few.</returns>
-    /// <exception cref="SearchSyntaxException">Immediately, if a condition cannot be parsed.</exception>
+    /// <exception cref="SearchSyntaxException">Immediately, if the query or a condition cannot be parsed.</exception>
     /// <exception cref="ArgumentException">Immediately, if the query exceeds a limit.</exception>
     /// <exception cref="LogBrokerException">
-    /// While enumerating, when a partition cannot be searched; with <see cref="ErrorCode.UnsupportedVersion"/> for a broker without search.
+    /// While enumerating, when a partition cannot be searched; with <see cref="ErrorCode.UnsupportedVersion"/> for a broker that is too old.
     /// </exception>
     /// <example><code>
     /// var query = new SearchQuery { Text = "refund", Where = ["value.total &gt; 100"], Limit = 20 };
@@ -32,5 +32,29 @@ public sealed partial class LogBrokerClient
         ArgumentNullException.ThrowIfNull(query);
         query.Validate();
         return new TopicSearch(_calls, Metadata, topic, query).RunAsync(cancellationToken);
+    }
+
+    /// <summary>
+    /// Counts matches by their timestamps. The brokers count, and send no records. Yields the counts so far up to ten times per second;
+    /// the last ones are exact. Exceptions are those of <see cref="SearchAsync"/>, and <see cref="ErrorCode.LimitExceeded"/> when more than
+    /// <see cref="Limits.SearchIntervalsMax"/> intervals have matches.
+    /// </summary>
+    /// <param name="topic">The topic.</param>
+    /// <param name="query">What to count, and where. Its limit and order are ignored.</param>
+    /// <param name="interval">The length of an interval, in whole milliseconds. Intervals are aligned to 1970-01-01 UTC.</param>
+    /// <param name="cancellationToken">Throws <see cref="OperationCanceledException"/>. Leaving the loop also stops the search.</param>
+    /// <example><code>
+    /// SearchCounts counts = await client.SearchCountsAsync("orders", new() { Query = "refund" }, TimeSpan.FromHours(1)).LastAsync();
+    /// </code></example>
+    public IAsyncEnumerable<SearchCounts> SearchCountsAsync(
+        string topic, SearchQuery query, TimeSpan interval, CancellationToken cancellationToken = default)
+    {
+        Check.Topic(topic);
+        ArgumentNullException.ThrowIfNull(query);
+        query = query with { Limit = null, NewestFirst = false };
+        query.Validate();
+        long intervalMs = interval.Ticks / TimeSpan.TicksPerMillisecond;
+        Check.Range(intervalMs, 1, long.MaxValue, "the interval in milliseconds");
+        return new TopicSearch(_calls, Metadata, topic, query).CountAsync(intervalMs, cancellationToken);
     }
 }

@@ -3,7 +3,15 @@ namespace LogBroker.Client;
 /// <summary>A search match or a progress update.</summary>
 /// <param name="Match">The record that matches, or null. Its bytes stay valid.</param>
 /// <param name="Progress">The progress of the search.</param>
-public readonly record struct SearchEvent(ConsumedRecord? Match, SearchProgress Progress);
+public readonly record struct SearchEvent(ConsumedRecord? Match, SearchProgress Progress)
+{
+    /// <summary>
+    /// In a progress update, the offsets by partition at which another search continues without missing or repeating a match. Pass them as
+    /// <see cref="SearchQuery.FromOffsets"/>, or with <see cref="SearchQuery.NewestFirst"/> as <see cref="SearchQuery.UntilOffsets"/>. Null
+    /// with a match.
+    /// </summary>
+    public IReadOnlyDictionary<int, long>? ResumeOffsets { get; init; }
+}
 
 /// <summary>The progress of a search over all its partitions.</summary>
 public readonly record struct SearchProgress
@@ -22,6 +30,15 @@ public readonly record struct SearchProgress
 
     /// <summary>Estimated bytes to scan in total, extrapolated from the records so far; 0 before the first one.</summary>
     public long BytesTotal => RecordsSearched == 0 ? 0 : (long)(BytesSearched * ((double)RecordsTotal / RecordsSearched));
+
+    /// <summary>Records that the topic's search index ruled out. They are not part of <see cref="RecordsTotal"/>.</summary>
+    public long RecordsSkipped { get; init; }
+
+    /// <summary>The stored size of those records.</summary>
+    public long BytesSkipped { get; init; }
+
+    /// <summary>Why the brokers scanned bytes that an index could have ruled out, as text for people; null if there is no reason.</summary>
+    public string? ScanReason { get; init; }
 
     /// <summary>Records that were deleted after the search began and before it got to them.</summary>
     public long RecordsDeleted { get; init; }

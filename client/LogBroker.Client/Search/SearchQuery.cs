@@ -3,9 +3,17 @@ using LogBroker.Protocol;
 
 namespace LogBroker.Client;
 
-/// <summary>The filter and range of a search. A record matches if the text and all conditions do; an empty query matches all.</summary>
+/// <summary>
+/// The filter and range of a search. A record matches if the query, the text and all conditions do; without any of them all records match.
+/// </summary>
 public sealed record SearchQuery
 {
+    /// <summary>
+    /// Words, phrases and conditions, such as <c>timeout (payment or refund) not value.total &lt; 100</c>. Words ignore case. Records with a
+    /// schema are searched as JSON. <see cref="SearchExpression.Parse"/> validates a query in advance.
+    /// </summary>
+    public string Query { get; init; } = "";
+
     /// <summary>
     /// Literal text (not a pattern) that must occur in the key, the value, or the name or value of a header. JSON-escaped occurrences match
     /// too.
@@ -21,6 +29,18 @@ public sealed record SearchQuery
     /// <summary>True compares the text and the operands case-insensitively. Field and header names stay case-sensitive.</summary>
     public bool IgnoreCase { get; init; }
 
+    /// <summary>
+    /// True searches keys and values that have a schema in the registry as JSON, as a <see cref="Query"/> always does. Matches are returned
+    /// as they are stored.
+    /// </summary>
+    public bool Decode { get; init; }
+
+    /// <summary>
+    /// True returns the newest matches first: each partition from its end, merged by timestamp. The brokers read only as far back as the
+    /// matches that you take require.
+    /// </summary>
+    public bool NewestFirst { get; init; }
+
     /// <summary>Where to start in every partition. An out-of-range offset is clamped to the partition. Default: the start.</summary>
     public Position From { get; init; }
 
@@ -33,6 +53,9 @@ public sealed record SearchQuery
     /// </summary>
     public Position Until { get; init; } = Position.End;
 
+    /// <summary>End offsets (exclusive) by partition, which apply in addition to <see cref="Until"/>.</summary>
+    public IReadOnlyDictionary<int, long> UntilOffsets { get; init; } = ReadOnlyDictionary<int, long>.Empty;
+
     /// <summary>The partitions to search; null for all.</summary>
     public IReadOnlyCollection<int>? Partitions { get; init; }
 
@@ -44,6 +67,8 @@ public sealed record SearchQuery
         ArgumentNullException.ThrowIfNull(Text);
         ArgumentNullException.ThrowIfNull(Where);
         ArgumentNullException.ThrowIfNull(FromOffsets);
+        ArgumentNullException.ThrowIfNull(UntilOffsets);
+        _ = SearchExpression.Parse(Query);
         Check.Range(Text.Length, 0, Limits.SearchTextCharsMax, "the length of the text");
         int conditions = Where.Sum(static where => SearchCondition.Parse(where).Count);
         Check.Range(conditions, 0, Limits.SearchConditionsMax, "the number of conditions");

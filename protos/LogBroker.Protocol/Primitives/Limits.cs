@@ -60,11 +60,20 @@ public static class Limits
     /// <summary>Bytes of keys and values in one table read response, but at least one record.</summary>
     public const int TableGetBytesMax = 16 * 1024 * 1024;
 
-    /// <summary>Characters in the text of a search, and in each text of conditions.</summary>
+    /// <summary>Characters in the text of a search, in its query, and in each text of conditions.</summary>
     public const int SearchTextCharsMax = 16_384;
 
     /// <summary>Conditions of one search.</summary>
     public const int SearchConditionsMax = 64;
+
+    /// <summary>Words, phrases and conditions of one query.</summary>
+    public const int SearchTermsMax = 1_024;
+
+    /// <summary>Parentheses that may be open at once in a query.</summary>
+    public const int SearchNestingMax = 32;
+
+    /// <summary>Intervals with matches in the counts of one search.</summary>
+    public const int SearchIntervalsMax = 1_000_000;
 
     /// <summary>Names and indexes in the path of a JSON field.</summary>
     public const int SearchPathStepsMax = 64;

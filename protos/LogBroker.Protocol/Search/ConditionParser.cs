@@ -13,24 +13,19 @@ namespace LogBroker.Protocol;
 ///   operand    = word | "text with JSON's escapes" | 'text as it is' | hex:00ff
 /// </code>
 /// </summary>
-internal sealed class ConditionParser(string text)
+internal class ConditionParser(string text, bool isQuery = false) : SearchScanner(text, isQuery ? "query" : "condition")
 {
     private const string Operators = "=, !=, contains, !contains, <, <=, >, >=, exists or missing";
     private const string HexPrefix = "hex:";
-    private const string HeaderDelimiters = "=!<>~\"'";
-    private const string NameDelimiters = HeaderDelimiters + ".[]";
 
-    private int _at;
+    /// <summary>In a query a colon also ends a field, and so does a parenthesis.</summary>
+    private string HeaderDelimiters => isQuery ? "=!<>~\"':()" : "=!<>~\"'";
 
-    private char Next => _at < text.Length ? text[_at] : '\0';
+    protected string NameDelimiters => HeaderDelimiters + ".[]";
 
-    public List<SearchCondition> ReadAll()
+    public List<SearchCondition> ReadConditions()
     {
-        if (text.Length > Limits.SearchTextCharsMax)
-        {
-            throw SyntaxError(Limits.SearchTextCharsMax, $"it has {text.Length} characters; use at most {Limits.SearchTextCharsMax}");
-        }
-
+        CheckLength();
         var conditions = new List<SearchCondition>();
         while (SkipSpace())
         {
@@ -49,28 +44,28 @@ internal sealed class ConditionParser(string text)
     public List<SearchStep> ReadWholePath()
     {
         List<SearchStep> path = Next == '[' ? ReadPath() : [new SearchStep(ReadName(NameDelimiters), null), .. ReadPath()];
-        return _at == text.Length ? path
-            : throw SyntaxError(_at, "expected a dot, [ or the end; put a name with spaces or signs in quotes");
+        return At == Text.Length ? path
+            : throw SyntaxError(At, "expected a dot, [ or the end; put a name with spaces or signs in quotes");
     }
 
     private void ReadAnd()
     {
-        int start = _at;
+        int start = At;
         switch (ReadWord("").ToUpperInvariant())
         {
             case "AND" or "&&":
                 SkipSpace();
                 return;
             case "OR" or "||":
-                throw SyntaxError(start, "there is no 'or': all conditions must hold; search once for each case");
+                throw SyntaxError(start, "there is no 'or' between conditions; write them as a query, which has it");
             default:
                 throw SyntaxError(start, "expected 'and' or the end; put text with spaces in quotes");
         }
     }
 
-    private SearchCondition ReadField()
+    protected SearchCondition ReadField()
     {
-        int start = _at;
+        int start = At;
         switch (ReadWord(NameDelimiters).ToUpperInvariant())
         {
             case "KEY":
@@ -80,9 +75,9 @@ internal sealed class ConditionParser(string text)
             case "HEADER" or "HEADERS":
                 return TryConsume('.')
                     ? new SearchCondition { Part = SearchPart.Header, HeaderName = ReadName(HeaderDelimiters) }
-                    : throw SyntaxError(_at, "expected a dot and the header's name, as in header.source");
+                    : throw SyntaxError(At, "expected a dot and the header's name, as in header.source");
             default:
-                _at = start;
+                At = start;
                 string name = ReadWord(HeaderDelimiters).TrimStart('$', '.');
                 bool isName = name.Length is > 0 and <= Limits.ShownValueCharsMax
                     && name.All(c => char.IsLetterOrDigit(c) || c is '.' or '_');
@@ -97,10 +92,10 @@ internal sealed class ConditionParser(string text)
         {
             if (path.Count == Limits.SearchPathStepsMax)
             {
-                throw SyntaxError(_at, $"a path may have at most {Limits.SearchPathStepsMax} steps");
+                throw SyntaxError(At, $"a path may have at most {Limits.SearchPathStepsMax} steps");
             }
 
-            path.Add(text[_at++] == '.' ? new SearchStep(ReadName(NameDelimiters), null) : ReadBrackets());
+            path.Add(Text[At++] == '.' ? new SearchStep(ReadName(NameDelimiters), null) : ReadBrackets());
         }
 
         return path;
@@ -108,32 +103,32 @@ internal sealed class ConditionParser(string text)
 
     private SearchStep ReadBrackets()
     {
-        int start = _at;
+        int start = At;
         SearchStep step = Next is '"' or '\'' ? new SearchStep(ReadQuoted(), null) : ReadWord(NameDelimiters) switch
         {
             "" or "*" => default,
             string word when int.TryParse(word, NumberStyles.None, CultureInfo.InvariantCulture, out int index) => new(null, index),
             _ => throw SyntaxError(start, "expected an index from 0, or * for any element"),
         };
-        return TryConsume(']') ? step : throw SyntaxError(_at, "expected ]");
+        return TryConsume(']') ? step : throw SyntaxError(At, "expected ]");
     }
 
     private string ReadName(string delimiters) =>
         Next is '"' or '\'' ? ReadQuoted()
         : ReadWord(delimiters) is { Length: > 0 } name ? name
-        : throw SyntaxError(_at, "expected a name after the dot; put a name with spaces or signs in quotes");
+        : throw SyntaxError(At, "expected a name after the dot; put a name with spaces or signs in quotes");
 
-    private SearchCondition ReadComparison(SearchCondition field)
+    protected SearchCondition ReadComparison(SearchCondition field)
     {
         SkipSpace();
-        int start = _at;
+        int start = At;
         bool isWord = char.IsAsciiLetter(Next) || (TryConsume('!') && char.IsAsciiLetter(Next));
         while (isWord ? char.IsAsciiLetter(Next) : Next is '=' or '<' or '>' or '~')
         {
-            _at++;
+            At++;
         }
 
-        (SearchOperator requested, bool isNegated) = text[start.._at].ToUpperInvariant() switch
+        (SearchOperator requested, bool isNegated) = Text[start..At].ToUpperInvariant() switch
         {
             "EXISTS" => (SearchOperator.Exists, false),
             "MISSING" or "!EXISTS" => (SearchOperator.Exists, true),
@@ -155,17 +150,18 @@ internal sealed class ConditionParser(string text)
     {
         if (!SkipSpace())
         {
-            throw SyntaxError(_at, "expected something to compare with; write \"\" for empty text");
+            throw SyntaxError(At, "expected something to compare with; write \"\" for empty text");
         }
 
-        int start = _at;
-        if (Next is '\u201C' or '\u201E' or '\u2018')
-        {
-            throw SyntaxError(start, "this is a typographic quote; write \" or '");
-        }
-
+        int start = At;
+        RejectTypographicQuote();
         bool isQuoted = Next is '"' or '\'';
-        string operand = isQuoted ? ReadQuoted() : ReadWord("");
+        string operand = isQuoted ? ReadQuoted() : ReadWord(isQuery ? ")" : "");
+        if (At == start)
+        {
+            throw SyntaxError(start, "expected something to compare with; put text with a parenthesis in quotes");
+        }
+
         bool isBinary = !isQuoted && operand.StartsWith(HexPrefix, StringComparison.Ordinal);
         byte[] bytes = isBinary ? BytesOf(operand, start) : Encoding.UTF8.GetBytes(operand);
         if (condition.Operator is not (SearchOperator.Equal or SearchOperator.Contains) && (isBinary || !NumberText.TryParse(bytes, out _)))
@@ -184,73 +180,4 @@ internal sealed class ConditionParser(string text)
             ? bytes
             : throw SyntaxError(start + HexPrefix.Length, "expected pairs of hex digits, as in hex:00ff; put text in quotes");
     }
-
-    private string ReadQuoted()
-    {
-        int start = _at;
-        char quote = text[_at++];
-        var content = new StringBuilder();
-        while (!TryConsume(quote))
-        {
-            if (_at == text.Length)
-            {
-                throw SyntaxError(start, "this quote is not closed");
-            }
-
-            content.Append(quote == '"' && Next == '\\' ? ReadEscape() : text[_at++]);
-        }
-
-        return content.ToString();
-    }
-
-    private char ReadEscape()
-    {
-        int start = _at++;
-        int known = "\"\\/bfnrt".IndexOf(Next, StringComparison.Ordinal);
-        if (known >= 0)
-        {
-            _at++;
-            return "\"\\/\b\f\n\r\t"[known];
-        }
-
-        if (TryConsume('u') && _at + 4 <= text.Length
-            && ushort.TryParse(text.AsSpan(_at, 4), NumberStyles.AllowHexSpecifier, CultureInfo.InvariantCulture, out ushort code))
-        {
-            _at += 4;
-            return (char)code;
-        }
-
-        throw SyntaxError(start, "invalid JSON escape; write \\\\ for a backslash, or use single quotes");
-    }
-
-    private string ReadWord(string delimiters)
-    {
-        int start = _at;
-        while (_at < text.Length && !char.IsWhiteSpace(Next) && !delimiters.Contains(Next, StringComparison.Ordinal))
-        {
-            _at++;
-        }
-
-        return text[start.._at];
-    }
-
-    private bool TryConsume(char expected)
-    {
-        bool isThere = Next == expected;
-        _at += isThere ? 1 : 0;
-        return isThere;
-    }
-
-    /// <summary>False at the end of the text.</summary>
-    private bool SkipSpace()
-    {
-        while (char.IsWhiteSpace(Next))
-        {
-            _at++;
-        }
-
-        return _at < text.Length;
-    }
-
-    private SearchSyntaxException SyntaxError(int index, string problem) => new(text, index, problem);
 }

@@ -81,7 +81,7 @@ public sealed record SearchCondition
     public static IReadOnlyList<SearchCondition> Parse(string text)
     {
         ArgumentNullException.ThrowIfNull(text);
-        return new ConditionParser(text).ReadAll();
+        return new ConditionParser(text).ReadConditions();
     }
 
     /// <summary>Parses the path to a JSON field as it stands after <c>value.</c> in a condition, such as <c>items[0].sku</c>.</summary>

@@ -1,10 +1,10 @@
 namespace LogBroker.Protocol;
 
-/// <summary>A condition of a search cannot be parsed.</summary>
+/// <summary>A query or a condition of a search cannot be parsed.</summary>
 public sealed class SearchSyntaxException : FormatException
 {
-    internal SearchSyntaxException(string text, int index, string problem)
-        : base($"condition {ShownValue.Of(text)}, at {(index < text.Length ? $"character {index + 1}" : "its end")}: {problem}")
+    internal SearchSyntaxException(string what, string text, int index, string problem)
+        : base($"{what} {ShownValue.Of(text)}, at {(index < text.Length ? $"character {index + 1}" : "its end")}: {problem}")
     {
         Text = text;
         Index = index;

@@ -1,0 +1,31 @@
+using System.Globalization;
+using System.Text;
+
+namespace LogBroker.Protocol;
+
+/// <summary>The role of a character in the words of a search.</summary>
+public enum SearchCharKind : byte
+{
+    /// <summary>Separates words.</summary>
+    Sign,
+
+    /// <summary>A letter, digit or mark. A run of them is a word.</summary>
+    Letter,
+
+    /// <summary>A Chinese or Japanese character. These scripts have no spaces, so each character is a word.</summary>
+    Word,
+}
+
+/// <summary>Defines the words of a search, for queries, records and the index alike (I2 in docs/internals/search.md). Pure.</summary>
+public static class SearchWords
+{
+    /// <summary>Classifies a character.</summary>
+    public static SearchCharKind KindOf(Rune rune) => Rune.GetUnicodeCategory(rune) switch
+    {
+        > UnicodeCategory.OtherNumber => SearchCharKind.Sign,
+        _ when rune.Value is (>= 0xFE00 and <= 0xFE0F) or (>= 0xE0100 and <= 0xE01EF) => SearchCharKind.Sign, // variation selectors
+        _ when rune.Value is (>= 0x3005 and <= 0x30FF) or (>= 0x31F0 and <= 0x9FFF) or (>= 0xF900 and <= 0xFAFF)
+            or (>= 0xFF66 and <= 0xFF9F) or (>= 0x20000 and <= 0x3FFFF) => SearchCharKind.Word,
+        _ => SearchCharKind.Letter,
+    };
+}
