@@ -47,7 +47,7 @@ public sealed class Broker : IBroker, IAsyncDisposable
         var coordinators = new GroupCoordinators(self, settings.Groups, metrics, threads, cluster, router);
         var cleaning = new Cleaning(self, logs, threads, () => cluster.Hosted.Replicas, () => Supports(ClusterFeature.Transactions));
         var queues = new QueuePlugin(self, settings.Queues, peers, metrics, threads, cluster);
-        Plugins = [participants, tables, coordinators, transactions, cleaning, queues];
+        Plugins = [participants, tables, coordinators, transactions, cleaning, queues, new SearchIndexes(self, logs, cluster)];
 
         // Partition hosting.
         var opener = new PartitionOpener(env, threads, directory, Plugins);
@@ -135,6 +135,9 @@ public sealed class Broker : IBroker, IAsyncDisposable
 
     /// <inheritdoc/>
     public IMirrors Mirrors => Plugins.OfType<BrokerMirrors>().Single();
+
+    /// <inheritdoc/>
+    public ISearchIndexes SearchIndexes => Plugins.OfType<SearchIndexes>().Single();
 
     /// <inheritdoc/>
     public IAccess Access { get; }

@@ -94,6 +94,9 @@ public interface IBroker
     /// <summary>Transactional ids and their transactions.</summary>
     ITransactions Transactions { get; }
 
+    /// <summary>The indexes that let a search skip records.</summary>
+    ISearchIndexes SearchIndexes { get; }
+
     /// <summary>Work queues.</summary>
     IQueues Queues { get; }
 

@@ -158,6 +158,10 @@ public static class TopicConfigKeys
             "wait: retention deletes no record that a queue has not finished. ignore: it does, and the queue counts it as expired.",
             [("ignore", false), ("wait", true)],
             c => c.RetentionWaitsForQueues, (c, v) => c with { RetentionWaitsForQueues = v }),
+        Choice("search.index",
+            "true: each replica keeps an index of words, with which a search skips records. false: a search scans all of them.",
+            [("false", false), ("true", true)],
+            c => c.HasSearchIndex, (c, v) => c with { HasSearchIndex = v }) with { Type = TopicConfigType.Flag },
         Integer("min.insync.replicas",
             "With acks=all, this many replicas have a record before it is acknowledged. A value below a majority acts as a majority, "
             + "and one above the replica count as all replicas.",

@@ -55,8 +55,8 @@ internal sealed class ReplicaReads(ReplicaContext replica)
             return fetched with { Slice = LogSlice.Empty(item.Offset) };
         }
 
-        Result<LogSlice> read = command.SkipsEmptied
-            ? replica.Log.ReadRecords(item.Offset, end, bytesMax)
+        Result<LogSlice> read = command.SkipsEmptied ? replica.Log.ReadRecords(item.Offset, end, bytesMax)
+            : item.Until is { } until && until < end ? ReadUntil(item.Offset, until, end, bytesMax)
             : replica.Log.Read(item.Offset, end, bytesMax);
         read = read.IsOk && !command.ReadsUncommitted ? WithoutAborted(read.Value, stable) : read;
         if (!read.IsOk)
@@ -139,6 +139,9 @@ internal sealed class ReplicaReads(ReplicaContext replica)
 
     /// <summary>Forgets the batches that a truncation to this end removed.</summary>
     public void Truncate(Offset end) => _uncommitted.Keep(g => g.Next <= end);
+
+    private Result<LogSlice> ReadUntil(Offset from, Offset until, Offset end, int bytesMax) =>
+        replica.Log.Read(from, until, bytesMax) is var read && read.IsOk && read.Value.Length == 0 ? replica.Log.Read(from, end, 1) : read;
 
     private Result<LogSlice> WithoutAborted(LogSlice slice, StableLog stable)
     {

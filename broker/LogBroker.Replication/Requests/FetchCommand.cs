@@ -8,6 +8,9 @@ public readonly record struct FetchItem(TopicPartition Partition, Offset Offset,
 {
     /// <summary>The leader epoch of the last response that brought the reader to this offset, or none (R50).</summary>
     public Epoch LastFetchedEpoch { get; init; }
+
+    /// <summary>If set, only the first batch may reach beyond this offset.</summary>
+    public Offset? Until { get; init; }
 }
 
 /// <summary>A long poll. Rules: docs/internals/replication.md and docs/internals/transactions.md.</summary>

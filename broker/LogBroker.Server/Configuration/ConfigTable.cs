@@ -105,7 +105,7 @@ internal static class ConfigTable
     { Min = 0 };
 
     public static readonly ConfigKey CleanerInterval = new("Storage:CleanerInterval", ConfigType.Duration, "15s",
-        "How often the broker looks for partitions to compact.")
+        "How often the broker looks for partitions to compact, and for new records to add to search indexes.")
     { Min = 1, Max = int.MaxValue };
 
     public static readonly ConfigKey CleanerMemory = new("Storage:CleanerMemory", ConfigType.Bytes, "128MiB",

@@ -23,9 +23,11 @@ internal sealed class ConsumerService(IBroker broker, StreamLimits limits)
         table.ServerStreaming<ReadRequest, ReadOut>("Read", new ReadOutMarshaller(), (request, responses, context) =>
             new ReadStream(broker, limits, request, responses, context).RunAsync());
         table.Unary<ListOffsetsRequest, ListOffsetsResponse>(nameof(ListOffsets), ListOffsets);
-        var limiter = new SearchLimiter();
+        var search = new NodeSearch(broker, limits.Time);
         table.ServerStreaming<SearchRequest, SearchResponse>("Search", (request, responses, context) =>
-            SearchStream.RunAsync(broker, limiter, limits.Time, request, responses, context));
+            SearchStream.RunAsync(search, request, isQuery: false, responses, context));
+        table.ServerStreaming<SearchRequest, SearchResponse>("Query", (request, responses, context) =>
+            SearchStream.RunAsync(search, request, isQuery: true, responses, context));
     }
 
     /// <summary>Converts a requested position to the broker's query.</summary>

@@ -1,6 +1,5 @@
 using System.Collections.Concurrent;
 using Grpc.Core;
-using LogBroker.Cluster;
 using LogBroker.Protocol;
 using LogBroker.Protocol.V1;
 using LogBroker.Rpc.Server;
@@ -9,40 +8,30 @@ using LogBroker.Storage;
 namespace LogBroker.Server;
 
 /// <summary>
-/// One Search call. A few workers take its partitions from a queue, search one step of each, and requeue them. A worker releases its slot
-/// in the <see cref="SearchLimiter"/> before it sends, so a client that does not read blocks no other search. Each gRPC call has its own.
+/// One Search or Query call. A few workers take its partitions from a queue, search one step of each, and requeue them. A worker releases
+/// its slot in the <see cref="SearchLimiter"/> before it sends, so a client that does not read blocks no other search.
 /// </summary>
 internal sealed class SearchStream : IDisposable
 {
-    /// <summary>The bytes of the log that one step searches.</summary>
-    private const int StepBytes = 1024 * 1024;
-
     private static readonly TimeSpan ProgressInterval = TimeSpan.FromMilliseconds(100);
 
     private readonly SemaphoreSlim _sending = new(1);
     private readonly ConcurrentQueue<PartitionSearch> _waiting;
     private readonly SearchLimiter _limiter;
     private readonly TimeProvider _time;
-    private readonly RecordMatcher _matcher;
+    private readonly SearchPlan _plan;
+    private readonly SchemaDecoders _schemas;
     private readonly IServerStreamWriter<SearchResponse> _responses;
     private readonly Throttle _throttle;
     private readonly CancellationTokenSource _abort;
     private long _matchesLeft;
 
     private SearchStream(
-        IBroker broker,
-        SearchLimiter limiter,
-        TimeProvider time,
-        SearchRequest request,
-        RecordMatcher matcher,
-        IServerStreamWriter<SearchResponse> responses,
-        ServerCallContext context)
+        NodeSearch node, SearchRequest request, SearchPlan plan, IServerStreamWriter<SearchResponse> responses, ServerCallContext context)
     {
         _waiting = new(request.Partitions.Select(
-            requested => new PartitionSearch(broker, request, requested, context.Addresses) { SentAt = time.GetTimestamp() }));
-        _limiter = limiter;
-        _time = time;
-        _matcher = matcher;
+            part => new PartitionSearch(node.Broker, request, plan, part, context.Addresses) { SentAt = node.Time.GetTimestamp() }));
+        (_limiter, _time, _schemas, _plan) = (node.Limiter, node.Time, node.Schemas, plan);
         _responses = responses;
         _throttle = AuthorizedCall.Of(context).Throttle;
         _abort = CancellationTokenSource.CreateLinkedTokenSource(context.CancellationToken, context.Stopping);
@@ -51,15 +40,10 @@ internal sealed class SearchStream : IDisposable
 
     /// <summary>Runs until all partitions are done, the limit is reached, the client disconnects or the node stops.</summary>
     public static async Task RunAsync(
-        IBroker broker,
-        SearchLimiter limiter,
-        TimeProvider time,
-        SearchRequest request,
-        IServerStreamWriter<SearchResponse> responses,
-        ServerCallContext context)
+        NodeSearch node, SearchRequest request, bool isQuery, IServerStreamWriter<SearchResponse> responses, ServerCallContext context)
     {
-        Result<RecordMatcher> matcher = RecordMatcher.Of(request);
-        if ((matcher.Error ?? Check(request) ?? limiter.Enter()) is { } error)
+        Result<SearchPlan> plan = SearchPlan.Of(request);
+        if ((plan.Error ?? Check(request) ?? CheckMode(request, isQuery) ?? node.Limiter.Enter()) is { } error)
         {
             ErrorMap.Refuse(context, error);
             return;
@@ -67,7 +51,8 @@ internal sealed class SearchStream : IDisposable
 
         try
         {
-            using var search = new SearchStream(broker, limiter, time, request, matcher.Value, responses, context);
+            await (plan.Value.Decodes ? node.Schemas.CatchUpAsync(context.CancellationToken) : Task.CompletedTask);
+            using var search = new SearchStream(node, request, plan.Value, responses, context);
             int workers = Math.Min(SearchLimiter.Concurrency, request.Partitions.Count);
             await Task.WhenAll(Enumerable.Range(0, workers).Select(_ => Task.Run(search.RunWorkerAsync)));
         }
@@ -77,7 +62,7 @@ internal sealed class SearchStream : IDisposable
         }
         finally
         {
-            limiter.Leave();
+            node.Limiter.Leave();
         }
     }
 
@@ -99,11 +84,25 @@ internal sealed class SearchStream : IDisposable
             SearchPartition partition = request.Partitions[i];
             error = ErrorMap.OutOfRange($"partitions[{i}].from_offset", partition.FromOffset, 0, long.MaxValue)
                 ?? ErrorMap.OutOfRange($"partitions[{i}].until_offset", partition.UntilOffset, 0, long.MaxValue)
+                ?? ErrorMap.OutOfRange(
+                    $"partitions[{i}].pause_after_bytes", partition.PauseAfterBytes, 0, request.NewestFirst ? long.MaxValue : 0)
                 ?? (named.Add(partition.Partition) ? null
                     : ErrorMap.Invalid($"partitions[{i}].partition", $"{partition.Partition}", "is named twice"));
         }
 
         return error;
+    }
+
+    private static BrokerError? CheckMode(SearchRequest request, bool isQuery)
+    {
+        string? field = request.NewestFirst ? "newest_first" : request.CountByMs != 0 ? "count_by_ms" : null;
+        if (!isQuery && (field ?? (request.Query.Length > 0 ? "query" : request.Decode ? "decode" : null)) is { } queryOnly)
+        {
+            return ErrorMap.Invalid(queryOnly, "(set)", "needs the call Query; an older broker would ignore it in Search");
+        }
+
+        return field is not null && request.Limit != 0 ? ErrorMap.Invalid("limit", $"{request.Limit}", $"must be 0 with {field}")
+            : ErrorMap.OutOfRange("count_by_ms", request.CountByMs, 0, request.NewestFirst ? 0 : long.MaxValue);
     }
 
     private async Task RunWorkerAsync()
@@ -114,7 +113,7 @@ internal sealed class SearchStream : IDisposable
             {
                 using BatchFilter? filter = await StepAsync(partition, _abort.Token);
                 bool isFinished = partition.IsFinished;
-                if (isFinished || !partition.Pending.Batches.IsEmpty || _time.GetElapsedTime(partition.SentAt) >= ProgressInterval)
+                if (partition.MustSend || _time.GetElapsedTime(partition.SentAt) >= ProgressInterval)
                 {
                     await SendAsync(partition);
                 }
@@ -143,16 +142,14 @@ internal sealed class SearchStream : IDisposable
         await _limiter.WaitAsync(cancellation);
         try
         {
-            using LogSlice? slice = await partition.ReadAsync(_throttle.CapFetchBytes(StepBytes), cancellation);
+            using LogSlice? slice = await partition.ReadAsync(_throttle.CapFetchBytes(PartitionSearch.StepBytes), cancellation);
             if (slice is null)
             {
                 return null;
             }
 
-            using Throttle.RequestTimer timed = _throttle.TimeRequest();
-            var filter = new BatchFilter(_matcher, partition.Range, () => Interlocked.Decrement(ref _matchesLeft) >= 0);
-            partition.Scan(slice, filter);
-            _throttle.Charge(QuotaKeys.ConsumerByteRate, filter.Bytes);
+            BatchFilter filter = Scan(partition, slice);
+            await partition.PauseIfDueAsync(cancellation);
             return filter;
         }
         catch (DiskException e)
@@ -164,6 +161,15 @@ internal sealed class SearchStream : IDisposable
         {
             _limiter.Release();
         }
+    }
+
+    private BatchFilter Scan(PartitionSearch partition, LogSlice slice)
+    {
+        using Throttle.RequestTimer timed = _throttle.TimeRequest();
+        using DecodingMatcher? decoding = _plan.Decodes && !_schemas.IsEmpty ? new DecodingMatcher(_plan.Matcher, _schemas) : null;
+        BatchFilter filter = partition.Scan(slice, decoding ?? _plan.Matcher, () => Interlocked.Decrement(ref _matchesLeft) >= 0);
+        _throttle.Charge(QuotaKeys.ConsumerByteRate, filter.Bytes);
+        return filter;
     }
 
     private async Task SendAsync(PartitionSearch partition)

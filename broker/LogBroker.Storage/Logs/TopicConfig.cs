@@ -85,6 +85,9 @@ public sealed record TopicConfig
     /// <summary>table.ttl.ms: older records are not found by key; -1 is no limit.</summary>
     public long TableTtlMs { get; init; } = -1;
 
+    /// <summary>search.index: true if each replica keeps an index of words for search.</summary>
+    public bool HasSearchIndex { get; init; }
+
     /// <summary>cleanup.policy.</summary>
     public TopicCleanup Cleanup { get; init; } = TopicCleanup.Delete;
 

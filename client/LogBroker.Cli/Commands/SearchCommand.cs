@@ -7,11 +7,15 @@ namespace LogBroker.Cli;
 /// <summary><c>search</c>: its options; <see cref="SearchRun"/> does the work.</summary>
 internal static class SearchCommand
 {
-    /// <summary>Characters of a condition shown on each side of a syntax error.</summary>
+    /// <summary>Characters of a query or condition shown on each side of a syntax error.</summary>
     private const int ShownChars = 36;
 
     private const string Help =
         """
+        Queries (--query); words ignore case, and records with a schema are searched as JSON:
+          timeout payment (both words), "connection reset" (a phrase), time* (a word that begins so), *4711* (text anywhere),
+          a or b, not a, (a or b) c, FIELD:word, FIELD:"a phrase", and any condition.
+
         Conditions (--where); 'and' joins several:
           FIELD = X, FIELD != X, FIELD contains X, FIELD !contains X, FIELD < N (also <=, >, >=), FIELD exists, FIELD missing
           FIELD is key, value, header.NAME, or a JSON field: value.customer.name, value.items[0].sku, key.id, value."a name".
@@ -23,18 +27,20 @@ internal static class SearchCommand
     public static CliCommand Create()
     {
         var args = new Args();
-        var command = new CliCommand("search", "Find records by text or by conditions; the search runs on the brokers.")
+        var command = new CliCommand("search", "Find records by words, text or conditions; the search runs on the brokers.")
         {
             Arguments = { args.Topic, args.Text },
             Options =
             {
-                args.Where, args.IgnoreCase, args.Range.From, args.Range.Until, args.Range.Partitions, args.Count, args.Format,
-                args.Delimiter, args.KeyDelimiter,
+                args.Query, args.Where, args.IgnoreCase, args.Newest, args.CountBy, args.Range.From, args.Range.Until,
+                args.Range.Partitions, args.Count, args.Format, args.Delimiter, args.KeyDelimiter,
             },
             Examples =
             [
                 ("search orders 'A-4711'", "text in the key, the value or a header"),
                 ("search orders refund -i --from @-1h", "ignoring case, in the last hour"),
+                ("search logs --query 'timeout (payment or refund)' --newest -n 20", "by words; the twenty newest"),
+                ("search logs --query 'value.level:error' --count-by 1h", "the number of matches in each hour"),
                 ("search orders --where 'key = customer-7'", "all records of a key"),
                 ("search orders -w 'value.total > 100 and header.source = web' -n 10", "by a JSON field and a header; ten at most"),
                 ("search orders -w 'value.error exists' -o jsonl", "with partition, offset, time and headers"),
@@ -52,11 +58,16 @@ internal static class SearchCommand
         string topic = arguments.GetRequiredValue(args.Topic);
         string text = arguments.GetValue(args.Text) ?? "";
         string[] where = arguments.GetRequiredValue(args.Where);
-        CheckQuery(topic, text, where);
+        string words = arguments.GetValue(args.Query) ?? "";
+        string? countBy = arguments.GetValue(args.CountBy);
+        bool hasQuery = Parse("--query", words, SearchExpression.Parse) is not null;
+        CheckQuery(topic, text, where, needsFilter: !hasQuery && countBy is null && !arguments.GetValue(args.Newest));
 
         ConsumePlan plan = args.Range.Read(context, follows: false);
         var query = new SearchQuery
         {
+            Query = hasQuery ? words : "",
+            NewestFirst = arguments.GetValue(args.Newest),
             Text = text,
             Where = where,
             IgnoreCase = arguments.GetValue(args.IgnoreCase),
@@ -68,22 +79,29 @@ internal static class SearchCommand
                 : [.. plan.Offsets.Keys.Where(p => plan.Partitions?.Contains(p) ?? true)],
             Limit = arguments.GetValue(args.Count),
         };
+        if (countBy is not null)
+        {
+            Option[] forRecords = [args.Newest, args.Count, args.Format, args.Delimiter, args.KeyDelimiter, .. args.Csv.All];
+            Options.RejectIfGiven(arguments, forRecords, "does not apply to --count-by, which shows no records");
+            return new SearchRun(context, topic, query).CountAsync(DurationText.Parse(countBy, "--count-by"), ct);
+        }
+
         RecordSink sink = ConsumeCommand.Sink(
             context,
             arguments.GetValue(args.Format),
             arguments.GetValue(args.Delimiter),
             arguments.GetValue(args.KeyDelimiter),
             showsTopic: false);
-        return new SearchRun(context, topic, query, args.Csv.Sink(context) ?? sink).RunAsync(ct);
+        return new SearchRun(context, topic, query).FindAsync(args.Csv.Sink(context) ?? sink, ct);
     }
 
-    private static void CheckQuery(string topic, string text, string[] where)
+    private static void CheckQuery(string topic, string text, string[] where, bool needsFilter)
     {
-        int conditions = where.Sum(CountConditions);
-        if (text.Length == 0 && conditions == 0)
+        int conditions = where.Sum(static some => Parse("--where", some, SearchCondition.Parse).Count);
+        if (needsFilter && text.Length == 0 && conditions == 0)
         {
             throw CliException.Usage(
-                "nothing to search for: give a text or --where",
+                "nothing to search for: give a text, --query or --where",
                 $"all records are shown by: logbroker consume {ShellCommandLine.Quoted(topic)}");
         }
 
@@ -99,19 +117,19 @@ internal static class SearchCommand
         }
     }
 
-    private static int CountConditions(string where)
+    private static T Parse<T>(string option, string text, Func<string, T> parse)
     {
         try
         {
-            return SearchCondition.Parse(where).Count;
+            return parse(text);
         }
         catch (SearchSyntaxException e)
         {
             string before =
-                OutputText.EscapeControlChars(e.Index > ShownChars ? "…" + where[(e.Index - ShownChars)..e.Index] : where[..e.Index]);
-            string rest = where[e.Index..];
+                OutputText.EscapeControlChars(e.Index > ShownChars ? "…" + text[(e.Index - ShownChars)..e.Index] : text[..e.Index]);
+            string rest = text[e.Index..];
             string after = OutputText.EscapeControlChars(rest.Length > ShownChars ? rest[..ShownChars] + "…" : rest);
-            throw CliException.Usage($"--where: {e.Problem}\n  {before}{after}\n  {new string(' ', before.Length)}^");
+            throw CliException.Usage($"{option}: {e.Problem}\n  {before}{after}\n  {new string(' ', before.Length)}^");
         }
     }
 
@@ -126,9 +144,17 @@ internal static class SearchCommand
             Arity = ArgumentArity.ZeroOrOne,
         };
 
+        public Option<string?> Query { get; } =
+            Options.Text("--query", null, "QUERY", "Words, phrases and conditions, with and, or and not; see below.");
+
+        public Option<bool> Newest { get; } = Options.Switch("--newest", null, "The newest matches first, over all partitions.");
+
+        public Option<string?> CountBy { get; } =
+            Options.Text("--count-by", null, "TIME", "Show the number of matches in each interval, such as 1m, instead of records.");
+
         public Option<string[]> Where { get; } = Options.Repeatable("--where", "-w", "CONDITION", "Must hold for a record; see below.");
 
-        public Option<bool> IgnoreCase { get; } = Options.Switch("--ignore-case", "-i", "Match case-insensitively.");
+        public Option<bool> IgnoreCase { get; } = Options.Switch("--ignore-case", "-i", "Match text and conditions case-insensitively.");
 
         public RangeOptions Range { get; } = new();
 

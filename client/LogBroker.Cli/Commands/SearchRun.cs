@@ -3,8 +3,8 @@ using LogBroker.Protocol;
 
 namespace LogBroker.Cli;
 
-/// <summary>One run of <c>search</c>: matches go to stdout; progress and the final summary go to stderr.</summary>
-internal sealed class SearchRun(CommandContext context, string topic, SearchQuery query, RecordSink sink)
+/// <summary>One run of <c>search</c>: matches or counts go to stdout; progress and the final summary go to stderr.</summary>
+internal sealed class SearchRun(CommandContext context, string topic, SearchQuery query)
 {
     private readonly Lock _lock = new();
 
@@ -29,7 +29,15 @@ internal sealed class SearchRun(CommandContext context, string topic, SearchQuer
     }
 
     /// <summary>Searches until the range ends, the count is reached or the run is interrupted.</summary>
-    public async Task<ExitCode> RunAsync(CancellationToken ct)
+    public Task<ExitCode> FindAsync(RecordSink sink, CancellationToken ct) =>
+        RunAsync((client, line, stop) => WriteMatchesAsync(client, sink, context.Host.StdoutIsTerminal ? line : null, stop), sink, ct);
+
+    /// <summary>Counts matches. Only complete counts are written.</summary>
+    public Task<ExitCode> CountAsync(TimeSpan interval, CancellationToken ct) =>
+        RunAsync((client, line, stop) => WriteCountsAsync(client, interval, line, stop), null, ct);
+
+    private async Task<ExitCode> RunAsync(
+        Func<LogBrokerClient, ProgressLine?, CancellationToken, Task> write, RecordSink? sink, CancellationToken ct)
     {
         await using LogBrokerClient client = context.CreateRetryingClient();
         long begin = context.Host.Time.GetTimestamp();
@@ -38,7 +46,7 @@ internal sealed class SearchRun(CommandContext context, string topic, SearchQuer
         await using var watch = new StdoutWatch(context.Host, stop);
         try
         {
-            await WriteMatchesAsync(client, context.Host.StdoutIsTerminal ? line : null, stop.Token);
+            await write(client, line, stop.Token);
         }
         catch (OperationCanceledException) when (watch.IsClosed)
         {
@@ -47,20 +55,20 @@ internal sealed class SearchRun(CommandContext context, string topic, SearchQuer
         catch (OperationCanceledException) when (ct.IsCancellationRequested)
         {
             line?.Dispose();
-            sink.Complete();
+            sink?.Complete();
             context.Info("stopped: " + ProgressText(Progress));
             return ExitCode.Interrupted;
         }
         catch (LogBrokerException) when (Progress.RecordsTotal > 0)
         {
             line?.Dispose();
-            sink.Flush();
+            sink?.Flush();
             context.Info("not finished: " + ProgressText(Progress));
             throw;
         }
 
         line?.Dispose();
-        sink.Complete();
+        sink?.Complete();
         WriteSummary(Progress, context.Host.Time.GetElapsedTime(begin));
         return ExitCode.Ok;
     }
@@ -83,10 +91,28 @@ internal sealed class SearchRun(CommandContext context, string topic, SearchQuer
         }
     }
 
+    private async Task WriteCountsAsync(LogBrokerClient client, TimeSpan interval, ProgressLine? line, CancellationToken ct)
+    {
+        IReadOnlyList<SearchCount> counts = [];
+        await foreach (SearchCounts soFar in client.SearchCountsAsync(topic, query, interval, ct))
+        {
+            (counts, Progress) = soFar;
+        }
+
+        line?.Dispose();
+        context.Output.List("counts", counts.Select(static c => new OutputRecord
+        {
+            { "start", TimestampText.Of(c.StartMs) },
+            { "startMs", c.StartMs, null, false },
+            { "count", c.Count },
+        }));
+    }
+
     /// <param name="client">The client.</param>
+    /// <param name="sink">Gets the matches.</param>
     /// <param name="sharedLine">The progress line if it shares a terminal with the matches, so must be cleared before each.</param>
     /// <param name="ct">Cancels the search.</param>
-    private async Task WriteMatchesAsync(LogBrokerClient client, ProgressLine? sharedLine, CancellationToken ct)
+    private async Task WriteMatchesAsync(LogBrokerClient client, RecordSink sink, ProgressLine? sharedLine, CancellationToken ct)
     {
         await using IAsyncEnumerator<SearchEvent> events = client.SearchEventsAsync(topic, query, ct).GetAsyncEnumerator(ct);
         bool needsFlush = false;
@@ -125,7 +151,14 @@ internal sealed class SearchRun(CommandContext context, string topic, SearchQuer
         context.Info(
             $"{Matches(progress.Matches)} in {HumanSize.Counted(progress.RecordsSearched, "record")} "
             + $"({HumanSize.Bytes(progress.BytesSearched)}), {HumanSize.Duration(elapsed)}"
+            + (progress.RecordsSkipped == 0 ? ""
+                : $"; the index skipped {HumanSize.Counted(progress.RecordsSkipped, "record")} ({HumanSize.Bytes(progress.BytesSkipped)})")
             + (progress.IsLimitReached ? "; --count is reached, and there may be more" : ""));
+        foreach (string reason in progress.ScanReason?.Split('\n') ?? [])
+        {
+            context.Info("note: " + OutputText.EscapeControlChars(reason));
+        }
+
         if (progress.Matches == 0 && IsCondition(query.Text))
         {
             context.Info($"hint: this was searched as plain text; for a condition use --where {ShellCommandLine.Quoted(query.Text)}");

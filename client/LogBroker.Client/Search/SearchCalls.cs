@@ -16,6 +16,9 @@ internal sealed class SearchCalls
     private static readonly Method<SearchRequest, SearchResponse> Search =
         Method.Create(MethodType.ServerStreaming, ServiceNames.Consumer, "Search", SearchRequest.Parser, SearchResponse.Parser);
 
+    private static readonly Method<SearchRequest, SearchResponse> Query =
+        Method.Create(MethodType.ServerStreaming, ServiceNames.Consumer, "Query", SearchRequest.Parser, SearchResponse.Parser);
+
     private readonly Channel<SearchResponse> _responses = Channel.CreateBounded<SearchResponse>(2);
     private readonly BrokerCalls _calls;
     private readonly MetadataCache _metadata;
@@ -33,6 +36,9 @@ internal sealed class SearchCalls
         _unfinished = new(_template.Partitions.ToDictionary(static p => p.Partition));
         _template.Partitions.Clear();
     }
+
+    /// <summary>True if the request has a field that an older broker would ignore in a Search call.</summary>
+    private bool IsQuery => _template.Query.Length > 0 || _template.Decode || _template.NewestFirst || _template.CountByMs > 0;
 
     /// <summary>The responses for all partitions of the request. The calls end when the enumeration does.</summary>
     public static async IAsyncEnumerable<SearchResponse> RunAsync(
@@ -105,7 +111,7 @@ internal sealed class SearchCalls
         try
         {
             using AsyncServerStreamingCall<SearchResponse> call = _calls.Channels.For(server, ChannelUse.Fetch).ServerStreaming(
-                Search, request, new CallOptions(cancellationToken: cancellation));
+                IsQuery ? Query : Search, request, new CallOptions(cancellationToken: cancellation));
             while (await call.ResponseStream.MoveNext(cancellation).ConfigureAwait(false))
             {
                 failure = await HandleResponseAsync(call.ResponseStream.Current, callInfo, cancellation).ConfigureAwait(false) ?? failure;
@@ -131,14 +137,18 @@ internal sealed class SearchCalls
     {
         await _responses.Writer.WriteAsync(response, cancellation).ConfigureAwait(false);
         SearchPartition partition = _unfinished[response.Partition];
-        if (response.Done || response.NextOffset > partition.FromOffset)
+        if (_template.NewestFirst && response.NextOffset < partition.UntilOffset)
         {
-            _hasProgressed = true;
-            partition.FromOffset = response.NextOffset;
+            (partition.UntilOffset, _hasProgressed) = (response.NextOffset, true);
+        }
+        else if (!_template.NewestFirst && response.NextOffset > partition.FromOffset)
+        {
+            (partition.FromOffset, _hasProgressed) = (response.NextOffset, true);
         }
 
-        if (response.Done)
+        if (response.Done || response.Paused)
         {
+            _hasProgressed = true;
             _unfinished.TryRemove(response.Partition, out _);
         }
 
@@ -164,7 +174,11 @@ internal sealed class SearchCalls
     }
 
     private LogBrokerException TooOld(string server, RpcException cause) => new(
-        ErrorCode.UnsupportedVersion, $"the broker at {server} is too old to search; upgrade it, or read the topic and filter it", cause)
+        ErrorCode.UnsupportedVersion,
+        $"the broker at {server} is too old " + (IsQuery
+            ? "for queries, decoding, newest first and counts; upgrade it, or search by text and conditions"
+            : "to search; upgrade it, or read the topic and filter it"),
+        cause)
     {
         Topic = _template.Topic,
         Endpoint = server,

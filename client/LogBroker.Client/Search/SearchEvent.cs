@@ -37,7 +37,7 @@ public readonly record struct SearchProgress
     /// <summary>The stored size of those records.</summary>
     public long BytesSkipped { get; init; }
 
-    /// <summary>Why the brokers scanned bytes that an index could have ruled out, as text for people; null if there is no reason.</summary>
+    /// <summary>Why the brokers scanned bytes that an index could have ruled out, for people, a reason per line; or null.</summary>
     public string? ScanReason { get; init; }
 
     /// <summary>Records that were deleted after the search began and before it got to them.</summary>

@@ -5,39 +5,46 @@ namespace LogBroker.Client;
 /// <summary>Adds up the responses of a search. Used by one caller at a time.</summary>
 internal sealed class SearchTally
 {
-    private readonly Dictionary<int, (long Next, long Until)> _left;
+    /// <summary>The offset that each partition has reached, and the one at which it is done.</summary>
+    private readonly Dictionary<int, (long Next, long Last)> _left;
+    private readonly HashSet<string> _scanReasons = [];
     private readonly long _offsets;
     private long _offsetsLeft;
-    private long _records;
-    private long _bytes;
-    private long _deleted;
+    private SearchProgress _sums;
 
     public SearchTally(SearchRequest request)
     {
-        _left = request.Partitions.ToDictionary(static p => p.Partition, static p => (p.FromOffset, p.UntilOffset));
+        _left = request.Partitions.ToDictionary(
+            static p => p.Partition, p => request.NewestFirst ? (p.UntilOffset, p.FromOffset) : (p.FromOffset, p.UntilOffset));
         _offsetsLeft = _offsets = request.Partitions.Sum(static p => p.UntilOffset - p.FromOffset);
     }
 
     public long Matches { get; set; }
 
-    public SearchProgress Progress => new()
+    public SearchProgress Progress => _sums with
     {
         Matches = Matches,
-        RecordsSearched = _records,
-        RecordsTotal = _records + _offsetsLeft,
-        BytesSearched = _bytes,
-        RecordsDeleted = _deleted,
+        RecordsTotal = _sums.RecordsSearched + _offsetsLeft,
         Fraction = _offsets == 0 ? 1 : 1 - ((double)_offsetsLeft / _offsets),
     };
 
-    public void Add(SearchResponse response)
+    /// <summary>Returns the offset that the response's partition has reached.</summary>
+    public long Add(SearchResponse response)
     {
-        (long before, long until) = _left[response.Partition];
-        long next = response.Done ? until : response.NextOffset;
-        _left[response.Partition] = (next, until);
-        _offsetsLeft -= next - before;
-        _records += response.RecordsSearched;
-        _bytes += response.BytesSearched;
-        _deleted += response.OffsetsDeleted;
+        (long before, long last) = _left[response.Partition];
+        long next = response.Done ? last : response.NextOffset;
+        _left[response.Partition] = (next, last);
+        _offsetsLeft -= Math.Abs(next - before);
+        _scanReasons.UnionWith(response.ScanReasons);
+        _sums = _sums with
+        {
+            RecordsSearched = _sums.RecordsSearched + response.RecordsSearched,
+            BytesSearched = _sums.BytesSearched + response.BytesSearched,
+            RecordsDeleted = _sums.RecordsDeleted + response.OffsetsDeleted,
+            RecordsSkipped = _sums.RecordsSkipped + response.OffsetsSkipped,
+            BytesSkipped = _sums.BytesSkipped + response.BytesSkipped,
+            ScanReason = response.ScanReasons.Count > 0 ? string.Join("\n", _scanReasons.Order(StringComparer.Ordinal)) : _sums.ScanReason,
+        };
+        return next;
     }
 }

@@ -11,43 +11,100 @@ internal sealed class TopicSearch(BrokerCalls calls, MetadataCache metadata, str
 
     public async IAsyncEnumerable<SearchEvent> RunAsync([EnumeratorCancellation] CancellationToken cancellation)
     {
-        SearchRequest request = await PlanAsync(cancellation).ConfigureAwait(false);
+        (SearchRequest request, Dictionary<int, long> resume) = await PlanAsync(cancellation).ConfigureAwait(false);
         var tally = new SearchTally(request);
-        yield return new SearchEvent(null, tally.Progress);
+        SearchEvent Update(SearchProgress progress) => new(null, progress) { ResumeOffsets = new Dictionary<int, long>(resume) };
+        yield return Update(tally.Progress);
 
         TimeProvider time = calls.Options.TimeProvider;
         long? shownAt = null;
-        await foreach (SearchResponse response in SearchCalls.RunAsync(calls, metadata, request, cancellation).ConfigureAwait(false))
+        IAsyncEnumerable<SearchAdvance> advances = query.NewestFirst
+            ? new NewestFirstMerge(request, tally, page => SearchCalls.RunAsync(calls, metadata, page, cancellation)).RunAsync()
+            : InOrderOfArrivalAsync(request, tally, cancellation);
+        await foreach ((int partition, long resumeOffset, ConsumedRecord? match) in advances.ConfigureAwait(false))
         {
-            tally.Add(response);
-            foreach (ConsumedRecord match in MatchesOf(response))
+            resume[partition] = resumeOffset;
+            if (match is not null)
             {
                 cancellation.ThrowIfCancellationRequested();
                 tally.Matches++;
                 yield return new SearchEvent(match, tally.Progress);
                 if (tally.Matches == query.Limit)
                 {
-                    yield return new SearchEvent(null, tally.Progress with { IsFinished = true, IsLimitReached = true });
+                    yield return Update(tally.Progress with { IsFinished = true, IsLimitReached = true });
                     yield break;
                 }
             }
-
-            if (shownAt is null || time.GetElapsedTime(shownAt.Value) >= ProgressInterval)
+            else if (shownAt is null || time.GetElapsedTime(shownAt.Value) >= ProgressInterval)
             {
-                yield return new SearchEvent(null, tally.Progress);
+                yield return Update(tally.Progress);
                 shownAt = time.GetTimestamp();
             }
         }
 
-        yield return new SearchEvent(null, tally.Progress with { IsFinished = true });
+        yield return Update(tally.Progress with { IsFinished = true });
     }
 
-    /// <summary>The request for all partitions that have something in the range.</summary>
-    private async Task<SearchRequest> PlanAsync(CancellationToken cancellation)
+    public async IAsyncEnumerable<SearchCounts> CountAsync(long intervalMs, [EnumeratorCancellation] CancellationToken cancellation)
+    {
+        (SearchRequest request, _) = await PlanAsync(cancellation).ConfigureAwait(false);
+        request.CountByMs = intervalMs;
+        var tally = new SearchTally(request);
+        var counts = new Dictionary<long, long>();
+        SearchCounts Snapshot(SearchProgress progress) =>
+            new([.. counts.Select(static pair => new SearchCount(pair.Key, pair.Value)).OrderBy(static c => c.StartMs)], progress);
+        yield return Snapshot(tally.Progress);
+
+        TimeProvider time = calls.Options.TimeProvider;
+        long shownAt = time.GetTimestamp();
+        await foreach (SearchResponse response in SearchCalls.RunAsync(calls, metadata, request, cancellation).ConfigureAwait(false))
+        {
+            tally.Add(response);
+            foreach (SearchInterval interval in response.Counts)
+            {
+                counts[interval.StartMs] = counts.GetValueOrDefault(interval.StartMs) + interval.Count;
+                tally.Matches += interval.Count;
+            }
+
+            if (counts.Count > Limits.SearchIntervalsMax)
+            {
+                throw new LogBrokerException(
+                    ErrorCode.LimitExceeded,
+                    $"more than {Limits.SearchIntervalsMax} intervals of {intervalMs} ms have matches; use longer ones, or a shorter range");
+            }
+
+            // Many intervals take longer to sort, so they are reported less often.
+            if (time.GetElapsedTime(shownAt) >= ProgressInterval * (1 + (counts.Count / 20_000)))
+            {
+                yield return Snapshot(tally.Progress);
+                shownAt = time.GetTimestamp();
+            }
+        }
+
+        yield return Snapshot(tally.Progress with { IsFinished = true });
+    }
+
+    private async IAsyncEnumerable<SearchAdvance> InOrderOfArrivalAsync(
+        SearchRequest request, SearchTally tally, [EnumeratorCancellation] CancellationToken cancellation)
+    {
+        await foreach (SearchResponse response in SearchCalls.RunAsync(calls, metadata, request, cancellation).ConfigureAwait(false))
+        {
+            long next = tally.Add(response);
+            foreach (ConsumedRecord match in SearchAdvance.MatchesOf(topic, response))
+            {
+                yield return new SearchAdvance(response.Partition, match.Offset + 1, match);
+            }
+
+            yield return new SearchAdvance(response.Partition, next, null);
+        }
+    }
+
+    /// <summary>The request for all partitions that have something in the range, and the offset at which each partition begins.</summary>
+    private async Task<(SearchRequest Request, Dictionary<int, long> Begins)> PlanAsync(CancellationToken cancellation)
     {
         TopicMetadata known = await metadata.RefreshAsync(topic, cancellation).ConfigureAwait(false);
         int[] partitions = [.. query.Partitions?.Distinct() ?? known.Partitions.Select(static p => p.Partition)];
-        foreach (int partition in partitions.Concat(query.FromOffsets.Keys))
+        foreach (int partition in partitions.Concat(query.FromOffsets.Keys).Concat(query.UntilOffsets.Keys))
         {
             OffsetLookup.CheckPartition(known, partition);
         }
@@ -59,15 +116,19 @@ internal sealed class TopicSearch(BrokerCalls calls, MetadataCache metadata, str
             Text = query.Text,
             Where = { query.Where },
             IgnoreCase = query.IgnoreCase,
-            Limit = query.Limit ?? 0,
+            Limit = query.NewestFirst ? 0 : query.Limit ?? 0,
+            Query = query.Query,
+            Decode = query.Decode,
+            NewestFirst = query.NewestFirst,
         };
         if (query.Until.Kind == PositionKind.Timestamp)
         {
             (request.FromTimestampMs, request.UntilTimestampMs) = TimeWindow.Of(query.From, query.Until);
         }
 
-        request.Partitions.Add(await RangesAsync(partitions, cancellation).ConfigureAwait(false));
-        return request;
+        SearchPartition[] ranges = [.. await RangesAsync(partitions, cancellation).ConfigureAwait(false)];
+        request.Partitions.Add(ranges.Where(static range => range.FromOffset < range.UntilOffset));
+        return (request, ranges.ToDictionary(static r => r.Partition, r => query.NewestFirst ? r.UntilOffset : r.FromOffset));
     }
 
     /// <summary>Explicit offsets are clamped here instead of being looked up, because the broker rejects out-of-range ones.</summary>
@@ -91,31 +152,7 @@ internal sealed class TopicSearch(BrokerCalls calls, MetadataCache metadata, str
             {
                 Partition = partition,
                 FromOffset = Math.Max(starts[i].Offset, FromOffsetOf(partition) ?? 0),
-                UntilOffset = Math.Min(ends[i].Offset, untilOffset),
-            })
-            .Where(static range => range.FromOffset < range.UntilOffset);
-    }
-
-    private IEnumerable<ConsumedRecord> MatchesOf(SearchResponse response)
-    {
-        for (ReadOnlyMemory<byte> rest = response.Batches.Memory; !rest.IsEmpty;)
-        {
-            BrokerError? error = RecordReader.TryOpen(rest, InflationBounds.BytesMax, out RecordReader reader);
-            while (error is null && reader.MoveNext())
-            {
-                yield return new ConsumedRecord(topic, response.Partition, reader.Current);
-            }
-
-            if ((error ?? reader.Error) is { } fault)
-            {
-                throw new LogBrokerException(fault.Code, $"matches of {topic}-{response.Partition} cannot be read: {fault.Message}")
-                {
-                    Topic = topic,
-                    Partition = response.Partition,
-                };
-            }
-
-            rest = rest[reader.TotalBytes..];
-        }
+                UntilOffset = Math.Min(Math.Min(ends[i].Offset, untilOffset), query.UntilOffsets.GetValueOrDefault(partition, untilOffset)),
+            });
     }
 }

@@ -66,7 +66,7 @@ public static class Limits
     /// <summary>Conditions of one search.</summary>
     public const int SearchConditionsMax = 64;
 
-    /// <summary>Words, phrases and conditions of one query.</summary>
+    /// <summary>Words and conditions of one query. Each word of a phrase counts.</summary>
     public const int SearchTermsMax = 1_024;
 
     /// <summary>Parentheses that may be open at once in a query.</summary>

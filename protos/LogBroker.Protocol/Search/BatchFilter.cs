@@ -26,7 +26,12 @@ public sealed class BatchFilter(IRecordMatcher matcher, RecordRange range, Func<
 
     private readonly RecordMemory _decompressed = new();
     private readonly RecordMemory _kept = new();
-    private long _decompressedBytes;
+
+    /// <summary>If set, it gets the timestamp of each match, and the match is not kept.</summary>
+    public Action<long>? Count { get; init; }
+
+    /// <summary>The size of the searched records after decompression.</summary>
+    public long DecompressedBytes { get; private set; }
 
     /// <summary>The matches; valid until disposal.</summary>
     public ReadOnlyMemory<byte> Kept => _kept.Written;
@@ -46,7 +51,7 @@ public sealed class BatchFilter(IRecordMatcher matcher, RecordRange range, Func<
     {
         // Only the matches are held while they wait for a slow client.
         using RecordMemory decompressed = _decompressed;
-        while (Bytes < batches.Length && Next < range.Until && _decompressedBytes < BytesPerScan)
+        while (Bytes < batches.Length && Next < range.Until && DecompressedBytes < BytesPerScan)
         {
             if (RecordBatch.TryParse(batches[Bytes..], int.MaxValue, out RecordBatch batch) != BatchFault.None)
             {
@@ -91,7 +96,7 @@ public sealed class BatchFilter(IRecordMatcher matcher, RecordRange range, Func<
             return error;
         }
 
-        _decompressedBytes += records.Length;
+        DecompressedBytes += records.Length;
         bool isWholeBatchInRange = batch.BaseOffset >= Next && batch.NextOffset == end;
         if (isWholeBatchInRange && !matcher.MayMatch(records))
         {
@@ -129,7 +134,13 @@ public sealed class BatchFilter(IRecordMatcher matcher, RecordRange range, Func<
                 continue;
             }
 
-            if (matcher.MayMatch(record) && matcher.Matches(new RecordParts(records, layout)) && IsInTimeRange(batch, layout))
+            bool isMatch = matcher.MayMatch(record) && matcher.Matches(new RecordParts(records, layout))
+                && TimestampOf(batch, layout) is var timestampMs && timestampMs >= range.FirstMs && timestampMs <= range.LastMs;
+            if (isMatch && Count is not null)
+            {
+                Count(TimestampOf(batch, layout));
+            }
+            else if (isMatch)
             {
                 if ((_kept.Length > 0 && _kept.Length + record.Length > BytesPerScan) || !mayKeep())
                 {
@@ -154,13 +165,9 @@ public sealed class BatchFilter(IRecordMatcher matcher, RecordRange range, Func<
         return error;
     }
 
-    private bool IsInTimeRange(RecordBatch batch, in RecordLayout layout)
-    {
-        long timestampMs = batch.TimestampType == TimestampType.LogAppendTime
-            ? batch.MaxTimestampMs
-            : unchecked(batch.BaseTimestampMs + layout.TimestampDeltaMs);
-        return timestampMs >= range.FirstMs && timestampMs <= range.LastMs;
-    }
+    private static long TimestampOf(RecordBatch batch, in RecordLayout layout) => batch.TimestampType == TimestampType.LogAppendTime
+        ? batch.MaxTimestampMs
+        : unchecked(batch.BaseTimestampMs + layout.TimestampDeltaMs);
 
     /// <summary>Updates the copied header to match the records after it.</summary>
     private static void Seal(Span<byte> batch, int recordsCount)

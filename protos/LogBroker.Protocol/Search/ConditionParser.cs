@@ -57,7 +57,7 @@ internal class ConditionParser(string text, bool isQuery = false) : SearchScanne
                 SkipSpace();
                 return;
             case "OR" or "||":
-                throw SyntaxError(start, "there is no 'or' between conditions; write them as a query, which has it");
+                throw SyntaxError(start, "there is no 'or' here: all conditions must hold; a query (--query) has 'or'");
             default:
                 throw SyntaxError(start, "expected 'and' or the end; put text with spaces in quotes");
         }

@@ -13,23 +13,49 @@ public interface IRecordMatcher
 /// <summary>Key, value and headers of a record, in place. Lives as long as the bytes of its batch.</summary>
 public readonly ref struct RecordParts
 {
-    private readonly ReadOnlySpan<byte> _records;
-    private readonly RecordLayout _layout;
-
     internal RecordParts(ReadOnlySpan<byte> records, scoped in RecordLayout layout)
     {
-        _records = records;
-        _layout = layout;
+        Key = HeaderCursor.PartOf(records, layout.Key);
+        Value = HeaderCursor.PartOf(records, layout.Value);
+        Headers = new HeaderCursor(records, layout.HeadersAt, layout.HeadersCount);
+    }
+
+    private RecordParts(OptionalBytes key, OptionalBytes value, HeaderCursor headers)
+    {
+        Key = key;
+        Value = value;
+        Headers = headers;
     }
 
     /// <summary>The key.</summary>
-    public OptionalBytes Key => HeaderCursor.PartOf(_records, _layout.Key);
+    public OptionalBytes Key { get; }
 
     /// <summary>The value.</summary>
-    public OptionalBytes Value => HeaderCursor.PartOf(_records, _layout.Value);
+    public OptionalBytes Value { get; }
 
     /// <summary>A cursor before the first header.</summary>
-    public HeaderCursor Headers => new(_records, _layout.HeadersAt, _layout.HeadersCount);
+    public HeaderCursor Headers { get; }
+
+    /// <summary>The record with another key and value.</summary>
+    public RecordParts With(OptionalBytes key, OptionalBytes value) => new(key, value, Headers);
+
+    /// <summary>True if a test holds for any record in the bytes that a matcher's prefilter gets, or if one cannot be read.</summary>
+    public static bool Any(ReadOnlySpan<byte> records, Func<RecordParts, bool> test)
+    {
+        ArgumentNullException.ThrowIfNull(test);
+        for (int at = 0; at < records.Length;)
+        {
+            if (RecordLayout.TryRead(records, at, int.MaxValue, out RecordLayout layout, out _) != RecordFault.None
+                || test(new RecordParts(records, layout)))
+            {
+                return true;
+            }
+
+            at = layout.End;
+        }
+
+        return false;
+    }
 }
 
 /// <summary>Walks over the headers of a record without allocating.</summary>

@@ -35,6 +35,28 @@ internal sealed class QueryParser(string text) : ConditionParser(text, isQuery: 
 
     private static bool IsAnd(string word) => word is "AND" or "&&";
 
+    private static int CountWords(string text)
+    {
+        int words = 0;
+        SearchCharKind before = SearchCharKind.Sign;
+        foreach (Rune rune in text.EnumerateRunes())
+        {
+            SearchCharKind kind = SearchWords.KindOf(rune);
+            words += kind == SearchCharKind.Word || (kind == SearchCharKind.Letter && before != kind) ? 1 : 0;
+            before = kind;
+        }
+
+        return words;
+    }
+
+    private void CountTerms(int count, int start)
+    {
+        if ((_terms += count) > Limits.SearchTermsMax)
+        {
+            throw SyntaxError(start, $"a query may have at most {Limits.SearchTermsMax} words and conditions; split it");
+        }
+    }
+
     private SearchExpression ReadAlternatives()
     {
         SkipSpace();
@@ -103,11 +125,7 @@ internal sealed class QueryParser(string text) : ConditionParser(text, isQuery: 
     private SearchExpression ReadLeaf()
     {
         int start = At;
-        if (++_terms > Limits.SearchTermsMax)
-        {
-            throw SyntaxError(start, $"a query may have at most {Limits.SearchTermsMax} words, phrases and conditions");
-        }
-
+        CountTerms(1, start);
         string name = ReadWord(NameDelimiters).ToUpperInvariant();
         bool isField = name is "KEY" or "VALUE" || (name is "HEADER" or "HEADERS" && Next == '.');
         At = start;
@@ -157,7 +175,9 @@ internal sealed class QueryParser(string text) : ConditionParser(text, isQuery: 
                     SourceFrom(start), field with { Operator = SearchOperator.Contains, Operand = Encoding.UTF8.GetBytes(term) });
         }
 
-        return term.EnumerateRunes().Any(static rune => SearchWords.KindOf(rune) != SearchCharKind.Sign)
+        int words = CountWords(term);
+        CountTerms(words - 1, start);
+        return words > 0
             ? new SearchTerm(SourceFrom(start), isPrefix ? SearchTermKind.Prefix : SearchTermKind.Words, term, field)
             : throw SyntaxError(termStart, "this has no letter or digit; to find signs, put them between stars, as in *$*");
     }

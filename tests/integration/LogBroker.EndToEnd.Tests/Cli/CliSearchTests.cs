@@ -33,6 +33,12 @@ public sealed class CliSearchTests(CliBroker broker)
         Assert.Equal(2, wrong.ExitCode);
         Assert.Contains("\n  value.n > many\n            ^\n", wrong.Error);
 
+        CliRun query = await broker.Run("search", "t", "--query", "a (b or c");
+        Assert.Equal(2, query.ExitCode);
+        Assert.Contains("--query: this parenthesis is not closed\n  a (b or c\n    ^\n", query.Error);
+        Assert.Contains("does not apply to --count-by", (await broker.Run("search", "t", "--count-by", "1m", "--newest")).Error);
+        Assert.Equal(2, (await broker.Run("search", "t", "--count-by", "0")).ExitCode);
+
         CliRun empty = await broker.Run("search", "t");
         Assert.Equal(2, empty.ExitCode);
         Assert.Contains("nothing to search for", empty.Error);

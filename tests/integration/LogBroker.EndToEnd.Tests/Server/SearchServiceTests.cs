@@ -13,9 +13,6 @@ namespace LogBroker.EndToEnd.Tests;
 [Collection(ServerDefinition.Name)]
 public sealed class SearchServiceTests(ServerFixture fixture)
 {
-    private static readonly Method<SearchRequest, SearchResponse> Search =
-        Method.Create(ConsumerReflection.Descriptor.Services[0], "Search", SearchRequest.Parser, SearchResponse.Parser);
-
     [Fact]
     public async Task A_search_goes_on_at_the_offset_that_it_named_and_a_bad_partition_fails_alone()
     {
@@ -41,10 +38,16 @@ public sealed class SearchServiceTests(ServerFixture fixture)
     [InlineData("""{"partitions": [{"fromOffset": -1}]}""", "partitions[0].from_offset -1")]
     [InlineData("""{"partitions": [{}], "limit": -1}""", "limit -1")]
     [InlineData("""{"partitions": [{}], "where": ["key ~ 1"]}""", "is wrong at character 5")]
-    public async Task Bad_requests_are_refused(string json, string expected)
+    [InlineData("""{"partitions": [{}], "query": "a"}""", "query (set) needs the call Query")]
+    [InlineData("""{"partitions": [{}], "newestFirst": true}""", "newest_first (set) needs the call Query")]
+    [InlineData("""{"partitions": [{}], "query": "a (b"}""", "is wrong at character 3", "Query")]
+    [InlineData("""{"partitions": [{}], "newestFirst": true, "limit": 1}""", "limit 1 must be 0 with newest_first", "Query")]
+    [InlineData("""{"partitions": [{}], "countByMs": -1}""", "count_by_ms -1", "Query")]
+    [InlineData("""{"partitions": [{"pauseAfterBytes": 1}]}""", "partitions[0].pause_after_bytes 1", "Query")]
+    public async Task Bad_requests_are_refused(string json, string expected, string call = "Search")
     {
         await using var client = new TestClient(fixture.Server);
-        var refused = await Assert.ThrowsAsync<RpcException>(() => ResponsesAsync(client, SearchRequest.Parser.ParseJson(json)));
+        var refused = await Assert.ThrowsAsync<RpcException>(() => ResponsesAsync(client, SearchRequest.Parser.ParseJson(json), call));
         Assert.Equal("INVALID_ARGUMENT", TestClient.Explain(refused).Reason);
         Assert.Contains(expected, TestClient.Explain(refused).Message);
     }
@@ -71,7 +74,8 @@ public sealed class SearchServiceTests(ServerFixture fixture)
     public async Task A_leader_that_does_not_know_its_end_yet_does_not_end_a_search()
     {
         var asked = new SearchPartition { FromOffset = 900, UntilOffset = 1000 };
-        var search = new PartitionSearch(DispatchProxy.Create<IBroker, NewLeader>(), new SearchRequest { Topic = "t" }, asked);
+        var request = new SearchRequest { Topic = "t" };
+        var search = new PartitionSearch(DispatchProxy.Create<IBroker, NewLeader>(), request, SearchPlan.Of(request).Value, asked);
         Assert.Null(await search.ReadAsync(1024, CancellationToken.None));
 
         SearchResponse news = search.TakePending();
@@ -79,9 +83,10 @@ public sealed class SearchServiceTests(ServerFixture fixture)
         Assert.Equal("OFFSET_NOT_AVAILABLE", TestClient.Explain(news.Error).Reason);
     }
 
-    private static async Task<List<SearchResponse>> ResponsesAsync(TestClient client, SearchRequest request)
+    private static async Task<List<SearchResponse>> ResponsesAsync(TestClient client, SearchRequest request, string name = "Search")
     {
-        using var call = client.Channel.ServerStreaming(Search, request, new CallOptions(timeout: TestClient.CallTime));
+        var method = Method.Create(ConsumerReflection.Descriptor.Services[0], name, SearchRequest.Parser, SearchResponse.Parser);
+        using var call = client.Channel.ServerStreaming(method, request, new CallOptions(timeout: TestClient.CallTime));
         var responses = new List<SearchResponse>();
         while (await call.ResponseStream.MoveNext(CancellationToken.None))
         {

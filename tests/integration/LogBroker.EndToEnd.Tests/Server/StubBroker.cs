@@ -47,6 +47,8 @@ internal sealed class StubBroker(int nodeId) : IBroker
 
     public IQueues Queues => throw new NotSupportedException();
 
+    public Views.ISearchIndexes SearchIndexes => throw new NotSupportedException();
+
     public IMirrors Mirrors => throw new NotSupportedException();
 
     public IAccess Access => throw new NotSupportedException();

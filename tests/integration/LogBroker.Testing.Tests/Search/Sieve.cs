@@ -6,10 +6,10 @@ using LogBroker.Server;
 namespace LogBroker.Testing.Tests;
 
 /// <summary>The broker's way from a batch to its matches, without a broker.</summary>
-internal sealed class Sieve(string text = "", string where = "", bool ignoresCase = false)
+internal sealed class Sieve(string text = "", string where = "", bool ignoresCase = false, string query = "")
 {
-    private readonly RecordMatcher _matcher =
-        RecordMatcher.Of(new SearchRequest { Text = text, Where = { where }, IgnoreCase = ignoresCase }).Value;
+    private readonly IRecordMatcher _matcher =
+        SearchPlan.Of(new SearchRequest { Text = text, Where = { where }, IgnoreCase = ignoresCase, Query = query }).Value.Matcher;
 
     public static byte[]? Bytes(string? text) => text is null ? null : Encoding.UTF8.GetBytes(text);
 

@@ -20,10 +20,10 @@ internal ref struct JsonWalk
 
     private readonly ReadOnlySpan<byte> _json;
     private readonly JsonStep[] _path;
-    private readonly ConditionMatcher _condition;
+    private readonly FieldMatcher _condition;
     private int _at;
 
-    private JsonWalk(ReadOnlySpan<byte> json, JsonStep[] path, ConditionMatcher condition)
+    private JsonWalk(ReadOnlySpan<byte> json, JsonStep[] path, FieldMatcher condition)
     {
         _json = json;
         _path = path;
@@ -34,7 +34,7 @@ internal ref struct JsonWalk
     }
 
     /// <summary>True when the condition holds for any field at the end of the path.</summary>
-    public static bool AnyFieldMatches(ReadOnlySpan<byte> json, JsonStep[] path, ConditionMatcher condition) =>
+    public static bool AnyFieldMatches(ReadOnlySpan<byte> json, JsonStep[] path, FieldMatcher condition) =>
         new JsonWalk(json, path, condition).Visit(0, expandsArray: true);
 
     /// <summary>Visits the next value. When it returns false, the position is after that value.</summary>

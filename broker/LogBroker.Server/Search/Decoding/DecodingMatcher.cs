@@ -1,0 +1,92 @@
+using LogBroker.Protocol;
+
+namespace LogBroker.Server;
+
+/// <summary>
+/// Gives a matcher the JSON of keys and values that have a schema. What cannot be decoded stays as it is stored. Allocates nothing per
+/// record. Not thread-safe.
+/// </summary>
+internal sealed class DecodingMatcher : IRecordMatcher, IDisposable
+{
+    private readonly IRecordMatcher _matcher;
+    private readonly SchemaDecoders _schemas;
+    private readonly Func<RecordParts, bool> _hasSchema;
+    private readonly Part _key = new();
+    private readonly Part _value = new();
+
+    public DecodingMatcher(IRecordMatcher matcher, SchemaDecoders schemas) =>
+        (_matcher, _schemas, _hasSchema) = (matcher, schemas, HasSchema);
+
+    /// <summary>Gets the schema ids that records name, with their fingerprints; an empty one for an unknown id.</summary>
+    public Action<SchemaId, Guid>? OnLookup { get; init; }
+
+    /// <summary>True once a key or value was decoded.</summary>
+    public bool HasDecoded { get; private set; }
+
+    /// <summary>Never rules out a record with a schema: its numbers, enums and field names are not in its bytes as text.</summary>
+    public bool MayMatch(ReadOnlySpan<byte> records) => RecordParts.Any(records, _hasSchema) || _matcher.MayMatch(records);
+
+    public bool Matches(in RecordParts record) => _matcher.Matches(record.With(
+        Decode(record.Key, HeaderOf(record, "__key_schema_id"u8), _key),
+        Decode(record.Value, HeaderOf(record, "__value_schema_id"u8), _value)));
+
+    public void Dispose()
+    {
+        _key.Json.Dispose();
+        _value.Json.Dispose();
+    }
+
+    /// <summary>The value of the last header with this name; empty if there is none.</summary>
+    private static ReadOnlySpan<byte> HeaderOf(scoped in RecordParts record, ReadOnlySpan<byte> name)
+    {
+        ReadOnlySpan<byte> value = [];
+        for (HeaderCursor headers = record.Headers; headers.MoveNext();)
+        {
+            value = headers.Name.SequenceEqual(name) ? headers.Value.Span : value;
+        }
+
+        return value;
+    }
+
+    private bool HasSchema(RecordParts record) =>
+        Find(record.Value, HeaderOf(record, "__value_schema_id"u8), _value, out _) is not null
+        || Find(record.Key, HeaderOf(record, "__key_schema_id"u8), _key, out _) is not null;
+
+    private OptionalBytes Decode(OptionalBytes bytes, ReadOnlySpan<byte> header, Part part)
+    {
+        part.Json.Clear();
+        if (Find(bytes, header, part, out SchemaFrame frame)?.TryDecode(frame, part.Json) != true)
+        {
+            return bytes;
+        }
+
+        HasDecoded = true;
+        return part.Json.Written;
+    }
+
+    private SchemaDecoder? Find(OptionalBytes bytes, ReadOnlySpan<byte> header, Part part, out SchemaFrame frame)
+    {
+        if (!SchemaFrame.TryRead(bytes.Span, header, out frame) || bytes.IsNull)
+        {
+            return null;
+        }
+
+        if (frame.Id != part.LastId)
+        {
+            (part.LastId, part.Decoder) = (frame.Id, _schemas.Find(frame.Id));
+            OnLookup?.Invoke(frame.Id, part.Decoder?.Fingerprint ?? Guid.Empty);
+        }
+
+        return part.Decoder;
+    }
+
+    /// <summary>The state for keys, or for values. Neighbouring records nearly always have the same schema.</summary>
+    private sealed class Part
+    {
+        public PooledWriter Json { get; } = new();
+
+        public SchemaId LastId { get; set; }
+
+        public SchemaDecoder? Decoder { get; set; }
+    }
+}

@@ -1,0 +1,44 @@
+using System.Runtime.CompilerServices;
+using LogBroker.Cluster;
+using LogBroker.Metadata;
+using LogBroker.Protocol;
+
+namespace LogBroker.Server;
+
+/// <summary>Finds the decoder for a schema id in this node's metadata. A decoder lives as long as its schema. Thread-safe.</summary>
+internal sealed class SchemaDecoders(IBroker broker)
+{
+    private static readonly TimeSpan CatchUpTimeMax = TimeSpan.FromSeconds(1);
+
+    private readonly ConditionalWeakTable<StoredSchema, SchemaDecoder> _decoders = [];
+
+    /// <summary>True while the registry holds nothing, so that no record needs a look.</summary>
+    public bool IsEmpty => broker.Schemas.Catalog.Bytes == 0;
+
+    /// <summary>
+    /// Fetches the schemas that this node has not applied yet, because a record can arrive before its schema. Search does not depend on
+    /// the controller, so without one it continues with the schemas that it has.
+    /// </summary>
+    public async Task CatchUpAsync(CancellationToken cancellation)
+    {
+        using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
+        limit.CancelAfter(CatchUpTimeMax);
+        try
+        {
+            _ = broker.Controller == NodeId.None ? null : await broker.Schemas.CatchUp(limit.Token);
+        }
+        catch (OperationCanceledException) when (!cancellation.IsCancellationRequested)
+        {
+            // The controller is slow, or has just failed.
+        }
+    }
+
+    /// <summary>Returns null if no schema has this id.</summary>
+    public SchemaDecoder? Find(SchemaId id)
+    {
+        SchemaCatalog catalog = broker.Schemas.Catalog;
+        return (id.Guid is { } guid ? catalog.Find(guid) : catalog.Find(id.Number)) is { } entry
+            ? _decoders.GetOrAdd(entry.Schema, static (_, found) => new SchemaDecoder(found.catalog.Resolve(found.entry)), (catalog, entry))
+            : null;
+    }
+}

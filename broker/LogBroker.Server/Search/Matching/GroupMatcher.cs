@@ -1,0 +1,41 @@
+using LogBroker.Protocol;
+
+namespace LogBroker.Server;
+
+/// <summary>Joins matchers by <c>and</c> or by <c>or</c>. Immutable.</summary>
+internal sealed class GroupMatcher(IRecordMatcher[] parts, bool needsAll) : IRecordMatcher
+{
+    public bool MayMatch(ReadOnlySpan<byte> records)
+    {
+        foreach (IRecordMatcher part in parts)
+        {
+            if (part.MayMatch(records) != needsAll)
+            {
+                return !needsAll;
+            }
+        }
+
+        return needsAll;
+    }
+
+    public bool Matches(in RecordParts record)
+    {
+        foreach (IRecordMatcher part in parts)
+        {
+            if (part.Matches(record) != needsAll)
+            {
+                return !needsAll;
+            }
+        }
+
+        return needsAll;
+    }
+}
+
+/// <summary>Matches the records that another matcher does not. Its pre-check rules nothing out. Immutable.</summary>
+internal sealed class NotMatcher(IRecordMatcher negated) : IRecordMatcher
+{
+    public bool MayMatch(ReadOnlySpan<byte> records) => true;
+
+    public bool Matches(in RecordParts record) => !negated.Matches(record);
+}

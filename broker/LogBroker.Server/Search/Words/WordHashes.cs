@@ -1,0 +1,46 @@
+using LogBroker.Protocol;
+
+namespace LogBroker.Server;
+
+/// <summary>Computes the entries of a search index. Pure. Rules: docs/internals/search.md.</summary>
+internal static class WordHashes
+{
+    /// <summary>
+    /// Raise the first number when the same record gives other hashes, also through a change of the decoder. The runtime counts too,
+    /// because its Unicode tables define letters and their case.
+    /// </summary>
+    public static int Version => (1 * 1000) + Environment.Version.Major;
+
+    /// <summary>Hashes a word in upper case. The multiplication spreads the checksum into the high bits, which the index keeps.</summary>
+    public static uint Of(ReadOnlySpan<byte> word) => unchecked(Crc32C.Compute(word) * 0x9E3779B1);
+
+    /// <summary>Reports the words of a key, value or header, and each whole run of words that a dot, dash or colon joins (I4).</summary>
+    public static void AddAll(ReadOnlySpan<byte> bytes, Action<uint> add)
+    {
+        using var normalized = new NormalizedText(bytes);
+        ReadOnlySpan<byte> text = normalized.Bytes;
+        (int runStart, int runEnd, int runWords) = (0, 0, 0);
+        for (var words = new WordCursor(text); words.MoveNext();)
+        {
+            add(Of(words.Current));
+            if (runWords == 0 || words.Start != runEnd + 1 || text[runEnd] is not ((byte)'.' or (byte)'-' or (byte)':'))
+            {
+                AddRun(text[runStart..runEnd], runWords, add);
+                (runStart, runWords) = (words.Start, 0);
+            }
+
+            (runEnd, runWords) = (words.End, runWords + 1);
+        }
+
+        AddRun(text[runStart..runEnd], runWords, add);
+    }
+
+    /// <summary>Leaves out decimal fractions: they are many, and an equal number in a JSON field may be written otherwise.</summary>
+    private static void AddRun(ReadOnlySpan<byte> run, int words, Action<uint> add)
+    {
+        if (words > 2 || (words == 2 && !NumberText.TryParse(run, out _)))
+        {
+            add(Of(run));
+        }
+    }
+}

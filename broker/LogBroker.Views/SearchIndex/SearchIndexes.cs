@@ -1,0 +1,159 @@
+using System.Collections.Concurrent;
+using LogBroker.Protocol;
+using LogBroker.Storage;
+
+namespace LogBroker.Views;
+
+/// <summary>
+/// Attaches a search index to each replica, and updates them in turn on one thread of low priority (I8). The thread starts when a replica
+/// first needs it. Thread-safe. Rules: docs/internals/search.md.
+/// </summary>
+internal sealed class SearchIndexes(LocalNode self, LogEnvironment logs, ClusterView cluster) : IReplicaPlugin, ISearchIndexes, IDisposable
+{
+    /// <summary>The indexes that have requested work since the thread last looked.</summary>
+    private readonly ConcurrentDictionary<ReplicaIndex, bool> _requested = new();
+
+    // Neither has a timer or a wait handle, so there is nothing to dispose.
+    private readonly CancellationTokenSource _stop = new();
+    private readonly ManualResetEventSlim _hasWork = new();
+    private readonly Lock _lock = new();
+    private volatile IRecordWords? _words;
+    private volatile Thread? _thread;
+    private long _round;
+    private long _roundBeganMs;
+
+    /// <inheritdoc/>
+    public void Attach(PartitionReplica replica)
+    {
+        var index = new ReplicaIndex(replica, Wake);
+        replica.Hooks.Add(index);
+        if (index.IsEnabled || MayHaveFiles(index))
+        {
+            Wake(index);
+        }
+    }
+
+    /// <summary>Starts a new round at the interval of the cleaner.</summary>
+    public void Tick()
+    {
+        if (_thread is not null && self.MonotonicMs - _roundBeganMs >= self.Settings.CleanerIntervalMs)
+        {
+            _roundBeganMs = self.MonotonicMs;
+            Interlocked.Increment(ref _round);
+            _hasWork.Set();
+        }
+    }
+
+    /// <inheritdoc/>
+    public void Start(IRecordWords words)
+    {
+        _words = words;
+        StartThreadIfNeeded();
+    }
+
+    /// <inheritdoc/>
+    public bool IsIndexed(TopicPartition partition) => IndexOf(partition) is not null;
+
+    /// <inheritdoc/>
+    public IReadOnlyList<IndexRun> Find(TopicPartition partition, Offset offset, WordFilter filter, bool decodes) =>
+        _words is { } words && IndexOf(partition) is { } index ? index.Find(offset, filter, words, decodes) : [IndexRun.Everything];
+
+    /// <summary>Abandons the file that is being built, and waits for the thread.</summary>
+    public void Dispose()
+    {
+        lock (_lock)
+        {
+            _stop.Cancel();
+        }
+
+        _thread?.Join();
+    }
+
+    private ReplicaIndex? IndexOf(TopicPartition partition) =>
+        cluster.Hosted.Find(partition, out HostedPartition hosted) is null
+        && hosted.Replica!.Hooks.Find<ReplicaIndex>() is { IsEnabled: true } index ? index : null;
+
+    /// <summary>The node may have stopped between the setting's removal and that of the files.</summary>
+    private bool MayHaveFiles(ReplicaIndex index)
+    {
+        try
+        {
+            return logs.Disk.DirectoryExists(index.Directory);
+        }
+        catch (DiskException)
+        {
+            return true;
+        }
+    }
+
+    private void Wake(ReplicaIndex index)
+    {
+        _requested[index] = true;
+        StartThreadIfNeeded();
+        _hasWork.Set();
+    }
+
+    private void StartThreadIfNeeded()
+    {
+        lock (_lock)
+        {
+            if (_thread is null && _words is { } words && !_requested.IsEmpty && !_stop.IsCancellationRequested)
+            {
+                _thread = new Thread(() => Run(words)) { IsBackground = true, Name = "search-index" };
+                _thread.Start();
+            }
+        }
+    }
+
+    private void Run(IRecordWords words)
+    {
+        LogCleaner.LowerThreadPriority();
+        var updaters = new Dictionary<ReplicaIndex, IndexUpdater>();
+        try
+        {
+            while (!_stop.IsCancellationRequested)
+            {
+                UpdateAll(updaters, words);
+                _hasWork.Wait(_stop.Token);
+            }
+        }
+        catch (OperationCanceledException) when (_stop.IsCancellationRequested)
+        {
+            // The node is stopping.
+        }
+        catch (Exception e)
+        {
+            logs.Fatal.Fail("search index thread", e);
+        }
+    }
+
+    /// <summary>Runs until no index has work. The builder's memory is held only meanwhile.</summary>
+    private void UpdateAll(Dictionary<ReplicaIndex, IndexUpdater> updaters, IRecordWords words)
+    {
+        var builder = new Lazy<IndexBuilder>(static () => new IndexBuilder());
+        for (bool hasWork = true; hasWork;)
+        {
+            _hasWork.Reset();
+            foreach (ReplicaIndex index in _requested.Keys)
+            {
+                _requested.TryRemove(index, out _);
+                updaters.TryAdd(index, new IndexUpdater(index, logs));
+            }
+
+            hasWork = false;
+            foreach (IndexUpdater updater in updaters.Values)
+            {
+                if (_stop.IsCancellationRequested)
+                {
+                    break;
+                }
+
+                hasWork |= updater.Step(words, builder, Volatile.Read(ref _round), _stop.Token);
+                if (updater.IsFinished)
+                {
+                    updaters.Remove(updater.Index);
+                }
+            }
+        }
+    }
+}

@@ -1,0 +1,107 @@
+using System.Text;
+using LogBroker.Protocol;
+using LogBroker.Protocol.V1;
+using LogBroker.Server;
+
+namespace LogBroker.Testing.Tests;
+
+/// <summary>How queries are parsed, and what their errors say.</summary>
+public sealed class QuerySyntaxTests
+{
+    [Theory]
+    [InlineData("a b AND c && d", "and(a, b, c, d)")]
+    [InlineData("a or b c || not d", "or(a, and(b, c), not(d))")]
+    [InlineData("not(a or b)c", "and(not(or(a, b)), c)")]
+    [InlineData("not not a", "a")]
+    [InlineData("\"or\" 'not' order notes", "and(or, not, order, notes)")]
+    [InlineData("time* \"a b\"* *47-11* *\"a b\"* *<b>*", "and(Prefix time, Prefix a b, Substring 47-11, Substring a b, Substring <b>)")]
+    [InlineData("10:30 http://a/b?c=d -5 don't level:error", "and(10:30, http://a/b?c=d, -5, don't, level:error)")]
+    [InlineData("value key.id header keyboard", "and(value, key.id, header, keyboard)")]
+    [InlineData("value.a[0].b:x header.trace.id:\"y z\" key:k*", "and(Value/3:x, Header/0:y z, Prefix Key/0:k)")]
+    [InlineData("value.a:*x*", "Value Contains x")]
+    [InlineData("(value.total>100 or key = a)b", "and(or(Value Greater 100, Key Equal a), b)")]
+    [InlineData("(value.a exists) key !contains \")\" key = a:b", "and(Value Exists , Key not Contains ), Key Equal a:b)")]
+    [InlineData(" \t", "")]
+    public void Queries_are_parsed(string text, string expected) => Assert.Equal(expected, Show(SearchExpression.Parse(text)));
+
+    [Theory]
+    [InlineData("a ^(b or c", "not closed")]
+    [InlineData("a^) b", "closes none")]
+    [InlineData("a or^", "expected a word")]
+    [InlineData("a not ^", "expected a word")]
+    [InlineData("a (^)", "expected a word")]
+    [InlineData("^and a", "put it in quotes")]
+    [InlineData("a ^\"b c", "quote is not closed")]
+    [InlineData("a ^total > 100", "value.total")]
+    [InlineData("^total>100", "value.total")]
+    [InlineData("^state = paid", "a condition begins with")]
+    [InlineData("value.total > ^many", "expected a number")]
+    [InlineData("(key = ^)", "something to compare with")]
+    [InlineData("value.a:^ b", "expected a word")]
+    [InlineData("a*^b", "a star stands")]
+    [InlineData("*4711^", "one on each side")]
+    [InlineData("a ^$$", "between stars")]
+    [InlineData("a ^-b", "write 'not'")]
+    [InlineData("^“a b”", "typographic")]
+    public void An_error_points_at_the_fault(string marked, string problem)
+    {
+        var error = Assert.Throws<SearchSyntaxException>(() => SearchExpression.Parse(marked.Replace("^", "")));
+        Assert.Equal(marked.IndexOf('^'), error.Index);
+        Assert.Contains(problem, error.Problem);
+        Assert.StartsWith("query ", error.Message);
+    }
+
+    [Fact]
+    public void Limits_are_named_and_what_is_within_them_is_accepted()
+    {
+        static string Repeat(string text, int count) => string.Concat(Enumerable.Repeat(text, count));
+        static string ErrorOf(string text) => Assert.Throws<SearchSyntaxException>(() => SearchExpression.Parse(text)).Problem;
+        Assert.Contains("at most 16384", ErrorOf(new string('(', 1_000_000)));
+        Assert.Contains("at most 32", ErrorOf(new string('(', 16_000)));
+        Assert.Contains("at most 1024", ErrorOf(Repeat("a ", 1_025)));
+        Assert.Contains("at most 1024", ErrorOf(Repeat("a-", 1_025)));
+        Assert.Equal("a", Show(SearchExpression.Parse(Repeat("(", 32) + "a" + Repeat(")", 32))));
+        Assert.Equal("a", Show(SearchExpression.Parse(Repeat("not ", 4_000) + "a")));
+        Assert.True(new Sieve(query: string.Join(" or ", Enumerable.Range(1, 1_024).Select(i => $"id{i}"))).Matches("id1024"));
+    }
+
+    [Fact]
+    public void No_text_breaks_the_parser_or_the_matcher()
+    {
+        string[] pieces =
+        [
+            "key", "value", "header", ".", "[", "]", "\"", "'", "\\", "u", " ", " ", " and ", " or ", "not ", "=", "!", ">", "1", "hex:", "\0",
+            "é", "(", ")", "*", ":", "-", "台", "\ud800", "\u0301", " exists", " contains ", "a", "ß",
+        ];
+        var random = new Random(41);
+        int parsed = 0;
+        for (int round = 0; round < TestEffort.Seeds(30_000); round++)
+        {
+            string text = string.Concat(random.GetItems(pieces, 1 + random.Next(10)));
+            long allocated = GC.GetAllocatedBytesForCurrentThread();
+            Result<SearchPlan> plan = SearchPlan.Of(new SearchRequest { Query = text });
+            Assert.InRange(GC.GetAllocatedBytesForCurrentThread() - allocated, 0, 1024 * 1024);
+            if (plan.IsOk)
+            {
+                parsed++;
+                _ = new Sieve(query: text).Matches(text);
+            }
+            else
+            {
+                Assert.InRange(Assert.Throws<SearchSyntaxException>(() => SearchExpression.Parse(text)).Index, 0, text.Length);
+            }
+        }
+
+        Assert.InRange(parsed, 3_000, int.MaxValue);
+    }
+
+    private static string Show(SearchExpression? expression) => expression switch
+    {
+        SearchGroup group => $"{(group.NeedsAll ? "and" : "or")}({string.Join(", ", group.Parts.Select(Show))})",
+        SearchNegation negation => $"not({Show(negation.Negated)})",
+        SearchComparison { Condition: var c } => $"{c.Part} {(c.IsNegated ? "not " : "")}{c.Operator} {Encoding.UTF8.GetString(c.Operand.Span)}",
+        SearchTerm term => (term.Kind == SearchTermKind.Words ? "" : $"{term.Kind} ")
+            + (term.Field is { } field ? $"{field.Part}/{field.Path.Count}:" : "") + term.Text,
+        _ => "",
+    };
+}
