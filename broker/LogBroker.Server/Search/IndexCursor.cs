@@ -5,7 +5,7 @@ using LogBroker.Views;
 
 namespace LogBroker.Server;
 
-/// <summary>Looks up one search's words in one partition's index, a file at a time, and reports why it scans (I7). Not thread-safe.</summary>
+/// <summary>Looks up a search's words in a partition's index, a file at a time, and reports why it scans (I7). Not thread-safe.</summary>
 internal sealed class IndexCursor(IBroker broker, TopicPartition partition, SearchPlan plan)
 {
     /// <summary>The newest records are never indexed; so few bytes of them are not worth a report.</summary>

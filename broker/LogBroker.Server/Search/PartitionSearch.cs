@@ -131,7 +131,8 @@ internal sealed class PartitionSearch(
         long boundMs = Math.Clamp(_oldestTimestampMs, 0, BoundMax);
         for (long marginMs = 0; boundMs < BoundMax; marginMs = (4 * marginMs) + 4)
         {
-            Result<FoundOffset> later = await broker.FindOffset(_partition, new LogQuery(LogQueryKind.Timestamp, boundMs + 1), cancellation);
+            var query = new LogQuery(LogQueryKind.Timestamp, boundMs + 1);
+            Result<FoundOffset> later = await broker.FindOffset(_partition, query, cancellation);
             if (!later.IsOk)
             {
                 Fail(later.Error);
@@ -181,7 +182,7 @@ internal sealed class PartitionSearch(
         return _isEndKnown = true;
     }
 
-    /// <summary>Skips runs without a match, in one index file at most. Returns the run to scan next, if this step has reached one.</summary>
+    /// <summary>Skips runs without a match, in one index file at most. Returns the run to scan next, if it has reached one.</summary>
     private IndexRun? SkipRuledOut()
     {
         if (_backward is not null && _until <= Offset.Max(_from, _logStart))

@@ -43,7 +43,8 @@ internal sealed record SearchPlan(IRecordMatcher Matcher, WordFilter? Words, IRe
         }
     }
 
-    private static SearchPlan Of(SearchRequest request, List<(SearchCondition Condition, string Source)> conditions, SearchExpression? query)
+    private static SearchPlan Of(
+        SearchRequest request, List<(SearchCondition Condition, string Source)> conditions, SearchExpression? query)
     {
         var required = new RequiredWords();
         List<IRecordMatcher> matchers = [.. conditions.Select(c => new ConditionMatcher(c.Condition, request.IgnoreCase))];

@@ -54,7 +54,12 @@ public sealed class IndexBuilder
     /// <summary>Records that the words depend on which schema has this id, if any (I12).</summary>
     public void DependOn(SchemaId id, Guid fingerprint)
     {
-        if (Schemas.TryGetValue(id, out Guid known) ? known != fingerprint : Schemas.Count == SchemasMax || !Schemas.TryAdd(id, fingerprint))
+        if (Schemas.Count < SchemasMax)
+        {
+            Schemas.TryAdd(id, fingerprint);
+        }
+
+        if (!Schemas.TryGetValue(id, out Guid known) || known != fingerprint)
         {
             MarkIncomplete();
         }

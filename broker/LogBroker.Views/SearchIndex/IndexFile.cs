@@ -33,9 +33,7 @@ internal sealed class IndexFile
         _coding = new PageCoding(reader.ReadByte(), reader.ReadByte(), reader.ReadByte());
         long pagesBytes = reader.ReadInt32();
         Blocks = ReadList(reader, static r => new IndexBlock(new Offset(r.ReadInt64()), r.ReadInt32(), (BlockFlags)r.ReadByte()));
-        Schemas = ReadList(
-            reader,
-            static r => (r.ReadBoolean() ? new SchemaId(new Guid(r.ReadBytes(16))) : new SchemaId(r.ReadInt32()), new Guid(r.ReadBytes(16))));
+        Schemas = ReadList(reader, static r => (r.ReadBoolean() ? new SchemaId(ReadGuid(r)) : new SchemaId(r.ReadInt32()), ReadGuid(r)));
         _pages = ReadList(reader, static r => (r.ReadUInt32(), r.ReadUInt32()));
         if (file.Length != _pagesAt + pagesBytes)
         {
@@ -140,6 +138,8 @@ internal sealed class IndexFile
             writer.Write(crc);
         }
     }
+
+    private static Guid ReadGuid(BinaryReader reader) => new(reader.ReadBytes(16));
 
     private static T[] ReadList<T>(BinaryReader reader, Func<BinaryReader, T> read)
     {

@@ -3,7 +3,7 @@ using LogBroker.Storage;
 
 namespace LogBroker.Views;
 
-/// <summary>The sizes of a topic's index in stored bytes of its log. They shrink with small segments, which retention deletes whole.</summary>
+/// <summary>The sizes of an index in stored bytes of the log. They shrink with small segments, which retention deletes whole.</summary>
 internal readonly record struct IndexSizes(int FileBytes)
 {
     public int BlockBytes => Math.Min(64 * 1024, FileBytes / 32);

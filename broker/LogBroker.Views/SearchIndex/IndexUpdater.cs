@@ -88,7 +88,7 @@ internal sealed class IndexUpdater(ReplicaIndex index, LogEnvironment logs)
         IsFinished = true;
     }
 
-    /// <summary>Lists the files of an earlier run that fit the log. False while one must wait until its records count as committed.</summary>
+    /// <summary>Lists the files of an earlier run that fit the log. False while one waits for its records to count as committed.</summary>
     private bool Load(IRecordWords words)
     {
         if (_unverified is null)
@@ -148,7 +148,7 @@ internal sealed class IndexUpdater(ReplicaIndex index, LogEnvironment logs)
         }
     }
 
-    /// <summary>Deletes the files of deleted records, and those of a compacted log once it has shrunk to half of what was indexed.</summary>
+    /// <summary>Deletes the files of deleted records, and those of a compacted log that has shrunk to half of what was indexed.</summary>
     private void DeleteObsolete()
     {
         long indexedBytes = index.Files.Sum(static file => file.LogBytes);

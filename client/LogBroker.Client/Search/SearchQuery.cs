@@ -9,8 +9,8 @@ namespace LogBroker.Client;
 public sealed record SearchQuery
 {
     /// <summary>
-    /// Words, phrases and conditions, such as <c>timeout (payment or refund) not value.total &lt; 100</c>. Words ignore case. Records with a
-    /// schema are searched as JSON. <see cref="SearchExpression.Parse"/> validates a query in advance.
+    /// Words, phrases and conditions, such as <c>timeout (payment or refund) not value.total &lt; 100</c>. Words ignore case. Records with
+    /// a schema are searched as JSON. <see cref="SearchExpression.Parse"/> validates a query in advance.
     /// </summary>
     public string Query { get; init; } = "";
 

@@ -70,7 +70,7 @@ internal sealed class TopicSearch(BrokerCalls calls, MetadataCache metadata, str
             {
                 throw new LogBrokerException(
                     ErrorCode.LimitExceeded,
-                    $"more than {Limits.SearchIntervalsMax} intervals of {intervalMs} ms have matches; use longer ones, or a shorter range");
+                    $"more than {Limits.SearchIntervalsMax} intervals of {intervalMs} ms have matches; use longer ones or a shorter range");
             }
 
             // Many intervals take longer to sort, so they are reported less often.

@@ -82,6 +82,9 @@ internal sealed partial class FakeBroker : IAsyncDisposable
 
     public int EpochsBumped => _epochsBumped;
 
+    /// <summary>True to serve Search, without matches, as a broker that does not know Query.</summary>
+    public bool HasSearch { get; set; }
+
     public string Address => $"127.0.0.1:{_port.Numbers[0]}";
 
     public static async Task<FakeBroker> StartAsync(params (string Topic, int Partitions)[] topics)
@@ -153,6 +156,11 @@ internal sealed partial class FakeBroker : IAsyncDisposable
         services.Duplex(
             Method.Create(ProducerReflection.Descriptor.Services[0], "Produce", ProduceRequest.Parser, ProduceResponse.Parser),
             ProduceAsync);
+        services.ServerStreaming(
+            Method.Create(ConsumerReflection.Descriptor.Services[0], "Search", SearchRequest.Parser, SearchResponse.Parser),
+            (_, responses, _) => HasSearch
+                ? responses.WriteAsync(new SearchResponse { Done = true })
+                : throw new RpcException(new Status(StatusCode.Unimplemented, "no search")));
         Access.AddTo(services, this);
         FakeAdmin.Add(services, this);
         FakeGroups.Add(services, this);

@@ -15,4 +15,29 @@ public sealed class OlderBrokerSearchTests
         Assert.Equal(ErrorCode.UnsupportedVersion, error.Reason);
         Assert.Contains($"{broker.Address} is too old", error.Message);
     }
+
+    [Fact]
+    public async Task A_broker_that_would_ignore_the_newer_fields_is_refused_and_still_serves_released_searches()
+    {
+        await using FakeBroker broker = await FakeBroker.StartAsync(("orders", 1));
+        broker.HasSearch = true;
+        await using LogBrokerClient client = Clients.Of(broker);
+        await ConsumerRun.ProduceAsync(client, 0, 1, topic: "orders");
+        var released = new SearchQuery { Text = "a", Where = ["key exists"], UntilOffsets = new Dictionary<int, long> { [0] = 1 } };
+        Assert.Empty(await client.SearchAsync("orders", released).ToListAsync());
+
+        Func<Task>[] newer =
+        [
+            () => client.SearchAsync("orders", released with { Query = "b" }).ToListAsync().AsTask(),
+            () => client.SearchAsync("orders", released with { Decode = true }).ToListAsync().AsTask(),
+            () => client.SearchAsync("orders", released with { NewestFirst = true }).ToListAsync().AsTask(),
+            () => client.SearchCountsAsync("orders", released, TimeSpan.FromHours(1)).ToListAsync().AsTask(),
+        ];
+        foreach (Func<Task> search in newer)
+        {
+            var error = await Assert.ThrowsAsync<LogBrokerException>(search);
+            Assert.Equal(ErrorCode.UnsupportedVersion, error.Reason);
+            Assert.Contains($"{broker.Address} is too old for queries", error.Message);
+        }
+    }
 }

@@ -5,7 +5,7 @@ namespace LogBroker.Tidy.Tests;
 /// <summary>
 /// Whoever reads a number in a comment, in a document or in the name of a test finds its text: R, C and S in docs/internals/replication.md,
 /// T and X in docs/internals/transactions.md, Q in docs/internals/queues.md,
-/// faults and inputs in docs/internals/faults.md, W in the catalogue of workloads.
+/// I in docs/internals/search.md, faults and inputs in docs/internals/faults.md, W in the catalogue of workloads.
 /// </summary>
 public sealed partial class CitationTests
 {
@@ -23,6 +23,7 @@ public sealed partial class CitationTests
             .. Rule().Matches(page).Select(m => m.Groups[1].Value),
             .. Rule().Matches(Repository.Read(TransactionsPage)).Select(m => m.Groups[1].Value),
             .. Rule().Matches(Repository.Read(QueuesPage)).Select(m => m.Groups[1].Value),
+            .. SearchRule().Matches(Repository.Read("docs/internals/search.md")).Select(m => m.Groups[1].Value),
             .. ScriptRow().Matches(page).Select(m => m.Groups[1].Value),
             .. ScriptRow().Matches(Repository.Read(TransactionsPage)).Select(m => m.Groups[1].Value),
             .. Workload().Matches(Repository.Read("bench/LogBroker.Bench/Plan/WorkloadCatalogue.cs")).Select(m => m.Groups[1].Value),
@@ -84,6 +85,9 @@ public sealed partial class CitationTests
 
     [GeneratedRegex(@"^\| `([SX]\d+)(_\w+)` \|", RegexOptions.Multiline)]
     private static partial Regex ScriptRow();
+
+    [GeneratedRegex(@"^\*\*(I\d+)\. ", RegexOptions.Multiline)]
+    private static partial Regex SearchRule();
 
     [GeneratedRegex(@"new\(""(W\d+)"",")]
     private static partial Regex Workload();

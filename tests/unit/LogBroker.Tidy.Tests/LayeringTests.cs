@@ -25,7 +25,7 @@ public sealed class LayeringTests
         ["LogBroker.Cluster"] = ["LogBroker.Queues", "LogBroker.Views"],
         ["LogBroker.Server"] =
         [
-            "LogBroker.Cluster", "LogBroker.Raft", "LogBroker.Storage", "LogBroker.Protocol",
+            "LogBroker.Cluster", "LogBroker.Raft", "LogBroker.Storage", "LogBroker.Protocol", "LogBroker.Schemas",
             "LogBroker.Rpc", "LogBroker.Rpc.Server", "LogBroker.Kafka", "LogBroker.WebConsole",
         ],
         // A client like any other: it knows nothing of the broker that serves it.

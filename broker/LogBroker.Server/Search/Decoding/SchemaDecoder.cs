@@ -18,9 +18,7 @@ internal sealed class SchemaDecoder(ResolvedSchema resolved)
     private volatile bool _isParsed;
 
     /// <summary>Identifies the texts of the schema and its references. Its guid does not, because an import can choose any.</summary>
-    public Guid Fingerprint { get; } = new(SHA256.HashData(Encoding.UTF8.GetBytes(
-        string.Join('\0', resolved.Dependencies.Select(static d => d.Schema).Append(resolved.Schema).Select(static s => s.Definition.Text))))
-        .AsSpan(0, 16));
+    public Guid Fingerprint { get; } = HashOf([resolved.Schema, .. resolved.Dependencies.Select(static d => d.Schema)]);
 
     /// <summary>Appends the JSON of a key or value. False if the bytes do not fit the schema, or this version cannot parse it.</summary>
     [MethodImpl(MethodImplOptions.NoInlining)]
@@ -38,11 +36,16 @@ internal sealed class SchemaDecoder(ResolvedSchema resolved)
         return _parsed is not null && _parsed.TryDecode(frame, json, out _);
     }
 
+    private static Guid HashOf(StoredSchema[] schemas) =>
+        new(SHA256.HashData(Encoding.UTF8.GetBytes(string.Join('\0', schemas.Select(static s => s.Definition.Text)))).AsSpan(0, 16));
+
     private ParsedSchema? Parse()
     {
         var known = new Dictionary<SubjectReference, ParsedSchema>();
         ParsedSchema ParseOne(SchemaDefinition schema) => ParsedSchema.Parse(
-            Enum.Parse<SchemaType>(schema.Format.ToString()), schema.Text, [.. schema.References.Select(r => new SchemaReference(r.Name, known[r]))]);
+            Enum.Parse<SchemaType>(schema.Format.ToString()),
+            schema.Text,
+            [.. schema.References.Select(r => new SchemaReference(r.Name, known[r]))]);
         try
         {
             foreach (ReferencedSchema dependency in resolved.Dependencies)

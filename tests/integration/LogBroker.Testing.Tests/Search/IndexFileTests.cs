@@ -38,7 +38,8 @@ public sealed class IndexFileTests : IDisposable
     [Fact]
     public void I10_A_flipped_byte_or_a_torn_end_is_noticed_wherever_it_is()
     {
-        uint[] probes = [.. Write(blocks: 20, rareWordsPerBlock: 130, commonWords: 2).Select(word => word.Key).Order().Chunk(200).Select(c => c[^1])];
+        ILookup<uint, int> words = Write(blocks: 20, rareWordsPerBlock: 130, commonWords: 2);
+        uint[] probes = [.. words.Select(word => word.Key).Order().Chunk(200).Select(c => c[^1])];
         byte[] intact = File.ReadAllBytes(_path);
         Assert.InRange(intact.Length, PageCoding.PageBytes + 500, 2 * PageCoding.PageBytes);
         using IDiskFile opened = HostSystem.Disk.Open(_path, DiskAccess.ReadWrite);
@@ -88,7 +89,8 @@ public sealed class IndexFileTests : IDisposable
     public void I8_Small_files_are_merged_once(string sizes, string? expected)
     {
         IEnumerable<IndexHeader> files = sizes.Split(' ').Select(
-            (size, i) => Header with { From = new(i), Until = new(i + 1), LogBytes = int.Parse(size.TrimEnd('!')), IsFinal = size[^1] == '!' });
+            (size, i) =>
+                Header with { From = new(i), Until = new(i + 1), LogBytes = int.Parse(size.TrimEnd('!')), IsFinal = size[^1] == '!' });
         Assert.Equal(expected, IndexPlanner.FindMerge(files, new IndexSizes(100)) is { } merge ? $"{merge.From}-{merge.Until}" : null);
     }
 

@@ -66,8 +66,9 @@ public sealed class IndexLifecycleTests : IAsyncLifetime
         {
             (string text, Func<PlainRecord, bool> naive) = search.NextQuery(records);
             (int from, int until) = round % 3 == 0 ? (random.Next(2_000), 2_000 + random.Next(2_000)) : (0, 4_000);
-            var query = new SearchQuery { Query = text, NewestFirst = round % 2 == 0, From = Position.At(from), Until = Position.At(until) };
-            IEnumerable<(int, long)> expected = Enumerable.Range(2 * from, 2 * (until - from)).Where(i => naive(records[i])).Select(i => (i % 2, i / 2L));
+            SearchQuery query = new() { Query = text, NewestFirst = round % 2 == 0, From = Position.At(from), Until = Position.At(until) };
+            IEnumerable<(int, long)> expected =
+                Enumerable.Range(2 * from, 2 * (until - from)).Where(i => naive(records[i])).Select(i => (i % 2, i / 2L));
             expected = [.. query.NewestFirst ? expected.Reverse() : expected.Order()];
             for (int i = 0; i < topics.Length; i++)
             {

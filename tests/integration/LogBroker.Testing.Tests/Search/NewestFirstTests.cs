@@ -22,7 +22,7 @@ public sealed class NewestFirstTests(SearchedBroker broker) : IClassFixture<Sear
         await Client.WriteAsync(
             topic,
             Enumerable.Range(0, 6_000).Select(i =>
-                Text($"{(random.Next(20) == 0 ? "hit" : "miss")} {new string('x', random.Next(i % 1_000 < 50 ? 3_000 : 40))}", random.Next(3))
+                Text($"{(random.Next(20) == 0 ? "hit" : "miss")} {new string('x', random.Next(i % 999 < 50 ? 3_000 : 40))}", random.Next(3))
                     with { Timestamp = Start.AddMilliseconds((i / 30) + random.Next(disorderMs)) }),
             codec,
             batchBytes: 4_096);
@@ -65,9 +65,11 @@ public sealed class NewestFirstTests(SearchedBroker broker) : IClassFixture<Sear
     [Fact]
     public async Task A_batch_with_more_matches_than_one_response_holds_is_returned_from_its_end()
     {
-        await Client.Topics.EnsureAsync("inflated", t => (t.Partitions, t.Config["compression.type"], t.Config["max.message.bytes"]) = (1, "zstd", "33000000"));
+        await Client.Topics.EnsureAsync(
+            "inflated", t => (t.Partitions, t.Config["compression.type"], t.Config["max.message.bytes"]) = (1, "zstd", "33000000"));
         var random = new Random(1);
-        await using (Producer producer = Client.CreateProducer(new ProducerOptions { BatchBytes = 30_000_000, Linger = TimeSpan.FromMinutes(1) }))
+        await using (Producer producer =
+            Client.CreateProducer(new ProducerOptions { BatchBytes = 30_000_000, Linger = TimeSpan.FromMinutes(1) }))
         {
             for (int i = 0; i < 200; i++)
             {
@@ -91,10 +93,13 @@ public sealed class NewestFirstTests(SearchedBroker broker) : IClassFixture<Sear
         await foreach (SearchEvent found in Client.SearchEventsAsync(topic, Newest))
         {
             events.Add(found);
-            await (events.Count == 1 ? Client.Topics.DeleteRecordsAsync(topic, new Dictionary<int, long> { [0] = 1_003 }) : Task.CompletedTask);
+            await (events.Count == 1
+                ? Client.Topics.DeleteRecordsAsync(topic, new Dictionary<int, long> { [0] = 1_003 })
+                : Task.CompletedTask);
         }
 
-        Assert.Equal(Enumerable.Range(1_003, 1_997).Reverse(), events.Where(e => e.Match is not null).Select(e => (int)e.Match!.Value.Offset));
+        Assert.Equal(
+            Enumerable.Range(1_003, 1_997).Reverse(), events.Where(e => e.Match is not null).Select(e => (int)e.Match!.Value.Offset));
         Assert.True(events[^1].Progress is { RecordsDeleted: 1_003, RecordsSearched: 1_997, IsFinished: true });
     }
 
@@ -126,7 +131,8 @@ public sealed class NewestFirstTests(SearchedBroker broker) : IClassFixture<Sear
         var rest = await Client.FindAsync(topic, new SearchQuery { Query = "hit", FromOffsets = first[^1].ResumeOffsets! });
         Assert.Equal(
             (await Client.FindAsync(topic, "hit")).Matches,
-            first.Where(e => e.Match is not null).Select(e => (e.Match!.Value.Partition, e.Match.Value.Offset)).Concat(rest.Matches).Order());
+            first.Where(e => e.Match is not null).Select(e => (e.Match!.Value.Partition, e.Match.Value.Offset))
+                .Concat(rest.Matches).Order());
     }
 
     [Theory]
@@ -146,7 +152,8 @@ public sealed class NewestFirstTests(SearchedBroker broker) : IClassFixture<Sear
         var query = new SearchQuery { Query = "hit", Until = Position.At(Start.AddMilliseconds(590_000)) };
         List<ConsumedRecord> matches = await Client.SearchAsync(topic, query).ToListAsync();
 
-        SearchCounts counts = await Client.SearchCountsAsync(topic, query with { Limit = 1 }, TimeSpan.FromMilliseconds(intervalMs)).LastAsync();
+        SearchCounts counts =
+            await Client.SearchCountsAsync(topic, query with { Limit = 1 }, TimeSpan.FromMilliseconds(intervalMs)).LastAsync();
         Assert.Equal(
             matches.CountBy(m => m.TimestampMs / intervalMs * intervalMs).OrderBy(c => c.Key).Select(c => new SearchCount(c.Key, c.Value)),
             counts.Intervals);
@@ -158,7 +165,8 @@ public sealed class NewestFirstTests(SearchedBroker broker) : IClassFixture<Sear
     /// <summary>Takes the last match of the partition in which it is latest, again and again.</summary>
     private static List<(int, long)> Merge(List<ConsumedRecord> matches)
     {
-        Stack<ConsumedRecord>[] partitions = [.. matches.GroupBy(m => m.Partition).OrderBy(p => p.Key).Select(p => new Stack<ConsumedRecord>(p))];
+        Stack<ConsumedRecord>[] partitions =
+            [.. matches.GroupBy(m => m.Partition).OrderBy(p => p.Key).Select(p => new Stack<ConsumedRecord>(p))];
         var merged = new List<(int, long)>();
         while (partitions.Where(p => p.Count > 0).MaxBy(p => p.Peek().TimestampMs) is { } latest)
         {

@@ -79,8 +79,7 @@ public sealed class QueryMatchingTests
     {
         byte[][] pieces =
         [
-            .. new[] { "\"", "\\", "\\n", "\\u0041", "\\u53f0", "\\\"", "{", "}", "[", ",", " ", ":", "-", ".", "a", "b", "ı", "é", "台", "1", "e", "n" }
-                .Select(Encoding.UTF8.GetBytes),
+            .. """ |"|\|\n|\u0041|\u53f0|\"|{|}|[|,|:|-|.|a|b|ı|é|台|1|e|n""".Split('|').Select(Encoding.UTF8.GetBytes),
             [0xC3], [0x80], [0],
         ];
         var random = new Random(5);
@@ -88,7 +87,8 @@ public sealed class QueryMatchingTests
         for (int round = 0; round < TestEffort.Seeds(40_000); round++)
         {
             byte[] body = [.. random.GetItems(pieces, 1 + random.Next(8)).SelectMany(piece => piece)];
-            byte[] value = random.Next(3) switch { 0 => body, 1 => [.. "{\"a\":"u8, .. body], _ => [.. "{\"a\":\""u8, .. body, .. "\"}"u8] };
+            byte[] value =
+                random.Next(3) switch { 0 => body, 1 => [.. "{\"a\":"u8, .. body], _ => [.. "{\"a\":\""u8, .. body, .. "\"}"u8] };
             string whole = Encoding.UTF8.GetString(random.Next(2) == 0 ? body : JsonEscapes.Unescape(body, new byte[body.Length]));
             string text = SearchCondition.Quote(random.Next(2) == 0 ? whole : whole[random.Next(whole.Length)..]);
             string query = string.Format(

@@ -70,8 +70,8 @@ public sealed class QuerySyntaxTests
     {
         string[] pieces =
         [
-            "key", "value", "header", ".", "[", "]", "\"", "'", "\\", "u", " ", " ", " and ", " or ", "not ", "=", "!", ">", "1", "hex:", "\0",
-            "é", "(", ")", "*", ":", "-", "台", "\ud800", "\u0301", " exists", " contains ", "a", "ß",
+            "key", "value", "header", ".", "[", "]", "\"", "'", "\\", "u", " ", " ", " and ", " or ", "not ", "=", "!", ">", "1",
+            "hex:", "\0", "é", "(", ")", "*", ":", "-", "台", "\ud800", "\u0301", " exists", " contains ", "a", "ß",
         ];
         var random = new Random(41);
         int parsed = 0;
@@ -99,7 +99,8 @@ public sealed class QuerySyntaxTests
     {
         SearchGroup group => $"{(group.NeedsAll ? "and" : "or")}({string.Join(", ", group.Parts.Select(Show))})",
         SearchNegation negation => $"not({Show(negation.Negated)})",
-        SearchComparison { Condition: var c } => $"{c.Part} {(c.IsNegated ? "not " : "")}{c.Operator} {Encoding.UTF8.GetString(c.Operand.Span)}",
+        SearchComparison { Condition: var c } =>
+            $"{c.Part} {(c.IsNegated ? "not " : "")}{c.Operator} {Encoding.UTF8.GetString(c.Operand.Span)}",
         SearchTerm term => (term.Kind == SearchTermKind.Words ? "" : $"{term.Kind} ")
             + (term.Field is { } field ? $"{field.Part}/{field.Path.Count}:" : "") + term.Text,
         _ => "",

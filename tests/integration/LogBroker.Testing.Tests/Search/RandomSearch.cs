@@ -22,7 +22,8 @@ internal sealed record PlainRecord(string Key, string Message, int Total, string
 /// <param name="rareWords">The number of different rare words.</param>
 internal sealed partial class RandomSearch(Random random, int rareWords)
 {
-    private static readonly string[] Common = ["time", "Timeout", "timeouts", "müller", "MÜLLER", "ПРИВЕТ", "привет", "台", "北", "n", "7", "47"];
+    private static readonly string[] Common =
+        ["time", "Timeout", "timeouts", "müller", "MÜLLER", "ПРИВЕТ", "привет", "台", "北", "n", "7", "47"];
     private static readonly string[] Signs = [" ", " ", "-", ".", ":", "\n", "\"", "/", "_", ", ", "€", ""];
 
     public PlainRecord NextRecord() => new(Text(2).Replace("\"", ""), Text(6), random.Next(100), Text(1), random.Next(2) == 0);

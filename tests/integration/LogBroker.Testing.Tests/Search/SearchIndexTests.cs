@@ -23,7 +23,8 @@ public sealed class SearchIndexTests(SearchedBroker broker) : IClassFixture<Sear
         Assert.Equal(exact.Progress, other.Progress);
         Assert.InRange(other.Progress.BytesSearched, 1, OneBlockBytes);
         Assert.Equal(3_000, other.Progress.RecordsSearched + other.Progress.RecordsSkipped);
-        Assert.Equal((await Client.FindAsync(topic, "f*")).Progress.BytesSearched, other.Progress.BytesSearched + other.Progress.BytesSkipped);
+        Assert.Equal(
+            (await Client.FindAsync(topic, "f*")).Progress.BytesSearched, other.Progress.BytesSearched + other.Progress.BytesSkipped);
         Assert.Null(other.Progress.ScanReason);
     }
 
@@ -32,9 +33,11 @@ public sealed class SearchIndexTests(SearchedBroker broker) : IClassFixture<Sear
     {
         string topic = await Client.CreateAsync("addresses", 1, "search.index=true");
         string[] common = ["10.3.26.87", "10.87.3.26", "3.10.87.26"];
-        await Client.WriteAsync(topic, Enumerable.Range(0, 9_000).Select(i => Text($$"""{"ip":"{{(i == 700 ? "10.3.87.26" : common[i % 3])}}"}""")));
+        await Client.WriteAsync(
+            topic, Enumerable.Range(0, 9_000).Select(i => Text($$"""{"ip":"{{(i == 700 ? "10.3.87.26" : common[i % 3])}}"}""")));
         await Client.UntilIndexedAsync(topic);
-        foreach (SearchQuery query in new SearchQuery[] { new() { Query = "value.ip = 10.3.87.26" }, new() { Where = ["value.ip = 10.3.87.26"] } })
+        foreach (SearchQuery query in
+            new SearchQuery[] { new() { Query = "value.ip = 10.3.87.26" }, new() { Where = ["value.ip = 10.3.87.26"] } })
         {
             var found = await Client.FindAsync(topic, query);
             Assert.Equal([(0, 700)], found.Matches);
@@ -59,7 +62,8 @@ public sealed class SearchIndexTests(SearchedBroker broker) : IClassFixture<Sear
             Assert.StartsWith(reason, found.Progress.ScanReason);
         }
 
-        Assert.InRange((await Client.FindAsync(topic, new SearchQuery { Text = "a segfaulted b" })).Progress.BytesSearched, 1, OneBlockBytes);
+        Assert.InRange(
+            (await Client.FindAsync(topic, new SearchQuery { Text = "a segfaulted b" })).Progress.BytesSearched, 1, OneBlockBytes);
     }
 
     [Fact]
@@ -91,9 +95,11 @@ public sealed class SearchIndexTests(SearchedBroker broker) : IClassFixture<Sear
     public async Task I9_It_stays_right_when_compaction_removes_records()
     {
         string topic = await Client.CreateAsync("compacted-index", 1, "search.index=true");
-        await Client.WriteAsync(topic, Enumerable.Range(0, 6_000).Select(i => new ProducerRecord(Bytes($"k{(i % 50 == 0 ? i : 1)}"), Bytes($"v{i} {i,60}"))));
+        await Client.WriteAsync(
+            topic, Enumerable.Range(0, 6_000).Select(i => new ProducerRecord(Bytes($"k{(i % 50 == 0 ? i : 1)}"), Bytes($"v{i} {i,60}"))));
         await Client.UntilIndexedAsync(topic);
-        await Client.Topics.UpdateAsync(topic, new Dictionary<string, string> { ["cleanup.policy"] = "compact", ["max.compaction.lag.ms"] = "1" });
+        await Client.Topics.UpdateAsync(
+            topic, new Dictionary<string, string> { ["cleanup.policy"] = "compact", ["max.compaction.lag.ms"] = "1" });
 
         // Each search meets another stage of the compaction, and of the smaller index that follows it.
         await Wait.UntilAsync(async () =>
@@ -102,7 +108,8 @@ public sealed class SearchIndexTests(SearchedBroker broker) : IClassFixture<Sear
             return await Client.ReadAsync(topic, Position.Start, Position.End).CountAsync() == 121
                 && (await Client.FindAsync(topic, "v151")) is { Matches: [], Progress.BytesSkipped: > 0 and < 200_000 };
         });
-        Assert.Equal([(0, 5_000), (0, 150)], (await Client.FindAsync(topic, new SearchQuery { Query = "v150 or v5000", NewestFirst = true })).Matches);
+        Assert.Equal(
+            [(0, 5_000), (0, 150)], (await Client.FindAsync(topic, new SearchQuery { Query = "v150 or v5000", NewestFirst = true })).Matches);
     }
 
     [Fact]

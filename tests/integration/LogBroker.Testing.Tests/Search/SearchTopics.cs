@@ -37,7 +37,8 @@ internal static class SearchTopics
         this LogBrokerClient client, string topic, SearchQuery query)
     {
         List<SearchEvent> events = await client.SearchEventsAsync(topic, query).ToListAsync();
-        IEnumerable<(int, long)> matches = events.Where(e => e.Match is not null).Select(e => (e.Match!.Value.Partition, e.Match.Value.Offset));
+        IEnumerable<(int, long)> matches =
+            events.Where(e => e.Match is not null).Select(e => (e.Match!.Value.Partition, e.Match.Value.Offset));
         return ([.. query.NewestFirst ? matches : matches.Order()], events[^1].Progress);
     }
 
