@@ -2,7 +2,9 @@
 # How fast search is: search.sh [MILLIONS [CODEC]]. Writes ten million orders in JSON to four partitions, and finds the one that differs from all
 # others in five ways. Each way runs three times; the line shows the median run of `logbroker search`, from the start of the program to its end.
 # The log is in the page cache. MB are millions of bytes of the log as it is stored. Needs a Release build, and 2 GB in TMPDIR.
+# search.sh --goals [MB] measures queries, the index and decoding instead: see search-goals.sh.
 set -euo pipefail
+[ "${1:-}" != --goals ] || exec "$(dirname "$0")/search-goals.sh" "${@:2}"
 # shellcheck source=tests/integration/smoke/broker.bash
 source "$(dirname "$0")/../tests/integration/smoke/broker.bash"
 millions=${1:-10}

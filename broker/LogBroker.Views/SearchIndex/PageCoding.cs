@@ -38,7 +38,7 @@ internal readonly record struct PageCoding(int HashBits, int RiceBits, int Block
     public uint Shorten(uint hash) => hash >> (32 - HashBits);
 
     /// <summary>Fills a zeroed page with as many prepared entries as fit, and removes them. Returns the bytes used.</summary>
-    public int Write(ref ReadOnlySpan<ulong> entries, Span<byte> page)
+    public int Write(ref ReadOnlySpan<ulong> entries, scoped Span<byte> page)
     {
         int at = CountBits;
         Put(page, ref at, (uint)entries[0], BlockBits);

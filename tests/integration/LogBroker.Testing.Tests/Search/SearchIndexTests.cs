@@ -109,7 +109,8 @@ public sealed class SearchIndexTests(SearchedBroker broker) : IClassFixture<Sear
                 && (await Client.FindAsync(topic, "v151")) is { Matches: [], Progress.BytesSkipped: > 0 and < 200_000 };
         });
         Assert.Equal(
-            [(0, 5_000), (0, 150)], (await Client.FindAsync(topic, new SearchQuery { Query = "v150 or v5000", NewestFirst = true })).Matches);
+            [(0, 5_000), (0, 150)],
+            (await Client.FindAsync(topic, new SearchQuery { Query = "v150 or v5000", NewestFirst = true })).Matches);
     }
 
     [Fact]
