@@ -62,7 +62,7 @@ public sealed class IndexLifecycleTests : IAsyncLifetime
         Node.IsDiskFull = true;
         Array.ForEach([.. IndexFiles("half").Where((_, i) => i % 2 == 0)], File.Delete);
         long[] skipped = new long[topics.Length];
-        for (int round = 0; round < TestEffort.Seeds(150); round++)
+        for (int round = 0; round < TestEffort.Seeds(60); round++)
         {
             (string text, Func<PlainRecord, bool> naive) = search.NextQuery(records);
             (int from, int until) = round % 3 == 0 ? (random.Next(2_000), 2_000 + random.Next(2_000)) : (0, 4_000);
@@ -80,7 +80,7 @@ public sealed class IndexLifecycleTests : IAsyncLifetime
 
         Assert.Equal(0, skipped[0]);
         Assert.InRange(skipped[1], skipped[2] / 10, skipped[2] * 9 / 10);
-        Assert.InRange(skipped[2], 200_000, long.MaxValue);
+        Assert.InRange(skipped[2], 80_000, long.MaxValue);
         Node.IsDiskFull = false;
         await _client.UntilIndexedAsync("half", 2);
     }

@@ -69,7 +69,7 @@ public sealed class NewestFirstTests(SearchedBroker broker) : IClassFixture<Sear
             "inflated", t => (t.Partitions, t.Config["compression.type"], t.Config["max.message.bytes"]) = (1, "zstd", "33000000"));
         var random = new Random(1);
         await using (Producer producer =
-            Client.CreateProducer(new ProducerOptions { BatchBytes = 30_000_000, Linger = TimeSpan.FromMinutes(1) }))
+            Client.CreateProducer(new ProducerOptions { BatchBytes = 30_000_000, Linger = TimeSpan.FromSeconds(10) }))
         {
             for (int i = 0; i < 200; i++)
             {

@@ -36,6 +36,8 @@ public sealed partial class SearchGuideTests
 
     private static async Task<(int ExitCode, string Output, string Error)> RunAsync(string command, string servers, string directory)
     {
+        string output = Path.GetRelativePath(Path.Combine(AppContext.BaseDirectory, "../../.."), AppContext.BaseDirectory);
+        string programs = Path.Combine(RepositoryRoot.Path, "client/LogBroker.Cli", output);
         var start = new ProcessStartInfo("bash", ["-c", command])
         {
             WorkingDirectory = directory,
@@ -43,7 +45,7 @@ public sealed partial class SearchGuideTests
             RedirectStandardError = true,
             Environment =
             {
-                ["PATH"] = AppContext.BaseDirectory + Path.PathSeparator + Environment.GetEnvironmentVariable("PATH"),
+                ["PATH"] = programs + Path.PathSeparator + Environment.GetEnvironmentVariable("PATH"),
                 ["LOGBROKER_SERVERS"] = servers,
                 ["LOGBROKER_PROFILES"] = Path.Combine(directory, "profiles.json"),
                 ["LOGBROKER_TIMEOUT"] = "2m",
