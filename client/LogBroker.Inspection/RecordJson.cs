@@ -9,6 +9,7 @@ namespace LogBroker.Inspection;
 /// A record as one JSON object, which <c>produce</c> reads back to the same record: <c>topic partition offset
 /// timestampMs key value headers</c>. Bytes that are UTF-8 are a string, others go in <c>keyBase64</c> or <c>valueBase64</c>
 /// instead; null stays null, which is not the same as empty; headers are a list, because keys may repeat.
+/// A decoded value is JSON itself, and follows <c>valueSchemaId</c>; one that failed follows <c>valueError</c>. So does a key.
 /// </summary>
 internal static class RecordJson
 {
@@ -24,8 +25,16 @@ internal static class RecordJson
         json.WriteNumber("partition"u8, record.Partition);
         json.WriteNumber("offset"u8, record.Offset);
         json.WriteNumber("timestampMs"u8, record.TimestampMs);
-        WriteBytes(json, "key"u8, "keyBase64"u8, record.Key);
-        WriteBytes(json, "value"u8, "valueBase64"u8, record.Value);
+        if (!TryWriteDecoded(json, "key"u8, "keySchemaId"u8, "keyError"u8, record.KeyDecoding))
+        {
+            WriteBytes(json, "key"u8, "keyBase64"u8, record.Key);
+        }
+
+        if (!TryWriteDecoded(json, "value"u8, "valueSchemaId"u8, "valueError"u8, record.ValueDecoding))
+        {
+            WriteBytes(json, "value"u8, "valueBase64"u8, record.Value);
+        }
+
         if (record.Headers.Count > 0)
         {
             json.WriteStartArray("headers"u8);
@@ -62,6 +71,23 @@ internal static class RecordJson
 
     /// <summary>True for well-formed UTF-8.</summary>
     public static bool IsText(ReadOnlySpan<byte> bytes) => Utf8.IsValid(bytes);
+
+    private static bool TryWriteDecoded(
+        Utf8JsonWriter json, ReadOnlySpan<byte> name, ReadOnlySpan<byte> idName, ReadOnlySpan<byte> errorName, Decoding? decoding)
+    {
+        if (decoding?.Json is { } decoded)
+        {
+            json.WriteNumber(idName, decoding.Id.Number);
+            json.WritePropertyName(name);
+            json.WriteRawValue(decoded, skipInputValidation: true);
+        }
+        else if (decoding is not null)
+        {
+            json.WriteString(errorName, decoding.Failure);
+        }
+
+        return decoding?.Json is not null;
+    }
 
     private static void WriteBytes(Utf8JsonWriter json, ReadOnlySpan<byte> name, ReadOnlySpan<byte> base64Name, ReadOnlyMemory<byte>? bytes)
     {

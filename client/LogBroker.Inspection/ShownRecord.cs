@@ -16,6 +16,12 @@ internal readonly record struct ShownRecord(string Topic, int Partition, long Of
     /// <summary>The value, or null for a tombstone.</summary>
     public ReadOnlyMemory<byte>? Value { get; init; }
 
+    /// <summary>Set by <see cref="RecordDecoder"/> if the key names a schema. After a success, <see cref="Key"/> is the JSON.</summary>
+    public Decoding? KeyDecoding { get; init; }
+
+    /// <summary>The same for the value.</summary>
+    public Decoding? ValueDecoding { get; init; }
+
     /// <summary>The headers, in order.</summary>
     public IReadOnlyCollection<RecordHeader> Headers
     {

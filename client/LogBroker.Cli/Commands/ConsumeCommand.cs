@@ -34,7 +34,7 @@ internal static class ConsumeCommand
             Options =
             {
                 args.Range.From, args.Range.Until, args.Range.Partitions, args.Count, args.Follow, args.FromFollowers, args.Group,
-                args.SessionTimeout, args.Format, args.Delimiter, args.KeyDelimiter, args.Isolation,
+                args.SessionTimeout, args.Format, args.Delimiter, args.KeyDelimiter, args.Isolation, args.Decode,
             },
             Examples =
             [
@@ -44,6 +44,7 @@ internal static class ConsumeCommand
                 ("consume orders -n 10 --from -10 -p 0", "the last ten of a partition"),
                 ("consume orders -g billing", "shares the partitions with the other members of a group, and commits"),
                 ("consume orders -f '%p:%o %k=%v{json}'", "in a format of your own"),
+                ("consume orders --decode", "Avro and Protobuf records as JSON"),
                 ("consume orders -o jsonl > orders.jsonl", "lossless, for produce -i jsonl"),
                 ("consume orders -o csv --columns %k,customer.name,total", "the key and two fields of JSON values, below a header"),
             ],
@@ -91,9 +92,10 @@ internal static class ConsumeCommand
             names.Length > 1);
         sink = args.Csv.Sink(context) ?? sink;
         long? count = context.Arguments.GetValue(args.Count);
+        var decode = DecodeOption.Read(context, args.Decode);
         return member is not null
-            ? new GroupConsumeRun(context, member, sink, count).RunAsync(ct)
-            : new ConsumeRun(context, names, plan, options, sink, count).RunAsync(ct);
+            ? new GroupConsumeRun(context, member, sink, count, decode).RunAsync(ct)
+            : new ConsumeRun(context, names, plan, options, sink, count, decode).RunAsync(ct);
     }
 
     /// <summary>A group resumes from its committed offsets; <c>--from</c> only sets where a new group starts.</summary>
@@ -177,6 +179,8 @@ internal static class ConsumeCommand
 
         public Option<string?> KeyDelimiter { get; } =
             Options.Text("--key-delimiter", "-K", "DELIM", "Write the key and this delimiter before the value. As in produce.");
+
+        public Option<bool> Decode { get; } = DecodeOption.Create();
 
         public CsvOutputOptions Csv { get; } = new();
     }

@@ -8,7 +8,7 @@ namespace LogBroker.Cli;
 /// were flushed to stdout, so a record is committed only after it was written.
 /// </summary>
 internal sealed class GroupConsumeRun(
-    CommandContext context, ConsumerOptions options, RecordSink sink, long? countMax)
+    CommandContext context, ConsumerOptions options, RecordSink sink, long? countMax, DecodeOption? decode)
 {
     private const int BatchMax = 1_000;
 
@@ -23,7 +23,7 @@ internal sealed class GroupConsumeRun(
         {
             try
             {
-                await ReadAsync(consumer, stop);
+                await ReadAsync(client, consumer, stop);
             }
             catch (OperationCanceledException) when (stop.IsCancellationRequested)
             {
@@ -65,7 +65,7 @@ internal sealed class GroupConsumeRun(
         }
     }
 
-    private async Task ReadAsync(Consumer consumer, CancellationTokenSource stop)
+    private async Task ReadAsync(LogBrokerClient client, Consumer consumer, CancellationTokenSource stop)
     {
         int batchMax = (int)Math.Min(BatchMax, countMax ?? BatchMax);
         await foreach (IReadOnlyList<ConsumedRecord> batch in consumer.ConsumeBatchesAsync(batchMax, TimeSpan.Zero, stop.Token))
@@ -73,7 +73,8 @@ internal sealed class GroupConsumeRun(
             int written = 0;
             for (; written < batch.Count && (countMax is null || sink.Count < countMax); written++)
             {
-                sink.Write(ShownRecord.Of(batch[written]));
+                var record = ShownRecord.Of(batch[written]);
+                sink.Write(decode is null ? record : await decode.DecodeAsync(client, record, stop.Token));
             }
 
             sink.Flush();

@@ -70,6 +70,7 @@ internal sealed class ProduceCommand
     private readonly CsvInputOptions _csv = new();
     private readonly FollowOptions _follow = new();
     private readonly ScheduleOptions _schedule = new();
+    private readonly SchemaOptions _schemas = new();
 
     /// <summary><c>--rate</c>.</summary>
     public static Option<string?> RateOption() => Options.Text("--rate", null, "RATE", "The maximum record rate: 500, 5k/s, 300/m.");
@@ -103,6 +104,7 @@ internal sealed class ProduceCommand
                 ("produce orders -k 42 -H source:web", "key 42, a header, values from the terminal"),
                 ("produce packages Packages -D '\\n\\n' --key-regex '^Package: (.*)$'", "stanzas with an empty line between them"),
                 ("produce orders -i jsonl < orders.jsonl", "what consume -o jsonl has written"),
+                ("produce orders orders.jsonl --schema orders-value", "each line of JSON as Avro or Protobuf"),
                 ("produce orders orders.txt --atomic", "all records or none, even after an error or Ctrl-C"),
                 ("produce mail --delay 10m < reminders.txt", "queues deliver these records in ten minutes"),
                 ("produce orders -k 42 --tombstone", "delete key 42"),
@@ -110,7 +112,7 @@ internal sealed class ProduceCommand
             Details = Help,
             Run = it.RunAsync,
         };
-        Array.ForEach([.. it._schedule.All, .. it._csv.All, .. it._follow.All], command.Options.Add);
+        Array.ForEach([.. it._schemas.All, .. it._schedule.All, .. it._csv.All, .. it._follow.All], command.Options.Add);
         return command;
     }
 
@@ -133,7 +135,8 @@ internal sealed class ProduceCommand
         string topic = arguments.GetRequiredValue(_topic);
         Func<IRecordSource, IRecordSource> schedule = _schedule.Read(context);
         Func<Stream, IRecordSource> unscheduled = Reader(context, template);
-        Func<Stream, IRecordSource> read = input => schedule(unscheduled(input));
+        Func<IRecordSource, IRecordSource> encode = await _schemas.ReadAsync(context, ct);
+        Func<Stream, IRecordSource> read = input => schedule(encode(unscheduled(input)));
         if (_follow.Plan(arguments, topic, arguments.GetValue(_file), arguments.GetValue(_skip)) is { } plan)
         {
             using var followed = new FollowedSource(context, plan with { IsText = arguments.GetValue(_input) != "bytes" }, read);
@@ -144,8 +147,8 @@ internal sealed class ProduceCommand
         ProduceInput input = Open(context, template);
         await using (input.Stream)
         {
-            IRecordSource source = input.Stream is { } stream ? read(stream) : schedule(new SingleRecordSource(
-                new ProducerRecord(template.Key, null) { Partition = template.Partition, Headers = template.Headers }));
+            IRecordSource source = input.Stream is { } stream ? read(stream) : schedule(encode(new SingleRecordSource(
+                new ProducerRecord(template.Key, null) { Partition = template.Partition, Headers = template.Headers })));
             long skipped = arguments.GetValue(_skip) ?? 0;
             return arguments.GetValue(_atomic)
                 ? await new AtomicProduceRun(context, topic, source, input, skipped)
@@ -300,10 +303,13 @@ internal sealed class ProduceCommand
                 new ChunkReader(text, delimiter, JsonlRecordSource.LineBytesMax), template, arguments.GetValue(_keepPartitions))
             {
                 OnWarning = context.Info,
+                EncodesKeys = arguments.GetValue(_schemas.Keys) is not null,
+                EncodesValues = arguments.GetValue(_schemas.Values) is not null,
             };
         }
 
         bool isBytes = inputFormat == "bytes";
+        bool writesEmptyLines = (arguments.GetValue(_keyField) ?? arguments.GetValue(_schemas.Values)) is null;
         string? keyDelimiter = arguments.GetValue(_keyDelimiter);
         string? keyRegex = arguments.GetValue(_keyRegex);
         return new DelimitedRecordSource(
@@ -311,6 +317,6 @@ internal sealed class ProduceCommand
             template,
             keyDelimiter is null ? null : Escapes.ParseDelimiter(keyDelimiter, "-K"),
             keyRegex is null ? null : DelimitedRecordSource.CompileKeyRegex(keyRegex),
-            isBytes ? null : new InputWarnings(context, text, delimiter) { WritesEmptyLines = arguments.GetValue(_keyField) is null });
+            isBytes ? null : new InputWarnings(context, text, delimiter) { WritesEmptyLines = writesEmptyLines });
     }
 }

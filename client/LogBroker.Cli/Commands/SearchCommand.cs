@@ -33,7 +33,7 @@ internal static class SearchCommand
             Options =
             {
                 args.Query, args.Where, args.IgnoreCase, args.Newest, args.CountBy, args.Range.From, args.Range.Until,
-                args.Range.Partitions, args.Count, args.Format, args.Delimiter, args.KeyDelimiter,
+                args.Range.Partitions, args.Count, args.Format, args.Delimiter, args.KeyDelimiter, args.Decode,
             },
             Examples =
             [
@@ -81,7 +81,7 @@ internal static class SearchCommand
         };
         if (countBy is not null)
         {
-            Option[] forRecords = [args.Newest, args.Count, args.Format, args.Delimiter, args.KeyDelimiter, .. args.Csv.All];
+            Option[] forRecords = [args.Newest, args.Count, args.Format, args.Delimiter, args.KeyDelimiter, args.Decode, .. args.Csv.All];
             Options.RejectIfGiven(arguments, forRecords, "does not apply to --count-by, which shows no records");
             return new SearchRun(context, topic, query).CountAsync(DurationText.Parse(countBy, "--count-by"), ct);
         }
@@ -92,7 +92,7 @@ internal static class SearchCommand
             arguments.GetValue(args.Delimiter),
             arguments.GetValue(args.KeyDelimiter),
             showsTopic: false);
-        return new SearchRun(context, topic, query).FindAsync(args.Csv.Sink(context) ?? sink, ct);
+        return new SearchRun(context, topic, query).FindAsync(args.Csv.Sink(context) ?? sink, DecodeOption.Read(context, args.Decode), ct);
     }
 
     private static void CheckQuery(string topic, string text, string[] where, bool needsFilter)
@@ -167,6 +167,8 @@ internal static class SearchCommand
 
         public Option<string?> KeyDelimiter { get; } =
             Options.Text("--key-delimiter", "-K", "DELIM", "Write the key and this delimiter before the value.");
+
+        public Option<bool> Decode { get; } = DecodeOption.Create();
 
         public CsvOutputOptions Csv { get; } = new();
     }

@@ -29,8 +29,8 @@ internal sealed class SearchRun(CommandContext context, string topic, SearchQuer
     }
 
     /// <summary>Searches until the range ends, the count is reached or the run is interrupted.</summary>
-    public Task<ExitCode> FindAsync(RecordSink sink, CancellationToken ct) =>
-        RunAsync((client, line, stop) => WriteMatchesAsync(client, sink, context.Host.StdoutIsTerminal ? line : null, stop), sink, ct);
+    public Task<ExitCode> FindAsync(RecordSink sink, DecodeOption? decode, CancellationToken ct) => RunAsync(
+        (client, line, stop) => WriteMatchesAsync(client, sink, decode, context.Host.StdoutIsTerminal ? line : null, stop), sink, ct);
 
     /// <summary>Counts matches. Only complete counts are written.</summary>
     public Task<ExitCode> CountAsync(TimeSpan interval, CancellationToken ct) =>
@@ -110,9 +110,11 @@ internal sealed class SearchRun(CommandContext context, string topic, SearchQuer
 
     /// <param name="client">The client.</param>
     /// <param name="sink">Gets the matches.</param>
+    /// <param name="decode">Null without <c>--decode</c>.</param>
     /// <param name="sharedLine">The progress line if it shares a terminal with the matches, so must be cleared before each.</param>
     /// <param name="ct">Cancels the search.</param>
-    private async Task WriteMatchesAsync(LogBrokerClient client, RecordSink sink, ProgressLine? sharedLine, CancellationToken ct)
+    private async Task WriteMatchesAsync(
+        LogBrokerClient client, RecordSink sink, DecodeOption? decode, ProgressLine? sharedLine, CancellationToken ct)
     {
         await using IAsyncEnumerator<SearchEvent> events = client.SearchEventsAsync(topic, query, ct).GetAsyncEnumerator(ct);
         bool needsFlush = false;
@@ -134,8 +136,9 @@ internal sealed class SearchRun(CommandContext context, string topic, SearchQuer
             Progress = events.Current.Progress;
             if (events.Current.Match is { } match)
             {
+                ShownRecord record = decode is null ? ShownRecord.Of(match) : await decode.DecodeAsync(client, ShownRecord.Of(match), ct);
                 sharedLine?.Clear();
-                sink.Write(ShownRecord.Of(match));
+                sink.Write(record);
                 needsFlush = true;
             }
         }

@@ -45,13 +45,15 @@ internal static class TableCommands
         Option<bool> linearizable = Linearizable();
         Option<bool> fromFollowers = FromFollowers();
         Option<bool> hex = Hex();
+        Option<bool> decode = DecodeOption.Create();
+        Option<string?> keySchema = SchemaOptions.KeyOption();
         Option<string?> partitioner = Options.Choice(
             "--partitioner", null, "NAME", "Read only the partition that murmur2, crc32 or fnv1a picks. Default: try all three.",
             [.. StockPartitioners.Names]);
         return new CliCommand("get", "Show the newest value of keys.")
         {
             Arguments = { topic, keys },
-            Options = { hex, linearizable, fromFollowers, partitioner },
+            Options = { hex, linearizable, fromFollowers, partitioner, decode, keySchema },
             Examples =
             [
                 ("table get stock apples", "key, value, partition, offset, time"),
@@ -68,10 +70,22 @@ internal static class TableCommands
                 string[] keyTexts = context.Arguments.GetRequiredValue(keys);
                 ReadOnlyMemory<byte>[] wanted = [.. keyTexts.Select(k => ParseKey(k, context.Arguments.GetValue(hex)))];
                 await using LogBrokerClient client = context.CreateClient();
-                await using Table<ReadOnlyMemory<byte>, byte[]?> table =
-                    client.OpenTable(context.Arguments.GetRequiredValue(topic), Serde.Memory, Serde.Bytes, options);
+                string name = context.Arguments.GetRequiredValue(topic);
+                await using Table<ReadOnlyMemory<byte>, byte[]?> table = client.OpenTable(name, Serde.Memory, Serde.Bytes, options);
+                var decoder = DecodeOption.Read(context, decode);
+                if (context.Arguments.GetValue(keySchema) is { } subject)
+                {
+                    wanted = Encoded(wanted, await SchemaEncoder.FetchAsync(client, subject, SchemaVersion.Latest, null, ct));
+                }
+
                 IReadOnlyList<TableEntry<ReadOnlyMemory<byte>, byte[]?>> found = await table.GetManyAsync(wanted, cancellationToken: ct);
-                context.Output.List("entries", found.Where(e => e.HasValue).Select(Entry));
+                List<OutputRecord> entries = [];
+                foreach (TableEntry<ReadOnlyMemory<byte>, byte[]?> entry in found.Where(e => e.HasValue))
+                {
+                    entries.Add(await EntryAsync(client, name, entry, decoder, ct));
+                }
+
+                context.Output.List("entries", entries);
                 string[] missing = [.. keyTexts.Zip(found).Where(p => !p.Second.HasValue).Select(p => p.First)];
                 foreach (string key in missing)
                 {
@@ -91,10 +105,11 @@ internal static class TableCommands
         Option<bool> linearizable = Linearizable();
         Option<bool> fromFollowers = FromFollowers();
         Option<bool> hex = Hex();
+        Option<bool> decode = DecodeOption.Create();
         return new CliCommand("scan", "Show keys and their newest values, partition by partition in the order of the keys.")
         {
             Arguments = { topic },
-            Options = { prefix, hex, count, linearizable, fromFollowers },
+            Options = { prefix, hex, count, linearizable, fromFollowers, decode },
             Examples =
             [
                 ("table scan stock", "all keys"),
@@ -106,15 +121,16 @@ internal static class TableCommands
                 TableReadOptions options = ReadOptionsOf(context, linearizable, fromFollowers);
                 ReadOnlyMemory<byte> prefixBytes = ParseKey(context.Arguments.GetValue(prefix) ?? "", context.Arguments.GetValue(hex));
                 await using LogBrokerClient client = context.CreateClient();
-                await using Table<ReadOnlyMemory<byte>, byte[]?> table =
-                    client.OpenTable(context.Arguments.GetRequiredValue(topic), Serde.Memory, Serde.Bytes, options);
+                string name = context.Arguments.GetRequiredValue(topic);
+                await using Table<ReadOnlyMemory<byte>, byte[]?> table = client.OpenTable(name, Serde.Memory, Serde.Bytes, options);
+                var decoder = DecodeOption.Read(context, decode);
                 OutputWriter output = context.Output;
                 output.BeginList("entries");
                 long left = context.Arguments.GetValue(count) ?? long.MaxValue;
                 await foreach (TableEntry<ReadOnlyMemory<byte>, byte[]?> entry in table.ScanAsync(
                     prefixBytes, cancellationToken: ct))
                 {
-                    output.Item(Entry(entry));
+                    output.Item(await EntryAsync(client, name, entry, decoder, ct));
                     if (--left == 0)
                     {
                         break;
@@ -139,11 +155,21 @@ internal static class TableCommands
             : options;
     }
 
-    private static OutputRecord Entry(TableEntry<ReadOnlyMemory<byte>, byte[]?> entry)
+    private static ReadOnlyMemory<byte>[] Encoded(ReadOnlyMemory<byte>[] keys, SchemaEncoder encoder) =>
+    [
+        .. keys.Select((key, i) => encoder.EncodeKey(key) is { } problem
+            ? throw CliException.Usage($"key {i + 1} {problem}")
+            : encoder.Bytes.ToArray()),
+    ];
+
+    private static async ValueTask<OutputRecord> EntryAsync(
+        LogBrokerClient client, string topic, TableEntry<ReadOnlyMemory<byte>, byte[]?> entry, DecodeOption? decoder, CancellationToken ct)
     {
+        var shown = new ShownRecord(topic, entry.Partition, entry.Offset, 0) { Key = entry.Key, Value = entry.Value ?? [] };
+        shown = decoder is null ? shown : await decoder.DecodeAsync(client, shown, ct);
         var record = new OutputRecord();
-        record.AddBytes("key", entry.Key);
-        record.AddBytes("value", entry.Value ?? []);
+        record.AddDecoded("key", shown.Key, shown.KeyDecoding);
+        record.AddDecoded("value", shown.Value, shown.ValueDecoding);
         record.Add("partition", entry.Partition);
         record.Add("offset", entry.Offset);
         long timestampMs = entry.Timestamp?.ToUnixTimeMilliseconds() ?? -1;

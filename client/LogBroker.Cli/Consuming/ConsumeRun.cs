@@ -8,7 +8,7 @@ namespace LogBroker.Cli;
 /// the next offsets, so that an interrupted run can print the command that resumes it.
 /// </summary>
 internal sealed class ConsumeRun(
-    CommandContext context, string[] topics, ConsumePlan plan, ReadOptions options, RecordSink sink, long? countMax)
+    CommandContext context, string[] topics, ConsumePlan plan, ReadOptions options, RecordSink sink, long? countMax, DecodeOption? decode)
 {
     private readonly Lock _lock = new();
     private readonly SortedDictionary<(string Topic, int Partition), long> _nextOffsets = [];
@@ -28,7 +28,7 @@ internal sealed class ConsumeRun(
         try
         {
             string[] watched = plan is { Until: null, Partitions: null, ReadsUnlistedPartitions: true } ? topics : [];
-            await Task.WhenAll(Readers(client, stop.Token).Select(r => ReadAsync(r, stop))
+            await Task.WhenAll(Readers(client, stop.Token).Select(r => ReadAsync(client, r, stop))
                 .Concat(watched.Select(topic => ReadNewPartitionsAsync(client, topic, _partitionCounts[topic], stop))));
             ct.ThrowIfCancellationRequested(); // readers with buffered records return without throwing
             sink.Complete();
@@ -154,15 +154,15 @@ internal sealed class ConsumeRun(
         }
 
         await Task.WhenAll(
-            ReadAsync(client.ReadEventsAsync([topic], Position.Start, null, added, options, stop.Token), stop),
+            ReadAsync(client, client.ReadEventsAsync([topic], Position.Start, null, added, options, stop.Token), stop),
             ReadNewPartitionsAsync(client, topic, known + added.Length, stop));
     }
 
-    private async Task ReadAsync(IAsyncEnumerable<ReadEvent> events, CancellationTokenSource stop)
+    private async Task ReadAsync(LogBrokerClient client, IAsyncEnumerable<ReadEvent> events, CancellationTokenSource stop)
     {
         try
         {
-            await ReadToEndAsync(events, stop);
+            await ReadToEndAsync(client, events, stop);
         }
         catch
         {
@@ -172,7 +172,7 @@ internal sealed class ConsumeRun(
         }
     }
 
-    private async Task ReadToEndAsync(IAsyncEnumerable<ReadEvent> events, CancellationTokenSource stop)
+    private async Task ReadToEndAsync(LogBrokerClient client, IAsyncEnumerable<ReadEvent> events, CancellationTokenSource stop)
     {
         await using IAsyncEnumerator<ReadEvent> reader = events.GetAsyncEnumerator(stop.Token);
         while (true)
@@ -191,9 +191,12 @@ internal sealed class ConsumeRun(
                 return;
             }
 
+            ShownRecord? decoded = decode is not null && reader.Current.Kind == ReadEventKind.Record
+                ? await decode.DecodeAsync(client, ShownRecord.Of(reader.Current.Record), stop.Token)
+                : null;
             lock (_lock)
             {
-                if (stop.IsCancellationRequested || !HandleEvent(reader.Current, stop))
+                if (stop.IsCancellationRequested || !HandleEvent(reader.Current, decoded, stop))
                 {
                     return;
                 }
@@ -202,13 +205,13 @@ internal sealed class ConsumeRun(
     }
 
     /// <summary>Handles one event. Returns false once the record limit is reached.</summary>
-    private bool HandleEvent(in ReadEvent readEvent, CancellationTokenSource stop)
+    private bool HandleEvent(in ReadEvent readEvent, in ShownRecord? decoded, CancellationTokenSource stop)
     {
         switch (readEvent.Kind)
         {
             case ReadEventKind.Record:
                 _nextOffsets[(readEvent.Topic, readEvent.Partition)] = readEvent.Offset + 1;
-                sink.Write(ShownRecord.Of(readEvent.Record));
+                sink.Write(decoded ?? ShownRecord.Of(readEvent.Record));
                 if (sink.Count == countMax)
                 {
                     stop.Cancel();

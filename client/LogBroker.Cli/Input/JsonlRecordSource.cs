@@ -24,6 +24,12 @@ internal sealed class JsonlRecordSource(ChunkReader chunks, RecordTemplate templ
     /// <summary>Receives warnings.</summary>
     public Action<string>? OnWarning { get; init; }
 
+    /// <summary>True with <c>--key-schema</c>, which a key that <c>consume --decode</c> wrote needs.</summary>
+    public bool EncodesKeys { get; init; }
+
+    /// <summary>True with <c>--schema</c>, which a value that <c>consume --decode</c> wrote needs.</summary>
+    public bool EncodesValues { get; init; }
+
     /// <inheritdoc/>
     public long BytesRead => chunks.BytesRead;
 
@@ -102,6 +108,7 @@ internal sealed class JsonlRecordSource(ChunkReader chunks, RecordTemplate templ
         ReadOnlyMemory<byte>? value = null;
         int? partition = template.Partition;
         long? timestampMs = null;
+        (bool isKeyDecoded, bool isValueDecoded) = (false, false);
         List<RecordHeader>? headers = template.Headers is { } fixedHeaders ? [.. fixedHeaders] : null;
         while (json.Read() && json.TokenType == JsonTokenType.PropertyName)
         {
@@ -109,7 +116,7 @@ internal sealed class JsonlRecordSource(ChunkReader chunks, RecordTemplate templ
             json.Read();
             switch (name)
             {
-                case "topic" or "offset":
+                case "topic" or "offset" or "keyError" or "valueError":
                     json.Skip();
                     break;
                 case "partition":
@@ -118,11 +125,17 @@ internal sealed class JsonlRecordSource(ChunkReader chunks, RecordTemplate templ
                 case "timestampMs":
                     timestampMs = TimestampMs(ref json);
                     break;
+                case "keySchemaId":
+                    Expect(isKeyDecoded = EncodesKeys, "its key was decoded; add --key-schema SUBJECT, or consume without --decode");
+                    break;
+                case "valueSchemaId":
+                    Expect(isValueDecoded = EncodesValues, "its value was decoded; add --schema SUBJECT, or consume without --decode");
+                    break;
                 case "key" or "keyBase64":
-                    key = Bytes(ref json, line, name == "keyBase64");
+                    key = isKeyDecoded ? RawJson(ref json, line) : Bytes(ref json, line, name == "keyBase64");
                     break;
                 case "value" or "valueBase64":
-                    value = Bytes(ref json, line, name == "valueBase64");
+                    value = isValueDecoded ? RawJson(ref json, line) : Bytes(ref json, line, name == "valueBase64");
                     break;
                 case "headers":
                     (headers ??= []).AddRange(Headers(ref json, line));
@@ -195,10 +208,15 @@ internal sealed class JsonlRecordSource(ChunkReader chunks, RecordTemplate templ
                 byte[] text = new byte[json.ValueSpan.Length];
                 return text.AsMemory(0, json.CopyString(text));
             default:
-                int start = (int)json.TokenStartIndex;
-                json.Skip();
-                return line[start..(int)json.BytesConsumed].ToArray();
+                return RawJson(ref json, line);
         }
+    }
+
+    private static byte[] RawJson(ref Utf8JsonReader json, ReadOnlySpan<byte> line)
+    {
+        int start = (int)json.TokenStartIndex;
+        json.Skip();
+        return line[start..(int)json.BytesConsumed].ToArray();
     }
 
     private long TimestampMs(ref Utf8JsonReader json)

@@ -40,6 +40,9 @@ internal static class JsonValues
             case double number:
                 json.WriteNumberValue(number);
                 break;
+            case Decoding { Json: { } decoded }:
+                json.WriteRawValue(decoded, skipInputValidation: true);
+                break;
             case OutputRecord record:
                 Write(json, record);
                 break;

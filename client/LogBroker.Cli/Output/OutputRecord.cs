@@ -45,6 +45,25 @@ internal sealed class OutputRecord : IEnumerable<OutputField>
         }
     }
 
+    /// <summary>Adds a key or value that may have been decoded, with the fields that <see cref="RecordJson"/> gives it.</summary>
+    public void AddDecoded(string name, ReadOnlyMemory<byte>? content, Decoding? decoding)
+    {
+        if (decoding?.Json is { } json)
+        {
+            Add(name, Encoding.UTF8.GetString(json), inJson: false);
+            Add(name + "SchemaId", decoding.Id.Number, inTable: false);
+            Add(name, decoding, inTable: false);
+            return;
+        }
+
+        if (decoding is not null)
+        {
+            Add(name + "Error", decoding.Failure, inTable: false);
+        }
+
+        AddBytes(name, content);
+    }
+
     /// <summary>The fields that are not records or lists of records.</summary>
     public IEnumerable<OutputField> Scalars => _fields.Where(f => f.Value is not (OutputRecord or IReadOnlyList<OutputRecord>));
 

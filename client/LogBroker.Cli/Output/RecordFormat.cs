@@ -84,10 +84,10 @@ internal sealed class RecordFormat
                     output.Write(part.Literal);
                     break;
                 case 'k':
-                    WriteBytes(output, record.Key, part.Encoding);
+                    WriteBytes(output, record.Key, record.KeyDecoding, part.Encoding);
                     break;
                 case 'v':
-                    WriteBytes(output, record.Value, part.Encoding);
+                    WriteBytes(output, record.Value, record.ValueDecoding, part.Encoding);
                     break;
                 case 'h':
                     WriteHeaders(output, record.Headers, part.Encoding);
@@ -104,7 +104,7 @@ internal sealed class RecordFormat
         't' => record.Topic,
         'p' => record.Partition.ToString(CultureInfo.InvariantCulture),
         'o' => record.Offset.ToString(CultureInfo.InvariantCulture),
-        's' => (record.Value?.Length ?? 0).ToString(CultureInfo.InvariantCulture),
+        's' => (record.ValueDecoding?.Stored.Length ?? record.Value?.Length ?? 0).ToString(CultureInfo.InvariantCulture),
         'd' => TimestampText.Of(record.TimestampMs),
         'T' => record.TimestampMs.ToString(CultureInfo.InvariantCulture),
         _ => number.ToString(CultureInfo.InvariantCulture),
@@ -143,6 +143,18 @@ internal sealed class RecordFormat
     }
 
     private static void WriteText(IBufferWriter<byte> output, string text) => System.Text.Encoding.UTF8.GetBytes(text, output);
+
+    /// <summary>Decoded JSON is not quoted again, and hex and base64 show the stored bytes.</summary>
+    private static void WriteBytes(IBufferWriter<byte> output, ReadOnlyMemory<byte>? bytes, Decoding? decoding, Encoding encoding)
+    {
+        if (decoding?.Json is { } json && encoding is Encoding.Raw or Encoding.Json)
+        {
+            output.Write(json);
+            return;
+        }
+
+        WriteBytes(output, decoding?.Stored ?? bytes, encoding);
+    }
 
     private static void WriteBytes(IBufferWriter<byte> output, ReadOnlyMemory<byte>? bytes, Encoding encoding)
     {

@@ -158,7 +158,7 @@ internal sealed class TableRecordSink(CliHost host, bool showsTopic) : RecordSin
         }
 
         string time = TimestampText.Of(record.TimestampMs);
-        string value = Shown(record.Value) + Headers(record);
+        string value = Shown(record.Value) + Failure(record.ValueDecoding) + Headers(record);
         string line = Line(
             showsTopic ? record.Topic : null,
             OutputText.Plain(record.Partition),
@@ -181,6 +181,9 @@ internal sealed class TableRecordSink(CliHost host, bool showsTopic) : RecordSin
         { } some when OutputText.IsText(some.Span) => OutputText.EscapeControlChars(Encoding.UTF8.GetString(some.Span)),
         { } some => "0x" + Convert.ToHexStringLower(some.Span[..Math.Min(64, some.Length)]),
     };
+
+    private static string Failure(Decoding? decoding) =>
+        decoding?.Failure is { } failure ? $"  ({OutputText.EscapeControlChars(failure)})" : "";
 
     private static string Headers(in ShownRecord record) =>
         record.Headers.Count == 0

@@ -32,7 +32,7 @@ public sealed class LayeringTests
         // A client like any other: it knows nothing of the broker that serves it.
         ["LogBroker.WebConsole"] = ["LogBroker.Client", "LogBroker.Inspection", "LogBroker.Protocol"],
         ["LogBroker.Client"] = ["LogBroker.Protocol", "LogBroker.Rpc"],
-        ["LogBroker.Inspection"] = ["LogBroker.Client", "LogBroker.Protocol"],
+        ["LogBroker.Inspection"] = ["LogBroker.Client", "LogBroker.Protocol", "LogBroker.Schemas"],
         ["LogBroker.Mirror"] = ["LogBroker.Client", "LogBroker.Kafka", "LogBroker.Protocol"],
         // The broker in process, for tests of programs that use it: the one place in client/ that knows broker/.
         ["LogBroker.Testing"] =

@@ -1,0 +1,46 @@
+using System.CommandLine;
+using LogBroker.Client;
+using LogBroker.Protocol;
+
+namespace LogBroker.Cli;
+
+/// <summary><c>produce --schema</c> and its companions.</summary>
+internal sealed class SchemaOptions
+{
+    private readonly Option<long?> _version =
+        Options.Number("--schema-version", null, "N", "With --schema: the subject's version. Default: the latest.", 1, int.MaxValue);
+
+    private readonly Option<string?> _message =
+        Options.Text("--message", null, "NAME", "With a Protobuf --schema: the message to write. Default: the first.");
+
+    public Option<string?> Values { get; } =
+        Options.Text("--schema", null, "SUBJECT", "Values are JSON; write them with this subject's Avro, Protobuf or JSON Schema.");
+
+    public Option<string?> Keys { get; } = KeyOption();
+
+    public Option[] All => [Values, _version, _message, Keys];
+
+    public static Option<string?> KeyOption() =>
+        Options.Text("--key-schema", null, "SUBJECT", "Keys are JSON or plain strings; encode them with this subject's latest schema.");
+
+    /// <summary>Fetches the schemas, and returns what wraps a source to encode its records.</summary>
+    public async Task<Func<IRecordSource, IRecordSource>> ReadAsync(CommandContext context, CancellationToken ct)
+    {
+        ParseResult arguments = context.Arguments;
+        (string? valueSubject, string? keySubject) = (arguments.GetValue(Values), arguments.GetValue(Keys));
+        Options.RejectIfGiven(arguments, valueSubject is null ? [_version, _message] : [], "needs --schema");
+        if (valueSubject is null && keySubject is null)
+        {
+            return source => source;
+        }
+
+        await using LogBrokerClient client = context.CreateRetryingClient();
+        int version = (int?)arguments.GetValue(_version) ?? SchemaVersion.Latest;
+        SchemaEncoder? values =
+            valueSubject is null ? null : await SchemaEncoder.FetchAsync(client, valueSubject, version, arguments.GetValue(_message), ct);
+        SchemaEncoder? keys = keySubject is null
+            ? null
+            : await SchemaEncoder.FetchAsync(client, keySubject, SchemaVersion.Latest, null, ct);
+        return source => new EncodedSource(source, keys, values);
+    }
+}

@@ -1,0 +1,74 @@
+using System.Buffers;
+using LogBroker.Protocol;
+using LogBroker.Schemas;
+
+namespace LogBroker.Inspection;
+
+/// <summary>A schema of the registry, parsed with its references. Its first use loads the assembly of the parsers. Thread-safe.</summary>
+internal sealed class LoadedSchema
+{
+    private readonly ParsedSchema _parsed;
+
+    /// <exception cref="FormatException">This version cannot parse the schema.</exception>
+    public LoadedSchema(ResolvedSchema resolved)
+    {
+        Dictionary<SubjectReference, ParsedSchema> known = [];
+        ParsedSchema Parse(SchemaDefinition schema) => ParsedSchema.Parse(
+            Enum.TryParse(schema.Format.ToString(), out SchemaType type) && Enum.IsDefined(type)
+                ? type
+                : throw new FormatException($"its format {schema.Format} is unknown; upgrade this program"),
+            schema.Text,
+            [.. schema.References.Select(r => new SchemaReference(r.Name, known[r]))]);
+        try
+        {
+            foreach (ReferencedSchema dependency in resolved.Dependencies)
+            {
+                known[dependency.Reference] = Parse(dependency.Schema.Definition);
+            }
+
+            _parsed = Parse(resolved.Schema.Definition);
+        }
+        catch (InvalidSchemaException e)
+        {
+            throw new FormatException(e.Message, e);
+        }
+
+        Id = new SchemaId(resolved.Schema.Id);
+        TextChars = resolved.Schema.Definition.Text.Length + resolved.Dependencies.Sum(d => (long)d.Schema.Definition.Text.Length);
+    }
+
+    public SchemaId Id { get; }
+
+    /// <summary>The size of its text and that of its references, as a measure of its memory.</summary>
+    public long TextChars { get; }
+
+    /// <summary>Appends the JSON and returns null, or returns the reason for a failure.</summary>
+    public string? Decode(in SchemaFrame frame, IBufferWriter<byte> json) =>
+        _parsed.TryDecode(frame, json, out string? reason) ? null : reason;
+
+    /// <summary>Returns null if records can be written as this Protobuf message, or else the reason.</summary>
+    public string? CheckMessageName(string? messageName) => Try(() => _parsed.CheckMessageName(messageName));
+
+    /// <summary>
+    /// Replaces the content of <paramref name="framed"/> with the id and the payload. Returns null, or why it does not fit.
+    /// </summary>
+    public string? Encode(ReadOnlyMemory<byte> json, string? messageName, ArrayBufferWriter<byte> framed) => Try(() =>
+    {
+        framed.ResetWrittenCount();
+        SchemaFrame.WriteId(Id, framed);
+        _parsed.Encode(json.Span, messageName, framed);
+    });
+
+    private static string? Try(Action action)
+    {
+        try
+        {
+            action();
+            return null;
+        }
+        catch (SchemaMismatchException e)
+        {
+            return e.Message;
+        }
+    }
+}

@@ -1,0 +1,100 @@
+using System.Buffers;
+using System.Collections.Concurrent;
+using LogBroker.Client;
+using LogBroker.Protocol;
+
+namespace LogBroker.Inspection;
+
+/// <summary>
+/// Turns keys and values that name a schema into JSON (G17). It fetches each schema from the broker once. One decoder can serve all
+/// clients of one cluster, because every caller may read a schema by its id. Thread-safe.
+/// </summary>
+internal sealed class RecordDecoder(TimeProvider time)
+{
+    private const int SchemasMax = 10_000;
+    private const long TextCharsMax = 32 * 1024 * 1024;
+
+    /// <summary>How long an id counts as unknown. Its schema may still be imported.</summary>
+    private static readonly TimeSpan UnknownFor = TimeSpan.FromSeconds(10);
+
+    private readonly ConcurrentDictionary<SchemaId, Entry> _schemas = [];
+    private long _textChars;
+
+    /// <summary>Returns the record with its key and value decoded. One that fails keeps its bytes, and has the reason.</summary>
+    /// <exception cref="LogBrokerException">The broker could not say whether a schema exists.</exception>
+    public async ValueTask<ShownRecord> DecodeAsync(LogBrokerClient client, ShownRecord record, CancellationToken ct)
+    {
+        (ReadOnlyMemory<byte> keyHeader, ReadOnlyMemory<byte> valueHeader) = (default, default);
+        foreach (RecordHeader header in record.Headers)
+        {
+            keyHeader = header.Key == SchemaFrame.KeyHeader ? header.Value.GetValueOrDefault() : keyHeader;
+            valueHeader = header.Key == SchemaFrame.ValueHeader ? header.Value.GetValueOrDefault() : valueHeader;
+        }
+
+        Decoding? key = await DecodeAsync(client, record.Key, keyHeader, ct).ConfigureAwait(false);
+        Decoding? value = await DecodeAsync(client, record.Value, valueHeader, ct).ConfigureAwait(false);
+        return record with { Key = key?.Shown ?? record.Key, Value = value?.Shown ?? record.Value, KeyDecoding = key, ValueDecoding = value };
+    }
+
+    /// <summary>Decodes one key or value. Returns null if it names no schema.</summary>
+    /// <param name="client">Fetches the schema if it is not cached.</param>
+    /// <param name="content">The key or value.</param>
+    /// <param name="header">The value of its schema header; empty if there is none.</param>
+    /// <param name="ct">Cancels the fetch.</param>
+    /// <exception cref="LogBrokerException">The broker could not say whether the schema exists.</exception>
+    public async ValueTask<Decoding?> DecodeAsync(
+        LogBrokerClient client, ReadOnlyMemory<byte>? content, ReadOnlyMemory<byte> header, CancellationToken ct)
+    {
+        if (content is not { } bytes || !SchemaFrame.TryRead(bytes.Span, header.Span, out SchemaFrame frame))
+        {
+            return null;
+        }
+
+        SchemaId id = frame.Id;
+        if (!_schemas.TryGetValue(id, out Entry? entry) || (entry.UnknownAt is { } at && time.GetElapsedTime(at) > UnknownFor))
+        {
+            entry = await FetchAsync(client, id, ct).ConfigureAwait(false);
+        }
+
+        return entry.Schema is { } schema ? Decode(schema, bytes, header.Span) : new Decoding(id, bytes, null, entry.Failure);
+    }
+
+    private static Decoding Decode(LoadedSchema schema, ReadOnlyMemory<byte> bytes, ReadOnlySpan<byte> header)
+    {
+        Invariant.Require(SchemaFrame.TryRead(bytes.Span, header, out SchemaFrame frame));
+        var json = new ArrayBufferWriter<byte>();
+        return schema.Decode(frame, json) is { } reason
+            ? new Decoding(schema.Id, bytes, null, $"not a record of schema {schema.Id}: {reason}")
+            : new Decoding(schema.Id, bytes, json.WrittenSpan.ToArray(), null);
+    }
+
+    private async Task<Entry> FetchAsync(LogBrokerClient client, SchemaId id, CancellationToken ct)
+    {
+        Entry entry;
+        try
+        {
+            Task<ResolvedSchema> fetch = id.Guid is { } guid
+                ? client.Schemas.GetByGuidAsync(guid, ct)
+                : client.Schemas.GetAsync(id.Number, ct);
+            entry = new Entry(new LoadedSchema(await fetch.ConfigureAwait(false)), null, null);
+        }
+        catch (LogBrokerException e) when (e.Reason == ErrorCode.UnknownSchema)
+        {
+            entry = new Entry(null, $"the registry has no schema {id}", time.GetTimestamp());
+        }
+        catch (FormatException e)
+        {
+            entry = new Entry(null, $"schema {id} cannot be parsed: {e.Message}", null);
+        }
+
+        if (Interlocked.Add(ref _textChars, entry.Schema?.TextChars ?? 0) > TextCharsMax || _schemas.Count >= SchemasMax)
+        {
+            _schemas.Clear();
+            Interlocked.Exchange(ref _textChars, 0);
+        }
+
+        return _schemas[id] = entry;
+    }
+
+    private sealed record Entry(LoadedSchema? Schema, string? Failure, long? UnknownAt);
+}
