@@ -321,7 +321,7 @@ public sealed class Broker : IBroker, IAsyncDisposable
     /// </summary>
     public async Task StopAsync(CancellationToken cancellation)
     {
-        if (!await _changes.Stop())
+        if (!await _changes.Stop(cancellation))
         {
             return;
         }

@@ -8,6 +8,8 @@ namespace LogBroker.Replication;
 /// </summary>
 internal sealed class ChangeLock
 {
+    private const int CancelledStopMs = 2_000;
+
     private readonly SemaphoreSlim _gate = new(1, 1);
     private volatile bool _isStopping;
 
@@ -48,18 +50,26 @@ internal sealed class ChangeLock
     }
 
     /// <summary>Waits for the running change and rejects all later ones. Returns false if already stopped.</summary>
-    public async Task<bool> Stop()
+    /// <param name="cancellation">Shortens the wait: after a fatal failure, a change that waits for its commit never ends.</param>
+    public async Task<bool> Stop(CancellationToken cancellation)
     {
-        await _gate.WaitAsync(CancellationToken.None);
+        bool isEntered;
         try
         {
-            bool isFirst = !_isStopping;
-            _isStopping = true;
-            return isFirst;
+            isEntered = await _gate.WaitAsync(Timeout.Infinite, cancellation);
         }
-        finally
+        catch (OperationCanceledException)
+        {
+            isEntered = await _gate.WaitAsync(CancelledStopMs, CancellationToken.None);
+        }
+
+        bool isFirst = !_isStopping;
+        _isStopping = true;
+        if (isEntered)
         {
             _gate.Release();
         }
+
+        return isFirst;
     }
 }
