@@ -14,7 +14,7 @@ project=$root/tests/compatibility/LogBroker.RegistryClients
 dotnet_client=$project/bin/$configuration/net10.0/LogBroker.RegistryClients
 [ -x "$dotnet_client" ] || dotnet build "$project" -c "$configuration" --nologo -v quiet >&2
 cp -r "$root/tests/compatibility/registry/clients" clients
-npm ci --prefix clients --ignore-scripts --no-audit --no-fund > npm.err 2>&1 || fail "npm could not install the JavaScript clients"
+npm ci --prefix clients --ignore-scripts --prefer-offline --no-audit --no-fund > npm.err 2>&1 || fail "npm could not install the JavaScript clients"
 
 clients=(dotnet confluent kafkajs)
 declare -A formats=([dotnet]="avro json" [confluent]="avro json protobuf" [kafkajs]="avro json")

@@ -8,7 +8,8 @@ const schemas = require('./schemas.js');
 
 const { VALUE } = confluent.SerdeType;
 const protoFile = json => fromJson(wellKnown.FileDescriptorProtoSchema, { syntax: 'proto3', package: 'shop', ...json });
-const protoFields = fields => fields.map(([name, type, typeName], at) => ({ name, type, typeName, number: at + 1, label: 'LABEL_OPTIONAL' }));
+const protoFields = fields =>
+  fields.map(([name, type, typeName], at) => ({ name, type, ...(typeName && { typeName }), number: at + 1, label: 'LABEL_OPTIONAL' }));
 
 // As generated code would have it: a second message of its file, with a built-in import and one that the serializer registers.
 function protobufOrder({ round, isBreaking }) {
