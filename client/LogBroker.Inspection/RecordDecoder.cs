@@ -33,7 +33,8 @@ internal sealed class RecordDecoder(TimeProvider time)
 
         Decoding? key = await DecodeAsync(client, record.Key, keyHeader, ct).ConfigureAwait(false);
         Decoding? value = await DecodeAsync(client, record.Value, valueHeader, ct).ConfigureAwait(false);
-        return record with { Key = key?.Shown ?? record.Key, Value = value?.Shown ?? record.Value, KeyDecoding = key, ValueDecoding = value };
+        record = key is null ? record : record with { Key = key.Shown, KeyDecoding = key };
+        return value is null ? record : record with { Value = value.Shown, ValueDecoding = value };
     }
 
     /// <summary>Decodes one key or value. Returns null if it names no schema.</summary>

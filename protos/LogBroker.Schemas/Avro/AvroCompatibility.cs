@@ -61,9 +61,8 @@ internal sealed class AvroCompatibility(Conflicts conflicts)
 
     private void CompareWithUnion(AvroType reader, AvroType writer, string path)
     {
-        conflicts.TrySpend(reader.Branches.Length / 16);
-        AvroType? branch = Array.Find(reader.Branches, b => b.Kind == writer.Kind && b.FullName == writer.FullName)
-            ?? Array.Find(reader.Branches, b => b.Kind == writer.Kind && conflicts.TrySpend() && NamesMatch(b, writer))
+        AvroType? branch = reader.BranchesByName!.GetValueOrDefault((writer.IsNamed, writer.FullName))
+            ?? Array.Find(reader.Branches, b => conflicts.TrySpend() && b.Kind == writer.Kind && NamesMatch(b, writer))
             ?? Array.Find(reader.Branches, b => IsPromoted(b.Kind, writer.Kind));
         if (branch is null)
         {

@@ -40,8 +40,10 @@ internal sealed class AvroParser(Func<string, AvroType?> findReferenced, Utf8Jso
 
         canonical.WriteStartObject();
         canonical.WritePropertyName("type");
+        int definedBefore = Defined.Count;
         AvroType type = isComplex ? ParseComplex(kind!, keys, space, path) : Parse(inner, space, path);
-        if (isComplex || !type.IsNamed)
+        // Apache's .NET library prints the logical type of a fixed in an object around it.
+        if (isComplex || !type.IsNamed || Defined.Count > definedBefore)
         {
             AvroLogicalTypes.Apply(type, keys);
         }
@@ -102,7 +104,7 @@ internal sealed class AvroParser(Func<string, AvroType?> findReferenced, Utf8Jso
         canonical.WriteStartArray();
         AvroType[] branches = [.. json.EnumerateArray().Select(branch => Parse(branch, space, path))];
         canonical.WriteEndArray();
-        HashSet<(bool, string)> seen = [];
+        Dictionary<(bool, string), AvroType> byName = [];
         foreach (AvroType branch in branches)
         {
             if (branch.Kind == AvroKind.Union)
@@ -110,13 +112,13 @@ internal sealed class AvroParser(Func<string, AvroType?> findReferenced, Utf8Jso
                 throw Invalid(path, "a union holds another union; list all branches in one array");
             }
 
-            if (!seen.Add((branch.IsNamed, branch.FullName)))
+            if (!byName.TryAdd((branch.IsNamed, branch.FullName), branch))
             {
                 throw Invalid(path, $"a union holds {branch} twice; remove one");
             }
         }
 
-        return new AvroType(AvroKind.Union) { Branches = branches };
+        return new AvroType(AvroKind.Union) { Branches = branches, BranchesByName = byName };
     }
 
     private AvroType ParseComplex(string kind, Dictionary<string, JsonElement> keys, string space, string path)

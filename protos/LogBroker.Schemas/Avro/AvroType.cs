@@ -64,6 +64,8 @@ internal sealed class AvroType(AvroKind kind)
 
     public AvroType[] Branches { get; set; } = [];
 
+    public Dictionary<(bool IsNamed, string FullName), AvroType>? BranchesByName { get; set; }
+
     public AvroLogicalType Logical { get; set; }
 
     /// <summary>The decimal places of a decimal, or those of a second in a time.</summary>

@@ -154,7 +154,8 @@ internal sealed class JsonRulesParser
             }
         }
 
-        rules.MultipleOf = Number("multipleOf") is var factor && factor <= 0 ? throw Invalid("multipleOf", "greater than 0") : factor;
+        double? factor = Number("multipleOf");
+        rules.MultipleOf = factor is <= 0 or double.PositiveInfinity ? throw Invalid("multipleOf", "finite and greater than 0") : factor;
         rules.Pattern = Get("pattern", JsonValueKind.String) is { } pattern ? new JsonPattern(pattern.GetString()!) : null;
     }
 

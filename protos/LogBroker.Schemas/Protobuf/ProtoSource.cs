@@ -15,15 +15,20 @@ internal sealed partial class ProtoSource : TextReader
 
     private const int NameCharsMax = 512;
 
+    /// <summary>The parser copies an option's name into each value within it. A part of a name counts eight characters more.</summary>
+    private const int OptionCharsMax = 32_000_000;
+
     private readonly List<(string Text, int Line)> _statements = [];
-    private readonly Stack<(char Closer, int Count, bool IsEnum)> _blocks = [];
+    private readonly Stack<Block> _blocks = [];
     private readonly List<string> _tokens = [];
     private int _line = 1;
     private int _next;
+    private long _nameChars;
+    private long _optionChars;
 
     public ProtoSource(string text)
     {
-        _blocks.Push(('\0', 0, false));
+        _blocks.Push(new Block('\0', new Scope()));
         foreach (ValueMatch match in Token().EnumerateMatches(text))
         {
             ReadOnlySpan<char> token = text.AsSpan(match.Index, match.Length);
@@ -75,25 +80,28 @@ internal sealed partial class ProtoSource : TextReader
             throw Invalid($"a name has {token.Length} characters, but the limit is {NameCharsMax}");
         }
 
+        if ((_optionChars += _blocks.Peek().OptionNameChars) > OptionCharsMax)
+        {
+            throw Invalid($"written with their full names, the options exceed the limit of {OptionCharsMax} characters");
+        }
+
+        if (token is ";" or "{" or "," && ++_blocks.Peek().Scope.Declarations > DeclarationsMax && !_blocks.Peek().IsEnum)
+        {
+            throw Invalid($"a message or file has more than the limit of {DeclarationsMax} declarations");
+        }
+
         if (token is "}" or "]" && _blocks.Pop().Closer != token[0])
         {
             throw Invalid($"this {token} closes nothing, or another kind of bracket");
         }
 
-        if (token is ";" or "{" or ",")
-        {
-            Count();
-        }
-
         if (token is "{" or "[")
         {
-            _blocks.Push((token == "{" ? '}' : ']', 0, _tokens is [.., "enum", _]));
-            if (_blocks.Count > SchemaLimits.ProtobufNestingMax + 1)
-            {
-                throw Invalid($"the schema nests deeper than the limit of {SchemaLimits.ProtobufNestingMax}");
-            }
+            Open(token[0]);
         }
 
+        _nameChars = token is ";" or "," or "{" or "}" or "[" ? 0
+            : _nameChars + (token[0] is '"' or '\'' ? 0 : token.Length + (8 * (1 + token.Count('.'))));
         _tokens.Add(token);
         if (token is ";" or "{" or "}")
         {
@@ -101,14 +109,21 @@ internal sealed partial class ProtoSource : TextReader
         }
     }
 
-    private void Count()
+    private void Open(char bracket)
     {
-        (char closer, int count, bool isEnum) = _blocks.Pop();
-        _blocks.Push((closer, ++count, isEnum));
-        if (count > DeclarationsMax && !isEnum)
+        if (_blocks.Count > SchemaLimits.ProtobufNestingMax)
         {
-            throw Invalid($"a message or file has more than the limit of {DeclarationsMax} declarations");
+            throw Invalid($"the schema nests deeper than the limit of {SchemaLimits.ProtobufNestingMax}");
         }
+
+        Block outer = _blocks.Peek();
+        bool isOption = bracket == '[' || outer.IsOption || _tokens is [.., "="];
+        _blocks.Push(new Block(bracket == '{' ? '}' : ']', _tokens is ["oneof" or "extend", _] ? outer.Scope : new Scope())
+        {
+            IsEnum = _tokens is ["enum", _],
+            IsOption = isOption,
+            OptionNameChars = isOption && (outer.IsOption || _tokens is [.., "="]) ? outer.OptionNameChars + _nameChars : 0,
+        });
     }
 
     private void EndStatement()
@@ -122,5 +137,20 @@ internal sealed partial class ProtoSource : TextReader
 
         _statements.Add((new StringBuilder().AppendJoin(' ', _tokens).ToString(), _line));
         _tokens.Clear();
+    }
+
+    /// <summary>An open bracket. The declarations of a oneof or an extend belong to the scope around it.</summary>
+    private readonly record struct Block(char Closer, Scope Scope)
+    {
+        public bool IsEnum { get; init; }
+
+        public bool IsOption { get; init; }
+
+        public long OptionNameChars { get; init; }
+    }
+
+    private sealed class Scope
+    {
+        public int Declarations { get; set; }
     }
 }

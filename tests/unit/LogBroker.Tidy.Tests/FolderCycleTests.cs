@@ -33,6 +33,8 @@ public sealed class FolderCycleTests
             ["Storage: Disk, Portable"]),
         ("a batch decompresses through a codec, and codecs report batch errors",
             ["Protocol: Batches, Codecs"]),
+        ("ParsedSchema.Parse picks the subclass of the schema's language",
+            ["Schemas: ., Avro", "Schemas: ., Json", "Schemas: ., Protobuf"]),
         ("help, completion and repeated command lines are made from the command tree",
             ["Cli: ., Commands", "Cli: ., Invocation"]),
         ("reset targets validate group names as the group commands do",

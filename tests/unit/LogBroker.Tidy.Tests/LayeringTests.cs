@@ -40,6 +40,7 @@ public sealed class LayeringTests
             "LogBroker.Server", "LogBroker.Cluster", "LogBroker.Storage", "LogBroker.Client", "LogBroker.Protocol",
         ],
         ["LogBroker.Client.Extensions"] = ["LogBroker.Client"],
+        ["LogBroker.Client.ConfluentSerdes"] = ["LogBroker.Client"],
         ["LogBroker.Aspire.Hosting"] = [],
         // Cluster for `storage recover`, which reads the metadata log offline.
         ["LogBroker.Cli"] =
@@ -67,6 +68,7 @@ public sealed class LayeringTests
         ["LogBroker.Queues"] = ["Microsoft.Extensions.Logging.Abstractions", "System.IO.Hashing"],
         ["LogBroker.Cluster"] = ["Microsoft.Extensions.Logging.Abstractions"],
         ["LogBroker.Client"] = ["Google.Protobuf", "Microsoft.Extensions.Logging.Abstractions", "System.IO.Hashing"],
+        ["LogBroker.Client.ConfluentSerdes"] = ["Confluent.Kafka"],
         ["LogBroker.Client.Extensions"] =
         [
             "Microsoft.Extensions.Configuration.Abstractions", "Microsoft.Extensions.DependencyInjection.Abstractions",
