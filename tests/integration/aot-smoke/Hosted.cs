@@ -36,6 +36,12 @@ internal static partial class Smoke
         await handler.StartAsync(cancellationToken);
         Require(await billed.Task.WaitAsync(cancellationToken) == new Order(1, "coffee"), "the order that can be billed");
         await handler.StopAsync(cancellationToken);
+        if (isQueue)
+        {
+            // The broker writes a queue's dead letters, and the key's next record does not wait for that.
+            await client.ReadAsync(topic + ".dead", Position.Start, cancellationToken: cancellationToken).FirstAsync(cancellationToken);
+        }
+
         var letters = await client.ReadAsync(topic + ".dead", Position.Start, Position.End, cancellationToken: cancellationToken)
             .Select(record => DeadLetter.From(record.Headers)).ToListAsync(cancellationToken);
         Require(letters is [{ Offset: 0, Attempts: 2 }], "a dead letter of the other one");

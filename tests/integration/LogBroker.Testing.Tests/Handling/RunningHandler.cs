@@ -40,9 +40,14 @@ internal sealed class RunningHandler : IAsyncDisposable, ILoggerFactory, ILogger
 
     /// <summary>A worker of the queue that has the topic's name. It notes each call as the value, a slash and the attempt.</summary>
     public RunningHandler(
-        LogBrokerTestServer server, string topic, Func<string, CancellationToken, Task> handle, HandlerOptions? options = null)
+        LogBrokerTestServer server,
+        string topic,
+        Func<string, CancellationToken, Task> handle,
+        HandlerOptions? options = null,
+        TimeProvider? clock = null)
     {
-        _client = new LogBrokerClient(new LogBrokerClientOptions { Servers = server.Servers, LoggerFactory = this });
+        _client = new LogBrokerClient(
+            new LogBrokerClientOptions { Servers = server.Servers, LoggerFactory = this, TimeProvider = clock ?? TimeProvider.System });
         Running = _client.HandleQueueAsync<string, string>(topic, topic, HandleAsync, options ?? Quick, cancellationToken: _stop.Token);
 
         async Task HandleAsync(Record<string, string> record, CancellationToken cancellation)

@@ -103,9 +103,12 @@ public sealed class QueueLockTests(HandlerBroker broker) : IClassFixture<Handler
     {
         string topic = await broker.TopicAsync(1, [.. Enumerable.Repeat("quick", 3_000), .. Enumerable.Repeat("slow", 1_000)]);
         string queue = await broker.Client.QueueAsync(topic, order: "none");
+        var clock = new SteppedClock();
         await using var worker =
-            new RunningHandler(broker.Server, queue, (v, token) => v[0] == 's' ? WaitAsync(v, token) : Task.CompletedTask);
+            new RunningHandler(broker.Server, queue, (v, token) => v[0] == 's' ? WaitAsync(v, token) : Task.CompletedTask, clock: clock);
         await broker.Client.UntilAsync(queue, c => c is { Accepted: 3_000, Held: > 100 });
+
+        clock.Advance(TimeSpan.FromSeconds(2));
         await broker.Client.UntilAsync(queue, c => c.Held < 20);
         _finish.SetResult();
         await broker.Client.UntilAsync(queue, c => c.Accepted == 4_000);
@@ -113,4 +116,16 @@ public sealed class QueueLockTests(HandlerBroker broker) : IClassFixture<Handler
     }
 
     private Task WaitAsync(string call, CancellationToken token) => _finish.Task.WaitAsync(token);
+
+    /// <summary>Stands still between steps, so that a busy machine does not make a call look slow. Timers run in real time.</summary>
+    private sealed class SteppedClock : TimeProvider
+    {
+        private long _ticks;
+
+        public override long TimestampFrequency => TimeSpan.TicksPerSecond;
+
+        public override long GetTimestamp() => Volatile.Read(ref _ticks);
+
+        public void Advance(TimeSpan time) => Interlocked.Add(ref _ticks, time.Ticks);
+    }
 }
