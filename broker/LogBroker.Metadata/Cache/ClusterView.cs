@@ -53,7 +53,7 @@ internal sealed class ClusterView
     /// <summary>The current and departing members; empty until the node has its metadata log.</summary>
     public MemberList MemberList => _members;
 
-    /// <summary>The bootstrap and admitted nodes that have not been removed. The list is replaced on each change.</summary>
+    /// <summary>The bootstrap nodes and those added later, unless removed. The list is replaced on each change.</summary>
     public IReadOnlyList<ClusterNode> Members => _members.Members;
 
     /// <summary>The removed nodes, each with the data directory it had at removal.</summary>

@@ -12,7 +12,7 @@ public interface IMoves
     /// <summary>The throttle as this node knows it; 0 for none.</summary>
     long BytesPerSecond { get; }
 
-    /// <summary>Admits a node, so it can join with an empty directory, or cancels its removal. Assigns it no partitions.</summary>
+    /// <summary>Adds a node, so it can join with an empty directory, or cancels its removal. Assigns it no partitions.</summary>
     Task<BrokerError?> AddNode(NodeId node, string peerAddress, CancellationToken cancellation);
 
     /// <summary>

@@ -35,7 +35,7 @@ internal static class InternalReplicas
     private static IReadOnlyList<NodeId> Fit(
         ClusterMap map, PartitionInfo partition, IReadOnlyList<NodeId> nodes, Dictionary<NodeId, int> replicaCounts)
     {
-        // An admitted node counts once it has joined, or if an assignment includes it.
+        // An added node counts once it has joined, or if an assignment includes it.
         MapNode[] candidates =
             [.. map.Nodes.Where(n => !n.IsLeaving && (n.Registered is not null || n.IsReachable || nodes.Contains(n.Node)))];
         if (candidates.Length == 0)

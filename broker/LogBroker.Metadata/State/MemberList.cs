@@ -3,10 +3,13 @@ using LogBroker.Protocol;
 namespace LogBroker.Metadata;
 
 /// <summary>The cluster's members, from bootstrap and the metadata log. Immutable; an unchanged list stays the same object.</summary>
-/// <param name="Members">In order of id. An address is that of the last admission or registration, "" while there is none.</param>
+/// <param name="Members">
+/// The founders and the nodes that were added ("admitted") later, in order of id. Each has the peer address with which it was last added
+/// or last registered with the controller; "" before either.
+/// </param>
 /// <param name="Founders">The members that bootstrapped the cluster.</param>
 /// <param name="Leaving">The members that are removed as soon as they have no replicas.</param>
-/// <param name="Removed">In order of removal. An entry remains if its id is admitted again: its directory can never rejoin.</param>
+/// <param name="Removed">In order of removal. An entry stays if its id is added again: the old data directory may never rejoin.</param>
 /// <param name="ChangedAt">Offset of the last node join, removal, or start or cancellation of a removal; -1 for none.</param>
 public sealed record MemberList(
     IReadOnlyList<ClusterNode> Members,
@@ -25,10 +28,10 @@ public sealed record MemberList(
     /// <summary>True for a member that is not leaving.</summary>
     public bool IsStaying(NodeId node) => Has(node) && !Leaving.Contains(node);
 
-    /// <summary>True for a node that was removed and not admitted again.</summary>
+    /// <summary>True for a node that was removed and not added again.</summary>
     public bool IsRemoved(NodeId node) => !Has(node) && Removed.Any(r => r.Node == node);
 
-    /// <summary>Counts founders and registered nodes that are not leaving. Other admitted nodes may never start.</summary>
+    /// <summary>Counts founders and registered nodes that are not leaving. An added node that has not registered may never start.</summary>
     public int CountStaying(IEnumerable<NodeRecord> registered) => Founders.Union(registered.Select(r => r.Node)).Except(Leaving).Count();
 
     internal MemberList Admit(NodeId node, string address) => Members.Contains(new ClusterNode(node, address)) ? this : this with

@@ -29,8 +29,8 @@ internal interface IReplicaHook
     void OnCaughtUp() { }
 
     /// <summary>
-    /// Called before committed records from <paramref name="end"/> on are removed. That happens only in a memory topic after a power loss,
-    /// and with <see cref="Offset.None"/> when the log is reset to its leader's start (R26).
+    /// Called before committed records from <paramref name="end"/> on are removed. That happens only after a power loss with
+    /// durability=memory, and with <see cref="Offset.None"/> when the log is reset to its leader's start (R26).
     /// </summary>
     void BeforeTruncate(Offset end) { }
 

@@ -5,8 +5,8 @@ namespace LogBroker.Replication;
 
 /// <summary>
 /// The idempotent producer state of one partition: each producer's epoch and last five batches, used to acknowledge a resent batch with its
-/// original offset and to reject gaps. The rules are Kafka's, except that a producer without state must start at sequence 0, and that a
-/// duplicate older than the window and a different batch with a used sequence have their own errors.
+/// original offset and to reject gaps. The rules are Kafka's, except that a producer without state must start at sequence 0, and that
+/// two cases have their own errors: a duplicate older than those five batches, and a different batch that reuses a sequence number.
 /// Rebuilt from a snapshot and the batches after it. Expiry uses monotonic time since the last append, so a clock jump expires no producer.
 /// Beyond <c>producersMax</c>, the longest-idle producer is evicted.
 /// Ownership: one partition, one thread at a time. Allocates only for a producer's first batch and for refusals.

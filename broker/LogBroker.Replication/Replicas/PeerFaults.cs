@@ -21,7 +21,7 @@ internal sealed class PeerFaults(ReplicaContext replica)
     /// <summary>Total number of times that entries from the leader could not be appended.</summary>
     public long EntriesRefused { get; private set; }
 
-    /// <summary>Reports a message that the core rejected: an implausibly high epoch, or a protocol violation.</summary>
+    /// <summary>Called after each message. Reports it if Raft rejected it for an implausibly high epoch or a protocol violation.</summary>
     public void OnMessage(NodeId from)
     {
         RaftCore core = replica.Core;

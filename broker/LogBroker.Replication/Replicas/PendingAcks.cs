@@ -16,7 +16,7 @@ internal sealed class PendingAcks(ReplicaContext replica)
 
     public void Add(in PendingAck ack) => _pending.Enqueue(ack);
 
-    /// <summary>Marks the current records as possibly committed only in memory, even though the topic now requires fsync.</summary>
+    /// <summary>Called when the topic changes from durability=memory to fsync: the records so far may be committed without fsync.</summary>
     public void MarkMemoryUntilNow() => _memoryUntil = replica.Core.End;
 
     /// <summary>Completes acknowledgements from the head of the queue until one must still wait.</summary>
@@ -114,7 +114,7 @@ internal sealed class PendingAcks(ReplicaContext replica)
                     return null;
                 }
 
-                // Records committed while the topic was a memory topic are reported as in memory only.
+                // Records committed while the topic had durability=memory are reported as in memory only.
                 bool isMemory = replica.Core.CommitsBeforeFsync || ack.NextOffset <= _memoryUntil;
                 // Local durability implies majority durability only if there is no other voter.
                 return isMemory && !(isDurable && replica.Voters.Count == 1)
@@ -123,7 +123,10 @@ internal sealed class PendingAcks(ReplicaContext replica)
         }
     }
 
-    /// <summary>True if the error may be sent. A sequence error needs a leadership check that started after the validation (R22).</summary>
+    /// <summary>
+    /// True if the error may be sent. A deposed leader may lack the latest batches, so an error that depends on them, such as a sequence
+    /// error, waits for a leadership check that started after the batch was validated (R22).
+    /// </summary>
     private bool IsConfirmed(in PendingAck ack) => ack.LeadershipCheck == 0 || replica.Core.ConfirmedCheck >= ack.LeadershipCheck;
 
     private BrokerError LeadershipNotConfirmedError() => PartitionErrors.NotLeader(

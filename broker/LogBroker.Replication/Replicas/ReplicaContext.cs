@@ -83,7 +83,7 @@ internal sealed class ReplicaContext(
         }
     }
 
-    /// <summary>Records before this offset must be fsynced before they count as committed, even in a memory topic. Loop only.</summary>
+    /// <summary>Records before this offset count as committed only once they are fsynced, even with durability=memory. Loop only.</summary>
     public Offset FsyncUntil { get; set; } = Offset.Zero;
 
     /// <summary>True if what was just appended must be flushed. Partition loop only.</summary>

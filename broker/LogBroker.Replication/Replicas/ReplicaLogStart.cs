@@ -96,7 +96,7 @@ internal sealed class ReplicaLogStart(ReplicaContext replica, ReplicaProducers p
 
         if (replica.Core.Durable.Offset < Offset.Min(reported, replica.Core.HighWatermark))
         {
-            replica.RequestFlush(); // a memory topic is not flushed automatically
+            replica.RequestFlush(); // a topic with durability=memory is not flushed automatically
         }
     }
 

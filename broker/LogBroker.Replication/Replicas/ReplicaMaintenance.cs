@@ -26,7 +26,7 @@ internal sealed class ReplicaMaintenance(ReplicaContext replica, ReplicaProducer
         producers.SnapshotIfDue();
         replica.Hooks.Each(static hook => hook.Maintain());
 
-        // A memory topic is flushed only for retention, which deletes nothing that is not durable.
+        // A topic with durability=memory is flushed only for retention, which deletes nothing that is not durable.
         if (replica.Core.CommitsBeforeFsync && replica.Log.IsDirty)
         {
             replica.RequestFlush();

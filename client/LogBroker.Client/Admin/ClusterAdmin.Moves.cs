@@ -70,13 +70,13 @@ public sealed partial class ClusterAdmin
         return _calls.Moves.ReassignAsync(wanted, validateOnly, cancellationToken);
     }
 
-    /// <summary>Reverts moving partitions to their original nodes, even if the new nodes are down. Returns those moves.</summary>
+    /// <summary>Reverts moving partitions to their original nodes, even if the new nodes are down. Returns the cancelled moves.</summary>
     /// <param name="partitions">The partitions; null for all. Those that are not moving are skipped.</param>
     /// <param name="cancellationToken">Ends the wait; the change may still be made.</param>
     public Task<MovePlan> CancelMovesAsync(IEnumerable<TopicPartition>? partitions = null, CancellationToken cancellationToken = default) =>
         _calls.Moves.CancelAsync(partitions, cancellationToken);
 
-    /// <summary>Limits the rate at which each node sends to new replicas, and at which its own new replicas fetch.</summary>
+    /// <summary>Limits the copy rate on each node: both what it sends to new replicas, and what its own new replicas fetch.</summary>
     /// <param name="bytesPerSecond">The rate; 0 for no limit.</param>
     /// <param name="cancellationToken">Ends the wait; the change may still be made.</param>
     public Task ThrottleMovesAsync(long bytesPerSecond, CancellationToken cancellationToken = default)
@@ -85,6 +85,6 @@ public sealed partial class ClusterAdmin
         return _calls.Moves.ThrottleAsync(bytesPerSecond, cancellationToken);
     }
 
-    /// <summary>Lists running and recently finished moves. The request goes to the controller, or else to any other node.</summary>
+    /// <summary>Lists running and recently finished moves. The controller responds, or another node if it is unavailable.</summary>
     public Task<MovesReport> ListMovesAsync(CancellationToken cancellationToken = default) => _calls.Moves.ListAsync(cancellationToken);
 }

@@ -4,7 +4,7 @@ using LogBroker.Rpc;
 
 namespace LogBroker.Client;
 
-/// <summary>Fetches with one call for each response, from a broker that has no fetch streams. It abandons a server that hangs.</summary>
+/// <summary>Fetches by unary long-poll calls from a broker too old for fetch streams. Abandons the call if the broker hangs.</summary>
 internal sealed class LongPoll(Fetcher fetcher, FetchedPartHandler handler, string server, ServerCursors assigned)
 {
     private readonly BrokerCalls _calls = fetcher.Calls;
@@ -79,7 +79,7 @@ internal sealed class LongPoll(Fetcher fetcher, FetchedPartHandler handler, stri
         }
         finally
         {
-            // The earlier parts belong to the reader.
+            // Parts that were passed to the handler are no longer ours to dispose; release the rest.
             for (; handled < parts.Count; handled++)
             {
                 parts[handled].Dispose();

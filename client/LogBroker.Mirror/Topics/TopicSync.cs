@@ -165,7 +165,7 @@ internal sealed class TopicSync(MirrorClusters clusters, bool validateOnly = fal
                     throw new MirrorException(ExitCode.Conflict, why, MirrorException.RecopyHint);
                 }
 
-                // In a compacted topic, records that a forced switch lost can pass for superseded ones, so all keys are compared.
+                // In a compacted topic, records lost by "promote --force" can look like superseded ones, so all keys are compared.
                 long? from = pair.IsCompacted ? log.Start : null;
                 if (await DivergenceCheck.RunAsync(clusters, partition, log, pair.IsCompacted, ct, from) == 0 && log.LastBatch is not null)
                 {

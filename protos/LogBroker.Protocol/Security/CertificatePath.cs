@@ -4,7 +4,7 @@ namespace LogBroker.Protocol;
 
 /// <summary>
 /// The path from a certificate to its trust anchor. .NET ends a path only at a self-signed root. Here any trusted certificate ends it
-/// (RFC 5280, section 6.1), so an issuing CA can be trusted without its root and its siblings.
+/// (RFC 5280, section 6.1), so an issuing CA can be trusted without trusting its root, or the root's other CAs.
 /// </summary>
 /// <param name="Certificates">Copies of the certificates, from the leaf to the anchor.</param>
 /// <param name="Errors">The reasons why the path is not valid.</param>
@@ -51,7 +51,7 @@ public sealed record CertificatePath(IReadOnlyList<X509Certificate2> Certificate
     private static X509ChainStatusFlags ErrorsOf(IEnumerable<X509ChainStatus> statuses) =>
         statuses.Aggregate(X509ChainStatusFlags.NoError, (all, one) => all | one.Status);
 
-    /// <summary>Validates again with our copy of the anchor, because the other end's copy may lack its constraints.</summary>
+    /// <summary>Validates again with the locally trusted anchor, because the version that the peer sent may lack its constraints.</summary>
     private CertificatePath EndAt(X509Certificate2 anchor, int depth, X509ChainPolicy policy)
     {
         using var chain = new X509Chain { ChainPolicy = policy.Clone() };

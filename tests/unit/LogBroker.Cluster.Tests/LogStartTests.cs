@@ -4,7 +4,7 @@ using LogBroker.TestKit;
 
 namespace LogBroker.Cluster.Tests;
 
-/// <summary>Deletions that have to wait for a disk, and memory topics whose replicas do not have the same after a power cut.</summary>
+/// <summary>Deletions that have to wait for a disk, and durability=memory topics whose replicas differ after a power cut.</summary>
 public sealed class LogStartTests
 {
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
@@ -92,7 +92,7 @@ public sealed class LogStartTests
     }
 
     /// <summary>
-    /// A follower of a memory topic was stopped in good order, and the power of the two others failed: they lost what it had on its disk
+    /// With durability=memory, a follower was stopped cleanly, and the power of the two others failed: they lost what it had on its disk
     /// and went on without it. When it came back it took its leader's order to cut committed records for a bug, and ended its process at
     /// every start.
     /// </summary>

@@ -76,7 +76,7 @@ public sealed class LogStartTests
     }
 
     /// <summary>
-    /// After a power cut a memory topic went on without what one replica had kept. When that one came back, its leader believed its log
+    /// After a power cut a durability=memory topic continued without what one replica had kept. On its return, the leader believed its log
     /// start, and deleted all that was committed from then on up to there.
     /// </summary>
     [Fact]
