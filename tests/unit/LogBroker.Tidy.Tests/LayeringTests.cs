@@ -22,10 +22,11 @@ public sealed class LayeringTests
         ["LogBroker.Coordinators"] = ["LogBroker.Metadata"],
         ["LogBroker.Views"] = ["LogBroker.Metadata"],
         ["LogBroker.Queues"] = ["LogBroker.Coordinators"],
+        ["LogBroker.Registry"] = ["LogBroker.Metadata", "LogBroker.Schemas"],
         ["LogBroker.Cluster"] = ["LogBroker.Queues", "LogBroker.Views"],
         ["LogBroker.Server"] =
         [
-            "LogBroker.Cluster", "LogBroker.Raft", "LogBroker.Storage", "LogBroker.Protocol",
+            "LogBroker.Cluster", "LogBroker.Registry", "LogBroker.Raft", "LogBroker.Storage", "LogBroker.Protocol",
             "LogBroker.Rpc", "LogBroker.Rpc.Server", "LogBroker.Kafka", "LogBroker.WebConsole",
         ],
         // A client like any other: it knows nothing of the broker that serves it.
@@ -56,7 +57,7 @@ public sealed class LayeringTests
         ],
         ["LogBroker.Rpc"] = ["Google.Protobuf", "Google.Api.CommonProtos", "Microsoft.Extensions.Logging.Abstractions"],
         ["LogBroker.Kafka"] = [],
-        ["LogBroker.Schemas"] = ["Apache.Avro", "Google.Api.CommonProtos", "Google.Protobuf", "protobuf-net.Reflection"],
+        ["LogBroker.Schemas"] = ["Google.Api.CommonProtos", "Google.Protobuf", "protobuf-net", "protobuf-net.Reflection"],
         ["LogBroker.Raft"] = [],
         ["LogBroker.Storage"] = ["Microsoft.Extensions.Logging.Abstractions", "RocksDB"],
         ["LogBroker.Replication"] = ["Microsoft.Extensions.Logging.Abstractions"],
