@@ -26,13 +26,13 @@ public sealed class LayeringTests
         ["LogBroker.Cluster"] = ["LogBroker.Queues", "LogBroker.Views"],
         ["LogBroker.Server"] =
         [
-            "LogBroker.Cluster", "LogBroker.Registry", "LogBroker.Raft", "LogBroker.Storage", "LogBroker.Protocol",
+            "LogBroker.Cluster", "LogBroker.Registry", "LogBroker.Raft", "LogBroker.Storage", "LogBroker.Protocol", "LogBroker.Schemas",
             "LogBroker.Rpc", "LogBroker.Rpc.Server", "LogBroker.Kafka", "LogBroker.WebConsole",
         ],
         // A client like any other: it knows nothing of the broker that serves it.
         ["LogBroker.WebConsole"] = ["LogBroker.Client", "LogBroker.Inspection", "LogBroker.Protocol"],
         ["LogBroker.Client"] = ["LogBroker.Protocol", "LogBroker.Rpc"],
-        ["LogBroker.Inspection"] = ["LogBroker.Client", "LogBroker.Protocol"],
+        ["LogBroker.Inspection"] = ["LogBroker.Client", "LogBroker.Protocol", "LogBroker.Schemas"],
         ["LogBroker.Mirror"] = ["LogBroker.Client", "LogBroker.Kafka", "LogBroker.Protocol"],
         // The broker in process, for tests of programs that use it: the one place in client/ that knows broker/.
         ["LogBroker.Testing"] =
