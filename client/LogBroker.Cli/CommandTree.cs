@@ -36,6 +36,7 @@ internal sealed class CommandTree
         Root.Subcommands.Add(TransactionCommands.Create());
         Root.Subcommands.Add(DeadLetterCommands.Create());
         Root.Subcommands.Add(TableCommands.Create());
+        Root.Subcommands.Add(SchemaCommands.Create());
         Root.Subcommands.Add(ClusterCommands.Create());
         Root.Subcommands.Add(MirrorCommands.Create());
         Root.Subcommands.Add(TopCommand.Create());

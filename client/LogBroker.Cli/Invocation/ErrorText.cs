@@ -35,6 +35,11 @@ internal static class ErrorText
             return $"the node at {server} runs a version without queues; upgrade all nodes first";
         }
 
+        if (failure.Message.StartsWith($"Unknown service '{ServiceNames.Schemas}'", StringComparison.Ordinal))
+        {
+            return $"the node at {server} runs a version without a schema registry; upgrade all nodes first";
+        }
+
         if (IsOtherProtocol(failure))
         {
             return $"{server} does not speak gRPC";
@@ -157,6 +162,8 @@ internal static class ErrorText
         ErrorCode.UnknownQueue => null, // the broker's message names the command
         ErrorCode.OffsetOutOfRange when context.IsQueueCommand => "--partition chooses partitions; --to start and --to end fit all",
         ErrorCode.UnknownUser => "see: logbroker user list",
+        ErrorCode.UnknownSubject => "see: logbroker schema list",
+        ErrorCode.UnknownSchemaVersion => "see: logbroker schema versions SUBJECT",
         ErrorCode.None when IsTlsFailure(failure) =>
             "for a broker without TLS leave out --tls, --tls-dir, --tls-ca and --user, also in the environment and the profile; "
                 + "for a SASL_PLAINTEXT listener keep --user, and set LOGBROKER_SASL_PLAINTEXT=true",
