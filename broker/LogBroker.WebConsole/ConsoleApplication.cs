@@ -27,13 +27,14 @@ public sealed partial class ConsoleApplication : IAsyncDisposable
     private readonly SemaphoreSlim _streams = new(StreamsMax);
     private readonly SessionStore _sessions;
     private readonly SignInApi _signIn;
+    private readonly RecordDecoder _decoder;
     private readonly TimeProvider _time;
     private readonly ILogger _log;
 
     /// <summary>Creates the console of a node. It connects on the first call.</summary>
     public ConsoleApplication(IConsoleHost host, TimeProvider time, ILogger log)
     {
-        (_time, _log) = (time, log);
+        (_time, _log, _decoder) = (time, log, new RecordDecoder(time));
         _sessions = new SessionStore(host, time);
         _signIn = new SignInApi(host, _sessions);
     }
@@ -92,7 +93,7 @@ public sealed partial class ConsoleApplication : IAsyncDisposable
         using var abort = CancellationTokenSource.CreateLinkedTokenSource(exchange.Context.RequestAborted, session.Ended, timeout.Token);
         try
         {
-            await route.Serve(new ApiCall(exchange, session, _time, abort.Token));
+            await route.Serve(new ApiCall(exchange, session, _decoder, _time, abort.Token));
         }
         catch (OperationCanceledException) when (session.Ended.IsCancellationRequested)
         {

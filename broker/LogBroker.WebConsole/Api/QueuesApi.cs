@@ -25,9 +25,11 @@ internal static class QueuesApi
     public static async Task<object> DeadLettersAsync(ApiCall call)
     {
         QueueDefinition queue = await call.Client.Queues.GetAsync(call.Required("queue"), call.Cancellation);
+        var rows = new RecordRows(call);
         var letters = queue.DeadLetterTopic is null ? [] : await call.Client.Queues.ReadDeadLettersAsync(queue.Name, call.Cancellation)
             .Take(LettersMax + 1)
-            .Select(dead => new { Record = RecordRow.Of(dead.Record), Origin = dead.Letter with { Details = "" } })
+            .Select(async (QueueDeadLetter dead, CancellationToken _) =>
+                new { Record = await rows.OfAsync(dead.Record), Origin = dead.Letter with { Details = "" } })
             .ToListAsync(call.Cancellation);
         return new { Topic = queue.DeadLetterTopic, Letters = letters.Take(LettersMax), HasMore = letters.Count > LettersMax };
     }

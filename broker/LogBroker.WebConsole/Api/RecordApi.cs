@@ -10,7 +10,7 @@ internal static class RecordApi
     private const int TableRowsMax = 200;
     private const int ProduceBytesMax = 8 * 1024 * 1024;
 
-    /// <summary>All bytes of one record, in Base64.</summary>
+    /// <summary>All bytes of one record in Base64, and the JSON of a key or value that has a schema.</summary>
     public static async Task<object> ReadAsync(ApiCall call)
     {
         int[] partition = call.Partitions ?? throw new ArgumentException("the parameter partition is missing");
@@ -22,7 +22,19 @@ internal static class RecordApi
                 call.Topic, Position.At(offset), Position.At(offset + 1), partition, PartitionPager.Options, call.Cancellation))
             {
                 ConsumedRecord record = found.Copy();
-                return new { record.Partition, record.Offset, Time = record.TimestampMs, record.Key, record.Value, record.Headers };
+                var rows = new RecordRows(call);
+                ShownRecord shown = await rows.DecodeAsync(ShownRecord.Of(record));
+                return new
+                {
+                    record.Partition,
+                    record.Offset,
+                    Time = record.TimestampMs,
+                    record.Key,
+                    record.Value,
+                    record.Headers,
+                    DecodedKey = Decoded.Of(shown.KeyDecoding),
+                    DecodedValue = rows.Failure is { } failure ? new Decoded(null, null, failure) : Decoded.Of(shown.ValueDecoding),
+                };
             }
         }
 
@@ -35,13 +47,18 @@ internal static class RecordApi
     {
         await using var table = call.Client.OpenTable(call.Topic, Serde.Bytes, Serde.Bytes);
         byte[] key = Encoding.UTF8.GetBytes(call.Text("key") ?? "");
-        static RecordRow RowOf(TableEntry<byte[]?, byte[]?> entry) => new(
-            entry.Partition, entry.Offset, entry.Timestamp?.ToUnixTimeMilliseconds() ?? -1, Preview.Of(entry.Key), Preview.Of(entry.Value));
+        var decoded = new RecordRows(call);
+        ValueTask<RecordRow> RowOfAsync(TableEntry<byte[]?, byte[]?> entry, CancellationToken _) => decoded.OfAsync(
+            new ShownRecord(call.Topic, entry.Partition, entry.Offset, entry.Timestamp?.ToUnixTimeMilliseconds() ?? -1)
+            {
+                Key = entry.Key,
+                Value = entry.Value,
+            });
 
-        List<RecordRow> rows = call.Text("exact") is not null && key.Length > 0
-            ? [.. (await table.GetManyAsync([key], cancellationToken: call.Cancellation)).Where(entry => entry.HasValue).Select(RowOf)]
-            : await table.ScanAsync(key, cancellationToken: call.Cancellation).Take(TableRowsMax + 1).Select(RowOf)
-                .ToListAsync(call.Cancellation);
+        IAsyncEnumerable<TableEntry<byte[]?, byte[]?>> entries = call.Text("exact") is not null && key.Length > 0
+            ? (await table.GetManyAsync([key], cancellationToken: call.Cancellation)).Where(entry => entry.HasValue).ToAsyncEnumerable()
+            : table.ScanAsync(key, cancellationToken: call.Cancellation).Take(TableRowsMax + 1);
+        List<RecordRow> rows = await entries.Select(RowOfAsync).ToListAsync(call.Cancellation);
         return new
         {
             Rows = rows.Take(TableRowsMax).OrderBy(row => row.Key!.Text, StringComparer.Ordinal),
@@ -61,6 +78,11 @@ internal static class RecordApi
 
         // Not cancelled, because only the producer's own result distinguishes "not written" from "outcome unknown".
         return await producer.ProduceAsync(call.Topic, record, CancellationToken.None);
+    }
+
+    private sealed record Decoded(string? Schema, byte[]? Json, string? Failure)
+    {
+        public static Decoded? Of(Decoding? decoding) => decoding is null ? null : new(decoding.Id.ToString(), decoding.Json, decoding.Failure);
     }
 
     private sealed record NewRecord(byte[]? Key, byte[]? Value, int? Partition, NewHeader[] Headers);

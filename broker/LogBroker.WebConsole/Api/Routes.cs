@@ -23,6 +23,7 @@ internal static class Routes
         ["POST page"] = Unary(RecordPage.ReadAsync),
         ["POST tail"] = new(LiveTail.FollowAsync, IsStream: true),
         ["POST search"] = new(RecordSearch.RunAsync, IsStream: true),
+        ["POST counts"] = new(MatchCounts.RunAsync, IsStream: true),
         ["GET export"] = new(RecordExport.WriteAsync, IsStream: true),
         ["GET record"] = Unary(RecordApi.ReadAsync),
         ["POST record"] = Unary(RecordApi.ProduceAsync),
@@ -36,6 +37,8 @@ internal static class Routes
         ["GET queue"] = Unary(QueuesApi.DescribeAsync),
         ["GET dead-letters"] = Unary(QueuesApi.DeadLettersAsync),
         ["POST redrive"] = Unary(QueuesApi.RedriveAsync),
+        ["GET subjects"] = Unary(SchemasApi.ListAsync),
+        ["GET subject"] = Unary(SchemasApi.DescribeAsync),
     }.ToFrozenDictionary();
 
     private static Route Unary(Func<ApiCall, Task<object>> response) =>

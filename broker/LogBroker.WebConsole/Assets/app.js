@@ -6,16 +6,18 @@ import { groupView } from './group.js';
 import { groupsView } from './groups.js';
 import { queueView } from './queue.js';
 import { queuesView } from './queues.js';
+import { schemaView } from './schema.js';
+import { schemasView } from './schemas.js';
 import { settingsView } from './settings.js';
 import { signInView } from './sign-in.js';
 import { topicView } from './topic.js';
 import { topicsView } from './topics.js';
 import { empty, failure, heading, toast } from './widgets.js';
 
-const areas = { cluster: 'Cluster', topics: 'Topics', groups: 'Groups', queues: 'Queues', settings: 'Settings' };
+const areas = { cluster: 'Cluster', topics: 'Topics', groups: 'Groups', queues: 'Queues', schemas: 'Schemas', settings: 'Settings' };
 const views = {
     cluster: clusterView, topics: topicsView, groups: groupsView, group: groupView, queues: queuesView, queue: queueView,
-    settings: settingsView,
+    schemas: schemasView, schema: schemaView, settings: settingsView,
 };
 const main = h('main', { tabindex: -1 });
 let session;
@@ -46,7 +48,7 @@ function route() {
     if (/^\/(console\/?)?$/.test(location.pathname)) history.replaceState(null, '', '/console/cluster');
     const [area, topic, tab] = location.pathname.split('/').slice(2);
     for (const link of document.querySelectorAll('.side nav a')) {
-        link.ariaCurrent = link.pathname === `/console/${area === 'group' || area === 'queue' ? area + 's' : area}` ? 'page' : null;
+        link.ariaCurrent = link.pathname === `/console/${['group', 'queue', 'schema'].includes(area) ? area + 's' : area}` ? 'page' : null;
     }
 
     // A view is built anew for each address. The focus returns to the control that was used, if it is still there.

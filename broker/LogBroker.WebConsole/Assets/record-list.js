@@ -37,7 +37,7 @@ export function recordList(topic, signal, word) {
     const cells = (...content) => ['time', 'partition', 'offset', 'key', 'value', 'size'].map((name, i) => h(`span.${name}`, [content[i]]));
     function rowOf(row) {
         const body = h('div');
-        return h('details', { 'data-time': row.time, ontoggle: event => event.target.open && showRecord(body, topic, row, signal) },
+        return h('details', { ontoggle: event => event.target.open && showRecord(body, topic, row, signal) },
             h('summary.row', cells(time(row.time), `${row.partition}`, `${row.offset}`, preview(row.key, word, 'none'),
                 preview(row.value, word, 'tombstone'), size(row.value?.bytes ?? 0))),
             body);
@@ -53,7 +53,6 @@ export function recordList(topic, signal, word) {
             return rows.querySelector('[open], :focus-visible') !== null;
         },
         append: more => rows.append(...more.map(rowOf)),
-        sortByTime: () => rows.append(...[...rows.children].sort((one, other) => one.dataset.time - other.dataset.time)),
         prepend(newest, rowsMax) {
             rows.prepend(...newest.map(rowOf).reverse());
             while (rows.childElementCount > rowsMax) rows.lastChild.remove();

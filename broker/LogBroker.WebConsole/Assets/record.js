@@ -3,7 +3,7 @@ import { ask, topicAddress } from './api.js';
 import { fromBase64, hexDump, isJson, isText, prettyJson, toHex, toText, visible } from './bytes.js';
 import { fill, h } from './dom.js';
 import { size, time } from './format.js';
-import { failure, loading, toast } from './widgets.js';
+import { failure, loading, notice, toast } from './widgets.js';
 
 /** A browser takes seconds to lay out a megabyte, so more comes on request. */
 const firstBytes = 16 * 1024;
@@ -14,15 +14,16 @@ function save(bytes, name) {
     setTimeout(() => URL.revokeObjectURL(href), 60000);
 }
 
-function viewer(title, bytes, fileName, { format, onFormat } = {}) {
-    const label = h('h2', title, bytes && h('span.faint', size(bytes.length)));
-    if (!bytes?.length) {
+function viewer(title, bytes, decoded, fileName, { format, onFormat } = {}) {
+    const json = fromBase64(decoded?.json);
+    const label = h('h2', title, bytes && h('span.faint', size(bytes.length), json && ` · schema ${decoded.schema}`));
+    if (!bytes?.length && !json) {
         const none = title === 'Value' ? 'null: a tombstone' : 'none';
         return h('div.viewer', h('div.bar', label, h('span.faint', bytes ? 'empty' : none)));
     }
-    const text = toText(bytes);
-    const formats = isJson(text) ? ['JSON', 'Text', 'Hex'] : ['Text', 'Hex'];
-    format = formats.find(one => one.toLowerCase() === format) ?? (isText(bytes) ? formats[0] : 'Hex');
+    const text = toText(json ?? bytes);
+    const formats = json ? ['JSON', 'Hex'] : isJson(text) ? ['JSON', 'Text', 'Hex'] : ['Text', 'Hex'];
+    format = formats.find(one => one.toLowerCase() === format) ?? (json || isText(bytes) ? formats[0] : 'Hex');
     let shownBytes = firstBytes;
     const [content, more] = [h('pre', { tabindex: 0, role: 'group', 'aria-label': title }), h('div')];
     const choices = formats.map(name => h('button', {
@@ -33,11 +34,12 @@ function viewer(title, bytes, fileName, { format, onFormat } = {}) {
     }, name));
     function draw(...chosen) {
         [format, shownBytes] = chosen;
-        const front = bytes.subarray(0, shownBytes);
+        const all = format === 'JSON' && json || bytes;
+        const front = all.subarray(0, shownBytes);
         choices.forEach(button => button.setAttribute('aria-pressed', button.textContent === format));
         content.classList.toggle('hex', format === 'Hex');
         fill(content, format === 'Hex' ? hexDump(front) : format === 'JSON' ? prettyJson(toText(front)) : visible(toText(front)));
-        fill(more, front.length < bytes.length && h('p.more', `The first ${size(front.length)} of ${size(bytes.length)}. `,
+        fill(more, front.length < all.length && h('p.more', `The first ${size(front.length)} of ${size(all.length)}. `,
             h('button.plain', { onclick: () => draw(format, shownBytes * 8) }, 'Show more')));
     }
     draw(format, shownBytes);
@@ -47,7 +49,7 @@ function viewer(title, bytes, fileName, { format, onFormat } = {}) {
             h('div.segments', { role: 'group', 'aria-label': `${title} as` }, choices),
             navigator.clipboard && h('button.small', { onclick: copy }, 'Copy'),
             h('button.small', { onclick: () => save(bytes, fileName) }, 'Save')),
-        content, more);
+        decoded?.failure && notice('note', `Not decoded: ${decoded.failure}`), content, more);
 }
 
 function headerText(bytes) {
@@ -60,9 +62,9 @@ function details(topic, record, options) {
     const { partition, offset, headers } = record;
     const name = `${topic}-${partition}-${offset}`;
     return h('div.record',
-        viewer('Value', fromBase64(record.value), `${name}.value`, options),
+        viewer('Value', fromBase64(record.value), record.decodedValue, `${name}.value`, options),
         h('div.stack',
-            viewer('Key', fromBase64(record.key), `${name}.key`),
+            viewer('Key', fromBase64(record.key), record.decodedKey, `${name}.key`),
             h('div.viewer', h('div.bar', h('h2', 'Headers'), !headers.length && h('span.faint', 'none')),
                 headers.length > 0 && h('dl.pairs', headers.slice(0, 500).map(({ key, value }) =>
                     [h('dt', visible(key)), h('dd', headerText(fromBase64(value)))])),

@@ -7,10 +7,14 @@ import { offlineNotice, recordList } from './record-list.js';
 import { search } from './search.js';
 import { check, empty, failure, input, links, loading, searchBox, select } from './widgets.js';
 
-const conditions = [
-    'key = ', 'key contains ', 'header.NAME = ', 'header.NAME exists', 'value.FIELD = ', 'value.FIELD > 100', 'value.FIELD contains ',
-    'value.FIELD missing',
+const examples = [
+    'WORD or WORD', 'WORD not WORD', '"A PHRASE"', 'PREFIX*', '*ANY TEXT*', 'value.FIELD:WORD', 'key = ', 'header.NAME = ',
+    'header.NAME exists', 'value.FIELD = ', 'value.FIELD > 100', 'value.FIELD missing',
 ];
+
+/** Links of earlier versions have a literal text and conditions instead of a query. They apply until the next search. */
+const linkedFilter = ({ q, where }) => (q || where) && h('p.faint', 'This link searches for ',
+    q && ['the text ', h('code', q)], q && where && ' where ', where && h('code', where), '.');
 
 function controls(topic, asked, summary, isSearch) {
     const { partition, from, live } = asked;
@@ -30,21 +34,20 @@ function controls(topic, asked, summary, isSearch) {
     function onsubmit(event) {
         event.preventDefault();
         const values = Object.fromEntries(new FormData(form));
-        const staysLive = live && !values.q && !values.where && !values.from;
-        go(topicAddress(topic, 'records', { ...values, where: values.where.trim(), live: staysLive }));
+        const staysLive = live && !values.query.trim() && !values.from;
+        go(topicAddress(topic, 'records', { ...values, query: values.query.trim(), live: staysLive }));
     }
     const mode = (text, parameters, isCurrent) =>
         [text, topicAddress(topic, 'records', { partition, ...parameters }), !isSearch && isCurrent];
     const form = h('form.finder', { role: 'search', onsubmit },
         h('div.toolbar',
-            searchBox('Search keys, values and headers', { name: 'q', value: asked.q }),
-            input({
-                name: 'where', class: 'where', 'aria-label': 'Conditions', placeholder: 'Where, as in value.total > 100',
-                value: asked.where, list: 'conditions',
-                title: 'Conditions on key, value, header.NAME or a JSON field, joined by "and"',
+            searchBox('Search keys, values and headers', {
+                name: 'query', value: asked.query, list: 'examples', placeholder: 'Search, as in value.total > 100 and berlin',
+                title: 'Words, "phrases", prefix*, *text* and conditions, with and, or and not',
             }),
-            h('datalist', { id: 'conditions' }, conditions.map(value => h('option', { value }))),
+            h('datalist', { id: 'examples' }, examples.map(value => h('option', { value }))),
             h('button.primary', 'Search')),
+        linkedFilter(asked),
         h('div.toolbar',
             links('segments', 'Order', [
                 mode('Newest', {}, !from && !live), mode('Oldest', { from: 'start' }, from === 'start'), mode('Live', { live: true }, live),
@@ -53,7 +56,7 @@ function controls(topic, asked, summary, isSearch) {
             position('from', 'From', 'From offset or time'),
             isSearch && [
                 position('until', 'Until', 'Until offset or time'),
-                check('Match case', { name: 'case', checked: 'case' in asked, onchange: () => form.requestSubmit() }),
+                check('Match case in conditions', { name: 'case', checked: 'case' in asked, onchange: () => form.requestSubmit() }),
             ],
             h('a.button', {
                 href: callAddress('export', { ...asked, topic }), download: true,
@@ -93,7 +96,7 @@ function browse({ topic, asked, signal }) {
 
 export function recordsView({ topic, query, signal, summary, describe }) {
     const asked = Object.fromEntries([...query].filter(([, value]) => value));
-    const isSearch = Boolean(asked.q || asked.where);
+    const isSearch = Boolean(asked.query || asked.q || asked.where);
     const results = isSearch ? search : asked.live ? follow : browse;
     return [controls(topic, asked, summary, isSearch), h('div.stack.results', results({ topic, asked, signal, describe }))];
 }

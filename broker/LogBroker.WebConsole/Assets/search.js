@@ -2,14 +2,23 @@
 import { stream } from './api.js';
 import { fill, h, update } from './dom.js';
 import { count, counted, size } from './format.js';
+import { matchCounts } from './match-counts.js';
 import { offlineNotice, recordList } from './record-list.js';
 import { empty, failure, meter } from './widgets.js';
 
+/** The first word or phrase of a query that is no operator and no part of a condition. */
+function firstTerm(query = '') {
+    const terms = query.replace(/\S+\s*(?:[<>!]=?|=|\scontains\s)\s*("[^"]*"|[^\s)]+)|\S+\s+(?:exists|missing)\b|\bnot\s+\S+/gi, '');
+    return [...terms.matchAll(/(?:[^\s:()"]+:)?\*?(?:"([^"]+)"|([^\s()*"]+))/g)].map(found => found[1] ?? found[2])
+        .find(term => !/^(and|or|not)$/i.test(term));
+}
+
 export function search({ topic, asked, signal }) {
-    const list = recordList(topic, signal, asked.q);
+    const list = recordList(topic, signal, asked.q ?? firstTerm(asked.query));
+    const [counts, times] = [matchCounts(topic, asked, signal), []];
     const [status, notes, foot] = [h('p.status'), h('div'), h('div.foot')];
 
-    // Matches of a partition come in order, so a search can go on behind the last one of each.
+    // A partition's matches come newest first, so a search can continue before the last one of each.
     const cursor = {};
     const matches = () => h('strong', counted(list.length, 'match', 'matches'));
     const again = text => h('button', { onclick: run }, text);
@@ -17,16 +26,18 @@ export function search({ topic, asked, signal }) {
 
     function finish(progress, milliseconds, isFirst) {
         const took = milliseconds < 1000 ? `${Math.round(milliseconds)} ms` : `${(milliseconds / 1000).toFixed(1)} s`;
+        counts.show(times, !progress.isLimitReached);
         if (progress.isLimitReached) {
-            fill(status, matches(), 'so far. There may be more.');
+            fill(status, matches(), 'so far, newest first.');
             return fill(foot, again('Find more'));
         }
-        if (!list.isInUse) list.sortByTime();
         const searched = `Searched ${counted(progress.recordsSearched, 'record')} (${size(progress.bytesSearched)}) in ${took}.`;
         fill(status, matches(), isFirst ? searched : 'That is all.',
+            progress.bytesSkipped > 0 && ` The index ruled out ${size(progress.bytesSkipped)}.`,
             progress.recordsDeleted > 0 && ` ${count(progress.recordsDeleted)} were deleted before the search got to them.`);
-        fill(foot, !list.length && empty('Nothing matches', 'The text is literal. Conditions look like ', h('code', 'key = customer-7'),
-            ' or ', h('code', 'value.total > 100 and header.source = web'), '.'));
+        fill(foot, !list.length && empty('Nothing matches', 'A word matches whole words; ', h('code', '*4711*'),
+            ' matches anywhere. Queries look like ', h('code', 'timeout or "connection reset"'), ' and ',
+            h('code', 'value.total > 100 and berlin'), '.'));
     }
 
     async function run() {
@@ -42,7 +53,8 @@ export function search({ topic, asked, signal }) {
             const options = { body: { cursor }, signal: AbortSignal.any([signal, cancel.signal]) };
             for await (const lines of stream('POST search', { ...asked, topic }, options)) {
                 const rows = lines.map(line => line.row).filter(Boolean);
-                for (const row of rows) cursor[row.partition] = row.offset + 1;
+                for (const { row, resume } of lines) Object.assign(cursor, row ? { [row.partition]: row.offset } : resume);
+                times.push(...rows.map(row => row.time));
                 for (const { offline } of lines.filter(line => line.offline)) fill(notes, offlineNotice(offline));
                 list.append(rows);
                 list.element.hidden = !list.length;
@@ -62,5 +74,5 @@ export function search({ topic, asked, signal }) {
         }
     }
     run();
-    return [notes, status, list.element, foot];
+    return [notes, counts.element, status, list.element, foot];
 }

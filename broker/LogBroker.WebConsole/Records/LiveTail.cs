@@ -49,6 +49,7 @@ internal static class LiveTail
     private static async Task SendUntilBusyAsync(ApiCall call, IAsyncEnumerable<ConsumedRecord> tail, Dictionary<int, long> next)
     {
         (long startedAt, int records, long bytes) = (call.Time.GetTimestamp(), 0, 0);
+        var rows = new RecordRows(call);
         var resumed = new HashSet<int>(); // only a partition's first gap is skipped records; later ones are transaction markers or aborts
         await foreach (ConsumedRecord record in tail)
         {
@@ -60,7 +61,7 @@ internal static class LiveTail
 
             next[record.Partition] = record.Offset + 1;
             long skipped = resumed.Add(record.Partition) ? record.Offset - expected : 0;
-            await call.Exchange.SendAsync(new { Row = RecordRow.Of(record), Skipped = skipped }, call.Cancellation);
+            await call.Exchange.SendAsync(new { Row = await rows.OfAsync(record), Skipped = skipped }, call.Cancellation);
             if (call.Time.GetElapsedTime(startedAt) > Period)
             {
                 (startedAt, records, bytes) = (call.Time.GetTimestamp(), 0, 0);

@@ -14,6 +14,7 @@ internal sealed class PartitionPager(ApiCall call, int partition, long from, lon
     private const int ScanRecordsMax = 1_000;
 
     private readonly Queue<RecordRow> _rows = new();
+    private readonly RecordRows _decoded = new(call);
     private long _nextRead = from;
 
     /// <summary>Small fetches: a page needs few records of each partition.</summary>
@@ -45,7 +46,7 @@ internal sealed class PartitionPager(ApiCall call, int partition, long from, lon
     {
         await foreach (ConsumedRecord record in Read(_nextRead, limit))
         {
-            _rows.Enqueue(RecordRow.Of(record));
+            _rows.Enqueue(await _decoded.OfAsync(record));
             if (_rows.Count == count)
             {
                 _nextRead = record.Offset + 1;
@@ -65,8 +66,8 @@ internal sealed class PartitionPager(ApiCall call, int partition, long from, lon
         for (long span = count; _rows.Count == 0 && _nextRead > limit;)
         {
             long first = Math.Max(limit, _nextRead - span);
-            List<RecordRow> found = await Read(first, _nextRead).Take(ScanRecordsMax).Select(r => RecordRow.Of(r))
-                .ToListAsync(call.Cancellation);
+            List<RecordRow> found = await Read(first, _nextRead).Take(ScanRecordsMax)
+                .Select((ConsumedRecord record, CancellationToken _) => _decoded.OfAsync(record)).ToListAsync(call.Cancellation);
             if (found.Count == ScanRecordsMax)
             {
                 span = Math.Max(count, (_nextRead - found[^1].Offset) / 2);

@@ -1,30 +1,25 @@
 using System.Buffers;
 using System.Text.Unicode;
-using LogBroker.Client;
 
 namespace LogBroker.WebConsole;
 
 /// <summary>A record in a list. It is small, however large the record is.</summary>
-internal sealed record RecordRow(int Partition, long Offset, long Time, Preview? Key, Preview? Value)
-{
-    public static RecordRow Of(in ConsumedRecord record) => new(
-        record.Partition,
-        record.Offset,
-        record.TimestampMs,
-        record.Key is { } key ? Preview.Of(key.Span) : null,
-        record.Value is { } value ? Preview.Of(value.Span) : null);
-}
+internal sealed record RecordRow(int Partition, long Offset, long Time, Preview? Key, Preview? Value);
 
 /// <summary>The beginning of a key or a value.</summary>
 /// <param name="Text">As text, or as hex digits.</param>
 /// <param name="IsHex">True when the bytes are not text.</param>
-/// <param name="Bytes">The full size.</param>
+/// <param name="Bytes">The full size in the log.</param>
 internal sealed record Preview(string Text, bool IsHex, int Bytes)
 {
     private const int TextBytesMax = 400;
     private const int HexBytesMax = 64;
 
-    public static Preview Of(ReadOnlySpan<byte> bytes)
+    /// <summary>Previews a key or value, which is shown either as it is stored, or decoded.</summary>
+    public static Preview? Of(ReadOnlyMemory<byte>? stored, ReadOnlyMemory<byte>? shown) =>
+        stored is { } bytes ? Of(shown.GetValueOrDefault().Span) with { Bytes = bytes.Length } : null;
+
+    private static Preview Of(ReadOnlySpan<byte> bytes)
     {
         Span<char> text = stackalloc char[TextBytesMax];
         ReadOnlySpan<byte> front = bytes[..Math.Min(bytes.Length, TextBytesMax)];

@@ -9,9 +9,10 @@ internal static class RecordSearch
 {
     private const int MatchesPerPage = 100;
 
-    /// <summary>Builds the query from a call's parameters. Without a text or a condition, it matches every record.</summary>
+    /// <summary>Builds the query from a call's parameters. Without a query, a text or a condition, it matches every record.</summary>
     public static SearchQuery QueryOf(ApiCall call) => new()
     {
+        Query = call.Text("query") ?? "",
         Text = call.Text("q") ?? "",
         Where = call.Text("where") is { } where ? [where] : [],
         IgnoreCase = call.Text("case") is null,
@@ -20,19 +21,20 @@ internal static class RecordSearch
         Partitions = call.Partitions,
     };
 
-    /// <summary>Finds the next matches, starting at the cursor's offsets.</summary>
+    /// <summary>Finds the newest matches before the cursor's offsets.</summary>
     public static async Task RunAsync(ApiCall call)
     {
         Dictionary<int, long> cursor = (await call.Exchange.ReadAsync<Continuation>(Continuation.BytesMax)).Cursor ?? [];
         SearchQuery query = QueryOf(call);
         (int[] online, PartitionDescription[] offline) = await RecordPage.PartitionsAsync(call);
-        query = query with { Partitions = online, FromOffsets = cursor, Limit = MatchesPerPage };
+        query = query with { Partitions = online, NewestFirst = true, UntilOffsets = cursor, Limit = MatchesPerPage };
         IAsyncEnumerable<SearchEvent> events = call.Client.SearchEventsAsync(call.Topic, query, call.Cancellation);
         await call.Exchange.SendAsync(new { Offline = offline.Select(p => new { p.Partition, p.State }) }, call.Cancellation);
-        await foreach ((ConsumedRecord? match, SearchProgress progress) in events)
+        var rows = new RecordRows(call);
+        await foreach (SearchEvent found in events)
         {
-            await call.Exchange.SendAsync(
-                new { Row = match is { } record ? RecordRow.Of(record) : null, Progress = progress }, call.Cancellation);
+            RecordRow? row = found.Match is { } record ? await rows.OfAsync(record) : null;
+            await call.Exchange.SendAsync(new { Row = row, found.Progress, Resume = found.ResumeOffsets }, call.Cancellation);
         }
     }
 }

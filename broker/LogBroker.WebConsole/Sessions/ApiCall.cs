@@ -7,9 +7,10 @@ namespace LogBroker.WebConsole;
 /// <summary>An API call that has a session.</summary>
 /// <param name="Exchange">The request and response.</param>
 /// <param name="Session">The caller's session.</param>
+/// <param name="Decoder">The node's cache of schemas.</param>
 /// <param name="Time">The clock.</param>
 /// <param name="Cancellation">Fires when the browser disconnects, the session ends or the call times out.</param>
-internal sealed record ApiCall(Exchange Exchange, Session Session, TimeProvider Time, CancellationToken Cancellation)
+internal sealed record ApiCall(Exchange Exchange, Session Session, RecordDecoder Decoder, TimeProvider Time, CancellationToken Cancellation)
 {
     public LogBrokerClient Client => Session.Client;
 

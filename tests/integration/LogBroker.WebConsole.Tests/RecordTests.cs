@@ -55,7 +55,7 @@ public sealed class RecordTests(Chromium browser, Shop shop)
         await Expect(tab.Rows).ToHaveCountAsync(50);
         await tab.LookAsync("records");
         await tab.Page.Keyboard.PressAsync("/");
-        await tab.Page.Keyboard.TypeAsync("Refund\n");
+        await tab.Page.Keyboard.TypeAsync("Refund*\n");
         await tab.SeesAsync("Searched 240 records");
         await Expect(tab.Page.Locator("mark")).ToHaveCountAsync(6);
         await Wait.UntilAsync(async () =>
@@ -65,7 +65,7 @@ public sealed class RecordTests(Chromium browser, Shop shop)
         });
         await tab.Page.Keyboard.PressAsync("ArrowDown");
         await tab.Page.Keyboard.PressAsync("Enter");
-        await Expect(tab.Field("Value")).ToContainTextAsync("\"id\": \"A-4747\"");
+        await Expect(tab.Field("Value")).ToContainTextAsync("\"id\": \"A-4867\"");
         await tab.Rows.Nth(1).BlurAsync();
         await tab.LookAsync("search");
         await tab.AuditAsync();
@@ -73,15 +73,16 @@ public sealed class RecordTests(Chromium browser, Shop shop)
         await Expect(tab.Page.Locator("body")).ToHaveCSSAsync("background-color", "rgb(16, 20, 22)");
         await tab.AuditAsync();
 
-        await tab.Field(Text).FillAsync("");
-        await tab.EnterAsync("Conditions", "value.total >");
+        await tab.EnterAsync(Text, "value.total >");
         await tab.SeesAsync("at its end");
-        await tab.EnterAsync("Conditions", "header.source = web and value.total > 0");
+        await tab.EnterAsync(Text, "header.source = web and value.total > 0");
         await Expect(tab.Rows).ToHaveCountAsync(100);
+        await tab.SeesAsync("192 matches in all");
+        await tab.LookAsync("counts");
         await tab.Button("Find more").ClickAsync();
         await tab.SeesAsync("That is all");
         int[] fromWeb = [.. Enumerable.Range(4700, Shop.Orders).Where(id => id % 5 != 0)];
-        Assert.Equal(fromWeb, (await OrdersAsync(tab)).Order());
+        Assert.Equal(fromWeb.Reverse(), await OrdersAsync(tab));
 
         IDownload download = await tab.Page.RunAndWaitForDownloadAsync(() => tab.Link("Export").ClickAsync());
         Assert.Equal("orders.jsonl", download.SuggestedFilename);
@@ -90,12 +91,27 @@ public sealed class RecordTests(Chromium browser, Shop shop)
     }
 
     [HeavyFact]
+    public async Task A_bar_narrows_a_search_and_an_earlier_versions_link_means_what_it_meant()
+    {
+        await using Tab tab = await browser.OpenAsync(await shop.SiteAsync(), "/console/topics/orders/records?query=refunded");
+        await tab.SeesAsync("6 matches in all, up to 1 per minute");
+        await tab.Page.Locator(".bars > div").First.ClickAsync();
+        await Expect(tab.Rows).ToHaveCountAsync(1);
+        int[] narrowed = await OrdersAsync(tab);
+        Assert.Equal([4707], narrowed);
+
+        await tab.Page.GotoAsync(await shop.SiteAsync() + "/console/topics/orders/records?q=efund&where=value.id+%3D+A-4747");
+        await tab.SeesAsync("This link searches for the text efund where value.id = A-4747.");
+        await Expect(tab.Rows).ToHaveCountAsync(1);
+    }
+
+    [HeavyFact]
     public async Task One_record_of_a_million_is_found_and_a_search_can_be_cancelled()
     {
         string site = await shop.SiteAsync();
         byte[] usual = """{"page":"/cart","visitor":"v-1"}"""u8.ToArray();
         await Shop.WriteAsync(shop.Client, "clicks", 4, Enumerable.Range(0, 1_000_000)
-            .Select(i => new ProducerRecord(i == 987_654 ? """{"page":"/needle"}"""u8.ToArray() : usual)));
+            .Select(i => new ProducerRecord(i == 12_345 ? """{"page":"/needle"}"""u8.ToArray() : usual)));
         await using Tab tab = await browser.OpenAsync(site, "/console/topics/clicks");
         await Expect(tab.Rows).ToHaveCountAsync(50);
         await tab.EnterAsync(Text, "needle");
@@ -107,7 +123,7 @@ public sealed class RecordTests(Chromium browser, Shop shop)
         await shop.Client.Access.SetQuotaAsync(console, "consumer_byte_rate", 100_000);
         try
         {
-            await tab.EnterAsync("Conditions", "value.page = /needle");
+            await tab.EnterAsync(Text, "value.page = /needle");
             await Expect(tab.Field("Progress of the search")).ToBeVisibleAsync();
             await Expect(tab.Page.Locator(".status")).ToContainTextAsync(new Regex(@"\d{3} of 1,000,000 records"));
             await tab.LookAsync("searching");
