@@ -27,7 +27,8 @@ internal sealed record SearchPlan(IRecordMatcher Matcher, WordFilter? Words, IRe
         {
             foreach (string where in request.Where)
             {
-                conditions.AddRange(SearchCondition.Parse(where).Select(condition => (condition, where)));
+                IReadOnlyList<SearchCondition> parsed = SearchCondition.Parse(where);
+                conditions.AddRange(parsed.Select((c, i) => (c, (parsed.Count > 1 ? $"part {i + 1} of " : "") + ShownValue.Of(where))));
                 if (ErrorMap.TooMany(field, conditions.Count, Limits.SearchConditionsMax) is { } error)
                 {
                     return error;
@@ -52,7 +53,7 @@ internal sealed record SearchPlan(IRecordMatcher Matcher, WordFilter? Words, IRe
         if (request.Text.Length > 0)
         {
             matchers.Add(TextMatcher(request.Text, request.IgnoreCase));
-            filters.Add(required.OfSubstring(Encoding.UTF8.GetBytes(request.Text), request.Text));
+            filters.Add(required.OfSubstring(Encoding.UTF8.GetBytes(request.Text), ShownValue.Of(request.Text)));
         }
 
         if (query is not null)

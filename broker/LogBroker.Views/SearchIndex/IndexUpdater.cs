@@ -59,8 +59,9 @@ internal sealed class IndexUpdater(ReplicaIndex index, LogEnvironment logs)
             _isFailing = false;
             return isBuilt;
         }
-        catch (IOException e)
+        catch (Exception e)
         {
+            // Not only disk errors: a record that broke the indexer would otherwise end all its replicas, again at every start.
             if (!_isFailing && !Log.IsClosed)
             {
                 SearchIndexLog.SearchIndexFailed(index.Replica.Self.Log, index.Replica.Name.ToString(), e.Message);

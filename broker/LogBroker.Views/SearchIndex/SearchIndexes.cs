@@ -121,10 +121,6 @@ internal sealed class SearchIndexes(LocalNode self, LogEnvironment logs, Cluster
         {
             // The node is stopping.
         }
-        catch (Exception e)
-        {
-            logs.Fatal.Fail("search index thread", e);
-        }
     }
 
     /// <summary>Runs until no index has work. The builder's memory is held only meanwhile.</summary>

@@ -23,11 +23,11 @@ internal sealed class RequiredWords
     {
         SearchGroup { NeedsAll: true } group => WordFilter.All([.. group.Parts.Select(Of)]),
         SearchGroup group => WordFilter.Any([.. group.Parts.Select(Of)]),
-        SearchComparison comparison => Of(comparison.Condition, comparison.Source),
-        SearchTerm { Kind: SearchTermKind.Substring } term => OfSubstring(Encoding.UTF8.GetBytes(term.Text), term.Source),
+        SearchComparison comparison => Of(comparison.Condition, ShownValue.Of(comparison.Source)),
+        SearchTerm { Kind: SearchTermKind.Substring } term => OfSubstring(Encoding.UTF8.GetBytes(term.Text), ShownValue.Of(term.Source)),
         SearchTerm term => All(new WordPattern(term.Text, term.Kind == SearchTermKind.Prefix).WholeWords.Select(w => WordHashes.Of(w)))
-            ?? None(term.Source, "which has whole words only"),
-        _ => None(expression.Source, "which cannot tell that every record of a block has a word"),
+            ?? None(ShownValue.Of(term.Source), "which has whole words only"),
+        _ => None(ShownValue.Of(expression.Source), "which cannot tell that every record of a block has a word"),
     };
 
     public WordFilter? Of(SearchCondition condition, string source)
@@ -89,7 +89,7 @@ internal sealed class RequiredWords
 
     private WordFilter? None(string source, string why)
     {
-        string reason = $"{ShownValue.Of(source)} cannot use the index, {why}";
+        string reason = $"{source} cannot use the index, {why}";
         if (_reasons.Count < ReasonsMax && !_reasons.Contains(reason))
         {
             _reasons.Add(reason);

@@ -110,7 +110,7 @@ public sealed class IndexLifecycleTests : IAsyncLifetime
         Assert.Contains(IndexFiles(topic), file => File.GetLastWriteTimeUtc(file) == longAgo);
     }
 
-    /// <summary>The log has the same topic id, offsets and epochs as the one that was indexed, but other records.</summary>
+    /// <summary>The log is first shorter than the one that was indexed, and then has the same offsets and epochs, but other records.</summary>
     [Fact]
     public async Task I10_An_old_log_that_was_restored_under_a_new_index_is_indexed_again()
     {
@@ -125,7 +125,12 @@ public sealed class IndexLifecycleTests : IAsyncLifetime
 
         Directory.Delete(data, recursive: true);
         Directory.Move(data + ".backup", data);
+        Directory.CreateDirectory(Path.GetDirectoryName(newIndex.Keys.First())!);
+        Assert.All(newIndex, file => File.WriteAllBytes(file.Key, file.Value));
         await Node.StartAsync();
+        await Wait.UntilAsync(() => IndexFiles(topic).Length == 0);
+
+        // Now the log reaches as far as the files do.
         await FillAsync(topic, "kept");
         await Node.StopAsync();
         Array.ForEach(IndexFiles(topic), File.Delete);
