@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # Measures the speed goals of queries, the index and decoding: search-goals.sh [MB]. The large topic has MB millions of bytes (default 10000),
-# and the small one a tenth. Times are medians of three runs of the command line, including its startup. Needs a Release build, GNU dd, and
+# and the small one a tenth. Times are medians of three runs of the command line, including its startup. Needs a Release build, curl, GNU dd, and
 # 1.6 times MB in TMPDIR, which must be on a disk: a cold search begins without the log and the index in the page cache.
 set -euo pipefail
 # shellcheck source=tests/integration/smoke/broker.bash
@@ -8,7 +8,7 @@ source "$(dirname "$0")/../tests/integration/smoke/broker.bash"
 megabytes=${1:-10000}
 [[ $megabytes =~ ^[1-9][0-9]{2,}$ ]] || fail "MB is '$megabytes'; it must be a whole number from 100"
 cd "$work"
-broker_flags=(--grpc 127.0.0.1:0 --http 127.0.0.1:0 --kafka "")
+broker_flags=(--grpc 127.0.0.1:0 --http 127.0.0.1:0 --kafka "" --registry 127.0.0.1:0)
 # With the default of 15 s a short producer would end before the index is built beside it.
 export LOGBROKER__Storage__CleanerInterval=200ms
 start_broker
@@ -154,7 +154,10 @@ create json false
 fill json "$small_copies"
 for _ in 1 2 3; do seconds find_rare json --where 'value.total > 1000' >> parsed; done
 create avro false
-fill avro "$small_copies" --schema order.avsc
+registry=$(sed -n 's/^LogBroker ready: .*registry=\([^ ]*\).*/\1/p' "broker.$broker_starts.log")
+curl --silent --show-error --fail --output /dev/null --header 'Content-Type: application/json' \
+  --data "{\"schema\": \"$(tr -d '\n' < order.avsc | sed 's/"/\\"/g')\"}" "http://$registry/subjects/avro-value/versions"
+fill avro "$small_copies" --schema avro-value
 for _ in 1 2 3; do seconds find_rare avro --query 'value.total > 1000' >> decoded; done
 report 'value.total > 1000: in JSON / in Avro' "$(median parsed)" "$(median decoded)" s 'at least 0.3'
 stop_broker

@@ -68,6 +68,7 @@ internal static class SearchCommand
         {
             Query = hasQuery ? words : "",
             NewestFirst = arguments.GetValue(args.Newest),
+            Decode = arguments.GetValue(args.Decode),
             Text = text,
             Where = where,
             IgnoreCase = arguments.GetValue(args.IgnoreCase),
@@ -81,7 +82,7 @@ internal static class SearchCommand
         };
         if (countBy is not null)
         {
-            Option[] forRecords = [args.Newest, args.Count, args.Format, args.Delimiter, args.KeyDelimiter, args.Decode, .. args.Csv.All];
+            Option[] forRecords = [args.Newest, args.Count, args.Format, args.Delimiter, args.KeyDelimiter, .. args.Csv.All];
             Options.RejectIfGiven(arguments, forRecords, "does not apply to --count-by, which shows no records");
             return new SearchRun(context, topic, query).CountAsync(DurationText.Parse(countBy, "--count-by"), ct);
         }
@@ -168,7 +169,8 @@ internal static class SearchCommand
         public Option<string?> KeyDelimiter { get; } =
             Options.Text("--key-delimiter", "-K", "DELIM", "Write the key and this delimiter before the value.");
 
-        public Option<bool> Decode { get; } = DecodeOption.Create();
+        public Option<bool> Decode { get; } =
+            Options.Switch("--decode", null, "Search and show keys and values that have a schema in the registry as JSON.");
 
         public CsvOutputOptions Csv { get; } = new();
     }

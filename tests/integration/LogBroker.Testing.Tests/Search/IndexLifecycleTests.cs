@@ -110,7 +110,7 @@ public sealed class IndexLifecycleTests : IAsyncLifetime
         Assert.Contains(IndexFiles(topic), file => File.GetLastWriteTimeUtc(file) == longAgo);
     }
 
-    /// <summary>The log is first shorter than the one that was indexed, and then has the same offsets and epochs, but other records.</summary>
+    /// <summary>The log is first shorter than the indexed one, and then has the same offsets and epochs, but other records.</summary>
     [Fact]
     public async Task I10_An_old_log_that_was_restored_under_a_new_index_is_indexed_again()
     {
