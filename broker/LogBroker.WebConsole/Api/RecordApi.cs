@@ -82,7 +82,8 @@ internal static class RecordApi
 
     private sealed record Decoded(string? Schema, byte[]? Json, string? Failure)
     {
-        public static Decoded? Of(Decoding? decoding) => decoding is null ? null : new(decoding.Id.ToString(), decoding.Json, decoding.Failure);
+        public static Decoded? Of(Decoding? decoding) =>
+            decoding is null ? null : new(decoding.Id.ToString(), decoding.Json, decoding.Failure);
     }
 
     private sealed record NewRecord(byte[]? Key, byte[]? Value, int? Partition, NewHeader[] Headers);

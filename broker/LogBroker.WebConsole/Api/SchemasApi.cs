@@ -20,7 +20,8 @@ internal static class SchemasApi
     public static async Task<object> DescribeAsync(ApiCall call)
     {
         string subject = call.Required("subject");
-        IReadOnlyList<SchemaVersion> versions = await call.Client.Schemas.ListVersionsAsync(subject, includeDeleted: true, call.Cancellation);
+        IReadOnlyList<SchemaVersion> versions =
+            await call.Client.Schemas.ListVersionsAsync(subject, includeDeleted: true, call.Cancellation);
         SubjectSettings settings = await call.Client.Schemas.GetSettingsAsync(subject, call.Cancellation);
         long shown = call.Number("version", int.MaxValue) ?? versions.LastOrDefault(version => !version.IsDeleted, versions[^1]).Version;
         return new

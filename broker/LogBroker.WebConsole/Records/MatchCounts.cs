@@ -31,7 +31,8 @@ internal static class MatchCounts
         long startMs = long.MaxValue;
         foreach (int partition in partitions.Take(SampledPartitionsMax))
         {
-            long firstMs = await call.Client.ReadAsync(call.Topic, from, Position.End, [partition], PartitionPager.Options, call.Cancellation)
+            long firstMs = await call.Client
+                .ReadAsync(call.Topic, from, Position.End, [partition], PartitionPager.Options, call.Cancellation)
                 .Select(record => record.TimestampMs).FirstOrDefaultAsync(startMs, call.Cancellation);
             startMs = Math.Min(startMs, firstMs);
         }

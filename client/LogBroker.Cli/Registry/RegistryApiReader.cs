@@ -9,7 +9,7 @@ using LogBroker.Protocol;
 
 namespace LogBroker.Cli;
 
-/// <summary>Reads another registry through Confluent's REST API. It sends only GET requests, and its errors never hold credentials.</summary>
+/// <summary>Reads another registry through Confluent's REST API. Its errors never hold credentials.</summary>
 internal sealed class RegistryApiReader : IDisposable
 {
     public const string UserInfoVariable = "LOGBROKER_SOURCE_USER_INFO";
@@ -28,7 +28,7 @@ internal sealed class RegistryApiReader : IDisposable
     {
         if (!Uri.TryCreate(url, UriKind.Absolute, out Uri? uri) || uri.Scheme is not ("http" or "https"))
         {
-            throw CliException.Usage("URL must begin with http:// or https://", "for example: logbroker schema import http://registry:8081");
+            throw CliException.Usage("URL must begin with http:// or https://", "for example: http://registry:8081");
         }
 
         _time = context.Host.Time;
@@ -75,7 +75,8 @@ internal sealed class RegistryApiReader : IDisposable
             throw CliException.Usage($"--source-ca: {e.Message}");
         }
 
-        return policy.CustomTrustStore.Count > 0 ? policy : throw CliException.Usage($"--source-ca: {authorityFile} has no PEM certificate");
+        return policy.CustomTrustStore.Count > 0 ? policy
+            : throw CliException.Usage($"--source-ca: {authorityFile} has no PEM certificate");
     }
 
     private static int[] Numbers(JsonElement json) => [.. SourceJson.AsList(json).Select(n => SourceJson.AsNumber(n, "a version"))];
@@ -152,7 +153,8 @@ internal sealed class RegistryApiReader : IDisposable
         for (int attempt = 1; ; attempt++)
         {
             HttpResponseMessage response = await _http.GetAsync(new Uri($"{_address}/{path}"), ct);
-            if (attempt == AttemptsMax || response.StatusCode is not (HttpStatusCode.TooManyRequests or >= HttpStatusCode.InternalServerError))
+            bool isTransient = response.StatusCode is HttpStatusCode.TooManyRequests or >= HttpStatusCode.InternalServerError;
+            if (!isTransient || attempt == AttemptsMax)
             {
                 return response;
             }

@@ -30,7 +30,8 @@ internal static class SchemaChangeCommands
                 OutputRecord result = SchemaRecords.Of(version);
                 result.Add("created", isNew);
                 context.ReportResult(
-                    result, $"{(isNew ? "registered" : "already registered:")} {version.Subject} version {version.Version}, id {version.Id}");
+                    result,
+                    $"{(isNew ? "registered" : "already registered:")} {version.Subject} version {version.Version}, id {version.Id}");
                 return ExitCode.Ok;
             },
         };
@@ -55,7 +56,8 @@ internal static class SchemaChangeCommands
             {
                 string? name = context.Arguments.GetValue(subject);
                 (string? levelText, string? modeText) = (context.Arguments.GetValue(level), context.Arguments.GetValue(mode));
-                (SchemaCompatibility? newLevel, SchemaMode? newMode) = (SchemaArguments.LevelOf(levelText), SchemaArguments.ModeOf(modeText));
+                SchemaCompatibility? newLevel = SchemaArguments.LevelOf(levelText);
+                SchemaMode? newMode = SchemaArguments.ModeOf(modeText);
                 if (name is "" || (levelText is not null && modeText is not null))
                 {
                     throw CliException.Usage(name is "" ? "SUBJECT is empty" : "--compatibility and --mode: change one at a time");

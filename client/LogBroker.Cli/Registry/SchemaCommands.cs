@@ -5,7 +5,7 @@ using LogBroker.Protocol;
 
 namespace LogBroker.Cli;
 
-/// <summary>The <c>schema</c> command, with the subcommands that only read: <c>list</c>, <c>versions</c>, <c>show</c> and <c>check</c>.</summary>
+/// <summary>The <c>schema</c> command, with the subcommands that change nothing.</summary>
 internal static class SchemaCommands
 {
     /// <summary>Creates the command with its subcommands.</summary>
@@ -140,8 +140,10 @@ internal static class SchemaCommands
                 bool isNew = (await client.Schemas.ListSubjectsAsync(name, cancellationToken: ct)).All(s => s.Name != name);
                 if (context.HasOutputFormat)
                 {
-                    context.Output.Single(
-                        new OutputRecord { { "subject", name }, { "compatible", problems.Count == 0 }, { "problems", problems.ToArray() } });
+                    context.Output.Single(new OutputRecord
+                    {
+                        { "subject", name }, { "compatible", problems.Count == 0 }, { "problems", problems.ToArray() },
+                    });
                     context.Host.Stdout.Flush();
                 }
 

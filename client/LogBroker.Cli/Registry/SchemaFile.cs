@@ -18,7 +18,7 @@ internal sealed class SchemaFile
         "--type", "TYPE", "Default: by the file's extension: .avsc, .proto or .schema.json.", RegistryNames.Formats);
 
     public Option<string[]> References { get; } = Options.Repeatable(
-        "--reference", null, "NAME=SUBJECT[:N]", "A type, import or $ref of the schema, and the version that defines it (default: latest).");
+        "--reference", null, "NAME=SUBJECT[:N]", "A type, import or $ref, and the version that defines it (default: latest).");
 
     /// <exception cref="CliException">An option is invalid, or the file cannot be read.</exception>
     public async Task<SchemaDefinition> ReadAsync(CommandContext context, CancellationToken ct)

@@ -10,7 +10,8 @@ internal sealed class SchemaImportCommand
     private readonly Argument<string?> _url = SchemaArguments.Optional("URL", "The other registry's REST API, unless --topic is given.");
     private readonly Option<string?> _topic = Options.Text("--topic", null, "TOPIC", "Read a registry's own topic in this cluster.");
     private readonly Option<string?> _authority = Options.Text("--source-ca", null, "FILE", "The CA certificate of the URL, as PEM.");
-    private readonly Option<string[]> _exclude = Options.Repeatable("--exclude", null, "SUBJECT", "Leave out a subject, or all with PREFIX*.");
+    private readonly Option<string[]> _exclude =
+        Options.Repeatable("--exclude", null, "SUBJECT", "Leave out a subject, or all with PREFIX*.");
     private readonly Option<bool> _dryRun = Options.Switch("--dry-run", null, "Check everything, but change nothing.");
 
     public static CliCommand Create()
@@ -20,7 +21,7 @@ internal sealed class SchemaImportCommand
         {
             Arguments = { command._url },
             Options = { command._topic, command._exclude, command._authority, command._dryRun },
-            Details = $"If the other registry needs credentials, set {RegistryApiReader.UserInfoVariable} to USER:PASSWORD, "
+            Details = $"If the other registry needs credentials, set {RegistryApiReader.UserInfoVariable} to USER:PASSWORD,\n"
                 + $"or {RegistryApiReader.TokenVariable} to a bearer token.",
             Examples =
             [
@@ -49,7 +50,10 @@ internal sealed class SchemaImportCommand
 
         (int subjects, int unchanged) = (missing.DistinctBy(v => v.Version.Subject).Count(), plan.Versions.Count - missing.Length);
         context.ReportResult(
-            new OutputRecord { { "versions", missing.Length }, { "subjects", subjects }, { "unchanged", unchanged }, { "dryRun", isDryRun } },
+            new OutputRecord
+            {
+                { "versions", missing.Length }, { "subjects", subjects }, { "unchanged", unchanged }, { "dryRun", isDryRun },
+            },
             $"{(isDryRun ? "would import" : "imported")} {HumanSize.Counted(missing.Length, "version")} of "
                 + $"{HumanSize.Counted(subjects, "subject")}; {unchanged} already here");
         return ExitCode.Ok;

@@ -101,7 +101,9 @@ internal sealed class SchemaImportPlan
         }
 
         ParsedSchema parsed = _parsed[KeyOf(version)] = Parse(version, depth);
-        if (!_firstById.TryAdd(version.Version.Id, version) && _firstById[version.Version.Id] is var first && !IsSame(first, version.Schema))
+        _firstById.TryAdd(version.Version.Id, version);
+        SourceVersion first = _firstById[version.Version.Id];
+        if (!IsSame(first, version.Schema))
         {
             throw Unusable(version, $"has the same id as {first.Name}, {first.Version.Id}, but another schema");
         }

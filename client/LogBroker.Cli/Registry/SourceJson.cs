@@ -2,7 +2,7 @@ using System.Text.Json;
 
 namespace LogBroker.Cli;
 
-/// <summary>Reads the fields of another registry's JSON. A field that is missing or has another type is a <see cref="FormatException"/>.</summary>
+/// <summary>Reads the fields of another registry's JSON. A missing or mistyped field is a <see cref="FormatException"/>.</summary>
 internal static class SourceJson
 {
     public static JsonElement? Optional(JsonElement json, string name) =>

@@ -26,7 +26,8 @@ internal sealed record SourceVersion(SchemaVersion Version, SchemaDefinition Sch
         bool isDeleted = SourceJson.Optional(json, "deleted") is { ValueKind: JsonValueKind.True };
         SchemaFormat? format = RegistryNames.FindFormat(type);
         return new SourceVersion(
-            new SchemaVersion(SourceJson.Text(json, "subject"), SourceJson.Number(json, "version"), SourceJson.Number(json, "id"), isDeleted),
+            new SchemaVersion(
+                SourceJson.Text(json, "subject"), SourceJson.Number(json, "version"), SourceJson.Number(json, "id"), isDeleted),
             new SchemaDefinition(format ?? SchemaFormat.Avro, SourceJson.Text(json, "schema"), references),
             System.Guid.TryParse(SourceJson.Optional(json, "guid")?.ToString(), out Guid guid) ? guid : null,
             format is null ? $"the schemaType {ShownValue.Of(type)}"

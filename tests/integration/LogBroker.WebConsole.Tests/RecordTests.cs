@@ -97,8 +97,7 @@ public sealed class RecordTests(Chromium browser, Shop shop)
         await tab.SeesAsync("6 matches in all, up to 1 per minute");
         await tab.Page.Locator(".bars > div").First.ClickAsync();
         await Expect(tab.Rows).ToHaveCountAsync(1);
-        int[] narrowed = await OrdersAsync(tab);
-        Assert.Equal([4707], narrowed);
+        Assert.Equal(4707, Assert.Single(await OrdersAsync(tab)));
 
         await tab.Page.GotoAsync(await shop.SiteAsync() + "/console/topics/orders/records?q=efund&where=value.id+%3D+A-4747");
         await tab.SeesAsync("This link searches for the text efund where value.id = A-4747.");

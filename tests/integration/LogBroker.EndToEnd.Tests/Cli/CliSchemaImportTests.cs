@@ -13,7 +13,7 @@ public sealed class CliSchemaImportTests : IAsyncLifetime
 
     public ValueTask DisposeAsync() => _target.DisposeAsync();
 
-    /// <summary>Ids must be kept and not given again (axonops-schema-registry#255), and imports repeated (hortonworks/registry#166).</summary>
+    /// <summary>Ids must be kept (axonops-schema-registry#255), and imports repeated (hortonworks/registry#166).</summary>
     [Fact]
     public async Task Another_registry_is_copied_with_its_ids_references_deletions_and_levels_as_often_as_needed()
     {
@@ -27,7 +27,7 @@ public sealed class CliSchemaImportTests : IAsyncLifetime
             [new SubjectReference("money.proto", "shared/money.proto", 3)]));
         await source.Schemas.ImportAsync(new SchemaVersion("gone-key", 1, 7, IsDeleted: true), new(SchemaFormat.Avro, "\"long\""));
         await source.Schemas.SetCompatibilityAsync("bills-value", SchemaCompatibility.Full);
-        string url = "http://" + server.Ready.Registry;
+        string url = "http://" + server.Ready.Fields["registry"];
 
         Assert.Equal("would import 3 versions of 3 subjects; 0 already here\n", (await Import(url, "--dry-run")).MustSucceed().Error);
         Assert.Contains("which is missing or excluded", (await Import(url, "--exclude", "shared/*")).Error);
@@ -107,7 +107,7 @@ public sealed class CliSchemaImportTests : IAsyncLifetime
     private async Task WriteTopicAsync(string topic, params (string Key, string? Value)[] records)
     {
         (await _target.Run("topic", "create", topic, "-p", "1")).MustSucceed();
-        string lines = string.Join('\n', records.Select(record => JsonSerializer.Serialize(new { key = record.Key, value = record.Value })));
+        string lines = string.Join('\n', records.Select(r => JsonSerializer.Serialize(new { key = r.Key, value = r.Value })));
         (await _target.RunWith(lines, "produce", topic, "-i", "jsonl")).MustSucceed();
     }
 

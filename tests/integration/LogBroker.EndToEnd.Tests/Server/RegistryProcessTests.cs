@@ -43,18 +43,25 @@ public sealed partial class RegistryProcessTests
         await using ServerProcess server = await ServerProcess.StartAsync(arguments: Flags);
         string guide = await File.ReadAllTextAsync(Path.Combine(RepositoryRoot.Path, "docs", "guides", "schema-registry.md"));
         Assert.Contains("logbrokerd --registry 127.0.0.1:8081\n", guide, StringComparison.Ordinal);
-        MatchCollection steps = CurlStep().Matches(guide);
-        Assert.Equal(guide.Split("\ncurl ").Length - 1, steps.Count);
+        MatchCollection steps = Step().Matches(guide);
+        Assert.Equal(guide.Split(["\ncurl ", "\nlogbroker "], StringSplitOptions.None).Length - 1, steps.Count);
         foreach (Match step in steps)
         {
-            string command = step.Groups[1].Value.Replace("localhost:8081", server.Ready.Fields["registry"], StringComparison.Ordinal);
-            ProgramResult typed = await ProgramRun.RunAsync("bash", ["-c", command], new() { ["no_proxy"] = "127.0.0.1" });
+            // The broker stands in for the old registry too, so the import finds every schema already there.
+            string command = Regex.Replace(step.Groups[1].Value, "(localhost|old-registry):8081", server.Ready.Fields["registry"]);
+            ProgramResult typed = await ProgramRun.RunAsync("bash", ["-c", "exec 2>&1\n" + command], new()
+            {
+                ["no_proxy"] = "127.0.0.1",
+                ["PATH"] = $"{Path.GetDirectoryName(Cli.CliBroker.ProgramPath)}:{Environment.GetEnvironmentVariable("PATH")}",
+                ["LOGBROKER_SERVERS"] = server.GrpcAddress,
+                ["LOGBROKER_TIMEOUT"] = Cli.CliRun.Timeout,
+            });
             Assert.Contains(step.Groups[2].Value, typed.Output, StringComparison.Ordinal);
         }
     }
 
     private static string MapsOf(ServerProcess server) => File.ReadAllText($"/proc/{server.ProcessId}/maps");
 
-    [GeneratedRegex(@"^(curl (?s:.*?))^# (.*)$", RegexOptions.Multiline)]
-    private static partial Regex CurlStep();
+    [GeneratedRegex(@"^((?:curl|logbroker) (?s:.*?))^# (.*)$", RegexOptions.Multiline)]
+    private static partial Regex Step();
 }
