@@ -141,7 +141,7 @@ for _ in 1 2 3; do
   seconds fill indexed "$small_copies" >> indexing
   "$logbroker" topic delete indexed --yes --quiet
   sync -f data
-  "$logbroker" topic alter plain --set search.index=true --quiet
+  "$logbroker" topic alter plain --set search.index=true --yes --quiet
   seconds fill beside "$small_copies" >> beside
   "$logbroker" topic delete plain beside --yes --quiet
   sync -f data
