@@ -3,18 +3,20 @@ using System.Text.RegularExpressions;
 
 namespace LogBroker.Testing.Tests;
 
-/// <summary>Types the commands of docs/guides/search.md into a shell, and compares the output with what the page shows.</summary>
-public sealed partial class SearchGuideTests
+/// <summary>Types the commands of a guide into a shell, and compares the output with what the page shows.</summary>
+public sealed partial class GuideTests
 {
-    [Fact]
-    public async Task The_commands_print_what_the_guide_shows()
+    [Theory]
+    [InlineData("docs/guides/search.md")]
+    [InlineData("docs/guides/decoding.md")]
+    public async Task The_commands_print_what_the_guide_shows(string guide)
     {
         Assert.SkipWhen(OperatingSystem.IsWindows(), "the guide's commands are for bash");
         await using LogBrokerTestServer server = await LogBrokerTestServer.StartAsync();
         DirectoryInfo work = Directory.CreateTempSubdirectory("logbroker-guide-");
         try
         {
-            MatchCollection commands = Command().Matches(File.ReadAllText(Path.Combine(RepositoryRoot.Path, "docs/guides/search.md")));
+            MatchCollection commands = Command().Matches(File.ReadAllText(Path.Combine(RepositoryRoot.Path, guide)));
             Assert.InRange(commands.Count, 9, 30);
             foreach (Match command in commands)
             {
