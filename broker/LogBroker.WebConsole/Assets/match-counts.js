@@ -47,8 +47,8 @@ export function matchCounts(topic, parameters, signal) {
         if (isCounted) return;
         isCounted = true;
         const sorted = [...times].sort((one, other) => one - other);
-        if (areAll) chart.draw(sorted.map(startMs => ({ startMs, count: 1 })), 1, null);
-        else countAll(sorted);
+        if (!areAll) countAll(sorted);
+        else if (sorted[0] !== sorted.at(-1)) chart.draw(sorted.map(startMs => ({ startMs, count: 1 })), 1, null);
     }
     return { element: chart.element, show };
 }

@@ -56,7 +56,7 @@ function controls(topic, asked, summary, isSearch) {
             position('from', 'From', 'From offset or time'),
             isSearch && [
                 position('until', 'Until', 'Until offset or time'),
-                check('Match case in conditions', { name: 'case', checked: 'case' in asked, onchange: () => form.requestSubmit() }),
+                check('Match case', { name: 'case', checked: 'case' in asked, onchange: () => form.requestSubmit() }),
             ],
             h('a.button', {
                 href: callAddress('export', { ...asked, topic }), download: true,
