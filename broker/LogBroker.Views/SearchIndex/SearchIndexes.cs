@@ -27,10 +27,7 @@ internal sealed class SearchIndexes(LocalNode self, LogEnvironment logs, Cluster
     {
         var index = new ReplicaIndex(replica, Wake);
         replica.Hooks.Add(index);
-        if (index.IsEnabled || MayHaveFiles(index))
-        {
-            Wake(index);
-        }
+        WakeIfNeeded(index);
     }
 
     /// <summary>Starts a new round at the interval of the cleaner.</summary>
@@ -48,6 +45,11 @@ internal sealed class SearchIndexes(LocalNode self, LogEnvironment logs, Cluster
     public void Start(IRecordWords words)
     {
         _words = words;
+        foreach (ReplicaIndex index in cluster.Hosted.Replicas.Select(static r => r.Hooks.Find<ReplicaIndex>()).OfType<ReplicaIndex>())
+        {
+            WakeIfNeeded(index);
+        }
+
         StartThreadIfNeeded();
     }
 
@@ -83,6 +85,14 @@ internal sealed class SearchIndexes(LocalNode self, LogEnvironment logs, Cluster
         catch (DiskException)
         {
             return true;
+        }
+    }
+
+    private void WakeIfNeeded(ReplicaIndex index)
+    {
+        if (index.IsEnabled || (_words is not null && MayHaveFiles(index)))
+        {
+            Wake(index);
         }
     }
 

@@ -106,6 +106,7 @@ internal sealed class SearchRun(CommandContext context, string topic, SearchQuer
             { "startMs", c.StartMs, null, false },
             { "count", c.Count },
         }));
+        context.Host.Stdout.Flush();
     }
 
     /// <param name="client">The client.</param>

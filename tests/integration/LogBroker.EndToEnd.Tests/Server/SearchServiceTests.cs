@@ -1,4 +1,5 @@
 using System.Reflection;
+using LogBroker.Client;
 using LogBroker.Cluster;
 using LogBroker.Protocol;
 using LogBroker.Protocol.V1;
@@ -81,6 +82,34 @@ public sealed class SearchServiceTests(ServerFixture fixture)
         SearchResponse news = search.TakePending();
         Assert.Equal((false, 900), (news.Done, news.NextOffset));
         Assert.Equal("OFFSET_NOT_AVAILABLE", TestClient.Explain(news.Error).Reason);
+    }
+
+    [Fact]
+    public async Task The_decoders_are_loaded_only_for_a_record_that_has_a_schema()
+    {
+        using var directory = new TestDirectory();
+        await using (ServerProcess first = await ServerProcess.StartAsync(directory.File("data")))
+        {
+            await using var admin = new LogBrokerClient(first.GrpcAddress);
+            await admin.Schemas.RegisterAsync("s", new SchemaDefinition(SchemaFormat.Avro, "\"long\""));
+        }
+
+        await using ServerProcess server = await ServerProcess.StartAsync(
+            directory.File("data"), environment: new() { ["LOGBROKER__Storage__CleanerInterval"] = "20ms" });
+        await using var client = new LogBrokerClient(server.GrpcAddress);
+        await client.Topics.EnsureAsync(
+            "t", t => (t.Partitions, t.Config["search.index"], t.Config["segment.bytes"]) = (1, "true", "65536"));
+        await using var producer = client.CreateProducer();
+        async Task<SearchProgress> SearchAsync() => (await client.SearchEventsAsync("t", new() { Query = "21" }).LastAsync()).Progress;
+        bool IsLoaded() => File.ReadAllText($"/proc/{server.ProcessId}/maps").Contains("LogBroker.Schemas.dll", StringComparison.Ordinal);
+
+        await producer.ProduceAsync("t", new ProducerRecord((byte[])[0, 0, 0, 0, 9, .. new byte[2_000]]));
+        await Wait.UntilAsync(async () => (await SearchAsync()).RecordsSkipped == 1);
+        await producer.ProduceAsync("t", new ProducerRecord("21"u8.ToArray()));
+        Assert.Equal((1, false), ((await SearchAsync()).Matches, IsLoaded()));
+
+        await producer.ProduceAsync("t", new ProducerRecord((byte[])[0, 0, 0, 0, 1, 42]));
+        Assert.Equal((2, true), ((await SearchAsync()).Matches, IsLoaded()));
     }
 
     private static async Task<List<SearchResponse>> ResponsesAsync(TestClient client, SearchRequest request, string name = "Search")

@@ -197,6 +197,26 @@ public sealed class IndexLifecycleTests : IAsyncLifetime
         Assert.Equal([(0, 77)], (await client.FindAsync(topic, "a77")).Matches);
     }
 
+    [Fact]
+    public async Task I10_A_follower_whose_log_is_reset_drops_its_files_and_indexes_what_it_copies()
+    {
+        await using LogBrokerTestServer cluster = await LogBrokerTestServer.StartAsync(Options with { Nodes = 3 });
+        await using LogBrokerClient client = cluster.CreateClient();
+        string topic = await client.CreateAsync("reset", 1, "search.index=true");
+        await client.WriteAsync(topic, Enumerable.Range(0, 1_000).Select(i => Text($"a{i} {i,60}")));
+        int follower = ((await client.Cluster.GetMetadataAsync([topic])).Topics[0].Partitions[0].LeaderNodeId % 3) + 1;
+        string topics = Path.Combine(Directory.GetDirectories(cluster.DirectoryPath!).Order().ElementAt(follower - 1), "topics");
+        long[] Starts() =>
+            [.. Directory.GetFiles(topics, "*.words", SearchOption.AllDirectories).Select(f => long.Parse(Path.GetFileName(f)[..20]))];
+        await Wait.UntilAsync(() => Starts().Length > 0);
+
+        await cluster.Nodes[follower - 1].StopAsync();
+        await client.WriteAsync(topic, Enumerable.Range(1_000, 3_000).Select(i => Text($"a{i} {i,60}")));
+        await client.Topics.DeleteRecordsAsync(topic, new Dictionary<int, long> { [0] = 3_000 });
+        await cluster.Nodes[follower - 1].StartAsync();
+        await Wait.UntilAsync(() => Starts() is [_, ..] starts && starts.Min() > 1_000);
+    }
+
     private static void Copy(string from, string to)
     {
         Directory.CreateDirectory(to);
