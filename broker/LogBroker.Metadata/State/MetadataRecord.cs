@@ -189,21 +189,15 @@ public abstract record MetadataRecord
                 bytes.WriteByte((byte)Kind.RecompressionEnabled);
                 WriteId(bytes, enabled.Id);
                 break;
-            case QueueChanged changed:
-                bytes.Write([(byte)Kind.QueueChanged, .. QueueInfoCodec.Write(changed.Queue)]);
-                break;
-            case RegistryChanged registry:
-                bytes.Write([(byte)Kind.RegistryChanged, .. registry.Change.ToByteArray()]);
-                break;
             default:
-                WriteMembershipRecord(bytes);
+                WriteOtherKinds(bytes);
                 break;
         }
 
         return bytes.ToArray();
     }
 
-    private void WriteMembershipRecord(MemoryStream bytes)
+    private void WriteOtherKinds(MemoryStream bytes)
     {
         switch (this)
         {
@@ -241,6 +235,12 @@ public abstract record MetadataRecord
             case MovesThrottled throttled:
                 bytes.WriteByte((byte)Kind.MovesThrottled);
                 WriteInt64(bytes, throttled.BytesPerSecond);
+                break;
+            case QueueChanged changed:
+                bytes.Write([(byte)Kind.QueueChanged, .. QueueInfoCodec.Write(changed.Queue)]);
+                break;
+            case RegistryChanged registry:
+                bytes.Write([(byte)Kind.RegistryChanged, .. registry.Change.ToByteArray()]);
                 break;
         }
     }
