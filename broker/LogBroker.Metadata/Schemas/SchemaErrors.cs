@@ -53,7 +53,8 @@ public static class SchemaErrors
     /// <summary>Names a version.</summary>
     public static string Describe(SchemaVersion version) => $"version {version.Version} of {Describe(version.Subject)}";
 
-    internal static BrokerError UnknownVersion(SubjectInfo subject, int version) => new(
+    /// <summary>A subject has no such visible version.</summary>
+    public static BrokerError UnknownVersion(SubjectInfo subject, int version) => new(
         ErrorCode.UnknownSchemaVersion,
         $"version {version} of {Describe(subject.Name)} not found{(subject.At(version) is null ? "" : ": it is soft-deleted")}");
 }

@@ -53,10 +53,14 @@ public sealed class RegistryReader(ISchemas schemas, SchemaParser parser, IRegis
     {
         caller.Require(AccessOperation.Describe, subject, schema);
         SchemaCatalog catalog = await Current();
-        SchemaVersion[] earlier = [.. catalog.Subject(subject).Visible(includeDeleted: false)];
-        earlier = version is null || (version == SchemaVersion.Latest && earlier.Length == 0)
-            ? earlier
-            : [ValueOf(catalog.Subject(subject).Find(version.Value, includeDeleted: false))];
+        SubjectInfo current = catalog.Subject(subject);
+        SchemaVersion[] earlier = [.. current.Visible(includeDeleted: false)];
+        earlier = (version, earlier) switch
+        {
+            (null, _) or (SchemaVersion.Latest, []) => earlier,
+            ( > 0, []) => throw new RegistryException(SchemaErrors.UnknownVersion(current, version.Value)),
+            _ => [ValueOf(current.Find(version.Value, includeDeleted: false))],
+        };
         var (parsed, body) = await parser.Parse(catalog, schema, allowsDeletedReferences: false, cancellation);
         return version is null && level is null && catalog.FindVersion(subject, body, normalize: false, includeDeleted: false) is not null
             ? []

@@ -144,6 +144,7 @@ public sealed class RestApiTests : OneRegistry
             (40401, "GET /subjects/other/versions", null),
             (40401, "POST /subjects/other", new { schema = First }),
             (40402, "GET /subjects/s/versions/2", null),
+            (40402, "POST /compatibility/subjects/other/versions/1", new { schema = First }),
             (40403, "POST /subjects/s", new { schema = Second }),
             (40403, "GET /schemas/ids/x", null),
             (42202, "GET /subjects/s/versions/0", null),
