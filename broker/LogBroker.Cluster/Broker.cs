@@ -78,8 +78,8 @@ public sealed class Broker : IBroker, IAsyncDisposable
         var groups = new BrokerGroups(self, settings.Groups, threads, cluster, coordinators, offsetsTopic, _features);
         var barrier = new MetadataBarrier(self, peers, cluster);
         var registry = new RegistryCommands(self, peers, threads, cluster, controller, _features, watches);
-        Plugins.AddRange(barrier, new BrokerMirrors(self, cluster, barrier, groups), registry);
-        Schemas = new BrokerSchemas(cluster, _features, barrier, watches, registry);
+        Plugins.AddRange(barrier, new BrokerMirrors(self, cluster, barrier, groups));
+        Plugins.Add(new BrokerSchemas(cluster, _features, barrier, watches, registry));
         Groups = groups;
         Queues = new BrokerQueues(queues, threads, watches, controller, _features, _topics, TopicOf(queues.StateTopic));
         _writer = new PartitionWriter(env.Refusals, _changes, cluster, _features, barrier, new MirrorImports(cluster, env.Budget, barrier));
@@ -142,7 +142,7 @@ public sealed class Broker : IBroker, IAsyncDisposable
     public ISearchIndexes SearchIndexes => Plugins.OfType<SearchIndexes>().Single();
 
     /// <inheritdoc/>
-    public ISchemas Schemas { get; }
+    public ISchemas Schemas => Plugins.OfType<BrokerSchemas>().Single();
 
     /// <inheritdoc/>
     public IAccess Access { get; }

@@ -6,7 +6,8 @@ namespace LogBroker.Cluster;
 /// <summary>Implements <see cref="ISchemas"/>. Thread-safe.</summary>
 /// <remarks>Rule numbers refer to docs/internals/registry.md.</remarks>
 internal sealed class BrokerSchemas(
-    ClusterView cluster, ClusterFeatures features, MetadataBarrier barrier, TickWatches watches, RegistryCommands commands) : ISchemas
+    ClusterView cluster, ClusterFeatures features, MetadataBarrier barrier, TickWatches watches, RegistryCommands commands)
+    : ISchemas, IReplicaPlugin
 {
     /// <summary>Long enough for a node that has just started to learn of the others.</summary>
     private const int StartupMs = 3_000;
@@ -45,6 +46,20 @@ internal sealed class BrokerSchemas(
     /// <inheritdoc/>
     public Task<Result<RegistryOutcome>> Change(RegistryCommand command, CancellationToken cancellation) =>
         commands.Send(command, cancellation);
+
+    /// <inheritdoc/>
+    public void Attach(PartitionReplica replica)
+    {
+    }
+
+    /// <inheritdoc/>
+    public void OnMessage(NodeId from, PluginMessage message)
+    {
+        if (message is RegistryMessage registry)
+        {
+            commands.Receive(from, registry.Frame);
+        }
+    }
 
     /// <summary>A record can arrive before its schema does, so a miss counts only after catching up (G4).</summary>
     private async ValueTask<Result<ResolvedSchema>> Find<TKey>(

@@ -8,7 +8,7 @@ namespace LogBroker.Cluster;
 /// <summary>Carries changes of the schema registry from any node to the controller, and executes them there. Thread-safe.</summary>
 internal sealed class RegistryCommands(
     LocalNode self, PeerRouter peers, IBrokerThreads threads, ClusterView cluster, Controller controller, ClusterFeatures features,
-    TickWatches watches) : IReplicaPlugin
+    TickWatches watches)
 {
     /// <summary>Long enough for the election of a controller.</summary>
     private const int RetryForMs = 10_000;
@@ -58,21 +58,16 @@ internal sealed class RegistryCommands(
         }
     }
 
-    /// <inheritdoc/>
-    public void Attach(PartitionReplica replica)
+    /// <summary>Takes another node's request or response. Does not block.</summary>
+    public void Receive(NodeId from, RegistryFrame frame)
     {
-    }
-
-    /// <inheritdoc/>
-    public void OnMessage(NodeId from, PluginMessage message)
-    {
-        if (message is RegistryMessage { Frame: { Command: not null } request })
+        if (frame.Command is not null)
         {
-            threads.Start(() => Respond(from, request));
+            threads.Start(() => Respond(from, frame));
         }
-        else if (message is RegistryMessage { Frame: var response } && _pending.TryGetValue(response.Id, out var waiting))
+        else if (_pending.TryGetValue(frame.Id, out TaskCompletionSource<RegistryFrame>? waiting))
         {
-            waiting.TrySetResult(response);
+            waiting.TrySetResult(frame);
         }
     }
 
