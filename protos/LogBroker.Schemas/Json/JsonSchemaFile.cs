@@ -6,6 +6,9 @@ namespace LogBroker.Schemas;
 /// <summary>The JSON of one registered schema, and the places in it and in its references that a <c>$ref</c> can name (G11).</summary>
 internal sealed class JsonSchemaFile
 {
+    /// <summary>The number of ids that a relative address is compared with. An exact address is always found.</summary>
+    private const int RelativeIdsMax = 1000;
+
     private readonly Dictionary<string, JsonElement> _identified = [];
     private readonly (string Name, JsonSchemaFile File)[] _references;
 
@@ -53,7 +56,9 @@ internal sealed class JsonSchemaFile
             }
         }
 
-        return _identified.Keys.FirstOrDefault(id => EndsWithPath(id, address)) is { } relative ? (this, _identified[relative]) : null;
+        return _identified.Keys.Take(RelativeIdsMax).FirstOrDefault(id => EndsWithPath(id, address)) is { } relative
+            ? (this, _identified[relative])
+            : null;
     }
 
     public JsonElement? FindAnchor(string name) => _identified.TryGetValue("#" + name, out JsonElement found) ? found : null;

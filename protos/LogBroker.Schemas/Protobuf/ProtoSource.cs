@@ -11,8 +11,9 @@ namespace LogBroker.Schemas;
 internal sealed partial class ProtoSource : TextReader
 {
     /// <summary>The parser compares each name with all earlier ones of its message or file.</summary>
-    public const int DeclarationsMax = 5000;
+    private const int DeclarationsMax = 5000;
 
+    private const int PairsMax = 50_000_000;
     private const int NameCharsMax = 512;
 
     /// <summary>The parser copies an option's name into each value within it. A part of a name counts eight characters more.</summary>
@@ -23,10 +24,31 @@ internal sealed partial class ProtoSource : TextReader
     private readonly List<string> _tokens = [];
     private int _line = 1;
     private int _next;
+    private long _pairs;
     private long _nameChars;
     private long _optionChars;
 
-    public ProtoSource(string text)
+    public ProtoSource(string text) => Scan(text);
+
+    /// <summary>The imported paths, in order.</summary>
+    public List<(string Path, bool IsPublic)> Imports { get; } = [];
+
+    public override string? ReadLine()
+    {
+        RuntimeHelpers.EnsureSufficientExecutionStack();
+        return _next < _statements.Count ? _statements[_next++].Text : null;
+    }
+
+    /// <summary>Translates a line number of the parser to that of the file.</summary>
+    public int LineOf(int parserLine) =>
+        _statements.Count == 0 ? 1 : _statements[Math.Clamp(parserLine - 1, 0, _statements.Count - 1)].Line;
+
+    [GeneratedRegex("""\s+|//[^\n]*|/\*(?s:.*?)\*/|/\*|"(?>(?:[^"\\\r\n]+|\\[^\r\n])*)"|'(?>(?:[^'\\\r\n]+|\\[^\r\n])*)'|[\w.+-]+|.""")]
+    private static partial Regex Token();
+
+    private InvalidSchemaException Invalid(string problem) => new($"line {_line}: {problem}");
+
+    private void Scan(string text)
     {
         _blocks.Push(new Block('\0', new Scope()));
         foreach (ValueMatch match in Token().EnumerateMatches(text))
@@ -55,24 +77,6 @@ internal sealed partial class ProtoSource : TextReader
         EndStatement();
     }
 
-    /// <summary>The imported paths, in order.</summary>
-    public List<(string Path, bool IsPublic)> Imports { get; } = [];
-
-    public override string? ReadLine()
-    {
-        RuntimeHelpers.EnsureSufficientExecutionStack();
-        return _next < _statements.Count ? _statements[_next++].Text : null;
-    }
-
-    /// <summary>Translates a line number of the parser to that of the file.</summary>
-    public int LineOf(int parserLine) =>
-        _statements.Count == 0 ? 1 : _statements[Math.Clamp(parserLine - 1, 0, _statements.Count - 1)].Line;
-
-    [GeneratedRegex("""\s+|//[^\n]*|/\*(?s:.*?)\*/|/\*|"(?>(?:[^"\\\r\n]+|\\[^\r\n])*)"|'(?>(?:[^'\\\r\n]+|\\[^\r\n])*)'|[\w.+-]+|.""")]
-    private static partial Regex Token();
-
-    private InvalidSchemaException Invalid(string problem) => new($"line {_line}: {problem}");
-
     private void Add(string token)
     {
         if (token.Length > NameCharsMax && token[0] is not ('"' or '\''))
@@ -85,9 +89,9 @@ internal sealed partial class ProtoSource : TextReader
             throw Invalid($"written with their full names, the options exceed the limit of {OptionCharsMax} characters");
         }
 
-        if (token is ";" or "{" or "," && ++_blocks.Peek().Scope.Declarations > DeclarationsMax && !_blocks.Peek().IsEnum)
+        if (token is ";" or "{" or ",")
         {
-            throw Invalid($"a message or file has more than the limit of {DeclarationsMax} declarations");
+            CountDeclaration();
         }
 
         if (token is "}" or "]" && _blocks.Pop().Closer != token[0])
@@ -106,6 +110,21 @@ internal sealed partial class ProtoSource : TextReader
         if (token is ";" or "{" or "}")
         {
             EndStatement();
+        }
+    }
+
+    private void CountDeclaration()
+    {
+        int earlier = _blocks.Peek().Scope.Declarations++;
+        bool isEnum = _blocks.Peek().IsEnum;
+        if (earlier >= DeclarationsMax && !isEnum)
+        {
+            throw Invalid($"a message or file has more than the limit of {DeclarationsMax} declarations");
+        }
+
+        if ((_pairs += !isEnum || _tokens is ["reserved", ..] ? earlier : 0) > PairsMax)
+        {
+            throw Invalid($"the file exceeds the limit of {PairsMax} pairs of declarations in one scope; move large types to other files");
         }
     }
 

@@ -17,6 +17,8 @@ public sealed class LimitTests
         string oneofs = Times(6000, i => $"{(i % 100 == 0 ? $"}} oneof o{i} {{" : "")} int32 f{i} = {i + 1};");
         AssertInvalid("limit of 5000 declarations", () => ProtoOf($"message M {{ oneof o {{ {oneofs} }} }}"));
         AssertInvalid("the options exceed", () => ProtoOf($"option {Times(100_000, _ => "(a)")} = {{ {Times(100_000, _ => "b:1 ")} }};"));
+        string enumValues = Times(40_000, i => $"A{i} = {i};");
+        AssertInvalid("pairs of declarations", () => ProtoOf($"enum E {{ {enumValues} reserved {Times(9000, i => $"-{i + 2},")} -1; }}"));
         SchemaReference[] many = [.. Enumerable.Range(0, 1001).Select(i => new SchemaReference($"r{i}", JsonOf("{}")))];
         AssertInvalid("the limit is 1000", () => JsonOf("{}", many));
     }
