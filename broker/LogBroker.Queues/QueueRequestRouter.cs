@@ -14,6 +14,7 @@ internal sealed class QueueRequestRouter(
 
     public void Handle(QueuePeerRequest request, Action<QueuePeerResponse> respond)
     {
+        // A request waits until this node's metadata cache has reached the offset that the request names.
         if (request.MetadataOffset <= Cluster.HostedUpTo.Value)
         {
             RespondIfFailed(Route(request, respond), respond);
@@ -55,7 +56,7 @@ internal sealed class QueueRequestRouter(
             case { CallCase: Call.Describe }:
                 describer.Report(request.Describe.Queues, respond);
                 return null;
-            case { CallCase: Call.None }:
+            case { CallCase: Call.None }: // an empty request returns the offset that this node's metadata cache has reached
                 respond(ResponseOf(Cluster.HostedUpTo.Value));
                 return null;
             default:

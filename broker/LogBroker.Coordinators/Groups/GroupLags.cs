@@ -7,8 +7,8 @@ namespace LogBroker.Coordinators;
 
 /// <summary>
 /// Reports metrics of the groups that this node coordinates. Values are about a second old. Only a partition's leader knows its end offset,
-/// so remote partitions use the leader's last report (<see cref="RemoteEndOffsets"/>), and this node responds to the end offset requests of
-/// other coordinators. Runs on scrape threads and never waits for another node.
+/// so the lag in a partition that another node leads comes from that leader's last report (<see cref="RemoteEndOffsets"/>). This class also
+/// sends such reports to other coordinators. It runs on the threads that collect metrics, and never waits for another node.
 /// </summary>
 internal sealed class GroupLags(
     LocalNode self, PeerRouter peers, ClusterMetrics metrics, IBrokerThreads threads, ClusterView cluster,
@@ -57,8 +57,8 @@ internal sealed class GroupLags(
             new KeyValuePair<string, object?>("topic", t.Key))));
 
     /// <summary>
-    /// Returns the largest known value, which is a lower bound. Returns null if the result would be 0 while a value is unknown, or if the
-    /// group has no partitions (its first commit may be in flight).
+    /// Returns the largest value among the partitions whose lag is known; the true maximum may be higher. Returns null instead of 0 if the
+    /// lag of a partition is unknown, or if the group has no partitions (its first commit may be in flight).
     /// </summary>
     private static long? MaxKnown(IEnumerable<GroupPartitionLag> lags, Func<GroupPartitionLag, long> value)
     {

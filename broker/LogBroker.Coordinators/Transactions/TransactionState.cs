@@ -14,7 +14,7 @@ internal enum EndedBy
 
 /// <summary>A transaction whose outcome is decided.</summary>
 /// <param name="Producer">Its producer id.</param>
-/// <param name="Name">The producer epoch and sequence number that identify it.</param>
+/// <param name="Name">The producer epoch, and the transaction's number within that epoch.</param>
 /// <param name="Marker">Its outcome.</param>
 /// <param name="By">What ended it.</param>
 /// <param name="Successor">The producer id and epoch for the next transaction.</param>
@@ -25,7 +25,7 @@ internal sealed record EndedTransaction(
 
 /// <summary>The persistent state of a transactional id: one record in its coordinator's partition. Immutable.</summary>
 /// <param name="Producer">Its producer id.</param>
-/// <param name="Name">The producer epoch and sequence number of the open transaction, or of the next one.</param>
+/// <param name="Name">The producer epoch, and the number within it of the open transaction or of the next one.</param>
 /// <param name="TimeoutMs">How long a transaction may stay open.</param>
 internal sealed record TransactionState(ProducerId Producer, TransactionName Name, int TimeoutMs)
 {

@@ -5,8 +5,9 @@ using static LogBroker.Protocol.AccessOperation;
 namespace LogBroker.Server;
 
 /// <summary>
-/// The ACL operation that a Kafka API requires on each resource type. A check returns null or the denial, which is audited; it throws for a
-/// resource type for which the API has no operation. In addition, responses omit the topics and groups that the caller may not describe.
+/// The ACL operation that a Kafka API requires on each resource type. Each Check method returns null if the caller has the permission, and
+/// otherwise audits the denial and returns it. It throws if the API has no operation for that resource type. In addition, responses omit
+/// the topics and groups that the caller may not describe.
 /// </summary>
 internal readonly record struct KafkaPermissions(
     AccessOperation? Cluster = null, AccessOperation? Group = null, AccessOperation? Topic = null, AccessOperation? TransactionalId = null,
@@ -24,7 +25,7 @@ internal readonly record struct KafkaPermissions(
         KafkaApi.DescribeTransactions => new(TransactionalId: Describe),
         KafkaApi.DescribeProducers => new(Topic: Read),
         KafkaApi.WriteTxnMarkers => new(Cluster: Alter),
-        KafkaApi.ListTransactions => new(), // none: the ids are filtered
+        KafkaApi.ListTransactions => new(), // none: the response omits the ids that the caller may not describe
         KafkaApi.Fetch => new(Topic: Read),
         KafkaApi.Metadata or KafkaApi.DescribeTopicPartitions => new(Topic: Describe),
         KafkaApi.ListOffsets or KafkaApi.OffsetForLeaderEpoch => new(Topic: Describe),
@@ -51,7 +52,8 @@ internal readonly record struct KafkaPermissions(
         KafkaApi.ElectLeaders or KafkaApi.AlterPartitionReassignments => new(Cluster: Alter, Topic: Describe),
         KafkaApi.CreateAcls or KafkaApi.DeleteAcls or KafkaApi.AlterUserScramCredentials => new(Cluster: Alter),
         KafkaApi.AlterClientQuotas => new(Cluster: AlterConfigs),
-        KafkaApi.ListGroups or KafkaApi.DescribeCluster => new(), // none: the groups are filtered, and every client needs the nodes
+        // None: ListGroups omits the groups that the caller may not describe, and every client needs the list of nodes.
+        KafkaApi.ListGroups or KafkaApi.DescribeCluster => new(),
         KafkaApi.ApiVersions or KafkaApi.SaslHandshake or KafkaApi.SaslAuthenticate => new(AllowsAnonymous: true), // precede authentication
         _ => throw new InvalidOperationException($"{api} has no row in {nameof(KafkaPermissions)}"),
     };
@@ -70,7 +72,7 @@ internal readonly record struct KafkaPermissions(
 
     public BrokerError? CheckTopics(Caller caller, string[] topics) => caller.CheckTopics(Topic!.Value, topics);
 
-    /// <summary>Tests the operation on the topic itself, without auditing a denial.</summary>
+    /// <summary>True if the caller has the permission on the topic. Ignores Create on the cluster, and audits no denial.</summary>
     public bool AllowsTopic(Caller caller, string topic) => caller.May(Topic!.Value, AccessResource.Topic, topic);
 
     /// <summary>Checks the permission that fits a config resource's type. Node configs need the cluster permission.</summary>

@@ -1,6 +1,6 @@
 namespace LogBroker.Client;
 
-/// <summary>The reachability of a node from the responding node; numbers as on the wire.</summary>
+/// <summary>The reachability of a node from the responding node. The numeric values are those of the gRPC API.</summary>
 public enum NodeState
 {
     /// <summary>A value that this version of the client does not know.</summary>

@@ -2,7 +2,7 @@ using LogBroker.Protocol;
 
 namespace LogBroker.Client;
 
-/// <summary>The state of a group; numbers as on the wire.</summary>
+/// <summary>The state of a group. The numeric values are those of the gRPC API.</summary>
 public enum GroupState
 {
     /// <summary>A value that this version of the client does not know.</summary>
@@ -21,7 +21,7 @@ public enum GroupState
     Stable = 4,
 }
 
-/// <summary>The state of a group member; numbers as on the wire.</summary>
+/// <summary>The state of a group member. The numeric values are those of the gRPC API.</summary>
 public enum GroupMemberState
 {
     /// <summary>A value that this version of the client does not know.</summary>
@@ -37,7 +37,7 @@ public enum GroupMemberState
     Waiting = 3,
 }
 
-/// <summary>The kind of group, which decides where partitions are assigned; numbers as on the wire.</summary>
+/// <summary>The kind of group, which decides where partitions are assigned. The numeric values are those of the gRPC API.</summary>
 public enum GroupKind
 {
     /// <summary>The group only has committed offsets, or the broker does not report the kind.</summary>
@@ -50,7 +50,7 @@ public enum GroupKind
     Consumer = 2,
 }
 
-/// <summary>The group protocol that a member uses; numbers as on the wire.</summary>
+/// <summary>The group protocol that a member uses. The numeric values are those of the gRPC API.</summary>
 public enum GroupMemberProtocol
 {
     /// <summary>The broker does not report it.</summary>

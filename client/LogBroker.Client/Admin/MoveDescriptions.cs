@@ -43,7 +43,7 @@ public sealed record NodeShare(int NodeId, string Rack, NodeLoad Before, NodeLoa
 /// <param name="SizeBytes">The bytes of its replicas.</param>
 public readonly record struct NodeLoad(int Replicas, int Leaders, long SizeBytes);
 
-/// <summary>The state of a move; numbers as on the wire.</summary>
+/// <summary>The state of a move. The numeric values are those of the gRPC API.</summary>
 public enum MoveState
 {
     /// <summary>A value that this version of the client does not know.</summary>

@@ -53,7 +53,7 @@ public sealed record PartitionDescription(
     PartitionState State,
     string Detail);
 
-/// <summary>The availability of a partition; numbers as on the wire.</summary>
+/// <summary>The availability of a partition. The numeric values are those of the gRPC API.</summary>
 public enum PartitionState
 {
     /// <summary>A value that this version of the client does not know.</summary>
@@ -76,7 +76,7 @@ public enum PartitionState
 /// <param name="Documentation">Its description.</param>
 public sealed record TopicConfigEntry(string Key, string Value, ConfigOrigin Origin, string Documentation);
 
-/// <summary>The source of a configuration value; numbers as on the wire.</summary>
+/// <summary>The source of a configuration value. The numeric values are those of the gRPC API.</summary>
 public enum ConfigOrigin
 {
     /// <summary>A value that this version of the client does not know.</summary>

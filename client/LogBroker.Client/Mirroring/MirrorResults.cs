@@ -4,11 +4,11 @@ namespace LogBroker.Client;
 
 /// <summary>An offset that a group has committed at the source.</summary>
 /// <param name="Partition">A partition of a mirror topic.</param>
-/// <param name="Offset">The next offset to read; not beyond the end of the copy.</param>
+/// <param name="Offset">The next offset to read; at most the end offset of the mirror topic's partition.</param>
 /// <param name="Metadata">The text that was committed with it.</param>
 public sealed record MirroredOffset(TopicPartition Partition, long Offset, string Metadata);
 
-/// <summary>The result of <see cref="MirrorsAdmin.CommitOffsetsAsync"/>; numbers as on the wire.</summary>
+/// <summary>The result of <see cref="MirrorsAdmin.CommitOffsetsAsync"/>. The numeric values are those of the gRPC API.</summary>
 public enum MirrorCommitResult
 {
     /// <summary>The offsets were stored.</summary>
@@ -22,7 +22,9 @@ public enum MirrorCommitResult
 }
 
 /// <summary>The result of <see cref="MirrorsAdmin.FetchAsync"/>.</summary>
-/// <param name="Batches">Whole record batches. The first may begin before the requested offset, or after it if a gap was skipped.</param>
+/// <param name="Batches">
+/// Whole record batches. The first may begin before the requested offset, or after it if no batch contains that offset.
+/// </param>
 /// <param name="NextOffset">The offset to fetch next.</param>
 /// <param name="LogStartOffset">The partition's first offset.</param>
 /// <param name="HighWatermark">The offset after the last one that can be read.</param>

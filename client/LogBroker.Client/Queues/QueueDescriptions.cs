@@ -129,7 +129,7 @@ public sealed record QueueRecordCounts
     };
 }
 
-/// <summary>Why a partition has unfinished records but does not deliver them; numbers as on the wire.</summary>
+/// <summary>Why a partition has unfinished records but does not deliver them. The numeric values are those of the gRPC API.</summary>
 public enum QueueBlockReason
 {
     /// <summary>Nothing blocks it.</summary>
@@ -168,7 +168,7 @@ public enum QueueBlockReason
 /// <param name="WorkerId">Its holder, if that is connected; else empty.</param>
 public sealed record QueueEntry(long Offset, QueueRecordState State, int Failures, DateTimeOffset? DueAt, string WorkerId);
 
-/// <summary>The state of an unfinished record; numbers as on the wire.</summary>
+/// <summary>The state of an unfinished record. The numeric values are those of the gRPC API.</summary>
 public enum QueueRecordState
 {
     /// <summary>A value that this version of the client does not know.</summary>

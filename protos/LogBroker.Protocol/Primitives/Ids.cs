@@ -60,7 +60,7 @@ public readonly record struct ProducerId(long Value)
     /// <summary>True unless this is <see cref="None"/>.</summary>
     public bool IsSome => Value >= 0;
 
-    /// <summary>True from 2^61 to 2^62 - 1, ids that only transactional producers get (T1 in docs/internals/transactions.md).</summary>
+    /// <summary>True for the ids of transactional producers: 2^61 to 2^62 - 1 (T1 in docs/internals/transactions.md).</summary>
     public bool IsTransactional => Value >> 61 == 1;
 
     /// <inheritdoc/>

@@ -2,7 +2,9 @@ using LogBroker.Kafka;
 
 namespace LogBroker.Server;
 
-/// <summary>SaslHandshake: the client chooses a mechanism.</summary>
+/// <summary>
+/// SaslHandshake: the client chooses a mechanism. In version 0, the SASL tokens that follow are bare: they have no request header.
+/// </summary>
 internal sealed class SaslHandshakeHandler() : KafkaHandler<SaslHandshakeRequest, SaslHandshakeResponse>(KafkaApi.SaslHandshake, 0, 1)
 {
     /// <inheritdoc/>

@@ -25,7 +25,7 @@ public sealed record RedriveOptions
 /// <param name="Gone">Records that are no longer in the queue's topics, and were not copied.</param>
 public sealed record RedriveResult(long Redriven, long Copied, long NotFinished, long Gone);
 
-/// <summary>The result of redriving one record; numbers as on the wire.</summary>
+/// <summary>The result of redriving one record. The numeric values are those of the gRPC API.</summary>
 public enum RedriveStatus
 {
     /// <summary>A value that this version of the client does not know.</summary>
