@@ -11,6 +11,9 @@ public static class SchemaLayout
 {
     private const int DepthMax = 1000;
 
+    /// <summary>A schema that would need more spaces stays on one line.</summary>
+    private const int IndentationMax = 8 * 1024 * 1024;
+
     private static readonly JsonWriterOptions Indentation =
         new() { Indented = true, NewLine = "\n", MaxDepth = DepthMax, Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping };
 
@@ -18,7 +21,7 @@ public static class SchemaLayout
     public static string Indented(SchemaDefinition schema)
     {
         ArgumentNullException.ThrowIfNull(schema);
-        if (schema.Format == SchemaFormat.Protobuf)
+        if (schema.Format == SchemaFormat.Protobuf || IndentationOf(schema.Text) > IndentationMax)
         {
             return schema.Text.TrimEnd();
         }
@@ -31,5 +34,16 @@ public static class SchemaLayout
         }
 
         return Encoding.UTF8.GetString(text.WrittenSpan);
+    }
+
+    private static long IndentationOf(string json)
+    {
+        long spaces = 0;
+        for (var reader = new Utf8JsonReader(Encoding.UTF8.GetBytes(json), new JsonReaderOptions { MaxDepth = DepthMax }); reader.Read();)
+        {
+            spaces += reader.TokenType == JsonTokenType.PropertyName ? 0 : 2 * reader.CurrentDepth;
+        }
+
+        return spaces;
     }
 }

@@ -15,7 +15,6 @@ namespace LogBroker.Schemas;
 internal ref struct JsonOutput
 {
     private const int NumberBytesMax = 40;
-    private const string TooLarge = "the decoded record exceeds the limit of 256 KiB plus 1024 times its size, at most 64 MiB";
 
     private static readonly SearchValues<byte> Plain =
         SearchValues.Create([.. Enumerable.Range(' ', 0x7f - ' ').Where(c => c is not ('"' or '\\')).Select(c => (byte)c)]);
@@ -47,7 +46,7 @@ internal ref struct JsonOutput
     /// <summary>Hands the JSON to the destination unless decoding failed. Returns the reason for a failure.</summary>
     public string? Finish(string? failure)
     {
-        failure = IsFull ? TooLarge : failure;
+        failure = IsFull ? SchemaLimits.TooLarge : failure;
         if (_pooled is null)
         {
             _destination.Advance(failure is null ? _length : 0);

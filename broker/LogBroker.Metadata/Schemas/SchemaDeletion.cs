@@ -21,23 +21,33 @@ internal static class SchemaDeletion
             return WrongMode(subject.Name, SchemaMode.ReadOnly, SchemaMode.ReadWrite);
         }
 
-        // A soft-deleted schema is still served by its id, so its references may be hidden, but not removed.
-        HashSet<SchemaVersion> leaving = [.. chosen.Value];
-        foreach (SchemaVersion version in chosen.Value)
+        if (CheckReferrers(catalog, chosen.Value, command.Permanent) is { } referenced)
         {
-            if (catalog.ReferrersOf(version).SelectMany(catalog.VersionsOf)
-                .FirstOrDefault(user => !leaving.Contains(user) && (command.Permanent || !user.IsDeleted)) is { } referrer)
-            {
-                return new BrokerError(
-                    ErrorCode.SchemaReferenced,
-                    $"{Describe(referrer)} refers to {Describe(version)}; delete it {(command.Permanent ? "permanently " : "")}first");
-            }
+            return referenced;
         }
 
         int[] numbers = [.. chosen.Value.Select(version => version.Version)];
         return new SchemaPlan(
             new RegistryChange { Subject = subject.Name, Deleted = new() { Versions = { numbers }, Permanent = command.Permanent } },
             new RegistryOutcome { Versions = { numbers }, Changed = true });
+    }
+
+    /// <summary>A soft-deleted schema is still served by its id, so its references may be hidden, but not removed.</summary>
+    public static BrokerError? CheckReferrers(SchemaCatalog catalog, SchemaVersion[] deleted, bool isPermanent)
+    {
+        HashSet<SchemaVersion> leaving = [.. deleted];
+        foreach (SchemaVersion version in deleted)
+        {
+            if (catalog.ReferrersOf(version).SelectMany(catalog.VersionsOf)
+                .FirstOrDefault(user => !leaving.Contains(user) && (isPermanent || !user.IsDeleted)) is { } referrer)
+            {
+                return new BrokerError(
+                    ErrorCode.SchemaReferenced,
+                    $"{Describe(referrer)} refers to {Describe(version)}; delete it {(isPermanent ? "permanently " : "")}first");
+            }
+        }
+
+        return null;
     }
 
     private static Result<SchemaVersion[]> All(SubjectInfo subject, bool isPermanent) =>

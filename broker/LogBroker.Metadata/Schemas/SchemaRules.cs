@@ -76,6 +76,12 @@ internal static class SchemaRules
             return WrongMode(subject.Name, SchemaMode.ReadOnly, SchemaMode.Import);
         }
 
+        if (existing is not null && command.Deleted
+            && SchemaDeletion.CheckReferrers(catalog, [existing], isPermanent: false) is { } referenced)
+        {
+            return referenced;
+        }
+
         int version = existing?.Version ?? command.Version;
         return Store(
             catalog,

@@ -29,7 +29,7 @@ internal sealed class SchemaImportPlan
     /// <summary>All versions, in the order of import.</summary>
     public List<SourceVersion> Versions { get; } = [];
 
-    /// <summary>Returns the versions that the registry lacks, or has not soft-deleted yet.</summary>
+    /// <summary>Returns the versions that the registry lacks, and then those to soft-delete, each before its references.</summary>
     /// <exception cref="CliException">The registry has another schema under one of the ids or versions.</exception>
     public async Task<SourceVersion[]> FindMissingAsync(SchemasAdmin registry, CancellationToken ct)
     {
@@ -45,6 +45,7 @@ internal sealed class SchemaImportPlan
         }
 
         var missing = new List<SourceVersion>();
+        var deleted = new Stack<SourceVersion>();
         foreach (SourceVersion version in Versions)
         {
             SchemaVersion? here = existing.GetValueOrDefault(KeyOf(version));
@@ -59,13 +60,17 @@ internal sealed class SchemaImportPlan
                 throw Conflict($"the id {version.Version.Id} of {version.Name} has another schema here");
             }
 
-            if (here is null || (version.Version.IsDeleted && !here.IsDeleted))
+            if (here is null)
             {
                 missing.Add(version);
             }
+            else if (version.Version.IsDeleted && !here.IsDeleted)
+            {
+                deleted.Push(version);
+            }
         }
 
-        return [.. missing];
+        return [.. missing, .. deleted];
     }
 
     private static (string Subject, int Version) KeyOf(SourceVersion version) => (version.Version.Subject, version.Version.Version);

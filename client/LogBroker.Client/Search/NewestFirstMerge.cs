@@ -17,7 +17,8 @@ internal sealed class NewestFirstMerge(SearchRequest request, SearchTally tally,
     /// <summary>The partitions that have something left, the one with the latest timestamp first; among equal ones the lowest.</summary>
     private readonly PriorityQueue<Cursor, (long Age, int Partition)> _queue = new();
 
-    public async IAsyncEnumerable<SearchAdvance> RunAsync()
+    /// <summary>The caller takes at most <paramref name="limit"/> matches, so no partition keeps more than that.</summary>
+    public async IAsyncEnumerable<SearchAdvance> RunAsync(long? limit)
     {
         SearchRequest template = request.Clone();
         foreach (SearchPartition range in template.Partitions)
@@ -51,7 +52,14 @@ internal sealed class NewestFirstMerge(SearchRequest request, SearchTally tally,
                 cursor.RemainingMsMax = response.HasRemainingTimestampMsMax ? response.RemainingTimestampMsMax : cursor.RemainingMsMax;
                 foreach (ConsumedRecord found in SearchAdvance.MatchesOf(request.Topic, response).Reverse())
                 {
-                    cursor.Matches.Enqueue(found);
+                    if (cursor.Matches.Count == limit)
+                    {
+                        cursor.DroppedBefore ??= found.Offset + 1;
+                        break;
+                    }
+
+                    // A copy does not keep the whole response alive.
+                    cursor.Matches.Enqueue(limit is null ? found : found.Copy());
                 }
 
                 yield return cursor.Advance(null);
@@ -84,7 +92,10 @@ internal sealed class NewestFirstMerge(SearchRequest request, SearchTally tally,
         /// <summary>No record in <see cref="Range"/> has a later timestamp.</summary>
         public long RemainingMsMax { get; set; } = long.MaxValue;
 
+        /// <summary>The offset after the newest match that was beyond the limit; null if none was.</summary>
+        public long? DroppedBefore { get; set; }
+
         public SearchAdvance Advance(ConsumedRecord? match) =>
-            new(range.Partition, Matches.TryPeek(out ConsumedRecord next) ? next.Offset + 1 : range.UntilOffset, match);
+            new(range.Partition, Matches.TryPeek(out ConsumedRecord next) ? next.Offset + 1 : DroppedBefore ?? range.UntilOffset, match);
     }
 }

@@ -19,7 +19,7 @@ internal sealed class TopicSearch(BrokerCalls calls, MetadataCache metadata, str
         TimeProvider time = calls.Options.TimeProvider;
         long? shownAt = null;
         IAsyncEnumerable<SearchAdvance> advances = query.NewestFirst
-            ? new NewestFirstMerge(request, tally, page => SearchCalls.RunAsync(calls, metadata, page, cancellation)).RunAsync()
+            ? new NewestFirstMerge(request, tally, page => SearchCalls.RunAsync(calls, metadata, page, cancellation)).RunAsync(query.Limit)
             : InOrderOfArrivalAsync(request, tally, cancellation);
         await foreach ((int partition, long resumeOffset, ConsumedRecord? match) in advances.ConfigureAwait(false))
         {

@@ -24,6 +24,10 @@ public sealed class BatchFilter(IRecordMatcher matcher, RecordRange range, Func<
     /// </summary>
     private const int BytesPerScan = 8 * 1024 * 1024;
 
+    /// <summary>A scan also ends once its matcher has decoded this many bytes.</summary>
+    private const int DecodedBytesPerScan = 64 * 1024 * 1024;
+
+    private readonly long _decodedBytesEnd = matcher.DecodedBytes + DecodedBytesPerScan;
     private readonly RecordMemory _decompressed = new();
     private readonly RecordMemory _kept = new();
 
@@ -134,7 +138,14 @@ public sealed class BatchFilter(IRecordMatcher matcher, RecordRange range, Func<
                 continue;
             }
 
-            bool isMatch = matcher.MayMatch(record) && matcher.Matches(new RecordParts(records, layout))
+            bool mayMatch = matcher.MayMatch(record);
+            if (mayMatch && matcher.DecodedBytes >= _decodedBytesEnd)
+            {
+                end = offset;
+                break;
+            }
+
+            bool isMatch = mayMatch && matcher.Matches(new RecordParts(records, layout))
                 && TimestampOf(batch, layout) is var timestampMs && timestampMs >= range.FirstMs && timestampMs <= range.LastMs;
             if (isMatch && Count is not null)
             {

@@ -3,6 +3,9 @@ namespace LogBroker.Protocol;
 /// <summary>Chooses the records that a <see cref="BatchFilter"/> keeps.</summary>
 public interface IRecordMatcher
 {
+    /// <summary>The size of all that this matcher has decoded, which can be many times that of the records.</summary>
+    long DecodedBytes => 0;
+
     /// <summary>A fast prefilter on the bytes of one record or of many. False only when none of them can match.</summary>
     bool MayMatch(ReadOnlySpan<byte> records);
 

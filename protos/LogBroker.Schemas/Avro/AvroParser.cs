@@ -9,6 +9,8 @@ internal sealed class AvroParser(Func<string, AvroType?> findReferenced, Utf8Jso
 
     private static readonly string[] Primitives = ["null", "boolean", "int", "long", "float", "double", "bytes", "string"];
 
+    private int _aliases;
+
     /// <summary>The named types that the schema defines, by full name.</summary>
     public Dictionary<string, AvroType> Defined { get; } = [];
 
@@ -185,7 +187,13 @@ internal sealed class AvroParser(Func<string, AvroType?> findReferenced, Utf8Jso
 
     private string[] TakeAliases(Dictionary<string, JsonElement> keys, string space, string path)
     {
-        string[] aliases = keys.ContainsKey("aliases") ? [.. TakeStrings(keys, "aliases", path).Select(a => Qualify(a, space))] : [];
+        string[] names = keys.ContainsKey("aliases") ? [.. TakeStrings(keys, "aliases", path)] : [];
+        if ((_aliases += names.Length) > SchemaLimits.AliasesMax)
+        {
+            throw Invalid(path, $"the schema exceeds the limit of {SchemaLimits.AliasesMax} aliases; remove those that no writer uses");
+        }
+
+        string[] aliases = [.. names.Select(name => Qualify(name, space))];
         WriteStrings("aliases", aliases.Order(StringComparer.Ordinal));
         return aliases;
     }

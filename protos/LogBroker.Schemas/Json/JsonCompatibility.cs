@@ -7,14 +7,14 @@ namespace LogBroker.Schemas;
 /// Checks that a reader's JSON Schema accepts every value of a writer's (G14). The writer is split into cases: one kind of value, and
 /// the schemas that hold together once a branch of each <c>anyOf</c> and <c>oneOf</c> is chosen.
 /// </summary>
-internal sealed class JsonCompatibility(Conflicts conflicts)
+internal sealed class JsonCompatibility(Conflicts conflicts, Deadline deadline)
 {
     private const int DepthMax = 512;
 
     private static readonly JsonKinds[] Kinds =
         [JsonKinds.Object, JsonKinds.Array, JsonKinds.String, JsonKinds.Fraction, JsonKinds.Integer, JsonKinds.Boolean, JsonKinds.Null];
 
-    private readonly JsonValidator _validator = new(steps: 2_000_000);
+    private readonly JsonValidator _validator = new(steps: 2_000_000, deadline);
     private readonly Dictionary<JsonRules, int> _ids = [];
 
     /// <summary>Comparisons that passed, or that are under way and assumed to pass, so that recursive schemas end.</summary>

@@ -31,8 +31,13 @@ internal readonly record struct JsonBound(string Keyword, JsonKinds Kinds, doubl
 }
 
 /// <summary>A regular expression of a schema. It is compiled at its first use, and a match has a time limit.</summary>
-internal sealed class JsonPattern(string text)
+internal sealed class JsonPattern(string text, Deadline? deadline)
 {
+    private const int CharsMax = 10_000;
+
+    /// <summary>.NET's parser recurses for each subtraction from a character class, and does not check its stack.</summary>
+    private const int SubtractionsMax = 100;
+
     private Regex? _regex;
 
     public string Text { get; } = text;
@@ -40,6 +45,13 @@ internal sealed class JsonPattern(string text)
     /// <exception cref="SchemaMismatchException">The expression is not valid in .NET, or takes too long.</exception>
     public bool IsMatch(string input)
     {
+        deadline?.Check();
+        if (_regex is null && (Text.Length > CharsMax || Text.AsSpan().Count("-[") > SubtractionsMax))
+        {
+            throw new SchemaMismatchException(
+                $"the pattern {MessageText.Short(Text)} exceeds the limit of {CharsMax} characters, or of {SubtractionsMax} times \"-[\"");
+        }
+
         try
         {
             return (_regex ??= new Regex(Text, RegexOptions.None, TimeSpan.FromSeconds(1))).IsMatch(input);

@@ -6,7 +6,7 @@ namespace LogBroker.Schemas;
 /// Builds the rules of a JSON Schema of draft 4 to 2020-12. It works through a queue, because references can chain to any depth.
 /// Keywords that no draft defines are annotations.
 /// </summary>
-internal sealed class JsonRulesParser
+internal sealed class JsonRulesParser(Deadline? deadline)
 {
     private static readonly (string Keyword, JsonKinds Kinds)[] BoundKeywords =
     [
@@ -24,9 +24,9 @@ internal sealed class JsonRulesParser
     private Dictionary<string, JsonElement> _keys = [];
     private Place _place = null!;
 
-    public static JsonRules Parse(JsonSchemaFile file)
+    public static JsonRules Parse(JsonSchemaFile file, Deadline? deadline = null)
     {
-        var parser = new JsonRulesParser();
+        var parser = new JsonRulesParser(deadline);
         JsonRules root = parser.RulesOf(file.Root, new Place(file, file.Root, "#"));
         while (parser._pending.TryDequeue(out (JsonRules Rules, Place Place) next))
         {
@@ -49,6 +49,12 @@ internal sealed class JsonRulesParser
         (JsonSchemaFile, int) key = (place.File, place.File.OffsetOf(json));
         if (!_known.TryGetValue(key, out JsonRules? rules))
         {
+            if (_known.Count == SchemaLimits.SubschemasMax)
+            {
+                throw new InvalidSchemaException(
+                    $"the schema and its references exceed the limit of {SchemaLimits.SubschemasMax} subschemas; simplify them");
+            }
+
             _known[key] = rules = new JsonRules(json) { Kinds = json.ValueKind == JsonValueKind.False ? JsonKinds.None : JsonKinds.All };
             if (json.ValueKind == JsonValueKind.Object)
             {
@@ -156,7 +162,7 @@ internal sealed class JsonRulesParser
 
         double? factor = Number("multipleOf");
         rules.MultipleOf = factor is <= 0 or double.PositiveInfinity ? throw Invalid("multipleOf", "finite and greater than 0") : factor;
-        rules.Pattern = Get("pattern", JsonValueKind.String) is { } pattern ? new JsonPattern(pattern.GetString()!) : null;
+        rules.Pattern = Get("pattern", JsonValueKind.String) is { } pattern ? new JsonPattern(pattern.GetString()!, deadline) : null;
     }
 
     private JsonObjectRules ObjectRules(bool isPlain)
@@ -180,7 +186,7 @@ internal sealed class JsonRulesParser
         bool isFlag = Is("required", JsonValueKind.True) || Is("required", JsonValueKind.False);
         return new JsonObjectRules(
             Members("properties").ToDictionary(p => p.Key, p => Child(p.Value, p.Key)),
-            [.. Members("patternProperties").Select(p => (new JsonPattern(p.Key), Child(p.Value, p.Key)))],
+            [.. Members("patternProperties").Select(p => (new JsonPattern(p.Key, deadline), Child(p.Value, p.Key)))],
             Schema("additionalProperties") ?? (isPlain ? Schema("unevaluatedProperties") : null),
             !isFlag && _keys.TryGetValue("required", out JsonElement names) ? [.. Strings(names, "required")] : [],
             Schema("propertyNames"),

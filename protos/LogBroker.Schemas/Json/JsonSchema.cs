@@ -12,13 +12,15 @@ internal sealed class JsonSchema : ParsedSchema
     private static readonly SearchValues<byte> SpaceOrQuote = SearchValues.Create(" \t\r\n\""u8);
 
     private readonly JsonSchemaFile _file;
-    private readonly JsonRules _root;
+
+    /// <summary>Rules include those of all references, and are far larger than the text. So only an encoder keeps them.</summary>
+    private JsonRules? _encoderRules;
 
     public JsonSchema(string text, SchemaReference[] references)
         : base(references)
     {
         _file = new JsonSchemaFile(JsonInput.ParseSchema(text), [.. references.Select(r => (r.Name, ((JsonSchema)r.Schema)._file))]);
-        _root = JsonRulesParser.Parse(_file);
+        _ = JsonRulesParser.Parse(_file);
         Text = JsonInput.StoredText(_file.Root);
     }
 
@@ -29,8 +31,12 @@ internal sealed class JsonSchema : ParsedSchema
     private protected override byte[] CanonicalForm(bool normalize) =>
         normalize ? JsonInput.Write(writer => JsonInput.WriteSorted(_file.Root, writer)) : Encoding.UTF8.GetBytes(Text);
 
-    private protected override void FindConflicts(ParsedSchema writer, Conflicts conflicts) =>
-        new JsonCompatibility(conflicts).Check(_root, ((JsonSchema)writer)._root);
+    private protected override void FindConflicts(ParsedSchema writer, Conflicts conflicts)
+    {
+        var deadline = new Deadline(TimeProvider.System);
+        new JsonCompatibility(conflicts, deadline)
+            .Check(JsonRulesParser.Parse(_file, deadline), JsonRulesParser.Parse(((JsonSchema)writer)._file, deadline));
+    }
 
     private protected override string? Decode(ReadOnlySpan<byte> payload, ReadOnlySpan<byte> indexes, bool isInHeader, ref JsonOutput json)
     {
@@ -55,7 +61,8 @@ internal sealed class JsonSchema : ParsedSchema
     private protected override void Encode(JsonElement value, string? messageName, ArrayBufferWriter<byte> payload)
     {
         ReadOnlySpan<byte> json = JsonMarshal.GetRawUtf8Value(value);
-        if (new JsonValidator(1_000_000 + (50L * json.Length)).Check(_root, value) is { } mismatch)
+        _encoderRules ??= JsonRulesParser.Parse(_file);
+        if (new JsonValidator(1_000_000 + (50L * json.Length)).Check(_encoderRules, value) is { } mismatch)
         {
             throw mismatch.ToException();
         }

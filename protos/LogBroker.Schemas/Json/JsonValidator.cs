@@ -6,7 +6,7 @@ namespace LogBroker.Schemas;
 /// <summary>
 /// Checks a value against a JSON Schema. It does not check <c>format</c> or the keywords in <see cref="JsonRules.Opaque"/>.
 /// </summary>
-internal sealed class JsonValidator(long steps)
+internal sealed class JsonValidator(long steps, Deadline? deadline = null)
 {
     private const int DepthMax = 512;
 
@@ -16,6 +16,7 @@ internal sealed class JsonValidator(long steps)
     /// <exception cref="SchemaMismatchException">The check exceeds a limit.</exception>
     public Mismatch? Check(JsonRules rules, JsonElement value)
     {
+        deadline?.Check();
         if (--_stepsLeft < 0 || ++_depth > DepthMax || !RuntimeHelpers.TryEnsureSufficientExecutionStack())
         {
             throw new SchemaMismatchException("checking the value takes too many steps, or the schema refers to itself without an end");

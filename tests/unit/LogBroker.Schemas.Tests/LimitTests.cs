@@ -22,6 +22,37 @@ public sealed class LimitTests
     }
 
     [Fact]
+    public void What_is_far_larger_parsed_than_written_is_refused()
+    {
+        ParsedSchema many = JsonOf("{'allOf':[" + Times(60_000, _ => "{},") + "{}]}");
+        AssertInvalid(
+            "limit of 100000 subschemas",
+            () => JsonOf("{'allOf':[" + Times(60_000, _ => "{},") + "{'$ref':'many'}]}", new SchemaReference("many", many)));
+        AssertInvalid(
+            "limit of 10000 aliases",
+            () => AvroOf("{'type':'fixed','name':'F','size':1,'aliases':[" + Times(10_000, _ => "'a',") + "'a']}"));
+    }
+
+    [Theory]
+    [InlineData(101)]
+    [InlineData(200_000)]
+    public void Nested_subtractions_in_a_pattern_do_not_use_the_stack(int depth)
+    {
+        string pattern = "[a" + Times(depth, _ => "-[a") + new string(']', depth + 1);
+        ParsedSchema reader = JsonOf("{'type':'object','properties':{'a':{}},'patternProperties':{'" + pattern + "':{}}}");
+        AssertReads(reader, JsonOf("{'type':'object'}"), "exceeds the limit of 10000 characters");
+    }
+
+    [Fact]
+    public void Patterns_and_constants_are_not_checked_after_the_deadline()
+    {
+        var deadline = new Deadline(new HurriedClock());
+        Assert.Throws<SchemaMismatchException>(() => new JsonPattern("a", deadline).IsMatch("a"));
+        Assert.Throws<SchemaMismatchException>(
+            () => new JsonValidator(steps: 10, deadline).Check(JsonRules.Anything, System.Text.Json.JsonElement.Parse("1")));
+    }
+
+    [Fact]
     public void A_dotted_name_in_nested_messages_of_one_name_is_resolved_without_backtracking() => AssertInvalid(
         "is not defined", () => ProtoOf(Times(30, _ => "message A {") + Times(100, _ => "A.") + "X x = 1;" + new string('}', 30)));
 
@@ -90,4 +121,12 @@ public sealed class LimitTests
     }
 
     private static string Times(int count, Func<int, string> part) => string.Concat(Enumerable.Range(0, count).Select(part));
+
+    /// <summary>Each reading is a minute after the last.</summary>
+    private sealed class HurriedClock : TimeProvider
+    {
+        private long _minutes;
+
+        public override long GetTimestamp() => ++_minutes * 60 * TimestampFrequency;
+    }
 }

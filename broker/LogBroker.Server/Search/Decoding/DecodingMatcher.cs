@@ -8,6 +8,9 @@ namespace LogBroker.Server;
 /// </summary>
 internal sealed class DecodingMatcher : IRecordMatcher, IDisposable
 {
+    /// <summary>The least that a decoder writes before it gives up on a record as too large.</summary>
+    private const int TooLargeBytes = 256 * 1024;
+
     private readonly IRecordMatcher _matcher;
     private readonly SchemaDecoders _schemas;
     private readonly Func<RecordParts, bool> _hasSchema;
@@ -19,6 +22,9 @@ internal sealed class DecodingMatcher : IRecordMatcher, IDisposable
 
     /// <summary>Gets the schema ids that records name, with their fingerprints; an empty one for an unknown id.</summary>
     public Action<SchemaId, Guid>? OnLookup { get; init; }
+
+    /// <inheritdoc/>
+    public long DecodedBytes { get; private set; }
 
     /// <summary>True once a key or value was decoded.</summary>
     public bool HasDecoded { get; private set; }
@@ -55,12 +61,15 @@ internal sealed class DecodingMatcher : IRecordMatcher, IDisposable
     private OptionalBytes Decode(OptionalBytes bytes, ReadOnlySpan<byte> header, Part part)
     {
         part.Json.Clear();
-        if (Find(bytes, header, part, out SchemaFrame frame)?.TryDecode(frame, part.Json) != true)
+        bool isTooLarge = false;
+        if (Find(bytes, header, part, out SchemaFrame frame)?.TryDecode(frame, part.Json, out isTooLarge) != true)
         {
+            DecodedBytes += isTooLarge ? TooLargeBytes + (1024L * bytes.Span.Length) : 0;
             return bytes;
         }
 
         HasDecoded = true;
+        DecodedBytes += part.Json.Written.Length;
         return part.Json.Written;
     }
 

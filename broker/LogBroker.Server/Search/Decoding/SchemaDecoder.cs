@@ -11,7 +11,9 @@ namespace LogBroker.Server;
 /// Decodes the records of one schema. It parses the schema, and so loads LogBroker.Schemas, only for the first record; no caller may
 /// inline the code that names that assembly. Thread-safe.
 /// </summary>
-internal sealed class SchemaDecoder(ResolvedSchema resolved)
+/// <param name="resolved">The schema.</param>
+/// <param name="decoderOf">Finds the decoder of a dependency, so that all schemas that refer to it share its parsed form.</param>
+internal sealed class SchemaDecoder(ResolvedSchema resolved, Func<StoredSchema, SchemaDecoder> decoderOf)
 {
     private readonly Lock _lock = new();
     private ParsedSchema? _parsed;
@@ -22,42 +24,49 @@ internal sealed class SchemaDecoder(ResolvedSchema resolved)
 
     /// <summary>Appends the JSON of a key or value. False if the bytes do not fit the schema, or this version cannot parse it.</summary>
     [MethodImpl(MethodImplOptions.NoInlining)]
-    public bool TryDecode(in SchemaFrame frame, IBufferWriter<byte> json)
+    public bool TryDecode(in SchemaFrame frame, IBufferWriter<byte> json, out bool isTooLarge)
     {
-        if (!_isParsed)
-        {
-            lock (_lock)
-            {
-                _parsed = _isParsed ? _parsed : Parse();
-                _isParsed = true;
-            }
-        }
-
-        return _parsed is not null && _parsed.TryDecode(frame, json, out _);
+        string? reason = null;
+        bool isDecoded = (_isParsed ? _parsed : ParseAll())?.TryDecode(frame, json, out reason) == true;
+        isTooLarge = reason == SchemaLimits.TooLarge;
+        return isDecoded;
     }
 
     private static Guid HashOf(StoredSchema[] schemas) =>
         new(SHA256.HashData(Encoding.UTF8.GetBytes(string.Join('\0', schemas.Select(static s => s.Definition.Text)))).AsSpan(0, 16));
 
-    private ParsedSchema? Parse()
+    /// <summary>Each dependency comes after those that it refers to, so one pass without recursion parses all.</summary>
+    private ParsedSchema? ParseAll()
     {
-        var known = new Dictionary<SubjectReference, ParsedSchema>();
-        ParsedSchema ParseOne(SchemaDefinition schema) => ParsedSchema.Parse(
-            Enum.Parse<SchemaType>(schema.Format.ToString()),
-            schema.Text,
-            [.. schema.References.Select(r => new SchemaReference(r.Name, known[r]))]);
-        try
+        var known = new Dictionary<SubjectReference, ParsedSchema?>();
+        foreach (ReferencedSchema dependency in resolved.Dependencies)
         {
-            foreach (ReferencedSchema dependency in resolved.Dependencies)
+            known[dependency.Reference] = decoderOf(dependency.Schema).ParseOnce(known);
+        }
+
+        return ParseOnce(known);
+    }
+
+    private ParsedSchema? ParseOnce(Dictionary<SubjectReference, ParsedSchema?> known)
+    {
+        SchemaDefinition schema = resolved.Schema.Definition;
+        lock (_lock)
+        {
+            try
             {
-                known[dependency.Reference] = ParseOne(dependency.Schema.Definition);
+                if (!_isParsed && schema.References.All(r => known[r] is not null))
+                {
+                    _parsed = ParsedSchema.Parse(
+                        (SchemaType)schema.Format, schema.Text, [.. schema.References.Select(r => new SchemaReference(r.Name, known[r]!))]);
+                }
+            }
+            catch (InvalidSchemaException)
+            {
+                // Its records are searched as they are stored.
             }
 
-            return ParseOne(resolved.Schema.Definition);
-        }
-        catch (InvalidSchemaException)
-        {
-            return null;
+            _isParsed = true;
+            return _parsed;
         }
     }
 }

@@ -37,8 +37,14 @@ internal sealed class SchemaDecoders(IBroker broker)
     public SchemaDecoder? Find(SchemaId id)
     {
         SchemaCatalog catalog = broker.Schemas.Catalog;
-        return (id.Guid is { } guid ? catalog.Find(guid) : catalog.Find(id.Number)) is { } entry
-            ? _decoders.GetOrAdd(entry.Schema, static (_, found) => new SchemaDecoder(found.catalog.Resolve(found.entry)), (catalog, entry))
-            : null;
+        return (id.Guid is { } guid ? catalog.Find(guid) : catalog.Find(id.Number)) is not { } entry ? null
+            : _decoders.TryGetValue(entry.Schema, out SchemaDecoder? known) ? known
+            : Add(catalog.Resolve(entry));
     }
+
+    private SchemaDecoder Add(ResolvedSchema schema) => _decoders.GetOrAdd(schema.Schema, new SchemaDecoder(schema, DecoderOf));
+
+    /// <summary>A dependency that was deleted meanwhile gets a decoder that nothing else shares.</summary>
+    private SchemaDecoder DecoderOf(StoredSchema dependency) =>
+        Find(new SchemaId(dependency.Id)) ?? new SchemaDecoder(new ResolvedSchema(dependency, []), DecoderOf);
 }

@@ -6,6 +6,8 @@ namespace LogBroker.Server;
 /// <summary>Finds the words of records for the index. It walks and decodes them with the same code as a search (I1). Thread-safe.</summary>
 internal sealed class RecordWords(SchemaDecoders schemas) : IRecordWords
 {
+    private const int DecodedBytesMax = 256 * 1024 * 1024;
+
     private static readonly RecordRange Everything = new(Offset.Zero, new Offset(long.MaxValue), long.MinValue, long.MaxValue);
 
     public int Version => WordHashes.Version;
@@ -26,7 +28,7 @@ internal sealed class RecordWords(SchemaDecoders schemas) : IRecordWords
         while (!batches.IsEmpty)
         {
             using var filter = new BatchFilter(decoding, Everything, static () => true);
-            if (filter.Look(batches) is not null || filter.Bytes == 0)
+            if (filter.Look(batches) is not null || filter.Bytes == 0 || decoding.DecodedBytes > DecodedBytesMax)
             {
                 builder.MarkIncomplete();
                 break;

@@ -39,7 +39,15 @@ public sealed class CliSchemaImportTests : IAsyncLifetime
 
         await source.Schemas.RegisterAsync("late-value", new(SchemaFormat.Json, """{"type":"object"}"""));
         await source.Schemas.DeleteAsync("bills-value");
-        Assert.Equal("imported 2 versions of 2 subjects; 2 already here\n", (await Import(url)).MustSucceed().Error);
+        await source.Schemas.DeleteAsync("shared/money.proto");
+        await using var target = new LogBrokerClient(_target.Server.GrpcAddress);
+        SchemaDefinition bill = (await source.Schemas.GetAsync(42)).Schema.Definition;
+        await target.Schemas.RegisterAsync("local-value", bill);
+        CliRun stopped = await Import(url);
+        Assert.Contains("after 2 of 3 versions", stopped.Error);
+        Assert.Equal(8, stopped.ExitCode);
+        await target.Schemas.DeleteAsync("local-value");
+        Assert.Equal("imported 1 version of 1 subject; 3 already here\n", (await Import(url)).MustSucceed().Error);
         Assert.Equal("imported 0 versions of 0 subjects; 4 already here\n", (await Import(url)).MustSucceed().Error);
         Assert.EndsWith("id 92\n", (await _target.RunWith("\"int\"", "schema", "register", "new-key", "-", "--type", "avro")).Error);
 

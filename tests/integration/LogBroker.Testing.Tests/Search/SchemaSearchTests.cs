@@ -56,6 +56,25 @@ public sealed class SchemaSearchTests(SearchedBroker broker) : IClassFixture<Sea
     }
 
     [Fact]
+    public async Task A_batch_that_decodes_to_more_than_one_scan_may_is_searched_whole_in_both_directions()
+    {
+        string topic = await Client.CreateAsync("Expanding", 1, "search.index=true");
+        string name = new('n', 500);
+        var item = new SchemaDefinition(
+            SchemaFormat.Avro, $$"""{"type":"record","name":"Item","fields":[{"name":"{{name}}","type":"null"}]}""");
+        await Client.Schemas.RegisterAsync("Item", item);
+        var list = new SchemaDefinition(SchemaFormat.Avro, """{"type":"array","items":"Item"}""", [new("Item", "Item", 1)]);
+        int id = (await Client.Schemas.RegisterAsync(topic + "-value", list)).Version.Id;
+
+        // 448 items of no bytes each are 228 KB of JSON.
+        await Client.WriteAsync(topic, [.. Enumerable.Repeat(new ProducerRecord((byte[])[0, 0, 0, 0, (byte)id, 0x80, 7, 0]), 400)]);
+        var query = new SearchQuery { Query = "nnn*" };
+        IEnumerable<long> all = Enumerable.Range(0, 400).Select(offset => (long)offset);
+        Assert.Equal(all, await Client.SearchAsync(topic, query).Select(r => r.Offset).ToListAsync());
+        Assert.Equal(all.Reverse(), await Client.SearchAsync(topic, query with { NewestFirst = true }).Select(r => r.Offset).ToListAsync());
+    }
+
+    [Fact]
     public async Task A_key_is_decoded_and_an_id_in_a_header_is_followed()
     {
         string topic = await Client.CreateAsync("Keyed", 1);
