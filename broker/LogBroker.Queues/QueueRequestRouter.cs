@@ -15,7 +15,7 @@ internal sealed class QueueRequestRouter(
     public void Handle(QueuePeerRequest request, Action<QueuePeerResponse> respond)
     {
         // A request waits until this node's metadata cache has reached the offset that the request names.
-        if (request.MetadataOffset <= Cluster.HostedUpTo.Value)
+        if (request.MetadataOffset <= Cluster.AppliedOffset.Value)
         {
             RespondIfFailed(Route(request, respond), respond);
         }
@@ -57,7 +57,7 @@ internal sealed class QueueRequestRouter(
                 describer.Report(request.Describe.Queues, respond);
                 return null;
             case { CallCase: Call.None }: // an empty request returns the offset that this node's metadata cache has reached
-                respond(ResponseOf(Cluster.HostedUpTo.Value));
+                respond(ResponseOf(Cluster.AppliedOffset.Value));
                 return null;
             default:
                 return Cluster.Hosted.Find(QueueCalls.PartitionOf(request))?.Replica is { Topic.IsInternal: false } replica

@@ -75,7 +75,7 @@ internal sealed class MetadataBarrier(LocalNode self, PeerRouter peers, ClusterV
     /// <inheritdoc/>
     public void OnTopicsKnown()
     {
-        if (_query is { } query && Interlocked.Read(ref query.End) <= cluster.HostedUpTo.Value)
+        if (_query is { } query && Interlocked.Read(ref query.End) <= cluster.AppliedOffset.Value)
         {
             Complete(query, null);
         }

@@ -18,7 +18,7 @@ internal sealed class ClusterView
     private volatile MemberList _members = MemberList.Of([]);
     private volatile string? _notServingReason;
     private long _moveBytesPerSecond;
-    private long _hostedUpTo;
+    private long _appliedOffset;
     private FrozenSet<NodeId> _draining = FrozenSet<NodeId>.Empty;
     private FrozenSet<ClusterFeature> _featuresInUse = FrozenSet<ClusterFeature>.Empty;
     private FrozenDictionary<NodeId, string> _clientAddresses = FrozenDictionary<NodeId, string>.Empty;
@@ -44,7 +44,7 @@ internal sealed class ClusterView
         set => Volatile.Write(ref _hosted, value);
     }
 
-    /// <summary>The definitions of queues. Published after their topics, and before <see cref="HostedUpTo"/>.</summary>
+    /// <summary>The definitions of queues. Published after their topics, and before <see cref="AppliedOffset"/>.</summary>
     public QueueCatalog Queues { get => Volatile.Read(ref field); set => Volatile.Write(ref field, value); } = QueueCatalog.Empty;
 
     /// <summary>The registered nodes. The array is replaced whenever one may have changed.</summary>
@@ -66,10 +66,10 @@ internal sealed class ClusterView
     public long MoveBytesPerSecond => Volatile.Read(ref _moveBytesPerSecond);
 
     /// <summary>The cache reflects all metadata records before this offset.</summary>
-    public Offset HostedUpTo
+    public Offset AppliedOffset
     {
-        get => new(Volatile.Read(ref _hostedUpTo));
-        set => Volatile.Write(ref _hostedUpTo, value.Value);
+        get => new(Volatile.Read(ref _appliedOffset));
+        set => Volatile.Write(ref _appliedOffset, value.Value);
     }
 
     /// <summary>The reason the node cannot serve as a member (yet, or any more), or null. Set by the tick thread.</summary>
@@ -107,7 +107,7 @@ internal sealed class ClusterView
             }
 
             ReplicaView view = metadata.Replica.View;
-            if (!_wasCaughtUp && metadata.Replica.Lag.FirstCommittedEnd is { } end && HostedUpTo >= end)
+            if (!_wasCaughtUp && metadata.Replica.Lag.FirstCommittedEnd is { } end && AppliedOffset >= end)
             {
                 _wasCaughtUp = true;
             }

@@ -15,7 +15,7 @@ internal sealed class Controller(LocalNode self, ChangeLock changes, ClusterView
     /// <summary>Like <see cref="Run{T}"/>, but first brings <see cref="ClusterView"/> up to date with all applied records.</summary>
     public Task<Result<T>> RunReconciled<T>(CancellationToken cancellation, Func<Task<Result<T>>> change) => Run(cancellation, async () =>
     {
-        if (cluster.HostedUpTo < cluster.Metadata.Applied)
+        if (cluster.AppliedOffset < cluster.Metadata.Applied)
         {
             await hosting.Reconcile();
         }

@@ -37,7 +37,7 @@ internal sealed class TopicHosting(
     private void Publish()
     {
         cluster.Queues = cluster.Metadata.State.Queues;
-        cluster.HostedUpTo = cluster.Metadata.Applied;
+        cluster.AppliedOffset = cluster.Metadata.Applied;
         plugins.ForEach(plugin => plugin.OnTopicsKnown());
     }
 

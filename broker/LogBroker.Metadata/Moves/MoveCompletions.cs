@@ -22,7 +22,7 @@ internal sealed class MoveCompletions(LocalNode self, PeerRouter peers, IBrokerT
     private long _followedChangeAt = VoterLists.NoChange;
 
     private bool IsFollowUpDue => cluster.MemberList is var members && (members.ChangedAt != Volatile.Read(ref _followedChangeAt)
-        || (members.Leaving.Count > 0 && cluster.HostedUpTo.Value != Volatile.Read(ref _followedUpTo)));
+        || (members.Leaving.Count > 0 && cluster.AppliedOffset.Value != Volatile.Read(ref _followedUpTo)));
 
     /// <summary>Handles completions reported by a leader. Ignored unless this node is the controller.</summary>
     public void OnReported(IReadOnlyList<ReportedVoters> completions)
@@ -102,7 +102,7 @@ internal sealed class MoveCompletions(LocalNode self, PeerRouter peers, IBrokerT
             return null;
         }
 
-        long upTo = cluster.HostedUpTo.Value;
+        long upTo = cluster.AppliedOffset.Value;
         ClusterMap map = ClusterMap.Of(self, peers, cluster);
         BrokerError? error = await Commit(NodeChanges.FollowUp(map).Records(map));
         if (error is null)

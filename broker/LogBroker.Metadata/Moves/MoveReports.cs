@@ -45,7 +45,8 @@ internal sealed class MoveReports(LocalNode self, PeerRouter peers, ClusterView 
         bool IsFollower() => self.IsStandalone || cluster.Metadata.Replica.View.Leader != self.Id;
         bool serves = await watches.Until(() => IsFollower() || cluster.Metadata.Replica.View.Serves, ViewWaitMs).WaitAsync(cancellation);
         Offset committed = cluster.Metadata.Replica.Log.Bounds.HighWatermark;
-        return serves && await watches.Until(() => IsFollower() || cluster.HostedUpTo >= committed, ViewWaitMs).WaitAsync(cancellation)
+        return serves
+            && await watches.Until(() => IsFollower() || cluster.AppliedOffset >= committed, ViewWaitMs).WaitAsync(cancellation)
             ? null
             : new BrokerError(ErrorCode.Busy, "the controller has not applied all metadata changes yet; try again");
     }

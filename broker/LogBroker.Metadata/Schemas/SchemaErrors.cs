@@ -11,7 +11,7 @@ public static class SchemaErrors
     /// </summary>
     public const string RestCodeKey = "registryErrorCode";
 
-    /// <summary>The subject changed between a compatibility check and the commit (G3). The registering node repeats the check.</summary>
+    /// <summary>The subject changed between a compatibility check and the commit. The registering node repeats the check.</summary>
     public const ErrorCode CheckOutdated = ErrorCode.FencedEpoch;
 
     /// <summary>Returns null for a valid name of a subject or a reference.</summary>

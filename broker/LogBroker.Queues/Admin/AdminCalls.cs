@@ -17,7 +17,7 @@ internal sealed class AdminCalls(QueueNode node, TickWatches watches, ClusterFea
 
     /// <summary>Waits until this node has applied the metadata before an offset.</summary>
     public async Task<BrokerError?> AwaitMetadata(long offset) =>
-        node.Self.IsStandalone || await watches.Until(() => node.Cluster.HostedUpTo.Value >= offset, QueryTimeoutMs)
+        node.Self.IsStandalone || await watches.Until(() => node.Cluster.AppliedOffset.Value >= offset, QueryTimeoutMs)
             ? null
             : new BrokerError(ErrorCode.Busy, $"node {node.Self.Id} is behind the controller's metadata; try again");
 
@@ -47,7 +47,7 @@ internal sealed class AdminCalls(QueueNode node, TickWatches watches, ClusterFea
 
         var id = new PartitionId(topic.Id, partition.Partition);
         QueuePeerRequest request = QueueCalls.RequestFor(queue, id);
-        request.MetadataOffset = node.Cluster.HostedUpTo.Value;
+        request.MetadataOffset = node.Cluster.AppliedOffset.Value;
         setCall(request);
         return await Call(() => node.Cluster.Hosted.Find(id)?.Leader ?? NodeId.None, request, QueueCalls.AdminTimeoutMs);
     }

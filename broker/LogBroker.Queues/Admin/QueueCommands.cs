@@ -46,7 +46,7 @@ internal sealed class QueueCommands(
         return failure is { Code: not ErrorCode.TopicAlreadyExists } ? failure : await controller.Run<long>(never, async () =>
             (Check(record, put.ExpectedVersion) ?? await controller.CommitAndHost(record)) is { } error
                 ? error
-                : node.Cluster.HostedUpTo.Value);
+                : node.Cluster.AppliedOffset.Value);
     }
 
     private static QueueInfo Absent(string queue) => new(queue, Exists: false, new Dictionary<string, string>(), []);

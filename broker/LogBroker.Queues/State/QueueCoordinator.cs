@@ -106,7 +106,8 @@ internal sealed class QueueCoordinator(CoordinatorRuntime runtime, ClusterView c
 
     /// <summary>A generation that this node's metadata has not reached yet is not obsolete.</summary>
     private bool IsObsolete(QueueStateKey key) =>
-        key.Generation < cluster.HostedUpTo.Value && cluster.Queues.Find(key.Queue)?.StartOf(key.Partition)?.Generation != key.Generation;
+        key.Generation < cluster.AppliedOffset.Value
+        && cluster.Queues.Find(key.Queue)?.StartOf(key.Partition)?.Generation != key.Generation;
 
     private void Read(StoredState state, int firstItem, Action<QueuePeerResponse> respond)
     {

@@ -150,7 +150,7 @@ public sealed class RegistryWriter(ISchemas schemas, SchemaParser parser, IRegis
     }
 
     /// <summary>
-    /// Prepares a command from the current catalog, and again if the controller finds that the catalog has changed since (G3). A version
+    /// Prepares a command from the current catalog, and again if the controller finds that the catalog has changed since. A version
     /// that exists already is returned also while there is no controller, so that producers can start (G4).
     /// </summary>
     private async Task<(SchemaVersion Version, bool IsNew)> UntilChecked(

@@ -12,7 +12,7 @@ internal sealed class KafkaAuthentication(ClientConnection connection, TlsPeer? 
 {
     private volatile Caller? _caller;
     private volatile SaslExchange? _exchange;
-    private bool _isBare;
+    private bool _tokensHaveNoHeader;
 
     /// <summary>The maximum request size before authentication.</summary>
     public int PreAuthBytesMax => (32 * 1024) + connection.Authenticator.Options.TokenBytesMax;
@@ -24,7 +24,7 @@ internal sealed class KafkaAuthentication(ClientConnection connection, TlsPeer? 
     public bool NeedsAuthentication => _caller is null && !connection.Listener.Security.AllowsAnonymous && peer?.Certificate is null;
 
     /// <summary>True when the next frame is a SASL token without a header, as after version 0 of the handshake.</summary>
-    public bool ExpectsBareToken => _isBare && _exchange is not null;
+    public bool ExpectsBareToken => _tokensHaveNoHeader && _exchange is not null;
 
     /// <summary>True when the connection must close after the pending response.</summary>
     public bool HasFailed { get; private set; }
@@ -61,7 +61,7 @@ internal sealed class KafkaAuthentication(ClientConnection connection, TlsPeer? 
     public string? Revalidate() => _caller?.Revalidate();
 
     /// <summary>Begins an exchange.</summary>
-    public SaslHandshakeResponse BeginHandshake(string mechanism, bool isBare)
+    public SaslHandshakeResponse BeginHandshake(string mechanism, bool tokensHaveNoHeader)
     {
         if (!connection.Listener.Security.UsesSasl || _caller is { Identity.ExpiresAt: null })
         {
@@ -76,7 +76,7 @@ internal sealed class KafkaAuthentication(ClientConnection connection, TlsPeer? 
 
         SaslExchange[] offered = [.. SaslExchange.OfferedTo(connection)];
         string[] names = Array.ConvertAll(offered, exchange => exchange.Mechanism);
-        (_exchange, _isBare) = (Array.Find(offered, exchange => exchange.Mechanism == mechanism), isBare);
+        (_exchange, _tokensHaveNoHeader) = (Array.Find(offered, exchange => exchange.Mechanism == mechanism), tokensHaveNoHeader);
         if (_exchange is null)
         {
             HasFailed = true;

@@ -9,5 +9,5 @@ internal sealed class SaslHandshakeHandler() : KafkaHandler<SaslHandshakeRequest
 {
     /// <inheritdoc/>
     protected override ValueTask<SaslHandshakeResponse?> RespondAsync(SaslHandshakeRequest request, KafkaCall call) =>
-        new(call.Client.Auth.BeginHandshake(request.Mechanism, isBare: call.Version == 0));
+        new(call.Client.Auth.BeginHandshake(request.Mechanism, tokensHaveNoHeader: call.Version == 0));
 }

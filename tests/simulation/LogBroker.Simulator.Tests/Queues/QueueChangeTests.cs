@@ -20,12 +20,12 @@ public sealed class QueueChangeTests
     public void ARefusedCreationChangesNothing(string name, string topic, string settings, ErrorCode code, string message)
     {
         using var script = new QueueScript(limits: new() { QueuesMax = 1 });
-        Offset before = script.LeaderOf(Jobs).Broker!.Cluster.HostedUpTo;
+        Offset before = script.LeaderOf(Jobs).Broker!.Cluster.AppliedOffset;
         BrokerError? error = script.Change(new(name, QueueChangeMode.Create) { AddTopics = [topic], Settings = Pairs(settings) }).Error;
 
         Assert.Equal(code, error?.Code);
         Assert.Contains(message, error!.Message);
-        Assert.Equal(before, script.LeaderOf(Jobs).Broker!.Cluster.HostedUpTo);
+        Assert.Equal(before, script.LeaderOf(Jobs).Broker!.Cluster.AppliedOffset);
     }
 
     [Theory]

@@ -44,7 +44,7 @@ public sealed class MovedReplicaTests
     public void S39_AReplicaThatOldMetadataMakesAgainHasNoVote()
     {
         using ScriptedHost host = Prepared();
-        Offset beforeMove = host.Broker.Cluster.HostedUpTo;
+        Offset beforeMove = host.Broker.Cluster.AppliedOffset;
         Move(host, to: 2);
         RestartWithMetadataUpTo(host, beforeMove);
         Assert.False(ReplicaOf(host)!.Core.HasVotingRights);
@@ -57,7 +57,7 @@ public sealed class MovedReplicaTests
     {
         using ScriptedHost host = Prepared();
         Move(host, to: 2);
-        Offset beforeWish = host.Broker.Cluster.HostedUpTo;
+        Offset beforeWish = host.Broker.Cluster.AppliedOffset;
         SetTarget(host, 1);
         ReplicaIdentity? made = IdentityOf(host);
         RestartWithMetadataUpTo(host, beforeWish);

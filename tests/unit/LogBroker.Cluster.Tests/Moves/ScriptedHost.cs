@@ -64,7 +64,7 @@ internal sealed class ScriptedHost : IDisposable
     public void Settle()
     {
         Until(() => Broker.Cluster is { NotReady: null, Nodes.Length: > 0, Metadata: { Replica.View.Serves: true } metadata }
-            && Broker.Cluster.HostedUpTo >= metadata.Replica.Log.Bounds.End);
+            && Broker.Cluster.AppliedOffset >= metadata.Replica.Log.Bounds.End);
     }
 
     public void Kill(LossMode mode, int seed = 1)
