@@ -40,7 +40,7 @@ public sealed class LimitTests
     {
         string pattern = "[a" + Times(depth, _ => "-[a") + new string(']', depth + 1);
         ParsedSchema reader = JsonOf("{'type':'object','properties':{'a':{}},'patternProperties':{'" + pattern + "':{}}}");
-        AssertReads(reader, JsonOf("{'type':'object'}"), "exceeds the limit of 10000 characters");
+        AssertReads(JsonOf("{'type':'object'}"), reader, "exceeds the limit of 10000 characters");
     }
 
     [Fact]
