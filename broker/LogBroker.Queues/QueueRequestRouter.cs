@@ -14,7 +14,8 @@ internal sealed class QueueRequestRouter(
 
     public void Handle(QueuePeerRequest request, Action<QueuePeerResponse> respond)
     {
-        if (request.MetadataOffset <= Cluster.HostedUpTo.Value)
+        // A request waits until this node's metadata cache has reached the offset that the request names.
+        if (request.MetadataOffset <= Cluster.AppliedOffset.Value)
         {
             RespondIfFailed(Route(request, respond), respond);
         }
@@ -55,8 +56,8 @@ internal sealed class QueueRequestRouter(
             case { CallCase: Call.Describe }:
                 describer.Report(request.Describe.Queues, respond);
                 return null;
-            case { CallCase: Call.None }:
-                respond(ResponseOf(Cluster.HostedUpTo.Value));
+            case { CallCase: Call.None }: // an empty request returns the offset that this node's metadata cache has reached
+                respond(ResponseOf(Cluster.AppliedOffset.Value));
                 return null;
             default:
                 return Cluster.Hosted.Find(QueueCalls.PartitionOf(request))?.Replica is { Topic.IsInternal: false } replica

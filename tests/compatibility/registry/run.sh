@@ -61,7 +61,7 @@ victim=${urls[controller - 1]}
 survivor=${urls[controller % 3]}
 
 # Confluent's clients begin with the controller and must fail over. The client of kafkajs takes only one address.
-declare -A first_urls=([dotnet]=$victim,$survivor [confluent]=$victim,${urls[(controller + 1) % 3]} [kafkajs]=$survivor)
+declare -A first_urls=([dotnet]="$victim,$survivor" [confluent]="$victim,${urls[(controller + 1) % 3]}" [kafkajs]=$survivor)
 for client in "${clients[@]}"; do
   topics=()
   for format in ${formats[$client]}; do

@@ -13,7 +13,9 @@ internal sealed class SchemaDecoders(IBroker broker)
     private readonly ConditionalWeakTable<StoredSchema, SchemaDecoder> _decoders = [];
 
     /// <summary>True while the registry holds nothing, so that no record needs a look.</summary>
-    public bool IsEmpty => broker.Schemas.Catalog.Bytes == 0;
+    public bool IsEmpty => Schemas.Catalog.Bytes == 0;
+
+    private ISchemas Schemas => field ??= broker.Schemas;
 
     /// <summary>
     /// Fetches the schemas that this node has not applied yet, because a record can arrive before its schema. Search does not depend on
@@ -25,7 +27,7 @@ internal sealed class SchemaDecoders(IBroker broker)
         limit.CancelAfter(CatchUpTimeMax);
         try
         {
-            _ = broker.Controller == NodeId.None ? null : await broker.Schemas.CatchUp(limit.Token);
+            _ = broker.Controller == NodeId.None ? null : await Schemas.CatchUp(limit.Token);
         }
         catch (OperationCanceledException) when (!cancellation.IsCancellationRequested)
         {
@@ -36,9 +38,15 @@ internal sealed class SchemaDecoders(IBroker broker)
     /// <summary>Returns null if no schema has this id.</summary>
     public SchemaDecoder? Find(SchemaId id)
     {
-        SchemaCatalog catalog = broker.Schemas.Catalog;
-        return (id.Guid is { } guid ? catalog.Find(guid) : catalog.Find(id.Number)) is { } entry
-            ? _decoders.GetOrAdd(entry.Schema, static (_, found) => new SchemaDecoder(found.catalog.Resolve(found.entry)), (catalog, entry))
-            : null;
+        SchemaCatalog catalog = Schemas.Catalog;
+        return (id.Guid is { } guid ? catalog.Find(guid) : catalog.Find(id.Number)) is not { } entry ? null
+            : _decoders.TryGetValue(entry.Schema, out SchemaDecoder? known) ? known
+            : Add(catalog.Resolve(entry));
     }
+
+    private SchemaDecoder Add(ResolvedSchema schema) => _decoders.GetOrAdd(schema.Schema, new SchemaDecoder(schema, DecoderOf));
+
+    /// <summary>A dependency that was deleted meanwhile gets a decoder that nothing else shares.</summary>
+    private SchemaDecoder DecoderOf(StoredSchema dependency) =>
+        Find(new SchemaId(dependency.Id)) ?? new SchemaDecoder(new ResolvedSchema(dependency, []), DecoderOf);
 }
