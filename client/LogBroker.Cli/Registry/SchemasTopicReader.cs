@@ -1,6 +1,5 @@
 using System.Text.Json;
 using LogBroker.Client;
-using LogBroker.Protocol;
 
 namespace LogBroker.Cli;
 
