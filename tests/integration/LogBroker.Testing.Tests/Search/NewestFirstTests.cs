@@ -18,12 +18,14 @@ public sealed class NewestFirstTests(SearchedBroker broker) : IClassFixture<Sear
     public async Task I6_Partitions_are_merged_by_timestamp_and_pages_miss_and_repeat_nothing(Compression codec, int disorderMs)
     {
         var random = new Random(6);
+        string Value(int i) => $"{(random.Next(20) == 0 ? "hit" : "miss")} {new string('x', random.Next(i % 999 < 50 ? 3_000 : 40))}";
         string topic = await Client.CreateAsync($"merged-{codec}", 4);
         await Client.WriteAsync(
             topic,
-            Enumerable.Range(0, 6_000).Select(i =>
-                Text($"{(random.Next(20) == 0 ? "hit" : "miss")} {new string('x', random.Next(i % 999 < 50 ? 3_000 : 40))}", random.Next(3))
-                    with { Timestamp = Start.AddMilliseconds((i / 30) + random.Next(disorderMs)) }),
+            Enumerable.Range(0, 6_000).Select(i => Text(Value(i), random.Next(3)) with
+            {
+                Timestamp = Start.AddMilliseconds((i / 30) + random.Next(disorderMs)),
+            }),
             codec,
             batchBytes: 4_096);
         SearchQuery query = Newest with { Query = "hit", From = Position.At(7), Until = Position.BeforeEnd(5) };

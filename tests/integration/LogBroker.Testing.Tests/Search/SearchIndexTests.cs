@@ -1,5 +1,4 @@
 using LogBroker.Client;
-using LogBroker.Protocol;
 using static LogBroker.Testing.Tests.SearchTopics;
 using static LogBroker.Testing.Tests.Sieve;
 
