@@ -142,12 +142,12 @@ for _ in 1 2 3; do
   "$logbroker" topic delete indexed --yes --quiet
   sync -f data
   "$logbroker" topic alter plain --set search.index=true --yes --quiet
-  seconds fill beside "$small_copies" >> beside
+  seconds fill beside "$small_copies" >> nearby
   "$logbroker" topic delete plain beside --yes --quiet
   sync -f data
 done
 report 'produce: alone / to an indexed topic' "$(median alone)" "$(median indexing)" s 'at least 0.8'
-report 'produce: alone / while another topic is indexed' "$(median alone)" "$(median beside)" s 'about 1'
+report 'produce: alone / while another topic is indexed' "$(median alone)" "$(median nearby)" s 'about 1'
 
 # The same orders as JSON and as Avro, in the page cache, and a condition that must look at each of them.
 create json false
