@@ -36,7 +36,7 @@ internal static class KnownDifferences
         new(@"only to see whether it would work: .*TopicId: id of trial \| -$", "a topic that is not made has no id"),
         new(@"^delete-topics \[lowest\] (it is gone|the same again): ",
             "whoever asks for a topic by name in this version has it made again, a moment sooner or later"),
-        new(@"Configs\[(durability|mirror\.source|retention\.queues|table\.ttl\.ms)\]", "keys of LogBroker that Kafka does not have"),
+        new(@"Configs\[(durability|mirror\.source|retention\.queues|search\.index|table\.ttl\.ms)\]", "keys of LogBroker that Kafka does not have"),
         new(@"Configs\[min\.insync\.replicas\]", "Kafka's default is a setting of the cluster"),
         new(@"Configs\[(log\.)?retention\.ms\]", "the broker's key is log.retention.ms, which Kafka derives from log.retention.hours"),
         new(@"an operation that does not exist: .*ErrorCode: Unknown \| InvalidRequest$", "the fault is the client's"),

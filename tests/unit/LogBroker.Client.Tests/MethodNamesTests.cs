@@ -19,6 +19,7 @@ public sealed class MethodNamesTests
             MirrorsReflection.Descriptor,
             ProducerReflection.Descriptor,
             QueuesReflection.Descriptor,
+            SchemasReflection.Descriptor,
             TablesReflection.Descriptor,
             TopicsReflection.Descriptor,
             TransactionsReflection.Descriptor,
