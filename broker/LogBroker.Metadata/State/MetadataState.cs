@@ -120,7 +120,7 @@ public sealed class MetadataState(TopicConfig topicDefaults, TopicInfo metadataT
                 break;
             case MetadataRecord.FeatureUsed used:
                 _featuresInUse.Add(used.Feature);
-                _schemas = used.Feature == ClusterFeature.Recovery ? Schemas.AfterRecovery() : _schemas; // every recovery writes it again
+                _schemas = used.Feature == ClusterFeature.Recovery ? Schemas.AfterRecovery() : _schemas; // each recovery rewrites it
                 break;
             case MetadataRecord.RegistryChanged registry:
                 _schemas = Schemas.With(registry.Change, offset);
