@@ -16,13 +16,13 @@ public sealed class SchemaTests(Chromium browser, Shop shop)
     public async Task An_Avro_order_is_found_by_a_query_and_opened_as_JSON()
     {
         string site = await shop.SiteAsync();
-        int id = (await shop.Client.Schemas.RegisterAsync("avro-orders-value", Order(Fields))).Version.Id;
-        await Shop.WriteAsync(shop.Client, "avro-orders", 3,
+        int id = (await shop.Client.Schemas.RegisterAsync("tenders-value", Order(Fields))).Version.Id;
+        await Shop.WriteAsync(shop.Client, "tenders", 3,
         [
             Avro(id, 99.5, "Berlin"), Avro(id, 250, "Trieste"), Avro(id, 180.25, "Berlin"), Avro(id, 7, Markup),
             Avro(id + 1_000, 500, "Oslo"),
         ]);
-        await using Tab tab = await browser.OpenAsync(site, "/console/topics/avro-orders");
+        await using Tab tab = await browser.OpenAsync(site, "/console/topics/tenders");
         await Expect(tab.Rows).ToHaveCountAsync(5);
         await tab.SeesAsync($$"""{"total":7,"city":"{{Markup}}"}""");
         await tab.Rows.Filter(new() { HasText = "hex" }).ClickAsync();
