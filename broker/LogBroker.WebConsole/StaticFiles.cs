@@ -19,7 +19,10 @@ internal sealed class StaticFiles
     public StaticFiles()
     {
         Assembly assembly = typeof(StaticFiles).Assembly;
-        var files = assembly.GetManifestResourceNames().Where(name => name != ChartPackage).ToDictionary(name => name, name =>
+
+        // A build on Windows names the folders with backslashes.
+        IEnumerable<string> names = assembly.GetManifestResourceNames().Where(name => name != ChartPackage);
+        var files = names.ToDictionary(name => name.Replace('\\', '/'), name =>
         {
             using Stream stream = assembly.GetManifestResourceStream(name)!;
             return Read(stream);

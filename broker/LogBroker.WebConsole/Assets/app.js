@@ -1,18 +1,18 @@
 // The frame around all views: which address shows which, navigation, theme and keys.
-import { ask, go, pause } from './api.js';
-import { clusterView } from './cluster.js';
-import { fill, h, icon } from './dom.js';
-import { groupView } from './group.js';
-import { groupsView } from './groups.js';
-import { queueView } from './queue.js';
-import { queuesView } from './queues.js';
-import { schemaView } from './schema.js';
-import { schemasView } from './schemas.js';
-import { settingsView } from './settings.js';
+import { ask, go, pause } from './shared/api.js';
+import { clusterView } from './cluster/cluster.js';
+import { fill, h, icon } from './shared/dom.js';
+import { groupView } from './groups/group.js';
+import { groupsView } from './groups/groups.js';
+import { queueView } from './queues/queue.js';
+import { queuesView } from './queues/queues.js';
+import { schemaView } from './schemas/schema.js';
+import { schemasView } from './schemas/schemas.js';
+import { settingsView } from './settings/settings.js';
 import { signInView } from './sign-in.js';
-import { topicView } from './topic.js';
-import { topicsView } from './topics.js';
-import { empty, failure, heading, toast } from './widgets.js';
+import { topicView } from './topics/topic.js';
+import { topicsView } from './topics/topics.js';
+import { empty, failure, heading, toast } from './shared/widgets.js';
 
 const areas = { cluster: 'Cluster', topics: 'Topics', groups: 'Groups', queues: 'Queues', schemas: 'Schemas', settings: 'Settings' };
 const views = {

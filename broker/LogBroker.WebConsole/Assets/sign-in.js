@@ -1,6 +1,6 @@
-import { ask } from './api.js';
-import { fill, h } from './dom.js';
-import { field, input, notice, submitting } from './widgets.js';
+import { ask } from './shared/api.js';
+import { fill, h } from './shared/dom.js';
+import { field, input, notice, submitting } from './shared/widgets.js';
 
 export function signInView({ methods, nodeId }, reason, signedIn) {
     document.title = 'Sign in · LogBroker';

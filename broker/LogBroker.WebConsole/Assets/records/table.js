@@ -1,9 +1,9 @@
 // A compacted topic, read by key.
-import { ask, go, topicAddress } from './api.js';
-import { fill, h } from './dom.js';
-import { counted } from './format.js';
+import { ask, go, topicAddress } from '../shared/api.js';
+import { fill, h } from '../shared/dom.js';
+import { counted } from '../shared/format.js';
 import { recordList } from './record-list.js';
-import { check, empty, failure, loading, searchBox } from './widgets.js';
+import { check, empty, failure, loading, searchBox } from '../shared/widgets.js';
 
 export function tableView({ topic, query, signal }) {
     const [key, exact] = [query.get('key') ?? '', query.has('exact')];

@@ -1,5 +1,5 @@
 // The counts of a queue and the reasons why it delivers nothing, as all queue pages show them.
-import { badge } from './widgets.js';
+import { badge } from '../shared/widgets.js';
 
 /** @typedef {'ready' | 'held' | 'waiting' | 'blockedByKey' | 'deadLettering'} State */
 /** @typedef {Record<State | 'unfinished' | 'accepted' | 'dead' | 'expired' | 'invalidSchedules' | 'oldestReadyAge', number>} Counts */

@@ -1,7 +1,7 @@
-import { ask, groupAddress, remember } from './api.js';
-import { h } from './dom.js';
-import { count, duration, unknown } from './format.js';
-import { empty, heading, refreshed, searchBox, stateBadge, table } from './widgets.js';
+import { ask, groupAddress, remember } from '../shared/api.js';
+import { h } from '../shared/dom.js';
+import { count, duration, unknown } from '../shared/format.js';
+import { empty, heading, refreshed, searchBox, stateBadge, table } from '../shared/widgets.js';
 
 const columns = [
     ['Group', group => h('a', { href: groupAddress(group.group) }, group.group), 'name'],

@@ -1,9 +1,9 @@
 // One record in full.
-import { ask, topicAddress } from './api.js';
-import { fromBase64, hexDump, isJson, isText, prettyJson, toHex, toText, visible } from './bytes.js';
-import { fill, h } from './dom.js';
-import { size, time } from './format.js';
-import { failure, loading, notice, toast } from './widgets.js';
+import { ask, topicAddress } from '../shared/api.js';
+import { fromBase64, hexDump, isJson, isText, prettyJson, toHex, toText, visible } from '../shared/bytes.js';
+import { fill, h } from '../shared/dom.js';
+import { size, time } from '../shared/format.js';
+import { failure, loading, notice, toast } from '../shared/widgets.js';
 
 /** A browser takes seconds to lay out a megabyte, so more comes on request. */
 const firstBytes = 16 * 1024;

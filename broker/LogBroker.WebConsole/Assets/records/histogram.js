@@ -1,6 +1,6 @@
 // The number of a search's matches over time, as bars. A click on a bar narrows the search to its interval.
-import { fill, h } from './dom.js';
-import { counted, time } from './format.js';
+import { fill, h } from '../shared/dom.js';
+import { counted, time } from '../shared/format.js';
 
 /** @typedef {{ startMs: number, count: number }} Interval */
 

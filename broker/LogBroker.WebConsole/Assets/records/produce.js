@@ -1,9 +1,9 @@
 // The form for a new record.
-import { ask, topicAddress } from './api.js';
-import { fromBase64, isText, toBase64, toHex, toText } from './bytes.js';
-import { fill, h, icon } from './dom.js';
-import { counted, size } from './format.js';
-import { confirm, failure, field, input, notice, select, submitting } from './widgets.js';
+import { ask, topicAddress } from '../shared/api.js';
+import { fromBase64, isText, toBase64, toHex, toText } from '../shared/bytes.js';
+import { fill, h, icon } from '../shared/dom.js';
+import { counted, size } from '../shared/format.js';
+import { confirm, failure, field, input, notice, select, submitting } from '../shared/widgets.js';
 
 const bytesMax = 5 * 1024 * 1024;
 const durabilities = {

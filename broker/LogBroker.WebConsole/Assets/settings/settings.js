@@ -1,7 +1,7 @@
-import { ask, remember, withQuery } from './api.js';
-import { fill, h } from './dom.js';
-import { duration, size } from './format.js';
-import { check, empty, failure, heading, links, loading, searchBox, table } from './widgets.js';
+import { ask, remember, withQuery } from '../shared/api.js';
+import { fill, h } from '../shared/dom.js';
+import { duration, size } from '../shared/format.js';
+import { check, empty, failure, heading, links, loading, searchBox, table } from '../shared/widgets.js';
 
 /** 604800000 is hard to read as a week. */
 function meaning({ key, value, unit }) {

@@ -1,9 +1,9 @@
 // The list of work queues.
-import { ask, remember, withQuery } from './api.js';
-import { h } from './dom.js';
-import { count, duration, unknown } from './format.js';
+import { ask, remember, withQuery } from '../shared/api.js';
+import { h } from '../shared/dom.js';
+import { count, duration, unknown } from '../shared/format.js';
 import { queueBadge } from './queue-state.js';
-import { empty, heading, refreshed, searchBox, table } from './widgets.js';
+import { empty, heading, refreshed, searchBox, table } from '../shared/widgets.js';
 
 /** @typedef {import('./queue-state.js').Counts} Counts */
 /** @typedef {{ name: string, topics: string[], workers: number, blockedBy: string, total: Counts | null }} Listed */

@@ -1,9 +1,9 @@
 // The dead letters of a queue, and their redrive.
-import { ask, topicAddress } from './api.js';
-import { visible } from './bytes.js';
-import { h } from './dom.js';
-import { count, counted, time, unknown } from './format.js';
-import { check, confirm, refreshed, table } from './widgets.js';
+import { ask, topicAddress } from '../shared/api.js';
+import { visible } from '../shared/bytes.js';
+import { h } from '../shared/dom.js';
+import { count, counted, time, unknown } from '../shared/format.js';
+import { check, confirm, refreshed, table } from '../shared/widgets.js';
 
 /**
  * @typedef {object} Letter

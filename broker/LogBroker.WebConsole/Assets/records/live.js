@@ -1,9 +1,9 @@
 // The live tail. It goes on where it was after a lost connection, and rests while its tab is hidden.
-import { ask, pause, stream } from './api.js';
-import { h, update } from './dom.js';
-import { counted } from './format.js';
+import { ask, pause, stream } from '../shared/api.js';
+import { h, update } from '../shared/dom.js';
+import { counted } from '../shared/format.js';
 import { offlineNotice, recordList } from './record-list.js';
-import { badge, failure } from './widgets.js';
+import { badge, failure } from '../shared/widgets.js';
 
 const rowsMax = 300;
 const final = ['NOT_AUTHORIZED', 'UNAUTHENTICATED', 'UNKNOWN_TOPIC_OR_PARTITION', 'INVALID_ARGUMENT', 'INVALID_TOPIC'];

@@ -1,11 +1,11 @@
 // One subject: the text of a version, or its difference from another version.
-import { ask, go } from './api.js';
-import { visible } from './bytes.js';
-import { fill, h } from './dom.js';
-import { count, counted } from './format.js';
+import { ask, go } from '../shared/api.js';
+import { visible } from '../shared/bytes.js';
+import { fill, h } from '../shared/dom.js';
+import { count, counted } from '../shared/format.js';
 import { diffLines } from './line-diff.js';
 import { subjectAddress, typeNames } from './schemas.js';
-import { failure, heading, loading, notice, section, select, stats, table } from './widgets.js';
+import { failure, heading, loading, notice, section, select, stats, table } from '../shared/widgets.js';
 
 /** @typedef {{ name: string, subject: string, version: number }} Reference */
 /** @typedef {{ version: number, id: number, isDeleted: boolean }} Version */
@@ -15,7 +15,7 @@ import { failure, heading, loading, notice, section, select, stats, table } from
 /** Unchanged lines that are shown around a change. */
 const contextLines = 6;
 
-/** @type {import('./queue-state.js').Column<Reference>[]} */
+/** @type {import('../queues/queue-state.js').Column<Reference>[]} */
 const referenceColumns = [
     ['Name', ({ name }) => visible(name), 'name'],
     ['Subject', ({ subject, version }) => h('a', { href: subjectAddress(subject, { version }) }, visible(subject)), 'name'],

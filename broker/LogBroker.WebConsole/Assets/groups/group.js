@@ -1,8 +1,8 @@
 // One consumer group: members, lag, and the reset of its offsets.
-import { ask, go, topicAddress } from './api.js';
-import { h } from './dom.js';
-import { count, counted, duration, unknown } from './format.js';
-import { confirm, field, heading, input, meter, notice, refreshed, section, select, stateBadge, stats, table } from './widgets.js';
+import { ask, go, topicAddress } from '../shared/api.js';
+import { h } from '../shared/dom.js';
+import { count, counted, duration, unknown } from '../shared/format.js';
+import { confirm, field, heading, input, meter, notice, refreshed, section, select, stateBadge, stats, table } from '../shared/widgets.js';
 
 const nameOf = ({ topic, partition }) => `${topic}/${partition}`;
 

@@ -1,13 +1,13 @@
 // One topic: its heading and tabs, its partitions and its settings.
-import { ask, go, topicAddress } from './api.js';
-import { h, update } from './dom.js';
-import { count, counted, size, span } from './format.js';
-import { produceView } from './produce.js';
-import { recordView } from './record.js';
-import { recordsView } from './records.js';
-import { settingColumns } from './settings.js';
-import { tableView } from './table.js';
-import { confirm, field, heading, input, links, notice, refreshed, replicas, section, stateBadge, table } from './widgets.js';
+import { ask, go, topicAddress } from '../shared/api.js';
+import { h, update } from '../shared/dom.js';
+import { count, counted, size, span } from '../shared/format.js';
+import { produceView } from '../records/produce.js';
+import { recordView } from '../records/record.js';
+import { recordsView } from '../records/records.js';
+import { settingColumns } from '../settings/settings.js';
+import { tableView } from '../records/table.js';
+import { confirm, field, heading, input, links, notice, refreshed, replicas, section, stateBadge, table } from '../shared/widgets.js';
 
 function partitionsView({ topic, signal }) {
     const columns = [

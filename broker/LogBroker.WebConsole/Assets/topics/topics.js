@@ -1,7 +1,7 @@
-import { ask, go, remember, topicAddress } from './api.js';
-import { h, icon } from './dom.js';
-import { count, size } from './format.js';
-import { badge, check, confirm, empty, field, heading, input, refreshed, searchBox, stateBadge, table } from './widgets.js';
+import { ask, go, remember, topicAddress } from '../shared/api.js';
+import { h, icon } from '../shared/dom.js';
+import { count, size } from '../shared/format.js';
+import { badge, check, confirm, empty, field, heading, input, refreshed, searchBox, stateBadge, table } from '../shared/widgets.js';
 
 const columns = [
     ['Topic', topic => [h('a', { href: topicAddress(topic.name) }, topic.name),

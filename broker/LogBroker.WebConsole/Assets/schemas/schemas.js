@@ -1,9 +1,9 @@
 // The list of the schema registry's subjects.
-import { ask, remember, withQuery } from './api.js';
-import { visible } from './bytes.js';
-import { h } from './dom.js';
-import { count } from './format.js';
-import { empty, heading, refreshed, searchBox, table } from './widgets.js';
+import { ask, remember, withQuery } from '../shared/api.js';
+import { visible } from '../shared/bytes.js';
+import { h } from '../shared/dom.js';
+import { count } from '../shared/format.js';
+import { empty, heading, refreshed, searchBox, table } from '../shared/widgets.js';
 
 /** @typedef {{ name: string, type: string, versions: number, id: number, compatibility: string }} Listed */
 
@@ -13,7 +13,7 @@ export const typeNames = { AVRO: 'Avro', PROTOBUF: 'Protobuf', JSON: 'JSON Schem
 /** @type {(subject: string, parameters?: object) => string} */
 export const subjectAddress = (subject, parameters) => withQuery('/console/schema', { subject, ...parameters });
 
-/** @type {import('./queue-state.js').Column<Listed>[]} */
+/** @type {import('../queues/queue-state.js').Column<Listed>[]} */
 const columns = [
     ['Subject', ({ name }) => h('a', { href: subjectAddress(name) }, visible(name)), 'name'],
     ['Type', ({ type }) => typeNames[type], 'nowrap'],

@@ -1,7 +1,7 @@
-import { ask, topicAddress } from './api.js';
-import { h } from './dom.js';
-import { capital, count, counted, duration, size, unknown } from './format.js';
-import { badge, heading, meter, notice, refreshed, replicas, section, stateBadge, stats, table } from './widgets.js';
+import { ask, topicAddress } from '../shared/api.js';
+import { h } from '../shared/dom.js';
+import { capital, count, counted, duration, size, unknown } from '../shared/format.js';
+import { badge, heading, meter, notice, refreshed, replicas, section, stateBadge, stats, table } from '../shared/widgets.js';
 
 const kinds = { critical: 'bad', warning: 'warn', note: 'note' };
 

@@ -1,10 +1,10 @@
 // A search by the brokers: its progress, its matches, and the way to the next ones.
-import { stream } from './api.js';
-import { fill, h, update } from './dom.js';
-import { count, counted, size } from './format.js';
+import { stream } from '../shared/api.js';
+import { fill, h, update } from '../shared/dom.js';
+import { count, counted, size } from '../shared/format.js';
 import { matchCounts } from './match-counts.js';
 import { offlineNotice, recordList } from './record-list.js';
-import { empty, failure, meter } from './widgets.js';
+import { empty, failure, meter } from '../shared/widgets.js';
 
 /** The first word or phrase of a query that is no operator and no part of a condition. */
 function firstTerm(query = '') {

@@ -1,9 +1,9 @@
 // A list of records, each of which opens in place.
-import { visible } from './bytes.js';
-import { h } from './dom.js';
-import { size, time } from './format.js';
+import { visible } from '../shared/bytes.js';
+import { h } from '../shared/dom.js';
+import { size, time } from '../shared/format.js';
 import { showRecord } from './record.js';
-import { notice } from './widgets.js';
+import { notice } from '../shared/widgets.js';
 
 /** Says which partitions a list leaves out. */
 export const offlineNotice = offline => offline.length > 0 && notice('warn', h('strong', 'Records are missing here. '),

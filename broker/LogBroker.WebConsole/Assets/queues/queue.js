@@ -1,11 +1,11 @@
 // One work queue: why it delivers nothing, its counts over time, partitions, workers and dead letters.
-import { ask, topicAddress } from './api.js';
-import { chart } from './chart.js';
+import { ask, topicAddress } from '../shared/api.js';
+import { chart } from '../shared/chart.js';
 import { deadLetters } from './dead-letters.js';
-import { fill, h, update } from './dom.js';
-import { count, counted, duration } from './format.js';
+import { fill, h, update } from '../shared/dom.js';
+import { count, counted, duration } from '../shared/format.js';
 import { queueBadge, reasonOf, states } from './queue-state.js';
-import { heading, notice, refreshed, section, stats, table } from './widgets.js';
+import { heading, notice, refreshed, section, stats, table } from '../shared/widgets.js';
 
 /** @typedef {import('./queue-state.js').Counts} Counts */
 /** @typedef {{ topic: string, partition: number, blockedBy: string, detail: string, start: number, counts: Counts | null }} Partition */

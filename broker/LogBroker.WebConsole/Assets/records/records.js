@@ -1,11 +1,11 @@
 // The records of a topic: the controls, and pages of them. The address has all that the controls say.
-import { ask, callAddress, go, topicAddress } from './api.js';
-import { fill, h, icon } from './dom.js';
-import { counted } from './format.js';
+import { ask, callAddress, go, topicAddress } from '../shared/api.js';
+import { fill, h, icon } from '../shared/dom.js';
+import { counted } from '../shared/format.js';
 import { follow } from './live.js';
 import { offlineNotice, recordList } from './record-list.js';
 import { search } from './search.js';
-import { check, empty, failure, input, links, loading, searchBox, select } from './widgets.js';
+import { check, empty, failure, input, links, loading, searchBox, select } from '../shared/widgets.js';
 
 const examples = [
     'WORD or WORD', 'WORD not WORD', '"A PHRASE"', 'PREFIX*', '*ANY TEXT*', 'value.FIELD:WORD', 'key = ', 'header.NAME = ',

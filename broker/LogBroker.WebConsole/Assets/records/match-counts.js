@@ -1,8 +1,8 @@
 // Feeds the histogram above a search's matches: from the matches themselves if the page has all, or else from a count by the brokers.
-import { go, stream, topicAddress } from './api.js';
-import { fill, h } from './dom.js';
+import { go, stream, topicAddress } from '../shared/api.js';
+import { fill, h } from '../shared/dom.js';
 import { histogram } from './histogram.js';
-import { failure } from './widgets.js';
+import { failure } from '../shared/widgets.js';
 
 /**
  * @param {string} topic
