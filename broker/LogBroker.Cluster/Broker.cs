@@ -47,7 +47,8 @@ public sealed class Broker : IBroker, IAsyncDisposable
         var coordinators = new GroupCoordinators(self, settings.Groups, metrics, threads, cluster, router);
         var cleaning = new Cleaning(self, logs, threads, () => cluster.Hosted.Replicas, () => Supports(ClusterFeature.Transactions));
         var queues = new QueuePlugin(self, settings.Queues, peers, metrics, threads, cluster);
-        Plugins = [participants, tables, coordinators, transactions, cleaning, queues, new SearchIndexes(self, logs, cluster)];
+        var indexes = new SearchIndexes(self, logs, cluster);
+        Plugins = [participants, tables, coordinators, transactions, cleaning, queues, indexes];
 
         // Partition hosting.
         var opener = new PartitionOpener(env, threads, directory, Plugins);
@@ -80,6 +81,8 @@ public sealed class Broker : IBroker, IAsyncDisposable
         var registry = new RegistryCommands(self, peers, threads, cluster, controller, _features, watches);
         Plugins.AddRange(barrier, new BrokerMirrors(self, cluster, barrier, groups));
         Plugins.Add(new BrokerSchemas(cluster, _features, barrier, watches, registry));
+        var archive = new ArchiveNode(env, settings.Archive, cluster, _features, directory, barrier.Pass, indexes.BuildForArchive);
+        Plugins.Add(new BrokerArchive(archive, controller, _topics));
         Groups = groups;
         Queues = new BrokerQueues(queues, threads, watches, controller, _features, _topics, TopicOf(queues.StateTopic));
         _writer = new PartitionWriter(env.Refusals, _changes, cluster, _features, barrier, new MirrorImports(cluster, env.Budget, barrier));
@@ -140,6 +143,9 @@ public sealed class Broker : IBroker, IAsyncDisposable
 
     /// <inheritdoc/>
     public ISearchIndexes SearchIndexes => Plugins.OfType<SearchIndexes>().Single();
+
+    /// <inheritdoc/>
+    public IArchive Archive => Plugins.OfType<BrokerArchive>().Single();
 
     /// <inheritdoc/>
     public ISchemas Schemas => Plugins.OfType<BrokerSchemas>().Single();

@@ -39,6 +39,12 @@ public sealed record BrokerSettings : NodeSettings
     /// <summary>Work queues.</summary>
     public QueueSettings Queues { get; init; } = new();
 
+    /// <summary>Tiered storage and backups.</summary>
+    public ArchiveSettings Archive { get; init; } = new();
+
+    /// <inheritdoc/>
+    public override bool HasArchive => Archive.OpenStore is not null;
+
     internal DataDirectoryOptions DirectoryOptions => new(NodeId, ClusterId)
     {
         NewId = NewId,
@@ -78,6 +84,10 @@ public sealed record BrokerSettings : NodeSettings
             ("Transactions.IdExpiryMs", Transactions.IdExpiryMs, 1, long.MaxValue / 2),
             ("Queues.Partitions", Queues.Partitions, 1, Limits.PartitionsPerTopicMax),
             ("Queues.MemoryBytesMax", Queues.MemoryBytesMax, 4_096, long.MaxValue),
+            ("Archive.UploadIntervalMs", Archive.UploadIntervalMs, 1, long.MaxValue / 2),
+            ("Archive.ObjectBytesMax", Archive.ObjectBytesMax, 1, 1 << 30),
+            ("Archive.UploadBytesMax", Archive.UploadBytesMax, 1, long.MaxValue / 2),
+            ("Archive.CacheBytesMax", Archive.CacheBytesMax, 1, long.MaxValue / 2),
             ("Cluster.MetadataVoters", Cluster?.MetadataVoters ?? 1, 1, VoterLists.NodesMax),
             ("CleanerIntervalMs", CleanerIntervalMs, 1, int.MaxValue),
             ("CleanerMapBytes", CleanerMapBytes, 1024, 1L << 34),

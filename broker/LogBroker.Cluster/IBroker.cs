@@ -103,6 +103,9 @@ public interface IBroker
     /// <summary>Mirror topics.</summary>
     IMirrors Mirrors { get; }
 
+    /// <summary>Tiered storage, backups and the restore.</summary>
+    IArchive Archive { get; }
+
     /// <summary>The schema registry's data.</summary>
     ISchemas Schemas { get; }
 

@@ -66,6 +66,12 @@ internal sealed class QueueRequestRouter(
         }
     }
 
+    private static async Task Respond(Task<Result<FoundOffset>> lookup, Action<QueuePeerResponse> respond)
+    {
+        Result<FoundOffset> found = await lookup;
+        respond(ResponseOf(found.IsOk ? found.Value.Offset.Value : found.Error));
+    }
+
     private BrokerError? RouteToLeader(PartitionReplica replica, QueuePeerRequest request, Action<QueuePeerResponse> respond)
     {
         switch (request.CallCase)
@@ -74,8 +80,8 @@ internal sealed class QueueRequestRouter(
                 var query = new LogQuery((LogQueryKind)find.Kind, find.Value) { ReadsUncommitted = find.ReadsUncommitted };
                 SliceReads.Run(
                     replica, isSlow: query.Kind is LogQueryKind.Timestamp or LogQueryKind.LargestTimestamp,
-                    () => replica.Reads.FindOffset(query),
-                    found => respond(ResponseOf(found.IsOk ? found.Value.Offset.Value : found.Error)));
+                    () => replica.Reads.Offsets.Find(query).AsTask(),
+                    found => _ = Respond(found, respond));
                 return null;
             case Call.ListEntries:
                 _entries.List(replica, request, respond);

@@ -10,7 +10,8 @@ internal sealed class MirrorCheck(PartitionReplica replica, ClusterView cluster)
 {
     /// <summary>Transaction markers pass, because they end transactions that were open when the topic became a mirror.</summary>
     public BrokerError? Validate(in ProduceEntry entry, Offset next) =>
-        entry.Import is { } import ? MirrorErrors.CheckSource(cluster, replica.Topic.Name, import.Source)
+        entry.Import is { IsRestore: true } ? null
+        : entry.Import is { } import ? MirrorErrors.CheckSource(cluster, replica.Topic.Name, import.Source)
         : !replica.Topic.Config.IsMirror || new RecordBatch(entry.Buffer.Span).IsControl ? null
         : MirrorErrors.CheckWritable(cluster, replica.Topic.Name);
 

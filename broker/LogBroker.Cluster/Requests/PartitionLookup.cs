@@ -16,7 +16,7 @@ internal sealed class PartitionLookup(PeerRouter peers, ClusterView cluster, Tic
         }
 
         bool isReachable = view.Leader != NodeId.None && peers.IsReachable(view.Leader);
-        Offset logStart = partition!.Replica?.Log.Bounds.LogStart ?? Offset.None;
+        Offset logStart = partition!.Replica?.Context.Start ?? Offset.None;
         return new KnownPartition(isReachable ? view.Leader : NodeId.None, view.Epoch, logStart);
     }
 

@@ -25,6 +25,10 @@ internal sealed class PartitionReader(LocalNode self, PeerRouter peers, IBrokerT
 
         command = Clamp(command);
         FetchAttempt attempt = await ReadOnce(command);
+
+        // A reader that does not wait for new records would take an empty response for the end of the partition.
+        bool awaitsArchive = command.WaitMsMax == 0 && attempt is { Bytes: 0, IsDownloading: true };
+        command = awaitsArchive ? command with { BytesMin = 1, WaitMsMax = (int)ArchiveRead.WaitMax.TotalMilliseconds } : command;
         long deadlineMs = self.MonotonicMs + command.WaitMsMax;
         while (!attempt.IsFinal && attempt.Bytes < command.BytesMin)
         {
@@ -61,8 +65,14 @@ internal sealed class PartitionReader(LocalNode self, PeerRouter peers, IBrokerT
         }
 
         RecordMetrics(command, attempt.Response);
-        return attempt.Response;
+        return awaitsArchive && attempt.Bytes == 0 ? FailDownloads(command, attempt.Response) : attempt.Response;
     }
+
+    private static FetchedSlices FailDownloads(FetchCommand command, FetchedSlices response) => new(
+    [
+        .. response.Items.ToArray().Select((item, i) =>
+            item.Download is null ? item : item with { Error = PartitionErrors.Downloading(command.Items[i].Partition) }),
+    ]);
 
     /// <summary>Leaders that got a fetch beyond their log end and have not confirmed their leadership.</summary>
     private List<PartitionReplica>? UnconfirmedLeaders(FetchCommand command, FetchedSlices response)
@@ -71,7 +81,8 @@ internal sealed class PartitionReader(LocalNode self, PeerRouter peers, IBrokerT
         HostedTopics hosted = cluster.Hosted;
         for (int i = 0; i < command.Items.Count; i++)
         {
-            bool isUnconfirmed = response.Items[i].Error is { Code: ErrorCode.OffsetNotAvailable };
+            bool isUnconfirmed = response.Items[i].Error is { Code: ErrorCode.OffsetNotAvailable }
+                && command.Items[i].Offset > response.Items[i].HighWatermark;
             if (isUnconfirmed && hosted.Find(command.Items[i].Partition, out HostedPartition partition) is null)
             {
                 (unconfirmed ??= []).Add(partition.Replica!);
@@ -106,10 +117,10 @@ internal sealed class PartitionReader(LocalNode self, PeerRouter peers, IBrokerT
             ? await FindNow(replica, query)
             : PartitionErrors.NotYetServing(replica.Name);
 
-    private ValueTask<Result<FoundOffset>> FindNow(PartitionReplica replica, LogQuery query)
+    private async ValueTask<Result<FoundOffset>> FindNow(PartitionReplica replica, LogQuery query)
     {
-        Result<FoundOffset> found = replica.Reads.FindOffset(query);
-        return found.IsOk && query.WithAge ? WithAge(replica, found.Value) : ValueTask.FromResult(found);
+        Result<FoundOffset> found = await replica.Reads.Offsets.Find(query);
+        return found.IsOk && query.WithAge ? await WithAge(replica, found.Value) : found;
     }
 
     private async ValueTask<Result<FoundOffset>> WithAge(PartitionReplica replica, FoundOffset response)
@@ -210,7 +221,7 @@ internal sealed class PartitionReader(LocalNode self, PeerRouter peers, IBrokerT
         HostedTopics hosted = cluster.Hosted;
         var items = new FetchedItem[command.Items.Count];
         long bytes = 0;
-        bool isFinal = false;
+        (bool isFinal, bool isDownloading) = (false, false);
         int index = (int)((uint)command.FirstItem % (uint)items.Length);
         try
         {
@@ -218,6 +229,7 @@ internal sealed class PartitionReader(LocalNode self, PeerRouter peers, IBrokerT
             {
                 items[index] = FetchOne(hosted, command, index, command.BytesMax - bytes, isFirst: bytes == 0, isConfirmed, ref isFinal);
                 bytes += items[index].Slice.Length;
+                isDownloading |= items[index].Download is not null;
                 index = index + 1 < items.Length ? index + 1 : 0;
             }
         }
@@ -227,7 +239,7 @@ internal sealed class PartitionReader(LocalNode self, PeerRouter peers, IBrokerT
             throw;
         }
 
-        return new FetchAttempt(new FetchedSlices(items), bytes, isFinal);
+        return new FetchAttempt(new FetchedSlices(items), bytes, isFinal, isDownloading);
     }
 
     private FetchedItem FetchOne(
@@ -280,6 +292,11 @@ internal sealed class PartitionReader(LocalNode self, PeerRouter peers, IBrokerT
 
             FetchAttempt attempt = FetchNow(command);
             attempt.Response.Dispose();
+            for (int i = 0; attempt.IsDownloading && i < command.Items.Count; i++)
+            {
+                _ = attempt.Response.Items[i].Download is { } download ? waiter.WakeAfter(download) : null;
+            }
+
             waiter.Expect(attempt.IsFinal || changes.IsStopping ? 0 : command.BytesMin - attempt.Bytes);
             await waiter.Done;
         }
@@ -308,7 +325,8 @@ internal sealed class PartitionReader(LocalNode self, PeerRouter peers, IBrokerT
     /// <param name="Response">The data that is available.</param>
     /// <param name="Bytes">Its size in bytes.</param>
     /// <param name="IsFinal">True when waiting would not bring more.</param>
-    private readonly record struct FetchAttempt(FetchedSlices Response, long Bytes, bool IsFinal);
+    /// <param name="IsDownloading">True when a partition waits for the archive.</param>
+    private readonly record struct FetchAttempt(FetchedSlices Response, long Bytes, bool IsFinal, bool IsDownloading);
 
     /// <summary>An unhealthy or isolated follower gets no more records, so it serves what it has, then redirects to the leader.</summary>
     private BrokerError? RedirectAtEnd(PartitionReplica replica, in FetchItem request)

@@ -19,10 +19,22 @@ internal readonly record struct FirstRecord(long AppendedMs, bool OnlyMarkersFol
     /// <summary>Looks for the first record in [from, end).</summary>
     public static FirstRecord Find(PartitionReplica replica, StableLog stable, Offset from, Offset end, bool withAge)
     {
+        Offset localStart = replica.Log.Bounds.LogStart;
+        if (from < localStart && replica.Context.Archive?.AppendedMsOf(from) is > 0 and long archivedMs)
+        {
+            return new FirstRecord(withAge ? archivedMs : 0, OnlyMarkersFollow: false);
+        }
+
+        if (from < localStart && replica.Context.KnownStart is null)
+        {
+            return default;
+        }
+
+        from = Offset.Max(from, localStart);
         bool mayHaveOnlyMarkers = stable.MayHaveMarkers && end - from <= OnlyMarkersOffsetsMax;
 
-        // A mirror stores the source's markers and aborted records as gaps, and a forced promotion ends the log with a large one.
-        mayHaveOnlyMarkers |= replica.Topic.IsOrWasMirror && (withAge || end - from <= OnlyMarkersOffsetsMax);
+        // A mirror stores the source's markers and aborted records as gaps, and a forced promotion or a restore adds a large one.
+        mayHaveOnlyMarkers |= replica.Topic.MayHaveImports && (withAge || end - from <= OnlyMarkersOffsetsMax);
         if (!withAge && !mayHaveOnlyMarkers)
         {
             return default;

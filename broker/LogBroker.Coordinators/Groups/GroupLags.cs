@@ -125,11 +125,12 @@ internal sealed class GroupLags(
     private static PartitionEnd EndOf(PartitionReplica replica, Offset next, bool withAge)
     {
         LogBounds bounds = replica.Log.Bounds;
-        Offset from = Offset.Max(next, bounds.LogStart);
+        Offset start = Offset.Min(replica.Context.Start, bounds.LogStart);
+        Offset from = Offset.Max(next, start);
         StableLog stable = replica.Context.Stable;
         Offset end = stable.LastStableOffset(bounds);
         FirstRecord first = FirstRecord.Find(replica, stable, from, end, withAge);
-        return new PartitionEnd(bounds.LogStart, first.OnlyMarkersFollow ? Offset.Min(from, end) : end, first.AppendedMs);
+        return new PartitionEnd(start, first.OnlyMarkersFollow ? Offset.Min(from, end) : end, first.AppendedMs);
     }
 
     /// <summary>Responds to another node's coordinator. Serves one request per node at a time and drops others, which are resent.</summary>

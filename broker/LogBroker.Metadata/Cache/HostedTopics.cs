@@ -59,11 +59,15 @@ internal sealed record HostedPartition(int Index, PartitionReplica? Replica, Log
             Index,
             view.Leader,
             view.Epoch,
-            bounds.LogStart,
+            Replica.Context.Start,
             bounds.HighWatermark,
             Replica.Log.SizeBytes,
             State,
-            Replica.Log.Damage?.ToString() ?? (State == PartitionState.Online ? "" : view.Detail));
+            Replica.Log.Damage?.ToString() ?? (State == PartitionState.Online ? "" : view.Detail))
+        {
+            LocalStart = bounds.LogStart,
+            ArchivedBytes = Replica.Context.Archive?.Bytes ?? 0,
+        };
     }
 }
 

@@ -25,7 +25,14 @@ public sealed record PartitionDescription(
     Offset HighWatermark,
     long SizeBytes,
     PartitionState State,
-    string Detail);
+    string Detail)
+{
+    /// <summary>The first offset on this node's disk. Those from <see cref="LogStart"/> up to it are only in the archive.</summary>
+    public Offset LocalStart { get; init; }
+
+    /// <summary>The size of its objects, which only the leader knows. <see cref="SizeBytes"/> is that of the local log.</summary>
+    public long ArchivedBytes { get; init; }
+}
 
 /// <summary>Describes a topic.</summary>
 public sealed record TopicDescription(

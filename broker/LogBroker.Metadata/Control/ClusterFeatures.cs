@@ -208,6 +208,7 @@ internal sealed class ClusterFeatures(LocalNode self, PeerRouter peers, ClusterV
         ClusterFeature.Queues => "queues",
         ClusterFeature.Mirror => "mirror topics",
         ClusterFeature.Schemas => "schemas",
+        ClusterFeature.Archive => "archived topics",
         _ => $"requests that use {ClusterFeatureName.Of(feature)}",
     };
 

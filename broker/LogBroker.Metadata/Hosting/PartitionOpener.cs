@@ -55,6 +55,11 @@ internal sealed class PartitionOpener(
             return new HostedPartition(index, null, opening.Damage, opening.Damage.ToString());
         }
 
+        if (identity.HasVotingRights)
+        {
+            RestoredLog.BeginIfNew(env.Logs, topic, log);
+        }
+
         LowerHighWatermark(topic, id, log);
         log.MayUseHeadroom = topic.IsInternal; // so that a topic can be deleted even on a full disk
         int number = Interlocked.Increment(ref _opened) - 1;

@@ -84,7 +84,9 @@ internal sealed class TopicHosting(
                 || current?.Info.PartitionCount != topic.PartitionCount;
             foreach (HostedPartition partition in current?.Partitions ?? [])
             {
-                if (affectsAllPartitions || WasReassigned(current!.Info, topic, partition.Index))
+                bool wasArchived = topic.Archive.Partitions.Contains(partition.Index)
+                    && !current!.Info.Archive.Partitions.Contains(partition.Index);
+                if (affectsAllPartitions || wasArchived || WasReassigned(current!.Info, topic, partition.Index))
                 {
                     partition.Replica?.Configure(topic);
                 }

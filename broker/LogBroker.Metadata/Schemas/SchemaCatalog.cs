@@ -114,11 +114,14 @@ public sealed record SchemaCatalog
     /// <summary>Skips ids that a lost end of the metadata log may have given (G1).</summary>
     internal SchemaCatalog AfterRecovery() => this with { HighestId = HighestId + RegistryLimits.RecoveryIdGap };
 
+    /// <summary>What a change adds to <see cref="LoggedBytes"/>.</summary>
+    internal static long LoggedBytesOf(RegistryChange change) => change.CalculateSize() + OverheadBytes;
+
     /// <summary>Applies a change that <see cref="SchemaRules"/> has planned from this catalog.</summary>
     internal SchemaCatalog With(RegistryChange change, long offset)
     {
         SubjectInfo subject = Subject(change.Subject) with { Revision = offset + 1 };
-        SchemaCatalog next = this with { LoggedBytes = LoggedBytes + change.CalculateSize() + OverheadBytes };
+        SchemaCatalog next = this with { LoggedBytes = LoggedBytes + LoggedBytesOf(change) };
         return change switch
         {
             { Stored: { } stored } => next.Store(subject, stored),

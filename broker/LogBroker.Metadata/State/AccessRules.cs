@@ -22,7 +22,7 @@ public sealed class AccessRules
     /// <summary>The number of ACLs.</summary>
     public int Count { get; }
 
-    private IEnumerable<AccessRule> All => _rules.Values.SelectMany(rules => rules);
+    internal IEnumerable<AccessRule> All => _rules.Values.SelectMany(rules => rules);
 
     /// <summary>The bit of an operation.</summary>
     public static int BitOf(AccessOperation operation) => 1 << (int)operation;

@@ -47,7 +47,7 @@ internal sealed class MetadataLog(PartitionReplica replica, IBrokerThreads threa
             return tooLarge;
         }
 
-        var callback = new AwaitableCallback();
+        var callback = new AwaitableProduce();
         int timeoutMs = settings.Cluster is null ? int.MaxValue : CommitMsMax;
         var command = new ProduceCommand(replica.Name, 0, RequiredAcks.Quorum, timeoutMs, Epoch.None);
         await replica.Produce(command, BatchBuffer.CopyOf(new ReadOnlySequence<byte>(batch)), callback, isInternal: true);
@@ -72,14 +72,5 @@ internal sealed class MetadataLog(PartitionReplica replica, IBrokerThreads threa
             ? null
             : new BrokerError(
                 ErrorCode.LimitExceeded, $"the metadata change is larger than {bytesMax} bytes; nothing was changed: split it");
-    }
-
-    private sealed class AwaitableCallback : IProduceCallback
-    {
-        private readonly TaskCompletionSource<ProduceOutcome> _done = new(TaskCreationOptions.RunContinuationsAsynchronously);
-
-        public Task<ProduceOutcome> Done => _done.Task;
-
-        public void Completed(ulong correlationId, in ProduceOutcome outcome) => _done.SetResult(outcome);
     }
 }

@@ -31,6 +31,7 @@ namespace LogBroker.Metadata;
 ///  18 partition recovered  as 15 | i32 epoch | i64 offset at which the epoch begins; needs the feature "recovery"
 ///  19 queue changed        a StoredQueue of queue_state.proto; needs the feature "queues"
 ///  20 registry changed     a RegistryChange of registry.proto; needs the feature "schemas"
+///  21 archive changed      an ArchiveChange of archive_state.proto; needs the feature "archive"
 /// </code>
 /// A reader that finds another version or kind stops: the log was written by a newer version. Immutable.
 /// </summary>
@@ -60,6 +61,7 @@ public abstract record MetadataRecord
         PartitionRecovered = 18,
         QueueChanged = 19,
         RegistryChanged = 20,
+        ArchiveChanged = 21,
     }
 
     /// <summary>Creates a topic.</summary>
@@ -128,6 +130,9 @@ public abstract record MetadataRecord
 
     /// <summary>Changes one subject of the schema registry.</summary>
     public sealed record RegistryChanged(Protocol.Peer.V1.RegistryChange Change) : MetadataRecord;
+
+    /// <summary>Changes what is known of the archive, or of the restore from one.</summary>
+    public sealed record ArchiveChanged(Protocol.Peer.V1.ArchiveChange Change) : MetadataRecord;
 
     /// <summary>Serializes the record.</summary>
     public byte[] Write()
@@ -242,6 +247,9 @@ public abstract record MetadataRecord
             case RegistryChanged registry:
                 bytes.Write([(byte)Kind.RegistryChanged, .. registry.Change.ToByteArray()]);
                 break;
+            case ArchiveChanged archive:
+                bytes.Write([(byte)Kind.ArchiveChanged, .. archive.Change.ToByteArray()]);
+                break;
         }
     }
 
@@ -257,28 +265,21 @@ public abstract record MetadataRecord
             return new BrokerError(ErrorCode.UnsupportedVersion, $"metadata record of version {version}; this broker reads {Version}");
         }
 
-        if ((Kind)value[1] == Kind.AccessChanged)
-        {
-            return AccessChangeCodec.Read(value[2..]);
-        }
-
-        if ((Kind)value[1] == Kind.QueueChanged)
-        {
-            return QueueInfoCodec.Read(value[2..]);
-        }
-
-        if ((Kind)value[1] == Kind.RegistryChanged)
-        {
-            return RegistryChangeCodec.Read(value[2..]);
-        }
-
         var reader = new Reader(value[2..]);
-        if ((Kind)value[1] == Kind.FeatureUsed)
+        return (Kind)value[1] switch
         {
-            return ReadFeature(ref reader, features);
-        }
+            Kind.AccessChanged => AccessChangeCodec.Read(value[2..]),
+            Kind.QueueChanged => QueueInfoCodec.Read(value[2..]),
+            Kind.RegistryChanged => ProtobufRecords.ReadRegistryChange(value[2..]),
+            Kind.ArchiveChanged => ProtobufRecords.ReadArchiveChange(value[2..]),
+            Kind.FeatureUsed => ReadFeature(ref reader, features),
+            Kind kind => ReadFields(kind, ref reader),
+        };
+    }
 
-        MetadataRecord? record = (Kind)value[1] switch
+    private static Result<MetadataRecord> ReadFields(Kind kind, ref Reader reader)
+    {
+        MetadataRecord? record = kind switch
         {
             Kind.TopicCreated => new TopicCreated(
                 reader.Id(), reader.String(), reader.Int32(), reader.Int16(), reader.Config(), reader.String()),
@@ -300,14 +301,9 @@ public abstract record MetadataRecord
                 new(reader.Id(), reader.Int32()), reader.Nodes(), reader.Int64(), new(new(reader.Int32()), new(reader.Int64()))),
             _ => null,
         };
-        if (record is null)
-        {
-            return new BrokerError(ErrorCode.UnsupportedVersion, $"metadata record of unknown kind {value[1]}");
-        }
-
-        return reader.IsExact
-            ? record
-            : new BrokerError(ErrorCode.CorruptBatch, $"metadata record of kind {value[1]} has a wrong length");
+        return record is null ? new BrokerError(ErrorCode.UnsupportedVersion, $"metadata record of unknown kind {(byte)kind}")
+            : reader.IsExact ? record
+            : new BrokerError(ErrorCode.CorruptBatch, $"metadata record of kind {(byte)kind} has a wrong length");
     }
 
     private static Result<MetadataRecord> ReadFeature(ref Reader reader, IReadOnlyList<ClusterFeature> features)

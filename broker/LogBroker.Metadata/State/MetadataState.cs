@@ -29,6 +29,10 @@ public sealed class MetadataState(TopicConfig topicDefaults, TopicInfo metadataT
     /// <summary>The schema registry's data. Thread-safe.</summary>
     public SchemaCatalog Schemas => _schemas ?? SchemaCatalog.Empty;
 
+    /// <summary>The store of the archive, and the restore from it. Thread-safe.</summary>
+    internal ArchiveCatalog Archive { get => Volatile.Read(ref field); private set => Volatile.Write(ref field, value); } =
+        ArchiveCatalog.Empty;
+
     /// <summary>The definitions of queues.</summary>
     internal QueueCatalog Queues { get; private set; } = QueueCatalog.Empty;
 
@@ -128,6 +132,9 @@ public sealed class MetadataState(TopicConfig topicDefaults, TopicInfo metadataT
             case MetadataRecord.QueueChanged changed:
                 Queues = Queues.With(changed.Queue.StoredAt(offset));
                 break;
+            case MetadataRecord.ArchiveChanged archive:
+                ApplyToArchive(archive.Change);
+                break;
             default:
                 ApplyToTopics(record, offset, timeMs);
                 break;
@@ -141,24 +148,37 @@ public sealed class MetadataState(TopicConfig topicDefaults, TopicInfo metadataT
     internal PartitionInfo? Find(PartitionId id) =>
         Topic(id.Topic) is { } topic && (uint)id.Index < (uint)topic.PartitionCount ? new PartitionInfo(topic, id.Index) : null;
 
+    private void ApplyToArchive(Protocol.Peer.V1.ArchiveChange change)
+    {
+        ArchiveCatalog before = Archive;
+        Archive = before.With(change, _topics.GetValueOrDefault, Put);
+        if (change.Restore is { IsFinished: true, RegistryChanges: > 0 } && before.Restore?.IsFinished != true)
+        {
+            _schemas = Schemas.AfterRecovery(); // the source may have given ids after its last backup
+        }
+    }
+
     private void ApplyToTopics(MetadataRecord record, long offset, long timeMs)
     {
         switch (record)
         {
             case MetadataRecord.TopicCreated created when _names.Add(created.Name): // names are unique: the first one wins
-                Put(PlaceOnFounders(new TopicInfo(
+                var first = new TopicInfo(
                     created.Name,
                     created.Id,
                     created.Partitions,
                     created.ReplicationFactor,
                     created.Overrides,
                     Effective(created.Overrides),
-                    created.RequestId)));
+                    created.RequestId);
+                Put(ArchiveCatalog.Configured(PlaceOnFounders(first), offset));
                 break;
             case MetadataRecord.ConfigChanged changed when _topics.TryGetValue(changed.Id, out TopicInfo? topic):
                 TopicConfig config = Effective(changed.Overrides);
                 long mirrorChangedAtMs = config.MirrorSource == topic.Config.MirrorSource ? topic.MirrorChangedAtMs : timeMs;
-                Put(topic with { Overrides = changed.Overrides, Config = config, MirrorChangedAtMs = mirrorChangedAtMs });
+                Put(ArchiveCatalog.Configured(
+                    topic with { Overrides = changed.Overrides, Config = config, MirrorChangedAtMs = mirrorChangedAtMs }, offset));
+                Archive = Archive.After(topic, _topics[topic.Id], timeMs);
                 break;
             case MetadataRecord.RecompressionEnabled enabled when _topics.TryGetValue(enabled.Id, out TopicInfo? topic):
                 Put(topic with { IsRecompressionEnabled = true });
@@ -173,6 +193,7 @@ public sealed class MetadataState(TopicConfig topicDefaults, TopicInfo metadataT
                 _deleted[deleted.Id] = topic.Name;
                 _names.Remove(topic.Name);
                 Queues = Queues.Without(deleted.Id, offset);
+                Archive = Archive.After(topic, null, timeMs);
                 _catalog = null;
                 break;
         }

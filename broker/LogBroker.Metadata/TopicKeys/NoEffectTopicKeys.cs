@@ -13,7 +13,6 @@ internal static class NoEffectTopicKeys
 {
     private const string FlushCountKey = "flush.messages";
     private const string FlushTimeKey = "flush.ms";
-    private const string NoTiers = "there is no remote storage: all segments are on the disks of the replicas";
 
     public static IReadOnlyList<TopicConfigKey> All { get; } =
     [
@@ -24,12 +23,7 @@ internal static class NoEffectTopicKeys
             long.MaxValue, 0, long.MaxValue, TopicConfigType.Int64),
         Throttled("follower.replication.throttled.replicas"),
         Throttled("leader.replication.throttled.replicas"),
-        Number("local.retention.bytes", "All segments are local: retention.bytes counts.", -2, -2, long.MaxValue, TopicConfigType.Int64),
-        Number("local.retention.ms", "All segments are local: retention.ms counts.", -2, -2, long.MaxValue, TopicConfigType.Int64),
         Flag("preallocate", "Segment files grow as they are written."),
-        Flag("remote.log.copy.disable", "There is no remote storage."),
-        Flag("remote.log.delete.on.disable", "There is no remote storage."),
-        AlwaysFalse("remote.storage.enable", "There is no remote storage.", NoTiers),
         Number("segment.index.bytes", "Indexes grow with their segment.", 10 * 1024 * 1024, 4, int.MaxValue, TopicConfigType.Int32),
         Number("segment.jitter.ms", "Segments are rolled by segment.ms alone.", 0, 0, long.MaxValue, TopicConfigType.Int64),
         Flag("unclean.leader.election.enable", "Only a replica that has every acknowledged record is elected, whatever is set here."),
@@ -67,15 +61,6 @@ internal static class NoEffectTopicKeys
         "false",
         TopicConfigType.Flag,
         text => bool.TryParse(text, out bool value) ? Text(value) : Refused(key, text, "is neither true nor false"));
-
-    /// <summary>A flag that cannot be true.</summary>
-    private static TopicConfigKey AlwaysFalse(string key, string documentation, string why) => Kept(
-        key,
-        documentation,
-        "false",
-        TopicConfigType.Flag,
-        text => !bool.TryParse(text, out bool value) ? Refused(key, text, "is neither true nor false")
-            : value ? Refused(key, text, "is not possible: " + why) : Text(value));
 
     /// <summary>Reassignment tools set these lists, and clear them afterwards.</summary>
     private static TopicConfigKey Throttled(string key) => Kept(

@@ -158,10 +158,10 @@ public static class TopicConfigKeys
             "wait: retention deletes no record that a queue has not finished. ignore: it does, and the queue counts it as expired.",
             [("ignore", false), ("wait", true)],
             c => c.RetentionWaitsForQueues, (c, v) => c with { RetentionWaitsForQueues = v }),
-        Choice("search.index",
+        Flag("search.index",
             "true: each replica keeps an index of words, with which a search skips records. false: a search scans all of them.",
-            [("false", false), ("true", true)],
-            c => c.HasSearchIndex, (c, v) => c with { HasSearchIndex = v }) with { Type = TopicConfigType.Flag },
+            c => c.HasSearchIndex, (c, v) => c with { HasSearchIndex = v }),
+        .. ArchiveTopicKeys.All,
         Integer("min.insync.replicas",
             "With acks=all, this many replicas have a record before it is acknowledged. A value below a majority acts as a majority, "
             + "and one above the replica count as all replicas.",
@@ -213,7 +213,7 @@ public static class TopicConfigKeys
                 $"min.compaction.lag.ms {config.CompactionLagMsMin} is above max.compaction.lag.ms {config.CompactionLagMsMax}";
         }
 
-        if (errors.Count == 0 && NoEffectTopicKeys.FindViolation(config) is { } violation)
+        if (errors.Count == 0 && (NoEffectTopicKeys.FindViolation(config) ?? ArchiveTopicKeys.FindViolation(config)) is { } violation)
         {
             errors[violation.Key] = violation.Message;
         }

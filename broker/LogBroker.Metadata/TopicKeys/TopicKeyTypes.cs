@@ -23,6 +23,10 @@ internal static class TopicKeyTypes
         string key, string documentation, int min, int max, Func<TopicConfig, long> get, Func<TopicConfig, int, TopicConfig> set) =>
         Number(key, documentation, TryParseInteger, "a whole number", "", min, max, false, get, (c, v) => set(c, (int)v));
 
+    public static TopicConfigKey Flag(
+        string key, string documentation, Func<TopicConfig, bool> get, Func<TopicConfig, bool, TopicConfig> set) =>
+        Choice(key, documentation, [("false", false), ("true", true)], get, set) with { Type = TopicConfigType.Flag };
+
     /// <summary>Printable ASCII without spaces; empty for none.</summary>
     public static TopicConfigKey Identifier(
         string key, string documentation, int charsMax, Func<TopicConfig, string> get, Func<TopicConfig, string, TopicConfig> set) => new(

@@ -98,18 +98,22 @@ internal sealed class TopicCommands(
     }
 
     /// <summary>Commits and hosts a new, validated topic. Call within <see cref="Controller.Run{T}"/>.</summary>
-    public async Task<BrokerError?> Add(TopicInfo topic, IReadOnlyList<IReadOnlyList<NodeId>>? replicas = null)
+    /// <param name="topic">The topic. It gets a new id unless it has one.</param>
+    /// <param name="replicas">The nodes of each partition; null to choose them.</param>
+    /// <param name="more">Records to commit in the same batch.</param>
+    public async Task<BrokerError?> Add(
+        TopicInfo topic, IReadOnlyList<IReadOnlyList<NodeId>>? replicas = null, params IReadOnlyList<MetadataRecord> more)
     {
         if (TooFewNodes(topic) is { } tooFew)
         {
             return tooFew;
         }
 
-        topic = topic with { Id = NewTopicId(topic.Name) };
+        topic = topic.Id == default ? topic with { Id = NewTopicId(topic.Name) } : topic;
         var record = new MetadataRecord.TopicCreated(
             topic.Id, topic.Name, topic.PartitionCount, topic.ReplicationFactor, topic.Overrides, topic.RequestId);
         MetadataRecord[] records = [record, .. PlacementRecord(topic, 0, topic.PartitionCount, replicas), .. RecompressionRecords(topic)];
-        if (await controller.CommitAndHost(records) is { } error)
+        if (await controller.CommitAndHost([.. records, .. more]) is { } error)
         {
             return error;
         }
@@ -268,7 +272,8 @@ internal sealed class TopicCommands(
             return PartitionErrors.CompactedOnly(partition);
         }
 
-        Task<Result<Offset>> done = replica.LogStart.DeleteRecords(before, validateOnly);
+        Task<Result<Offset>> done =
+            replica.Context.Archive?.DeleteRecords(before, validateOnly) ?? replica.LogStart.DeleteRecords(before, validateOnly);
         await threads.Until(done).WaitAsync(cancellation); // if cancelled, the deletion continues until its deadline
         return await done;
     }

@@ -11,6 +11,11 @@ internal sealed class TopicSettingsGate(LocalNode self, ClusterFeatures features
     /// <param name="validateOnly">True when nothing is to be committed.</param>
     public async Task<Result<TopicInfo>> Admit(TopicInfo topic, IReadOnlyDictionary<string, string> set, bool validateOnly)
     {
+        if (CheckArchive(topic) is { } notArchived)
+        {
+            return notArchived;
+        }
+
         if (topic.Config.RetentionWaitsForQueues && await Enable(ClusterFeature.Queues, validateOnly) is { } withoutQueues)
         {
             return withoutQueues;
@@ -52,6 +57,25 @@ internal sealed class TopicSettingsGate(LocalNode self, ClusterFeatures features
         }
 
         return topic;
+    }
+
+    /// <summary>
+    /// Switching the archive on does not use its feature yet, so a downgrade stays possible until the first upload. Switching it off
+    /// deletes records, and needs consent (A16 in docs/internals/archive.md).
+    /// </summary>
+    private BrokerError? CheckArchive(TopicInfo topic)
+    {
+        const string Key = ArchiveTopicKeys.Enable;
+        bool isSwitchedOn = topic.Config.IsArchived && topic.Archive.Generation == TopicArchive.NoGeneration;
+        BrokerError? unsupported = isSwitchedOn ? features.Refusal(ClusterFeature.Archive) : null;
+        string? problem = isSwitchedOn && !self.Settings.HasArchive
+            ? $"{Key}: \"true\" needs a store that all nodes share; start them with Archive:Url"
+            : unsupported?.Code == ErrorCode.UnsupportedVersion ? $"{Key}: \"true\": {unsupported.Message}"
+            : topic is { Config: { IsArchived: false, DeletesArchiveOnDisable: false }, Archive.Partitions.IsEmpty: false }
+                ? $"{Key}: \"false\" deletes the records that only the archive has; set {ArchiveTopicKeys.DeleteOnDisable}=true to allow "
+                    + "that, or remote.log.copy.disable=true to keep them and stop uploads"
+            : null;
+        return problem is null ? unsupported : TopicConfigKeys.InvalidConfig(new Dictionary<string, string> { [Key] = problem });
     }
 
     private async Task<BrokerError?> Enable(ClusterFeature feature, bool validateOnly) =>

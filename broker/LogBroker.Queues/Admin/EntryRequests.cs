@@ -40,7 +40,7 @@ internal sealed class EntryRequests(QueueNode node, QueueWorkers workers)
             found.Value.Submit(
                 machine => TryRedrive(machine, offsets, read.Value, response),
                 failure => respond(failure is null ? response : QueueCalls.ResponseOf(failure with { Code = ErrorCode.OutcomeUnknown })));
-        }));
+        }), offsets);
     }
 
     private static bool TryRedrive(

@@ -95,6 +95,7 @@ internal sealed class DeadLetterSender(
         DeadRecord[] records = [.. offsets.Select(at => new DeadRecord(at, State.Entries[at].Failures, State.DeadLettering[at]))];
         var letters = new DeadLetterBatch(replica, queue, machine.Config.CopiesDeadRecords, target);
         int lettersMin = committed is null ? 1 : records.Length;
+        long[] originals = Array.ConvertAll(records, static record => record.Offset);
         SliceReads.Run(replica, isSlow: true, () => letters.Build(records, lettersMin, plan), built => post(() =>
         {
             if (!built.IsOk)
@@ -111,7 +112,7 @@ internal sealed class DeadLetterSender(
                 State.Head.Plan = plan;
                 afterCommit(() => Append(target, plan, built.Value.Batch));
             }
-        }));
+        }), originals);
     }
 
     private void Append(TopicInfo target, DeadLetterPlan plan, ByteString batch)

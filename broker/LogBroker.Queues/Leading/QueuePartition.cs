@@ -73,7 +73,7 @@ internal sealed class QueuePartition
     public long AllowDeletion(long before)
     {
         QueueHead head = Machine!.State.Head;
-        bool isLastDeletionDone = head.DeletableBefore <= Replica.Log.Bounds.LogStart.Value;
+        bool isLastDeletionDone = head.DeletableBefore <= Replica.Context.Start.Value;
         if (isLastDeletionDone && _truncateAt is null)
         {
             head.DeletableBefore = before;
@@ -218,7 +218,7 @@ internal sealed class QueuePartition
             _truncateAt = null;
         }
 
-        machine.Cursor.TrimBefore(Replica.Log.Bounds.LogStart.Value);
+        machine.Cursor.TrimBefore(Replica.Context.KnownStart?.Value ?? 0);
         machine.AdvanceTime(nowMs, _node.NowMs);
         _operations.Apply(machine);
         DeadLetters!.Poll(nowMs);

@@ -58,12 +58,14 @@ internal sealed class QueueScanner(QueueNode node, PartitionReplica replica, Que
         int bytes = findsFewReady ? ScanBytesMax : reader.BytesOf(Math.Max(missing, ScanOffsetsMin), ScanBytesMax);
         var scan = new RecordScan(machine.Config, from, State.Settings.ScanRecordsMax);
         bool isSlow = reader.DecompressesMuch || replica.Log.IsProbablyCold(new Offset(from), bytes);
-        SliceReads.Run(replica, isSlow, () => scan.Run(replica, end, bytes), _ =>
-        {
-            (_scanned, _isScanning) = (scan, false);
-            onScanned();
-        });
+        SliceReads.Run(replica, isSlow, () => scan.Run(replica, end, bytes), OnScanned, from);
         return true;
+    }
+
+    private void OnScanned(RecordScan scan)
+    {
+        (_scanned, _isScanning) = (scan, false);
+        onScanned();
     }
 
     /// <summary>Returns false if the scan has failed; a later poll tries again.</summary>
@@ -71,7 +73,7 @@ internal sealed class QueueScanner(QueueNode node, PartitionReplica replica, Que
     {
         using RecordScan? scan = _scanned;
         _scanned = null;
-        if (scan is null || scan.From < replica.Log.Bounds.LogStart.Value)
+        if (scan is null || scan.From < replica.Context.KnownStart?.Value)
         {
             return true;
         }

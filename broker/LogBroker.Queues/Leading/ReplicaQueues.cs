@@ -99,7 +99,7 @@ internal sealed class ReplicaQueues(QueueNode node, PartitionReplica replica) : 
         long limit = node.Cluster.MayMissTopics is null ? wanted.Value : 0; // first, because the metadata may catch up meanwhile
         Reconcile();
         limit = _partitions.Select(partition => partition.Machine?.State.Start ?? 0).Append(limit).Min();
-        bool deletesAny = limit > replica.Log.Bounds.LogStart.Value;
+        bool deletesAny = limit > replica.Context.Start.Value;
         return new Offset(deletesAny ? _partitions.Select(partition => partition.AllowDeletion(limit)).Append(limit).Min() : limit);
     }
 

@@ -92,7 +92,9 @@ internal sealed class WaitingFetches(PartitionReplica replica, long generation, 
             AcquiredRanges ranges = acquisition.Ranges;
             bool isSlow = ranges.Span.Length > InlineRangesMax || reader.DecompressesMuch
                 || replica.Log.IsProbablyCold(new Offset(ranges.First), reader.BytesOf(ranges.Records, acquisition.BytesMax));
-            SliceReads.Run(replica, isSlow, () => reader.Read(ranges, acquisition.BytesMax), read => Deliver(machine, acquisition, read));
+            SliceReads.Run(
+                replica, isSlow, () => reader.Read(ranges, acquisition.BytesMax), read => Deliver(machine, acquisition, read),
+                ranges.First);
         }
 
         _uncommitted.Clear();

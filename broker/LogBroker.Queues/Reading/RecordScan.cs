@@ -54,7 +54,10 @@ internal sealed class RecordScan(QueueConfig config, long from, int recordsMax) 
     public RecordScan Run(PartitionReplica replica, long end, int bytesMax)
     {
         AbortedTransactions aborted = config.ReadsCommitted ? replica.Context.Stable.Aborted : default;
-        Error = SliceReads.Use(replica, from, bytesMax, (slice, batches) =>
+        Error = SliceReads.Use(replica, from, bytesMax, Scan, skipsAborted: config.ReadsCommitted);
+        return this;
+
+        void Scan(LogSlice slice, ReadOnlyMemory<byte> batches)
         {
             Next = Math.Min(end, slice.NextOffset.Value);
             RecordBytes = (int)Math.Max(1, slice.Length / (slice.NextOffset - slice.BaseOffset));
@@ -71,8 +74,7 @@ internal sealed class RecordScan(QueueConfig config, long from, int recordsMax) 
             }
 
             Epoch = replica.Log.Epochs.At(new Offset(Next - 1));
-        });
-        return this;
+        }
     }
 
     public void Dispose() => ArrayPool<ScannedRecord>.Shared.Return(_records);

@@ -52,6 +52,9 @@ public enum ClusterFeature
 
     /// <summary>The schema registry: metadata records of kind 20, and its peer messages.</summary>
     Schemas,
+
+    /// <summary>Records that only the archive has, which an older node would report as deleted: metadata records of kind 21.</summary>
+    Archive,
 }
 
 /// <summary>The feature names used in the metadata log and on the wire. They never change.</summary>
@@ -60,7 +63,7 @@ public static class ClusterFeatureName
     private static readonly string[] Names =
     [
         "codecs", "classic-groups", "access", "membership", "topic-settings", "recovery", "peer-secret-tls", "transactions", "queues",
-        "mirror", "schemas",
+        "mirror", "schemas", "archive",
     ];
 
     /// <summary>The features that this version supports.</summary>

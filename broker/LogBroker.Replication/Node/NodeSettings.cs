@@ -66,6 +66,9 @@ public abstract record NodeSettings
     /// <summary>The advertised addresses of the named listeners that are bound now.</summary>
     public Func<ListenerAddresses> Listeners { get; init; } = static () => default;
 
+    /// <summary>True if the node has a store for the archive.</summary>
+    public abstract bool HasArchive { get; }
+
     /// <summary>The cluster this node takes part in, or null for a single-node cluster.</summary>
     public ClusterSettings? Cluster { get; init; }
 }

@@ -109,6 +109,9 @@ public sealed record MetadataEndMessage(Protocol.Peer.V1.MetadataEndFrame Frame)
 /// <summary>A change of the schema registry, or the response. Sent only to nodes with <see cref="ClusterFeature.Schemas"/>.</summary>
 public sealed record RegistryMessage(Protocol.Peer.V1.RegistryFrame Frame) : PluginMessage;
 
+/// <summary>Asks the controller to commit this record. Sent only to nodes with <see cref="ClusterFeature.Archive"/>.</summary>
+public sealed record ArchiveMessage(Protocol.Peer.V1.PartitionsArchived Frame) : PluginMessage;
+
 /// <summary>Asks the controller to mark a feature as in use; repeated until it is. Sent only to nodes known to support it.</summary>
 public sealed record FeatureRequest(ClusterFeature Feature) : PeerMessage;
 

@@ -45,6 +45,13 @@ internal sealed class FetchWaiter : IDisposable
 
     public void Wake() => _done.TrySetResult();
 
+    /// <summary>Wakes when a task that never fails has completed.</summary>
+    public async Task WakeAfter(Task task)
+    {
+        await task;
+        Wake();
+    }
+
     public void Dispose()
     {
         _deadline.Dispose();

@@ -70,6 +70,15 @@ internal sealed class ReplicaContext(
 
     public ReplicaHooks Hooks { get; } = new();
 
+    /// <summary>The records before the local log; null for an internal topic. Set before the first poll.</summary>
+    public IArchivedLog? Archive { get; set; }
+
+    /// <summary>See <see cref="IArchivedLog.Start"/>. Any thread.</summary>
+    public Offset Start => Archive?.Start ?? log.Bounds.LogStart;
+
+    /// <summary>See <see cref="IArchivedLog.KnownStart"/>. Any thread.</summary>
+    public Offset? KnownStart => Archive is null ? log.Bounds.LogStart : Archive.KnownStart;
+
     /// <summary>The part of the log that read_committed consumers may see. Any thread may read it.</summary>
     public StableLog Stable { get => Volatile.Read(ref field); set => Volatile.Write(ref field, value); } = StableLog.WithoutTransactions;
 

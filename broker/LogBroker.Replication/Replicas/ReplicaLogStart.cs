@@ -103,8 +103,10 @@ internal sealed class ReplicaLogStart(ReplicaContext replica, ReplicaProducers p
     /// <summary>Advances the log start as far as retention requires.</summary>
     public void ApplyRetention()
     {
-        Offset start = Offset.Min(replica.Log.RetentionStart(replica.Self.DeletionClockMs), replica.Stable.StableLimit);
+        Offset start = replica.Log.RetentionStart(replica.Self.DeletionClockMs);
+        start = Offset.Min(replica.Archive?.RetentionStart(start) ?? start, replica.Stable.StableLimit);
         start = replica.Hooks.LimitRetention(start);
+        start = Offset.Min(replica.Archive?.LocalStartFor(start) ?? start, replica.Stable.StableLimit);
         if (start > replica.Core.LogStart)
         {
             _ = TryAdvance(start);
@@ -157,7 +159,7 @@ internal sealed class ReplicaLogStart(ReplicaContext replica, ReplicaProducers p
 
         if (wanted.Value < 0 || wanted > replica.Core.HighWatermark)
         {
-            return PartitionErrors.OutOfRange(replica.Name, wanted.Value, replica.Core.LogStart, replica.Core.HighWatermark);
+            return PartitionErrors.OutOfRange(replica.Name, wanted.Value, replica.Start, replica.Core.HighWatermark);
         }
 
         return !validateOnly && _deletions.Count >= DeletionsMax ? PartitionErrors.TooManyDeletions(replica.Name, DeletionsMax) : null;

@@ -20,6 +20,8 @@ internal sealed class ReplicaReads(ReplicaContext replica)
     /// <summary>The fetches that are parked here.</summary>
     public FetchWaiters Waiters { get; } = new();
 
+    public OffsetLookup Offsets { get; } = new(replica);
+
     /// <summary>Reads one partition of a fetch: an error, or a slice, which is empty at or after the high watermark.</summary>
     /// <param name="item">The partition and offset to read.</param>
     /// <param name="bytesMax">The size limit; at least one batch is returned.</param>
@@ -35,21 +37,22 @@ internal sealed class ReplicaReads(ReplicaContext replica)
         }
 
         error ??= LostTail(item);
-        if (error is null && item.Offset < bounds.LogStart)
-        {
-            error = PartitionErrors.OutOfRange(replica.Name, item.Offset.Value, bounds.LogStart, bounds.HighWatermark);
-        }
-        else if (error is null && item.Offset > bounds.End && view.Leader == replica.Self.Id)
+        if (error is null && item.Offset > bounds.End && view.Leader == replica.Self.Id)
         {
             error = replica.Voters.Count == 1 || (isConfirmed && view.Serves)
-                ? PartitionErrors.OutOfRange(replica.Name, item.Offset.Value, bounds.LogStart, bounds.HighWatermark)
+                ? PartitionErrors.OutOfRange(replica.Name, item.Offset.Value, replica.Start, bounds.HighWatermark)
                 : PartitionErrors.NotYetServing(replica.Name);
         }
 
         StableLog stable = replica.Stable;
         Offset stableEnd = stable.ReadableEnd(bounds);
         Offset end = command.ReadsUncommitted ? bounds.HighWatermark : stableEnd;
-        var fetched = new FetchedItem(error, null!, bounds.LogStart, bounds.HighWatermark, view.Epoch) { StableEnd = stableEnd, End = end };
+        var fetched = new FetchedItem(error, null!, replica.Start, bounds.HighWatermark, view.Epoch) { StableEnd = stableEnd, End = end };
+        if (error is null && item.Offset < bounds.LogStart)
+        {
+            return FetchArchived(item, bytesMax, command, fetched);
+        }
+
         if (error is not null || item.Offset >= end || bytesMax <= 0)
         {
             return fetched with { Slice = LogSlice.Empty(item.Offset) };
@@ -59,16 +62,13 @@ internal sealed class ReplicaReads(ReplicaContext replica)
             : item.Until is { } until && until < end ? ReadUntil(item.Offset, until, end, bytesMax)
             : replica.Log.Read(item.Offset, end, bytesMax);
         read = read.IsOk && !command.ReadsUncommitted ? WithoutAborted(read.Value, stable) : read;
-        if (!read.IsOk)
-        {
-            error = read.Error.Code == ErrorCode.OffsetOutOfRange
-                ? PartitionErrors.OutOfRange(replica.Name, item.Offset.Value, replica.Log.Bounds.LogStart, bounds.HighWatermark)
-                : read.Error;
-        }
-
-        LogSlice slice = read.IsOk ? read.Value : LogSlice.Empty(item.Offset);
-        return fetched with { Error = error, Slice = slice, LogStart = replica.Log.Bounds.LogStart };
+        return read.Error?.Code == ErrorCode.OffsetOutOfRange
+            ? FetchArchived(item, bytesMax, command, fetched)
+            : fetched with { Error = read.Error, Slice = read.IsOk ? read.Value : LogSlice.Empty(item.Offset), LogStart = replica.Start };
     }
+
+    /// <summary>True if an offset is not in the local log, and is not known to be deleted.</summary>
+    public bool MayBeArchived(Offset offset) => offset < replica.Log.Bounds.LogStart && offset >= (replica.KnownStart ?? Offset.Zero);
 
     /// <summary>Updates the fetch metrics.</summary>
     public void OnFetched(in FetchedItem item, Offset from)
@@ -78,24 +78,6 @@ internal sealed class ReplicaReads(ReplicaContext replica)
             replica.Env.Metrics.FetchedBytes.Add(item.Slice.Length, replica.TopicTag);
             replica.Env.Metrics.FetchedRecords.Add(item.Slice.NextOffset - from, replica.TopicTag);
         }
-    }
-
-    /// <summary>Looks up an offset by timestamp, or relative to the start or end of the log.</summary>
-    public Result<FoundOffset> FindOffset(LogQuery query)
-    {
-        ReplicaView view = replica.View;
-        if (replica.CheckServesAsLeader(view, query.LeaderEpoch) is { } error)
-        {
-            return error;
-        }
-
-        if (!query.ReadsUncommitted && replica.Stable.UnindexedFrom < replica.Log.Epochs.Markers[^1].Start)
-        {
-            return PartitionErrors.NotYetServing(replica.Name); // an earlier leader may have reported a later end (T18)
-        }
-
-        Result<FoundOffset> found = FindOffset(query, view);
-        return found.IsOk ? found.Value with { RecordEpoch = replica.Log.Epochs.At(found.Value.Offset) } : found;
     }
 
     /// <summary>Where an epoch ends, see <c>IBroker.FindEpochEnd</c>.</summary>
@@ -139,6 +121,22 @@ internal sealed class ReplicaReads(ReplicaContext replica)
 
     /// <summary>Forgets the batches that a truncation to this end removed.</summary>
     public void Truncate(Offset end) => _uncommitted.Keep(g => g.Next <= end);
+
+    /// <summary>Fetches an offset that the local log does not have.</summary>
+    private FetchedItem FetchArchived(in FetchItem item, int bytesMax, FetchCommand command, in FetchedItem fetched)
+    {
+        ArchiveRead read = !MayBeArchived(item.Offset)
+            ? new(Error: PartitionErrors.OutOfRange(replica.Name, item.Offset.Value, replica.Start, fetched.HighWatermark))
+            : bytesMax <= 0 ? default
+            : replica.Archive!.Read(item.Offset, item.Until ?? fetched.End, bytesMax, skipsAborted: !command.ReadsUncommitted);
+        return fetched with
+        {
+            Error = read.Error,
+            Slice = read.Slice ?? LogSlice.Empty(item.Offset),
+            Download = read.Pending,
+            LogStart = replica.Start,
+        };
+    }
 
     private Result<LogSlice> ReadUntil(Offset from, Offset until, Offset end, int bytesMax) =>
         replica.Log.Read(from, until, bytesMax) is var read && read.IsOk && read.Value.Length == 0 ? replica.Log.Read(from, end, 1) : read;
@@ -195,49 +193,5 @@ internal sealed class ReplicaReads(ReplicaContext replica)
         return epochs.EndOf(known, logEnd) is { } end
             ? new EpochEnd(known, end)
             : new EpochEnd(epoch, epochs.Markers.IsEmpty ? logEnd : epochs.Markers[0].Start);
-    }
-
-    private Result<FoundOffset> FindOffset(LogQuery query, ReplicaView view)
-    {
-        LogBounds bounds = replica.Log.Bounds;
-        Offset start = bounds.LogStart;
-        Offset end = query.ReadsUncommitted ? bounds.HighWatermark : replica.Stable.LastStableOffset(bounds);
-        switch (query.Kind)
-        {
-            case LogQueryKind.AfterStart when query.Value >= 0:
-                return new FoundOffset(query.Value < end - start ? start + query.Value : end, -1, view.Epoch);
-            case LogQueryKind.BeforeEnd when query.Value >= 0:
-                return new FoundOffset(query.Value < end - start ? end - query.Value : start, -1, view.Epoch);
-            case LogQueryKind.Offset when query.Value >= start.Value && query.Value <= bounds.HighWatermark.Value:
-                return new FoundOffset(new Offset(query.Value), -1, view.Epoch);
-            case LogQueryKind.Offset:
-                return PartitionErrors.OutOfRange(replica.Name, query.Value, start, bounds.HighWatermark);
-            case LogQueryKind.Timestamp:
-                return FindTimestamp(query.Value, end, view);
-            case LogQueryKind.LargestTimestamp:
-                Result<TimestampHit?> largest = replica.Log.FindLargestTimestamp(end);
-                return largest.IsOk
-                    ? new FoundOffset(largest.Value?.Offset ?? Offset.None, largest.Value?.TimestampMs ?? -1, view.Epoch)
-                    : largest.Error;
-            default:
-                return new BrokerError(ErrorCode.InvalidArgument, $"position: {query.Value} records must not be negative");
-        }
-    }
-
-    private Result<FoundOffset> FindTimestamp(long timestampMs, Offset end, ReplicaView view)
-    {
-        Result<TimestampHit?> found = replica.Log.FindTimestamp(timestampMs, end);
-        if (!found.IsOk)
-        {
-            return found.Error;
-        }
-
-        if (found.Value is { } hit)
-        {
-            return new FoundOffset(hit.Offset, hit.TimestampMs, view.Epoch);
-        }
-
-        // A log that was closed meanwhile also finds nothing, so check that this replica still serves.
-        return replica.CheckServesAsLeader(replica.View, Epoch.None) is { } error ? error : new FoundOffset(end, -1, view.Epoch);
     }
 }

@@ -17,7 +17,7 @@ public readonly record struct FetchItem(TopicPartition Partition, Offset Offset,
 /// <param name="Items">At most <see cref="Limits.PartitionsPerNodeMax"/>.</param>
 /// <param name="BytesMin">Respond as soon as this many bytes are available, at least 1.</param>
 /// <param name="BytesMax">The limit for the whole response; the first partition with data may exceed it by one batch.</param>
-/// <param name="WaitMsMax">0 responds immediately.</param>
+/// <param name="WaitMsMax">0 waits for no new records, but for a limited time for archived ones.</param>
 public sealed record FetchCommand(IReadOnlyList<FetchItem> Items, int BytesMin, int BytesMax, int WaitMsMax)
 {
     /// <summary>True when a follower may serve the fetch, up to the high watermark that it knows.</summary>
@@ -46,6 +46,9 @@ public readonly record struct FetchedItem(
 
     /// <summary>Where this fetch ends at the latest: <see cref="StableEnd"/>, or the high watermark if it reads uncommitted.</summary>
     public Offset End { get; init; } = HighWatermark;
+
+    /// <summary>Set if the slice is empty because the archive is being read. Completes when the fetch should be repeated.</summary>
+    internal Task? Download { get; init; }
 }
 
 /// <summary>A fetch response, in request order. Dispose it when its bytes were written.</summary>

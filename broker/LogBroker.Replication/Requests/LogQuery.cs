@@ -19,6 +19,12 @@ public enum LogQueryKind
 
     /// <summary>The first record with the largest timestamp; <see cref="Protocol.Offset.None"/> when there is none.</summary>
     LargestTimestamp,
+
+    /// <summary>The first offset on the leader's disk; earlier ones are in the archive, or deleted.</summary>
+    LocalStart,
+
+    /// <summary>The offset after the last one in the archive; <see cref="Protocol.Offset.None"/> if the topic has none.</summary>
+    ArchivedEnd,
 }
 
 /// <summary>An offset lookup.</summary>

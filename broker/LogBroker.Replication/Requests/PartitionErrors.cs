@@ -29,6 +29,9 @@ internal static class PartitionErrors
     public static BrokerError NotYetServing(TopicPartition partition) => Named(
         partition, ErrorCode.OffsetNotAvailable, $"the leader of partition {partition} has not confirmed its leadership yet");
 
+    public static BrokerError Downloading(TopicPartition partition) => Named(
+        partition, ErrorCode.OffsetNotAvailable, $"the archive has not delivered the records of partition {partition} yet; try again");
+
     public static BrokerError Quarantined(TopicPartition partition, LogDamage damage) => With(
         Named(partition, ErrorCode.PartitionQuarantined, $"partition {partition} is quarantined: {damage}"),
         ("file", damage.File),

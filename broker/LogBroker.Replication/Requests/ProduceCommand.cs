@@ -77,7 +77,11 @@ public readonly record struct ProduceCommand(
 /// <summary>The parameters of an import into a mirror topic.</summary>
 /// <param name="Source">The value that the topic's mirror.source must have.</param>
 /// <param name="End">The partition's end after the import.</param>
-public sealed record ImportedRange(string Source, Offset End);
+public sealed record ImportedRange(string Source, Offset End)
+{
+    /// <summary>True if the broker itself loads a restored topic from its backup. The source is then ignored.</summary>
+    internal bool IsRestore { get; init; }
+}
 
 /// <summary>The sender of transactional batches or offsets.</summary>
 /// <param name="Id">Its transactional id.</param>

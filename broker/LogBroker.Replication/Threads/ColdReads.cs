@@ -3,7 +3,7 @@ using System.Collections.Concurrent;
 namespace LogBroker.Replication;
 
 /// <summary>Threads for reads that block on the disk, to keep them off the request threads. Started lazily. Thread-safe.</summary>
-internal sealed class ColdReads : IDisposable
+internal sealed class ColdReads(string name = "cold-reads") : IDisposable
 {
     private const int Threads = 4;
 
@@ -69,7 +69,7 @@ internal sealed class ColdReads : IDisposable
         }
     }
 
-    private Thread ThreadOf(int number) => new(Serve) { IsBackground = true, Name = $"cold-reads-{number}" };
+    private Thread ThreadOf(int number) => new(Serve) { IsBackground = true, Name = $"{name}-{number}" };
 
     private void Serve()
     {

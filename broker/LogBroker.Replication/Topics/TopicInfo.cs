@@ -34,7 +34,10 @@ public sealed record TopicInfo(
     public long MirrorChangedAtMs { get; init; }
 
     /// <summary>True if its logs may have imported batches.</summary>
-    public bool IsOrWasMirror => Config.IsMirror || MirrorChangedAtMs > 0;
+    public bool MayHaveImports => Config.IsMirror || MirrorChangedAtMs > 0 || Archive.Restored is not null;
+
+    /// <summary>Its objects in the store.</summary>
+    public TopicArchive Archive { get; init; } = TopicArchive.None;
 
     /// <summary>The initial placement of each partition. Reassignments never change it (R27).</summary>
     public IReadOnlyList<PartitionPlacement> Placements { get; init; } = [];

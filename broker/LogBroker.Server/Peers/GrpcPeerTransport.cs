@@ -122,6 +122,7 @@ internal sealed class GrpcPeerTransport : IPeerTransport
             QueueMessage => ClusterFeature.Queues,
             MetadataEndMessage => ClusterFeature.Mirror,
             RegistryMessage => ClusterFeature.Schemas,
+            ArchiveMessage => ClusterFeature.Archive,
             _ => null,
         };
         if (_connections?.NodeOf(to)?.LinkOf(frame.IsResponse ? LinkSide.Accepted : LinkSide.Dialed) is { } link

@@ -97,6 +97,7 @@ internal sealed class PeerFrameMarshaller : Marshaller<PeerFrame>
             PeerFrameKind.Queue => Translate(kind, Parse(Wire.QueueFrame.Parser, member)),
             PeerFrameKind.MetadataEnd => Translate(kind, Parse(Wire.MetadataEndFrame.Parser, member)),
             PeerFrameKind.Registry => Translate(kind, Parse(Wire.RegistryFrame.Parser, member)),
+            PeerFrameKind.Archive => Translate(kind, Parse(Wire.PartitionsArchived.Parser, member)),
             _ => Translate(kind, Parse(Wire.Registration.Parser, member)),
         };
     }

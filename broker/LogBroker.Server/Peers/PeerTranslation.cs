@@ -61,6 +61,7 @@ internal static class PeerTranslation
         QueueMessage queue => new PeerFrame(PeerFrameKind.Queue, message, queue.Frame),
         MetadataEndMessage end => new PeerFrame(PeerFrameKind.MetadataEnd, message, end.Frame),
         RegistryMessage registry => new PeerFrame(PeerFrameKind.Registry, message, registry.Frame),
+        ArchiveMessage archive => new PeerFrame(PeerFrameKind.Archive, message, archive.Frame),
         _ => throw new ArgumentException($"{message.GetType()} has no form on the wire", nameof(message)),
     };
 
@@ -103,6 +104,7 @@ internal static class PeerTranslation
         Wire.QueueFrame queue => new QueueMessage(queue),
         Wire.MetadataEndFrame end => new MetadataEndMessage(end),
         Wire.RegistryFrame registry => new RegistryMessage(registry),
+        Wire.PartitionsArchived archived => new ArchiveMessage(archived),
         _ => throw PeerViolation.Create($"a {body.Descriptor.Name}, which is not a valid peer message"),
     };
 

@@ -36,8 +36,8 @@ internal sealed class IndexCursor(IBroker broker, TopicPartition partition, Sear
         return null;
     }
 
-    /// <summary>Returns the run that holds an offset. May read a file.</summary>
-    public IndexRun Find(Offset offset)
+    /// <summary>Returns the run that holds an offset. May read a file, or a part of an object.</summary>
+    public async ValueTask<IndexRun> FindAsync(Offset offset)
     {
         if (Known(offset) is { } run)
         {
@@ -46,7 +46,7 @@ internal sealed class IndexCursor(IBroker broker, TopicPartition partition, Sear
 
         _isIndexed = broker.SearchIndexes.IsIndexed(partition);
         _runs = _isIndexed && plan.Words is { } words
-            ? broker.SearchIndexes.Find(partition, offset, words, plan.Decodes)
+            ? await broker.SearchIndexes.Find(partition, offset, words, plan.Decodes)
             : [IndexRun.Everything];
         return Known(offset) ?? IndexRun.Everything;
     }

@@ -50,7 +50,7 @@ internal sealed class PartitionSearch(
     /// <summary>Fetches the next batches. Null when there are none in this step; <see cref="IsFinished"/> tells if others follow.</summary>
     public async ValueTask<LogSlice?> ReadAsync(int bytesMax, CancellationToken cancellation)
     {
-        if ((!_isEndKnown && !await FindEndAsync(cancellation)) || SkipRuledOut() is not { } run)
+        if ((!_isEndKnown && !await FindEndAsync(cancellation)) || await SkipRuledOutAsync() is not { } run)
         {
             return null;
         }
@@ -183,7 +183,7 @@ internal sealed class PartitionSearch(
     }
 
     /// <summary>Skips runs without a match, in one index file at most. Returns the run to scan next, if it has reached one.</summary>
-    private IndexRun? SkipRuledOut()
+    private async ValueTask<IndexRun?> SkipRuledOutAsync()
     {
         if (_backward is not null && _until <= Offset.Max(_from, _logStart))
         {
@@ -193,7 +193,7 @@ internal sealed class PartitionSearch(
         }
 
         Offset NextOffset() => _backward is null ? _from : _until - 1;
-        IndexRun? found = _from < _until ? _index.Find(NextOffset()) : IndexRun.Everything;
+        IndexRun? found = _from < _until ? await _index.FindAsync(NextOffset()) : IndexRun.Everything;
         for (; found is { Kind: IndexRunKind.RuledOut } run && IsSameTopic(); found = IsFinished ? null : _index.Known(NextOffset()))
         {
             (Offset from, Offset until) = (Offset.Max(run.From, _from), Offset.Min(run.Until, _until));

@@ -117,7 +117,8 @@ internal sealed class ReadStream(
     private async ValueTask<Result<FoundOffset>> FindLocally(LogQuery query)
     {
         bool isOffset = query.Kind == LogQueryKind.Offset;
-        var result = await broker.Fetch(CommandAt(isOffset ? new Offset(query.Value) : Offset.Zero, waitMs: 0), context.CancellationToken);
+        var probed = new Offset(isOffset ? query.Value : query.Kind == LogQueryKind.BeforeEnd ? long.MaxValue : 0);
+        var result = await broker.Fetch(CommandAt(probed, waitMs: 0), context.CancellationToken);
         if (!result.IsOk)
         {
             return result.Error;
@@ -125,7 +126,7 @@ internal sealed class ReadStream(
 
         using var response = result.Value;
         var item = response.Items[0];
-        // A query relative to the start or end does not care that offset 0 was deleted.
+        // A query relative to the start or end does not care that the partition lacks the probed offset.
         if (item.Error is not null && (isOffset || item.Error.Code != ErrorCode.OffsetOutOfRange))
         {
             return item.Error;

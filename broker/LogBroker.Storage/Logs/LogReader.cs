@@ -115,6 +115,32 @@ internal sealed class LogReader(PublishedLog log, LogIndexes indexes)
         return Offset.Min(offset, slice.BaseOffset);
     }
 
+    /// <summary>As <see cref="PartitionLog.BytesFrom"/>. A segment whose index cannot be read counts whole.</summary>
+    public long BytesFrom(Offset offset)
+    {
+        SegmentMap map = log.Map;
+        int at = map.IndexOf(offset);
+        long bytes = offset >= log.Bounds.End ? 0 : map.Segments.Skip(at).Sum(static segment => segment.Bytes);
+        if (bytes == 0 || at < 0 || !map.Segments[at].TryHold())
+        {
+            return bytes;
+        }
+
+        Segment first = map.Segments[at];
+        try
+        {
+            return bytes - (indexes.EntriesOf(first).FloorByOffset(offset - first.Base)?.Position ?? 0);
+        }
+        catch (Exception e) when (e is DiskException or LogDamageException)
+        {
+            return bytes;
+        }
+        finally
+        {
+            first.Release();
+        }
+    }
+
     public bool IsProbablyCold(Offset from, int bytesMax)
     {
         SegmentMap map = log.Map;

@@ -64,24 +64,28 @@ internal sealed class LogRetention(PublishedLog log, SegmentRoller roller, LogFl
         return before - log.Map.Segments.Length;
     }
 
-    public Offset RetentionStart(long nowMs)
+    public Offset RetentionStart(long nowMs) => log.Config is { HasDeletePolicy: true } config
+        ? RetentionStart(nowMs, config.RetentionMs, config.RetentionBytes, log.Bounds.End)
+        : log.Bounds.LogStart;
+
+    public Offset RetentionStart(long nowMs, long retentionMs, long retentionBytes, Offset limit)
     {
         log.RequireUsable();
-        if (log.Damage is not null || log.Map.Tail is null || !log.Config.HasDeletePolicy)
+        if (log.Damage is not null || log.Map.Tail is null)
         {
             return log.Bounds.LogStart;
         }
 
-        roller.RollIfDue(nowMs);
+        roller.RollIfDue(nowMs, retentionMs);
         SegmentMap map = log.Map;
-        Offset limit = Offset.Min(log.Bounds.HighWatermark, log.Bounds.Flushed);
+        limit = Offset.Min(limit, Offset.Min(log.Bounds.HighWatermark, log.Bounds.Flushed));
         long totalBytes = map.Bytes;
         int dropCount = 0;
         while (dropCount < map.Segments.Length - 1)
         {
             Segment segment = map.Segments[dropCount];
-            bool isBeyondSize = log.Config.RetentionBytes >= 0 && totalBytes - segment.Bytes >= log.Config.RetentionBytes;
-            if (segment.NextOffset > limit || !(isBeyondSize || segment.HasExpired(log.Config.RetentionMs, nowMs)))
+            bool isBeyondSize = retentionBytes >= 0 && totalBytes - segment.Bytes >= retentionBytes;
+            if (segment.NextOffset > limit || !(isBeyondSize || segment.HasExpired(retentionMs, nowMs)))
             {
                 break;
             }

@@ -262,6 +262,13 @@ public sealed class PartitionLog : IDisposable
     /// </summary>
     public long AppendedMsOf(Offset offset, long timestampMs) => _appendTimes.Find(offset, timestampMs) ?? Math.Max(0, timestampMs);
 
+    /// <summary>A time by which a record had been appended: the last append to its segment. Null if unknown. Any thread.</summary>
+    public long? AppendedByMs(Offset offset) =>
+        _log.Map is var map && map.IndexOf(offset) is >= 0 and var at && map.Segments[at].LastAppendMs is >= 0 and var ms ? ms : null;
+
+    /// <summary>The bytes from an offset to the end, too high by at most one index interval. May wait for the disk. Any thread.</summary>
+    public long BytesFrom(Offset offset) => _reader.BytesFrom(offset);
+
     /// <summary>
     /// Truncates the log where the leader reported that it diverges (R17): keeps the longest prefix with no marker above
     /// <paramref name="epoch"/> and no record at or after <paramref name="offset"/>. Waits for a running flush; durable when it returns.
@@ -294,7 +301,7 @@ public sealed class PartitionLog : IDisposable
     /// <returns>True when a file was deleted.</returns>
     public bool DeleteSegmentsBeforeLogStart() => _retention.DeleteSegmentsBeforeLogStart();
 
-    /// <summary>Deletes the oldest segments by retention.bytes and retention.ms: see <see cref="RetentionStart"/>.</summary>
+    /// <summary>Deletes the oldest segments by retention.bytes and retention.ms: see <see cref="RetentionStart(long)"/>.</summary>
     /// <param name="nowMs">The broker's clock.</param>
     /// <returns>Segments deleted.</returns>
     public int ApplyRetention(long nowMs) => _retention.Apply(nowMs);
@@ -306,6 +313,10 @@ public sealed class PartitionLog : IDisposable
     /// </summary>
     /// <param name="nowMs">The broker's clock.</param>
     public Offset RetentionStart(long nowMs) => _retention.RetentionStart(nowMs);
+
+    /// <summary>Like <see cref="RetentionStart(long)"/>, by these limits instead of the topic's, and at most to an offset.</summary>
+    public Offset RetentionStart(long nowMs, long retentionMs, long retentionBytes, Offset limit) =>
+        _retention.RetentionStart(nowMs, retentionMs, retentionBytes, limit);
 
     /// <summary>Measures the bytes awaiting compaction. First rolls the active segment if it is too old or the log is idle.</summary>
     /// <param name="nowMs">The broker's clock.</param>

@@ -70,13 +70,16 @@ internal sealed class SegmentRoller(PublishedLog log, TailWriter tailWriter, Log
     }
 
     /// <summary>Rolls the active segment when it is older than segment.ms, or when all of it has expired.</summary>
-    public void RollIfDue(long nowMs)
+    public void RollIfDue(long nowMs) => RollIfDue(nowMs, log.Config.HasDeletePolicy ? log.Config.RetentionMs : -1);
+
+    /// <summary>As <see cref="RollIfDue(long)"/>, for records that expire after this time; never if it is -1.</summary>
+    public void RollIfDue(long nowMs, long retentionMs)
     {
         Segment tail = log.Map.Tail!;
         TopicConfig config = log.Config;
         bool isOld = tail.FirstAppendMs >= 0 && nowMs - tail.FirstAppendMs >= config.RollMsMax
             && (tail.EndsWithRecord || config.IsCompacted); // a roll after markers syncs, which pays off only for compaction
-        if (isOld || (config.HasDeletePolicy && tail.HasExpired(config.RetentionMs, nowMs)))
+        if (isOld || tail.HasExpired(retentionMs, nowMs))
         {
             _ = TryRollIdle();
         }

@@ -43,11 +43,29 @@ public enum TopicCleanup
 /// <summary>A topic's effective configuration, with defaults. Immutable; keys as in docs/reference/configuration.md.</summary>
 public sealed record TopicConfig
 {
+    /// <summary>The value of a local.retention key that stands for the retention key of the same unit.</summary>
+    public const long AsRetention = -2;
+
     /// <summary>retention.ms: records may be deleted this long after their append; -1 keeps them forever. Default 7 days.</summary>
     public long RetentionMs { get; init; } = 7L * 24 * 3600 * 1000;
 
     /// <summary>retention.bytes: oldest segments beyond this size of a partition may be deleted; -1 is no limit.</summary>
     public long RetentionBytes { get; init; } = -1;
+
+    /// <summary>remote.storage.enable: true if records are copied to the archive.</summary>
+    public bool IsArchived { get; init; }
+
+    /// <summary>local.retention.ms: like <see cref="RetentionMs"/>, for the local copy of archived records.</summary>
+    public long LocalRetentionMs { get; init; } = AsRetention;
+
+    /// <summary>local.retention.bytes: like <see cref="RetentionBytes"/>, for the local copy of archived records.</summary>
+    public long LocalRetentionBytes { get; init; } = AsRetention;
+
+    /// <summary>remote.log.copy.disable: true if the archive gets no more records.</summary>
+    public bool IsUploadDisabled { get; init; }
+
+    /// <summary>remote.log.delete.on.disable: true if the archive may be switched off, and is then deleted.</summary>
+    public bool DeletesArchiveOnDisable { get; init; }
 
     /// <summary>True if retention keeps the records that a queue has not finished.</summary>
     public bool RetentionWaitsForQueues { get; init; }

@@ -13,13 +13,13 @@ public interface ISearchIndexes
 
     /// <summary>
     /// Returns adjacent runs in offset order, one of which holds <paramref name="offset"/>. Reads at most one file, and may wait for the
-    /// disk. Never fails: what cannot be looked up is not indexed.
+    /// disk or the archive. Never fails: what cannot be looked up is not indexed.
     /// </summary>
     /// <param name="partition">The partition.</param>
     /// <param name="offset">The offset that the search has reached.</param>
     /// <param name="filter">The words that every match has.</param>
     /// <param name="decodes">True if the search decodes records that have a schema.</param>
-    IReadOnlyList<IndexRun> Find(TopicPartition partition, Offset offset, WordFilter filter, bool decodes);
+    ValueTask<IReadOnlyList<IndexRun>> Find(TopicPartition partition, Offset offset, WordFilter filter, bool decodes);
 }
 
 /// <summary>Finds the words of records for the index.</summary>
@@ -28,7 +28,7 @@ public interface IRecordWords
     /// <summary>Changes whenever the same records would give other hashes. Files of another version are rebuilt (I2).</summary>
     int Version { get; }
 
-    /// <summary>Adds the words of whole batches to the builder's current block. Called by one thread.</summary>
+    /// <summary>Adds the words of whole batches to the builder's current block. Any thread.</summary>
     void Add(ReadOnlySpan<byte> batches, IndexBuilder builder);
 
     /// <summary>Identifies the content of the schema that has this id now; empty if there is none (I12). Any thread.</summary>

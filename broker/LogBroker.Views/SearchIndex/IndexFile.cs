@@ -17,7 +17,7 @@ internal sealed class IndexFile
     /// <summary>The first read takes this much, which is the whole directory of nearly every file.</summary>
     private const int FirstReadBytes = 32 * 1024;
 
-    private readonly IDiskFile _file;
+    private readonly ReadAt _read;
     private readonly PageCoding _coding;
     private readonly (uint FirstHash, uint Crc)[] _pages;
     private readonly long _pagesAt;
@@ -25,9 +25,15 @@ internal sealed class IndexFile
 
     /// <summary>Reads the directory. The caller keeps the file open for as long as it looks up words.</summary>
     public IndexFile(IDiskFile file)
+        : this(file.Read, file.Length)
     {
-        _file = file;
-        using var reader = new BinaryReader(ReadDirectory(file));
+    }
+
+    /// <summary>Reads the directory of a file of this length from anywhere.</summary>
+    public IndexFile(ReadAt read, long length)
+    {
+        _read = read;
+        using var reader = new BinaryReader(ReadDirectory(read));
         _pagesAt = PrefixBytes + reader.BaseStream.Length;
         Header = IndexHeader.Read(reader);
         _coding = new PageCoding(reader.ReadByte(), reader.ReadByte(), reader.ReadByte());
@@ -35,11 +41,14 @@ internal sealed class IndexFile
         Blocks = ReadList(reader, static r => new IndexBlock(new Offset(r.ReadInt64()), r.ReadInt32(), (BlockFlags)r.ReadByte()));
         Schemas = ReadList(reader, static r => (r.ReadBoolean() ? new SchemaId(ReadGuid(r)) : new SchemaId(r.ReadInt32()), ReadGuid(r)));
         _pages = ReadList(reader, static r => (r.ReadUInt32(), r.ReadUInt32()));
-        if (file.Length != _pagesAt + pagesBytes)
+        if (length != _pagesAt + pagesBytes)
         {
-            throw new InvalidDataException($"it has {file.Length} bytes instead of {_pagesAt + pagesBytes}");
+            throw new InvalidDataException($"it has {length} bytes instead of {_pagesAt + pagesBytes}");
         }
     }
+
+    /// <summary>Fills the destination from a position in the file, as far as there are bytes, and returns their number.</summary>
+    public delegate int ReadAt(long position, Span<byte> destination);
 
     public IndexHeader Header { get; }
 
@@ -86,14 +95,9 @@ internal sealed class IndexFile
     {
         uint wanted = _coding.Shorten(hash);
         var blocks = new BitArray(Blocks.Length);
-        for (int i = 0; i < _pages.Length && _pages[i].FirstHash <= wanted; i++)
+        foreach (int i in PagesOf(wanted))
         {
-            if (i + 1 < _pages.Length && _pages[i + 1].FirstHash < wanted)
-            {
-                continue;
-            }
-
-            ReadOnlySpan<byte> page = _page.AsSpan(0, _file.Read(_pagesAt + ((long)i * PageCoding.PageBytes), _page));
+            ReadOnlySpan<byte> page = _page.AsSpan(0, _read(PositionOf(i), _page));
             if (Crc32C.Compute(page) != _pages[i].Crc)
             {
                 throw new InvalidDataException($"page {i} has a wrong checksum");
@@ -104,6 +108,14 @@ internal sealed class IndexFile
 
         return blocks;
     }
+
+    /// <summary>The positions of the pages that <see cref="BlocksOf"/> reads.</summary>
+    public IEnumerable<long> PositionsOf(uint hash) => PagesOf(_coding.Shorten(hash)).Select(PositionOf);
+
+    private long PositionOf(int page) => _pagesAt + ((long)page * PageCoding.PageBytes);
+
+    private IEnumerable<int> PagesOf(uint shortened) => Enumerable.Range(0, _pages.Length)
+        .Where(i => _pages[i].FirstHash <= shortened && (i + 1 == _pages.Length || _pages[i + 1].FirstHash >= shortened));
 
     private static void WriteLists(BinaryWriter writer, IndexBuilder builder, List<(uint FirstHash, uint Crc)> pages)
     {
@@ -152,10 +164,10 @@ internal sealed class IndexFile
         return items;
     }
 
-    private static MemoryStream ReadDirectory(IDiskFile file)
+    private static MemoryStream ReadDirectory(ReadAt readAt)
     {
         byte[] bytes = new byte[FirstReadBytes];
-        int read = file.Read(0, bytes);
+        int read = readAt(0, bytes);
         int length = BinaryPrimitives.ReadInt32LittleEndian(bytes.AsSpan(4));
         if (!bytes.AsSpan().StartsWith(Magic) || length is <= 0 or > DirectoryBytesMax)
         {
@@ -165,7 +177,7 @@ internal sealed class IndexFile
         if (PrefixBytes + length > bytes.Length)
         {
             bytes = new byte[PrefixBytes + length];
-            read = file.Read(0, bytes);
+            read = readAt(0, bytes);
         }
 
         return read >= PrefixBytes + length

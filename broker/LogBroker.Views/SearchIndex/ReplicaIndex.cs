@@ -154,7 +154,7 @@ internal sealed class ReplicaIndex(PartitionReplica replica, Action<ReplicaIndex
         return [new IndexRun(header.From, header.Until, IndexRunKind.NotIndexed)];
     }
 
-    private static void RequireCurrent(IndexFile file, IndexHeader listed, IRecordWords? decoding)
+    public static void RequireCurrent(IndexFile file, IndexHeader listed, IRecordWords? decoding)
     {
         if (file.Header != listed)
         {
@@ -183,7 +183,7 @@ internal sealed class ReplicaIndex(PartitionReplica replica, Action<ReplicaIndex
         return low;
     }
 
-    private static List<IndexRun> RunsOf(IndexFile file, BitArray candidates, Offset logStart, bool decodes)
+    public static List<IndexRun> RunsOf(IndexFile file, BitArray candidates, Offset logStart, bool decodes)
     {
         var runs = new List<IndexRun>();
         Offset from = Offset.Max(file.Header.From, logStart);

@@ -57,8 +57,14 @@ internal sealed class SearchIndexes(LocalNode self, LogEnvironment logs, Cluster
     public bool IsIndexed(TopicPartition partition) => IndexOf(partition) is not null;
 
     /// <inheritdoc/>
-    public IReadOnlyList<IndexRun> Find(TopicPartition partition, Offset offset, WordFilter filter, bool decodes) =>
-        _words is { } words && IndexOf(partition) is { } index ? index.Find(offset, filter, words, decodes) : [IndexRun.Everything];
+    public async ValueTask<IReadOnlyList<IndexRun>> Find(TopicPartition partition, Offset offset, WordFilter filter, bool decodes) =>
+        _words is not { } words || IndexOf(partition) is not { } index ? [IndexRun.Everything]
+        : index.Replica.Reads.MayBeArchived(offset) ? await ArchivedIndex.Find(index.Replica, offset, filter, words, decodes)
+        : index.Find(offset, filter, words, decodes);
+
+    /// <summary>Indexes the batches of an object, on the caller's thread. Returns no file if the topic has no index.</summary>
+    public IReadOnlyList<BuiltIndexFile> BuildForArchive(PartitionReplica replica, ReadOnlyMemory<byte> batches) =>
+        _words is { } words && replica.Topic.Config.HasSearchIndex ? ArchivedIndex.Build(replica, batches.Span, words) : [];
 
     /// <summary>Abandons the file that is being built, and waits for the thread.</summary>
     public void Dispose()

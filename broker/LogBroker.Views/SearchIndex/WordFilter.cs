@@ -11,6 +11,9 @@ public sealed class WordFilter
 
     private WordFilter(uint hash, bool needsAll, WordFilter[] parts) => (_hash, _needsAll, _parts) = (hash, needsAll, parts);
 
+    /// <summary>The hashes of all its words.</summary>
+    internal IEnumerable<uint> Hashes => _parts.Length == 0 ? [_hash] : _parts.SelectMany(static part => part.Hashes);
+
     /// <summary>Requires one word.</summary>
     public static WordFilter Of(uint hash) => new(hash, needsAll: true, []);
 

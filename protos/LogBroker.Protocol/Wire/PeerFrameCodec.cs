@@ -103,6 +103,9 @@ public enum PeerFrameKind
 
     /// <summary>A change of the schema registry, or its response.</summary>
     Registry = 32,
+
+    /// <summary>A request to record that partitions are archived.</summary>
+    Archive = 33,
 }
 
 /// <summary>
@@ -144,7 +147,7 @@ public static class PeerFrameCodec
         }
 
         uint field = tag >> 3;
-        if (field is 0 or > (uint)PeerFrameKind.Registry)
+        if (field is 0 or > (uint)PeerFrameKind.Archive)
         {
             return false;
         }

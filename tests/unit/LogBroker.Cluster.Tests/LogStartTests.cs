@@ -73,7 +73,7 @@ public sealed class LogStartTests
         PartitionReplica replica = Replica(broker.Broker);
         Assert.Equal((new Offset(1), new Offset(2)), (replica.Log.Bounds.HighWatermark, replica.Log.Bounds.End));
         var query = new LogQuery(LogQueryKind.Timestamp, 5_000);
-        Assert.Equal(new Offset(1), replica.Reads.FindOffset(query).Value.Offset);
+        Assert.Equal(new Offset(1), (await replica.Reads.Offsets.Find(query)).Value.Offset);
         Task? retired = null;
         broker.Disk.Fault = (operation, _) =>
         {
@@ -85,7 +85,7 @@ public sealed class LogStartTests
 
             return null;
         };
-        Result<FoundOffset> response = replica.Reads.FindOffset(query);
+        Result<FoundOffset> response = await replica.Reads.Offsets.Find(query);
         Assert.True(retired?.IsCompleted);
         Assert.Equal(ErrorCode.NotLeader, response.Error?.Code);
         broker.Disk.Fault = null;

@@ -22,8 +22,9 @@ public sealed class LayeringTests
         ["LogBroker.Coordinators"] = ["LogBroker.Metadata"],
         ["LogBroker.Views"] = ["LogBroker.Metadata"],
         ["LogBroker.Queues"] = ["LogBroker.Coordinators"],
+        ["LogBroker.Archive"] = ["LogBroker.Coordinators"],
         ["LogBroker.Registry"] = ["LogBroker.Metadata", "LogBroker.Schemas"],
-        ["LogBroker.Cluster"] = ["LogBroker.Queues", "LogBroker.Views"],
+        ["LogBroker.Cluster"] = ["LogBroker.Archive", "LogBroker.Queues", "LogBroker.Views"],
         ["LogBroker.Server"] =
         [
             "LogBroker.Cluster", "LogBroker.Registry", "LogBroker.Raft", "LogBroker.Storage", "LogBroker.Protocol", "LogBroker.Schemas",
@@ -66,6 +67,7 @@ public sealed class LayeringTests
         ["LogBroker.Coordinators"] = ["Microsoft.Extensions.Logging.Abstractions"],
         ["LogBroker.Views"] = ["Microsoft.Extensions.Logging.Abstractions"],
         ["LogBroker.Queues"] = ["Microsoft.Extensions.Logging.Abstractions", "System.IO.Hashing"],
+        ["LogBroker.Archive"] = ["Microsoft.Extensions.Logging.Abstractions"],
         ["LogBroker.Cluster"] = ["Microsoft.Extensions.Logging.Abstractions"],
         ["LogBroker.Client"] = ["Google.Protobuf", "Microsoft.Extensions.Logging.Abstractions", "System.IO.Hashing"],
         ["LogBroker.Client.ConfluentSerdes"] = ["Confluent.Kafka"],

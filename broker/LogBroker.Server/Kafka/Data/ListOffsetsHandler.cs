@@ -65,12 +65,12 @@ internal sealed class ListOffsetsHandler(IBroker broker)
             return response;
         }
 
-        // Nothing is tiered. If no record matches a timestamp, return no offset: one without a timestamp would fail Java clients.
+        // If no record matches a timestamp, return no offset: one without a timestamp would fail Java clients.
         FoundOffset position = found.Value;
         bool isByTime = query.Kind is LogQueryKind.Timestamp or LogQueryKind.LargestTimestamp;
-        if (requested.Timestamp is not (LatestTiered or EarliestNotTiered) && (!isByTime || position.TimestampMs >= 0))
+        if (position.Offset != Offset.None && (!isByTime || position.TimestampMs >= 0))
         {
-            response.Offset = position.Offset.Value;
+            response.Offset = position.Offset.Value - (requested.Timestamp == LatestTiered ? 1 : 0);
             response.Timestamp = position.TimestampMs;
             response.LeaderEpoch = (requested.Timestamp == Latest ? position.LeaderEpoch : position.RecordEpoch).Value;
         }
@@ -85,9 +85,9 @@ internal sealed class ListOffsetsHandler(IBroker broker)
         Latest => new LogQuery(LogQueryKind.BeforeEnd, 0),
         Earliest => new LogQuery(LogQueryKind.AfterStart, 0),
         LargestTimestamp when version >= 7 => new LogQuery(LogQueryKind.LargestTimestamp, 0),
-        EarliestLocal when version >= 8 => new LogQuery(LogQueryKind.AfterStart, 0),
-        LatestTiered when version >= 9 => new LogQuery(LogQueryKind.AfterStart, 0),
-        EarliestNotTiered when version >= 11 => new LogQuery(LogQueryKind.AfterStart, 0),
+        EarliestLocal when version >= 8 => new LogQuery(LogQueryKind.LocalStart, 0),
+        LatestTiered when version >= 9 => new LogQuery(LogQueryKind.ArchivedEnd, 0),
+        EarliestNotTiered when version >= 11 => new LogQuery(LogQueryKind.ArchivedEnd, 0),
         _ => null,
     };
 

@@ -51,6 +51,8 @@ internal sealed class StubBroker(int nodeId) : IBroker
 
     public IMirrors Mirrors => throw new NotSupportedException();
 
+    public Archive.IArchive Archive => throw new NotSupportedException();
+
     public ISchemas Schemas => throw new NotSupportedException();
 
     public IAccess Access => throw new NotSupportedException();

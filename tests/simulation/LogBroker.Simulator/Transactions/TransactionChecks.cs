@@ -145,7 +145,8 @@ internal sealed class TransactionChecks
 
             (Epoch epoch, Offset listed) = _listed.GetValueOrDefault(partition.Id);
             if (partition.IsDurable
-                && replica.Live.Reads.FindOffset(new LogQuery(LogQueryKind.BeforeEnd, 0)) is { IsOk: true, Value: var found }
+                && replica.Live.Reads.Offsets.Find(new LogQuery(LogQueryKind.BeforeEnd, 0)).AsTask().Result
+                    is { IsOk: true, Value: var found }
                 && found.LeaderEpoch >= epoch)
             {
                 _listed[partition.Id] = found.Offset >= listed

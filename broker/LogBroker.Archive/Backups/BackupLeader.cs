@@ -1,0 +1,182 @@
+using LogBroker.Protocol;
+using LogBroker.Protocol.V1;
+using LogBroker.Storage;
+
+namespace LogBroker.Archive;
+
+/// <summary>
+/// Keeps a backup of a compacted partition, or of the metadata log, while this node leads it. It adds new records to the backup, and begins
+/// another when compaction has made the log much smaller than that (A18). Rules: docs/internals/archive.md.
+/// </summary>
+internal sealed class BackupLeader : LeaderWork
+{
+    /// <summary>The metadata is small, and without it no object can be restored.</summary>
+    private const int MetadataIntervalMs = 5_000;
+
+    /// <summary>A backup may have this many objects, and one more for each download's worth of bytes.</summary>
+    private const int ObjectsMin = 288;
+
+    private readonly Uploader _uploader;
+    private volatile State? _state;
+    private HashSet<string> _garbage = [];
+    private volatile bool _mustList = true;
+    private long _listedMs;
+
+    public BackupLeader(ArchiveNode node, PartitionReplica replica)
+        : base(node, replica) => _uploader = new Uploader(node, replica, Wake);
+
+    /// <summary>While a whole copy is under way, compaction must keep the tombstones that it has not reached. Any thread.</summary>
+    public Offset? KeepsTombstonesFrom => _state is { Target: not null } state && Failure is null ? state.Chain.End : null;
+
+    private PartitionLog Log => Replica.Log;
+
+    private long IntervalMs => Math.Min(Node.Settings.UploadIntervalMs, Replica.Context.IsMetadata ? MetadataIntervalMs : long.MaxValue);
+
+    private bool IsUploadDue => _uploader.AgeMs is var ageMs && _uploader.Limit > _uploader.From
+        && (ageMs >= IntervalMs || _state?.Target is not null);
+
+    public override PartitionArchive Status()
+    {
+        PartitionArchive status = base.Status();
+        (status.Kind, status.UnarchivedAgeMs) = (PartitionArchive.Types.Kind.Backup, _uploader.AgeMs);
+        if (_state is { Chain: var chain } state)
+        {
+            (status.IsListed, status.ArchivedEndOffset, status.ArchivedBytes) = (true, state.CompleteEnd.Value, chain.Bytes);
+            (status.Objects, status.UnarchivedBytes) = (chain.Ranges.Count, _uploader.Bytes);
+        }
+
+        return status;
+    }
+
+    /// <summary>If this leader has completed a backup and the store has none, the holes of the newest are shown.</summary>
+    public override async Task<ObjectChain> ListAgain() =>
+        await Backup.List(Node.Store, Node.Store.Keys, Replica.Id) is [.., var newest] all
+            ? (_state is { Target: null } ? newest : all.FindLast(backup => backup.Complete is not null) ?? newest).Chain
+            : ObjectChain.Empty;
+
+    protected override bool IsDue() => (IsUploadDue && !_uploader.IsWaiting) || MustList() || (_garbage.Count > 0 && MayDelete)
+        || (_state is { Id: > 0 } state && Log.Bounds.LogStart > state.Chain.Start);
+
+    protected override async Task<bool> Step()
+    {
+        if (MustList())
+        {
+            await List();
+        }
+
+        await AdvanceStart();
+        bool hasUploaded = IsUploadDue && await TryUpload();
+        HashSet<string> deleted = await DeleteSome(_garbage);
+        _garbage.ExceptWith(deleted);
+        return hasUploaded || deleted.Count > 0;
+    }
+
+    protected override void OnPaused(Exception? failure) => _uploader.ReturnUnused();
+
+    private bool MustList() => _mustList || (Node.NowMs - _listedMs >= Node.Settings.ListIntervalMs && _state?.Target is null);
+
+    private string PrefixOf(State state) => Node.Store.Keys.Backup(Replica.Id, state.Id);
+
+    private async Task List()
+    {
+        List<Backup> all = await Backup.List(Node.Store, Node.Store.Keys, Replica.Id);
+        await ConfirmLeadership();
+        Backup? newest = all.FindLast(backup => backup.Complete is not null);
+        string? mismatch = newest is null ? null : await FindMismatch(newest.Complete!);
+
+        // A log loses its end legally only in these two ways. Otherwise this node may run on an old copy, and the backup is worth more.
+        if (mismatch is not null && Replica.Topic.Config.Durability != TopicDurability.Memory
+            && !Replica.Topic.RecoveredEnds.ContainsKey(Replica.Index))
+        {
+            throw new ArchiveException(
+                $"the objects below {Node.Store.Keys.Backups(Replica.Id)} are of another history than the log: {mismatch}. "
+                + "No backup is stored; restore the cluster from them, or delete them");
+        }
+
+        // A restore may still be loading a backup that was replaced a short while ago.
+        long settledId = Node.Self.WallClockMs - Node.Settings.ListIntervalMs;
+        long keptId = all.FindLast(backup => backup.Complete is not null && backup.Id <= settledId)?.Id ?? 0;
+        _garbage =
+        [
+            .. all.Where(backup => backup.Id < keptId).SelectMany(backup => backup.Keys),
+            .. newest?.Complete is { Ranges.Count: > 0 } kept ? kept.Garbage : [], // without any object it would not count as complete
+        ];
+        ObjectChain chain = newest?.Complete ?? ObjectChain.Empty;
+        _state = new State(mismatch is null ? newest?.Id ?? 0 : 0, chain, chain.End) { LastId = all.LastOrDefault()?.Id ?? 0 };
+        await _uploader.ContinueAt(_state.Id > 0 ? Offset.Max(chain.End, Log.Bounds.LogStart) : Log.Bounds.LogStart);
+        (_listedMs, _mustList) = (Node.NowMs, false);
+    }
+
+    /// <summary>Records that were deleted from the log must not come back with a restore.</summary>
+    private async Task AdvanceStart()
+    {
+        Offset start = Log.Bounds.LogStart;
+        if (_state is { Id: > 0 } state && start > state.Chain.Start)
+        {
+            string key = ArchiveKeys.Start(PrefixOf(state), start);
+            await Node.Store.Put(key, ReadOnlyMemory<byte>.Empty);
+            _state = state with { Chain = state.Chain.WithStart(start, key) };
+        }
+
+        if (start > _uploader.From)
+        {
+            await _uploader.ContinueAt(start);
+        }
+    }
+
+    private async Task<bool> TryUpload()
+    {
+        if (MustBeginAgain(_state!))
+        {
+            long id = Math.Max(Node.Self.WallClockMs, _state!.LastId + 1);
+            _state = new State(id, ObjectChain.Empty, _state.CompleteEnd)
+            {
+                LastId = id,
+                Target = _uploader.Limit,
+                TombstonesDropped = Log.TombstonesDroppedUpTo,
+            };
+            await AdvanceStart();
+            await _uploader.ContinueAt(_state.Chain.End);
+            return true;
+        }
+
+        State state = _state = _state! with { Target = _state.Target ?? _uploader.Limit };
+        if (await _uploader.TryUpload(PrefixOf(state), state.Chain.End, replacedBytes: 0, next => IsPart(state, next)) is not { } stored)
+        {
+            return false;
+        }
+
+        state = state with { Chain = state.Chain.With(stored) };
+        _state = stored.Name.IsPart ? state : state with { Target = null, CompleteEnd = stored.Until };
+        await _uploader.ContinueAt(stored.Until);
+        return true;
+    }
+
+    private bool MustBeginAgain(State state) => state.Id == 0 || MayLackTombstones(state) || (state.Target is null
+        && (state.Chain.Bytes + _uploader.Bytes > (2 * Log.SizeBytes) + Node.Settings.DownloadBytesMax
+            || state.Chain.Ranges.Count > ObjectsMin + (state.Chain.Bytes / Node.Settings.DownloadBytesMax)));
+
+    /// <summary>True if compaction has removed a tombstone that the backup lacks, of a key that the backup may have.</summary>
+    private bool MayLackTombstones(State state) =>
+        Log.TombstonesDroppedUpTo is var dropped && dropped > state.Chain.End && dropped != state.TombstonesDropped;
+
+    /// <summary>A backup that ended before a record would lack the record's key altogether, if compaction has removed older ones.</summary>
+    private bool IsPart(State state, Offset next) => MayLackTombstones(state) || IsClosed || !Replica.View.Serves
+        ? throw new ArchiveException("the log was changed while it was read for a backup")
+        : next < Offset.Max(state.Target!.Value, Log.SupersededUpto);
+
+    /// <param name="Id">The backup that is added to; 0 if a new one must be begun.</param>
+    /// <param name="Chain">Its objects.</param>
+    /// <param name="CompleteEnd">The end of the last complete backup.</param>
+    private sealed record State(long Id, ObjectChain Chain, Offset CompleteEnd)
+    {
+        /// <summary>The highest id that the store may have.</summary>
+        public long LastId { get; init; }
+
+        /// <summary>While uploads are under way, the offset that they must reach.</summary>
+        public Offset? Target { get; init; }
+
+        /// <summary>How far tombstones had been removed when this leader began the backup.</summary>
+        public Offset TombstonesDropped { get; init; }
+    }
+}

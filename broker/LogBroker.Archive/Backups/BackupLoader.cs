@@ -1,0 +1,122 @@
+using LogBroker.Protocol;
+using LogBroker.Protocol.Peer.V1;
+using LogBroker.Protocol.V1;
+using LogBroker.Storage;
+
+namespace LogBroker.Archive;
+
+/// <summary>
+/// Loads a restored compacted partition from its backup, on its leader. The records keep their offsets, and are replicated like any others.
+/// The log's end is all the progress there is, so any leader can go on. Rules: docs/internals/archive.md.
+/// </summary>
+internal sealed class BackupLoader(ArchiveNode node, ChainReader reader, PartitionReplica replica) : LeaderWork(node, replica)
+{
+    private const int ImportTimeoutMs = 30_000;
+
+    private readonly TopicRestored.Types.Partition _restored = replica.Topic.Archive.RestoredPartition(replica.Index)!;
+    private ObjectChain? _chain;
+
+    /// <summary>The end that the log of a restored partition must reach before it takes other records; 0 for other partitions.</summary>
+    public static Offset LoadedEnd(PartitionReplica replica) => new(
+        replica.Topic.Archive.Restored is { BackupClusterId.IsEmpty: false }
+            ? replica.Topic.Archive.RestoredPartition(replica.Index)?.Next ?? 0
+            : 0);
+
+    public static bool IsLoaded(PartitionReplica replica) => LoadedEnd(replica) is var end && (end == Offset.Zero
+        || (replica.Log.Bounds is var bounds && bounds.HighWatermark >= end
+            && bounds.LogStart.Value >= replica.Topic.Archive.RestoredPartition(replica.Index)!.Start));
+
+    public override PartitionArchive Status()
+    {
+        PartitionArchive status = base.Status();
+        (status.Kind, status.IsListed, status.ArchivedEndOffset) = (PartitionArchive.Types.Kind.Restoring, true, _restored.Next);
+        return status;
+    }
+
+    public override async Task<ObjectChain> ListAgain()
+    {
+        string prefix = ArchiveKeys.Of(Replica.Topic.Archive.Restored!.BackupClusterId).Backup(Replica.Id, _restored.Backup);
+        return ObjectChain.Of(Replica.Id, prefix, await Node.Store.List(prefix)).UpTo(new(_restored.End)).From(new(_restored.Start));
+    }
+
+    protected override bool IsDue() => true;
+
+    protected override async Task<bool> Step()
+    {
+        LogBounds bounds = Replica.Log.Bounds;
+        if (bounds.HighWatermark < bounds.End)
+        {
+            return false; // an import with an unknown outcome
+        }
+
+        if (bounds.LogStart.Value < _restored.Start && bounds.End.Value >= _restored.Start)
+        {
+            Require((await Replica.LogStart.DeleteRecords(new Offset(_restored.Start), validateOnly: false)).Error);
+        }
+        else if (bounds.End.Value < _restored.End)
+        {
+            await LoadRecords(bounds.End);
+        }
+        else if (bounds.End.Value < _restored.Next)
+        {
+            await Import([], bounds.End, new Offset(_restored.Next));
+        }
+        else
+        {
+            Replica.Maintain(); // ends this work
+            return false;
+        }
+
+        return true;
+    }
+
+    protected override void OnPaused(Exception? failure) => _chain = failure is null ? _chain : null;
+
+    private static void Require(BrokerError? error)
+    {
+        if (error is not null)
+        {
+            throw new ArchiveException($"the backup cannot be loaded: {error.Message}");
+        }
+    }
+
+    private async Task LoadRecords(Offset end)
+    {
+        _chain ??= await ListAgain();
+        Offset from = Offset.Max(end, _chain.Start);
+        if (from.Value >= _restored.End || from - end > Limits.ImportOffsetsMax / 2)
+        {
+            await Import([], end, Offset.Min(new Offset(_restored.End), end + (Limits.ImportOffsetsMax / 2)));
+            return;
+        }
+
+        using LogSlice slice = await reader.Read(_chain, from, new(_restored.End), Node.Settings.DownloadBytesMax, skipsAborted: true);
+        Task imported;
+        using (SliceMemory batches = slice.Open())
+        {
+            imported = Import(batches.Bytes.Span, end, slice.NextOffset);
+        }
+
+        await imported;
+    }
+
+    /// <summary>Appends batches as a mirror does: without their producers, and with empty batches for all other offsets.</summary>
+    private Task Import(ReadOnlySpan<byte> batches, Offset from, Offset end)
+    {
+        end = Offset.Min(end, from + Limits.ImportOffsetsMax);
+        Result<BatchImport> import = BatchImport.Check(batches, from, end);
+        Require(import.Error);
+        var converted = BatchBuffer.Rent(import.Value.Bytes);
+        import.Value.Write(batches, converted.Span);
+        var command = new ProduceCommand(Replica.Name, 0, Replication.RequiredAcks.Quorum, ImportTimeoutMs, Epoch.None)
+        {
+            ExpectedOffset = from.Value,
+            Import = new ImportedRange("", end) { IsRestore = true },
+        };
+        var callback = new AwaitableProduce();
+        Replica.Import(command, converted, int.CreateSaturating(import.Value.Records), callback);
+        return Acknowledged();
+
+        async Task Acknowledged() => Require((await callback.Done).Error);
+    }
+}

@@ -1,0 +1,89 @@
+using LogBroker.Protocol;
+using LogBroker.Protocol.V1;
+using LogBroker.Storage;
+
+namespace LogBroker.Archive;
+
+/// <summary>A leader's work on the objects of its partition, for one leadership. Rules: docs/internals/archive.md.</summary>
+internal abstract class LeaderWork(ArchiveNode node, PartitionReplica replica) : RepeatedWork(node, replica.Name.ToString())
+{
+    private const int DeletionsPerStep = 16;
+    private const int DeletionPauseMs = 5_000;
+
+    private long _deletesAtMs;
+    private volatile Exception? _deletionFailure;
+
+    public PartitionReplica Replica => replica;
+
+    /// <summary>The epoch in which the leadership began.</summary>
+    public Epoch ServesSince { get; } = replica.View.ServesSince;
+
+    protected bool MayDelete => Node.NowMs >= Volatile.Read(ref _deletesAtMs);
+
+    /// <summary>Describes the partition without waiting. Any thread.</summary>
+    public virtual PartitionArchive Status() => new()
+    {
+        Topic = replica.Topic.Name,
+        Partition = replica.Index,
+        StartOffset = replica.Context.Start.Value,
+        LocalStartOffset = replica.Log.Bounds.LogStart.Value,
+        HighWatermark = replica.Log.Bounds.HighWatermark.Value,
+        Problem = (Failure ?? _deletionFailure)?.Message ?? "",
+    };
+
+    /// <summary>Lists the objects that hold the partition's records now. Any thread.</summary>
+    public abstract Task<ObjectChain> ListAgain();
+
+    /// <summary>Throws unless no other leader had been elected when it was called.</summary>
+    protected async Task ConfirmLeadership()
+    {
+        Task<bool> check = replica.ConfirmLeadership();
+        if (!await Waiting.InTime(check, ArchiveRead.WaitMax, Node.Self.Time) || !await check || replica.View.ServesSince != ServesSince)
+        {
+            throw new ArchiveException($"node {Node.Self.Id} could not confirm that it still leads the partition");
+        }
+    }
+
+    /// <summary>Returns why the objects were not made from this log, or null (A7). Confirm the leadership after listing them.</summary>
+    protected Task<string?> FindMismatch(ObjectChain chain) => Node.Work(() =>
+    {
+        LogBounds bounds = replica.Log.Bounds;
+        if (chain.End > bounds.HighWatermark)
+        {
+            return $"they reach offset {chain.End}, but the log ends at {bounds.HighWatermark}";
+        }
+
+        if (chain.LastOwn is not { Name: var name } last || name.Next <= bounds.LogStart)
+        {
+            return null;
+        }
+
+        using LogSlice slice = Uploader.Read(replica, name.Next - 1, StableLog.Unlimited, bytesMax: 1);
+        Span<byte> header = stackalloc byte[BatchHeader.Bytes];
+        slice.CopyTo(0, header);
+        var batch = new RecordBatch(header);
+        uint crc = ObjectName.CrcOf(batch);
+        bool isSame = batch.LeaderEpoch == name.LastEpoch
+            && (crc == 0 || name.LastCrc == 0 || (crc, batch.NextOffset) == (name.LastCrc, name.Next));
+        return isSame ? null : $"the last batch of {last.Key} is not the log's at offset {name.Next - 1}";
+    });
+
+    /// <summary>Deletes some of these objects, and returns their keys. A failure pauses deletions, but not uploads.</summary>
+    protected async Task<HashSet<string>> DeleteSome(IEnumerable<string> keys)
+    {
+        string[] some = MayDelete ? [.. keys.Take(DeletionsPerStep)] : [];
+        try
+        {
+            await Waiting.All([.. some.Select(Node.Store.Delete)]);
+            _deletionFailure = MayDelete ? null : _deletionFailure;
+            return [.. some];
+        }
+        catch (Exception e) when (Node.IsExpected(e))
+        {
+            Volatile.Write(ref _deletesAtMs, Node.NowMs + DeletionPauseMs);
+            _deletionFailure = e;
+            Node.Report(replica.Name.ToString(), e);
+            return [];
+        }
+    }
+}

@@ -1,0 +1,44 @@
+using System.Globalization;
+using LogBroker.Protocol;
+
+namespace LogBroker.Archive;
+
+/// <summary>The prefixes of a cluster's objects, as docs/internals/archive.md lists them. Each ends with '/'. Pure.</summary>
+internal readonly record struct ArchiveKeys(ClusterId Cluster)
+{
+    /// <summary>Holds a folder for each cluster, with the object that identifies its store (A8).</summary>
+    public const string Clusters = "clusters/";
+
+    private const string StartName = "start-";
+
+    public string StoreIds => $"{Clusters}{Cluster}/";
+
+    public string Root => $"{Cluster}/";
+
+    public static ArchiveKeys Of(Google.Protobuf.ByteString cluster) => new(new ClusterId(ArchiveCatalog.IdOf(cluster)));
+
+    /// <summary>The key of the empty object that marks an offset as the start.</summary>
+    public static string Start(string prefix, Offset start) => prefix + StartName + Digits(start.Value);
+
+    /// <summary>The offset that a name marks as the start, or null for another name.</summary>
+    public static Offset? StartOf(ReadOnlySpan<char> name) =>
+        name.StartsWith(StartName) && NumberOf(name[StartName.Length..]) is { } offset ? new Offset(offset) : null;
+
+    public static long? NumberOf(ReadOnlySpan<char> digits) =>
+        long.TryParse(digits, NumberStyles.None, CultureInfo.InvariantCulture, out long number) ? number : null;
+
+    public static string Digits(long number) => number.ToString("D20", CultureInfo.InvariantCulture);
+
+    public string Topic(TopicId topic) => $"{Root}{topic}/";
+
+    public string Generation(TopicId topic, long generation) => $"{Topic(topic)}log-{generation}/";
+
+    public string Removed(ArchiveRemoval removal) =>
+        removal.Generation is { } generation ? Generation(removal.Topic, generation) : Topic(removal.Topic);
+
+    public string Partition(PartitionId partition, long generation) => $"{Generation(partition.Topic, generation)}{partition.Index}/";
+
+    public string Backups(PartitionId partition) => $"{Topic(partition.Topic)}backup/{partition.Index}/";
+
+    public string Backup(PartitionId partition, long backup) => $"{Backups(partition)}{Digits(backup)}/";
+}

@@ -1,0 +1,35 @@
+using LogBroker.Protocol;
+
+namespace LogBroker.Archive;
+
+/// <summary>An object with records of a partition, or the offsets that a restore has skipped. Immutable.</summary>
+/// <param name="Partition">The partition.</param>
+/// <param name="Key">Its key; empty for skipped offsets.</param>
+/// <param name="Name">The last part of its key.</param>
+/// <param name="Bytes">Its size.</param>
+internal sealed record ArchiveObject(PartitionId Partition, string Key, ObjectName Name, long Bytes)
+{
+    /// <summary>The offset up to which it counts. A cluster that was restored from may have gone on after that (A19).</summary>
+    public Offset Until { get; init; } = Name.Next;
+
+    /// <summary>True if another cluster has stored it.</summary>
+    public bool IsInherited { get; init; }
+
+    /// <summary>True if this cluster must not delete it.</summary>
+    public bool IsReadOnly { get; init; }
+
+    public bool IsGap => Key.Length == 0;
+
+    /// <summary>Offsets without records (A20).</summary>
+    public static ArchiveObject Gap(PartitionId partition, Offset from, Offset until, Epoch epoch) =>
+        new(partition, "", new ObjectName(from, until, epoch, 0, 0, 0, 0), 0) { IsInherited = true, IsReadOnly = true };
+}
+
+/// <summary>The offsets that are read from one object. Those before them are deleted, or read from another.</summary>
+internal readonly record struct ArchiveRange(Offset From, ArchiveObject Object)
+{
+    public Offset Until => Object.Until;
+
+    /// <summary>Its share of the object's size, so that overlaps count once (A14).</summary>
+    public long Bytes => (long)(Object.Bytes * ((double)(Until - From) / (Object.Name.Next - Object.Name.First)));
+}

@@ -1,0 +1,144 @@
+using System.Runtime.ExceptionServices;
+using LogBroker.Protocol;
+using LogBroker.Storage;
+
+namespace LogBroker.Archive;
+
+/// <summary>Reads batches from objects through the node's caches, and reads ahead. Thread-safe. Rules: docs/internals/archive.md.</summary>
+internal sealed class ChainReader(ArchiveNode node)
+{
+    /// <summary>The downloads that are kept ahead of a reader, once it has shown that it goes on.</summary>
+    private const int ReadAheadMax = 8;
+
+    /// <summary>The least that a read downloads, in blocks, unless it has a limit.</summary>
+    private const int BlocksMin = 4;
+    private const int NoRoomRetryMs = 20;
+
+    private readonly LayoutCache _layouts = new(node);
+    private readonly DownloadCache _downloads = new(node);
+    private volatile Task _retry = Task.CompletedTask;
+
+    public long CachedBytes => _downloads.Bytes;
+
+    /// <summary>Reads at least one batch without waiting. Later batches end at the limit. Exactly one part of the result is set.</summary>
+    public (LogSlice? Slice, Exception? Failure, Task? Pending) TryRead(
+        ObjectChain chain, Offset from, Offset limit, int bytesMax, bool skipsAborted)
+    {
+        if (chain.Find(from) is not { } range)
+        {
+            int next = chain.IndexAfter(from);
+            return (null, ArchiveDamageException.Hole(from, next < chain.Ranges.Count ? chain.Ranges[next].From : limit), null);
+        }
+
+        if (range.Object.IsGap)
+        {
+            return (GapOf(range, from), null, null);
+        }
+
+        LayoutCache.Entry entry = _layouts.Get(range.Object);
+        if (!entry.Done.Task.IsCompleted || entry.Layout is not { } layout)
+        {
+            return entry.Failure is { } failure ? (null, failure, null) : (null, null, entry.Done.Task);
+        }
+
+        int block = layout.BlockOf(from);
+        long bytes = Math.Min(Math.Max(bytesMax, (long)BlocksMin * node.Settings.BlockBytes), node.Settings.DownloadBytesMax);
+        Offset until = Offset.Min(limit, range.Until);
+        if (_downloads.Get(layout, block, layout.EndOfRun(block, bytes, until), readAhead: 0) is not { } download)
+        {
+            return (null, null, _retry.IsCompleted ? _retry = node.Delay(NoRoomRetryMs) : _retry);
+        }
+
+        if (!download.Done.IsCompleted || download.Failure is not null || block >= download.EndBlock)
+        {
+            download.Release();
+            return download.Failure is { } failure ? (null, failure, null) : (null, null, download.Done);
+        }
+
+        LogSlice slice = download.Slice(from, until, bytesMax);
+        _downloads.OnRead(download, slice.NextOffset >= limit && limit >= download.Layout.OffsetOf(download.EndBlock - 1)
+            ? download.Until
+            : slice.NextOffset);
+        ReadAhead(chain, download, slice.NextOffset, limit);
+        return (skipsAborted ? WithoutAborted(slice, layout) : slice, null, null);
+    }
+
+    /// <summary>Like <see cref="TryRead"/>, but waits, and throws failures.</summary>
+    public async Task<LogSlice> Read(ObjectChain chain, Offset from, Offset limit, int bytesMax, bool skipsAborted)
+    {
+        while (true)
+        {
+            (LogSlice? slice, Exception? failure, Task? pending) = TryRead(chain, from, limit, bytesMax, skipsAborted);
+            if (failure is not null)
+            {
+                ExceptionDispatchInfo.Throw(failure);
+            }
+
+            if (slice is not null)
+            {
+                return slice;
+            }
+
+            await pending!;
+        }
+    }
+
+    /// <summary>Returns an object's trailer, or throws.</summary>
+    public async Task<ObjectLayout> LayoutOf(ArchiveObject stored)
+    {
+        LayoutCache.Entry entry = _layouts.Get(stored);
+        await entry.Done.Task;
+        if (entry.Failure is not null)
+        {
+            ExceptionDispatchInfo.Throw(entry.Failure);
+        }
+
+        return entry.Layout!;
+    }
+
+    public void DropIdle()
+    {
+        _layouts.DropIdle();
+        _downloads.DropIdle();
+    }
+
+    private static MemorySlice GapOf(ArchiveRange range, Offset from)
+    {
+        var batch = new byte[EmptyBatch.Bytes];
+        Offset next = from + Math.Min(range.Until - from, EmptyBatch.SpanMax);
+        EmptyBatch.Write(batch, range.Object.Name.LastEpoch, from, next);
+        return new MemorySlice(batch, next, hasRecords: false, owner: null);
+    }
+
+    private static LogSlice WithoutAborted(LogSlice slice, ObjectLayout layout) => layout.Aborted.All.IsEmpty
+        ? slice
+        : (StableLog.WithoutTransactions with { Aborted = layout.Aborted }).WithoutAborted(slice);
+
+    /// <summary>
+    /// Starts the downloads after one that is being read. A single read starts one at most, and each download that a reader reaches
+    /// doubles the number.
+    /// </summary>
+    private void ReadAhead(ObjectChain chain, Download current, Offset readUpTo, Offset limit)
+    {
+        Offset first = current.Layout.OffsetOf(current.FirstBlock);
+        int count = current.ReadAhead > 0 ? current.ReadAhead : readUpTo - first > current.Until - readUpTo ? 1 : 0;
+        Offset at = current.Until;
+        for (int i = 0; i < count && at < limit && chain.Find(at) is { Object.IsGap: false } range; i++)
+        {
+            if (_layouts.Get(range.Object) is not { Done.Task.IsCompleted: true, Layout: { } layout })
+            {
+                return;
+            }
+
+            int block = layout.BlockOf(at);
+            int end = layout.EndOfRun(block, node.Settings.DownloadBytesMax, Offset.Min(limit, range.Until));
+            if (_downloads.Get(layout, block, end, readAhead: Math.Min(2 * count, ReadAheadMax)) is not { } next)
+            {
+                return;
+            }
+
+            at = Offset.Min(next.Until, range.Until);
+            next.Release();
+        }
+    }
+}

@@ -1,0 +1,119 @@
+using System.Buffers;
+using System.Numerics;
+using LogBroker.Protocol;
+using LogBroker.Storage;
+
+namespace LogBroker.Archive;
+
+/// <summary>
+/// A run of an object's blocks, in pooled memory. The cache, the request and each slice hold a reference. Its usage fields belong to the
+/// cache's lock; the bytes do not change once <see cref="Done"/> has completed. Rules: docs/internals/archive.md.
+/// </summary>
+internal sealed class Download(ObjectLayout layout, int firstBlock, int endBlock)
+{
+    private readonly TaskCompletionSource _done = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private volatile int _endBlock = endBlock;
+    private byte[] _bytes = [];
+    private int _references = 2;
+
+    public ObjectLayout Layout => layout;
+
+    public int FirstBlock => firstBlock;
+
+    /// <summary>Lowered to the first damaged block, so that those before it can be read.</summary>
+    public int EndBlock => _endBlock;
+
+    public Offset Until => layout.OffsetOf(EndBlock);
+
+    /// <summary>The size of the pool's array.</summary>
+    public long MemoryBytes { get; } = MemoryFor(layout, firstBlock, endBlock);
+
+    /// <summary>Never fails.</summary>
+    public Task Done => _done.Task;
+
+    public Exception? Failure { get; private set; }
+
+    /// <summary>How many downloads to start after it when it is read; 0 if no reader is known to go on.</summary>
+    public int ReadAhead { get; set; }
+
+    /// <summary>When it arrived or was last read, in monotonic time.</summary>
+    public long UsedMs { get; set; }
+
+    /// <summary>The offset after the last read; <see cref="Offset.None"/> before the first.</summary>
+    public Offset ReadUpTo { get; set; } = Offset.None;
+
+    public static long MemoryFor(ObjectLayout layout, int firstBlock, int endBlock) =>
+        (long)BitOperations.RoundUpToPowerOf2((ulong)(layout.PositionOf(endBlock) - layout.PositionOf(firstBlock)));
+
+    /// <summary>Downloads and checks the blocks (A11). It goes on whether or not a reader still waits (A10).</summary>
+    public async Task Run(ArchiveNode node)
+    {
+        try
+        {
+            int length = PositionOf(EndBlock);
+            _bytes = ArrayPool<byte>.Shared.Rent(length);
+            length = await node.Store.Read(layout.Object.Key, layout.PositionOf(firstBlock), _bytes.AsMemory(0, length));
+            int damaged = layout.FirstDamaged(firstBlock, EndBlock, _bytes.AsSpan(0, length));
+            _endBlock = damaged > firstBlock ? damaged : throw layout.DamageOf(firstBlock);
+        }
+        catch (Exception e) when (node.IsExpected(e))
+        {
+            Failure = e;
+        }
+
+        UsedMs = node.NowMs;
+        _done.SetResult();
+        Release();
+    }
+
+    public void AddReference() => Interlocked.Increment(ref _references);
+
+    public void Release()
+    {
+        if (Interlocked.Decrement(ref _references) == 0)
+        {
+            ArrayPool<byte>.Shared.Return(_bytes);
+        }
+    }
+
+    /// <summary>
+    /// Returns the batch that has an offset, and those after it that fit the limits. The slice takes over a reference of the caller.
+    /// </summary>
+    public LogSlice Slice(Offset from, Offset limit, int bytesMax)
+    {
+        (int start, int length) = (PositionOf(layout.BlockOf(from)), PositionOf(EndBlock));
+        while (new RecordBatch(_bytes.AsSpan(start)) is var skipped && skipped.NextOffset <= from)
+        {
+            start += skipped.TotalBytes;
+        }
+
+        (int end, Offset next, bool hasRecords) = (start, from, false);
+        while (end < length && new RecordBatch(_bytes.AsSpan(end)) is var batch
+            && (end == start || (batch.NextOffset <= limit && end + batch.TotalBytes - start <= bytesMax)))
+        {
+            (end, next, hasRecords) = (end + batch.TotalBytes, batch.NextOffset, hasRecords || batch.RecordsCount > 0);
+        }
+
+        return new MemorySlice(_bytes.AsMemory(start..end), next, hasRecords, this);
+    }
+
+    private int PositionOf(int block) => (int)(layout.PositionOf(block) - layout.PositionOf(firstBlock));
+}
+
+/// <summary>Batches in memory. Disposing it releases the download that they are in, if any.</summary>
+internal sealed class MemorySlice(ReadOnlyMemory<byte> batches, Offset next, bool hasRecords, Download? owner) : LogSlice
+{
+    private Download? _owner = owner;
+
+    public override int Length => batches.Length;
+
+    public override bool HasRecords => hasRecords;
+
+    public override Offset BaseOffset { get; } = new RecordBatch(batches.Span).BaseOffset;
+
+    public override Offset NextOffset => next;
+
+    public override void CopyTo(int start, Span<byte> destination) => batches.Span.Slice(start, destination.Length).CopyTo(destination);
+
+    public override void Dispose() => Interlocked.Exchange(ref _owner, null)?.Release();
+}

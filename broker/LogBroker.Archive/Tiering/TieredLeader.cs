@@ -1,0 +1,274 @@
+using LogBroker.Protocol;
+using LogBroker.Protocol.V1;
+using LogBroker.Storage;
+
+namespace LogBroker.Archive;
+
+/// <summary>
+/// The leader's work on an archived partition: it lists the objects, stores the start, uploads, and deletes what is not needed. Created on
+/// the partition's loop, once the node's metadata is current. Rules: docs/internals/archive.md.
+/// </summary>
+internal sealed class TieredLeader : LeaderWork
+{
+    /// <summary>A reader makes it list again at most this often.</summary>
+    private const int RelistMs = 1_000;
+
+    /// <summary>A last object below this part of the usual size is uploaded again with the next records (A3).</summary>
+    private const int SmallObjectDivisor = 16;
+
+    private readonly Uploader _uploader;
+    private readonly StartRequests _requests = new();
+
+    /// <summary>No replica has deleted beyond this offset by ordinary retention, before the archive was switched on (A6).</summary>
+    private readonly Offset _archivedAt;
+    private volatile Listing? _listing;
+    private TaskCompletionSource _nextListing = NewSignal();
+    private volatile bool _mustList = true;
+    private volatile bool _isConfirmedAsArchived;
+    private volatile bool _mustMakeRoom;
+    private long _retentionStart;
+
+    public TieredLeader(ArchiveNode node, PartitionReplica replica)
+        : base(node, replica)
+    {
+        _uploader = new Uploader(node, replica, Wake);
+        _archivedAt = replica.Log.Bounds.HighWatermark;
+        Generation = replica.Topic.Archive.Generation;
+    }
+
+    public long Generation { get; }
+
+    /// <summary>The objects; null until they are listed in the store that the metadata names.</summary>
+    public ObjectChain? Chain =>
+        _listing is { } listing && listing.StoreId == (Node.Catalog.StoreId ?? listing.StoreId) ? listing.Chain : null;
+
+    /// <summary>The store to name in the metadata, once it has all that another replica may lack (A6); null before and after.</summary>
+    public Guid? StoreToRecord => !IsRecorded && _listing is { Fits: true, Chain: var chain } listing && chain.End > Offset.Zero
+        && chain.FirstMissing(chain.Start) >= _archivedAt && Replica.LogStart.PendingDeletionCount == 0 && chain.Start >= LocalStart
+            ? listing.StoreId
+            : null;
+
+    /// <summary>True once the metadata says that the local start may pass the start.</summary>
+    private bool IsRecorded => Replica.Topic.Archive.Partitions.Contains(Replica.Index);
+
+    private Offset LocalStart => Replica.Log.Bounds.LogStart;
+
+    private TopicConfig Config => Replica.Topic.Config;
+
+    private string Prefix => Node.Store.Keys.Partition(Replica.Id, Generation);
+
+    private long UsualObjectBytes => Math.Min(Node.Settings.ObjectBytesMax, Config.SegmentBytesMax);
+
+    /// <summary>Until the partition is recorded as archived, what the local log has lost is deleted.</summary>
+    private Offset WantedStart
+    {
+        get
+        {
+            Offset localStart = LocalStart; // before the record is looked for, which precedes every deletion of archived records
+            return Offset.Max(new Offset(Volatile.Read(ref _retentionStart)), IsRecorded ? Offset.Zero : localStart);
+        }
+    }
+
+    private bool IsUploadDue => _uploader.AgeMs is var ageMs && !Config.IsUploadDisabled && _uploader.Limit > _uploader.From
+        && (_mustMakeRoom || _uploader.Bytes >= UsualObjectBytes || ageMs >= Node.Settings.UploadIntervalMs);
+
+    /// <summary>Returns a task that completes after the next listing or failure; null if the last listing is recent. Any thread.</summary>
+    public Task? RequestListing()
+    {
+        if (!_mustList && Chain is not null && _listing!.WasRecorded && Node.NowMs - _listing.AtMs < RelistMs)
+        {
+            return null;
+        }
+
+        Task listed = Volatile.Read(ref _nextListing).Task;
+        _mustList = true;
+        Wake();
+        return IsClosed ? Task.CompletedTask : listed;
+    }
+
+    /// <summary>Stores a start, and confirms that every later leader will list it (A14). False after a timeout. Any thread.</summary>
+    public async Task<bool> StoreStart(Offset start)
+    {
+        Task stored = _requests.Add(start);
+        Wake();
+        bool isStored = await Waiting.InTime(stored, ArchiveRead.WaitMax, Node.Self.Time);
+        _requests.Remove(stored);
+        return isStored;
+    }
+
+    /// <summary>See <see cref="IArchivedLog.RetentionStart"/>.</summary>
+    public Offset RetentionStart() => _listing is { Fits: true } && Chain is { } chain
+        ? TieredRetention.StartOf(chain, Config, _uploader.From >= chain.End ? _uploader.Bytes : 0, Node.Self.DeletionClockMs)
+        : Offset.Zero;
+
+    /// <summary>See <see cref="IArchivedLog.LocalStartFor"/>.</summary>
+    public Offset LocalStartFor(Offset start)
+    {
+        Volatile.Write(ref _retentionStart, start.Value);
+        if (_listing is not { Fits: true } || Chain is not { } chain)
+        {
+            return Offset.Zero;
+        }
+
+        Offset archivedEnd = chain.FirstMissing(LocalStart);
+        _mustMakeRoom = TieredRetention.LocalStartOf(Replica, StableLog.Unlimited) > archivedEnd;
+        return _isConfirmedAsArchived ? Offset.Max(chain.Start, TieredRetention.LocalStartOf(Replica, archivedEnd)) : chain.Start;
+    }
+
+    /// <summary>Drops a start that an earlier configuration called for.</summary>
+    public void OnConfigured() => Volatile.Write(ref _retentionStart, 0);
+
+    public override PartitionArchive Status()
+    {
+        PartitionArchive status = base.Status();
+        status.UnarchivedAgeMs = Config.IsUploadDisabled ? 0 : _uploader.AgeMs;
+        if (Chain is { } chain)
+        {
+            (status.IsListed, status.ArchivedEndOffset, status.ArchivedBytes) = (true, chain.End.Value, chain.Bytes);
+            (status.Objects, status.UnarchivedBytes) = (chain.Ranges.Count(range => !range.Object.IsGap), _uploader.Bytes);
+            string? problem = !IsRecorded
+                ? Node.Features.Refusal(ClusterFeature.Archive)?.Message
+                : chain.Holes(LocalStart).Select(hole => ArchiveDamageException.Hole(hole.From, hole.Until).Message).FirstOrDefault();
+            status.Problem = status.Problem.Length > 0 ? status.Problem : problem ?? "";
+        }
+
+        return status;
+    }
+
+    public override async Task<ObjectChain> ListAgain() => (await ListObjects()).From(IsRecorded ? Offset.Zero : LocalStart);
+
+    public override void Close()
+    {
+        base.Close();
+        SignalListing();
+    }
+
+    protected override bool IsDue() => (IsUploadDue && !_uploader.IsWaiting) || MustList() || (_listing?.Chain is { } chain
+        && (WantedStart > chain.Start || (chain.Garbage.Count > 0 && MayDelete) || IsRecorded != _isConfirmedAsArchived
+            || _requests.Highest(Replica.Context.LastStableOffset) is not null));
+
+    protected override async Task<bool> Step()
+    {
+        if (MustList())
+        {
+            await List();
+        }
+
+        // Every later leader catches up with the metadata after this check, and so sees the record too.
+        if (IsRecorded && !_isConfirmedAsArchived)
+        {
+            await ConfirmLeadership();
+            _isConfirmedAsArchived = true;
+            Replica.Maintain();
+        }
+
+        await AdvanceStart();
+        bool hasUploaded = await TryUpload();
+        HashSet<string> deleted = await DeleteSome(_listing!.Chain.Garbage);
+        _listing = deleted.Count > 0 ? _listing with { Chain = _listing.Chain.Without(deleted) } : _listing;
+        return hasUploaded || deleted.Count > 0;
+    }
+
+    protected override void OnPaused(Exception? failure)
+    {
+        _uploader.ReturnUnused();
+        if (failure is not null)
+        {
+            _mustList = true; // a failed request may have stored its object
+            SignalListing();
+        }
+    }
+
+    private static TaskCompletionSource NewSignal() => new(TaskCreationOptions.RunContinuationsAsynchronously);
+
+    private void SignalListing() => Interlocked.Exchange(ref _nextListing, NewSignal()).SetResult();
+
+    private bool MustList() => _mustList || Chain is null || Node.NowMs - _listing!.AtMs >= Node.Settings.ListIntervalMs;
+
+    private Task<ObjectChain> ListObjects() => TieredListing.List(Node.Store, Node.Store.Keys, Node.Catalog, Replica.Topic, Replica.Index);
+
+    private async Task List()
+    {
+        (bool wasRecorded, Guid storeId) = (IsRecorded, await Node.Store.Connect());
+        ObjectChain chain = await ListObjects();
+        await ConfirmLeadership();
+        if (storeId != await Node.Store.Connect() || IsClosed)
+        {
+            throw new ArchiveException("the archive was changed while it was listed");
+        }
+
+        string? mismatch = await FindMismatch(chain);
+        await _uploader.ContinueAt(chain.FirstMissing(LocalStart));
+        (_listing, _mustList) = (new Listing(chain, storeId, Node.NowMs, Fits: mismatch is null, wasRecorded), false);
+        SignalListing();
+        if (mismatch is not null)
+        {
+            throw new ArchiveException(
+                $"the objects below {Prefix} are of another history than the log: {mismatch}. Nothing is uploaded or deleted; "
+                + "restore the cluster from them, or delete those that the log contradicts");
+        }
+
+        Replica.Maintain();
+    }
+
+    /// <summary>The start is stored before anything is deleted or acknowledged, and only by a confirmed leader (A14).</summary>
+    private async Task AdvanceStart()
+    {
+        Offset? requested = _requests.Highest(Replica.Context.LastStableOffset);
+        Offset start = Offset.Max(WantedStart, requested ?? Offset.Zero);
+        if (start > _listing!.Chain.Start)
+        {
+            await ConfirmLeadership();
+            string key = ArchiveKeys.Start(Prefix, start);
+            await Node.Store.Put(key, ReadOnlyMemory<byte>.Empty);
+            _listing = _listing with { Chain = _listing.Chain.WithStart(start, key) };
+            Replica.Maintain();
+        }
+
+        if (requested is { } done)
+        {
+            await ConfirmLeadership();
+            _requests.Complete(done);
+        }
+    }
+
+    private async Task<bool> TryUpload()
+    {
+        ObjectChain chain = _listing!.Chain;
+        if (chain.FirstMissing(LocalStart) is var missing && missing != _uploader.From)
+        {
+            await _uploader.ContinueAt(missing);
+        }
+
+        if (!IsUploadDue)
+        {
+            return false;
+        }
+
+        ArchiveObject? small = chain.LastOwn is { } last && last.Until == missing && MayExtend(last, chain) ? last : null;
+        if (await _uploader.TryUpload(Prefix, small?.Name.First ?? missing, small?.Bytes ?? 0) is not { } stored)
+        {
+            return false;
+        }
+
+        _listing = _listing with { Chain = chain.With(stored) };
+        await _uploader.ContinueAt(_listing.Chain.FirstMissing(LocalStart));
+        _mustMakeRoom = false;
+        Replica.Maintain();
+        return true;
+    }
+
+    /// <summary>An object that keeps growing would keep its oldest records beyond their retention.</summary>
+    private bool MayExtend(ArchiveObject last, ObjectChain chain) => last.Bytes < UsualObjectBytes / SmallObjectDivisor
+        && last.Name.First >= Offset.Max(LocalStart, chain.Start)
+        && _uploader.Bytes + last.Bytes < UsualObjectBytes
+        && Node.Self.WallClockMs - Replica.Log.AppendedMsOf(last.Name.First, timestampMs: 0)
+            < Math.Min(Config.SegmentAgeMsMax, Config.RetentionMs < 0 ? long.MaxValue : Config.RetentionMs);
+
+    /// <param name="Chain">The objects.</param>
+    /// <param name="StoreId">The store that has them.</param>
+    /// <param name="AtMs">When they were listed, in monotonic time.</param>
+    /// <param name="Fits">False if they were made from another log (A7). They are then only read.</param>
+    /// <param name="WasRecorded">False if an earlier leader may have added objects since, and got the partition recorded.</param>
+    private sealed record Listing(ObjectChain Chain, Guid StoreId, long AtMs, bool Fits, bool WasRecorded);
+}

@@ -1,0 +1,44 @@
+using LogBroker.Protocol;
+using LogBroker.Protocol.Peer.V1;
+
+namespace LogBroker.Archive;
+
+/// <summary>Lists the objects of an archived partition, with those of the clusters that it was restored from.</summary>
+internal static class TieredListing
+{
+    /// <param name="store">The store.</param>
+    /// <param name="keys">The cluster that has the topic.</param>
+    /// <param name="catalog">That cluster's metadata.</param>
+    /// <param name="topic">The topic, as that cluster knows it.</param>
+    /// <param name="index">The partition.</param>
+    public static async Task<ObjectChain> List(ClusterStore store, ArchiveKeys keys, ArchiveCatalog catalog, TopicInfo topic, int index)
+    {
+        var partition = new PartitionId(topic.Id, index);
+        ObjectChain chain = await ListOne(store, keys, partition, topic.Archive.Generation);
+        if (topic.Archive.Origins.Count == 0 || topic.Archive.RestoredPartition(index) is not { } restored)
+        {
+            return chain;
+        }
+
+        foreach (TopicRestored.Types.Origin origin in topic.Archive.Origins.Where(origin => index < origin.Ends.Count))
+        {
+            ObjectChain earlier = await ListOne(store, ArchiveKeys.Of(origin.ClusterId), partition, origin.Generation);
+            var end = new Offset(origin.Ends[index]);
+
+            // Epochs must not fall from one batch to the next.
+            Epoch epoch = earlier.Find(end - 1)?.Object.Name.LastEpoch is { } last && origin.Nexts[index] < restored.Next
+                ? new Epoch(Math.Min(last.Value, restored.Epoch))
+                : new Epoch(restored.Epoch);
+            var gap = ArchiveObject.Gap(partition, end, new Offset(origin.Nexts[index]), epoch);
+            chain = chain.After(earlier, gap, isReadOnly: !catalog.HasTakenOver(origin.ClusterId));
+        }
+
+        return chain.From(new Offset(restored.Start));
+    }
+
+    private static async Task<ObjectChain> ListOne(ClusterStore store, ArchiveKeys keys, PartitionId partition, long generation)
+    {
+        string prefix = keys.Partition(partition, generation);
+        return ObjectChain.Of(partition, prefix, await store.List(prefix));
+    }
+}

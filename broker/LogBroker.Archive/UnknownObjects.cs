@@ -1,0 +1,54 @@
+using LogBroker.Protocol;
+using LogBroker.Protocol.V1;
+using LogBroker.Storage;
+
+namespace LogBroker.Archive;
+
+/// <summary>
+/// Finds the objects below a cluster's prefix that no partition uses. They are never deleted (A15 in docs/internals/archive.md).
+/// </summary>
+internal static class UnknownObjects
+{
+    private const int KeysMax = 1_000;
+
+    public static async Task<ListUnknownObjectsResponse> List(ArchiveNode node)
+    {
+        ArchiveKeys keys = node.Store.Keys;
+        IReadOnlyList<StoredObject> listing = await node.Store.List(keys.Root);
+        TopicCatalog topics = node.Cluster.Hosted.Catalog;
+        ILookup<TopicId, ArchiveRemoval> removed = node.Catalog.Removals.ToLookup(removal => removal.Topic);
+        StoredObject[] unknown = [.. listing.Where(stored => !IsKnown(stored.Key))];
+        return new ListUnknownObjectsResponse
+        {
+            Keys = { unknown.Take(KeysMax).Select(stored => stored.Key) },
+            Count = unknown.Length,
+            Bytes = unknown.Sum(stored => stored.Bytes),
+        };
+
+        bool IsKnown(string key)
+        {
+            string[] parts = key.Split('/');
+            if (parts.Length < 5 || !Guid.TryParseExact(parts[1], "N", out Guid guid) || ArchiveKeys.NumberOf(parts[3]) is not { } index)
+            {
+                return false;
+            }
+
+            var id = new TopicId(guid);
+            if (removed[id].Any(removal => key.StartsWith(keys.Removed(removal), StringComparison.Ordinal)))
+            {
+                return true; // the controller is about to delete it
+            }
+
+            if (topics.Find(id) is not { } topic || index >= topic.PartitionCount
+                || (ObjectName.Parse(parts[^1]) is null && ArchiveKeys.StartOf(parts[^1]) is null))
+            {
+                return false;
+            }
+
+            var partition = new PartitionId(id, (int)index);
+            return key == keys.Partition(partition, topic.Archive.Generation) + parts[^1]
+                || (BackedUpPartition.HasBackups(topic) && ArchiveKeys.NumberOf(parts[4]) is { } backup
+                    && key == keys.Backup(partition, backup) + parts[^1]);
+        }
+    }
+}

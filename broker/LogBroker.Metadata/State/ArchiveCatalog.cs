@@ -1,0 +1,87 @@
+using System.Collections.Immutable;
+using Google.Protobuf;
+using LogBroker.Protocol;
+using LogBroker.Protocol.Peer.V1;
+
+namespace LogBroker.Metadata;
+
+/// <summary>What the metadata log says about the cluster's store. Immutable. Rules: docs/internals/archive.md.</summary>
+internal sealed record ArchiveCatalog
+{
+    public static ArchiveCatalog Empty { get; } = new();
+
+    /// <summary>The id of the store that has the archive (A8); null until a record depends on it.</summary>
+    public Guid? StoreId { get; init; }
+
+    /// <summary>Null unless the cluster was restored from another. Never changed.</summary>
+    public RestoreProgress? Restore { get; init; }
+
+    /// <summary>The objects that may be deleted (A15), oldest first.</summary>
+    public ImmutableList<ArchiveRemoval> Removals { get; init; } = [];
+
+    public static Guid IdOf(ByteString bytes) => bytes.Length == 16 ? new Guid(bytes.Span, bigEndian: true) : Guid.Empty;
+
+    public static ByteString BytesOf(Guid id) => ByteString.CopyFrom(id.ToByteArray(bigEndian: true));
+
+    /// <summary>Gives a topic the archive that its configuration calls for, as of the metadata record at an offset.</summary>
+    public static TopicInfo Configured(TopicInfo topic, long offset)
+    {
+        TopicArchive archive = topic.Archive;
+        if (topic.Config.IsArchived != (archive.Generation != TopicArchive.NoGeneration))
+        {
+            long generation = topic.Config.IsArchived ? offset : TopicArchive.NoGeneration;
+            archive = archive with { Generation = generation, Partitions = [], Origins = [], MayHaveObjects = true };
+        }
+
+        archive = topic.Config.IsCompacted && !archive.MayHaveObjects ? archive with { MayHaveObjects = true } : archive;
+        return ReferenceEquals(archive, topic.Archive) ? topic : topic with { Archive = archive };
+    }
+
+    /// <summary>True if this cluster may delete another's objects (A19).</summary>
+    public bool HasTakenOver(ByteString cluster) => Restore?.TakenOver.Contains(cluster) == true;
+
+    /// <summary>Adds the objects that a topic no longer has after a change, or after its deletion.</summary>
+    public ArchiveCatalog After(TopicInfo before, TopicInfo? after, long timeMs)
+    {
+        TopicArchive archive = before.Archive;
+        bool removesAny = after is null
+            ? archive.MayHaveObjects
+            : archive.Generation != TopicArchive.NoGeneration && archive.Generation != after.Archive.Generation;
+        long? generation = after is null ? null : archive.Generation;
+        return removesAny ? this with { Removals = Removals.Add(new ArchiveRemoval(before.Id, generation, archive, timeMs)) } : this;
+    }
+
+    /// <summary>Applies a record, and passes the topics that it changes to <paramref name="put"/>.</summary>
+    public ArchiveCatalog With(ArchiveChange change, Func<TopicId, TopicInfo?> find, Action<TopicInfo> put)
+    {
+        switch (change)
+        {
+            case { Archived: { } archived } when IdOf(archived.StoreId) == (StoreId ?? IdOf(archived.StoreId)):
+                foreach (PartitionsArchived.Types.Topic named in archived.Topics)
+                {
+                    if (find(new TopicId(IdOf(named.TopicId))) is { Archive: var archive } topic && archive.Generation == named.Generation)
+                    {
+                        put(topic with { Archive = archive with { Partitions = archive.Partitions.Union(named.Partitions) } });
+                    }
+                }
+
+                return this with { StoreId = IdOf(archived.StoreId) };
+            case { Restore: { } restore }:
+                return this with { StoreId = StoreId ?? IdOf(restore.StoreId), Restore = restore };
+            case { Topic: { } restored } when find(new TopicId(IdOf(restored.TopicId))) is { } topic:
+                ImmutableHashSet<int> partitions = restored.Origins.Count > 0 ? [.. Enumerable.Range(0, restored.Partitions.Count)] : [];
+                TopicArchive inherited = topic.Archive with { Restored = restored, Origins = restored.Origins, Partitions = partitions };
+                put(topic with { Archive = inherited });
+                return this;
+            default:
+                return this;
+        }
+    }
+}
+
+/// <summary>Objects that a committed record has given up.</summary>
+/// <param name="Topic">Their topic.</param>
+/// <param name="Generation">The generation that was switched off; null if the topic was deleted.</param>
+/// <param name="Archive">The topic's archive before that record.</param>
+/// <param name="TimeMs">The record's time.</param>
+internal sealed record ArchiveRemoval(TopicId Topic, long? Generation, TopicArchive Archive, long TimeMs);

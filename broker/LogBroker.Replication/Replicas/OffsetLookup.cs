@@ -1,0 +1,100 @@
+using LogBroker.Protocol;
+using LogBroker.Storage;
+
+namespace LogBroker.Replication;
+
+/// <summary>
+/// Looks up offsets in a leader's partition, by timestamp or relative to its start or end. It waits only if the archive may have the
+/// result. Any thread. Rules: docs/internals/transactions.md and docs/internals/archive.md.
+/// </summary>
+internal sealed class OffsetLookup(ReplicaContext replica)
+{
+    public async ValueTask<Result<FoundOffset>> Find(LogQuery query)
+    {
+        while (true)
+        {
+            ReplicaView view = replica.View;
+            if (Refusal(query, view) is { } error)
+            {
+                return error;
+            }
+
+            LogBounds bounds = replica.Log.Bounds;
+            Offset end = query.ReadsUncommitted ? bounds.HighWatermark : replica.Stable.LastStableOffset(bounds);
+            Result<Offset> start = replica.KnownStart is { } known ? Offset.Min(known, bounds.LogStart)
+                : IsLocal(query, bounds.LogStart, end) ? bounds.LogStart
+                : await replica.Archive!.FindStart();
+            if (!start.IsOk)
+            {
+                return start.Error;
+            }
+
+            bool isByTime = query.Kind is LogQueryKind.Timestamp or LogQueryKind.LargestTimestamp;
+            Result<FoundOffset> found = isByTime
+                ? await FindByTime(query, start.Value, bounds.LogStart, end)
+                : FindByPosition(query, Offset.Min(start.Value, end), end, bounds.HighWatermark);
+
+            // Records that left the local log during a search by time may have been searched in neither place.
+            if (!found.IsOk || !isByTime || replica.Log.Bounds.LogStart == bounds.LogStart || !replica.Topic.Config.IsArchived)
+            {
+                return found.IsOk
+                    ? found.Value with { LeaderEpoch = view.Epoch, RecordEpoch = replica.Log.Epochs.At(found.Value.Offset) }
+                    : found;
+            }
+        }
+    }
+
+    private static bool IsLocal(LogQuery query, Offset localStart, Offset end) => query.Kind switch
+    {
+        LogQueryKind.BeforeEnd => query.Value <= end - localStart,
+        LogQueryKind.Offset => query.Value >= localStart.Value,
+        LogQueryKind.LocalStart => true,
+        _ => false,
+    };
+
+    private static FoundOffset At(Offset offset, long timestampMs = -1) => new(offset, timestampMs, Epoch.None);
+
+    private BrokerError? Refusal(LogQuery query, ReplicaView view) => replica.CheckServesAsLeader(view, query.LeaderEpoch)
+        ?? (!query.ReadsUncommitted && replica.Stable.UnindexedFrom < replica.Log.Epochs.Markers[^1].Start
+            ? PartitionErrors.NotYetServing(replica.Name) // an earlier leader may have reported a later end (T18)
+            : null);
+
+    private Result<FoundOffset> FindByPosition(LogQuery query, Offset start, Offset end, Offset highWatermark) => query.Kind switch
+    {
+        LogQueryKind.AfterStart when query.Value >= 0 => At(query.Value < end - start ? start + query.Value : end),
+        LogQueryKind.BeforeEnd when query.Value >= 0 => At(query.Value < end - start ? end - query.Value : start),
+        LogQueryKind.LocalStart => At(Offset.Min(replica.Log.Bounds.LogStart, end)),
+        LogQueryKind.ArchivedEnd => At(replica.Archive?.End ?? Offset.None),
+        LogQueryKind.Offset when query.Value >= start.Value && query.Value <= highWatermark.Value => At(new Offset(query.Value)),
+        LogQueryKind.Offset => PartitionErrors.OutOfRange(replica.Name, query.Value, replica.Start, highWatermark),
+        _ => new BrokerError(ErrorCode.InvalidArgument, $"position: {query.Value} records must not be negative"),
+    };
+
+    private async ValueTask<Result<FoundOffset>> FindByTime(LogQuery query, Offset start, Offset localStart, Offset end)
+    {
+        long? timestampMs = query.Kind == LogQueryKind.Timestamp ? query.Value : null;
+        Result<TimestampHit?> found =
+            start < localStart ? await replica.Archive!.FindTimestamp(timestampMs, localStart) : (TimestampHit?)null;
+        if (found.IsOk && (timestampMs is null || found.Value is null))
+        {
+            Result<TimestampHit?> local =
+                timestampMs is { } ms ? replica.Log.FindTimestamp(ms, end) : replica.Log.FindLargestTimestamp(end);
+            found = !local.IsOk || found.Value is not { } archived || local.Value?.TimestampMs > archived.TimestampMs ? local : found;
+        }
+
+        if (!found.IsOk)
+        {
+            return found.Error;
+        }
+
+        if (found.Value is { } hit)
+        {
+            return At(hit.Offset, hit.TimestampMs);
+        }
+
+        // A log that was closed meanwhile also finds nothing, so check that this replica still serves.
+        return timestampMs is null ? At(Offset.None)
+            : replica.CheckServesAsLeader(replica.View, Epoch.None) is { } error ? error
+            : At(end);
+    }
+}
