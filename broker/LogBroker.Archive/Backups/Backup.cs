@@ -36,7 +36,8 @@ internal sealed record Backup(long Id, ObjectChain Chain, IReadOnlyList<string> 
     public static async Task<Backup?> FindNewest(ClusterStore store, ArchiveKeys keys, PartitionId partition) =>
         (await List(store, keys, partition)).FindLast(backup => backup.Complete is not null);
 
-    private static Backup Of(PartitionId partition, long id, string prefix, StoredObject[] objects)
+    /// <summary>Reads the listing of one backup.</summary>
+    public static Backup Of(PartitionId partition, long id, string prefix, StoredObject[] objects)
     {
         var chain = ObjectChain.Of(partition, prefix, objects);
         Offset unbroken = chain.FirstMissing(chain.Start);

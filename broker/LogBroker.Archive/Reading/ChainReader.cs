@@ -56,6 +56,12 @@ internal sealed class ChainReader(ArchiveNode node)
         }
 
         LogSlice slice = download.Slice(from, until, bytesMax);
+        if (bytesMax == 0)
+        {
+            _downloads.OnRead(download, from);
+            return (slice, null, null);
+        }
+
         _downloads.OnRead(download, slice.NextOffset >= limit && limit >= download.Layout.OffsetOf(download.EndBlock - 1)
             ? download.Until
             : slice.NextOffset);

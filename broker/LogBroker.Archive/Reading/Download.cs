@@ -20,7 +20,7 @@ internal sealed class Download(ObjectLayout layout, int firstBlock, int endBlock
 
     public int FirstBlock => firstBlock;
 
-    /// <summary>Lowered to the first damaged block, so that those before it can be read.</summary>
+    /// <summary>Lowered to the first damaged block, so that the others can be read. A failed download covers only that one.</summary>
     public int EndBlock => _endBlock;
 
     public Offset Until => layout.OffsetOf(EndBlock);
@@ -54,7 +54,7 @@ internal sealed class Download(ObjectLayout layout, int firstBlock, int endBlock
             _bytes = ArrayPool<byte>.Shared.Rent(length);
             length = await node.Store.Read(layout.Object.Key, layout.PositionOf(firstBlock), _bytes.AsMemory(0, length));
             int damaged = layout.FirstDamaged(firstBlock, EndBlock, _bytes.AsSpan(0, length));
-            _endBlock = damaged > firstBlock ? damaged : throw layout.DamageOf(firstBlock);
+            (_endBlock, Failure) = damaged > firstBlock ? (damaged, null) : (firstBlock + 1, layout.DamageOf(firstBlock));
         }
         catch (Exception e) when (node.IsExpected(e))
         {

@@ -98,8 +98,11 @@ internal sealed class DownloadCache(ArchiveNode node)
             inFlight += download.Done.IsCompleted ? 0 : 1;
         }
 
-        int share = isUrgent ? 1 : 2;
-        if (inFlight >= InFlightMax / share || (neededBytes + bytes > bytesMax / share && (neededBytes > 0 || !isUrgent)))
+        // Reading ahead alone never makes a reader wait, even for a batch that is larger than the other half of the cache.
+        bool hasRoom = isUrgent
+            ? inFlight < InFlightMax && (neededBytes + bytes <= bytesMax || neededBytes <= bytesMax / 2)
+            : inFlight < InFlightMax / 2 && neededBytes + bytes <= bytesMax / 2;
+        if (!hasRoom)
         {
             return false;
         }

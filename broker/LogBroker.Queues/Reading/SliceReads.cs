@@ -85,7 +85,8 @@ internal static class SliceReads
         foreach (Offset offset in offsets)
         {
             Result<LogSlice> read = await ArchiveRead.Await(
-                replica.Self, replica.Name, () => replica.Context.Archive!.Read(offset, StableLog.Unlimited, 1, skipsAborted: false));
+                replica.Self, replica.Name,
+                () => replica.Context.Archive!.Read(offset, StableLog.Unlimited, bytesMax: 0, skipsAborted: false));
             if (!read.IsOk)
             {
                 return;

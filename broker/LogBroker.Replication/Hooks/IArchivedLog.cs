@@ -24,7 +24,10 @@ internal interface IArchivedLog
     /// <summary>Waits a limited time for <see cref="KnownStart"/>.</summary>
     Task<Result<Offset>> FindStart();
 
-    /// <summary>Reads at least one batch from an offset before the local start, without waiting. Later batches end at a limit.</summary>
+    /// <summary>
+    /// Reads at least one batch from an offset before the local start, without waiting. Later batches end at a limit. A
+    /// <paramref name="bytesMax"/> of 0 announces a read: the batch is then kept for it.
+    /// </summary>
     ArchiveRead Read(Offset from, Offset limit, int bytesMax, bool skipsAborted);
 
     /// <summary>The first record before a limit with at least this timestamp; without a timestamp, the first with the largest.</summary>

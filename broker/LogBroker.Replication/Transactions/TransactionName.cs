@@ -15,4 +15,7 @@ public readonly record struct TransactionName(short Epoch, int Number)
     /// <summary>True if this transaction is older.</summary>
     public bool IsBefore(TransactionName other) =>
         Epoch != other.Epoch ? Epoch < other.Epoch : ((other.Number - Number) & int.MaxValue) is > 0 and < 1 << 30;
+
+    /// <summary>The generated method would print <see cref="NextEpoch"/>, and so never end.</summary>
+    public override string ToString() => $"epoch {Epoch}, number {Number}";
 }

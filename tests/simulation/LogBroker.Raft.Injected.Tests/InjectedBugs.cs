@@ -24,6 +24,8 @@ namespace LogBroker.Raft.Injected.Tests;
 /// Of queues, 300 plus the number of the rule in docs/internals/queues.md: 301 records are delivered before their commit; 303 a leader
 /// overwrites state that it has not read; 304 a write without a response counts as committed; 310 a new leader frees all locks;
 /// 316 a scheduled record overtakes the parked ones of its key; 317 a new leader plans its dead letters again.
+/// Of the archive, 400 plus the number of the rule in docs/internals/archive.md: 402 open transactions are uploaded; 405 local retention
+/// does not wait for uploads; 409 a leader without a listing takes its local start for the start; 414 the start is not stored.
 /// </summary>
 public static class InjectedBugs
 {

@@ -79,6 +79,10 @@ public sealed class InjectedBugTests
         { 310, "queues", 1, 200 },
         { 316, "queues", 15, 200 },
         { 317, "queues", 23, 200 },
+        { 402, "archive", 1, 100 },
+        { 405, "archive", 1, 100 },
+        { 409, "archive", 1, 100 },
+        { 414, "archive", 1, 100 },
     };
 
     [Theory]
@@ -119,6 +123,7 @@ public sealed class InjectedBugTests
         "membership" => MembershipMix.Of(seed),
         "recovery" => MajorityLoss.SwarmOf(seed),
         "transactions" => TransactionMix.Of(seed),
+        "archive" => ArchiveMix.Of(seed),
         "queues" => QueueMix.Of(seed),
         _ => Swarm.OfLog(seed, nodes: 3),
     };

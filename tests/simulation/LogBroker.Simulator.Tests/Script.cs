@@ -15,9 +15,9 @@ internal sealed class Script
     private readonly ClientLink _link;
     private int _batches;
 
-    private Script(int nodes, ulong seed, int spares = 0)
+    private Script(int nodes, ulong seed, int spares = 0, bool isChecked = true)
     {
-        Cluster = new SimCluster(seed, nodes, Tracing, spares: spares);
+        Cluster = new SimCluster(seed, nodes, Tracing, spares: spares) { IsChecked = isChecked };
         var quiet = new Swarm { Nodes = nodes, FaultySeconds = 0, Network = new SimNetworkFaults(), ValueBytesMax = 100 };
         _clients = new Clients(Cluster, quiet, Cluster.Random.Fork());
         _clients.Heal();
@@ -33,9 +33,9 @@ internal sealed class Script
         Environment.GetEnvironmentVariable("LOGBROKER_SIMULATOR_TRACE") == "1" ? Console.WriteLine : null;
 
     /// <summary>All nodes run, but the spares.</summary>
-    public static Script Start(int nodes, ulong seed = 1, int spares = 0, Action<SimCluster>? prepare = null)
+    public static Script Start(int nodes, ulong seed = 1, int spares = 0, Action<SimCluster>? prepare = null, bool isChecked = true)
     {
-        var script = new Script(nodes, seed, spares);
+        var script = new Script(nodes, seed, spares, isChecked);
         prepare?.Invoke(script.Cluster);
         foreach (SimNode node in script.Cluster.InService)
         {

@@ -62,6 +62,15 @@ public sealed class SeedTests
         Assert.InRange(done.QueueTakeovers, 3 * SeedsPerCase, long.MaxValue);
     }
 
+    /// <summary>With a store that fails, no record leaves the disks before it is archived, and no reader skips one.</summary>
+    [Fact]
+    public void NothingIsBrokenWhereRecordsAreArchived()
+    {
+        ClientCounts done = Done(RunAll(1, ArchiveMix.Of));
+        Assert.InRange(done.Uploads, 10 * SeedsPerCase, long.MaxValue);
+        Assert.InRange(done.Downloads, 10 * SeedsPerCase, long.MaxValue);
+    }
+
     /// <summary>A lost majority: the survivors serve what they have, old directories are fenced, and all replicas return.</summary>
     [Fact]
     public void NothingIsBrokenWhereTheLastCopyIsRecovered() =>

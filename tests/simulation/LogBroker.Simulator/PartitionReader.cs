@@ -11,6 +11,7 @@ internal sealed class PartitionReader(Clients clients, TopicPartition partition,
     private readonly ClientLink _link = new(clients.Cluster.Nodes.Count);
     private NodeId _from = clients.Any();
     private Offset _next;
+    private double? _rewindsTo;
     private bool _isOver;
 
     /// <summary>The highest offset that a requested trim can have reached. Records before it may be gone.</summary>
@@ -18,12 +19,18 @@ internal sealed class PartitionReader(Clients clients, TopicPartition partition,
 
     public Offset Next => _next;
 
+    /// <summary>The longest pause between two fetches, in milliseconds.</summary>
+    public int PauseMsMax { get; init; } = clients.Swarm.ProduceMsMax;
+
     public void Begin() => Later(0);
+
+    /// <summary>Goes back to a fraction of its offset before the next fetch.</summary>
+    public void Rewind(double fraction) => _rewindsTo = fraction;
 
     public void End() => _isOver = true;
 
     private void Later(int ms) => clients.Cluster.Scheduler.After(
-        SimScheduler.Ms(clients.Random.Between(ms, clients.Swarm.ProduceMsMax)), Round);
+        SimScheduler.Ms(clients.Random.Between(ms, PauseMsMax)), Round);
 
     private void Round()
     {
@@ -32,6 +39,7 @@ internal sealed class PartitionReader(Clients clients, TopicPartition partition,
             return;
         }
 
+        (_next, _rewindsTo) = (_rewindsTo is { } fraction ? new Offset((long)(_next.Value * fraction)) : _next, null);
         NodeId from = _from;
         int waitMs = clients.Random.Next(2) * (int)clients.Random.Between(1, 500);
         Fetch(clients, _link, from, partition, _next, waitMs, readsFollowers, (end, item) =>
@@ -111,6 +119,11 @@ internal sealed class PartitionReader(Clients clients, TopicPartition partition,
     private void Failed(BrokerError? error)
     {
         _from = clients.Next(error);
+        if (error is { Code: ErrorCode.PartitionQuarantined } && error.Message.Contains("archive", StringComparison.Ordinal))
+        {
+            throw new SimViolation("ReadersSeeAll", $"{partition}: a store without damage gave {error}");
+        }
+
         if (error?.Code != ErrorCode.OffsetOutOfRange)
         {
             return;

@@ -26,6 +26,10 @@ internal readonly record struct ClientCounts(
 
     public long QueueTakeovers { get; init; }
 
+    public long Uploads { get; init; }
+
+    public long Downloads { get; init; }
+
     public ClientCounts Plus(ClientCounts other) => new(
         GroupCommits + other.GroupCommits,
         Moves + other.Moves,
@@ -40,6 +44,8 @@ internal readonly record struct ClientCounts(
         QueueDeliveries = QueueDeliveries + other.QueueDeliveries,
         DeadLetters = DeadLetters + other.DeadLetters,
         QueueTakeovers = QueueTakeovers + other.QueueTakeovers,
+        Uploads = Uploads + other.Uploads,
+        Downloads = Downloads + other.Downloads,
     };
 
     public override string ToString() =>
@@ -47,7 +53,7 @@ internal readonly record struct ClientCounts(
         + $"conditions: {ConditionsHeld} held, {ConditionsRefused} did not; "
         + $"transactions: {TransactionsCommitted} committed, {TransactionsAborted} not; "
         + $"queues: {QueueDeliveries} deliveries, {DeadLetters} dead letters, {QueueTakeovers} takeovers; "
-        + $"upgrades: {FeatureUses} uses of a new feature";
+        + $"archive: {Uploads} uploads, {Downloads} downloads; upgrades: {FeatureUses} uses of a new feature";
 }
 
 /// <content>The features built on the log: groups, tables, conditional appends, transactions, queues.</content>
@@ -187,5 +193,7 @@ internal sealed partial class Simulation
         QueueDeliveries = _queue?.Checks.Deliveries ?? 0,
         DeadLetters = _queue?.Checks.Dead.Sum(job => job.Deaths) ?? 0,
         QueueTakeovers = _queue?.Checks.Takeovers ?? 0,
+        Uploads = _archive?.Checks.Uploads ?? 0,
+        Downloads = _archive?.Downloads ?? 0,
     };
 }

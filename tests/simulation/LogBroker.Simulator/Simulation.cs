@@ -51,6 +51,7 @@ internal sealed partial class Simulation
     private readonly SimRandom _values;
     private readonly SimUpgrade? _upgrade;
     private readonly MembershipChanges? _membership;
+    private readonly ArchiveWorkload? _archive;
     private readonly List<PlainProducer> _plain = [];
     private readonly List<IdempotentProducer> _idempotent = [];
     private readonly List<PartitionReader> _readers = [];
@@ -71,6 +72,7 @@ internal sealed partial class Simulation
         _values = _cluster.Random.Fork();
         _upgrade = swarm.OldVersions > 0 ? new SimUpgrade(_cluster, _cluster.Random.Fork(), swarm.OldVersions) : null;
         _membership = swarm.Membership is { } mix ? new MembershipChanges(_clients, mix, _faults, _cluster.Random.Fork()) : null;
+        _archive = swarm.Archive is null ? null : new ArchiveWorkload(_clients, _changes);
     }
 
     /// <summary>Runs a seed.</summary>
@@ -134,6 +136,7 @@ internal sealed partial class Simulation
         _upgrade?.Begin();
         _membership?.Begin();
         BeginClients();
+        _archive?.Begin(_readers);
         if (_swarm.Sickness is { } sickness)
         {
             new SickNode(_clients, _faults.Victim).Run(sickness, _changes.Partitions, () => NewBatch(1));
@@ -145,6 +148,7 @@ internal sealed partial class Simulation
             MajorityLoss.Run(_cluster, _swarm, trace);
             return;
         }
+        _archive?.Heal();
         _faults.Heal();
         _upgrade?.End();
         _membership?.End();
@@ -159,6 +163,7 @@ internal sealed partial class Simulation
         Converge();
         _changes.TrimWhatIsQuiet();
         Converge();
+        _archive?.Converge();
         ReadEverywhere();
         CheckAbove();
     }
@@ -351,9 +356,10 @@ internal sealed partial class Simulation
                 continue;
             }
 
-            if (item?.Error?.Code == ErrorCode.OffsetOutOfRange && from < _changes.TrimmedUpto(partition.Name))
+            bool wasTrimmed = item?.Error?.Code == ErrorCode.OffsetOutOfRange && from < _changes.TrimmedUpto(partition.Name);
+            if (wasTrimmed || (_archive is not null && from < LogStartOf(node, partition)))
             {
-                at = Offset.None; // the last trim arrived here meanwhile
+                at = Offset.None; // the last trim or local retention arrived here meanwhile
             }
 
             // This read itself detects corruption, and the replica then refetches the data from another node.

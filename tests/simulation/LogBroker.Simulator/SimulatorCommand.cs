@@ -11,7 +11,7 @@ namespace LogBroker.Simulator;
 /// topics), <c>--memory</c> (topics acknowledged in memory), <c>--membership</c> (node changes and reassignments), <c>--recovery</c>
 /// (permanent loss of a majority), <c>--log</c> (only the log, without the features built on it), <c>--sick-node</c> (one degraded node,
 /// while clients must make progress with the others), <c>--transactions</c> (transactional clients on top of one of the other mixes),
-/// <c>--queues</c> (a work queue on top of one of the other mixes). Exit code 1 for a violation, 2 for a usage error.
+/// <c>--queues</c> and <c>--archive</c> (a work queue, or a failing store, likewise). Exit code 1 for a violation, 2 for a usage error.
 /// </summary>
 internal static class SimulatorCommand
 {
@@ -28,6 +28,7 @@ internal static class SimulatorCommand
         ["--membership"] = (seed, _) => MembershipMix.Of(seed),
         ["--transactions"] = (seed, _) => TransactionMix.Of(seed),
         ["--queues"] = (seed, _) => QueueMix.Of(seed),
+        ["--archive"] = (seed, _) => ArchiveMix.Of(seed),
         ["--recovery"] = (seed, _) => MajorityLoss.SwarmOf(seed),
         ["--sick-node"] = (seed, _) => SickNode.MixtureOf(seed),
         ["--log"] = Swarm.OfLog,

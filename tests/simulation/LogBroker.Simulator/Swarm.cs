@@ -138,6 +138,9 @@ internal sealed record Swarm
     /// <summary>How a queue and its workers behave; null without them.</summary>
     public QueueMix? Queues { get; init; }
 
+    /// <summary>The archive and its store; null without one.</summary>
+    public ArchiveMix? Archive { get; init; }
+
     /// <summary>How one node is degraded while clients must make progress; null for no such check.</summary>
     public Sickness? Sickness { get; init; }
 

@@ -17,7 +17,8 @@ internal sealed class TopicChanges(Clients clients)
     /// <summary>The known partitions of the permanent topics.</summary>
     public List<TopicPartition> Partitions { get; } = [];
 
-    public Offset TrimmedUpto(TopicPartition partition) => _trimmed.GetValueOrDefault(partition, Offset.Zero);
+    /// <summary>The highest start that a trim or retention may have given a partition.</summary>
+    public Offset TrimmedUpto(TopicPartition partition) => Offset.Max(_trimmed.GetValueOrDefault(partition), RetainedFrom(partition));
 
     /// <summary>The minimum log start offset of a partition, from acknowledged trims.</summary>
     public Offset DeletedUpto(TopicPartition partition) => _answered.GetValueOrDefault(partition, Offset.Zero);
@@ -80,7 +81,7 @@ internal sealed class TopicChanges(Clients clients)
             ["min.cleanable.dirty.ratio"] = "0",
             ["delete.retention.ms"] = "2000",
         }
-        : [];
+        : swarm.Archive?.TopicConfig() ?? [];
 
     /// <summary>Tombstones stay for longer than any clock jumps.</summary>
     private static Dictionary<string, string> TableConfig() => new()
@@ -92,6 +93,21 @@ internal sealed class TopicChanges(Clients clients)
     };
 
     public void End() => _isOver = true;
+
+    /// <summary>Trailers, epoch markers and overlaps make sizes inexact, so only half of retention.bytes is required.</summary>
+    private Offset RetainedFrom(TopicPartition name)
+    {
+        if (clients.Swarm.Archive is not { RetentionBytes: >= 0 and var bytes } || !Partitions.Contains(name)
+            || clients.Cluster.Checks.Find(name) is not { } partition)
+        {
+            return Offset.Zero;
+        }
+
+        bytes -= partition.UncommittedBytes; // they count towards the size of a log
+        return bytes <= 0
+            ? partition.CommittedEnd
+            : partition.Batches.Reverse().FirstOrDefault(batch => (bytes -= 2 * partition.BytesOf(batch).Length) <= 0).BaseOffset;
+    }
 
     private void Retry(CallEnd end, BrokerError? error, Action again)
     {
@@ -157,7 +173,7 @@ internal sealed class TopicChanges(Clients clients)
 
     private void Trim(TopicPartition partition, Offset before, NodeId to, Action<bool> done)
     {
-        _trimmed[partition] = Offset.Max(before, TrimmedUpto(partition));
+        _trimmed[partition] = Offset.Max(before, _trimmed.GetValueOrDefault(partition));
         clients.Ask(_link, to, b => b.DeleteRecords(partition, before, false, CancellationToken.None), (end, response) =>
         {
             bool isDone = end == CallEnd.Answered && response.IsOk;

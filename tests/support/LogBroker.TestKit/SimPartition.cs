@@ -62,6 +62,9 @@ internal sealed partial class SimPartition(
     /// <summary>A batch as it was first appended.</summary>
     public byte[] BytesOf(SimLogEntry batch) => _bytesByChain[batch.Chain];
 
+    /// <summary>The size of the batches that were ever appended, and are not committed.</summary>
+    public long UncommittedBytes => _bytesByChain.Values.Sum(bytes => (long)bytes.Length) - Batches.Sum(b => (long)BytesOf(b).Length);
+
     public void KeepBytes(ulong chain, ReadOnlySpan<byte> batch) =>
         _bytesByChain[chain] = _bytesByChain.GetValueOrDefault(chain) ?? batch.ToArray();
 

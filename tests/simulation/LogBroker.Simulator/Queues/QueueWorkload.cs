@@ -25,6 +25,7 @@ internal sealed class QueueWorkload(Clients clients, TopicChanges topics)
     public void Begin()
     {
         var config = new Dictionary<string, string> { ["retention.queues"] = "wait", ["retention.bytes"] = "1", ["segment.ms"] = "1000" };
+        config = clients.Swarm.Archive is null ? config : new([.. config, .. ArchiveMix.Enabling()]);
         Retry(broker => broker.CreateTopic(new CreateTopicCommand(Jobs.Topic, 1, 0, config, Jobs.Topic, false), CancellationToken.None));
         var change = new QueueChange(QueueMix.Queue, QueueChangeMode.CreateOrUpdate)
         {

@@ -1,0 +1,224 @@
+using System.Text;
+using LogBroker.Protocol;
+using LogBroker.Protocol.V1;
+using LogBroker.TestKit;
+using static LogBroker.Simulator.Tests.ArchiveScript;
+
+namespace LogBroker.Simulator.Tests;
+
+/// <summary>A simulated cluster is restored from the store of another. Rules: docs/internals/archive.md.</summary>
+public sealed class RestoreTests
+{
+    private const long Gap = 1_000_000_000;
+
+    private static readonly TopicPartition Table = new("table", 0);
+    private static readonly TopicPartition Plain = new("plain", 0);
+    private static readonly TopicPartition Metadata = new(SimCluster.MetadataTopic, 0);
+    private static readonly string Golden = Path.Combine(RepositoryRoot.Path, "tests", "golden", "archive-v1");
+
+    [Theory]
+    [InlineData(3, 3)]
+    [InlineData(3, 1)]
+    [InlineData(1, 3)]
+    public void A19_TopicsRecordsTablesOffsetsAndAclsComeBack(int nodesBefore, int nodesAfter)
+    {
+        using ArchiveScript lost = Filled(nodesBefore);
+        using var s = new ArchiveScript(nodesAfter, lost.Store.Objects, seed: 2);
+        RestoreClusterResponse planned = Restore(s, new() { ValidateOnly = true }).Value;
+        Assert.Null(s.Cluster.Newest!.Topics.Find(T.Topic));
+        Assert.Equal(planned, AssertRestores(s));
+        Assert.Equal(nodesAfter < nodesBefore, planned.Source.Losses.Any(loss => loss.Contains("fewer replicas", StringComparison.Ordinal)));
+    }
+
+    /// <summary>With LOGBROKER_RECORD_ARCHIVE=1 it writes the store instead; do that only for a new version of the format.</summary>
+    [Fact]
+    public void AStoreOfTheFirstFormatIsRestored()
+    {
+        if (Environment.GetEnvironmentVariable("LOGBROKER_RECORD_ARCHIVE") == "1")
+        {
+            using ArchiveScript lost = Filled(nodes: 1);
+            Directory.CreateDirectory(Golden);
+            File.WriteAllLines(
+                Path.Combine(Golden, "objects.txt"), lost.Store.Objects.Select(o => $"{o.Key} {Convert.ToBase64String(o.Value)}".TrimEnd()));
+        }
+
+        var objects = File.ReadLines(Path.Combine(Golden, "objects.txt")).Select(line => line.Split(' '))
+            .ToDictionary(parts => parts[0], parts => Convert.FromBase64String(parts.ElementAtOrDefault(1) ?? ""));
+        using var s = new ArchiveScript(nodes: 1, new(objects, StringComparer.Ordinal), seed: 2);
+        AssertRestores(s);
+    }
+
+    [Fact]
+    public void A19_ADrillBesideTheRunningClusterChangesNothingOfItAndCannotTakeItOver()
+    {
+        using ArchiveScript running = Filled(nodes: 1);
+        using var drill = new ArchiveScript(nodes: 1, running.Store.Objects, seed: 2);
+        AssertRestores(drill);
+        running.Write(T, 10);
+        running.Script.Create("newer");
+        running.UntilOnlyArchived(T);
+        running.UntilUploaded();
+        string prefix = $"{running.Cluster.Newest!.ClusterId}/";
+        string[] Keys() => [.. running.Store.Objects.Keys.Where(key => key.StartsWith(prefix, StringComparison.Ordinal))];
+        string[] before = Keys();
+
+        drill.CrashLeader(T);
+        Assert.Equal([.. Range(5, 15), 20 + Gap], drill.Offsets(T, 5));
+        Assert.Contains("has changed since", Restore(drill, new() { TakeOver = true }).Error!.Message);
+        Assert.True(drill.Call(T, b => b.DeleteRecords(T, new Offset(18), false, default)).IsOk);
+        drill.Script.Ask(b => b.DeleteTopic(T.Topic, null, false, default));
+        drill.Script.Run(30_000);
+        Assert.Equal(before, Keys());
+        Assert.Equal(Range(5, 25), running.Offsets(T, 5));
+    }
+
+    [Fact]
+    public void A19_AClusterThatWasRestoredAndTakenOverIsRestoredInItsTurnAndDeletesBothOrigins()
+    {
+        using ArchiveScript first = Filled(nodes: 1);
+        using var second = new ArchiveScript(nodes: 1, first.Store.Objects, seed: 2);
+        AssertRestores(second);
+        second.UntilUploaded();
+        using var third = new ArchiveScript(nodes: 1, first.Store.Objects, seed: 3);
+        Assert.Contains("backups of 2 clusters", Restore(third, new()).Error!.Message);
+        Assert.True(Restore(second, new() { TakeOver = true }).Value.Source.IsTakenOver);
+        second.UntilUploaded();
+
+        Assert.Equal($"{second.Cluster.Newest!.ClusterId}", Restore(third, new() { TakeOver = true, Gap = 10 }).Value.Source.ClusterId);
+        third.Write(T, 1);
+        Assert.Equal([.. Range(5, 15), 20 + Gap, 21 + Gap + 10], third.Offsets(T, 5));
+        third.UntilOnlyArchived(T);
+        Assert.Empty(third.Verify().Faults);
+        Assert.True(third.Call(T, b => b.DeleteRecords(T, Offset.None, false, default)).IsOk);
+        third.Until(() => third.ArchivedKeys().Length == 0);
+    }
+
+    [Fact]
+    public void A19_ARestoreWhoseControllerDiesAtAnyMomentIsRepeatedToTheSameResult()
+    {
+        using ArchiveScript lost = Filled(nodes: 1);
+        for (int records = 1; records <= 9; records += 2)
+        {
+            using var s = new ArchiveScript(nodes: 3, new(lost.Store.Objects, StringComparer.Ordinal), seed: 2);
+            s.Until(() => s.Cluster.Registered.Count() == 3 && s.Leader(Metadata).Node.Broker!.Nodes.Count == 3);
+            s.Script.Run(1_000);
+            (SimNode controller, Offset end) = s.Leader(Metadata);
+            _ = s.Begin(controller, b => b.Archive.Restore(new RestoreClusterRequest { Url = s.Store.Url }, default));
+            s.Script.RunUntil(() => s.Leader(Metadata).End >= end + records);
+            s.CrashLeader(Metadata);
+            AssertRestores(s);
+        }
+    }
+
+    [Fact]
+    public void A19_ACompactedTopicRefusesProducersUntilItIsLoadedAndAnyLeaderGoesOn()
+    {
+        using ArchiveScript lost = Filled(nodes: 3);
+        using var s = new ArchiveScript(nodes: 3, lost.Store.Objects, seed: 2);
+        string table = $"/{lost.Cluster.Newest!.Topics.Find(Table.Topic)!.Id}/";
+        s.Store.Refuses = (operation, key) => operation == "get" && key.Contains(table, StringComparison.Ordinal);
+        Assert.True(Restore(s, new()).IsOk);
+        Assert.Contains("is being restored", s.TryWrite(Table, "k", "v").Error!.Message);
+        s.CrashLeader(Table);
+        s.Store.Refuses = null;
+        AssertRestores(s);
+    }
+
+    [Fact]
+    public void ARestoreNamesAWrongUrlAnEmptyStoreAndAClusterThatIsNotEmpty()
+    {
+        using ArchiveScript lost = Filled(nodes: 1);
+        Assert.Contains("no backup of another cluster", Restore(lost, new()).Error!.Message);
+        using var s = new ArchiveScript(nodes: 1, lost.Store.Objects, seed: 2);
+        Assert.Contains("the archive of this cluster is s3://simulated", Restore(s, new() { Url = "/etc" }).Error!.Message);
+        Assert.Contains("gap -1", Restore(s, new() { Gap = -1 }).Error!.Message);
+        s.Script.Create("own");
+        string url = $"{s.Store.Url}/{lost.Cluster.Newest!.ClusterId}/";
+        Assert.Contains("it has the topic \"own\"", Restore(s, new() { Url = url }).Error!.Message);
+        Assert.DoesNotContain(ClusterFeature.Archive, s.Cluster.Newest!.Features.InUse);
+    }
+
+    [Fact]
+    public void A18_TheBackupOfATableThatKeepsChangingStaysAsSmallAsTheTable()
+    {
+        using var s = new ArchiveScript(nodes: 1);
+        s.Script.Create(Table.Topic, 1, Pairs(Compacted));
+        for (int round = 0; round < 30; round++)
+        {
+            s.Write(Table, 5, i => $"key {i}");
+            s.Script.Run(1_500);
+        }
+
+        s.Script.Run(25_000);
+        string table = $"/{s.Cluster.Newest!.Topics.Find(Table.Topic)!.Id}/";
+        Assert.InRange(s.Store.Objects.Where(o => o.Key.Contains(table, StringComparison.Ordinal)).Sum(o => o.Value.Length), 5_000, 35_000);
+    }
+
+    /// <summary>Offsets 5 to 19 of "t" are archived, "table" has two of three keys left, and the group "late" has read all of "t".</summary>
+    private static ArchiveScript Filled(int nodes)
+    {
+        ArchiveScript s = new ArchiveScript(nodes).WithArchivedRecords(20);
+        Assert.True(s.Call(T, b => b.DeleteRecords(T, new Offset(5), false, default)).IsOk);
+        s.Script.Create(Plain.Topic);
+        s.Write(Plain, 2);
+        s.Script.Create(Table.Topic, 1, Pairs(Compacted));
+        foreach ((string key, string? value) in new[] { ("a", "1"), ("b", "2"), ("c", "3"), ("a", "4"), ("b", null) })
+        {
+            Assert.Null(s.TryWrite(Table, key, value).Error);
+            s.Script.Run(700);
+        }
+
+        foreach ((string group, long offset) in new[] { ("early", 8L), ("late", 20L) })
+        {
+            s.Script.Ask(b => b.Groups.FindCoordinator(group, default));
+            s.Script.Ask(b => b.Groups.Commit(new OffsetCommit(group, "", -1, [new OffsetToStore(T, offset, -1, "note")]), default));
+        }
+
+        var rule = new AccessRule("User:ann", AccessOperation.Read, AccessResource.Topic, "t");
+        s.Script.Ask(b => new ValueTask<Result<AccessChange[]>>(b.Access.Change(_ => [new AccessChange.OfRule(rule, true)], default)));
+        s.Script.Ask(b => b.InitProducer(null, default));
+        s.UntilUploaded();
+        return s;
+    }
+
+    private static Result<RestoreClusterResponse> Restore(ArchiveScript s, RestoreClusterRequest request)
+    {
+        request.Url = request.Url.Length > 0 ? request.Url : s.Store.Url;
+        Result<RestoreClusterResponse> result = default;
+        s.Until(
+            () => (result = s.Await(s.Begin(s.Leader(Metadata).Node, b => b.Archive.Restore(request, default)))).Error is not { } error
+                || !ErrorCatalogue.Get(error.Code).IsRetriable,
+            () => $"{result.Error}");
+        return result;
+    }
+
+    /// <summary>Restores what <see cref="Filled"/> has made, and writes one more record to "t".</summary>
+    private static RestoreClusterResponse AssertRestores(ArchiveScript s)
+    {
+        Result<RestoreClusterResponse> restored = Restore(s, new());
+        Assert.Null(restored.Error);
+        RestoreClusterResponse report = restored.Value;
+        Assert.Equal(["plain None", "t Archived", "table Loaded"], report.Topics.Select(topic => $"{topic.Name} {topic.Records}"));
+        Assert.Equal((5, 20), (report.Topics[1].Partitions[0].StartOffset, report.Topics[1].Partitions[0].EndOffset));
+        long next = report.Topics[1].Partitions[0].NextOffset;
+        Assert.Equal(
+            ["early 8 note", $"late {next} note"], report.Groups.Select(g => $"{g.Group} {g.Offsets[0].Offset_} {g.Offsets[0].Metadata}"));
+        Assert.Contains(report.Source.Losses, loss => loss.EndsWith("are empty: plain.", StringComparison.Ordinal));
+
+        Assert.Equal(new Offset(5), s.Find(LogQueryKind.AfterStart).Value.Offset);
+        Assert.Equal(new Offset(next), s.TryWrite(T, null, "new").BaseOffset);
+        List<LogRecord> records = s.Read(T, 5);
+        Assert.Equal([.. Range(5, 15).Select(i => $"{i} {i}"), $"{next} new"], records.Select(r => $"{r.Offset} {Text(r.Value)}"));
+        Assert.Equal(new Offset(Gap), s.TryWrite(Plain, null, "new").BaseOffset);
+
+        s.Until(() => s.Status(Table) is { Topic: "table", Kind: PartitionArchive.Types.Kind.Backup });
+        IEnumerable<LogRecord> table = s.Read(Table).GroupBy(record => Text(record.Key), (_, all) => all.Last());
+        Assert.Equal(["2 c=3", "3 a=4"], table.Where(r => r.Value is not null).Select(r => $"{r.Offset} {Text(r.Key)}={Text(r.Value)}").Order());
+        Assert.Equal(new Offset(5 + Gap), s.TryWrite(Table, "d", "5").BaseOffset);
+        Assert.Equal(1, s.Leader(Metadata).Node.Broker!.Access.State.Rules.Count);
+        Assert.InRange(s.Call(Metadata, b => b.InitProducer(null, default)).Value.Id.Value, Gap, long.MaxValue);
+        return report;
+    }
+
+    private static string Text(ReadOnlyMemory<byte>? bytes) => Encoding.UTF8.GetString(bytes.GetValueOrDefault().Span).Trim();
+}
