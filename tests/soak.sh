@@ -38,7 +38,7 @@ search() {
 
 while [ "$SECONDS" -lt "$end" ]; do
   for mixture in '' --groups --tables --compaction --memory --elections --wipes --membership --recovery --sick-node --transactions \
-    --queues; do
+    --queues --archive; do
     search "simulator ${mixture#--}" dotnet run -c Release --no-build --project tests/simulation/LogBroker.Simulator -- \
       --from "$seed" --seeds 500 --quiet ${mixture:+"$mixture"}
   done

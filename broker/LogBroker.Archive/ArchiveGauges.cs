@@ -6,7 +6,7 @@ namespace LogBroker.Archive;
 /// <summary>The gauges of the archived and backed-up partitions that this node leads.</summary>
 internal static class ArchiveGauges
 {
-    public static void Observe(Meter meter, LedPartitions led, ChainReader reader)
+    public static void Observe(Meter meter, NodeLeaders led, ChainReader reader)
     {
         IEnumerable<Measurement<long>> ByTopic(Func<IEnumerable<PartitionArchive>, long> value) => led.All.Select(work => work.Status())
             .GroupBy(status => status.Topic)

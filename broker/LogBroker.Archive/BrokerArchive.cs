@@ -12,7 +12,7 @@ internal sealed class BrokerArchive : IArchive, IReplicaPlugin, IDisposable
     private readonly Controller _controller;
     private readonly TopicCommands _topics;
     private readonly ChainReader _reader;
-    private readonly LedPartitions _led = new();
+    private readonly NodeLeaders _led = new();
     private readonly ArchivedRecords _records;
     private readonly ArchivePurger _purger;
     private readonly StoreCheck _check;

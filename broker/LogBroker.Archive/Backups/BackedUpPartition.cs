@@ -7,7 +7,7 @@ namespace LogBroker.Archive;
 /// Attaches backups to one replica. While the replica leads, it loads a restored partition, and then keeps a backup. Until the partition is
 /// loaded it refuses all other batches. Used only from the partition's loop.
 /// </summary>
-internal sealed class BackedUpPartition(ArchiveNode node, ChainReader reader, LedPartitions led, PartitionReplica replica)
+internal sealed class BackedUpPartition(ArchiveNode node, ChainReader reader, NodeLeaders led, PartitionReplica replica)
     : IReplicaHook, IAppendCheck
 {
     private LeaderWork? _work;

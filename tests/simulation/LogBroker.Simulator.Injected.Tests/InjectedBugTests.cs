@@ -79,10 +79,10 @@ public sealed class InjectedBugTests
         { 310, "queues", 1, 200 },
         { 316, "queues", 15, 200 },
         { 317, "queues", 23, 200 },
-        { 402, "archive", 1, 100 },
-        { 405, "archive", 1, 100 },
-        { 409, "archive", 1, 100 },
-        { 414, "archive", 1, 100 },
+        { 402, "archive", 4, 100 },
+        { 405, "archive", 3, 100 },
+        { 409, "archive", 4, 100 },
+        { 414, "archive", 3, 100 },
     };
 
     [Theory]

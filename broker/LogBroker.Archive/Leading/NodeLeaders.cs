@@ -1,7 +1,7 @@
 namespace LogBroker.Archive;
 
 /// <summary>The work of the partitions that this node leads, in the order in which it began. Thread-safe.</summary>
-internal sealed class LedPartitions
+internal sealed class NodeLeaders
 {
     private readonly SortedDictionary<int, LeaderWork> _byReplica = [];
     private volatile LeaderWork[]? _all = [];
