@@ -16,6 +16,7 @@ public sealed class LayeringTests
         ["LogBroker.Rpc"] = [],
         ["LogBroker.Rpc.Server"] = ["LogBroker.Rpc"],
         ["LogBroker.Storage"] = ["LogBroker.Protocol"],
+        ["LogBroker.Archive.S3"] = ["LogBroker.Storage"],
         ["LogBroker.Raft"] = ["LogBroker.Protocol"],
         ["LogBroker.Replication"] = ["LogBroker.Storage", "LogBroker.Raft", "LogBroker.Protocol"],
         ["LogBroker.Metadata"] = ["LogBroker.Replication", "LogBroker.Kafka"],
@@ -27,7 +28,7 @@ public sealed class LayeringTests
         ["LogBroker.Server"] =
         [
             "LogBroker.Cluster", "LogBroker.Registry", "LogBroker.Raft", "LogBroker.Storage", "LogBroker.Protocol", "LogBroker.Schemas",
-            "LogBroker.Rpc", "LogBroker.Rpc.Server", "LogBroker.Kafka", "LogBroker.WebConsole",
+            "LogBroker.Rpc", "LogBroker.Rpc.Server", "LogBroker.Kafka", "LogBroker.WebConsole", "LogBroker.Archive.S3",
         ],
         // A client like any other: it knows nothing of the broker that serves it.
         ["LogBroker.WebConsole"] = ["LogBroker.Client", "LogBroker.Inspection", "LogBroker.Protocol"],

@@ -1,0 +1,229 @@
+using System.Globalization;
+using System.Net;
+using Amazon;
+using Amazon.Runtime;
+using Amazon.S3;
+using Amazon.S3.Model;
+using LogBroker.Storage;
+
+namespace LogBroker.Archive.S3;
+
+/// <summary>A bucket of S3 or a compatible server, with credentials from the AWS SDK's usual sources. Thread-safe.</summary>
+public sealed class S3ObjectStore : IObjectStore
+{
+    private const int SendBufferBytes = 128 * 1024;
+    private const string RegionOfOtherServers = "us-east-1";
+
+    private readonly S3Settings _settings;
+    private readonly AWSCredentials? _credentials;
+    private readonly TimeProvider _time;
+    private readonly string _root;
+    private readonly Lock _gate = new();
+    private Task<S3Connection>? _connection;
+    private bool _isDisposed;
+
+    /// <summary>Does no I/O: the region and the credentials are looked up at the first call.</summary>
+    public S3ObjectStore(S3Settings settings)
+        : this(settings, credentials: null, TimeProvider.System)
+    {
+    }
+
+    internal S3ObjectStore(S3Settings settings, AWSCredentials? credentials, TimeProvider time)
+    {
+        (_settings, _credentials, _time) = (settings, credentials, time);
+        _root = settings.Prefix.Length == 0 ? "" : settings.Prefix + "/";
+    }
+
+    /// <inheritdoc/>
+    public string Url => _settings.Url;
+
+    /// <inheritdoc/>
+    public bool CanBeUnmounted => false;
+
+    /// <inheritdoc/>
+    public Task Put(string key, ReadOnlyMemory<byte> content, CancellationToken cancellation) =>
+        Call(S3Operation.Put, key, async (s3, deadline) =>
+        {
+            // TLS protects the body, so only plain HTTP needs a second hash for the signature.
+            BodyHashes hashes = await BodyHashes.Of(content, withSha256: !s3.UsesTls, deadline);
+            var body = new UploadStream(content, deadline);
+            var request = new PutObjectRequest
+            {
+                BucketName = _settings.Bucket,
+                Key = _root + key,
+                InputStream = body,
+                ContentType = "application/octet-stream",
+                MD5Digest = hashes.Md5,
+                DisablePayloadSigning = s3.UsesTls,
+                DisableDefaultChecksumValidation = true, // it would compute the MD5 again
+                UseChunkEncoding = false, // some servers refuse aws-chunked
+            };
+            if (hashes.Sha256 is not null)
+            {
+                request.Headers["X-Amz-Content-SHA256"] = hashes.Sha256;
+            }
+
+            try
+            {
+                return await deadline.Run(() => s3.Client.PutObjectAsync(request, deadline.Token));
+            }
+            finally
+            {
+                body.Detach();
+            }
+        }, cancellation);
+
+    /// <inheritdoc/>
+    public Task<int> Read(string key, long position, Memory<byte> destination, CancellationToken cancellation) =>
+        Call(S3Operation.Get, key, async (s3, deadline) =>
+        {
+            var request = new GetObjectRequest
+            {
+                BucketName = _settings.Bucket,
+                Key = _root + key,
+                ByteRange = new ByteRange(position, position + destination.Length - 1),
+            };
+            try
+            {
+                using GetObjectResponse response = await deadline.Run(() => s3.Client.GetObjectAsync(request, deadline.Token));
+                return await ReadBody(response, position, destination, deadline);
+            }
+            catch (AmazonS3Exception e) when (e.StatusCode == HttpStatusCode.RequestedRangeNotSatisfiable)
+            {
+                return 0;
+            }
+            catch (AmazonS3Exception e) when (e.ErrorCode == "NoSuchKey")
+            {
+                throw new ObjectNotFoundException(Url, key);
+            }
+        }, cancellation);
+
+    /// <inheritdoc/>
+    public Task<IReadOnlyList<StoredObject>> List(string prefix, CancellationToken cancellation) =>
+        Call(S3Operation.List, prefix, (s3, deadline) => deadline.Run<IReadOnlyList<StoredObject>>(async () =>
+        {
+            var found = new List<StoredObject>();
+            var request = new ListObjectsV2Request { BucketName = _settings.Bucket, Prefix = _root + prefix };
+            await foreach (ListObjectsV2Response page in s3.Client.Paginators.ListObjectsV2(request).Responses
+                .WithCancellation(deadline.Token))
+            {
+                deadline.Extend();
+                if (page.Name is null)
+                {
+                    throw new InvalidDataException("the response is not a listing");
+                }
+
+                // A key that ends with '/' is a folder that a bucket browser made.
+                found.AddRange((page.S3Objects ?? []).Where(o => !o.Key.EndsWith('/'))
+                    .Select(o => new StoredObject(o.Key[_root.Length..], o.Size ?? 0)));
+            }
+
+            found.Sort(static (a, b) => string.CompareOrdinal(a.Key, b.Key));
+            return found;
+        }), cancellation);
+
+    /// <inheritdoc/>
+    public Task Delete(string key, CancellationToken cancellation) => Call(S3Operation.Delete, key, async (s3, deadline) =>
+    {
+        try
+        {
+            return await deadline.Run(() => s3.Client.DeleteObjectAsync(_settings.Bucket, _root + key, deadline.Token));
+        }
+        catch (AmazonS3Exception e) when (e.ErrorCode == "NoSuchKey")
+        {
+            return null;
+        }
+    }, cancellation);
+
+    /// <inheritdoc/>
+    public void Dispose()
+    {
+        lock (_gate)
+        {
+            _isDisposed = true;
+            if (_connection is { IsCompletedSuccessfully: true } connection)
+            {
+                connection.Result.Client.Dispose();
+            }
+        }
+    }
+
+    private static async Task<int> ReadBody(GetObjectResponse response, long position, Memory<byte> destination, StallDeadline deadline)
+    {
+        string range = string.Create(CultureInfo.InvariantCulture, $"bytes {position}-");
+        if (position > 0 && response.ContentLength != 0 && response.ContentRange?.StartsWith(range, StringComparison.Ordinal) != true)
+        {
+            throw new InvalidDataException("the response does not have the requested range");
+        }
+
+        int done = 0;
+        for (int count = -1; count != 0 && done < destination.Length; done += count)
+        {
+            deadline.Extend();
+            count = await response.ResponseStream.ReadAsync(destination[done..], deadline.Token);
+        }
+
+        return done;
+    }
+
+    private async Task<T> Call<T>(
+        S3Operation operation, string key, Func<S3Connection, StallDeadline, Task<T>> call, CancellationToken cancellation)
+    {
+        cancellation.ThrowIfCancellationRequested();
+        using var deadline = new StallDeadline(_settings.StallTimeout, _time, cancellation);
+        S3Connection? connection = null;
+        try
+        {
+            connection = await Connect().WaitAsync(deadline.Token);
+            return await call(connection, deadline);
+        }
+        catch (Exception e) when (e is not ObjectStoreException)
+        {
+            cancellation.ThrowIfCancellationRequested();
+            throw new S3Failure(_settings, connection?.Server, operation, key).Describe(e, deadline.Token.IsCancellationRequested);
+        }
+    }
+
+    private Task<S3Connection> Connect()
+    {
+        lock (_gate)
+        {
+            if (_isDisposed)
+            {
+                throw new ObjectStoreException($"{Url} is closed");
+            }
+
+            return _connection = _connection is { IsFaulted: false } known ? known : Task.Run(CreateClient);
+        }
+    }
+
+    private S3Connection CreateClient()
+    {
+        var config = new AmazonS3Config
+        {
+            ForcePathStyle = _settings.UsesPathStyle,
+            BufferSize = SendBufferBytes,
+
+            // Other servers refuse or ignore the newer checksums. All of them check Content-MD5.
+            RequestChecksumCalculation = RequestChecksumCalculation.WHEN_REQUIRED,
+            ResponseChecksumValidation = ResponseChecksumValidation.WHEN_REQUIRED,
+        };
+        if (_settings.Endpoint.Length > 0)
+        {
+            config.ServiceURL = _settings.Endpoint;
+            config.AuthenticationRegion = _settings.Region.Length > 0 ? _settings.Region
+                : Environment.GetEnvironmentVariable("AWS_REGION") is { Length: > 0 } region ? region
+                : RegionOfOtherServers;
+        }
+        else if (_settings.Region.Length > 0)
+        {
+            config.RegionEndpoint = RegionEndpoint.GetBySystemName(_settings.Region);
+        }
+
+        AmazonS3Client client = _credentials is null ? new(config) : new(_credentials, config);
+        var server = new Uri(client.DetermineServiceOperationEndpoint(new ListObjectsV2Request { BucketName = _settings.Bucket }).URL);
+        return new S3Connection(client, server.GetLeftPart(UriPartial.Authority), server.Scheme == Uri.UriSchemeHttps);
+    }
+
+    private sealed record S3Connection(AmazonS3Client Client, string Server, bool UsesTls);
+}

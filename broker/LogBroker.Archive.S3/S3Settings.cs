@@ -1,0 +1,22 @@
+namespace LogBroker.Archive.S3;
+
+/// <summary>The settings of an <see cref="S3ObjectStore"/>. Immutable.</summary>
+/// <param name="Bucket">The bucket's name.</param>
+/// <param name="Prefix">The path below the bucket, without slashes at its ends; may be empty.</param>
+public sealed record S3Settings(string Bucket, string Prefix)
+{
+    /// <summary>The address of an S3-compatible server; empty for AWS.</summary>
+    public string Endpoint { get; init; } = "";
+
+    /// <summary>The bucket's region; empty to let the AWS SDK find it.</summary>
+    public string Region { get; init; } = "";
+
+    /// <summary>True puts the bucket into a request's path instead of its host name.</summary>
+    public bool UsesPathStyle { get; init; }
+
+    /// <summary>How long a call may make no progress. The AWS SDK itself would wait for 24 days.</summary>
+    public TimeSpan StallTimeout { get; init; } = TimeSpan.FromSeconds(30);
+
+    /// <summary>The location, as <c>s3://BUCKET/PREFIX</c>.</summary>
+    public string Url => $"s3://{Bucket}/{Prefix}".TrimEnd('/');
+}
