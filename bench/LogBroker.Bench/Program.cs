@@ -45,7 +45,7 @@ var host = new BenchHost
     OtherCommands =
     [
         ReportCommand.Create(), LoadCommand.Create(), ConfluentLoad.CreateCommand(), TransactionsCommand.Create(), AbortsCommand.Create(),
-        QueuesCommand.Create(),
+        QueuesCommand.Create(), DelayProxy.Create(),
     ],
 };
 return await BenchApp.RunAsync(args, host, interrupted.Token);

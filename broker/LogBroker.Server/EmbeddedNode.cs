@@ -218,7 +218,7 @@ internal sealed class EmbeddedNode : IAsyncDisposable
 
         var opened = await Broker.OpenAsync(
             ServerNode.WithAddresses(
-                ServerNode.SettingsOf(_options, cluster, () => Volatile.Read(ref _advertised).Length > 0), _ports, _kafka),
+                ServerNode.SettingsOf(_options, cluster, () => Volatile.Read(ref _advertised).Length > 0, settings.Disk), _ports, _kafka),
             settings.Disk, settings.State, settings.Time, _loggers, settings.Fatal, peers,
             cancellation: cancellation);
         if (!opened.IsOk)

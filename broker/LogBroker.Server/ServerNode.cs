@@ -80,8 +80,8 @@ internal static class ServerNode
         await using var kafka = new KafkaListeners(options, auth, metrics, loggers);
         await using var registry = new RegistryListener(options, auth, loggers);
         var ports = new GrpcPorts(options, auth);
-        var settings = WithAddresses(SettingsOf(options, cluster, () => Volatile.Read(ref advertised).Length > 0), ports, kafka);
-        var opened = await OpenAsync(options, settings, peers, loggers, fatal, progress, signals.Requested);
+        var settings = SettingsOf(options, cluster, () => Volatile.Read(ref advertised).Length > 0, HostSystem.Disk);
+        var opened = await OpenAsync(options, WithAddresses(settings, ports, kafka), peers, loggers, fatal, progress, signals.Requested);
         if (!opened.IsOk)
         {
             return ExitWithError(opened.Error, signals.Requested);
@@ -263,7 +263,7 @@ internal static class ServerNode
     }
 
     /// <summary>Builds the broker's settings from the configuration.</summary>
-    internal static BrokerSettings SettingsOf(BrokerOptions options, ClusterSettings? cluster, Func<bool> isReachable) => new()
+    internal static BrokerSettings SettingsOf(BrokerOptions options, ClusterSettings? cluster, Func<bool> isReachable, IDisk disk) => new()
     {
         DataDirectory = options.DataDirectory,
         NodeId = new NodeId((int)options.Config.Number(ConfigTable.NodeId)),
@@ -278,6 +278,7 @@ internal static class ServerNode
         FetchWaitersMax = (int)options.Config.Number(ConfigTable.MaxFetchWaiters),
         Transactions = TransactionKeys.SettingsOf(options.Config.Number),
         Queues = QueueKeys.SettingsOf(options.Config.Number),
+        Archive = options.Archive.SettingsOf(disk),
         Groups = new GroupSettings
         {
             OffsetsPartitions = (int)options.Config.Number(ConfigTable.GroupsOffsetsPartitions),
@@ -354,6 +355,7 @@ internal static class ServerNode
         new QueuesService(broker, limits.Time).AddTo(services);
         new TransactionsService(broker, facts).AddTo(services);
         new MirrorsService(broker, limits).AddTo(services);
+        new ArchiveService(broker).AddTo(services);
         new SchemasService(broker).AddTo(services);
         new AccessService(broker).AddTo(services);
         return services;

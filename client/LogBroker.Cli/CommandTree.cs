@@ -38,6 +38,7 @@ internal sealed class CommandTree
         Root.Subcommands.Add(TableCommands.Create());
         Root.Subcommands.Add(SchemaCommands.Create());
         Root.Subcommands.Add(ClusterCommands.Create());
+        Root.Subcommands.Add(ArchiveCommands.Create());
         Root.Subcommands.Add(MirrorCommands.Create());
         Root.Subcommands.Add(TopCommand.Create());
         Root.Subcommands.Add(CertsCommands.Create());

@@ -61,6 +61,9 @@ public sealed partial class LogBrokerClient : IAsyncDisposable
     /// <summary>Copies another cluster's batches and group offsets into mirror topics.</summary>
     public MirrorsAdmin Mirrors => field ??= new MirrorsAdmin(_calls, Metadata, _clusterCalls);
 
+    /// <summary>Inspects and checks the archive, and restores a cluster from it.</summary>
+    public ArchiveAdmin Archive => field ??= new ArchiveAdmin(_calls, Metadata, _clusterCalls);
+
     /// <summary>Reads and changes the schema registry.</summary>
     public SchemasAdmin Schemas => field ??= new SchemasAdmin(_calls);
 

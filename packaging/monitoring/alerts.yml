@@ -268,6 +268,27 @@ groups:
           description: >-
             Set retention.queues=wait on its topics, so that retention waits for the queue.
 
+      - alert: LogBrokerArchiveFailing
+        expr: sum by (job) (logbroker_archive_failing_partitions) > 0
+        for: 10m
+        labels:
+          severity: warning
+        annotations:
+          summary: "The archive fails for {{ $value }} partitions of {{ $labels.job }}."
+          description: >-
+            Run "logbroker archive status", which names the cause. Records stay on the disks meanwhile, and readers of archived ones may wait.
+
+      # Well above the default of Archive:UploadInterval, which is five minutes.
+      - alert: LogBrokerArchiveBehind
+        expr: max by (job, topic) (logbroker_archive_unarchived_age_seconds) > 900
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: "Records of {{ $labels.topic }} have not reached the archive for more than 15 minutes."
+          description: >-
+            A restore would lose them, and they fill the disks. Run "logbroker archive status" and "logbroker transaction list --open".
+
       - alert: LogBrokerTransactionOpen
         expr: logbroker_transaction_oldest_seconds > 300
         for: 1m

@@ -45,6 +45,9 @@ internal sealed record BrokerOptions
     /// <summary>The cluster, or null for a single node.</summary>
     public ClusterOptions? Cluster { get; init; }
 
+    /// <summary>The store of the archive.</summary>
+    public required ArchiveOptions Archive { get; init; }
+
     /// <summary>TLS and identities.</summary>
     public required SecurityOptions Security { get; init; }
 
@@ -133,6 +136,7 @@ internal sealed record BrokerOptions
         found.AddRange(cluster is null ? [] : ListenerPort.CheckSize(config, ports, kafkaHost));
         var security = SecurityOptions.From(config, cluster, ports, found);
         found.AddRange(ListenerSecurity.Check(config, security.Methods));
+        var archive = ArchiveOptions.From(config, isCluster: cluster is not null, found);
         return found.Count > 0 ? null : new BrokerOptions
         {
             Config = config,
@@ -146,6 +150,7 @@ internal sealed record BrokerOptions
             DataDirectory = Path.GetFullPath(config.Text(ConfigTable.DataDirectory)),
             TopicDefaults = topics.Value,
             Cluster = cluster,
+            Archive = archive,
             Security = security,
             Otlp = OtlpSettings.From(config, environment ?? (_ => null)),
         };

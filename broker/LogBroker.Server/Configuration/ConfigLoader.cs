@@ -90,7 +90,9 @@ internal static class ConfigLoader
     /// <summary>Scales the memory budgets left at their default to the memory limit of the process.</summary>
     private static void FitToMemory(Dictionary<ConfigKey, ConfigValue> values)
     {
-        foreach (var key in (ConfigKey[])[ConfigTable.MaxBytesInFlightTotal, ConfigTable.CleanerMemory])
+        ConfigKey[] budgets =
+            [ConfigTable.MaxBytesInFlightTotal, ConfigTable.CleanerMemory, ArchiveKeys.UploadMemory, ArchiveKeys.CacheMemory];
+        foreach (var key in budgets)
         {
             if (values[key] is { Origin: ConfigOrigin.Default } unscaled
                 && MemoryBudget.Scale(unscaled.Number) is var bytes && bytes < unscaled.Number)

@@ -308,6 +308,7 @@ internal static class ConfigTable
         DataDirectory, Disk, Reads, MaxMappings, StalledReadTimeout,
         SegmentBytes, SegmentAge, IndexIntervalBytes, DiskHeadroom, DiskLowWatermark, FailureBackoff,
         RetentionCheckInterval, ClockJumpHold, CleanerInterval, CleanerMemory, CleanerRate, PartitionLoops,
+        .. ArchiveKeys.All,
         TopicPartitions, TopicRetentionTime, TopicRetentionBytes, TopicCleanupPolicy, TopicDeleteRetention, TopicMinDirtyRatio,
         TopicMinCompactionLag, TopicMaxCompactionLag, TopicTableTtl, TopicMaxBatchBytes, TopicTimestampType, TopicDurability,
         KafkaAutoCreateTopics,

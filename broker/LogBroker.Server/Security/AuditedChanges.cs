@@ -3,6 +3,8 @@ using LogBroker.Coordinators;
 using LogBroker.Metadata;
 using LogBroker.Protocol;
 using LogBroker.Queues;
+using RestoreClusterRequest = LogBroker.Protocol.V1.RestoreClusterRequest;
+using RestoreClusterResponse = LogBroker.Protocol.V1.RestoreClusterResponse;
 
 namespace LogBroker.Server;
 
@@ -76,6 +78,14 @@ internal readonly struct AuditedChanges(IBroker broker, Caller caller, Cancellat
         await broker.Queues.Redrive(queue, partition, offsets, cancellation),
         validateOnly: offsets.Count == 0,
         $"redrove offsets of {partition} in queue {queue}: {string.Join(", ", offsets)}");
+
+    /// <summary>Audited before it starts, because it has many steps and may fail after some of them.</summary>
+    public Task<Result<RestoreClusterResponse>> RestoreCluster(RestoreClusterRequest request)
+    {
+        string what = $"requested a restore from {ShownValue.Of(request.Url)}{(request.TakeOver ? ", taking over its objects" : "")}";
+        Audit(error: null, request.ValidateOnly, what);
+        return broker.Archive.Restore(request, cancellation);
+    }
 
     /// <summary>See <see cref="IAccess.Change"/>.</summary>
     public async Task<Result<AccessChange[]>> ChangeAccess(Func<AccessState, IEnumerable<AccessChange>> plan)

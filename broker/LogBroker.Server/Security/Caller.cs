@@ -126,6 +126,11 @@ internal sealed class Caller(ClientConnection connection, Identity identity)
             ? null
             : Deny(AccessOperation.Write, AccessResource.Topic, AccessRule.Any, "any topic");
 
+    /// <summary>Requires a super user, because a restore creates users and ACLs, and exposes the records of another cluster.</summary>
+    public BrokerError? CheckRestore() => IsUnrestricted
+        ? null
+        : Deny("Restore", AccessResource.Cluster, AccessRule.ClusterName, "the cluster, which needs one of Auth:SuperUsers");
+
     /// <summary>Audits a change that the caller requested, if it was made or may have been.</summary>
     public void AuditChange(string what, BrokerError? error = null)
     {
@@ -155,7 +160,10 @@ internal sealed class Caller(ClientConnection connection, Identity identity)
         return operations;
     }
 
-    private BrokerError Deny(AccessOperation operation, AccessResource resource, string name, string? what = null)
+    private BrokerError Deny(AccessOperation operation, AccessResource resource, string name, string? what = null) =>
+        Deny(operation.ToString(), resource, name, what);
+
+    private BrokerError Deny(string operation, AccessResource resource, string name, string? what)
     {
         name = name[..Math.Min(name.Length, AccessChecks.NameBytesMax)];
         string kind = resource.ToString().ToLowerInvariant();
@@ -167,7 +175,7 @@ internal sealed class Caller(ClientConnection connection, Identity identity)
             Metadata = new Dictionary<string, string>
             {
                 ["principal"] = identity.Principal,
-                ["operation"] = operation.ToString(),
+                ["operation"] = operation,
                 ["resource"] = kind,
                 ["name"] = name,
             },

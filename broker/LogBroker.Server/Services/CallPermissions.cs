@@ -61,6 +61,10 @@ internal static class CallPermissions
         CancelMovesRequest r => caller.CheckCluster(Alter) ?? CheckUserTopics(caller, r.Partitions.Select(p => p.Topic)),
         ListMovesRequest => caller.CheckCluster(Describe),
 
+        GetArchiveStatusRequest or ListUnknownObjectsRequest => caller.CheckCluster(Describe),
+        VerifyArchiveRequest r => caller.CheckCluster(Describe) ?? CheckUserTopics(caller, [r.Topic]),
+        RestoreClusterRequest => caller.CheckRestore(),
+
         // The schema registry checks these itself, in the same way for its REST API.
         GetSchemaRequest or ListSubjectsRequest or ListSchemaVersionsRequest or GetSchemaVersionRequest or FindSchemaRequest => null,
         RegisterSchemaRequest or ImportSchemaRequest or CheckSchemaRequest or DeleteSchemasRequest => null,

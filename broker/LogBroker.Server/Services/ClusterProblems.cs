@@ -56,6 +56,33 @@ internal static class ClusterProblems
         return problems;
     }
 
+    /// <summary>A store that fails, and records that stay out of it. Names no topic, because the caller may not see all.</summary>
+    public static List<Problem> OfArchive(GetArchiveStatusResponse archive, long uploadIntervalMs)
+    {
+        const string Command = "logbroker archive status";
+        const long GraceMs = 5 * 60_000;
+        var problems = new List<Problem>();
+
+        // A rolling restart that adds the store waits for health after each node, and may reach the controller last.
+        if (archive is { AwaitsController: false, Problem.Length: > 0 })
+        {
+            Add(problems, Problem.Types.Scope.Node, false, Command, $"the archive fails: {archive.Problem}");
+        }
+        else if (!archive.AwaitsController && archive.Partitions.Count(p => p.Problem.Length > 0) is > 0 and var failing)
+        {
+            Add(problems, Problem.Types.Scope.Node, false, Command, $"the archive fails for {Partitions(failing)}");
+        }
+
+        long[] lateMs = [.. archive.Partitions.Select(p => p.UnarchivedAgeMs).Where(age => age > (2 * uploadIntervalMs) + GraceMs)];
+        if (lateMs.Length > 0)
+        {
+            Add(problems, Problem.Types.Scope.Node, false, Command,
+                $"records of {Partitions(lateMs.Length)} have not been archived for up to {lateMs.Max() / 60_000} minutes");
+        }
+
+        return problems;
+    }
+
     /// <summary>Summarizes the problems in one sentence.</summary>
     public static string Summary(IReadOnlyList<Problem> problems, BrokerStatus status) => problems.Count switch
     {
@@ -100,6 +127,8 @@ internal static class ClusterProblems
                 $"{lagging} partitions led by node {cluster.Self} have a replica that is not in sync");
         }
     }
+
+    private static string Partitions(int count) => count == 1 ? "1 partition" : FormattableString.Invariant($"{count} partitions");
 
     private static void Add(
         List<Problem> problems, Problem.Types.Scope scope, bool isCritical, string command, FormattableString sentence) =>

@@ -107,6 +107,7 @@ internal sealed class ClusterService(IBroker broker, LocalNodeInfo facts)
         var problems = ClusterProblems.Of(
             status, cluster, facts.DiskLowPercent, context.Caller.Connection.Authenticator.CertificateProblem);
         problems.InsertRange(0, ClusterProblems.OfNode(broker)); // these may explain the others
+        problems.AddRange(ClusterProblems.OfArchive(broker.Archive.Status(), facts.Config.Number(ArchiveKeys.UploadInterval)));
         var response = new GetStatusResponse
         {
             ClusterId = cluster.Cluster?.ToString() ?? "",

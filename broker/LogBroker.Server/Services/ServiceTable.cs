@@ -17,6 +17,7 @@ internal sealed class ServiceTable(GrpcServices services, string service)
     public static IEnumerable<ServiceDescriptor> Descriptors() =>
     [
         AccessReflection.Descriptor.Services[0],
+        ArchiveReflection.Descriptor.Services[0],
         ClusterReflection.Descriptor.Services[0],
         ConsumerReflection.Descriptor.Services[0],
         GroupsReflection.Descriptor.Services[0],

@@ -217,6 +217,8 @@ internal sealed class TopicsService(IBroker broker)
             LogStartOffset = partition.LogStart.Value,
             HighWatermark = partition.HighWatermark.Value,
             SizeBytes = partition.SizeBytes,
+            ArchivedBytes = partition.ArchivedBytes,
+            LocalStartOffset = partition.LocalStart.Value,
             State = (Partition.Types.State)partition.State,
             Detail = partition.Detail,
         };

@@ -19,7 +19,7 @@ internal static class TopicRecords
             { "sizeBytes", bytes, HumanSize.Bytes(bytes), true, false },
             { "topicId", topic.TopicId, null, false },
             { "internal", topic.IsInternal, null, false },
-            { "partitions", topic.Partitions.Select(Partition).ToArray() },
+            { "partitions", Partitions(topic) },
         };
     }
 
@@ -32,9 +32,16 @@ internal static class TopicRecords
             { "topicId", topic.TopicId },
             { "replicationFactor", topic.ReplicationFactor },
             { "internal", topic.IsInternal },
-            { "partitions", topic.Partitions.Select(Partition).ToArray() },
+            { "partitions", Partitions(topic) },
             { "config", topic.Config.Select(Config).ToArray() },
         };
+        if (IsArchived(topic))
+        {
+            (long local, long archived) = (topic.Partitions.Sum(p => p.SizeBytes), topic.Partitions.Sum(p => p.ArchivedBytes));
+            details.Add("localBytes", local, HumanSize.Bytes(local), inJson: false);
+            details.Add("archivedBytes", archived, HumanSize.Bytes(archived), inJson: false);
+        }
+
         OutputRecord? mirrored = null;
         if (topic.Mirror is { LastReport: var report } mirror)
         {
@@ -77,7 +84,17 @@ internal static class TopicRecords
         _ => "unknown",
     };
 
-    private static OutputRecord Partition(PartitionDescription partition) => new()
+    private static bool IsArchived(TopicDescription topic) => topic.Partitions.Any(p => p.ArchivedBytes > 0)
+        || topic.Config.Any(entry => entry is { Key: ArchiveAdmin.EnableKey, Value: "true" });
+
+    private static OutputRecord[] Partitions(TopicDescription topic)
+    {
+        bool isArchived = IsArchived(topic);
+        return [.. topic.Partitions.Select(partition => Partition(partition, isArchived))];
+    }
+
+    /// <summary>Tables and TSV have the archive's columns only for an archived topic, and last, so that the others stay in place.</summary>
+    private static OutputRecord Partition(PartitionDescription partition, bool isArchived) => new()
     {
         { "partition", partition.Partition },
         { "leaderNodeId", partition.LeaderNodeId },
@@ -88,5 +105,7 @@ internal static class TopicRecords
         { "sizeBytes", partition.SizeBytes, HumanSize.Bytes(partition.SizeBytes) },
         { "state", partition.State.ToString().ToLowerInvariant() },
         { "detail", partition.Detail },
+        { "localStartOffset", partition.LocalStartOffset, null, isArchived },
+        { "archivedBytes", partition.ArchivedBytes, HumanSize.Bytes(partition.ArchivedBytes), isArchived },
     };
 }

@@ -39,7 +39,7 @@ public sealed record MirrorReport(string Topic, long LagRecords, TimeSpan? LagTi
 /// <param name="ReplicaNodeIds">The nodes that host a replica.</param>
 /// <param name="LogStartOffset">The oldest record that is still there.</param>
 /// <param name="HighWatermark">The offset after the last record that can be read.</param>
-/// <param name="SizeBytes">Bytes of its log.</param>
+/// <param name="SizeBytes">Bytes of its local log.</param>
 /// <param name="State">Its availability.</param>
 /// <param name="Detail">What is wrong, in one sentence; empty when it is online.</param>
 public sealed record PartitionDescription(
@@ -51,7 +51,14 @@ public sealed record PartitionDescription(
     long HighWatermark,
     long SizeBytes,
     PartitionState State,
-    string Detail);
+    string Detail)
+{
+    /// <summary>Its bytes in the archive, which only its leader knows. Some of them may also be local.</summary>
+    public long ArchivedBytes { get; init; }
+
+    /// <summary>The first offset on the leader's disk. Earlier records are only in the archive.</summary>
+    public long LocalStartOffset { get => Math.Max(field, LogStartOffset); init; }
+}
 
 /// <summary>The availability of a partition. The numeric values are those of the gRPC API.</summary>
 public enum PartitionState

@@ -104,7 +104,11 @@ internal sealed partial class TopicsCalls(BrokerCalls calls, MetadataCache metad
         p.HighWatermark,
         p.SizeBytes,
         (PartitionState)p.State,
-        p.Detail);
+        p.Detail)
+    {
+        ArchivedBytes = p.ArchivedBytes,
+        LocalStartOffset = p.LocalStartOffset,
+    };
 
     private async Task<TResponse> CallAsync<TRequest, TResponse>(
         Method<TRequest, TResponse> method, TRequest request, string? topic, bool isRepeatable, CancellationToken cancellation,

@@ -32,6 +32,20 @@ storage:
   # Empty: the cluster's default class.
   className: ""
 
+# The store for archived records and backups: docs/guides/archive.md.
+archive:
+  # s3://BUCKET/PREFIX. Empty: a single node archives to its own volume, and a cluster has no store.
+  url: ""
+  # The address of an S3-compatible server. Empty: AWS.
+  endpoint: ""
+  region: ""
+  # The Secret with AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY. Empty: the role of the service account or of the machine.
+  secret: ""
+
+serviceAccount:
+  # If there are any, the nodes get the ServiceAccount RELEASE with them, such as eks.amazonaws.com/role-arn.
+  annotations: {}
+
 # Serves the schema registry's REST API on port 8081 of the Service RELEASE.
 schemaRegistry: false
 

@@ -6,6 +6,9 @@ public static class ServiceNames
     /// <summary>Users, ACLs and quotas.</summary>
     public const string Access = "logbroker.v1.Access";
 
+    /// <summary>The archive, and restores from it.</summary>
+    public const string Archive = "logbroker.v1.Archive";
+
     /// <summary>The cluster and its nodes.</summary>
     public const string Cluster = "logbroker.v1.Cluster";
 

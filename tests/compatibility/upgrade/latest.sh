@@ -7,6 +7,8 @@ released=f2ab7338
 source "$(dirname "$0")/released.bash"
 # shellcheck source=tests/compatibility/upgrade/queues.bash
 source "$(dirname "$0")/queues.bash"
+# shellcheck source=tests/compatibility/upgrade/archive.bash
+source "$(dirname "$0")/archive.bash"
 declare -A cli=([old]=$RELEASED_CLI [new]=$logbroker) producer consumer
 checks=0
 
@@ -83,8 +85,10 @@ check_clients "released nodes"
 replace_nodes "$logbrokerd" 1 2
 check_clients "nodes of both versions"
 check_queue_is_refused 3
+check_archive_is_refused 3
 replace_nodes "$logbrokerd" 3
 check_clients "upgraded nodes"
+check_backups_are_stored
 replace_nodes "$RELEASED_SERVER" 3 2 1
 check_clients "downgraded nodes"
 
@@ -101,11 +105,12 @@ done
 "$logbroker" consume orders | sort | cmp - expected || fail "the topic does not hold each record once"
 pass "$(wc -l < expected) records, none lost, none twice"
 
-# The first transaction needs all nodes upgraded, and ends the way back.
+# The first transaction and the first upload need all nodes upgraded, and end the way back.
 "$logbroker" topic create payments --partitions 1
 replace_nodes "$logbrokerd" 1 2
 ! echo early | "$logbroker" produce payments --atomic --timeout 3s 2> early.err || fail "a transaction began beside a released node"
 replace_nodes "$logbrokerd" 3
+check_first_upload_ends_the_way_back
 echo first | "$logbroker" produce payments --atomic -q
 ! good_then_bad_line | "$logbroker" produce payments --atomic -K '\t' 2> aborted.err || fail "no abort"
 [[ "$("$logbroker" consume payments --isolation uncommitted)" == *aborted* ]] || fail "the aborted record is not in the log"

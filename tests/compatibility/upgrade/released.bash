@@ -22,12 +22,18 @@ if [ -z "${RELEASED_SERVER:-}" ] || [ -z "${RELEASED_CLI:-}" ]; then
 fi
 released_directory=$(dirname "$RELEASED_SERVER")
 
+# NAME=VALUE for the environment of upgraded nodes only, because a node refuses a setting that it does not know.
+new_settings=()
+
 # Nodes start what this link names at that moment.
 runs() {
+  local setting
   if [ "$1" = "$RELEASED_SERVER" ]; then
     ln -sfn "$released_directory" "$work/current"
+    unset "${new_settings[@]%%=*}"
   else
     ln -sfn "$(dirname "$1")" "$work/current"
+    for setting in "${new_settings[@]}"; do export "${setting?}"; done
   fi
 }
 

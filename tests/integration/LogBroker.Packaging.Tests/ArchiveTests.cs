@@ -21,6 +21,7 @@ public sealed class ArchiveTests(PackagesFixture packages)
     [InlineData("NOTICES.txt", "RocksDB")]
     [InlineData("NOTICES.txt", "RocksDbSharp")]
     [InlineData("NOTICES.txt", "protobuf-net")]
+    [InlineData("NOTICES.txt", "AWS SDK")]
     [InlineData("README.txt", "./logbrokerd")]
     [InlineData("systemd/logbroker.sysusers.conf", "u logbroker")]
     [InlineData("share/man/man1/logbroker.1", ".TH ")]

@@ -411,6 +411,36 @@ tests:
               description: >-
                 Set retention.queues=wait on its topics, so that retention waits for the queue.
 
+  - name: ArchiveFailing
+    interval: 1m
+    input_series:
+      - { series: 'logbroker_archive_failing_partitions{job="logbroker",instance="host1:7080",topic="orders"}', values: '2x3 0x5 2x60' }
+    alert_rule_test:
+      - { alertname: LogBrokerArchiveFailing, eval_time: 9m }
+      - alertname: LogBrokerArchiveFailing
+        eval_time: 25m
+        exp_alerts:
+          - exp_labels: { severity: warning, job: "logbroker" }
+            exp_annotations:
+              summary: "The archive fails for 2 partitions of logbroker."
+              description: >-
+                Run "logbroker archive status", which names the cause. Records stay on the disks meanwhile, and readers of archived ones may wait.
+
+  - name: ArchiveBehind
+    interval: 1m
+    input_series:
+      - { series: 'logbroker_archive_unarchived_age_seconds{job="logbroker",instance="host1:7080",topic="orders"}', values: '0+60x5 0+60x60' }
+    alert_rule_test:
+      - { alertname: LogBrokerArchiveBehind, eval_time: 9m }
+      - alertname: LogBrokerArchiveBehind
+        eval_time: 30m
+        exp_alerts:
+          - exp_labels: { severity: warning, job: "logbroker", topic: "orders" }
+            exp_annotations:
+              summary: "Records of orders have not reached the archive for more than 15 minutes."
+              description: >-
+                A restore would lose them, and they fill the disks. Run "logbroker archive status" and "logbroker transaction list --open".
+
   - name: TransactionOpen
     interval: 1m
     input_series:

@@ -13,6 +13,7 @@ public sealed class MethodNamesTests
         new[]
         {
             AccessReflection.Descriptor,
+            ArchiveReflection.Descriptor,
             ClusterReflection.Descriptor,
             ConsumerReflection.Descriptor,
             GroupsReflection.Descriptor,

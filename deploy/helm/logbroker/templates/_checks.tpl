@@ -20,6 +20,11 @@
 {{- end }}
 {{- end }}
 {{- end }}
+{{- with .Values.archive }}
+{{- if and (not .url) (or .endpoint .region .secret) }}
+{{- fail "archive.endpoint, archive.region and archive.secret need archive.url: set it to s3://BUCKET/PREFIX" }}
+{{- end }}
+{{- end }}
 {{- if gt (int .Values.consoleNode) (int .Values.nodes) }}
 {{- fail (printf "consoleNode is %v: choose one of the %v nodes" .Values.consoleNode .Values.nodes) }}
 {{- end }}

@@ -29,6 +29,11 @@ Listeners:AdvertisedGrpc: {{ printf "external://%s:%v" .host .grpcPort | replace
 Listeners:AdvertisedKafka: {{ printf "external://%s:%v" .host .kafkaPort | replace "{id}" "$(NODE_ID)" | quote }}
 {{- end }}
 {{- end }}
+{{- range $key, $value := dict "Url" (.Values.archive).url "Endpoint" (.Values.archive).endpoint "Region" (.Values.archive).region }}
+{{- if $value }}
+Archive:{{ $key }}: {{ quote $value }}
+{{- end }}
+{{- end }}
 {{- if .Values.insecure }}
 Listen:Insecure: "true"
 {{- else }}

@@ -35,6 +35,9 @@ spec:
       # The time for the preStop hook, and then for SIGTERM: the node hands its leaderships over and finishes what is in flight.
       terminationGracePeriodSeconds: {{ add .Values.safeStopSeconds .Values.terminationGracePeriodSeconds }}
       {{- include "logbroker.pod" . | nindent 6 }}
+      {{- if (.Values.serviceAccount).annotations }}
+      serviceAccountName: {{ include "logbroker.name" . }}
+      {{- end }}
       {{- include "logbroker.placement" . | trim | nindent 6 }}
       containers:
         - name: logbroker
@@ -63,6 +66,11 @@ spec:
             {{- with .Values.env }}
             {{- toYaml . | nindent 12 }}
             {{- end }}
+          {{- with (.Values.archive).secret }}
+          envFrom:
+            - secretRef:
+                name: {{ quote . }}
+          {{- end }}
           ports:
             - { name: grpc, containerPort: 7070 }
             - { name: peer, containerPort: 7071 }

@@ -6,6 +6,9 @@ internal static class Programs
     /// <summary>logbrokerd.</summary>
     public static string Broker { get; } = Find("broker/LogBroker.Server", "logbrokerd");
 
+    /// <summary>logbroker, the command line.</summary>
+    public static string Cli => Find("client/LogBroker.Cli", "logbroker");
+
     /// <summary>This program, which is also what members of groups run.</summary>
     public static string Chaos { get; } = Find("tests/integration/LogBroker.Chaos", "LogBroker.Chaos");
 

@@ -21,7 +21,11 @@ internal static class Shell
     }
 
     /// <summary>Runs a program without checking its exit code.</summary>
-    public static async Task<(int Code, string Output, string Error)> TryRunAsync(string program, params string[] arguments)
+    public static Task<(int Code, string Output, string Error)> TryRunAsync(string program, params string[] arguments) =>
+        TryRunAsync(program, RunTime, arguments);
+
+    /// <summary>The same with a time limit of its own.</summary>
+    public static async Task<(int Code, string Output, string Error)> TryRunAsync(string program, TimeSpan limit, string[] arguments)
     {
         var start = new ProcessStartInfo(Find(program), arguments)
         {
@@ -31,7 +35,7 @@ internal static class Shell
         };
         using var process = Process.Start(start)!;
         process.StandardInput.Close();
-        using var timeout = new CancellationTokenSource(RunTime);
+        using var timeout = new CancellationTokenSource(limit);
         try
         {
             var output = process.StandardOutput.ReadToEndAsync(timeout.Token);
@@ -42,7 +46,7 @@ internal static class Shell
         catch (OperationCanceledException)
         {
             process.Kill(entireProcessTree: true);
-            throw new TimeoutException($"{program} {string.Join(' ', arguments)} did not end within {RunTime}");
+            throw new TimeoutException($"{program} {string.Join(' ', arguments)} did not end within {limit}");
         }
     }
 

@@ -33,6 +33,7 @@ public sealed class MonitoringTests(SecuredServer secured)
         }
 
         await secured.UserAsync("monitored");
+        await secured.Admin.Topics.EnsureAsync("monitored-archive", topic => topic.Config[ArchiveAdmin.EnableKey] = "true");
         using HttpClient http = secured.Http(secured.Authority.Issue("admin"));
         string[] pages = ["/metrics", .. cluster.State.Nodes.Select(node => $"http://127.0.0.1:{node.HttpPort}/metrics")];
         MonitoringQuery[] queries = [.. MonitoringQuery.OfAlerts(), .. MonitoringQuery.OfDashboard()];

@@ -194,6 +194,7 @@ public sealed class PermissionsTests(SecuredServer secured)
         {
             ["nothing"] => true,
             ["identity"] => User is not null,
+            ["a", "super", "user"] => false,
             ["Write", "some", "topic"] => Has("Write topic") || Has("IdempotentWrite cluster"),
             ["Create", "topic"] when Has("Create cluster") => true,
             [var operation, var kind] => !Denied.Contains(need) && Implying(operation).Any(other => Allowed.Contains($"{other} {kind}")),

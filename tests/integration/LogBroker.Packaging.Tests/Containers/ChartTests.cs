@@ -26,6 +26,8 @@ public sealed class ChartTests(PackagesFixture packages)
     [InlineData("tls.secret=log,external.host=log-{id}.example,external.type=NodePort", "external address of its own")]
     [InlineData("insecure=true,external.host=log-{id}.example", "set external.sourceRanges")]
     [InlineData("insecure=true,consoleNode=4", "one of the 3 nodes")]
+    [InlineData("insecure=true,archive.secret=aws", "need archive.url")]
+    [InlineData("insecure=true,archive.url=/var/lib/logbroker/archive", "url")]
     public async Task Values_that_cannot_work_are_refused(string values, string reason)
     {
         Command refused = await Release.TemplateAsync(values);
@@ -134,7 +136,8 @@ public sealed class ChartTests(PackagesFixture packages)
     [HeavyFact]
     public async Task A_single_node_with_the_values_of_an_older_chart_stays_alone()
     {
-        Release release = await Release.RenderAsync("insecure=true,nodes=1,external=null,ingress=null,consoleNode=null");
+        Release release =
+            await Release.RenderAsync("insecure=true,nodes=1,external=null,ingress=null,consoleNode=null,archive=null,serviceAccount=null");
         Assert.DoesNotContain(release.EnvironmentOf(1), variable => variable.Key.Contains("__Cluster__", StringComparison.Ordinal));
     }
 
@@ -144,7 +147,13 @@ public sealed class ChartTests(PackagesFixture packages)
         Release release = await Release.RenderAsync(
             "insecure=true,nodes=1,ipv6=true,antiAffinity=preferred,consoleHosts={log.example},config.Storage:SegmentBytes=1073741824,"
             + "env[0].name=TZ,env[0].value=UTC,nodeSelector.disk=ssd,tolerations[0].key=log,priorityClassName=high,podLabels.team=shop,"
-            + "podAnnotations.note=text,image.pullSecrets={pull},storage.className=fast,singleNodeCluster=true,schemaRegistry=true");
+            + "podAnnotations.note=text,image.pullSecrets={pull},storage.className=fast,singleNodeCluster=true,schemaRegistry=true,"
+            + "archive.url=s3://logs/shop,archive.endpoint=http://minio.example:9000,archive.region=home,archive.secret=aws,"
+            + "serviceAccount.annotations.role=archiver");
+        V1ServiceAccount account = release.Objects.OfType<V1ServiceAccount>().Single();
+        Assert.Equal((account.Name(), "archiver"), (release.Nodes.Spec.Template.Spec.ServiceAccountName, account.GetAnnotation("role")));
+        Assert.Equal("aws", release.Container.EnvFrom.Single().SecretRef.Name);
+        Assert.Equal("s3://logs/shop", release.EnvironmentOf(1)["LOGBROKER__Archive__Url"]);
         Assert.Empty(release.Objects.OfType<V1PodDisruptionBudget>());
         Assert.Single(release.Objects.OfType<V1Service>(), service => service.Spec.Ports.Any(port => port.Port == 8081));
         Assert.Equal("*:8081", release.EnvironmentOf(1).Single(variable => variable.Key == "LOGBROKER__Listen__Registry").Value);

@@ -42,7 +42,7 @@ internal sealed class AdminListener : IAsyncDisposable
         BrokerOptions options = BrokerOptions.From(config!, null, out faults)!;
         Assert.Empty(faults);
         var machine = new SimMachine();
-        BrokerSettings settings = ServerNode.SettingsOf(options, null, () => true) with
+        BrokerSettings settings = ServerNode.SettingsOf(options, null, () => true, Storage.HostSystem.Disk) with
         {
             DataDirectory = "/data",
             DiskHeadroomBytes = 0,

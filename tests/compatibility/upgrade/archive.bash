@@ -1,0 +1,40 @@
+# Sourced by latest.sh: upgraded nodes have Archive:Url, and can go back until the first upload of an archived topic.
+# shellcheck shell=bash
+: "${logbroker:?}" "${work:?}" "${cluster:?}"
+
+mkdir "$work/archive"
+# shellcheck disable=SC2034 # released.bash reads it
+new_settings=("LOGBROKER__Archive__Url=$work/archive" LOGBROKER__Archive__UploadInterval=200ms LOGBROKER__Storage__RetentionCheckInterval=200ms)
+
+# until_archived TOPIC: its first partition has objects, and nothing that is not in them.
+until_archived() {
+  local deadline=$((SECONDS + 60))
+  until "$logbroker" archive status "$1" | tee status | awk -F '\t' '$1 == "partitions" && $6 > 0 && $6 == $7 { found = 1 } END { exit !found }'; do
+    [ "$SECONDS" -lt "$deadline" ] || fail "topic $1 was not archived: $(cat status)"
+    sleep 0.2
+  done
+}
+
+# check_archive_is_refused NODE: that node runs the released version.
+check_archive_is_refused() {
+  ! "$logbroker" topic create history -c remote.storage.enable=true 2> archive.err || fail "a topic is archived beside a released node"
+  pass "an archived topic is refused while node $1 runs the released version: $(head -n 1 archive.err)"
+}
+
+# Backups and an archived topic without records do not end the way back.
+check_backups_are_stored() {
+  until_archived stock
+  "$logbroker" topic create history --partitions 1 -c remote.storage.enable=true -q
+  pass "upgraded nodes store backups"
+}
+
+check_first_upload_ends_the_way_back() {
+  seq 100 | "$RELEASED_CLI" produce history -q
+  until_archived history
+  runs "$RELEASED_SERVER"
+  ! "$logbroker" dev restart 3 --dir "$cluster" > dev.out 2>&1 || fail "a released node started after the first upload"
+  replace_nodes "${logbrokerd:?}" 3
+  "$RELEASED_CLI" consume history | diff <(seq 100) - || fail "the released SDK reads other records from the archived topic"
+  "$logbroker" archive verify --read-records || fail "the archive is damaged"
+  pass "after the first upload a released node does not start, and continues when it is upgraded again"
+}
