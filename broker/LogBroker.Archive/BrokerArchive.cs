@@ -82,6 +82,7 @@ internal sealed class BrokerArchive : IArchive, IReplicaPlugin, IDisposable
         NodeId = _node.Self.Id.Value,
         Url = _node.Settings.Url,
         Problem = _node.Store.Problem ?? "",
+        AwaitsController = _node.Store.AwaitsController,
         StoresBackups = _node.Settings.StoresBackups,
         Partitions = { _led.All.Select(work => work.Status()).OrderBy(p => p.Topic, StringComparer.Ordinal).ThenBy(p => p.Partition) },
     };

@@ -30,6 +30,12 @@ internal sealed class ClusterStore(
     /// <summary>Why the last check of the store failed; null if it passed, or there was none.</summary>
     public string? Problem { get => Volatile.Read(ref field); private set => Volatile.Write(ref field, value); }
 
+    /// <summary>True if the store works, and the problem is only that the controller has not created the cluster's object.</summary>
+    public bool AwaitsController => Problem is { } problem && problem == NotUsedYet;
+
+    private string NotUsedYet =>
+        $"{settings.Url} has nothing below {Keys.StoreIds}: the controller has not used it yet, or this node sees another store";
+
     private Guid? RecordedId => cluster.MetadataIfBootstrapped?.State.Archive.StoreId;
 
     private IObjectStore Store => Volatile.Read(ref _store)!;
@@ -150,8 +156,7 @@ internal sealed class ClusterStore(
 
         if (!cluster.IsController || cluster.NotReady is not null)
         {
-            throw new ArchiveException(
-                $"{settings.Url} has nothing below {prefix}: the controller has not used it yet, or this node sees another store");
+            throw new ArchiveException(NotUsedYet);
         }
 
         Guid created = self.Settings.NewId();
