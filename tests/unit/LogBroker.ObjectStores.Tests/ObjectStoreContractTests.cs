@@ -134,6 +134,11 @@ public abstract class ObjectStoreContractTests : IDisposable
     private async Task<IEnumerable<string>> KeysAsync(string prefix) => (await Store.List(prefix, Cancellation)).Select(o => o.Key);
 }
 
+public sealed class SimulatedStoreContractTests : ObjectStoreContractTests
+{
+    protected override IObjectStore Open() => new SimObjectStore();
+}
+
 public abstract class RealDirectoryContractTests(IDisk disk) : ObjectStoreContractTests
 {
     private readonly DirectoryInfo _directory = Directory.CreateTempSubdirectory("logbroker-objects-");

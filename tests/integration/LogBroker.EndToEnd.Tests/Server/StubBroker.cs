@@ -51,7 +51,7 @@ internal sealed class StubBroker(int nodeId) : IBroker
 
     public IMirrors Mirrors => throw new NotSupportedException();
 
-    public Archive.IArchive Archive => throw new NotSupportedException();
+    public Archive.IArchive Archive { get; } = new StubArchive();
 
     public ISchemas Schemas => throw new NotSupportedException();
 
