@@ -1,5 +1,6 @@
 using Confluent.Kafka;
 using LogBroker.Client;
+using KafkaReader = Confluent.Kafka.IConsumer<Confluent.Kafka.Ignore, byte[]>;
 
 namespace LogBroker.Chaos;
 
@@ -29,7 +30,7 @@ internal sealed class ArchiveReads(ChaosCluster cluster, LogBrokerClient client)
     /// <summary>Looks up the times of some records, and returns how many. The result may be a marker just before the record.</summary>
     public async Task<int> CheckTimesAsync(ArchivedRecord[] all)
     {
-        using IConsumer<Ignore, byte[]> consumer = KafkaConsumer("times", ReadIsolation.Committed);
+        using KafkaReader consumer = KafkaConsumer("times", ReadIsolation.Committed);
         foreach (ArchivedRecord[] records in all.GroupBy(r => r.Partition).Select(partition => partition.ToArray()))
         {
             int partition = records[0].Partition;
@@ -59,7 +60,7 @@ internal sealed class ArchiveReads(ChaosCluster cluster, LogBrokerClient client)
     }
 
     /// <summary>A consumer that fails instead of jumping when an offset is out of range.</summary>
-    public IConsumer<Ignore, byte[]> KafkaConsumer(string group, ReadIsolation isolation) => new ConsumerBuilder<Ignore, byte[]>(
+    public KafkaReader KafkaConsumer(string group, ReadIsolation isolation) => new ConsumerBuilder<Ignore, byte[]>(
         new ConsumerConfig
         {
             BootstrapServers = cluster.KafkaServers,
@@ -67,12 +68,12 @@ internal sealed class ArchiveReads(ChaosCluster cluster, LogBrokerClient client)
             EnableAutoCommit = false,
             EnablePartitionEof = true,
             CheckCrcs = true,
-            AutoOffsetReset = AutoOffsetReset.Error,
+            AutoOffsetReset = Confluent.Kafka.AutoOffsetReset.Error,
             IsolationLevel = isolation == ReadIsolation.Committed ? IsolationLevel.ReadCommitted : IsolationLevel.ReadUncommitted,
         }).SetLogHandler((_, _) => { }).Build();
 
     /// <summary>Consumes until every partition has reached its end.</summary>
-    public static List<ArchivedRecord> ConsumeToEnd(IConsumer<Ignore, byte[]> consumer)
+    public static List<ArchivedRecord> ConsumeToEnd(KafkaReader consumer)
     {
         var records = new List<ArchivedRecord>();
         for (var ended = new HashSet<int>(); ended.Count < Partitions;)
@@ -95,7 +96,7 @@ internal sealed class ArchiveReads(ChaosCluster cluster, LogBrokerClient client)
 
     private List<ArchivedRecord> ReadWithKafka(ReadIsolation isolation)
     {
-        using IConsumer<Ignore, byte[]> consumer = KafkaConsumer("reader", isolation);
+        using KafkaReader consumer = KafkaConsumer("reader", isolation);
         consumer.Assign(Enumerable.Range(0, Partitions).Select(partition => new TopicPartitionOffset(Topic, partition, 0)));
         return ConsumeToEnd(consumer);
     }

@@ -3,7 +3,7 @@ using LogBroker.Client;
 using LogBroker.Protocol;
 using static LogBroker.Chaos.ArchiveProgram;
 using static LogBroker.Chaos.ArchiveReads;
-using Kafka = Confluent.Kafka;
+using KafkaReader = Confluent.Kafka.IConsumer<Confluent.Kafka.Ignore, byte[]>;
 
 namespace LogBroker.Chaos;
 
@@ -56,9 +56,9 @@ internal sealed class RestoreRun(ChaosCluster cluster, MinioServer minio)
         SchemaRegistration schema = await client.Schemas.RegisterAsync(Subject, new SchemaDefinition(SchemaFormat.Avro, "\"bytes\""));
         await client.Access.SetUserAsync("shop", "a password for tests");
         await client.Access.CreateRulesAsync([Rule]);
-        using (Kafka.IConsumer<Kafka.Ignore, byte[]> consumer = reads.KafkaConsumer(Group, ReadIsolation.Committed))
+        using (KafkaReader consumer = reads.KafkaConsumer(Group, ReadIsolation.Committed))
         {
-            consumer.Commit(positions.Select(r => new Kafka.TopicPartitionOffset(Topic, r.Partition, r.Offset)));
+            consumer.Commit(positions.Select(r => new Confluent.Kafka.TopicPartitionOffset(Topic, r.Partition, r.Offset)));
         }
 
         string[] topics = [Topic, Table, "__consumer_offsets", TopicName.ClusterMetadata];
@@ -118,7 +118,7 @@ internal sealed class RestoreRun(ChaosCluster cluster, MinioServer minio)
             }
         }
 
-        using Kafka.IConsumer<Kafka.Ignore, byte[]> consumer = reads.KafkaConsumer(Group, ReadIsolation.Committed);
+        using KafkaReader consumer = reads.KafkaConsumer(Group, ReadIsolation.Committed);
         consumer.Subscribe(Topic);
         RequireSame(
             [.. expected.OrderBy(r => r.Partition)], [.. ConsumeToEnd(consumer).OrderBy(r => r.Partition)], "the group did not continue");
