@@ -70,7 +70,11 @@ internal static class ClusterProblems
         }
         else if (!archive.AwaitsController && archive.Partitions.Count(p => p.Problem.Length > 0) is > 0 and var failing)
         {
-            Add(problems, Problem.Types.Scope.Node, false, Command, $"the archive fails for {Partitions(failing)}");
+            // The store's own messages begin with its URL, and have only the ids of topics.
+            string? cause = archive.Partitions.Select(p => p.Problem)
+                .FirstOrDefault(problem => problem.StartsWith(archive.Url + ": ", StringComparison.Ordinal));
+            Add(problems, Problem.Types.Scope.Node, false, Command,
+                $"the archive fails for {Partitions(failing)}{(cause is null ? "" : ": " + cause)}");
         }
 
         long[] lateMs = [.. archive.Partitions.Select(p => p.UnarchivedAgeMs).Where(age => age > (2 * uploadIntervalMs) + GraceMs)];

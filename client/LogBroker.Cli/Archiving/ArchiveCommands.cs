@@ -38,15 +38,17 @@ internal static class ArchiveCommands
 
                 ArchiveStatus status = await client.Archive.GetStatusAsync(ct);
                 ArchivedPartition[] shown = [.. status.Partitions.Where(p => topics.Length == 0 || topics.Contains(p.Topic))];
+                OutputRecord[] problems = Problems(status.Nodes, shown);
                 context.Output.Single(new OutputRecord
                 {
                     { "url", string.Join(", ", status.Nodes.Select(n => n.Url).Where(url => url.Length > 0).Distinct()) },
-                    { "nodes", status.Nodes.Select(Node).ToArray() },
+                    { "nodes", status.Nodes.Select(node => Node(node, status)).ToArray() },
                     { "topics", shown.GroupBy(p => p.Topic).Select(Topic).ToArray() },
                     { "partitions", shown.Where(_ => topics.Length > 0).Select(Partition).ToArray() },
-                    { "problems", Problems(status.Nodes, shown) },
+                    { "problems", problems },
                 });
-                if (context.Format == OutputFormat.Table && !shown.Any(p => p.Kind == ArchiveKind.Tiered || topics.Length > 0))
+                if (context.Format == OutputFormat.Table && problems.Length == 0
+                    && !shown.Any(p => p.Kind == ArchiveKind.Tiered || topics.Length > 0))
                 {
                     context.Info(status.Nodes.Any(n => n.Url.Length > 0)
                         ? $"to archive a topic: logbroker topic alter {topics.FirstOrDefault("TOPIC")} --set {ArchiveAdmin.EnableKey}=true"
@@ -58,10 +60,14 @@ internal static class ArchiveCommands
         };
     }
 
-    private static OutputRecord Node(ArchiveNode node) => new()
+    private static string StateOf(ArchiveNode node, ArchiveStatus status) => !node.HasResponded ? "unknown"
+        : node.Problem.Length > 0 || status.Partitions.Any(p => p.LeaderNodeId == node.NodeId && p.Problem.Length > 0) ? "failing"
+        : node.Url.Length == 0 ? "no-store" : "ok";
+
+    private static OutputRecord Node(ArchiveNode node, ArchiveStatus status) => new()
     {
         { "nodeId", node.NodeId },
-        { "state", !node.HasResponded ? "unknown" : node.Problem.Length > 0 ? "failing" : node.Url.Length == 0 ? "no-store" : "ok" },
+        { "state", StateOf(node, status) },
         { "storesBackups", node.HasResponded ? node.StoresBackups : null },
         { "url", node.Url, null, false },
     };

@@ -73,7 +73,7 @@ internal sealed class ArchiveVerifyCommand(CommandContext context, LogBrokerClie
             await Parallel.ForEachAsync(partitions, parallelism, (partition, token) => VerifyAsync(partition, readsRecords, token));
         }
 
-        long unknown = topics.Length == 0 ? await AddUnknownAsync(ct) : 0;
+        long? unknown = topics.Length == 0 && _failuresInARow < PartitionsAtATimeMax ? await AddUnknownAsync(ct) : null;
         context.Output.List("findings", _findings
             .OrderBy(f => f.Kind == FindingKind.Unknown).ThenBy(f => f.Partition?.Topic, StringComparer.Ordinal)
             .ThenBy(f => f.Partition?.Partition).Select(RecordOf));
@@ -83,7 +83,7 @@ internal sealed class ArchiveVerifyCommand(CommandContext context, LogBrokerClie
             $"checked {HumanSize.Counted(_checked.Objects, "object")} ({HumanSize.Bytes(_checked.Bytes)}) of "
             + $"{HumanSize.Counted(_checked.Partitions, "partition")}: "
             + $"{HumanSize.Counted(holes, "hole")}, {HumanSize.Count(damaged)} damaged"
-            + (topics.Length == 0 ? $", {HumanSize.Count(unknown)} unknown" : "")
+            + (unknown is { } count ? $", {HumanSize.Count(count)} unknown" : "")
             + (failed > 0 ? $"; {HumanSize.Counted(failed, "check")} could not be made" : ""));
         return holes + damaged > 0 ? ExitCode.Corruption
             : failed > 0 ? ExitCode.Partial
@@ -135,7 +135,7 @@ internal sealed class ArchiveVerifyCommand(CommandContext context, LogBrokerClie
         }
     }
 
-    private async Task<long> AddUnknownAsync(CancellationToken ct)
+    private async Task<long?> AddUnknownAsync(CancellationToken ct)
     {
         try
         {
@@ -146,7 +146,7 @@ internal sealed class ArchiveVerifyCommand(CommandContext context, LogBrokerClie
         catch (LogBrokerException e)
         {
             _findings.Add(new Finding(FindingKind.Unchecked, $"cannot look for unknown objects: {e.Message}"));
-            return 0;
+            return null;
         }
     }
 

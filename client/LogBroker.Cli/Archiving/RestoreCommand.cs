@@ -94,6 +94,10 @@ internal static class RestoreCommand
                 : (null, "reading the backups"));
             return await client.Archive.RestoreAsync(url, options with { OnProgress = OnProgress }, limit.Token);
         }
+        catch (LogBrokerException e) when (e.Reason == ErrorCode.OffsetNotAvailable)
+        {
+            throw new CliException(ExitCode.Unavailable, e.Message, "repeat the command when the nodes can use the store");
+        }
         catch (OperationCanceledException) when (!ct.IsCancellationRequested)
         {
             throw new CliException(ExitCode.Timeout, "the restore did not finish within --timeout", options.ValidateOnly ? null : Repeat);

@@ -80,11 +80,13 @@ public sealed class ArchiveConfigurationTests
     [InlineData(false, "", 14, "")]
     [InlineData(false, "", 16, "records of 1 partition have not been archived for up to 16 minutes")]
     [InlineData(false, "it is down", 1, "the archive fails for 1 partition")]
+    [InlineData(false, "s3://logs: it is down", 1, "the archive fails for 1 partition: s3://logs: it is down")]
     [InlineData(true, "it is down", 1, "")]
     public void Health_reports_failing_and_late_uploads(bool awaitsController, string problem, int minutes, string expected)
     {
         var status = new GetArchiveStatusResponse
         {
+            Url = "s3://logs",
             AwaitsController = awaitsController,
             Partitions = { new PartitionArchive(), new PartitionArchive { Problem = problem, UnarchivedAgeMs = minutes * 60_000 } },
         };
