@@ -1,8 +1,9 @@
 // One consumer group: members, lag, and the reset of its offsets.
-import { ask, go, topicAddress } from '../shared/api.js';
+import { ask, topicAddress } from '../shared/api.js';
 import { h } from '../shared/dom.js';
 import { count, counted, duration, unknown } from '../shared/format.js';
-import { confirm, field, heading, input, meter, notice, refreshed, section, select, stateBadge, stats, table } from '../shared/widgets.js';
+import { deleteGroup, resetOffsets } from './group-dialogs.js';
+import { heading, meter, notice, refreshed, section, stateBadge, stats, table } from '../shared/widgets.js';
 
 const nameOf = ({ topic, partition }) => `${topic}/${partition}`;
 
@@ -39,64 +40,6 @@ function blocker({ transactionalId, age, timeout, partitions }) {
         h('small', `It has written to ${listed(partitions)}, and is aborted after ${duration(timeout)}.`));
 }
 
-function effectOf({ before, after }) {
-    if (before < 0) return 'begins here';
-    if (after === before) return 'stays';
-    return after < before ? `reads ${count(before - after)} again` : `skips ${count(after - before)}`;
-}
-
-function showPlan(group, plan, changed) {
-    confirm({
-        title: `Reset ${group} like this?`,
-        content: table('The plan', [
-            ['Partition', nameOf, 'name'],
-            ['Now', one => count(one.before), 'number'],
-            ['Then', one => count(one.after), 'number'],
-            ['Effect', effectOf],
-        ], plan),
-        verb: 'Reset offsets',
-        isDangerous: true,
-        async act() {
-            await ask('POST reset', { group }, { body: plan });
-            await changed();
-            return `Reset ${counted(plan.length, 'partition')}`;
-        },
-    });
-}
-
-function reset({ group, members, partitions }, changed) {
-    const topics = [...new Set(partitions.map(one => one.topic))];
-    confirm({
-        title: `Reset the offsets of ${group}`,
-        content: [
-            members.length > 0 && notice('warn', `The group has ${counted(members.length, 'member')}. Only an empty group can be reset.`),
-            field('To', input({ name: 'to', value: 'start', required: true }),
-                'start, end, an offset, -100 before the end, 2026-02-14 08:30 in UTC, or @-1h for an hour ago'),
-            field('In', select({ name: 'topic' }, [['', 'All its topics'], ...topics.map(topic => [topic, topic])])),
-        ],
-        verb: 'Show the plan',
-        async act({ to, topic }) {
-            const plan = await ask('GET reset', { group, to, topic });
-            if (!plan.length) throw new Error('The group has committed nothing. Choose a topic.');
-            setTimeout(showPlan, 0, group, plan, changed);
-        },
-    });
-}
-
-function remove(group) {
-    confirm({
-        title: `Delete ${group}?`,
-        content: h('p', 'This deletes its committed offsets. The records stay.'),
-        verb: 'Delete',
-        isDangerous: true,
-        async act() {
-            await ask('DELETE group', { group });
-            go('/console/groups');
-            return `Deleted ${group}`;
-        },
-    });
-}
-
 export function groupView({ query, signal }) {
     const id = query.get('id');
     if (!id) return null;
@@ -117,8 +60,8 @@ export function groupView({ query, signal }) {
         ];
     });
     const actions = [
-        h('button', { onclick: () => reset(known, view.reload) }, 'Reset offsets…'),
-        h('button.caution', { onclick: () => remove(id) }, 'Delete…'),
+        h('button', { onclick: () => resetOffsets(known, view.reload) }, 'Reset offsets…'),
+        h('button.caution', { onclick: () => deleteGroup(id) }, 'Delete…'),
     ];
     return [heading(id, { above: ['Groups', '/console/groups'], actions }), view];
 }

@@ -1,4 +1,5 @@
 // Numbers, sizes and times for a person's eye.
+import { zoneOffsetMs } from './time-zone.js';
 
 export const unknown = '–';
 
@@ -26,9 +27,9 @@ export function duration(seconds) {
 
 export const span = milliseconds => (milliseconds < 1000 ? counted(milliseconds, 'millisecond') : duration(milliseconds / 1000));
 
-/** In UTC, as positions are: a time that is shown can be pasted into "From". */
+/** In the chosen time zone. A time that is shown can be pasted into "From". */
 export function time(milliseconds) {
-    const date = new Date(milliseconds);
+    const date = new Date(milliseconds + zoneOffsetMs(milliseconds));
     if (milliseconds < 0) return unknown;
     return isNaN(date) ? `${milliseconds} ms` : date.toISOString().replace('T', ' ').replace('Z', '');
 }

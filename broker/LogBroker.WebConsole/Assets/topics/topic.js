@@ -1,13 +1,14 @@
 // One topic: its heading and tabs, its partitions and its settings.
-import { ask, go, topicAddress } from '../shared/api.js';
+import { ask, topicAddress } from '../shared/api.js';
 import { h, update } from '../shared/dom.js';
-import { count, counted, size, span } from '../shared/format.js';
+import { count, counted, size } from '../shared/format.js';
 import { produceView } from '../records/produce.js';
 import { recordView } from '../records/record.js';
 import { recordsView } from '../records/records.js';
 import { settingColumns } from '../settings/settings.js';
 import { tableView } from '../records/table.js';
-import { confirm, field, heading, input, links, notice, refreshed, replicas, section, stateBadge, table } from '../shared/widgets.js';
+import { changeSetting, deleteTopic } from './topic-dialogs.js';
+import { heading, links, notice, refreshed, replicas, section, stateBadge, table } from '../shared/widgets.js';
 
 function partitionsView({ topic, signal }) {
     const columns = [
@@ -25,72 +26,14 @@ function partitionsView({ topic, signal }) {
     return refreshed(signal, () => ask('GET partitions', { topic }, { signal }), all => table('Table of partitions', columns, all));
 }
 
-function confirmLoss(topic, { key, value }, loss, act) {
-    confirm({
-        title: `Delete records of ${topic}?`,
-        content: [
-            h('p', `Setting ${key} to ${value ?? 'its default'} deletes records. This cannot be undone.`),
-            loss.expired > 0 && notice('warn', `Up to ${count(loss.expired)} of ${counted(loss.records, 'record')} will be deleted: `
-                + `those that were written more than ${span(loss.retentionMs)} ago.`),
-            loss.excessBytes > 0 && notice('warn', `Up to ${size(loss.excessBytes)} of the oldest records will be deleted.`),
-            loss.compacts && notice('warn',
-                `Of ${counted(loss.records, 'record')}, compaction keeps only the newest of each key, and removes tombstones.`),
-            loss.offline > 0 && notice('warn', `The records of ${counted(loss.offline, 'offline partition')} could not be counted.`),
-        ],
-        verb: 'Change and delete',
-        isDangerous: true,
-        act,
-    });
-}
-
-function edit(topic, { key, value, documentation }, changed) {
-    async function set(body) {
-        const { loss } = await ask('POST topic-setting', { topic }, { body });
-        if (loss) {
-            setTimeout(confirmLoss, 0, topic, body, loss, () => set({ ...body, isConfirmed: true }));
-            return null;
-        }
-        await changed();
-        return `Changed ${key}`;
-    }
-    const unit = key.endsWith('.ms') ? 'Milliseconds, or with a unit: 12h, 7d. ' : '';
-    confirm({
-        title: `Change ${key} of ${topic}?`,
-        content: [
-            h('p', documentation),
-            field('New value', input({ name: 'value', value }), `${unit}Now ${value}. Empty: back to the default.`),
-        ],
-        verb: 'Change',
-        act: values => set({ key, value: values.value.trim() || null }),
-    });
-}
-
-function remove({ summary: { name, partitions, bytes }, topicId }) {
-    confirm({
-        title: `Delete ${name}?`,
-        content: [
-            h('p', `This deletes ${counted(partitions, 'partition')} with ${size(bytes)} of records. It cannot be undone.`),
-            field('Type the name of the topic', input({ name: 'name', required: true })),
-        ],
-        verb: 'Delete',
-        isDangerous: true,
-        async act(values) {
-            if (values.name.trim() !== name) throw new Error(`That is not the name. Type ${name} to delete it.`);
-            await ask('DELETE topic', { topic: name, id: topicId });
-            go('/console/topics');
-            return `Deleted ${name}`;
-        },
-    });
-}
-
 function topicSettingsView({ topic, signal }) {
-    const change = entry => h('button.small', { 'aria-label': `Change ${entry.key}`, onclick: () => edit(topic, entry, view.reload) },
-        'Change');
+    const change = entry => h('button.small',
+        { 'aria-label': `Change ${entry.key}`, onclick: () => changeSetting(topic, entry, view.reload) }, 'Change');
     const view = refreshed(signal, () => ask('GET topic', { topic }, { signal }), known => [
         known.config.length ? table('Table of settings', [...settingColumns, ['Action', change, 'number']], known.config)
             : h('p', 'You have no permission to see the settings of this topic.'),
         !known.summary.isInternal && section('Delete this topic',
-            h('div', h('button.caution', { onclick: () => remove(known) }, 'Delete topic…'))),
+            h('div', h('button.caution', { onclick: () => deleteTopic(known) }, 'Delete topic…'))),
     ]);
     return view;
 }

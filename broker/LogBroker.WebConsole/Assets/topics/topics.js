@@ -1,7 +1,8 @@
-import { ask, go, remember, topicAddress } from '../shared/api.js';
+import { ask, remember, topicAddress } from '../shared/api.js';
 import { h, icon } from '../shared/dom.js';
 import { count, size } from '../shared/format.js';
-import { badge, check, confirm, empty, field, heading, input, refreshed, searchBox, stateBadge, table } from '../shared/widgets.js';
+import { newTopic } from './new-topic.js';
+import { badge, check, empty, heading, refreshed, searchBox, stateBadge, table } from '../shared/widgets.js';
 
 const columns = [
     ['Topic', topic => [h('a', { href: topicAddress(topic.name) }, topic.name),
@@ -13,25 +14,6 @@ const columns = [
     ['Records', topic => ((topic.isTable || topic.mirror) && topic.records ? '≤ ' : '') + count(topic.records), 'number'],
     ['Size', topic => size(topic.bytes), 'number.wide'],
 ];
-
-function create() {
-    const number = name => input({ name, type: 'number', min: 1, max: 1000000, placeholder: 'default' });
-    confirm({
-        title: 'New topic',
-        content: [
-            field('Name', input({ name: 'topic', required: true })),
-            h('div.pair', field('Partitions', number('partitions')), field('Replicas', number('replicas'))),
-            check('A table: keep the newest record of each key', { name: 'table' }),
-        ],
-        verb: 'Create',
-        async act(values) {
-            const body = { partitions: Number(values.partitions), replicas: Number(values.replicas), isTable: 'table' in values };
-            const { name } = await ask('POST topic', { topic: values.topic.trim() }, { body });
-            go(topicAddress(name));
-            return `Created ${name}`;
-        },
-    });
-}
 
 export function topicsView({ query, signal }) {
     const state = { filter: query.get('filter') ?? '', internal: query.has('internal') };
@@ -46,7 +28,7 @@ export function topicsView({ query, signal }) {
         then();
     };
     return [
-        heading('Topics', { actions: h('button.primary', { onclick: create }, icon('plus'), 'New topic') }),
+        heading('Topics', { actions: h('button.primary', { onclick: newTopic }, icon('plus'), 'New topic') }),
         h('div.toolbar',
             searchBox('Filter topics', { value: state.filter, oninput: event => change({ filter: event.target.value }, list.redraw) }),
             check('Internal topics', { checked: state.internal, onchange: e => change({ internal: e.target.checked }, list.reload) })),
