@@ -34,6 +34,7 @@ function patchChildren(old, next) {
 
 function patch(old, next) {
     if (old.nodeName !== next.nodeName) return old.replaceWith(next);
+    if (old.localName === 'kept-part') return old.content === next.content || old.replaceWith(next);
     if (old.nodeType === Node.TEXT_NODE) {
         if (old.data !== next.data) old.data = next.data;
         return;
