@@ -309,6 +309,9 @@ public sealed class Broker : IBroker, IAsyncDisposable
     public ValueTask<BrokerError?> SetDraining(NodeId node, bool isDraining, CancellationToken cancellation) =>
         _leaderships.SetDraining(node, isDraining, cancellation);
 
+    /// <summary>Creates the reader of the counters from which the node's samples are made.</summary>
+    public NodeCounts OpenCounts() => _gauges.OpenCounts();
+
     /// <summary>Transfers all leaderships before the node stops. Does nothing in a single-node cluster.</summary>
     public Task TransferLeadershipsAsync(CancellationToken cancellation) => _leaderships.ResignAll(cancellation);
 

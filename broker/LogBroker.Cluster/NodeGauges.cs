@@ -64,6 +64,9 @@ internal sealed class NodeGauges(
         }
     }
 
+    /// <summary>Creates a reader of the counters from which samples are made.</summary>
+    public NodeCounts OpenCounts() => new(logs, cluster, groupLags.OpenSampled());
+
     private void ObservePeers()
     {
         PeerGauge(

@@ -52,6 +52,7 @@ internal sealed class EmbeddedNode : IAsyncDisposable
     private readonly GrpcPorts _ports;
     private GrpcPeerTransport? _peers;
     private GrpcServer? _grpc;
+    private NodeSampler? _sampler;
     private string _advertised = "";
     private bool _isStopped;
 
@@ -112,7 +113,10 @@ internal sealed class EmbeddedNode : IAsyncDisposable
         {
             InsecurePorts = _options.InsecurePortsWith(() => _peers?.BoundEndPoints ?? []),
         };
-        var services = ServerNode.Services(Broker, facts, _options, _grpcHealth);
+        _sampler ??= new NodeSampler(
+            Broker, _authenticator.Traffic, _options.Config.Duration(ConsoleKeys.SampleInterval),
+            _loggers.CreateLogger("LogBroker.Server"));
+        var services = ServerNode.Services(Broker, facts, _sampler, _options, _grpcHealth);
         var grpc = new GrpcServer(ServerNode.GrpcOptions(_options, Broker, _ports, _metrics), services, _loggers);
         try
         {
@@ -172,6 +176,7 @@ internal sealed class EmbeddedNode : IAsyncDisposable
             await Task.WhenAll(grpc.StopAsync(stopTimeout), _kafka.CloseAsync(stopTimeout), _registry.CloseAsync(stopTimeout));
         }
 
+        _sampler?.Dispose();
         await Broker.StopAsync(CancellationToken.None);
         await ReleaseResourcesAsync();
     }
@@ -186,6 +191,7 @@ internal sealed class EmbeddedNode : IAsyncDisposable
 
         _isStopped = true;
         await CloseListenersAsync();
+        _sampler?.Dispose();
         try
         {
             if (Broker is not null)

@@ -91,30 +91,32 @@ internal static class ServerNode
         metrics.Observe(broker);
         fatal.OnStartupComplete();
 
+        using var sampler = new NodeSampler(broker, auth.Traffic, options.Config.Duration(ConsoleKeys.SampleInterval), log);
         var facts = new LocalNodeInfo(options.Config, () => Volatile.Read(ref advertised), () => metrics.Uptime);
         facts = facts with { InsecurePorts = options.InsecurePortsWith(() => peers?.BoundEndPoints ?? []) };
         await using var grpc = new GrpcServer(
-            GrpcOptions(options, broker, ports, metrics), Services(broker, facts, options, grpcHealth), loggers);
+            GrpcOptions(options, broker, ports, metrics), Services(broker, facts, sampler, options, grpcHealth), loggers);
         if ((auth.Open(broker.Access) ?? await OpenListenersAsync(options, broker, grpc, ports, kafka, registry)) is { } listenerError)
         {
             return ExitWithError(ServerExit.Failed, listenerError);
         }
 
         Volatile.Write(ref advertised, options.AddressOf(options.Advertised, grpc.BoundEndPoints[0]));
-        http.ConsoleRouter.Open(advertised, grpc.BoundEndPoints[0]);
+        http.ConsoleRouter.Open(advertised, grpc.BoundEndPoints[0], kafka.Advertised);
         health.Serving(broker);
         LogReady(options, log, broker, ports, kafka, http, registry, peers, advertised);
         progress.Ready($"serving gRPC on {grpc.BoundEndPoints[0]}");
-        WarmUp(cluster);
+        StartBackgroundWork(cluster, sampler);
         await UntilStoppedAsync(options, log, signals, removed.Task);
         health.Draining();
-        await StopAsync(options, broker, grpc, kafka, registry, log);
+        await StopAsync(options, broker, sampler, grpc, kafka, registry, log);
         return removed.Task.IsCompleted ? ExitWithError(ServerExit.Configuration, await removed.Task) : ServerExit.Ok;
     }
 
-    /// <summary>Warms up the JIT for leader changes, which a single node does not have.</summary>
-    private static void WarmUp(ClusterSettings? cluster)
+    /// <summary>Starts sampling, and warms up the JIT for leader changes, which a single node does not have.</summary>
+    private static void StartBackgroundWork(ClusterSettings? cluster, NodeSampler sampler)
     {
+        sampler.Start();
         if (cluster is not null)
         {
             ProduceWarmUp.Run();
@@ -149,12 +151,14 @@ internal static class ServerNode
 
     /// <summary>Transfers leadership first, then lets calls finish and flushes the logs.</summary>
     private static async Task StopAsync(
-        BrokerOptions options, Broker broker, GrpcServer grpc, KafkaListeners kafka, RegistryListener registry, ILogger log)
+        BrokerOptions options, Broker broker, NodeSampler sampler, GrpcServer grpc, KafkaListeners kafka, RegistryListener registry,
+        ILogger log)
     {
         long stoppedAt = TimeProvider.System.GetTimestamp();
         var stopTimeout = options.Config.Duration(ConfigTable.NodeStopTimeout);
         await TransferLeadershipAsync(broker, stopTimeout, log);
         await Task.WhenAll(grpc.StopAsync(stopTimeout), kafka.CloseAsync(stopTimeout), registry.CloseAsync(stopTimeout));
+        sampler.Dispose();
         await broker.StopAsync(CancellationToken.None);
         Log.Stopped(log, TimeProvider.System.GetElapsedTime(stoppedAt).TotalSeconds);
     }
@@ -335,7 +339,7 @@ internal static class ServerNode
 
     /// <summary>The public API.</summary>
     internal static GrpcServices Services(
-        IBroker broker, LocalNodeInfo facts, BrokerOptions options, HealthServiceImpl health)
+        IBroker broker, LocalNodeInfo facts, NodeSampler sampler, BrokerOptions options, HealthServiceImpl health)
     {
         var stop = options.Config.Duration(ConfigTable.NodeStopTimeout);
         var limits = new StreamLimits(
@@ -350,6 +354,7 @@ internal static class ServerNode
         new TopicsService(broker).AddTo(services);
         new TablesService(broker).AddTo(services);
         new ClusterService(broker, facts).AddTo(services);
+        new SampleMethods(broker, sampler).AddTo(services);
         new GroupsService(broker, facts).AddTo(services);
         new QueuesService(broker, limits.Time).AddTo(services);
         new TransactionsService(broker, facts).AddTo(services);

@@ -64,6 +64,8 @@ public sealed partial class LogBrokerClient : IAsyncDisposable
     /// <summary>Reads and changes the schema registry.</summary>
     public SchemasAdmin Schemas => field ??= new SchemasAdmin(_calls);
 
+    internal SampleCalls Samples => field ??= new SampleCalls(_calls);
+
     internal BrokerCalls Calls => _calls;
 
     internal MetadataCache Metadata { get; }

@@ -15,7 +15,6 @@ internal static class GrpcProtocol
     public const string TimeoutHeader = "grpc-timeout";
     public const string IdentityEncoding = "identity";
     public const string BinarySuffix = "-bin";
-    public const string UserAgent = "logbroker-dotnet/0.1";
 
     /// <summary>Compressed flag (1 byte) and message length (4 bytes, big-endian) before each message.</summary>
     public const int PrefixBytes = 5;
@@ -31,6 +30,9 @@ internal static class GrpcProtocol
     public const int ErrorCancel = 0x8;
     public const int ErrorEnhanceYourCalm = 0xb;
     public const int ErrorInadequateSecurity = 0xc;
+
+    /// <summary>The library and its version, which brokers show for each connection.</summary>
+    public static readonly string UserAgent = "logbroker-dotnet/" + typeof(GrpcProtocol).Assembly.GetName().Version?.ToString(3);
 
     /// <summary>True for <c>application/grpc</c> and <c>application/grpc+proto</c>, with or without parameters.</summary>
     public static bool IsGrpcContentType(string? contentType)

@@ -16,6 +16,17 @@ internal readonly record struct FirstRecord(long AppendedMs, bool OnlyMarkersFol
     /// <summary>A range with more offsets than this is assumed to have data records, and is read only to find their age.</summary>
     private const int OnlyMarkersOffsetsMax = 10_000;
 
+    /// <summary>Returns the offset bounds of a partition that this node leads.</summary>
+    public static PartitionEnd EndOf(PartitionReplica replica, Offset next, bool withAge)
+    {
+        LogBounds bounds = replica.Log.Bounds;
+        Offset from = Offset.Max(next, bounds.LogStart);
+        StableLog stable = replica.Context.Stable;
+        Offset end = stable.LastStableOffset(bounds);
+        FirstRecord first = Find(replica, stable, from, end, withAge);
+        return new PartitionEnd(bounds.LogStart, first.OnlyMarkersFollow ? Offset.Min(from, end) : end, first.AppendedMs);
+    }
+
     /// <summary>Looks for the first record in [from, end).</summary>
     public static FirstRecord Find(PartitionReplica replica, StableLog stable, Offset from, Offset end, bool withAge)
     {

@@ -1,7 +1,6 @@
 using System.Collections.Concurrent;
 using System.Diagnostics.Metrics;
 using LogBroker.Protocol;
-using LogBroker.Storage;
 
 namespace LogBroker.Coordinators;
 
@@ -16,6 +15,12 @@ internal sealed class GroupLags(
 {
     private readonly ConcurrentDictionary<NodeId, bool> _responding = [];
     private readonly RemoteEndOffsets _remoteEnds = new(self, peers);
+
+    /// <summary>Samples have requests of their own, so that they and scrapes do not replace each other's.</summary>
+    private readonly RemoteEndOffsets _sampledEnds = new(self, peers, firstRequestId: 1L << 48, requestMsMin: 0);
+
+    /// <summary>Creates the reader of lag for the node's samples.</summary>
+    public SampledLags OpenSampled() => new(self, cluster, coordinators, _sampledEnds);
 
     /// <summary>Adds the metrics of groups to those of the broker.</summary>
     public void Observe()
@@ -86,7 +91,7 @@ internal sealed class GroupLags(
         foreach ((LagPosition position, string topic, HostedPartition partition) in PositionsOf(group))
         {
             (Offset Next, PartitionEnd End)? known = partition.Replica is { View.Serves: true } replica
-                ? (position.Next, EndOf(replica, position.Next, withAge))
+                ? (position.Next, FirstRecord.EndOf(replica, position.Next, withAge))
                 : _remoteEnds.Find(group.Group, position.Partition);
             yield return known is not { } at
                 ? new GroupPartitionLag(topic, IsKnown: false, 0, 0)
@@ -121,17 +126,6 @@ internal sealed class GroupLags(
         }
     }
 
-    /// <summary>Returns the offset bounds of a partition that this node leads.</summary>
-    private static PartitionEnd EndOf(PartitionReplica replica, Offset next, bool withAge)
-    {
-        LogBounds bounds = replica.Log.Bounds;
-        Offset from = Offset.Max(next, bounds.LogStart);
-        StableLog stable = replica.Context.Stable;
-        Offset end = stable.LastStableOffset(bounds);
-        FirstRecord first = FirstRecord.Find(replica, stable, from, end, withAge);
-        return new PartitionEnd(bounds.LogStart, first.OnlyMarkersFollow ? Offset.Min(from, end) : end, first.AppendedMs);
-    }
-
     /// <summary>Responds to another node's coordinator. Serves one request per node at a time and drops others, which are resent.</summary>
     public void OnEndOffsetsRequest(NodeId to, PartitionEndsQuery request)
     {
@@ -150,13 +144,17 @@ internal sealed class GroupLags(
     }
 
     /// <summary>Handles another node's report on the partitions that it leads.</summary>
-    public void OnEndOffsetsResponse(NodeId from, PartitionEndsReport response) => _remoteEnds.OnResponse(from, response);
+    public void OnEndOffsetsResponse(NodeId from, PartitionEndsReport response)
+    {
+        _remoteEnds.OnResponse(from, response);
+        _sampledEnds.OnResponse(from, response);
+    }
 
     private static PartitionEnd EndAt(HostedTopics hosted, LagPosition position) =>
         hosted.Catalog.Find(position.Partition.Topic) is { } topic
         && position.Partition.Index < topic.PartitionCount
         && hosted.Find(topic.Name)!.Partitions[position.Partition.Index].Replica is { View.Serves: true } replica
-            ? EndOf(replica, position.Next, withAge: true)
+            ? FirstRecord.EndOf(replica, position.Next, withAge: true)
             : PartitionEnd.Unknown;
 
     /// <summary>A group's lag in one partition.</summary>

@@ -9,18 +9,16 @@ internal readonly record struct RemotePosition(NodeId Leader, string Group, LagP
 /// Caches, for lag metrics, the end offsets that other nodes report for partitions they lead. A scrape sends new requests, at most once a
 /// second, and shows the results of earlier ones; without scrapes nothing is sent. Thread-safe and non-blocking.
 /// </summary>
-internal sealed class RemoteEndOffsets(LocalNode self, PeerRouter peers)
+internal sealed class RemoteEndOffsets(LocalNode self, PeerRouter peers, long firstRequestId = 1, int requestMsMin = 1_000)
 {
-    private const int RequestMsMin = 1_000;
-
     /// <summary>Entries expire after this time, which is longer than a scrape interval.</summary>
     private const int ExpiryMs = 300_000;
 
     private readonly Lock _lock = new();
     private readonly Dictionary<(string Group, PartitionId Partition), Report> _reports = [];
     private readonly Dictionary<NodeId, Round> _pendingRequests = [];
-    private long _requestedMs = -RequestMsMin;
-    private long _lastRequestId;
+    private long _requestedMs = -requestMsMin;
+    private long _lastRequestId = firstRequestId - 1;
 
     /// <summary>Sends one request to each leader. Positions that do not fit are requested in later rounds.</summary>
     /// <param name="positions">Enumerated only when a request is due.</param>
@@ -30,7 +28,7 @@ internal sealed class RemoteEndOffsets(LocalNode self, PeerRouter peers)
         lock (_lock)
         {
             long nowMs = self.MonotonicMs;
-            if (nowMs - _requestedMs < RequestMsMin)
+            if (nowMs - _requestedMs < requestMsMin)
             {
                 return;
             }

@@ -444,6 +444,7 @@ internal sealed class ReplicaAppends(ReplicaContext replica, ReplicaProducers pr
 
         producers.OnAppended(bytes);
         replica.AppendedBytes += bytes;
+        replica.AppendedRecords += records;
         replica.Core.Appended(end);
         if (!replica.Core.CommitsBeforeFsync)
         {

@@ -44,8 +44,11 @@ internal sealed class ReplicaContext(
     /// <summary>True for the replica of the metadata partition, whose learners are never throttled or queued (R43).</summary>
     public bool IsMetadata => log.Id.Topic == MetadataPartition.TopicId;
 
-    /// <summary>Bytes that producers have appended since the replica was opened. Partition loop only.</summary>
+    /// <summary>Bytes that producers have appended since the replica was opened. Only the partition loop writes it.</summary>
     public long AppendedBytes { get; set; }
+
+    /// <summary>The records in <see cref="AppendedBytes"/>.</summary>
+    public long AppendedRecords { get; set; }
 
     /// <summary>The expected next leader, sent in acknowledgements while a reassignment removes this one. Partition loop only.</summary>
     public NodeId NextLeader { get; set; }

@@ -304,7 +304,7 @@ internal static class ConfigTable
         .. ListenerKeys.Section,
         ClusterPeers, ClusterKeys.Join, ClusterPeerSecretFile, SecurityKeys.PeerTls, ClusterKeys.MetadataVoters, ClusterKeys.AutoBalance,
         .. SecurityKeys.Sections,
-        ConsoleKeys.Enabled, ConsoleKeys.AllowedHosts,
+        ConsoleKeys.Enabled, ConsoleKeys.AllowedHosts, ConsoleKeys.SampleInterval,
         DataDirectory, Disk, Reads, MaxMappings, StalledReadTimeout,
         SegmentBytes, SegmentAge, IndexIntervalBytes, DiskHeadroom, DiskLowWatermark, FailureBackoff,
         RetentionCheckInterval, ClockJumpHold, CleanerInterval, CleanerMemory, CleanerRate, PartitionLoops,

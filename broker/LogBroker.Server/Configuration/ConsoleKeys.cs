@@ -15,6 +15,10 @@ internal static class ConsoleKeys
         + "commas and without ports. IP addresses, localhost and the hosts that this node listens on or advertises always work.")
     { AllowsEmpty = true, Max = 4096, HelpName = "HOST,…" };
 
+    public static readonly ConfigKey SampleInterval = new("Console:SampleInterval", ConfigType.Duration, "5s",
+        "How often the node samples rates, lag and sizes for the console. It keeps 720 intervals in memory. Use the same on all nodes.")
+    { Min = 100, Max = 60_000 };
+
     /// <summary>
     /// Whether the console is served. On an unauthenticated port that other machines can reach, it must be enabled explicitly: the console
     /// can change anything, so an upgrade must not expose it on a port that was opened only for metrics.

@@ -10,7 +10,7 @@ using Microsoft.Extensions.Logging;
 namespace LogBroker.Server;
 
 /// <summary>The node as the web console sees it. Thread-safe.</summary>
-internal sealed class ConsoleHost(BrokerOptions options, Authenticator auth, Func<Tuple<string, IPEndPoint>?> grpc) : IConsoleHost
+internal sealed class ConsoleHost(BrokerOptions options, Authenticator auth, Func<Tuple<string, IPEndPoint, string>?> grpc) : IConsoleHost
 {
     public int NodeId => (int)options.Config.Number(ConfigTable.NodeId);
 
@@ -22,7 +22,7 @@ internal sealed class ConsoleHost(BrokerOptions options, Authenticator auth, Fun
     /// <summary>Loads the console. Not inlined, because compiling the caller would then load the console assembly.</summary>
     [MethodImpl(MethodImplOptions.NoInlining)]
     public static (RequestDelegate Serve, IAsyncDisposable End) Start(
-        BrokerOptions options, Authenticator auth, Func<Tuple<string, IPEndPoint>?> grpc, ILoggerFactory loggers)
+        BrokerOptions options, Authenticator auth, Func<Tuple<string, IPEndPoint, string>?> grpc, ILoggerFactory loggers)
     {
         var console = new ConsoleApplication(new ConsoleHost(options, auth, grpc), auth.Time, loggers.CreateLogger("LogBroker.Console"));
         return (console.ServeAsync, console);
@@ -30,19 +30,22 @@ internal sealed class ConsoleHost(BrokerOptions options, Authenticator auth, Fun
 
     public NodeEndpoint? FindEndpoint()
     {
-        if (grpc() is not var (advertised, bound))
+        if (grpc() is not var (advertised, bound, kafka))
         {
             return null;
         }
 
+        string protocol = options.Security.DefaultListener.Security.KafkaName;
+
         // The certificate is valid for the advertised host, but not necessarily for others.
         if (options.Security.EncryptsClients)
         {
-            return new NodeEndpoint(advertised, advertised, UsesTls: true, OwnAuthority());
+            return new NodeEndpoint(advertised, advertised, UsesTls: true, OwnAuthority()) { Kafka = kafka, KafkaProtocol = protocol };
         }
 
         bool isWildcard = HostPort.IsEveryInterface(bound.Address);
-        return new NodeEndpoint(advertised, $"{(isWildcard ? new IPEndPoint(IPAddress.Loopback, bound.Port) : bound)}", false, null);
+        string direct = $"{(isWildcard ? new IPEndPoint(IPAddress.Loopback, bound.Port) : bound)}";
+        return new NodeEndpoint(advertised, direct, false, null) { Kafka = kafka, KafkaProtocol = protocol };
     }
 
     public async Task<Result<IConsoleUser>> SignInAsync(HttpContext request, string authorization)

@@ -18,7 +18,7 @@ internal sealed class ConsoleRouter(BrokerOptions options, Authenticator auth, I
     private readonly bool _isEnabled = ConsoleKeys.IsOn(options);
     private readonly Lock _lock = new();
     private (RequestDelegate Serve, IAsyncDisposable End)? _console;
-    private volatile Tuple<string, IPEndPoint>? _grpc;
+    private volatile Tuple<string, IPEndPoint, string>? _grpc;
 
     /// <summary>Returns "at URL" or "off", for the startup log. The advertised host replaces a wildcard in the URL.</summary>
     public static string DescribeUrl(BrokerOptions options, string advertised, IPEndPoint http)
@@ -41,7 +41,8 @@ internal sealed class ConsoleRouter(BrokerOptions options, Authenticator auth, I
     /// <summary>Called once the node serves gRPC.</summary>
     /// <param name="advertised">The advertised address.</param>
     /// <param name="bound">Where it listens.</param>
-    public void Open(string advertised, IPEndPoint bound) => _grpc = Tuple.Create(advertised, bound);
+    /// <param name="kafka">The advertised address for Kafka clients, or "".</param>
+    public void Open(string advertised, IPEndPoint bound, string kafka) => _grpc = Tuple.Create(advertised, bound, kafka);
 
     /// <summary>True for everything below /console, and for / when a browser requests it.</summary>
     public bool Handles(IHttpRequestFeature request) => _isEnabled && (request.Path == "/"

@@ -29,6 +29,9 @@ internal sealed class KafkaCall(KafkaHeader header, KafkaClient client, Cancella
     /// <summary>The caller's quotas.</summary>
     public Throttle Throttle => Caller.ThrottleOf(header.ClientId ?? "");
 
+    /// <summary>Counts the batches that the caller writes and reads.</summary>
+    public ClientTraffic Traffic => Caller.Connection.Traffic.Of(Caller.Identity.User, header.ClientId ?? "");
+
     /// <summary>Fires when the client disconnects or the shutdown grace period ends: the response will not be read.</summary>
     public CancellationToken Aborted => aborted;
 

@@ -27,6 +27,7 @@ internal sealed class Authenticator : IDisposable
         Passwords = options.Methods.Contains(Identity.ByPassword) ? new Passwords(() => State, time) : null;
         Tokens = options.Tokens is { } tokens ? new Tokens(tokens, time, _log) : null;
         Quotas = new Quotas(() => State, time);
+        Traffic = new NodeTraffic(time);
         Metrics = new SecurityMetrics(Certificates, PeerCertificates);
         Audit = new Audit(options.AuditFile, Metrics, time, _log);
     }
@@ -56,6 +57,9 @@ internal sealed class Authenticator : IDisposable
     public Tokens? Tokens { get; }
 
     public Quotas Quotas { get; }
+
+    /// <summary>The connected clients and their rates.</summary>
+    public NodeTraffic Traffic { get; }
 
     public Audit Audit { get; }
 
@@ -115,8 +119,8 @@ internal sealed class Authenticator : IDisposable
 
     private async Task AcceptAsync(ConnectionContext connection, ListenerKind kind, Listener listener, ConnectionDelegate next)
     {
-        IPAddress host = AccessChecks.Normalize(((IPEndPoint)connection.RemoteEndPoint!).Address);
-        using var client = new ClientConnection(this, kind, host) { Listener = listener };
+        var remote = (IPEndPoint)connection.RemoteEndPoint!;
+        using var client = new ClientConnection(this, kind, AccessChecks.Normalize(remote.Address), remote.Port) { Listener = listener };
         connection.Features.Set(client);
 
         // HTTP is exempt: a health probe rejected by a quota would get the node restarted.

@@ -4,7 +4,7 @@ using LogBroker.Protocol;
 namespace LogBroker.Server;
 
 /// <summary>One client connection: its origin and the quotas it counts against. Admits authenticated callers. Thread-safe.</summary>
-internal sealed class ClientConnection(Authenticator auth, ListenerKind listener, IPAddress host) : IDisposable
+internal sealed class ClientConnection(Authenticator auth, ListenerKind listener, IPAddress host, int port = 0) : IDisposable
 {
     /// <summary>As in Kafka: a connection is throttled for at most this long, and rejected if that is not enough.</summary>
     private static readonly TimeSpan WaitMax = TimeSpan.FromSeconds(1);
@@ -23,6 +23,10 @@ internal sealed class ClientConnection(Authenticator auth, ListenerKind listener
     public ListenerKind Kind => listener;
 
     public IPAddress Host => host;
+
+    /// <summary>The counters of its clients.</summary>
+    public ConnectionTraffic Traffic { get; } =
+        new(auth.Traffic, listener == ListenerKind.Kafka ? "kafka" : "grpc", new IPEndPoint(host, port));
 
     /// <summary>The listener that accepted the connection.</summary>
     public Listener Listener { get => field ?? auth.Options.DefaultListener; init; }
@@ -95,6 +99,7 @@ internal sealed class ClientConnection(Authenticator auth, ListenerKind listener
     /// <inheritdoc/>
     public void Dispose()
     {
+        Traffic.Dispose();
         lock (_lock)
         {
             _isDisposed = true;

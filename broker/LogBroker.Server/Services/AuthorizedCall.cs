@@ -25,6 +25,9 @@ internal sealed class AuthorizedCall(Caller caller, string clientId) : IAuthoriz
 
     public Throttle Throttle => caller.ThrottleOf(clientId);
 
+    /// <summary>Counts the batches that the call writes and reads.</summary>
+    public ClientTraffic Traffic { get; } = caller.Connection.Traffic.Of(caller.Identity.User, clientId);
+
     /// <inheritdoc/>
     public bool MayConnectDirectly => !caller.Connection.HasConnectionQuota(caller.Identity.User, clientId);
 
@@ -54,6 +57,11 @@ internal sealed class AuthorizedCall(Caller caller, string clientId) : IAuthoriz
 
         var call = new AuthorizedCall(caller.Value, clientId) { Addresses = new(broker, caller.Value.Connection.Listener) };
         context.Features.Set<IAuthorizedCall>(call);
+        if (call.Traffic.Software.Length == 0)
+        {
+            call.Traffic.SetUserAgent(context.Request.Headers.UserAgent.ToString());
+        }
+
         if (call.Throttle.IsOverQuota(QuotaKeys.RequestPercentage))
         {
             await call.Throttle.WaitAsync(QuotaKeys.RequestPercentage, context.RequestAborted);

@@ -68,6 +68,7 @@ internal static class CallPermissions
 
         // The lists leave out what the caller may not see.
         ListTopicsRequest or ListGroupsRequest or ListTransactionsRequest or ListQueuesRequest or WhoAmIRequest => null,
+        ListLatestSamplesRequest or GetSampleHistoryRequest or ListConnectionsRequest => null,
         _ => CheckQueueRequest(caller, request),
     };
 

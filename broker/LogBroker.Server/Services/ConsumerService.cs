@@ -67,7 +67,8 @@ internal sealed class ConsumerService(IBroker broker, StreamLimits limits)
         {
             Throttle throttle = AuthorizedCall.Of(context).Throttle;
             await throttle.WaitAsync(QuotaKeys.ConsumerByteRate, abort.Token);
-            var result = await broker.Fetch(CommandOf(request, throttle), abort.Token);
+            FetchCommand command = CommandOf(request, throttle);
+            var result = await broker.Fetch(command, abort.Token);
             if (!result.IsOk)
             {
                 return ErrorMap.Refuse<FetchOut>(context, result.Error);
@@ -75,6 +76,7 @@ internal sealed class ConsumerService(IBroker broker, StreamLimits limits)
 
             context.DisposeAtEnd(result.Value);
             throttle.Charge(QuotaKeys.ConsumerByteRate, result.Value.Bytes);
+            AuthorizedCall.Of(context).Traffic.OnFetched(command, result.Value);
             return ResponseOf(request, result.Value, context.Addresses);
         }
         catch (OperationCanceledException) when (context.Stopping.IsCancellationRequested)

@@ -1,7 +1,7 @@
 namespace LogBroker.Server;
 
 /// <summary>A batch that a produce stream tracks until its acknowledgement is written.</summary>
-internal readonly record struct InFlightBatch(ulong CorrelationId, int Bytes);
+internal readonly record struct InFlightBatch(ulong CorrelationId, int Bytes, string Topic, long Records, long SubmittedAt);
 
 /// <summary>
 /// The unacknowledged batches of one produce stream, by slot number. Applies backpressure when there are too many batches or bytes.

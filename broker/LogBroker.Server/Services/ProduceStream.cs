@@ -63,7 +63,10 @@ internal sealed class ProduceStream : IProduceCallback, IDisposable
         {
             await _call.Throttle.WaitAsync(QuotaKeys.ProducerByteRate, _reportThrottle, cancellationToken);
             await _call.Throttle.WaitAsync(QuotaKeys.RequestPercentage, _reportThrottle, cancellationToken);
-            slot = await _inFlight.AddAsync(new InFlightBatch(head.CorrelationId, message.Records.Length), cancellationToken);
+            long records = ClientTraffic.RecordsIn(message.Records.Span);
+            var batch = new InFlightBatch(
+                head.CorrelationId, message.Records.Length, head.Topic, records, _call.Traffic.Time.GetTimestamp());
+            slot = await _inFlight.AddAsync(batch, cancellationToken);
         }
         catch (OperationCanceledException)
         {
@@ -101,7 +104,13 @@ internal sealed class ProduceStream : IProduceCallback, IDisposable
     public void Completed(ulong correlationId, in ProduceOutcome outcome)
     {
         int slot = (int)correlationId;
-        Queue(new QueuedResponse(AckOf(_inFlight[slot], outcome), null, slot));
+        InFlightBatch batch = _inFlight[slot];
+        if (outcome.Error is null)
+        {
+            _call.Traffic.OnProduced(batch.Topic, batch.Records, batch.Bytes, batch.SubmittedAt);
+        }
+
+        Queue(new QueuedResponse(AckOf(batch, outcome), null, slot));
     }
 
     /// <summary>Waits until every batch is acknowledged.</summary>

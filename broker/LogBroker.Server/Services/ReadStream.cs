@@ -22,6 +22,7 @@ internal sealed class ReadStream(
         ? FrameBytesDefault : Math.Min(request.FrameBytesMax, Limits.FetchBytesMax);
 
     private readonly Throttle _throttle = AuthorizedCall.Of(context).Throttle;
+    private readonly ClientTraffic _traffic = AuthorizedCall.Of(context).Traffic;
     private Offset _next;
     private Offset? _until;
     private bool _isCaughtUp;
@@ -176,6 +177,7 @@ internal sealed class ReadStream(
     private async ValueTask SendFrame(FetchedSlices response, FetchedItem item)
     {
         _throttle.Charge(QuotaKeys.ConsumerByteRate, item.Slice.Length);
+        _traffic.OnFetched(_partition.Topic, _next, item);
         _next = item.Slice.NextOffset;
         _isCaughtUp = false;
         var head = new ReadFrameHead(item.End.Value, item.LeaderEpoch.Value);

@@ -18,6 +18,7 @@ internal sealed class TopicsService(IBroker broker)
     private const int PageSizeMax = 10_000;
 
     private static readonly TopicConfig BuiltIn = new();
+    private static readonly TopicConfigKey CleanupPolicy = TopicConfigKeys.All.First(key => key.Key == "cleanup.policy");
 
     private readonly ClusterDescriptionCache _cluster = new(broker, TimeProvider.System);
 
@@ -73,7 +74,7 @@ internal sealed class TopicsService(IBroker broker)
             // A topic may be deleted between the list and its description.
             if (broker.DescribeTopic(topic.Name) is { IsOk: true } described)
             {
-                response.Topics.Add(ToMessage(described.Value, context.Caller));
+                response.Topics.Add(ToMessage(described.Value, context.Caller, request.Brief));
             }
         }
 
@@ -164,7 +165,7 @@ internal sealed class TopicsService(IBroker broker)
     private Topic Respond(Result<TopicDescription> result, ServerCallContext context) =>
         result.IsOk ? ToMessage(result.Value, context.Caller) : ErrorMap.Refuse<Topic>(context, result.Error);
 
-    private Topic ToMessage(TopicDescription topic, Caller caller)
+    private Topic ToMessage(TopicDescription topic, Caller caller, bool isBrief = false)
     {
         var message = new Topic
         {
@@ -175,7 +176,8 @@ internal sealed class TopicsService(IBroker broker)
         };
         foreach (var partition in topic.Partitions)
         {
-            message.Partitions.Add(ToMessage(partition, _cluster.Replicas(new TopicPartition(topic.Name, partition.Partition))));
+            var name = new TopicPartition(topic.Name, partition.Partition);
+            message.Partitions.Add(ToMessage(partition, isBrief ? [] : _cluster.Replicas(name)));
         }
 
         if (!caller.May(AccessOperation.DescribeConfigs, AccessResource.Topic, topic.Name))
@@ -187,6 +189,12 @@ internal sealed class TopicsService(IBroker broker)
         {
             (MirrorLag? lag, long ageMs) = broker.Mirrors.LastReport(topic.Id).GetValueOrDefault();
             message.Mirror = new TopicMirror { Source = topic.Config.MirrorSource, LastReport = lag, ReportAgeMs = ageMs };
+        }
+
+        if (isBrief)
+        {
+            message.Config.Add(new ConfigEntry { Key = CleanupPolicy.Key, Value = CleanupPolicy.Show(topic.Config) });
+            return message;
         }
 
         foreach (var key in TopicConfigKeys.All.Where(key => !key.IsListedOnlyWhenSet || topic.Overrides.ContainsKey(key.Key)))

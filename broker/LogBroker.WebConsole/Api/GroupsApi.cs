@@ -6,30 +6,7 @@ namespace LogBroker.WebConsole;
 /// <summary>Consumer groups, their lag, and resets of their offsets.</summary>
 internal static class GroupsApi
 {
-    private const int ListedMax = 100;
-    private const int LagConcurrency = 8;
     private const int PlanBytesMax = 4 * 1024 * 1024;
-
-    /// <summary>Lists the first groups whose ids contain the filter. Lag costs calls for each group, so the list is capped.</summary>
-    public static async Task<object> ListAsync(ApiCall call)
-    {
-        string filter = call.Text("filter") ?? "";
-        GroupSummary[] all =
-            [.. (await call.Client.Groups.ListAsync(call.Cancellation))
-                .Where(g => g.Group.Contains(filter, StringComparison.OrdinalIgnoreCase))];
-        var rows = new object[Math.Min(all.Length, ListedMax)];
-        var parallel = new ParallelOptions { MaxDegreeOfParallelism = LagConcurrency, CancellationToken = call.Cancellation };
-        long startedAt = call.Time.GetTimestamp();
-        await Parallel.ForAsync(0, rows.Length, parallel, async (i, _) =>
-        {
-            GroupSummary group = all[i];
-            bool hasTime = call.Time.GetElapsedTime(startedAt) < call.Client.Options.RequestTimeout;
-            GroupLag? lag = hasTime ? await LagAsync(call, group.Group) : null;
-            var topics = lag?.Partitions.Select(p => p.Topic).Distinct() ?? [];
-            rows[i] = new { group.Group, group.State, group.Members, Topics = topics, lag?.Records, lag?.Time };
-        });
-        return new { Groups = rows, Total = all.Length };
-    }
 
     public static async Task<object> DescribeAsync(ApiCall call)
     {

@@ -7,16 +7,26 @@ internal static class QueuesApi
 {
     private const int LettersMax = 50;
 
-    public static async Task<object> ListAsync(ApiCall call) => await call.Client.Queues.DescribeAllAsync(call.Cancellation)
-        .Select(queue => new
+    public static async Task<object> ListAsync(ApiCall call)
+    {
+        var sampling = LatestSamples.LagsAsync(call, Protocol.V1.SampleKind.Queue);
+        List<QueueDescription> queues = await call.Client.Queues.DescribeAllAsync(call.Cancellation).ToListAsync(call.Cancellation);
+        (ICollection<TopicLag> lags, IEnumerable<string> gaps) = await sampling;
+        ILookup<string, TopicLag> byQueue = lags.ToLookup(lag => lag.Name);
+        return new
         {
-            queue.Name,
-            queue.Definition.Topics,
-            Workers = queue.Workers.Count,
-            Total = queue.IsComplete ? queue.Total : null,
-            BlockedBy = queue.Partitions.Select(p => p.BlockedBy).DefaultIfEmpty().Max(),
-        })
-        .ToListAsync(call.Cancellation);
+            Queues = queues.Select(queue => new
+            {
+                queue.Name,
+                queue.Definition.Topics,
+                Workers = queue.Workers.Count,
+                Total = queue.IsComplete ? queue.Total : null,
+                BlockedBy = queue.Partitions.Select(p => p.BlockedBy).DefaultIfEmpty().Max(),
+                Lag = byQueue[queue.Name].Total(),
+            }),
+            Gaps = gaps,
+        };
+    }
 
     public static async Task<object> DescribeAsync(ApiCall call) =>
         await call.Client.Queues.DescribeAsync(call.Required("queue"), call.Cancellation);

@@ -5,14 +5,10 @@ namespace LogBroker.WebConsole;
 /// <summary>Topics, their partitions and their settings.</summary>
 internal static class TopicsApi
 {
-    public static async Task<object> ListAsync(ApiCall call) =>
-        await call.Session.Topics.ListAsync(call.Text("internal") is not null, call.Cancellation).Select(Summary)
-            .ToListAsync(call.Cancellation);
-
     public static async Task<object> DescribeAsync(ApiCall call)
     {
         TopicDescription topic = await call.Session.Topics.GetAsync(call.Topic, call.Cancellation);
-        return new { Summary = Summary(topic), topic.TopicId, topic.Config };
+        return new { Summary = TopicSummary.Of(topic), topic.TopicId, topic.Config };
     }
 
     /// <summary>Lists a topic's partitions. Replica progress comes from the leaders, because only they know it.</summary>
@@ -60,7 +56,7 @@ internal static class TopicsApi
             }
         }
 
-        return Summary(await call.Client.Topics.CreateAsync(call.Topic, Configure, cancellationToken: call.Cancellation));
+        return TopicSummary.Of(await call.Client.Topics.CreateAsync(call.Topic, Configure, cancellationToken: call.Cancellation));
     }
 
     /// <summary>Deletes the topic that the user has seen, not a later one of the same name.</summary>
@@ -83,25 +79,8 @@ internal static class TopicsApi
             }
         }
 
-        return Summary(await call.Client.Topics.UpdateAsync(call.Topic, set, unset, cancellationToken: call.Cancellation));
+        return TopicSummary.Of(await call.Client.Topics.UpdateAsync(call.Topic, set, unset, cancellationToken: call.Cancellation));
     }
-
-    private static object Summary(TopicDescription topic) => new
-    {
-        topic.Name,
-        topic.IsInternal,
-        Partitions = topic.Partitions.Count,
-        Replicas = topic.ReplicationFactor,
-        Records = topic.Partitions.Sum(p => Math.Max(0, p.HighWatermark - p.LogStartOffset)),
-        Bytes = topic.Partitions.Sum(p => p.SizeBytes),
-        Offline = topic.Partitions.Count(p => p.State != PartitionState.Online),
-        Mirror = topic.Mirror is { } mirror
-            ? new { mirror.Source, Lag = MirrorText.Lag(mirror), IsStale = MirrorText.IsStale(mirror), mirror.LastReport?.Problem }
-            : null,
-
-        // Null for a user who may not read the configuration.
-        IsTable = topic.Config.FirstOrDefault(c => c.Key == "cleanup.policy")?.Value.Contains("compact", StringComparison.Ordinal),
-    };
 
     private sealed record NewTopic(int Partitions = 0, int Replicas = 0, bool IsTable = false);
 

@@ -1,6 +1,8 @@
 // The frame around all views: which address shows which, navigation, theme and keys.
 import { ask, go, pause } from './shared/api.js';
 import { clusterView } from './cluster/cluster.js';
+import { nodeView } from './cluster/node.js';
+import { connectionsView } from './connections/connections.js';
 import { fill, h, icon } from './shared/dom.js';
 import { groupView } from './groups/group.js';
 import { groupsView } from './groups/groups.js';
@@ -14,10 +16,13 @@ import { topicView } from './topics/topic.js';
 import { topicsView } from './topics/topics.js';
 import { empty, failure, heading, toast } from './shared/widgets.js';
 
-const areas = { cluster: 'Cluster', topics: 'Topics', groups: 'Groups', queues: 'Queues', schemas: 'Schemas', settings: 'Settings' };
+const areas = {
+    cluster: 'Cluster', topics: 'Topics', groups: 'Groups', queues: 'Queues', connections: 'Connections', schemas: 'Schemas',
+    settings: 'Settings',
+};
 const views = {
     cluster: clusterView, topics: topicsView, groups: groupsView, group: groupView, queues: queuesView, queue: queueView,
-    schemas: schemasView, schema: schemaView, settings: settingsView,
+    schemas: schemasView, schema: schemaView, settings: settingsView, node: nodeView, connections: connectionsView,
 };
 const main = h('main', { tabindex: -1 });
 let session;
@@ -48,7 +53,8 @@ function route() {
     if (/^\/(console\/?)?$/.test(location.pathname)) history.replaceState(null, '', '/console/cluster');
     const [area, topic, tab] = location.pathname.split('/').slice(2);
     for (const link of document.querySelectorAll('.side nav a')) {
-        link.ariaCurrent = link.pathname === `/console/${['group', 'queue', 'schema'].includes(area) ? area + 's' : area}` ? 'page' : null;
+        const listed = ['group', 'queue', 'schema'].includes(area) ? area + 's' : area === 'node' ? 'cluster' : area;
+        link.ariaCurrent = link.pathname === `/console/${listed}` ? 'page' : null;
     }
 
     // A view is built anew for each address. The focus returns to the control that was used, if it is still there.

@@ -37,4 +37,11 @@ public interface IConsoleUser
 /// <param name="Direct">The address that the console connects to instead of the advertised one.</param>
 /// <param name="UsesTls">True when the port needs TLS.</param>
 /// <param name="AuthorityFile">The CA certificates to trust; null for the system's.</param>
-public sealed record NodeEndpoint(string Advertised, string Direct, bool UsesTls, string? AuthorityFile);
+public sealed record NodeEndpoint(string Advertised, string Direct, bool UsesTls, string? AuthorityFile)
+{
+    /// <summary>The address that the node advertises to Kafka clients; empty if it serves none.</summary>
+    public string Kafka { get; init; } = "";
+
+    /// <summary>The <c>security.protocol</c> of that address.</summary>
+    public string KafkaProtocol { get; init; } = "";
+}

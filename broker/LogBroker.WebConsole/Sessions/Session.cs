@@ -9,7 +9,7 @@ internal sealed class Session : IAsyncDisposable
 
     public Session(NodeEndpoint node, IConsoleUser? user, Credentials? credentials)
     {
-        User = user;
+        (Node, User) = (node, user);
         Client = new LogBrokerClient(new LogBrokerClientOptions
         {
             Servers = node.Advertised,
@@ -25,6 +25,9 @@ internal sealed class Session : IAsyncDisposable
         FastClient = new LogBrokerClient(
             Client.Options with { ConnectTimeout = TimeSpan.FromSeconds(2), RequestTimeout = TimeSpan.FromSeconds(3) });
     }
+
+    /// <summary>The node that serves the console.</summary>
+    public NodeEndpoint Node { get; }
 
     /// <summary>Null on a node without authentication.</summary>
     public IConsoleUser? User { get; }

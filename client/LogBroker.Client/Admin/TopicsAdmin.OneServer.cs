@@ -22,6 +22,10 @@ public sealed partial class TopicsAdmin
         string server, bool includeInternal = false, CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(server);
-        return _calls.ListAsync(server, includeInternal, cancellationToken);
+        return _calls.ListAsync(server, includeInternal, isBrief: false, cancellationToken);
     }
+
+    /// <summary>The same without replicas, and with only <c>cleanup.policy</c> of the configuration.</summary>
+    internal IAsyncEnumerable<TopicDescription> ListBrieflyAsync(string server, bool includeInternal, CancellationToken cancellation) =>
+        _calls.ListAsync(server, includeInternal, isBrief: true, cancellation);
 }

@@ -53,6 +53,18 @@ internal static class ServerMethods
         Method.Create(
             MethodType.Unary, ServiceNames.Cluster, "SetNodeDraining", SetNodeDrainingRequest.Parser, SetNodeDrainingResponse.Parser);
 
+    public static readonly Method<ListLatestSamplesRequest, ListLatestSamplesResponse> ListLatestSamples =
+        Method.Create(
+            MethodType.Unary, ServiceNames.Cluster, "ListLatestSamples", ListLatestSamplesRequest.Parser, ListLatestSamplesResponse.Parser);
+
+    public static readonly Method<GetSampleHistoryRequest, GetSampleHistoryResponse> GetSampleHistory =
+        Method.Create(
+            MethodType.Unary, ServiceNames.Cluster, "GetSampleHistory", GetSampleHistoryRequest.Parser, GetSampleHistoryResponse.Parser);
+
+    public static readonly Method<ListConnectionsRequest, ListConnectionsResponse> ListConnections =
+        Method.Create(
+            MethodType.Unary, ServiceNames.Cluster, "ListConnections", ListConnectionsRequest.Parser, ListConnectionsResponse.Parser);
+
     public static readonly Method<ListOffsetsRequest, ListOffsetsResponse> ListOffsets =
         Method.Create(MethodType.Unary, ServiceNames.Consumer, "ListOffsets", ListOffsetsRequest.Parser, ListOffsetsResponse.Parser);
 

@@ -13,9 +13,9 @@ internal sealed partial class TopicsCalls
             .ConfigureAwait(false));
 
     public async IAsyncEnumerable<TopicDescription> ListAsync(
-        string server, bool includeInternal, [EnumeratorCancellation] CancellationToken cancellation)
+        string server, bool includeInternal, bool isBrief, [EnumeratorCancellation] CancellationToken cancellation)
     {
-        var request = new ListTopicsRequest { IncludeInternal = includeInternal };
+        var request = new ListTopicsRequest { IncludeInternal = includeInternal, Brief = isBrief };
         do
         {
             ListTopicsResponse page =

@@ -19,7 +19,7 @@ public sealed class ClusterTests(Chromium browser) : IAsyncDisposable
         for (int id = 1; id <= 3; id++)
         {
             _nodes.Add(await ServerProcess.StartAsync(
-                arguments: ["--node-id", $"{id}", "--cluster", peers, "--groups:offsetspartitions", "1"],
+                arguments: ["--node-id", $"{id}", "--cluster", peers, "--groups:offsetspartitions", "1", "--console:sampleinterval", "1s"],
                 grpc: $"127.0.0.1:{_ports.Numbers[2 + id]}"));
         }
 
@@ -32,6 +32,11 @@ public sealed class ClusterTests(Chromium browser) : IAsyncDisposable
         await Shop.WriteAsync(client, "orders", 3, Orders(0));
         await tab.SeesAsync("Partitions6");
         await tab.SeesAsync("Healthy");
+
+        // Each node leads one partition, so the coordinator gets two of the three end offsets from its peers.
+        await (await client.Groups.PlanResetAsync("late", Position.Start, ["orders"], cancellation)).ApplyAsync(false, cancellation);
+        await tab.SeesAsync("The group late has stalled with a lag of 9 records (");
+        await Expect(tab.Page.Locator(".legend .lag dd")).ToHaveTextAsync("9");
         await tab.LookAsync("cluster");
         await using Tab tail = await browser.OpenAsync(site, "/console/topics/orders/records?live=true");
         await Expect(tail.Rows).ToHaveCountAsync(9);
@@ -43,6 +48,7 @@ public sealed class ClusterTests(Chromium browser) : IAsyncDisposable
         await tab.SeesAsync("1 partition has no leader: metrics/");
         await tab.SeesAsync("under-replicated, lagging on node 3");
         await tab.SeesAsync("Nodes online2 of 3");
+        await tab.SeesAsync("Node 3 does not respond, so its rates, lag and connections are missing");
         await tab.LookAsync("cluster-broken");
         await tab.AuditAsync();
         await tab.Link("orders/0").ClickAsync();

@@ -34,7 +34,7 @@ public sealed class QueueTests(Chromium browser, Shop shop)
                 ? throw new InvalidOperationException(Reason)
                 : Task.CompletedTask,
             cancellationToken: stop.Token);
-        await Expect(tab.Page.Locator(".legend .accepted dd")).ToHaveTextAsync(new Regex("[1-9]"));
+        await Expect(tab.Page.Locator(".plot").Last).ToHaveAttributeAsync("aria-label", new Regex("Accepted at most [1-9]"));
         await tab.SeesAsync("Accepted97Dead3");
         await Expect(tab.TableRow("gRPC")).ToHaveCountAsync(1);
         await Expect(tab.TableRow(Reason)).ToHaveCountAsync(3);
@@ -67,7 +67,7 @@ public sealed class QueueTests(Chromium browser, Shop shop)
         string site = await shop.SiteAsync();
         await CreateAsync(Name, "orders", QueueSetting.DeadLetterTopic, "");
         await using Tab tab = await browser.OpenAsync(site, "/console/queues?filter=nothing");
-        await tab.SeesAsync("No queue name contains this");
+        await tab.SeesAsync("No queue matches the filter");
         await tab.Field("Filter queues").FillAsync("A & B");
         await tab.AuditAsync();
         await tab.Link(Name).ClickAsync();

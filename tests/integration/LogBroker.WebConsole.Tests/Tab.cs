@@ -61,7 +61,8 @@ public sealed class Tab : IAsyncDisposable
             foreach (ColorScheme scheme in Screenshots is null ? [] : (ColorScheme[])[ColorScheme.Dark, ColorScheme.Light])
             {
                 await Page.EmulateMediaAsync(new() { ColorScheme = scheme });
-                await Page.ScreenshotAsync(new() { Path = Path.Combine(Screenshots!, $"{name}-{width}-{scheme}.png".ToLowerInvariant()) });
+                string file = Path.Combine(Screenshots!, $"{name}-{width}-{scheme}.png".ToLowerInvariant());
+                await Page.ScreenshotAsync(new() { Path = file, FullPage = true });
             }
         }
 

@@ -148,6 +148,12 @@ internal sealed class KafkaClientConnection : IDisposable
 
     private ValueTask<IKafkaMessage?> HandleAsync(IKafkaHandler handler, in ReadOnlySequence<byte> body, KafkaCall call)
     {
+        // This also lists the connection, from its first authenticated request on.
+        if (_client.Auth.Caller is not null && call.Traffic is { Software.Length: 0 } traffic)
+        {
+            traffic.SetSoftware(_client.Software, _client.SoftwareVersion);
+        }
+
         using var timed = _client.Auth.Caller is null ? default : call.Throttle.TimeRequest();
         return handler.HandleAsync(body, call);
     }

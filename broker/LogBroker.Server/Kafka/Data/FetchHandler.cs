@@ -57,6 +57,7 @@ internal sealed class FetchHandler(KafkaCluster cluster, FetchSessions sessions)
             }
 
             call.DisposeAtEnd(found.Value);
+            call.Traffic.OnFetched(command, found.Value);
             response = new FetchResponses(cluster, session, request, call.Version, call.Caller) { ReadReplicas = readReplicas }
                 .Of(found.Value);
             TimeSpan throttleTime = call.Throttle.Charge(QuotaKeys.ConsumerByteRate, found.Value.Bytes);

@@ -53,10 +53,12 @@ internal sealed class ProduceHandler(KafkaCluster cluster)
         if (refusal is null)
         {
             int requestNumber = call.Client.PendingProduces.Add(outcomes);
+            long submittedAt = call.Traffic.Time.GetTimestamp();
             await SubmitAsync(request, sender, outcomes, requestNumber, call);
             call.AllowNext();
             await outcomes.Done;
             call.Client.PendingProduces.Remove(requestNumber);
+            CountTraffic(request, outcomes, submittedAt, call);
         }
 
         return request.Acks == 0 ? NoResponse(outcomes, refusal) : Respond(request, outcomes, refusal, call, delay);
@@ -71,6 +73,23 @@ internal sealed class ProduceHandler(KafkaCluster cluster)
         }
 
         return batches;
+    }
+
+    private void CountTraffic(ProduceRequest request, ProduceOutcomes outcomes, long submittedAt, KafkaCall call)
+    {
+        (ClientTraffic traffic, int at) = (call.Traffic, 0);
+        foreach (ProduceRequest.TopicProduceData topic in request.TopicData)
+        {
+            string? name = NameOf(topic.Name, topic.TopicId, call.Version);
+            foreach (ProduceRequest.PartitionProduceData partition in topic.PartitionData)
+            {
+                if (outcomes[at++].Error is null && name is not null)
+                {
+                    KafkaRecords records = partition.Records;
+                    traffic.OnProduced(name, ClientTraffic.RecordsIn(records.Bytes.FirstSpan), records.Length, submittedAt);
+                }
+            }
+        }
     }
 
     private async ValueTask SubmitAsync(

@@ -108,6 +108,7 @@ internal sealed class ShareRequest(IBroker broker, ShareSession session, KafkaCa
             result.Delivery = delivery;
             session.Generations[id] = delivery.Generation;
             FetchedBytes += delivery.Batches.Length;
+            call.Traffic.OnDelivered(delivery);
         }
     }
 

@@ -163,14 +163,17 @@ internal sealed class FetchStream(IBroker broker, ServerCallContext context)
             await throttle.WaitAsync(QuotaKeys.ConsumerByteRate, interrupt);
             await throttle.WaitAsync(QuotaKeys.RequestPercentage, interrupt);
             int bytesMax = throttle.CapFetchBytes((int)Math.Min(Volatile.Read(ref _creditBytes), Limits.FetchBytesMax));
+            FetchCommand command;
             ValueTask<Result<FetchedSlices>> fetching;
             using (throttle.TimeRequest())
             {
-                fetching = broker.Fetch(partitions.NextFetch(bytesMax), interrupt);
+                command = partitions.NextFetch(bytesMax);
+                fetching = broker.Fetch(command, interrupt);
             }
 
             Result<FetchedSlices> fetched = await fetching;
             ThrowIfError(fetched.Error);
+            _call.Traffic.OnFetched(command, fetched.Value);
             return fetched.Value;
         }
         catch (OperationCanceledException) when (interrupt.IsCancellationRequested)

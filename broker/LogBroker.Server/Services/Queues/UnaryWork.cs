@@ -42,6 +42,7 @@ internal sealed class UnaryWork(IBroker broker)
             var response = new ReceiveResponse();
             BrokerError?[] errors = [.. deliveries.Select(delivery => delivery.Error ?? Decode(delivery, response))];
             call.Throttle.Charge(QuotaKeys.ConsumerByteRate, response.CalculateSize());
+            call.Traffic.OnDelivered(deliveries);
             return response.Records.Count == 0 && errors.FirstOrDefault(static e => e is not null) is { } error
                 ? ErrorMap.Refuse<ReceiveResponse>(context, error)
                 : response;

@@ -10,7 +10,8 @@ internal readonly record struct EndedFetch(QueueDelivery[] Deliveries, long Ende
 /// Turns the credit of a work stream into fetches. Each fetch reserves credit, and returns what it has not used. Only a few are in flight
 /// or waiting to be written, so a client that does not read ties up little. Not thread-safe.
 /// </summary>
-internal sealed class WorkFetches(IQueueWorker worker, TopicPartition[] partitions, Throttle throttle, TimeProvider time, Action wake)
+internal sealed class WorkFetches(
+    IQueueWorker worker, TopicPartition[] partitions, Throttle throttle, ClientTraffic traffic, TimeProvider time, Action wake)
 {
     private const int FetchesMax = 4;
     private const int CreditRecordsMax = 100_000;
@@ -90,6 +91,7 @@ internal sealed class WorkFetches(IQueueWorker worker, TopicPartition[] partitio
         _credit = (_credit.Records - records, _credit.Bytes - bytes);
         _hasSpareCredit = records < fetch.RecordsMax && 2 * bytes < fetch.BytesMax;
         throttle.Charge(QuotaKeys.ConsumerByteRate, bytes);
+        traffic.OnDelivered(ended.Deliveries);
         Remove(ended.Deliveries.Where(static d => d.Error is not null).Select(static d => d.Partition));
         return ended;
     }

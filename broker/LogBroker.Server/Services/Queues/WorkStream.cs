@@ -38,7 +38,7 @@ internal sealed class WorkStream
         _wake = () => _signal.Set(inline: Thread.CurrentThread.IsThreadPoolThread);
         _lockMs = () => QueueConfig.Of(queues.Find(open.Queue)).LockMs;
         _partitions = [.. open.Partitions.Select(static p => new TopicPartition(p.Topic, p.Partition))];
-        _fetches = new WorkFetches(worker, [.. _partitions], call.Throttle, time, _wake);
+        _fetches = new WorkFetches(worker, [.. _partitions], call.Throttle, call.Traffic, time, _wake);
     }
 
     public static async Task RunAsync(

@@ -1,7 +1,14 @@
+// The first page: health, the flow of records, charts, nodes, and how to connect.
+import { historySection, keepingLast } from '../samples/history.js';
+import { nodeMeasures, trafficCharts, trafficMeasures } from '../samples/traffic-charts.js';
 import { ask, topicAddress } from '../shared/api.js';
-import { h } from '../shared/dom.js';
+import { h, update } from '../shared/dom.js';
 import { capital, count, counted, duration, size, unknown } from '../shared/format.js';
-import { badge, heading, meter, notice, refreshed, replicas, section, stateBadge, stats, table } from '../shared/widgets.js';
+import { list } from '../shared/list.js';
+import { badge, heading, notice, refreshed, replicas, section, stateBadge, stats, table } from '../shared/widgets.js';
+import { connecting } from './connect.js';
+import { flowSection, lagNotice } from './flow.js';
+import { nodeList } from './nodes.js';
 
 const kinds = { critical: 'bad', warning: 'warn', note: 'note' };
 
@@ -16,30 +23,10 @@ function health({ findings, nodes }) {
         open.length > 0 && notice('note', h('strong', 'Open to other machines'), open.map(port => h('small', port))));
 }
 
-function disk({ nodeId, status }) {
-    if (!status) return unknown;
-    const used = status.diskTotalBytes - status.diskFreeBytes;
-    const kind = used > 0.9 * status.diskTotalBytes ? 'warn' : 'note';
-    return h('span.gauge', meter(`Used disk of node ${nodeId}`, used, status.diskTotalBytes, kind), `${size(status.diskFreeBytes)} free`);
-}
-
-const nodeColumns = [
-    ['Node', node => [h('a', { href: `/console/settings?node=${node.nodeId}` }, `Node ${node.nodeId}`),
-        node.isController && h('span.tag', 'controller')], 'nowrap'],
-    ['State', node => [stateBadge(node.presence), node.described.isDraining && badge('warn', 'Draining'),
-        node.described.isBeingRemoved && badge('warn', 'Leaving')]],
-    ['Address', node => [h('code', node.described.address || unknown), node.described.rack && h('span.tag', node.described.rack)], 'wide'],
-    ['Leads', node => count(node.leads), 'number'],
-    ['Replicas', node => count(node.replicas), 'number.wide'],
-    ['Logs', node => size(node.status?.logBytes), 'number.wide'],
-    ['Disk', disk, 'nowrap'],
-    ['Up for', node => duration(node.status?.uptime), 'number.roomy'],
-    ['Version', node => node.described.version.split('+')[0] || unknown, 'roomy'],
-];
-
 const troubleColumns = [
-    ['Partition', one => h('a', { href: topicAddress(one.topic, 'partitions') }, `${one.topic}/${one.partition}`), 'name'],
-    ['State', one => stateBadge(one.state === 'online' ? 'under-replicated' : one.state)],
+    ['Partition', one => h('a', { href: topicAddress(one.topic, 'partitions') }, `${one.topic}/${one.partition}`), 'name',
+        one => `${one.topic}/${one.partition}`],
+    ['State', one => stateBadge(one.state === 'online' ? 'under-replicated' : one.state), '', one => one.state],
     ['Replicas', replicas, 'wide'],
     ['Why', one => one.detail || `node ${one.progress.filter(r => !r.isInSync).map(r => r.nodeId).join(' and ')} is not in sync`, 'wide'],
 ];
@@ -61,7 +48,7 @@ function moves({ count: all, moves: shown, throttleBytesPerSecond: throttle }) {
             throttle > 0 && `Each node copies at most ${size(throttle)}/s. `, 'More: ', h('code', 'logbroker cluster moves')));
 }
 
-function draw(cluster) {
+function summary(cluster) {
     const answering = cluster.nodes.filter(node => node.status);
     return [
         health(cluster),
@@ -70,25 +57,49 @@ function draw(cluster) {
             ['Topics', h('a', { href: '/console/topics' }, count(cluster.topics))],
             ['Partitions', count(cluster.partitions)],
             ['Logs on disk', size(answering.reduce((sum, node) => sum + node.status.logBytes, 0))]),
-        section('Nodes', table('Table of nodes', nodeColumns, cluster.nodes),
-            h('small', 'Leads and replicas include internal topics. Cluster id: ', h('code', cluster.clusterId || unknown))),
-        cluster.moving?.count > 0 && moves(cluster.moving),
-        cluster.troubled.length > 0 && section('Partitions that need attention',
-            table(counted(cluster.troubled.length, 'partition'), troubleColumns, cluster.troubled)),
     ];
 }
 
-export function clusterView({ signal }) {
+/** A user who may not describe the whole cluster gets the totals of the topics and groups that it may describe. */
+function clusterCharts(signal) {
+    let isRefused = false;
+    async function loadAll(load) {
+        try {
+            if (!isRefused) return [await load({ kind: 'node', measures: nodeMeasures })];
+        } catch (error) {
+            isRefused = error.code === 'NOT_AUTHORIZED';
+            if (!isRefused) throw error;
+        }
+        return Promise.all([load({ kind: 'topic', measures: trafficMeasures }), load({ kind: 'group', measures: ['lag'] })]);
+    }
+    return historySection(trafficCharts, loadAll, signal);
+}
+
+export function clusterView({ signal, session }) {
     const load = () => ask('GET cluster', {}, { signal }).catch(error => {
         if (error.code !== 'NOT_AUTHORIZED') throw error;
         return { refusal: error.message };
     });
+    const { section: connect, firstStep } = connecting(session.user, signal);
+    const nodes = nodeList(signal);
+    const troubled = list({ noun: 'partition', id: 'troubled', columns: troubleColumns, pageRows: 10, text: one => one.topic });
+    const flow = refreshed(signal, keepingLast(() => ask('GET flow', {}, { signal })), loaded => [lagNotice(loaded), flowSection(loaded)]);
+    const [activity, details] = [h('div.stack', flow, clusterCharts(signal)), h('div.stack')];
     let refused;
-    const view = refreshed(signal, async () => refused ?? load(), cluster => {
-        if (!cluster.refusal) return draw(cluster);
-        refused = cluster;
-        return notice('note', h('strong', 'You may not see the whole cluster. '),
-            h('a', { href: '/console/topics' }, 'Go to your topics'), h('small', cluster.refusal));
-    });
-    return [heading('Cluster'), view];
+    function draw(cluster) {
+        firstStep.hidden = cluster.topics !== 0;
+        activity.hidden = cluster.topics === 0;
+        if (cluster.refusal) {
+            refused = cluster;
+            return notice('note', h('strong', 'You may not see the whole cluster. '), 'This page shows what you may describe. ',
+                h('a', { href: '/console/topics' }, 'Go to your topics'), h('small', cluster.refusal));
+        }
+        update(details,
+            section('Nodes', nodes.of(cluster.nodes),
+                h('small', 'Leads and replicas include internal topics. Cluster id: ', h('code', cluster.clusterId || unknown))),
+            cluster.moving?.count > 0 && moves(cluster.moving));
+        return [summary(cluster), cluster.troubled.length > 0 && section('Partitions that need attention', troubled.of(cluster.troubled))];
+    }
+    firstStep.hidden = true;
+    return [heading('Cluster'), refreshed(signal, async () => refused ?? load(), draw), firstStep, activity, details, connect];
 }

@@ -1,9 +1,16 @@
 // One consumer group: members, lag, and the reset of its offsets.
+import { historySection, namesOrNone } from '../samples/history.js';
+import { lagColumns } from '../samples/lag.js';
+import { perSecond, units } from '../samples/units.js';
 import { ask, topicAddress } from '../shared/api.js';
+import { visible } from '../shared/bytes.js';
 import { h } from '../shared/dom.js';
 import { count, counted, duration, unknown } from '../shared/format.js';
+import { kept } from '../shared/kept.js';
+import { list } from '../shared/list.js';
 import { deleteGroup, resetOffsets } from './group-dialogs.js';
-import { heading, meter, notice, refreshed, section, stateBadge, stats, table } from '../shared/widgets.js';
+import { heading, meter, notice, refreshed, section, stateBadge, stats } from '../shared/widgets.js';
+import { memberName, whyBehind } from './why-behind.js';
 
 const nameOf = ({ topic, partition }) => `${topic}/${partition}`;
 
@@ -13,30 +20,46 @@ function listed(partitions) {
 }
 
 const memberColumns = [
-    ['Member', one => [one.instanceId || one.clientId, h('small', h('code', one.memberId))], 'name'],
-    ['State', one => stateBadge(one.state)],
-    ['Address', one => h('code', one.address), 'roomy'],
+    ['Member', one => [memberName(one), h('small', h('code', visible(one.memberId)))], 'name', memberName],
+    ['State', one => stateBadge(one.state), '', one => one.state],
+    ['Address', one => h('code', one.address), 'roomy', one => one.address],
     ['Partitions', one => [listed(one.held), one.revoking.length > 0 && h('small', `revoking ${listed(one.revoking)}`),
-        one.state === 'waiting' && h('small', `target assignment: ${listed(one.target)}`), one.waitReason && h('small', one.waitReason)]],
-    ['Since heartbeat', one => duration(one.silence), 'number.wide'],
+        one.state === 'waiting' && h('small', `target assignment: ${listed(one.target)}`), one.waitReason && h('small', one.waitReason)],
+        '', one => one.held.length],
+    ['Since heartbeat', one => duration(one.silence), 'number.wide', one => one.silence],
 ];
 
-function lagTable(partitions, members) {
+const nextRecords = one => topicAddress(one.topic, 'records', { partition: one.partition, from: Math.max(0, one.committed) });
+
+const partitionColumns = [
+    ['Partition', one => h('a', { href: nextRecords(one), title: 'The records that the group reads next' }, nameOf(one)), 'name', nameOf],
+    ['Member', one => one.owner || unknown, 'wide', one => one.owner],
+    ['Committed', one => count(one.committed), 'number.wide', one => one.committed],
+    ['End', one => count(one.highWatermark), 'number.wide', one => one.highWatermark],
+    ['Lag', one => h('span.gauge', count(one.records), meter(`Lag of ${nameOf(one)}`, one.records ?? 0, one.most)), 'number',
+        one => one.records],
+    ['Lag in time', one => duration(one.time), 'number', one => one.time],
+];
+
+const topicColumns = [
+    ['Topic', one => h('a', { href: topicAddress(one.topic, 'overview') }, one.topic), 'name', one => one.topic],
+    ...lagColumns(one => count(one.lag.records)),
+    ['Commits', one => perSecond(one.lag.rate), 'number.wide', one => one.lag.rate],
+];
+
+const charts = [
+    { title: 'Lag', unit: units.records, lines: [['lag', 'Records', 'lag']] },
+    { title: 'Records per second', unit: units.recordRate, lines: [['in', 'Written', 'recordsIn'], ['out', 'Committed', 'committed']] },
+];
+
+function partitionRows(partitions, members) {
     const most = partitions.reduce((max, one) => Math.max(max, one.records ?? 0), 0);
-    const next = one => topicAddress(one.topic, 'records', { partition: one.partition, from: Math.max(0, one.committed) });
-    const owner = one => members.find(member => member.memberId === one.memberId);
-    return table('Table of partitions', [
-        ['Partition', one => h('a', { href: next(one), title: 'The records that the group reads next' }, nameOf(one)), 'name'],
-        ['Member', one => owner(one)?.instanceId || owner(one)?.clientId || unknown, 'wide'],
-        ['Committed', one => count(one.committed), 'number.wide'],
-        ['End', one => count(one.highWatermark), 'number.wide'],
-        ['Lag', one => h('span.gauge', count(one.records), meter(`Lag of ${nameOf(one)}`, one.records ?? 0, most)), 'number'],
-        ['Lag in time', one => duration(one.time), 'number'],
-    ], partitions);
+    const owners = new Map(members.map(member => [member.memberId, memberName(member)]));
+    return partitions.map(one => ({ ...one, most, owner: owners.get(one.memberId) }));
 }
 
 function blocker({ transactionalId, age, timeout, partitions }) {
-    return notice('warn', h('strong', `Reading waits for the transaction of ${transactionalId}, open for ${duration(age)}`),
+    return notice('warn', h('strong', `Reading waits for the transaction of ${visible(transactionalId)}, open for ${duration(age)}`),
         h('small', `It has written to ${listed(partitions)}, and is aborted after ${duration(timeout)}.`));
 }
 
@@ -44,17 +67,36 @@ export function groupView({ query, signal }) {
     const id = query.get('id');
     if (!id) return null;
     let known = { group: id, members: [], partitions: [] };
-    const view = refreshed(signal, () => ask('GET group', { group: id }, { signal }), ({ group, lag, transactions }) => {
+    let history;
+    const topicList = list({ noun: 'topic', id: 'topics', columns: topicColumns, sort: '-lag', pageRows: 20, text: one => one.topic });
+    const partitionList = list({
+        noun: 'partition', id: 'partitions', columns: partitionColumns, sort: 'partition', text: one => `${nameOf(one)} ${one.owner ?? ''}`,
+        none: () => h('p', 'None is assigned or committed.'),
+    });
+    const memberList = list({
+        noun: 'member', id: 'members', columns: memberColumns, text: one => `${memberName(one)} ${one.memberId} ${one.address}`,
+        none: () => h('p', 'None now.'),
+    });
+    const loadHistories = load => Promise.all([
+        load({ kind: 'group', names: [id], measures: ['lag', 'committed'] }),
+        load({ kind: 'topic', names: namesOrNone([...new Set(known.partitions.map(one => one.topic))]), measures: ['recordsIn'] }),
+    ]);
+    const load = () => Promise.all([ask('GET group', { group: id }, { signal }), ask('GET lag', { kind: 'group', name: id }, { signal })]);
+    const view = refreshed(signal, load, ([{ group, lag, transactions }, sampled]) => {
         known = group;
+        history ??= historySection(charts, loadHistories, signal);
         const partitions = lag?.partitions ?? group.partitions.map(one => ({ ...one, records: one.lag }));
         return [
+            whyBehind(lag?.records === 0 ? null : sampled.total, group.members, partitions),
             h('div', group.waitingFor && notice('warn',
-                h('strong', `The rebalance has waited for ${duration(group.waiting)}`), h('small', `It waits for ${group.waitingFor}.`))),
+                h('strong', `The rebalance has waited for ${duration(group.waiting)}`), h('small', `It waits for ${visible(group.waitingFor)}.`))),
             h('div', transactions.map(blocker)),
             stats(['State', stateBadge(group.state)], ['Members', count(group.members.length)],
                 ['Lag in records', count(lag?.records)], ['Lag in time', duration(lag?.time)]),
-            section('Partitions', partitions.length ? lagTable(partitions, group.members) : h('p', 'None is assigned or committed.')),
-            section('Members', group.members.length ? table('Table of members', memberColumns, group.members) : h('p', 'None now.'),
+            kept(history),
+            h('div', sampled.topics.length > 1 && section('Topics', topicList.of(sampled.topics))),
+            section('Partitions', partitionList.of(partitionRows(partitions, group.members))),
+            section('Members', memberList.of(group.members),
                 h('small', `Node ${group.coordinatorNodeId} coordinates the group, and has seen ${counted(group.rebalances, 'rebalance')}.`,
                     group.assignor && ` Assignor: ${group.assignor}.`)),
         ];
@@ -63,5 +105,5 @@ export function groupView({ query, signal }) {
         h('button', { onclick: () => resetOffsets(known, view.reload) }, 'Reset offsets…'),
         h('button.caution', { onclick: () => deleteGroup(id) }, 'Delete…'),
     ];
-    return [heading(id, { above: ['Groups', '/console/groups'], actions }), view];
+    return [heading(visible(id), { above: ['Groups', '/console/groups'], actions }), view];
 }

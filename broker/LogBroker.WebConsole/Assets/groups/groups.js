@@ -1,36 +1,35 @@
-import { ask, groupAddress, remember } from '../shared/api.js';
+import { topicLinks } from '../connections/connections.js';
+import { gapNotice } from '../samples/history.js';
+import { lagColumns, trendText } from '../samples/lag.js';
+import { sparklines } from '../samples/sparklines.js';
+import { perSecond } from '../samples/units.js';
+import { ask, groupAddress } from '../shared/api.js';
+import { visible } from '../shared/bytes.js';
 import { h } from '../shared/dom.js';
-import { count, duration, unknown } from '../shared/format.js';
-import { empty, heading, refreshed, searchBox, stateBadge, table } from '../shared/widgets.js';
+import { count } from '../shared/format.js';
+import { list } from '../shared/list.js';
+import { empty, heading, refreshed, stateBadge } from '../shared/widgets.js';
 
-const columns = [
-    ['Group', group => h('a', { href: groupAddress(group.group) }, group.group), 'name'],
-    ['State', group => stateBadge(group.state)],
-    ['Members', group => count(group.members), 'number.wide'],
-    ['Topics', group => group.topics.join(', ') || unknown, 'wide'],
-    ['Lag', group => count(group.records), 'number'],
-    ['Behind by', group => duration(group.time), 'number.wide'],
-];
-
-export function groupsView({ query, signal }) {
-    let filter = query.get('filter') ?? '';
-    let typing;
-    const list = refreshed(signal, () => ask('GET groups', { filter: filter.trim() }, { signal }), ({ groups, total }) => {
-        if (!total) {
-            return filter ? empty('No group id contains this', 'Try a shorter filter.')
-                : empty('No consumer groups yet', 'One appears when a consumer joins it: ',
-                    h('code', 'logbroker consume orders --group billing'));
-        }
-        return [
-            table('Table of groups', columns, groups),
-            total > groups.length && h('p.more', `The first ${groups.length} of ${count(total)}. The filter finds the others.`),
-        ];
+export function groupsView({ signal }) {
+    const lags = sparklines('group', 'lag', signal, () => groups.redraw());
+    const groups = list({
+        noun: 'group',
+        sort: '-lag',
+        columns: [
+            ['Group', one => h('a', { href: groupAddress(one.group) }, visible(one.group)), 'name', one => one.group],
+            ['State', one => stateBadge(one.state), 'wide', one => one.state],
+            ['Members', one => count(one.members), 'number.roomy', one => one.members],
+            ['Topics', one => topicLinks(one.topics), 'topics.roomy', one => one.topics[0]],
+            ...lagColumns(one => lags.cell(one.group, count(one.lag?.records))),
+            ['Commits', one => perSecond(one.lag?.rate), 'number.roomy', one => one.lag?.rate],
+        ],
+        text: one => `${one.group} ${one.state} ${one.topics.join(' ')} ${trendText(one.lag)}`,
+        onShown: shown => lags.load(shown.map(one => one.group)),
+        none: () => empty('No consumer groups yet', 'One appears when a consumer joins it: ',
+            h('code', 'logbroker consume orders --group billing')),
     });
-    function oninput(event) {
-        filter = event.target.value;
-        remember({ filter });
-        clearTimeout(typing);
-        typing = setTimeout(list.reload, 200);
-    }
-    return [heading('Consumer groups'), h('div.toolbar', searchBox('Filter groups', { value: filter, oninput })), list];
+    return [
+        heading('Consumer groups'),
+        refreshed(signal, () => ask('GET groups', {}, { signal }), loaded => [gapNotice(loaded.gaps), groups.of(loaded.groups)]),
+    ];
 }

@@ -1,20 +1,25 @@
 // One work queue: why it delivers nothing, its counts over time, partitions, workers and dead letters.
+import { historySection, namesOrNone } from '../samples/history.js';
+import { isBehind, lagPredicate } from '../samples/lag.js';
+import { units } from '../samples/units.js';
 import { ask, topicAddress } from '../shared/api.js';
-import { chart } from '../shared/chart.js';
+import { visible } from '../shared/bytes.js';
 import { deadLetters } from './dead-letters.js';
 import { fill, h, update } from '../shared/dom.js';
 import { count, counted, duration } from '../shared/format.js';
+import { list } from '../shared/list.js';
 import { queueBadge, reasonOf, states } from './queue-state.js';
 import { heading, notice, refreshed, section, stats, table } from '../shared/widgets.js';
 
 /** @typedef {import('./queue-state.js').Counts} Counts */
+/** @typedef {import('../samples/lag.js').Lag} Lag */
 /** @typedef {{ topic: string, partition: number, blockedBy: string, detail: string, start: number, counts: Counts | null }} Partition */
-/** @typedef {import('./queue-state.js').Column<Partition>} PartitionColumn */
+/** @typedef {import('../shared/list.js').Column<Partition>} PartitionColumn */
 /** @typedef {{ id: string, protocol: string, clientId: string, host: string, held: number }} Worker */
 /** @typedef {{ key: string, value: string, isDefault: boolean }} Setting */
 /**
  * @typedef {object} Queue
- * @property {{ settings: Setting[] }} definition
+ * @property {{ settings: Setting[], topics: string[] }} definition
  * @property {Partition[]} partitions
  * @property {Worker[]} workers
  * @property {Counts} total
@@ -29,19 +34,20 @@ const partitionColumns = [
     ['Partition', one => h('a', {
         href: topicAddress(one.topic, 'records', { partition: one.partition, from: Math.max(0, one.start) }),
         title: 'The records from the first unfinished one on',
-    }, nameOf(one)), 'name'],
-    ['State', one => queueBadge(one.blockedBy, one.counts)],
-    ['Start', one => count(one.start), 'number.roomy'],
+    }, nameOf(one)), 'name', nameOf],
+    ['State', one => queueBadge(one.blockedBy, one.counts), '', one => one.blockedBy],
+    ['Start', one => count(one.start), 'number.roomy', one => one.start],
     ...states.map(/** @returns {PartitionColumn} */ ([state, title]) =>
-        [title, ({ counts }) => count(counts && counts[state]), state === 'ready' ? 'number' : 'number.wide']),
+        [title, ({ counts }) => count(counts && counts[state]), state === 'ready' ? 'number' : 'number.wide',
+            ({ counts }) => counts && counts[state]]),
 ];
 
-/** @type {import('./queue-state.js').Column<Worker>[]} */
+/** @type {import('../shared/list.js').Column<Worker>[]} */
 const workerColumns = [
-    ['Worker', one => [one.clientId, h('small', h('code', one.id))], 'name'],
-    ['Protocol', one => (one.protocol === 'kafka' ? 'Kafka' : 'gRPC')],
-    ['Address', one => h('code', one.host), 'wide'],
-    ['Held', one => count(one.held), 'number'],
+    ['Worker', one => [visible(one.clientId), h('small', h('code', visible(one.id)))], 'name', one => one.clientId],
+    ['Protocol', one => (one.protocol === 'kafka' ? 'Kafka' : 'gRPC'), '', one => one.protocol],
+    ['Address', one => h('code', one.host), 'wide', one => one.host],
+    ['Held', one => count(one.held), 'number', one => one.held],
 ];
 
 /** @type {import('./queue-state.js').Column<Setting>[]} */
@@ -60,11 +66,15 @@ function blockers(partitions) {
     });
 }
 
-/** @param {Queue} queue */
-function summary({ partitions, total, isComplete }) {
+/**
+ * @param {Queue} queue
+ * @param {Lag | null} lag
+ */
+function summary({ partitions, total, isComplete }, lag) {
     const sum = (/** @type {number} */ value) => (isComplete ? '' : '≥ ') + count(value);
     return [
         h('div.findings', blockers(partitions),
+            lag && isBehind(lag) && notice('warn', h('strong', `The queue ${lagPredicate(lag)}`)),
             total.expired > 0 && notice('bad', h('strong', `${counted(total.expired, 'unfinished record')} deleted from the log`),
                 h('small', 'With the topic setting retention.queues=wait, retention waits for the queue.')),
             total.invalidSchedules > 0 && notice('warn',
@@ -75,53 +85,42 @@ function summary({ partitions, total, isComplete }) {
     ];
 }
 
-/**
- * The charts of a queue. The broker keeps no history, so they start when the page is opened.
- * @param {AbortSignal} signal
- */
-function history(signal) {
-    const unfinished = chart('Unfinished records', states, signal);
-    const finished = chart('Finished per second', [['accepted', 'Accepted'], ['dead', 'Dead']], signal);
-
-    /** @type {{ at: number, total: Counts } | null} */
-    let last = null;
-
-    /** @param {Counts | null} total Null if it is unknown, which leaves a gap. So does a total that a reset has lowered. */
-    function add(total) {
-        const at = Date.now() / 1000;
-        const rate = (/** @type {keyof Counts} */ key) =>
-            (total && last && at > last.at && total[key] >= last.total[key] ? (total[key] - last.total[key]) / (at - last.at) : null);
-        unfinished.add(at, states.map(([state]) => total && total[state]));
-        finished.add(at, [rate('accepted'), rate('dead')]);
-        last = total && { at, total };
-    }
-    return { element: h('div.charts', unfinished.element, finished.element), add };
-}
+/** @type {import('../samples/history.js').Chart[]} */
+const charts = [
+    { title: 'Unfinished records', unit: units.records, lines: states.map(([state, title]) => [state, title, state]) },
+    {
+        title: 'Records per second',
+        unit: units.recordRate,
+        lines: [['in', 'Written', 'recordsIn'], ['accepted', 'Accepted', 'accepted'], ['dead', 'Dead', 'dead']],
+    },
+];
 
 /** @param {{ query: URLSearchParams, signal: AbortSignal }} context */
 export function queueView({ query, signal }) {
     const name = query.get('name');
     if (!name) return null;
-
-    // A refresh would replace the charts' canvases, so these parts are outside the refreshed element.
     const [details, tables, settings] = [h('div.stack'), h('div.stack'), h('div')];
-    const charts = history(signal);
+    const partitions = list({ noun: 'partition', id: 'partitions', columns: partitionColumns, text: nameOf, none: () => h('p', 'None yet.') });
+    const workers = list({
+        noun: 'worker', id: 'workers', columns: workerColumns, text: one => `${one.clientId} ${one.id} ${one.host}`,
+        none: () => h('p', 'None now.'),
+    });
 
     /** @type {Queue | undefined} */
     let shown;
-    const view = refreshed(signal, () => ask('GET queue', { queue: name }, { signal }), (/** @type {Queue} */ queue) => {
-        const { partitions, workers, definition } = queue;
-        if (!shown) fill(details, charts.element, tables, section('Dead letters', deadLetters(name, signal, view.reload)), settings);
-
+    const history = () => historySection(charts, load => Promise.all([
+        load({ kind: 'queue', names: [name], measures: [...states.map(([state]) => state), 'accepted', 'dead'] }),
+        load({ kind: 'topic', names: namesOrNone(shown ? shown.definition.topics : []), measures: ['recordsIn'] }),
+    ]), signal);
+    const load = () => Promise.all([ask('GET queue', { queue: name }, { signal }), ask('GET lag', { kind: 'queue', name }, { signal })]);
+    const view = refreshed(signal, load, (/** @type {[Queue, { total: Lag | null }]} */ [queue, lag]) => {
         // After a failed refresh, the previous description is drawn again.
-        charts.add(queue !== shown && queue.isComplete ? queue.total : null);
         tables.classList.toggle('stale', queue === shown);
         shown = queue;
-        update(tables,
-            section('Partitions', partitions.length ? table('Table of partitions', partitionColumns, partitions) : h('p', 'None yet.')),
-            section('Workers', workers.length ? table('Table of workers', workerColumns, workers) : h('p', 'None now.')));
-        update(settings, section('Settings', table('Table of settings', settingColumns, definition.settings)));
-        return summary(queue);
+        if (!details.firstChild) fill(details, history(), tables, section('Dead letters', deadLetters(name, signal, view.reload)), settings);
+        update(tables, section('Partitions', partitions.of(queue.partitions)), section('Workers', workers.of(queue.workers)));
+        update(settings, section('Settings', table('Table of settings', settingColumns, queue.definition.settings)));
+        return summary(queue, lag.total);
     });
-    return [heading(name, { above: ['Queues', '/console/queues'], below: null, actions: null }), view, details];
+    return [heading(visible(name), { above: ['Queues', '/console/queues'], below: null, actions: null }), view, details];
 }

@@ -1,39 +1,48 @@
 // The list of work queues.
-import { ask, remember, withQuery } from '../shared/api.js';
+import { topicLinks } from '../connections/connections.js';
+import { gapNotice } from '../samples/history.js';
+import { readerAddress, trendBadge, trendRank, trendText } from '../samples/lag.js';
+import { sparklines } from '../samples/sparklines.js';
+import { ask } from '../shared/api.js';
+import { visible } from '../shared/bytes.js';
 import { h } from '../shared/dom.js';
-import { count, duration, unknown } from '../shared/format.js';
+import { count, duration } from '../shared/format.js';
+import { list } from '../shared/list.js';
 import { queueBadge } from './queue-state.js';
-import { empty, heading, refreshed, searchBox, table } from '../shared/widgets.js';
+import { empty, heading, refreshed } from '../shared/widgets.js';
 
-/** @typedef {import('./queue-state.js').Counts} Counts */
-/** @typedef {{ name: string, topics: string[], workers: number, blockedBy: string, total: Counts | null }} Listed */
+/**
+ * @typedef {object} Listed
+ * @property {string} name
+ * @property {string[]} topics
+ * @property {number} workers
+ * @property {string} blockedBy
+ * @property {import('./queue-state.js').Counts | null} total
+ * @property {import('../samples/lag.js').Lag | null} lag
+ */
 
-/** @type {import('./queue-state.js').Column<Listed>[]} */
-const columns = [
-    ['Queue', ({ name }) => h('a', { href: withQuery('/console/queue', { name }) }, name), 'name'],
-    ['State', ({ blockedBy, total }) => queueBadge(blockedBy, total)],
-    ['Topics', ({ topics }) => topics.join(', ') || unknown, 'wide'],
-    ['Workers', ({ workers }) => count(workers), 'number.wide'],
-    ['Unfinished', ({ total }) => count(total && total.unfinished), 'number'],
-    ['Oldest ready', ({ total }) => duration(total && total.oldestReadyAge), 'number.wide'],
-    ['Dead', ({ total }) => count(total && total.dead), 'number.wide'],
-];
+/** @param {{ signal: AbortSignal }} context */
+export function queuesView({ signal }) {
+    const lags = sparklines('queue', 'lag', signal, () => queues.redraw());
 
-/** @param {{ query: URLSearchParams, signal: AbortSignal }} context */
-export function queuesView({ query, signal }) {
-    let filter = query.get('filter') || '';
-    const list = refreshed(signal, () => ask('GET queues', {}, { signal }), (/** @type {Listed[]} */ queues) => {
-        const shown = queues.filter(queue => queue.name.toLowerCase().includes(filter.trim().toLowerCase()));
-        if (shown.length) return table('Table of queues', columns, shown);
-        return queues.length ? empty('No queue name contains this', 'Try a shorter filter.')
-            : empty('No queues yet', 'Start a queue handler or a share consumer, or use ', h('code', 'logbroker queue create'), '.');
+    /** @type {import('../shared/list.js').Column<Listed>[]} */
+    const columns = [
+        ['Queue', ({ name }) => h('a', { href: readerAddress('queue', name) }, visible(name)), 'name', ({ name }) => name],
+        ['State', ({ blockedBy, total }) => queueBadge(blockedBy, total), '', ({ blockedBy }) => blockedBy],
+        ['Topics', ({ topics }) => topicLinks(topics), 'topics.roomy', ({ topics }) => topics[0]],
+        ['Workers', ({ workers }) => count(workers), 'number.roomy', ({ workers }) => workers],
+        ['Unfinished', ({ name, total }) => lags.cell(name, count(total && total.unfinished)), 'number',
+            ({ total }) => total && total.unfinished],
+        ['Trend', ({ lag }) => trendBadge(lag), 'wide', ({ lag }) => trendRank(lag)],
+        ['Oldest ready', ({ total }) => duration(total && total.oldestReadyAge), 'number.wide', ({ total }) => total && total.oldestReadyAge],
+        ['Dead', ({ total }) => count(total && total.dead), 'number.wide', ({ total }) => total && total.dead],
+    ];
+    const queues = list({
+        noun: 'queue', columns, sort: 'queue',
+        text: ({ name, topics, lag }) => `${name} ${topics.join(' ')} ${trendText(lag)}`,
+        onShown: shown => lags.load(shown.map(({ name }) => name)),
+        none: () => empty('No queues yet', 'Start a queue handler or a share consumer, or use ', h('code', 'logbroker queue create'), '.'),
     });
-
-    /** @param {{ target: HTMLInputElement }} event */
-    function oninput(event) {
-        filter = event.target.value;
-        remember({ filter });
-        list.redraw();
-    }
-    return [heading('Queues'), h('div.toolbar', searchBox('Filter queues', { value: filter, oninput })), list];
+    const draw = (/** @type {{ queues: Listed[], gaps: string[] }} */ loaded) => [gapNotice(loaded.gaps), queues.of(loaded.queues)];
+    return [heading('Queues'), refreshed(signal, () => ask('GET queues', {}, { signal }), draw)];
 }

@@ -1,72 +1,111 @@
-// A line chart of the last 15 minutes, drawn by uPlot. The library is loaded when the first chart is shown.
-import { fill, h } from './dom.js';
+// A line chart over time, drawn by uPlot. The library is loaded when the first chart is shown.
+import { fill, h, update } from './dom.js';
 import { unknown } from './format.js';
-import { failure, section } from './widgets.js';
+import { kept } from './kept.js';
+import { zoneOffsetMs } from './time-zone.js';
+import { failure } from './widgets.js';
+
+/** @typedef {(number | null)[]} Points The oldest first; null leaves a gap. */
+
+/**
+ * @typedef {object} Unit
+ * @property {(value: number) => string} format
+ * @property {(max: number) => [divisor: number, suffix: string]} axis Picks the unit of the axis, so that its ticks are round numbers.
+ */
 
 const library = '/console/assets/uPlot.esm.js';
-const height = 170;
-const [secondsMin, secondsMax] = [60, 15 * 60];
+const height = 132;
 
-/** A hidden tab takes no samples. No line is drawn across a pause of this many seconds. */
-const gapSeconds = 15;
+/** A node that has just started has few points. They are stretched to at most this fraction of the width each. */
+const stepsMin = 12;
 
-const exact = new Intl.NumberFormat('en-US', { maximumFractionDigits: 1 });
-const compact = new Intl.NumberFormat('en-US', { notation: 'compact', maximumFractionDigits: 1 });
+const compact = new Intl.NumberFormat('en-US', { notation: 'compact', maximumFractionDigits: 2 });
 
-/** @param {number} seconds */
-const clock = seconds => new Date(seconds * 1000).toISOString().slice(11, 19);
+/** @type {(seconds: number, withSeconds: boolean) => string} */
+const clock = (seconds, withSeconds) =>
+    new Date(seconds * 1000 + zoneOffsetMs(seconds * 1000)).toISOString().slice(11, withSeconds ? 19 : 16);
+
+/** @param {Points} points */
+const maxOf = points => Math.max(0, ...points.map(value => value || 0));
 
 /**
  * A canvas cannot use CSS variables, so each redraw takes the current theme's colours from the legend.
  * @param {HTMLElement} legend
+ * @param {() => string} suffix
  */
-function optionsOf(legend) {
+function optionsOf(legend, suffix) {
     const colourOf = (/** @type {Element} */ element) => () => getComputedStyle(element).borderLeftColor;
-    const axis = { stroke: () => getComputedStyle(legend).color, grid: { stroke: colourOf(legend), width: 1 }, ticks: { show: false } };
+    const font = `11px ${getComputedStyle(document.body).fontFamily}`;
+    const axis = { font, stroke: () => getComputedStyle(legend).color, grid: { show: false }, ticks: { show: false } };
 
-    /** @type {(format: (value: number) => string) => (plot: unknown, ticks: number[]) => string[]} */
-    const labels = format => (_, ticks) => ticks.map(format);
+    /** @type {(plot: unknown, ticks: number[], axis: number, space: number, step: number) => string[]} */
+    const times = (_, ticks, __, ___, step) => ticks.map(tick => clock(tick, step < 60));
 
-    /** @type {Record<string, { range: (plot: unknown, min: number, max: number) => number[] }>} */
-    const scales = {
-        x: { range: (_, min) => [Math.min(min, Date.now() / 1000 - secondsMin), Date.now() / 1000] },
-        y: { range: (_, min, max) => [0, Math.max(4, max * 1.1)] },
-    };
+    /** @type {(plot: unknown, ticks: number[]) => string[]} */
+    const amounts = (_, ticks) => ticks.map(tick => (tick ? compact.format(tick) + suffix() : '0'));
+
+    /** @type {(plot: unknown, min: number, max: number) => number[]} */
+    const range = (_, __, max) => [0, max > 0 ? max * 1.12 : 1];
+
+    /** @type {(plot: { data: unknown[][] }, line: number) => boolean} */
+    const isOnePoint = (plot, line) => plot.data[line].filter(value => value !== null).length === 1;
     return {
         width: 300,
         height,
-        scales,
+        padding: [8, 22, 0, 0],
+        scales: { y: { range } },
         legend: { show: false },
         cursor: { y: false, drag: { x: false }, points: { show: false } },
-        axes: [{ ...axis, size: 28, space: 90, values: labels(clock) }, { ...axis, size: 48, values: labels(compact.format) }],
-        series: [{}, ...[...legend.children].map(entry => ({ stroke: colourOf(entry), width: 2, points: { fill: colourOf(entry) } }))],
+        axes: [
+            { ...axis, size: 24, gap: 4, space: 70, values: times },
+            { ...axis, size: 58, space: 28, grid: { stroke: colourOf(legend), width: 1 }, values: amounts },
+        ],
+        series: [{}, ...[...legend.children].map(colourOf).map((colour, i) => ({
+            stroke: colour,
+            width: 1.75,
+            fill: i === 0 ? () => colour().replace(/^rgb\((.*)\)$/, 'rgba($1, 0.1)') : undefined,
+            points: { show: isOnePoint, fill: colour },
+        }))],
     };
 }
 
 /**
- * The legend shows the values under the pointer, or else the newest.
+ * Makes a chart. Make it once for a view, and call `of` whenever the view is drawn. The legend shows the values under the pointer, or
+ * else the newest.
  * @param {string} title
- * @param {[className: string, label: string][]} series
+ * @param {[className: string, label: string][]} lines
+ * @param {Unit} unit
  * @param {AbortSignal} signal
  */
-export function chart(title, series, signal) {
-    /** @type {{ at: number, values: (number | null)[] }[]} */
-    let samples = [];
+export function chart(title, lines, unit, signal) {
+    /** @type {{ times: number[], values: Points[] }} */
+    let shown = { times: [], values: lines.map(() => []) };
+    let suffix = '';
     let redraw = () => showValues(null);
-    const cells = series.map(() => h('dd'));
-    const legend = h('dl.legend', series.map(([className, label], i) => h(`div.${className}`, h('dt', label), cells[i])));
-    const area = h('div.plot', { role: 'img', 'aria-label': `${title} since this page was opened` });
+    const [cells, pointed] = [lines.map(() => h('dd')), h('small')];
+    const legend = h('dl.legend', lines.map(([className, label], i) => h(`div.${className}`, h('dt', label), cells[i])));
+    const area = h('div.plot', { role: 'img' });
+    const element = h('div.card.chart', h('header', h('h3', title), pointed), legend, area);
 
     /** @param {number | null} index */
     function showValues(index) {
-        const sample = samples.at(index == null ? -1 : index);
-        if (sample) sample.values.forEach((value, i) => fill(cells[i], value === null ? unknown : exact.format(value)));
+        update(pointed, index == null || !shown.times[index] ? null : clock(shown.times[index], true));
+        shown.values.forEach((points, i) => {
+            const value = points.at(index == null ? -1 : index);
+            update(cells[i], value == null ? unknown : unit.format(value));
+        });
+    }
+
+    function columns() {
+        const [divisor, text] = unit.axis(Math.max(...shown.values.map(maxOf)));
+        suffix = text;
+        return [shown.times, ...shown.values.map(points => points.map(value => value && value / divisor))];
     }
 
     import(library).then(({ default: Plot }) => {
         if (signal.aborted) return;
-        const columns = () => [samples.map(sample => sample.at), ...series.map((_, i) => samples.map(sample => sample.values[i]))];
-        const plot = new Plot({ ...optionsOf(legend), hooks: { setCursor: [() => showValues(plot.cursor.idx)] } }, columns(), area);
+        const hooks = { setCursor: [(/** @type {{ cursor: { idx: number | null } }} */ at) => showValues(at.cursor.idx)] };
+        const plot = new Plot({ ...optionsOf(legend, () => suffix), hooks }, columns(), area);
         const resizes = new ResizeObserver(() => area.clientWidth > 0 && plot.setSize({ width: area.clientWidth, height }));
         resizes.observe(area);
         redraw = () => {
@@ -81,15 +120,20 @@ export function chart(title, series, signal) {
     }, error => fill(area, failure(error)));
 
     /**
-     * @param {number} at In seconds since 1970.
-     * @param {(number | null)[]} values One for each series; null leaves a gap.
+     * Shows these points. Put the result into the view.
+     * @param {number} endMs The time of the last point.
+     * @param {number} stepMs
+     * @param {Points[]} values One list for each line, all of the same length.
      */
-    function add(at, values) {
-        samples = samples.filter(sample => sample.at < at && sample.at > at - secondsMax);
-        const last = samples.at(-1);
-        if (last && at - last.at > gapSeconds) samples.push({ at: at - 1, values: values.map(() => null) });
-        samples.push({ at, values });
+    function of(endMs, stepMs, values) {
+        const { length } = values[0];
+        const known = values[0].findIndex((_, i) => values.some(points => points[i] !== null));
+        const first = Math.max(0, Math.min(known, length - 1 - stepsMin));
+        const times = values[0].map((_, i) => (endMs - (length - 1 - i) * stepMs) / 1000);
+        shown = { times: times.slice(first), values: values.map(points => points.slice(first)) };
+        area.ariaLabel = `${title}: ${lines.map(([, label], i) => `${label} at most ${unit.format(maxOf(values[i]))}`).join(', ')}`;
         redraw();
+        return kept(element);
     }
-    return { element: section(title, h('div.card', area, legend)), add };
+    return { of };
 }

@@ -11,8 +11,8 @@ import { empty, searchBox } from './widgets.js';
 /** @typedef {string | number | null | undefined} Value */
 
 /**
- * A column with a value can be sorted; rows without a value come last. The class "number" aligns it to the right, and makes the first
- * click sort the largest first. "wide" leaves it out on a phone, and "roomy" on a tablet too.
+ * A column with a value can be sorted; rows without a value come last. The class "number" aligns it to the right. It and "trend" make the
+ * first click sort the largest first. "wide" leaves it out on a phone, and "roomy" on a tablet too.
  * @template Row
  * @typedef {[title: string, cell: (row: Row) => unknown, classes?: string, value?: (row: Row) => Value]} Column
  */
@@ -72,7 +72,7 @@ function sorted(rows, columns, sort) {
 function header([title, , classes, valueOf], sort, sortBy) {
     const key = keyOf(title);
     const order = sort === key ? 'ascending' : sort === '-' + key ? 'descending' : null;
-    const descends = order ? order === 'ascending' : /\bnumber\b/.test(classes || '');
+    const descends = order ? order === 'ascending' : /\b(number|trend)\b/.test(classes || '');
     return h(classes ? `th.${classes}` : 'th', { scope: 'col', 'aria-sort': valueOf ? order : null },
         valueOf ? h('button.sort', { type: 'button', onclick: () => sortBy(descends ? '-' + key : key) }, title) : title);
 }

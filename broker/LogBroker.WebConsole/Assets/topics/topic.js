@@ -2,35 +2,40 @@
 import { ask, topicAddress } from '../shared/api.js';
 import { h, update } from '../shared/dom.js';
 import { count, counted, size } from '../shared/format.js';
+import { list } from '../shared/list.js';
+import { overviewView } from './overview.js';
 import { produceView } from '../records/produce.js';
 import { recordView } from '../records/record.js';
 import { recordsView } from '../records/records.js';
-import { settingColumns } from '../settings/settings.js';
+import { settingColumns, settingText } from '../settings/settings.js';
 import { tableView } from '../records/table.js';
 import { changeSetting, deleteTopic } from './topic-dialogs.js';
-import { heading, links, notice, refreshed, replicas, section, stateBadge, table } from '../shared/widgets.js';
+import { heading, links, notice, refreshed, replicas, section, stateBadge } from '../shared/widgets.js';
 
 function partitionsView({ topic, signal }) {
     const columns = [
         ['Partition', one => h('a', { href: topicAddress(topic, 'records', { partition: one.partition }) }, `Partition ${one.partition}`),
-            'nowrap'],
+            'nowrap', one => one.partition],
         ['State', one => [stateBadge(one.progress.some(replica => !replica.isInSync) ? 'under-replicated' : one.state),
-            one.detail && h('small', one.detail)]],
-        ['Leader', one => (one.leaderNodeId ? `Node ${one.leaderNodeId}` : 'none'), 'nowrap'],
+            one.detail && h('small', one.detail)], '', one => `${one.state} ${one.progress.every(replica => replica.isInSync)}`],
+        ['Leader', one => (one.leaderNodeId ? `Node ${one.leaderNodeId}` : 'none'), 'nowrap', one => one.leaderNodeId],
         ['Replicas', replicas, 'wide'],
-        ['Epoch', one => count(one.leaderEpoch), 'number.roomy'],
-        ['Log start', one => count(one.logStartOffset), 'number.wide'],
-        ['End', one => count(one.highWatermark), 'number'],
-        ['Size', one => size(one.sizeBytes), 'number.wide'],
+        ['Epoch', one => count(one.leaderEpoch), 'number.roomy', one => one.leaderEpoch],
+        ['Log start', one => count(one.logStartOffset), 'number.wide', one => one.logStartOffset],
+        ['End', one => count(one.highWatermark), 'number', one => one.highWatermark],
+        ['Size', one => size(one.sizeBytes), 'number.wide', one => one.sizeBytes],
     ];
-    return refreshed(signal, () => ask('GET partitions', { topic }, { signal }), all => table('Table of partitions', columns, all));
+    const text = one => `partition ${one.partition} ${one.state} node ${one.leaderNodeId} ${one.detail}`;
+    const partitions = list({ noun: 'partition', id: 'partitions', sort: 'partition', columns, text });
+    return refreshed(signal, () => ask('GET partitions', { topic }, { signal }), partitions.of);
 }
 
 function topicSettingsView({ topic, signal }) {
     const change = entry => h('button.small',
         { 'aria-label': `Change ${entry.key}`, onclick: () => changeSetting(topic, entry, view.reload) }, 'Change');
+    const settings = list({ noun: 'setting', columns: [...settingColumns, ['Action', change, 'number']], text: settingText });
     const view = refreshed(signal, () => ask('GET topic', { topic }, { signal }), known => [
-        known.config.length ? table('Table of settings', [...settingColumns, ['Action', change, 'number']], known.config)
+        known.config.length ? settings.of(known.config)
             : h('p', 'You have no permission to see the settings of this topic.'),
         !known.summary.isInternal && section('Delete this topic',
             h('div', h('button.caution', { onclick: () => deleteTopic(known) }, 'Delete topic…'))),
@@ -39,6 +44,7 @@ function topicSettingsView({ topic, signal }) {
 }
 
 const tabs = {
+    overview: ['Overview', overviewView],
     records: ['Records', recordsView],
     table: ['Table', tableView],
     partitions: ['Partitions', partitionsView],

@@ -7,6 +7,7 @@ internal static class ClusterApi
 {
     private const int TroubledMax = 200;
     private const int MovesMax = 200;
+    private const int ServersMax = 3;
 
     /// <summary>Returns the data of <c>logbroker cluster status</c> and <c>logbroker cluster moves</c>.</summary>
     public static async Task<object> DescribeAsync(ApiCall call)
@@ -26,6 +27,15 @@ internal static class ClusterApi
                 .Select(p => new { p.Topic, p.Partition, p.LeaderNodeId, p.ReplicaNodeIds, p.Progress, p.State, p.Detail }),
             Moving = await moving,
         };
+    }
+
+    /// <summary>The addresses and the security that a client needs to connect.</summary>
+    public static async Task<object> AddressesAsync(ApiCall call)
+    {
+        ClusterMetadata cluster = await call.Client.Cluster.GetMetadataAsync(cancellationToken: call.Cancellation);
+        NodeEndpoint own = call.Session.Node;
+        IEnumerable<string> servers = cluster.Nodes.Select(node => node.Address).Where(address => address.Length > 0).Take(ServersMax);
+        return new { Grpc = string.Join(',', servers), own.UsesTls, own.Kafka, own.KafkaProtocol };
     }
 
     /// <summary>The configuration of one node.</summary>

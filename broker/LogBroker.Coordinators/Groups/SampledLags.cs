@@ -1,0 +1,249 @@
+using LogBroker.Protocol;
+
+namespace LogBroker.Coordinators;
+
+/// <summary>The lag of a group in one topic.</summary>
+/// <param name="Group">The group.</param>
+/// <param name="Topic">The topic.</param>
+/// <param name="Members">The members of the whole group.</param>
+/// <param name="Records">The lag; null while the end of a partition is unknown.</param>
+/// <param name="AgeMs">The age of the next record in the partition with the largest lag; null until it has been looked up.</param>
+/// <param name="Committed">The sum of the committed offsets.</param>
+/// <param name="CommittedPartitions">The number of offsets in that sum.</param>
+public readonly record struct GroupTopicLag(
+    string Group, string Topic, int Members, long? Records, long? AgeMs, long Committed, int CommittedPartitions);
+
+/// <summary>
+/// Computes the lag of all groups that this node coordinates, cheaply enough to repeat every few seconds. Lag comes from offsets in memory.
+/// The age of a record needs a log read, so a pass looks it up for a limited number of groups, in turn. Used by one thread.
+/// </summary>
+internal sealed class SampledLags(LocalNode self, ClusterView cluster, GroupCoordinators coordinators, RemoteEndOffsets remote)
+{
+    private const int LookupsMax = 100;
+
+    /// <summary>If only markers are left in a group's worst partition, a lag up to this in its others counts as markers too.</summary>
+    private const int MarkersMax = 2;
+
+    /// <summary>Requests for only the bounds of a remote log use this id. No group has it, because it is not valid UTF-16.</summary>
+    private const string NoGroup = "\ud800";
+
+    private readonly Dictionary<(string Group, string Topic), Reader> _readers = [];
+    private readonly Dictionary<PartitionId, (Offset Start, Offset End)?> _remoteBounds = [];
+    private readonly List<Reader> _due = [];
+    private readonly List<RemotePosition> _requests = [];
+    private long _pass;
+
+    /// <summary>Requests from other leaders what the last pass needed of them. The next pass uses the responses.</summary>
+    public void RequestRemote()
+    {
+        if (_requests.Count > 0)
+        {
+            remote.Request(_requests);
+        }
+    }
+
+    /// <summary>Adds the current lags to a list.</summary>
+    public void Read(List<GroupTopicLag> lags)
+    {
+        _pass++;
+        _requests.Clear();
+        _remoteBounds.Clear();
+        _due.Clear();
+        HostedTopics hosted = cluster.Hosted;
+        foreach (GroupSnapshot group in coordinators.Host.All.SelectMany(c => c.Descriptions.Snapshots))
+        {
+            // A snapshot is in order of topic.
+            for (int first = 0, end = 0; first < group.Partitions.Count; first = end)
+            {
+                string name = group.Partitions[first].Partition.Topic;
+                while (end < group.Partitions.Count && group.Partitions[end].Partition.Topic == name)
+                {
+                    end++;
+                }
+
+                if (hosted.Find(name) is { } topic)
+                {
+                    Measure(group, topic, first, end);
+                }
+            }
+        }
+
+        LookUpAges();
+        long nowMs = self.WallClockMs;
+        foreach (((string Group, string Topic) key, Reader reader) in _readers)
+        {
+            if (reader.Pass == _pass)
+            {
+                lags.Add(reader.LagAt(nowMs));
+            }
+            else
+            {
+                _readers.Remove(key);
+            }
+        }
+    }
+
+    private void Measure(GroupSnapshot group, HostedTopic topic, int first, int end)
+    {
+        if (!_readers.TryGetValue((group.Group, topic.Info.Name), out Reader? reader))
+        {
+            _readers[(group.Group, topic.Info.Name)] = reader = new Reader();
+        }
+
+        (long records, long small, long committed, int commits, bool isKnown, Backlog worst) = (0, 0, 0, 0, true, default);
+        for (int i = first; i < end; i++)
+        {
+            StoredOffset stored = group.Partitions[i];
+            if ((uint)stored.Partition.Partition >= (uint)topic.Partitions.Length)
+            {
+                continue;
+            }
+
+            HostedPartition partition = topic.Partitions[stored.Partition.Partition];
+            var id = new PartitionId(topic.Info.Id, partition.Index);
+            (committed, commits) = stored.Offset >= 0 ? (committed + stored.Offset, commits + 1) : (committed, commits);
+            if (BoundsOf(id, partition) is not var (logStart, logEnd))
+            {
+                isKnown = false;
+                continue;
+            }
+
+            bool isAtEnd = stored is { Offset: LogicalOffset.Latest, IsCommitted: true };
+            var backlog = new Backlog(partition.Index, isAtEnd ? logEnd.Value : Math.Max(stored.Offset, logStart.Value), logEnd.Value);
+            records += backlog.Records;
+            small += backlog.Records <= MarkersMax ? backlog.Records : 0;
+            worst = backlog.Records > worst.Records ? backlog : worst;
+        }
+
+        reader.Lag = new GroupTopicLag(group.Group, topic.Info.Name, group.Members, isKnown ? records : null, null, committed, commits);
+        (reader.Pass, reader.Worst, reader.SmallLags) = (_pass, worst, small);
+        TakeRemoteAge(reader, topic.Info.Id);
+        if (worst.Records == 0)
+        {
+            reader.Found = default;
+        }
+        else if (!reader.IsCurrent)
+        {
+            _due.Add(reader);
+        }
+    }
+
+    private (Offset Start, Offset End)? BoundsOf(PartitionId id, HostedPartition partition)
+    {
+        if (partition.Replica is { View.Serves: true } replica)
+        {
+            return (replica.Log.Bounds.LogStart, replica.Context.LastStableOffset);
+        }
+
+        if (partition.Leader == NodeId.None || partition.Leader == self.Id)
+        {
+            return null;
+        }
+
+        if (!_remoteBounds.TryGetValue(id, out (Offset, Offset)? bounds))
+        {
+            _remoteBounds[id] = bounds = remote.Find(NoGroup, id) is { End: var end } ? (end.LogStart, end.HighWatermark) : null;
+            _requests.Add(new RemotePosition(partition.Leader, NoGroup, new LagPosition(id, new Offset(long.MaxValue))));
+        }
+
+        return bounds;
+    }
+
+    private void TakeRemoteAge(Reader reader, TopicId topic)
+    {
+        Lookup asked = reader.Requested;
+        if (asked.AtMs > 0 && remote.Find(reader.Lag.Group, new PartitionId(topic, asked.Of.Partition)) is var (next, end)
+            && next.Value == asked.Of.Next)
+        {
+            reader.Found = asked.With(end);
+        }
+
+        reader.Requested = default;
+    }
+
+    /// <summary>Serves the groups that have waited longest, and among those the ones with the largest lag.</summary>
+    private void LookUpAges()
+    {
+        if (_due.Count > LookupsMax)
+        {
+            _due.Sort(static (a, b) => a.LookupPass != b.LookupPass
+                ? a.LookupPass.CompareTo(b.LookupPass) : b.Worst.Records.CompareTo(a.Worst.Records));
+        }
+
+        foreach (Reader reader in _due.Take(LookupsMax))
+        {
+            if (cluster.Hosted.Find(reader.Lag.Topic) is not { } topic || reader.Worst.Partition >= topic.Partitions.Length)
+            {
+                continue;
+            }
+
+            HostedPartition partition = topic.Partitions[reader.Worst.Partition];
+            (Lookup lookup, Offset next) = (new Lookup(reader.Worst, self.WallClockMs), new Offset(reader.Worst.Next));
+            reader.LookupPass = _pass;
+            if (partition.Replica is { View.Serves: true } replica)
+            {
+                reader.Found = lookup.With(FirstRecord.EndOf(replica, next, withAge: true));
+            }
+            else if (partition.Leader != NodeId.None && partition.Leader != self.Id)
+            {
+                reader.Requested = lookup;
+                var position = new LagPosition(new PartitionId(topic.Info.Id, partition.Index), next);
+                _requests.Add(new RemotePosition(partition.Leader, reader.Lag.Group, position));
+            }
+        }
+    }
+
+    /// <summary>The offsets of a partition that a group has still to commit.</summary>
+    private readonly record struct Backlog(int Partition, long Next, long End)
+    {
+        public long Records => Math.Max(0, End - Next);
+    }
+
+    /// <summary>The first record of a backlog, as of a wall-clock time. <c>FirstMs</c> is 0 if none was found.</summary>
+    private readonly record struct Lookup(Backlog Of, long AtMs, long FirstMs = 0, bool HasOnlyMarkers = false)
+    {
+        public Lookup With(PartitionEnd end) => this with { FirstMs = end.FirstMs, HasOnlyMarkers = end.HighWatermark.Value <= Of.Next };
+    }
+
+    /// <summary>A group in one topic.</summary>
+    private sealed class Reader
+    {
+        public long Pass { get; set; }
+
+        public long LookupPass { get; set; }
+
+        public GroupTopicLag Lag { get; set; }
+
+        /// <summary>The partition with the largest lag.</summary>
+        public Backlog Worst { get; set; }
+
+        /// <summary>The sum of the partitions' lags of at most <see cref="MarkersMax"/>.</summary>
+        public long SmallLags { get; set; }
+
+        public Lookup Requested { get; set; }
+
+        public Lookup Found { get; set; }
+
+        /// <summary>True if another lookup would find the same.</summary>
+        public bool IsCurrent => Found.HasOnlyMarkers
+            ? Found.Of == Worst
+            : Found.FirstMs > 0 && Found.Of.Partition == Worst.Partition && Found.Of.Next == Worst.Next;
+
+        /// <summary>A group that has moved on since the lookup keeps the age that it had then.</summary>
+        public GroupTopicLag LagAt(long nowMs)
+        {
+            if (Worst.Records == 0)
+            {
+                return Lag with { AgeMs = Lag.Records is null ? null : 0 };
+            }
+
+            if (Found.HasOnlyMarkers && IsCurrent)
+            {
+                long? records = Lag.Records - SmallLags - (Worst.Records > MarkersMax ? Worst.Records : 0);
+                return Lag with { Records = records, AgeMs = records == 0 ? 0 : null };
+            }
+
+            return Found.FirstMs > 0 ? Lag with { AgeMs = Math.Max(0, (IsCurrent ? nowMs : Found.AtMs) - Found.FirstMs) } : Lag;
+        }
+    }
+}

@@ -1,0 +1,186 @@
+using LogBroker.Protocol;
+using LogBroker.Protocol.V1;
+
+namespace LogBroker.Server;
+
+/// <summary>
+/// This node's samples, in memory. A group or queue that moves to another node keeps its history here until that has aged out, so that the
+/// nodes' histories add up without a gap. A writer holds <see cref="Lock"/> from <see cref="Begin"/> to <see cref="End"/>. The queries are
+/// thread-safe.
+/// </summary>
+/// <param name="intervalMs">The length of a slot.</param>
+internal sealed class SampleStore(long intervalMs)
+{
+    /// <summary>An array takes 504 bytes. Beyond this number, further measures have only their latest value.</summary>
+    private const int ArraysMax = 40_000;
+
+    /// <summary>A late sample stands for up to this many slots. After a longer pause the missed slots are unknown.</summary>
+    private const int LateSlotsMax = 3;
+
+    /// <summary>Limits the subjects that are kept only for their history.</summary>
+    private const int AbsentMax = 5_000;
+
+    private readonly Dictionary<(SampleKind Kind, string Name, string Topic), SampleSubject> _subjects = [];
+    private int _arraysLeft = ArraysMax;
+    private long _firstSlot;
+    private long _previousSlot;
+    private long _slot;
+
+    public Lock Lock { get; } = new();
+
+    /// <summary>Starts the sample of a slot. Returns false if it has one already. A clock that was set back discards everything.</summary>
+    public bool Begin(long slot)
+    {
+        if (slot < _slot - LateSlotsMax)
+        {
+            _subjects.Clear();
+            (_arraysLeft, _slot) = (ArraysMax, 0);
+        }
+
+        if (slot <= _slot)
+        {
+            return false;
+        }
+
+        (_firstSlot, _previousSlot, _slot) = (slot - _slot <= LateSlotsMax ? _slot + 1 : slot, _slot, slot);
+        return true;
+    }
+
+    /// <summary>Finds or adds a subject. One of another generation is replaced.</summary>
+    public SampleSubject Find(SampleKind kind, string name, string topic, int generation = 0)
+    {
+        if (_subjects.TryGetValue((kind, name, topic), out SampleSubject? subject) && subject.Generation != generation)
+        {
+            Remove(subject);
+            subject = null;
+        }
+
+        if (subject is null)
+        {
+            _subjects[(kind, name, topic)] = subject = new SampleSubject(kind, name, topic) { Generation = generation };
+        }
+        else if (subject.LastSlot != _previousSlot)
+        {
+            subject.ForgetTotals();
+        }
+
+        return subject;
+    }
+
+    /// <summary>Adds a subject's sample: a value for each of <see cref="SampleMeasures.Of"/>.</summary>
+    public void Add(SampleSubject subject, params ReadOnlySpan<double> values)
+    {
+        SampleMeasure[] measures = SampleMeasures.Of(subject.Kind);
+
+        // The node's own history is exempt from the limit.
+        int unlimited = measures.Length;
+        ref int arraysLeft = ref subject.Kind == SampleKind.Node ? ref unlimited : ref _arraysLeft;
+        for (int i = 0; i < measures.Length; i++)
+        {
+            subject.Rings[i].Add(values[i], SampleMeasures.SummaryOf(measures[i]), subject.LastSlot, _firstSlot, _slot, ref arraysLeft);
+        }
+
+        subject.LastSlot = _slot;
+    }
+
+    /// <summary>Completes a sample, and removes deleted topics and expired subjects.</summary>
+    public void End()
+    {
+        int absent = 0;
+        foreach (SampleSubject subject in _subjects.Values)
+        {
+            if (subject.LastSlot != _slot
+                && (subject.Kind == SampleKind.Topic || _slot - subject.LastSlot >= SampleRing.SlotsKept || ++absent > AbsentMax))
+            {
+                Remove(subject);
+            }
+        }
+    }
+
+    /// <summary>Lists the subjects of the last sample. The request must be valid.</summary>
+    public ListLatestSamplesResponse Latest(ListLatestSamplesRequest request, Func<SampleSubject, bool> isVisible)
+    {
+        var response = new ListLatestSamplesResponse();
+        lock (Lock)
+        {
+            SampleSubject[] subjects =
+            [
+                .. Select(request.Kind, request.Topic)
+                    .Where(s => s.LastSlot == _slot && (request.Name.Length == 0 || s.Name == request.Name) && isVisible(s)),
+            ];
+            response.Names.AddRange(Array.ConvertAll(subjects, s => s.Name));
+            response.Topics.AddRange(Array.ConvertAll(subjects, s => s.Topic));
+            foreach (SampleMeasure measure in request.Measures)
+            {
+                (int ring, SampleSummary summary) = (RingOf(request.Kind, measure), SampleMeasures.SummaryOf(measure));
+                response.Columns.Add(new LatestSampleColumn
+                {
+                    Values = { Array.ConvertAll(subjects, s => s.Rings[ring].Current(summary, _slot)) },
+                    Slopes =
+                    {
+                        measure != SampleMeasure.Lag ? []
+                            : Array.ConvertAll(subjects, s => (float)(s.Rings[ring].Slope(_slot) * 1000 / intervalMs)),
+                    },
+                });
+            }
+        }
+
+        return response;
+    }
+
+    /// <summary>Returns the history of each name, summed over its visible topics, or else one total. The request must be valid.</summary>
+    public GetSampleHistoryResponse History(GetSampleHistoryRequest request, Func<SampleSubject, bool> isVisible)
+    {
+        int slots = request.Coarse ? SampleRing.SlotsPerCoarsePoint : 1;
+        HashSet<string> names = [.. request.Names];
+        lock (Lock)
+        {
+            ILookup<string, SampleSubject> byName = Select(request.Kind, request.Topic)
+                .Where(s => (names.Count == 0 ? !TopicName.IsInternal(s.Topic) : names.Contains(s.Name)) && isVisible(s))
+                .ToLookup(s => names.Count == 0 ? "" : s.Name);
+            return new GetSampleHistoryResponse
+            {
+                EndMs = _slot / slots * slots * intervalMs,
+                StepMs = slots * intervalMs,
+                Series =
+                {
+                    from name in request.Names.DefaultIfEmpty("")
+                    from measure in request.Measures
+                    select Combine(byName[name], request, measure, (_slot / slots) - SampleRing.Points + 1),
+                },
+            };
+        }
+    }
+
+    private static int RingOf(SampleKind kind, SampleMeasure measure) => Array.IndexOf(SampleMeasures.Of(kind), measure);
+
+    private static SampleSeries Combine(
+        IEnumerable<SampleSubject> subjects, GetSampleHistoryRequest request, SampleMeasure measure, long firstPoint)
+    {
+        (int ring, bool isMax) = (RingOf(request.Kind, measure), SampleMeasures.SummaryOf(measure) == SampleSummary.Max);
+        float[]? points = null;
+        foreach (SampleSubject subject in subjects)
+        {
+            points ??= [.. Enumerable.Repeat(float.NaN, SampleRing.Points)];
+            for (int i = 0; i < points.Length; i++)
+            {
+                float value = subject.Rings[ring].At(firstPoint + i, request.Coarse, subject.LastSlot);
+                if (!float.IsNaN(value))
+                {
+                    points[i] = float.IsNaN(points[i]) ? value : isMax ? Math.Max(points[i], value) : points[i] + value;
+                }
+            }
+        }
+
+        return new SampleSeries { Values = { points ?? [] } };
+    }
+
+    private IEnumerable<SampleSubject> Select(SampleKind kind, string topic) =>
+        _subjects.Values.Where(s => s.Kind == kind && (topic.Length == 0 || s.Topic == topic));
+
+    private void Remove(SampleSubject subject)
+    {
+        _arraysLeft += subject.Rings.Count(ring => ring.HasArray);
+        _subjects.Remove((subject.Kind, subject.Name, subject.Topic));
+    }
+}

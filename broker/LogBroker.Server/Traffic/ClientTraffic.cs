@@ -1,0 +1,140 @@
+using System.Collections.Concurrent;
+using System.Net;
+using System.Runtime.InteropServices;
+using LogBroker.Protocol;
+using LogBroker.Protocol.V1;
+using LogBroker.Queues;
+using LogBroker.Replication;
+
+namespace LogBroker.Server;
+
+/// <summary>
+/// The traffic of one user and client id on one connection, by topic. Listeners report each batch that they acknowledge or send.
+/// Thread-safe; only the first batch of a topic allocates.
+/// </summary>
+internal sealed class ClientTraffic(TimeProvider time, string protocol, EndPoint? address, string user, string clientId)
+{
+    /// <summary>A topic without traffic for this long is forgotten.</summary>
+    public const int IdleMsMax = 300_000;
+
+    private const int ShownCharsMax = 256;
+
+    private readonly long _startedMs = NowMs(time);
+    private readonly ConcurrentDictionary<string, TopicTraffic> _topics = new(concurrencyLevel: 1, capacity: 1, StringComparer.Ordinal);
+    private volatile bool _isClosed;
+
+    public TimeProvider Time => time;
+
+    public string User => user;
+
+    public string ClientId => clientId;
+
+    /// <summary>The name of the client's library, or "".</summary>
+    public string Software { get; private set; } = "";
+
+    public string SoftwareVersion { get; private set; } = "";
+
+    public bool IsClosed { get => _isClosed; set => _isClosed = value; }
+
+    public bool HasTopics => !_topics.IsEmpty;
+
+    /// <summary>The monotonic time of the traffic counters.</summary>
+    public static long NowMs(TimeProvider time) => (long)time.GetElapsedTime(0).TotalMilliseconds;
+
+    /// <summary>Counts the records of batches by their headers, which need not be valid.</summary>
+    public static long RecordsIn(ReadOnlySpan<byte> batches)
+    {
+        long records = 0;
+        while (batches.Length >= BatchHeader.Bytes)
+        {
+            var batch = new RecordBatch(batches);
+            records += batch.RecordsCount;
+            batches = batches[Math.Clamp(batch.TotalBytes, BatchHeader.Bytes, batches.Length)..];
+        }
+
+        return records;
+    }
+
+    public void SetSoftware(string name, string version) => (Software, SoftwareVersion) = (Shortened(name), Shortened(version));
+
+    /// <summary>Takes the software from the first product of a user-agent header, such as <c>grpc-go/1.64.0</c>.</summary>
+    public void SetUserAgent(string header)
+    {
+        string[] product = header.Split(' ', 2)[0].Split('/', 2);
+        SetSoftware(product[0], product.Length > 1 ? product[1] : "");
+    }
+
+    /// <summary>Counts an acknowledged batch, with the timestamp at which it was submitted.</summary>
+    public void OnProduced(string topic, long records, long bytes, long submittedAt) =>
+        Of(topic).OnProduced(records, bytes, time.GetElapsedTime(submittedAt));
+
+    public void OnFetched(string topic, Offset from, in FetchedItem item)
+    {
+        if (item.Slice.Length > 0)
+        {
+            Of(topic).OnFetched(item.Slice.NextOffset - from, item.Slice.Length);
+        }
+    }
+
+    public void OnFetched(FetchCommand command, FetchedSlices response)
+    {
+        for (int i = 0; i < response.Items.Length; i++)
+        {
+            if (response.Items[i].Slice.Length > 0)
+            {
+                OnFetched(command.Items[i].Partition.Topic, command.Items[i].Offset, response.Items[i]);
+            }
+        }
+    }
+
+    public void OnDelivered(params ReadOnlySpan<QueueDelivery> deliveries)
+    {
+        foreach (QueueDelivery delivery in deliveries)
+        {
+            if (delivery.Ranges.Length > 0)
+            {
+                Of(delivery.Partition.Topic).OnFetched(delivery.Ranges.Sum(static r => r.Last - r.First + 1), delivery.Batches.Length);
+            }
+        }
+    }
+
+    /// <summary>Adds the traffic since the last call to the sums of the topics, and forgets idle topics.</summary>
+    public void AddChanges(Dictionary<string, TrafficChange> sums, long nowMs)
+    {
+        foreach ((string topic, TopicTraffic traffic) in _topics)
+        {
+            TrafficChange change = traffic.TakeChange(nowMs);
+            if (change != default)
+            {
+                ref TrafficChange sum = ref CollectionsMarshal.GetValueRefOrAddDefault(sums, topic, out _);
+                sum = sum.Plus(change);
+            }
+            else if (nowMs - traffic.ActiveMs > IdleMsMax)
+            {
+                _topics.TryRemove(topic, out _);
+            }
+        }
+    }
+
+    /// <summary>Describes the connection with the rates of some of its topics.</summary>
+    public ConnectionInfo Describe(Func<string, bool> isShown)
+    {
+        long nowMs = NowMs(time);
+        return new ConnectionInfo
+        {
+            Protocol = protocol,
+            ClientId = Shortened(clientId),
+            Software = Software,
+            SoftwareVersion = SoftwareVersion,
+            User = user,
+            Address = address?.ToString() ?? "",
+            AgeMs = nowMs - _startedMs,
+            Closed = IsClosed,
+            Topics = { _topics.Where(topic => isShown(topic.Key)).Select(topic => topic.Value.RatesAt(topic.Key, nowMs)) },
+        };
+    }
+
+    private static string Shortened(string text) => text.Length <= ShownCharsMax ? text : text[..ShownCharsMax] + "…";
+
+    private TopicTraffic Of(string topic) => _topics.GetOrAdd(topic, static (_, clock) => new TopicTraffic(NowMs(clock)), time);
+}

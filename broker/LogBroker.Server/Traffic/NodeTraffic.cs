@@ -1,0 +1,74 @@
+namespace LogBroker.Server;
+
+/// <summary>The clients of this node: those that are connected, and recently closed ones that had traffic. Thread-safe.</summary>
+internal sealed class NodeTraffic(TimeProvider time)
+{
+    private const int ClosedMax = 2_000;
+
+    private readonly Lock _lock = new();
+    private readonly HashSet<ClientTraffic> _open = [];
+    private readonly Queue<ClientTraffic> _closed = [];
+
+    /// <summary>The last traffic of closed clients that were evicted before a sample had counted it.</summary>
+    private Dictionary<string, TrafficChange> _evicted = [];
+
+    public TimeProvider Time => time;
+
+    public ClientTraffic[] Clients
+    {
+        get
+        {
+            lock (_lock)
+            {
+                return [.. _open, .. _closed];
+            }
+        }
+    }
+
+    public void Add(ClientTraffic client)
+    {
+        lock (_lock)
+        {
+            _open.Add(client);
+        }
+    }
+
+    public void Close(ClientTraffic client)
+    {
+        client.IsClosed = true;
+        lock (_lock)
+        {
+            if (_open.Remove(client) && client.HasTopics)
+            {
+                _closed.Enqueue(client);
+            }
+
+            if (_closed.Count > ClosedMax)
+            {
+                _closed.Dequeue().AddChanges(_evicted, ClientTraffic.NowMs(time));
+            }
+        }
+    }
+
+    /// <summary>Returns the traffic of each topic since the last call.</summary>
+    public Dictionary<string, TrafficChange> TakeChanges()
+    {
+        Dictionary<string, TrafficChange> sums;
+        lock (_lock)
+        {
+            (sums, _evicted) = (_evicted, []);
+            while (_closed.TryPeek(out ClientTraffic? oldest) && !oldest.HasTopics)
+            {
+                _closed.Dequeue();
+            }
+        }
+
+        long nowMs = ClientTraffic.NowMs(time);
+        foreach (ClientTraffic client in Clients)
+        {
+            client.AddChanges(sums, nowMs);
+        }
+
+        return sums;
+    }
+}

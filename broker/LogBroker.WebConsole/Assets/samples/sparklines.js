@@ -1,0 +1,66 @@
+// The small charts in the rows of a list. Only those of the rows that are drawn are loaded.
+import { h } from '../shared/dom.js';
+import { svg } from '../shared/svg.js';
+import { loadHistory, namesMax } from './history.js';
+
+/** @typedef {import('../shared/chart.js').Points} Points */
+
+const [width, height] = [84, 22];
+const pointsMin = 12;
+
+/** Typing in a filter changes the rows faster than they are worth loading. */
+const delayMs = 150;
+
+/**
+ * Draws points from 0 to their maximum.
+ * @param {Points} points
+ */
+function sparkline(points) {
+    const shown = points.slice(Math.max(0, Math.min(points.findIndex(value => value !== null), points.length - pointsMin)));
+    const max = Math.max(0, ...shown.map(value => value || 0));
+    const steps = shown.map((value, i) => (value === null ? '' : `${i && shown[i - 1] !== null ? 'L' : 'M'}`
+        + `${(1 + (i * (width - 2)) / (shown.length - 1)).toFixed(1)} ${(height - 2 - (max && (value / max) * (height - 4))).toFixed(1)}`));
+    return svg('svg', { class: max ? 'sparkline' : 'sparkline idle', viewBox: `0 0 ${width} ${height}`, 'aria-hidden': 'true' },
+        svg('path', { d: steps.join('') }));
+}
+
+/**
+ * @param {string} kind
+ * @param {string} measure
+ * @param {AbortSignal} signal
+ * @param {() => void} redraw Called when new points have come.
+ */
+export function sparklines(kind, measure, signal, redraw) {
+    /** @type {Map<string, Points>} */
+    let known = new Map();
+    let [timer, turn] = [0, 0];
+
+    /** @param {string[]} names */
+    async function fetchPoints(names) {
+        const own = ++turn;
+
+        // A node has no name, so each is asked for its own total.
+        const queries = kind === 'node' ? names.map(node => ({ node: Number(node) })) : [{ names }];
+        const histories = await Promise.all(queries.map(query => loadHistory({ kind, measures: [measure], ...query }, signal)));
+        if (own !== turn) return;
+        known = new Map(histories.flatMap(history => history.series).map((series, i) => [names[i], series[measure]]));
+        redraw();
+    }
+
+    /**
+     * Loads the points of these names. A failure leaves the old ones: the list itself reports why it cannot be loaded.
+     * @param {string[]} names
+     */
+    function load(names) {
+        clearTimeout(timer);
+        if (names.length) timer = setTimeout(() => fetchPoints(names.slice(0, namesMax)).catch(() => null), delayMs);
+    }
+
+    /**
+     * A cell with a figure and its history.
+     * @param {string} name
+     * @param {string} figure
+     */
+    const cell = (name, figure) => h('span.gauge', figure, sparkline(known.get(name) || []));
+    return { load, cell };
+}

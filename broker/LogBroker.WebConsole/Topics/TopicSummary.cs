@@ -1,0 +1,24 @@
+using LogBroker.Client;
+
+namespace LogBroker.WebConsole;
+
+/// <summary>The figures of a topic, for the list and for the heading of its page.</summary>
+internal static class TopicSummary
+{
+    public static object Of(TopicDescription topic) => new
+    {
+        topic.Name,
+        topic.IsInternal,
+        Partitions = topic.Partitions.Count,
+        Replicas = topic.ReplicationFactor,
+        Records = topic.Partitions.Sum(p => Math.Max(0, p.HighWatermark - p.LogStartOffset)),
+        Bytes = topic.Partitions.Sum(p => p.SizeBytes),
+        Offline = topic.Partitions.Count(p => p.State != PartitionState.Online),
+        Mirror = topic.Mirror is { } mirror
+            ? new { mirror.Source, Lag = MirrorText.Lag(mirror), IsStale = MirrorText.IsStale(mirror), mirror.LastReport?.Problem }
+            : null,
+
+        // Null for a user who may not read the configuration.
+        IsTable = topic.Config.FirstOrDefault(c => c.Key == "cleanup.policy")?.Value.Contains("compact", StringComparison.Ordinal),
+    };
+}
