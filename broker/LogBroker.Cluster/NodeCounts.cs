@@ -16,7 +16,7 @@ public readonly record struct TopicCounts(TopicInfo Topic, long Records, long By
 /// <param name="Counts">The sums, and the largest age.</param>
 public readonly record struct QueueTopicCounts(string Queue, string Topic, int Partitions, QueueCounts Counts);
 
-/// <summary>Reads the counters of this node's topics, groups and queues, without entering a partition's loop. Not thread-safe.</summary>
+/// <summary>Reads the counters of this node's topics, groups and queues, without waiting for a partition. Not thread-safe.</summary>
 public sealed class NodeCounts
 {
     private readonly LogEnvironment _logs;
@@ -37,8 +37,8 @@ public sealed class NodeCounts
     /// <summary>The free space of the data disk.</summary>
     public long DiskFreeBytes => _logs.Space.Space.FreeBytes;
 
-    /// <summary>Requests the end offsets of other nodes' partitions. Call it shortly before <see cref="Read"/>.</summary>
-    public void RequestRemote() => _lags.RequestRemote();
+    /// <summary>Requests current offsets from coordinators and other nodes. Call it shortly before <see cref="Read"/>.</summary>
+    public void Prepare() => _lags.Prepare();
 
     /// <summary>Replaces the contents of the lists.</summary>
     public void Read()

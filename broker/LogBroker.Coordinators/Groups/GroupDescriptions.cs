@@ -86,6 +86,9 @@ internal sealed class GroupDescriptions(LocalNode self, CoordinatorRuntime runti
             .Select(p => (offsets.StoredOf(group, p), holders.GetValueOrDefault(p, "")));
     }
 
+    /// <summary>Publishes new snapshots soon, without waiting for the next regular ones. Any thread.</summary>
+    public void RequestPublish() => runtime.Post(Publish);
+
     /// <summary>Publishes the current snapshots for metrics; empty while not serving.</summary>
     public void Publish() => Volatile.Write(ref _snapshots, !runtime.IsServing ? [] :
     [

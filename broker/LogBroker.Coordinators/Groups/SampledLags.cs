@@ -21,6 +21,9 @@ internal sealed class SampledLags(LocalNode self, ClusterView cluster, GroupCoor
 {
     private const int LookupsMax = 100;
 
+    /// <summary>With more groups, extra snapshots would cost too much, and committed offsets are up to a second old.</summary>
+    private const int FreshReadersMax = 1_000;
+
     /// <summary>If only markers are left in a group's worst partition, a lag up to this in its others counts as markers too.</summary>
     private const int MarkersMax = 2;
 
@@ -33,9 +36,17 @@ internal sealed class SampledLags(LocalNode self, ClusterView cluster, GroupCoor
     private readonly List<RemotePosition> _requests = [];
     private long _pass;
 
-    /// <summary>Requests from other leaders what the last pass needed of them. The next pass uses the responses.</summary>
-    public void RequestRemote()
+    /// <summary>Requests new snapshots, and the offsets that the last pass needed from other nodes, for the next pass.</summary>
+    public void Prepare()
     {
+        if (_readers.Count <= FreshReadersMax)
+        {
+            foreach (GroupCoordinator coordinator in coordinators.Host.All.Where(c => c.Descriptions.Snapshots.Count > 0))
+            {
+                coordinator.Descriptions.RequestPublish();
+            }
+        }
+
         if (_requests.Count > 0)
         {
             remote.Request(_requests);

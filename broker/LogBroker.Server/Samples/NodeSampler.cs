@@ -12,8 +12,8 @@ namespace LogBroker.Server;
 /// </summary>
 internal sealed partial class NodeSampler(Broker broker, NodeTraffic traffic, TimeSpan interval, ILogger log) : IDisposable
 {
-    /// <summary>Other nodes have this long to report their end offsets before a sample.</summary>
-    private const int RemoteWaitMsMax = 250;
+    /// <summary>Coordinators and other nodes have this long to report their offsets before a sample.</summary>
+    private const int PrepareMsMax = 250;
 
     private readonly long _intervalMs = (long)interval.TotalMilliseconds;
     private readonly ManualResetEventSlim _stop = new(initialState: false, spinCount: 0);
@@ -67,8 +67,8 @@ internal sealed partial class NodeSampler(Broker broker, NodeTraffic traffic, Ti
 
             try
             {
-                (counts ??= broker.OpenCounts()).RequestRemote();
-                if (!_stop.Wait((int)Math.Min(RemoteWaitMsMax, _intervalMs / 4)))
+                (counts ??= broker.OpenCounts()).Prepare();
+                if (!_stop.Wait((int)Math.Min(PrepareMsMax, _intervalMs / 4)))
                 {
                     Sample(counts);
                 }

@@ -34,7 +34,8 @@ function kafkaCard({ kafka, kafkaProtocol }) {
     return h('div.card', h('h3', 'Kafka clients'),
         snippet('Configuration', [`bootstrap.servers=${kafka}`, !isPlain && `security.protocol=${kafkaProtocol}`,
             kafkaProtocol.startsWith('SASL') && 'sasl.mechanism=SCRAM-SHA-512']),
-        isPlain ? snippet('kcat', [`kcat -b ${kafka} -L`]) : h('small', 'Add your credentials and the CA in the way of your client.'));
+        isPlain ? snippet('kcat', [`kcat -b ${kafka} -L`])
+            : h('small', 'Add your credentials and the CA certificate. The names of these settings depend on the client.'));
 }
 
 /**
@@ -47,8 +48,9 @@ export function connecting(user, signal) {
     ask('GET addresses', {}, { signal }).then((/** @type {Addresses} */ addresses) => {
         fill(cards, grpcCard(addresses, user), kafkaCard(addresses));
         const program = command(addresses, user);
-        fill(commands, snippet('Or on the command line',
-            [`${program} topic create orders`, `echo '{"id": 1}' | ${program} produce orders`, `${program} consume orders --group billing`]));
+        fill(commands, snippet('Or on the command line', [
+            `${program} topic create orders`, `echo hello | ${program} produce orders`, `${program} consume orders --group billing`,
+        ]));
     }, error => fill(cards, failure(error)));
     return {
         section: section('Connect', cards),

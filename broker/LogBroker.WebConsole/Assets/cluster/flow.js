@@ -9,7 +9,8 @@ import { svg } from '../shared/svg.js';
 import { notice } from '../shared/widgets.js';
 
 /** @typedef {{ name: string, topics: { topic: string, rate: number }[] }} Producer */
-/** @typedef {{ kind: string, name: string, lag: import('../samples/lag.js').Lag, topics: import('../samples/lag.js').TopicLag[] }} Reader */
+/** @typedef {import('../samples/lag.js').TopicLag} TopicLag */
+/** @typedef {{ kind: string, name: string, lag: import('../samples/lag.js').Lag, topics: TopicLag[] }} Reader */
 
 /**
  * @typedef {object} Flow

@@ -1,8 +1,9 @@
 // The list of nodes on the first page.
 import { sparklines } from '../samples/sparklines.js';
+import { perSecond } from '../samples/units.js';
 import { withQuery } from '../shared/api.js';
 import { h } from '../shared/dom.js';
-import { count, duration, size, unknown } from '../shared/format.js';
+import { count, size, unknown } from '../shared/format.js';
 import { list } from '../shared/list.js';
 import { badge, meter, stateBadge } from '../shared/widgets.js';
 
@@ -39,12 +40,12 @@ export function nodeList(signal) {
 
     /** @type {import('../shared/list.js').Column<Node>[]} */
     const columns = [
-        ['Node', node => [h('a', { href: nodeAddress(node.nodeId) }, `Node ${node.nodeId}`), node.isController && h('span.tag', 'controller')],
-            'nowrap', node => node.nodeId],
+        ['Node', node => [h('a', { href: nodeAddress(node.nodeId) }, `Node ${node.nodeId}`),
+            node.isController && h('span.tag', 'controller')], 'nowrap', node => node.nodeId],
         ['State', nodeState, '', node => node.presence],
         ['Address', ({ described }) => [h('code', described.address || unknown), described.rack && h('span.tag', described.rack)], 'roomy',
             node => node.described.address],
-        ['Records in', node => rates.cell(`${node.nodeId}`, ''), 'wide'],
+        ['Writes', ({ nodeId }) => rates.cell(`${nodeId}`, perSecond(rates.latest(`${nodeId}`))), 'number.wide'],
         ['Leads', node => count(node.leads), 'number', node => node.leads],
         ['Replicas', node => count(node.replicas), 'number.wide', node => node.replicas],
         ['Logs', ({ status }) => size(status && status.logBytes), 'number.wide', ({ status }) => status && status.logBytes],

@@ -64,14 +64,15 @@ export function connectionList(signal, node) {
     const connections = list({
         noun: 'connection', sort: 'client-id', columns: columns.filter(([title]) => !node || title !== 'Node'),
         text: one => [one.clientId, one.software, protocolOf(one), one.user, one.address, `node ${one.nodeId}`, ...one.topics].join(' '),
-        tools: check('Those of the console', { checked: withConsole, onchange }),
+        tools: check('Include the console', { checked: withConsole, onchange }),
         none: () => empty('No client is connected', h('a', { href: '/console/cluster' }, 'The first page'), ' shows how to connect.'),
     });
 
     /** @param {{ connections: Connection[], onlyOwn: boolean, gaps: string[] }} loaded */
     const draw = loaded => [
         gapNotice(node ? [] : loaded.gaps),
-        h('div', loaded.onlyOwn && notice('note', 'You see only your own connections, because you have no permission to describe the cluster.')),
+        h('div', loaded.onlyOwn
+            && notice('note', 'You see only your own connections, because you have no permission to describe the cluster.')),
         connections.of(loaded.connections.filter(one => withConsole || one.clientId !== consoleId)
             .sort((a, b) => a.nodeId - b.nodeId || (a.address < b.address ? -1 : 1))),
     ];

@@ -52,6 +52,11 @@ const charts = [
     { title: 'Records per second', unit: units.recordRate, lines: [['in', 'Written', 'recordsIn'], ['out', 'Committed', 'committed']] },
 ];
 
+/** The trend comes from the last sample, and the figures from the description, which is newer. */
+const withCurrent = (sampled, lag) =>
+    (!sampled || lag?.records === 0 ? null
+        : { ...sampled, records: lag?.records ?? sampled.records, seconds: lag?.time ?? sampled.seconds });
+
 function partitionRows(partitions, members) {
     const most = partitions.reduce((max, one) => Math.max(max, one.records ?? 0), 0);
     const owners = new Map(members.map(member => [member.memberId, memberName(member)]));
@@ -87,7 +92,7 @@ export function groupView({ query, signal }) {
         history ??= historySection(charts, loadHistories, signal);
         const partitions = lag?.partitions ?? group.partitions.map(one => ({ ...one, records: one.lag }));
         return [
-            whyBehind(lag?.records === 0 ? null : sampled.total, group.members, partitions),
+            whyBehind(withCurrent(sampled.total, lag), group.members, partitions),
             h('div', group.waitingFor && notice('warn',
                 h('strong', `The rebalance has waited for ${duration(group.waiting)}`), h('small', `It waits for ${visible(group.waitingFor)}.`))),
             h('div', transactions.map(blocker)),

@@ -100,7 +100,9 @@ export function queueView({ query, signal }) {
     const name = query.get('name');
     if (!name) return null;
     const [details, tables, settings] = [h('div.stack'), h('div.stack'), h('div')];
-    const partitions = list({ noun: 'partition', id: 'partitions', columns: partitionColumns, text: nameOf, none: () => h('p', 'None yet.') });
+    const partitions = list({
+        noun: 'partition', id: 'partitions', columns: partitionColumns, text: nameOf, none: () => h('p', 'None yet.'),
+    });
     const workers = list({
         noun: 'worker', id: 'workers', columns: workerColumns, text: one => `${one.clientId} ${one.id} ${one.host}`,
         none: () => h('p', 'None now.'),
@@ -117,7 +119,9 @@ export function queueView({ query, signal }) {
         // After a failed refresh, the previous description is drawn again.
         tables.classList.toggle('stale', queue === shown);
         shown = queue;
-        if (!details.firstChild) fill(details, history(), tables, section('Dead letters', deadLetters(name, signal, view.reload)), settings);
+        if (!details.firstChild) {
+            fill(details, history(), tables, section('Dead letters', deadLetters(name, signal, view.reload)), settings);
+        }
         update(tables, section('Partitions', partitions.of(queue.partitions)), section('Workers', workers.of(queue.workers)));
         update(settings, section('Settings', table('Table of settings', settingColumns, queue.definition.settings)));
         return summary(queue, lag.total);

@@ -34,7 +34,8 @@ export function queuesView({ signal }) {
         ['Unfinished', ({ name, total }) => lags.cell(name, count(total && total.unfinished)), 'number',
             ({ total }) => total && total.unfinished],
         ['Trend', ({ lag }) => trendBadge(lag), 'wide', ({ lag }) => trendRank(lag)],
-        ['Oldest ready', ({ total }) => duration(total && total.oldestReadyAge), 'number.wide', ({ total }) => total && total.oldestReadyAge],
+        ['Oldest ready', ({ total }) => duration(total && total.oldestReadyAge), 'number.wide',
+            ({ total }) => total && total.oldestReadyAge],
         ['Dead', ({ total }) => count(total && total.dead), 'number.wide', ({ total }) => total && total.dead],
     ];
     const queues = list({

@@ -32,7 +32,7 @@ export const isBehind = lag => trends.indexOf(lag.trend) >= trends.indexOf('shri
  * A lag is bad while it grows.
  * @param {Lag} lag
  */
-export const lagKind = lag => (!isBehind(lag) ? 'good' : lag.trend === 'growing' || (lag.trend === 'stalled' && lag.slope) ? 'bad' : 'warn');
+export const lagKind = lag => (!isBehind(lag) ? 'good' : lag.trend !== 'steady' && (lag.slope || 0) > 0 ? 'bad' : 'warn');
 
 /** @type {(kind: string, name: string) => string} */
 export const readerAddress = (kind, name) => (kind === 'group' ? groupAddress(name) : withQuery('/console/queue', { name }));
@@ -43,7 +43,7 @@ export const readerAddress = (kind, name) => (kind === 'group' ? groupAddress(na
  */
 function roughly(seconds) {
     const [size, name] = seconds < 90 ? [1, 's'] : seconds < 5400 ? [60, 'min'] : seconds < 172800 ? [3600, 'h'] : [86400, 'd'];
-    return `${Math.ceil(seconds / size)} ${name}`;
+    return `${Math.max(1, Math.round(seconds / size))} ${name}`;
 }
 
 /** @param {Lag | null} lag */
@@ -69,7 +69,7 @@ export const trendBadge = lag => (!lag || lag.trend === 'unknown' ? unknown : ba
  * @param {Lag} lag
  */
 export function lagPredicate(lag) {
-    const amount = counted(lag.records, 'record') + (lag.seconds ? ` (${duration(Math.round(lag.seconds))})` : '');
+    const amount = counted(lag.records, 'record') + (lag.seconds ? ` (${roughly(lag.seconds)})` : '');
     if (lag.trend === 'growing') return `is falling behind: its lag of ${amount} grows by ${perSecond(lag.slope)}.`;
     if (lag.trend === 'shrinking') return `is catching up: its lag of ${amount} will be gone in about ${roughly(lag.goneIn || 0)}.`;
     if (lag.trend === 'steady') return `stays behind: its lag of ${amount} is not shrinking.`;

@@ -18,10 +18,16 @@ const delayMs = 150;
 function sparkline(points) {
     const shown = points.slice(Math.max(0, Math.min(points.findIndex(value => value !== null), points.length - pointsMin)));
     const max = Math.max(0, ...shown.map(value => value || 0));
-    const steps = shown.map((value, i) => (value === null ? '' : `${i && shown[i - 1] !== null ? 'L' : 'M'}`
-        + `${(1 + (i * (width - 2)) / (shown.length - 1)).toFixed(1)} ${(height - 2 - (max && (value / max) * (height - 4))).toFixed(1)}`));
+    const x = (/** @type {number} */ i) => (1 + (i * (width - 2)) / (shown.length - 1)).toFixed(1);
+    const y = (/** @type {number} */ value) => (height - 2 - (max && (value / max) * (height - 4))).toFixed(1);
+    let [line, area] = ['', ''];
+    shown.forEach((value, i) => {
+        if (value === null) return;
+        line += `${shown[i - 1] == null ? 'M' : 'L'}${x(i)} ${y(value)}`;
+        area += `${shown[i - 1] == null ? `M${x(i)} ${y(0)}` : ''}L${x(i)} ${y(value)}${shown[i + 1] == null ? `V${y(0)}z` : ''}`;
+    });
     return svg('svg', { class: max ? 'sparkline' : 'sparkline idle', viewBox: `0 0 ${width} ${height}`, 'aria-hidden': 'true' },
-        svg('path', { d: steps.join('') }));
+        svg('path', { class: 'area', d: area }), svg('path', { class: 'line', d: line }));
 }
 
 /**
@@ -62,5 +68,8 @@ export function sparklines(kind, measure, signal, redraw) {
      * @param {string} figure
      */
     const cell = (name, figure) => h('span.gauge', figure, sparkline(known.get(name) || []));
-    return { load, cell };
+
+    /** @param {string} name */
+    const latest = name => (known.get(name) || []).at(-1);
+    return { load, cell, latest };
 }

@@ -31,7 +31,7 @@ const maxOf = points => Math.max(0, ...points.map(value => value || 0));
 /**
  * A canvas cannot use CSS variables, so each redraw takes the current theme's colours from the legend.
  * @param {HTMLElement} legend
- * @param {() => string} suffix
+ * @param {() => string | null} suffix The unit of the ticks; null if all points are 0, so that there is no scale.
  */
 function optionsOf(legend, suffix) {
     const colourOf = (/** @type {Element} */ element) => () => getComputedStyle(element).borderLeftColor;
@@ -42,17 +42,18 @@ function optionsOf(legend, suffix) {
     const times = (_, ticks, __, ___, step) => ticks.map(tick => clock(tick, step < 60));
 
     /** @type {(plot: unknown, ticks: number[]) => string[]} */
-    const amounts = (_, ticks) => ticks.map(tick => (tick ? compact.format(tick) + suffix() : '0'));
+    const amounts = (_, ticks) => ticks.map(tick => (!tick ? '0' : suffix() === null ? '' : compact.format(tick) + suffix()));
 
     /** @type {(plot: unknown, min: number, max: number) => number[]} */
     const range = (_, __, max) => [0, max > 0 ? max * 1.12 : 1];
 
-    /** @type {(plot: { data: unknown[][] }, line: number) => boolean} */
-    const isOnePoint = (plot, line) => plot.data[line].filter(value => value !== null).length === 1;
+    /** @type {(plot: { data: Points[] }, line: number) => number[]} A point between two gaps is on no line, so it gets a dot. */
+    const isolated = ({ data }, line) =>
+        data[line].flatMap((value, i, all) => (value !== null && all[i - 1] == null && all[i + 1] == null ? i : []));
     return {
         width: 300,
         height,
-        padding: [8, 22, 0, 0],
+        padding: [8, 28, 0, 0],
         scales: { y: { range } },
         legend: { show: false },
         cursor: { y: false, drag: { x: false }, points: { show: false } },
@@ -64,7 +65,7 @@ function optionsOf(legend, suffix) {
             stroke: colour,
             width: 1.75,
             fill: i === 0 ? () => colour().replace(/^rgb\((.*)\)$/, 'rgba($1, 0.1)') : undefined,
-            points: { show: isOnePoint, fill: colour },
+            points: { show: true, filter: isolated, size: 4, fill: colour },
         }))],
     };
 }
@@ -80,7 +81,9 @@ function optionsOf(legend, suffix) {
 export function chart(title, lines, unit, signal) {
     /** @type {{ times: number[], values: Points[] }} */
     let shown = { times: [], values: lines.map(() => []) };
-    let suffix = '';
+
+    /** @type {string | null} */
+    let suffix = null;
     let redraw = () => showValues(null);
     const [cells, pointed] = [lines.map(() => h('dd')), h('small')];
     const legend = h('dl.legend', lines.map(([className, label], i) => h(`div.${className}`, h('dt', label), cells[i])));
@@ -97,8 +100,9 @@ export function chart(title, lines, unit, signal) {
     }
 
     function columns() {
-        const [divisor, text] = unit.axis(Math.max(...shown.values.map(maxOf)));
-        suffix = text;
+        const max = Math.max(...shown.values.map(maxOf));
+        const [divisor, text] = unit.axis(max);
+        suffix = max ? text : null;
         return [shown.times, ...shown.values.map(points => points.map(value => value && value / divisor))];
     }
 

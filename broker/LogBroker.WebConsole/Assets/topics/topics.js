@@ -19,8 +19,8 @@ const columnsWith = rates => [
     ['Records', topic => ((topic.isTable || topic.mirror) && topic.records ? '≤ ' : '') + count(topic.records), 'number',
         topic => topic.records],
     ['Size', topic => size(topic.bytes), 'number.wide', topic => topic.bytes],
-    ['In', topic => rates.cell(topic.name, perSecond(topic.rates?.in)), 'number.wide', topic => topic.rates?.in],
-    ['Out', topic => perSecond(topic.rates?.out), 'number.roomy', topic => topic.rates?.out],
+    ['Writes', topic => rates.cell(topic.name, perSecond(topic.rates?.in)), 'number.wide', topic => topic.rates?.in],
+    ['Reads', topic => perSecond(topic.rates?.out), 'number.roomy', topic => topic.rates?.out],
 ];
 
 export function topicsView({ query, signal }) {

@@ -118,6 +118,32 @@ public sealed class PermissionsTests(SecuredServer secured)
     }
 
     [Fact]
+    public async Task Samples_and_connections_show_only_what_the_caller_may_describe()
+    {
+        await secured.Admin.Access.CreateRulesAsync(new Role("role-sampling", ["All topic", "All group", "Describe cluster"], []).Rules);
+        SampleRequests unseen = await CreateAsync("unseen");
+        await using var admin = new AnyCaller(secured, "admin");
+        await admin.AskAsync(KafkaApi.OffsetCommit, (unseen with { Group = "walked-sampled" }).Of(KafkaApi.OffsetCommit), 8);
+        await using Client.Producer producer = secured.Admin.CreateProducer();
+        await producer.ProduceAsync("unseen", new Client.ProducerRecord("x"u8.ToArray()));
+        await using var caller = new AnyCaller(secured, "role-sampling");
+        (string Method, Google.Protobuf.IMessage Request)[] lists =
+        [
+            ("ListLatestSamples", new Protocol.V1.ListLatestSamplesRequest { Kind = Protocol.V1.SampleKind.Topic }),
+            ("ListLatestSamples", new Protocol.V1.ListLatestSamplesRequest { Kind = Protocol.V1.SampleKind.Group }),
+            ("ListConnections", new Protocol.V1.ListConnectionsRequest()),
+        ];
+        foreach ((string method, Google.Protobuf.IMessage request) in lists)
+        {
+            await Wait.UntilAsync(async () => (await admin.CallAsync(MethodOf(method), request)).Text.Contains("unseen"));
+            Assert.DoesNotContain("unseen", (await caller.CallAsync(MethodOf(method), request)).Text, StringComparison.Ordinal);
+        }
+
+        var totals = new Protocol.V1.GetSampleHistoryRequest { Kind = Protocol.V1.SampleKind.Node };
+        Assert.True((await caller.CallAsync(MethodOf("GetSampleHistory"), totals)).IsRefused);
+    }
+
+    [Fact]
     public async Task Writing_in_a_transaction_needs_its_id()
     {
         await secured.Admin.Access.CreateRulesAsync(new Role("role-plain", Everything, ["Write transactionalid"]).Rules);

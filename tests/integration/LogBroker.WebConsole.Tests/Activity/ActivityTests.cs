@@ -2,7 +2,6 @@ using System.Text.RegularExpressions;
 using LogBroker.Client;
 using LogBroker.EndToEnd.Tests;
 using LogBroker.Protocol;
-using Microsoft.Playwright;
 using static Microsoft.Playwright.Assertions;
 
 namespace LogBroker.WebConsole.Tests;
@@ -37,7 +36,7 @@ public sealed class ActivityTests(Chromium browser)
 
         await tab.Page.GotoAsync("/console/groups");
         await Expect(tab.Page.Locator("tbody tr").First).ToContainTextAsync(new Regex("^billing.*Grows by"));
-        await Expect(tab.TableRow("billing").Locator(".sparkline path")).ToHaveAttributeAsync("d", new Regex("^M.*L"));
+        await Expect(tab.TableRow("billing").Locator(".sparkline .line")).ToHaveAttributeAsync("d", new Regex("^M.*L"));
         await LookAndAuditAsync(tab, "groups-busy");
 
         await tab.TableRow("billing").GetByText("orders").ClickAsync();
@@ -55,7 +54,7 @@ public sealed class ActivityTests(Chromium browser)
         await Expect(Legend(tab, "Free disk space", "free")).ToContainTextAsync("iB");
         await LookAndAuditAsync(tab, "node");
         await tab.Link("Topics").ClickAsync();
-        await Expect(tab.TableRow("page-views").Locator(".sparkline path")).ToHaveAttributeAsync("d", new Regex("^M.*L"));
+        await Expect(tab.TableRow("page-views").Locator(".sparkline .line")).ToHaveAttributeAsync("d", new Regex("^M.*L"));
         await LookAndAuditAsync(tab, "topics-busy");
     }
 
@@ -107,7 +106,7 @@ public sealed class ActivityTests(Chromium browser)
         await Parallel.ForAsync(0, 120, Cancellation, async (lag, cancellation) =>
             await (await client.Groups.PlanResetAsync($"g{lag}", Position.At(120 - lag), ["orders"], cancellation)).ApplyAsync());
         await using Tab tab = await browser.OpenAsync("http://" + server.HttpAddress, "/console/groups");
-        ILocator names = tab.Page.Locator("td.name");
+        var names = tab.Page.Locator("td.name");
         await Expect(names.First).ToHaveTextAsync("g119");
         await Expect(names).ToHaveCountAsync(100);
         await Expect(tab.Page.Locator("[aria-sort=descending]")).ToHaveTextAsync("Lag");
@@ -134,7 +133,7 @@ public sealed class ActivityTests(Chromium browser)
         string node = authority.Write(directory.File("node"), authority.Issue("node", ["127.0.0.1"]));
         await using var server = await ServerProcess.StartAsync(arguments: ["--tls-dir", node, "--super-user", "admin", .. QuickSamples]);
         var tls = TlsOptions.FromDirectory(authority.Write(directory.File("admin"), authority.Issue("admin")));
-        await using var admin = new LogBrokerClient(new LogBrokerClientOptions { Servers = server.GrpcAddress, Tls = tls, ClientId = "hr" });
+        await using var admin = new LogBrokerClient(new LogBrokerClientOptions { Servers = server.GrpcAddress, Tls = tls });
         await Shop.WriteAsync(admin, "orders", 1, [Shop.Order(1)]);
         await Shop.WriteAsync(admin, "salaries", 1, Enumerable.Range(0, 50).Select(Shop.Order));
         foreach (string group in (string[])["payroll", "audit"])
@@ -159,7 +158,7 @@ public sealed class ActivityTests(Chromium browser)
         await LookAndAuditAsync(tab, "first-page-restricted");
         await tab.Link("Connections").ClickAsync();
         await tab.SeesAsync("You see only your own connections");
-        await tab.Field("Those of the console").CheckAsync();
+        await tab.Field("Include the console").CheckAsync();
         await Expect(tab.TableRow("logbroker-console").First).ToContainTextAsync("shop");
         await Expect(tab.TableRow("admin")).ToHaveCountAsync(0);
         await tab.Page.GotoAsync("/console/node?id=1");
@@ -182,7 +181,7 @@ public sealed class ActivityTests(Chromium browser)
         await tab.Page.ScreenshotAsync(new() { Path = path });
     }
 
-    private static ILocator Legend(Tab tab, string chart, string line) =>
+    private static Microsoft.Playwright.ILocator Legend(Tab tab, string chart, string line) =>
         tab.Page.Locator(".chart", new() { HasText = chart }).Locator($".legend .{line} dd");
 
     private static async Task LookAndAuditAsync(Tab tab, string name)

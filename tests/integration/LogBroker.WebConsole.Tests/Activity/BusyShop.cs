@@ -70,7 +70,8 @@ internal sealed class BusyShop : IAsyncDisposable
             ConsumeAsync("shipping", ["orders"]),
             ConsumeAsync("fraud-check", ["orders", "payments"]),
             ConsumeAsync("analytics", ["page-views"]),
-            Connect("mailer").HandleQueueAsync<string, string>("send-email", (_, _) => Task.CompletedTask, cancellationToken: _closing.Token));
+            Connect("mailer").HandleQueueAsync<string, string>(
+                "send-email", (_, _) => Task.CompletedTask, cancellationToken: _closing.Token));
     }
 
     private async Task ProduceAsync(LogBrokerClient client, string topic, int perTick)

@@ -54,7 +54,8 @@ public sealed class ScaleMeasurement(Chromium browser)
             }
 
             (double tenth, double all) = (smallMs.Order().ElementAt(Runs / 2), largeMs.Order().ElementAt(Runs / 2));
-            Report($"{list}, {(isClick ? "click" : "page load")}: {tenth:F0} ms at a tenth, {all:F0} ms at full size, {all / tenth:F1} times");
+            string how = isClick ? "click" : "page load";
+            Report($"{list}, {how}: {tenth:F0} ms at a tenth, {all:F0} ms at full size, {all / tenth:F1} times");
         }
 
         (double before, long began) = (SamplerSeconds(large), Stopwatch.GetTimestamp());
@@ -63,7 +64,8 @@ public sealed class ScaleMeasurement(Chromium browser)
             await Task.WhenAll(TrafficAsync(large.GrpcAddress, Topics), Wait.ForAsync(TimeSpan.FromSeconds(5)));
         }
 
-        Report($"the sampling thread: {100 * (SamplerSeconds(large) - before) / Stopwatch.GetElapsedTime(began).TotalSeconds:F2} % of a core");
+        double share = (SamplerSeconds(large) - before) / Stopwatch.GetElapsedTime(began).TotalSeconds;
+        Report($"the sampling thread: {100 * share:F2} % of a core");
     }
 
     /// <summary>A broker inside a test starts sampling with the first request for samples, so the heap can be compared.</summary>
@@ -101,7 +103,8 @@ public sealed class ScaleMeasurement(Chromium browser)
 
     private static double SamplerSeconds(ServerProcess server)
     {
-        string thread = Directory.GetDirectories($"/proc/{server.ProcessId}/task").Single(task => File.ReadAllText(task + "/comm") == "samples\n");
+        string thread = Directory.GetDirectories($"/proc/{server.ProcessId}/task")
+            .Single(task => File.ReadAllText(task + "/comm") == "samples\n");
         return long.Parse(File.ReadAllText(thread + "/schedstat").Split(' ')[0], CultureInfo.InvariantCulture) / 1e9;
     }
 
