@@ -17,7 +17,7 @@ public sealed class ScaleMeasurement(Chromium browser)
 {
     private const int Topics = 2_000;
     private const int PerTopic = 5;
-    private const int Runs = 7;
+    private const int Runs = 9;
 
     /// <summary>Resolves to the time at which the first row has been painted. It starts from a click on a link, if it gets one.</summary>
     private const string FirstRows = """
@@ -37,11 +37,8 @@ public sealed class ScaleMeasurement(Chromium browser)
     [HeavyFact]
     public async Task Lists_and_the_CPU_time_of_samples()
     {
-        RequireRequested();
-        await using ServerProcess small = await ServerProcess.StartAsync();
-        await using ServerProcess large = await ServerProcess.StartAsync();
-        await FillAsync(small.GrpcAddress, Topics / 10);
-        await FillAsync(large.GrpcAddress, Topics);
+        await using ServerProcess small = await StartAsync(Topics / 10);
+        await using ServerProcess large = await StartAsync(Topics);
         await using Tab smallTab = await OpenAsync(small, Topics / 10);
         await using Tab largeTab = await OpenAsync(large, Topics);
         foreach ((string list, bool isClick) in Lists.SelectMany(list => ((string, bool)[])[(list, false), (list, true)]))
@@ -59,11 +56,8 @@ public sealed class ScaleMeasurement(Chromium browser)
         }
 
         (double before, long began) = (SamplerSeconds(large), Stopwatch.GetTimestamp());
-        for (int round = 0; round < 6; round++)
-        {
-            await Task.WhenAll(TrafficAsync(large.GrpcAddress, Topics), Wait.ForAsync(TimeSpan.FromSeconds(5)));
-        }
-
+        await Task.WhenAll(TrafficAsync(large.GrpcAddress, Topics), CommitAsync(large.GrpcAddress, Topics));
+        await Wait.ForAsync(TimeSpan.FromSeconds(20));
         double share = (SamplerSeconds(large) - before) / Stopwatch.GetElapsedTime(began).TotalSeconds;
         Report($"the sampling thread: {100 * share:F2} % of a core");
     }
@@ -72,32 +66,41 @@ public sealed class ScaleMeasurement(Chromium browser)
     [HeavyFact]
     public async Task The_memory_of_samples()
     {
-        RequireRequested();
+        await (await StartAsync(Topics)).DisposeAsync();
         await using LogBrokerTestServer server = await LogBrokerTestServer.StartAsync(new LogBrokerTestServerOptions
         {
             InMemory = false,
             Configuration = new Dictionary<string, string> { ["Console:SampleInterval"] = "500ms" },
         });
-        await FillAsync(server.Servers, Topics);
+        await server.Nodes[0].StopAsync();
+        Directory.Delete(server.DirectoryPath + "/node-1", recursive: true);
+        Directory.CreateSymbolicLink(server.DirectoryPath + "/node-1", DirectoryOf(Topics));
+        await server.Nodes[0].StartAsync();
+        await TrafficAsync(server.Servers, Topics);
+        await CommitAsync(server.Servers, Topics);
         long before = GC.GetTotalMemory(forceFullCollection: true);
         await using GrpcChannel channel = GrpcChannel.ForAddress("http://" + server.Servers);
         var method = Method.Create(
             MethodType.Unary, ServiceNames.Cluster, "ListLatestSamples", ListLatestSamplesRequest.Parser, ListLatestSamplesResponse.Parser);
-        async Task<bool> AllAsync(SampleKind kind, SampleMeasure measure, Func<double, bool> holds)
+        await Wait.UntilAsync(async () =>
         {
-            using var call = channel.Unary(method, new ListLatestSamplesRequest { Kind = kind, Measures = { measure } });
-            return (await call.ResponseAsync).Columns[0].Values is { Count: > 0 } values && values.All(holds);
-        }
+            using var call = channel.Unary(method, new() { Kind = SampleKind.Group, Measures = { SampleMeasure.Committed } });
+            return (await call.ResponseAsync).Columns[0].Values.Count(rate => rate == 0) == Topics * PerTopic;
+        });
 
-        await Wait.UntilAsync(() => AllAsync(SampleKind.Group, SampleMeasure.Committed, rate => rate == 0));
+        // A series takes its memory for the whole hour when it first changes.
         await TrafficAsync(server.Servers, Topics);
-        await CommitAsync(server.Servers, Topics, offset: 2);
-        await Wait.UntilAsync(() => AllAsync(SampleKind.Group, SampleMeasure.Lag, lag => lag == 0));
+        await CommitAsync(server.Servers, Topics);
+        await Wait.ForAsync(TimeSpan.FromSeconds(3));
         Report($"samples: {(GC.GetTotalMemory(forceFullCollection: true) - before) / 1e6:F1} MB of live heap");
     }
 
-    private static void RequireRequested() =>
-        Assert.SkipWhen(Environment.GetEnvironmentVariable("LOGBROKER_MEASURE") is null, "bench/console.sh runs this measurement");
+    private static string DirectoryOf(int topics)
+    {
+        string? root = Environment.GetEnvironmentVariable("LOGBROKER_MEASURE");
+        Assert.SkipWhen(root is null, "bench/console.sh runs this measurement");
+        return Path.Combine(root, $"{topics}");
+    }
 
     private static void Report(string line) => Console.WriteLine("measured: " + line);
 
@@ -125,13 +128,26 @@ public sealed class ScaleMeasurement(Chromium browser)
         return ms;
     }
 
-    private static async Task FillAsync(string server, int topics)
+    /// <summary>Starts a broker, and fills it unless an earlier run has.</summary>
+    private static async Task<ServerProcess> StartAsync(int topics)
     {
-        await using var client = new LogBrokerClient(server);
-        await Parallel.ForAsync(0, topics, Concurrent, async (i, cancellation) =>
-            await client.Topics.CreateAsync($"topic-{i}", spec => spec.Partitions = PerTopic, cancellationToken: cancellation));
-        await TrafficAsync(server, topics);
-        await CommitAsync(server, topics, offset: 0);
+        ServerProcess server = await ServerProcess.StartAsync(DirectoryOf(topics));
+        await using var client = new LogBrokerClient(server.GrpcAddress);
+        string filled = DirectoryOf(topics) + ".filled";
+        if (!File.Exists(filled))
+        {
+            var existing = await client.Topics.ListAsync().Select(topic => topic.Name).ToListAsync();
+            foreach (string topic in Enumerable.Range(0, topics).Select(i => $"topic-{i}").Except(existing))
+            {
+                await client.Topics.CreateAsync(topic, spec => spec.Partitions = PerTopic);
+            }
+
+            await TrafficAsync(server.GrpcAddress, topics);
+            await CommitAsync(server.GrpcAddress, topics);
+            await File.WriteAllTextAsync(filled, "");
+        }
+
+        return server;
     }
 
     /// <summary>Writes a record to every partition, and reads one from every topic.</summary>
@@ -142,14 +158,16 @@ public sealed class ScaleMeasurement(Chromium browser)
         await Parallel.ForAsync(0, topics, Concurrent, async (i, cancellation) =>
         {
             await Task.WhenAll(Enumerable.Range(0, PerTopic).Select(
-                partition => producer.ProduceAsync($"topic-{i}", Shop.Order(i) with { Partition = partition }, cancellation).AsTask()));
+                p => producer.ProduceAsync($"topic-{i}", Shop.Record("key", "value") with { Partition = p }, cancellation).AsTask()));
             await client.ReadAsync($"topic-{i}", Client.Position.Start, Client.Position.End).Take(1).CountAsync(cancellation);
         });
     }
 
-    private static async Task CommitAsync(string server, int topics, long offset)
+    /// <summary>Moves every group on by one record.</summary>
+    private static async Task CommitAsync(string server, int topics)
     {
         await using var client = new LogBrokerClient(server);
+        long offset = (await client.Groups.GetCommittedAsync("group-0")).Select(committed => committed.Offset + 1).FirstOrDefault();
         await Parallel.ForAsync(0, topics * PerTopic, Concurrent, async (i, cancellation) =>
         {
             var offsets = Enumerable.Range(0, PerTopic).ToDictionary(p => new TopicPartition($"topic-{i / PerTopic}", p), _ => offset);
@@ -162,6 +180,9 @@ public sealed class ScaleMeasurement(Chromium browser)
     {
         Tab tab = await browser.OpenAsync("http://" + server.HttpAddress, $"/console/groups?filter=group-{(topics * PerTopic) - 1}");
         await tab.SeesAsync("Stalled");
+        await tab.Page.GotoAsync("/console/cluster");
+        await tab.SeesAsync($"7 of {topics:N0}");
+        await tab.LookAsync($"first-page-{topics}-topics");
         await tab.Page.GotoAsync("/console/nothing");
         return tab;
     }
