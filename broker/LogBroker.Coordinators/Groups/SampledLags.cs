@@ -19,7 +19,7 @@ public readonly record struct GroupTopicLag(
 /// </summary>
 internal sealed class SampledLags(LocalNode self, ClusterView cluster, GroupCoordinators coordinators, RemoteEndOffsets remote)
 {
-    private const int LookupsMax = 100;
+    private const int LookupsMax = 50;
 
     /// <summary>With more groups, extra snapshots would cost too much, and committed offsets are up to a second old.</summary>
     private const int FreshReadersMax = 1_000;
@@ -31,8 +31,10 @@ internal sealed class SampledLags(LocalNode self, ClusterView cluster, GroupCoor
     private const string NoGroup = "\ud800";
 
     private readonly Dictionary<(string Group, string Topic), Reader> _readers = [];
-    private readonly Dictionary<PartitionId, (Offset Start, Offset End)?> _remoteBounds = [];
-    private readonly List<Reader> _due = [];
+    private readonly Dictionary<string, TopicBounds> _topics = [];
+
+    /// <summary>The next lookups: for the groups that have waited longest, and among those for the largest lags.</summary>
+    private readonly PriorityQueue<Reader, (long Waited, long Records)> _due = new();
     private readonly List<RemotePosition> _requests = [];
     private long _pass;
 
@@ -58,21 +60,21 @@ internal sealed class SampledLags(LocalNode self, ClusterView cluster, GroupCoor
     {
         _pass++;
         _requests.Clear();
-        _remoteBounds.Clear();
-        _due.Clear();
+        _topics.Clear();
         HostedTopics hosted = cluster.Hosted;
         foreach (GroupSnapshot group in coordinators.Host.All.SelectMany(c => c.Descriptions.Snapshots))
         {
-            // A snapshot is in order of topic.
+            // A snapshot is in order of topic, and most groups have only one.
             for (int first = 0, end = 0; first < group.Partitions.Count; first = end)
             {
                 string name = group.Partitions[first].Partition.Topic;
+                end = group.Partitions[^1].Partition.Topic == name ? group.Partitions.Count : end;
                 while (end < group.Partitions.Count && group.Partitions[end].Partition.Topic == name)
                 {
                     end++;
                 }
 
-                if (hosted.Find(name) is { } topic)
+                if (BoundsOf(hosted, name) is { } topic)
                 {
                     Measure(group, topic, first, end);
                 }
@@ -94,49 +96,67 @@ internal sealed class SampledLags(LocalNode self, ClusterView cluster, GroupCoor
         }
     }
 
-    private void Measure(GroupSnapshot group, HostedTopic topic, int first, int end)
+    private void Measure(GroupSnapshot group, TopicBounds topic, int first, int end)
     {
-        if (!_readers.TryGetValue((group.Group, topic.Info.Name), out Reader? reader))
+        if (!_readers.TryGetValue((group.Group, topic.Name), out Reader? reader))
         {
-            _readers[(group.Group, topic.Info.Name)] = reader = new Reader();
+            _readers[(group.Group, topic.Name)] = reader = new Reader();
         }
 
         (long records, long small, long committed, int commits, bool isKnown, Backlog worst) = (0, 0, 0, 0, true, default);
         for (int i = first; i < end; i++)
         {
             StoredOffset stored = group.Partitions[i];
-            if ((uint)stored.Partition.Partition >= (uint)topic.Partitions.Length)
+            int index = stored.Partition.Partition;
+            if ((uint)index >= (uint)topic.Partitions.Length)
             {
                 continue;
             }
 
-            HostedPartition partition = topic.Partitions[stored.Partition.Partition];
-            var id = new PartitionId(topic.Info.Id, partition.Index);
             (committed, commits) = stored.Offset >= 0 ? (committed + stored.Offset, commits + 1) : (committed, commits);
-            if (BoundsOf(id, partition) is not var (logStart, logEnd))
+            if (topic.Partitions[index] is not var (logStart, logEnd))
             {
                 isKnown = false;
                 continue;
             }
 
             bool isAtEnd = stored is { Offset: LogicalOffset.Latest, IsCommitted: true };
-            var backlog = new Backlog(partition.Index, isAtEnd ? logEnd.Value : Math.Max(stored.Offset, logStart.Value), logEnd.Value);
+            var backlog = new Backlog(index, isAtEnd ? logEnd.Value : Math.Max(stored.Offset, logStart.Value), logEnd.Value);
             records += backlog.Records;
             small += backlog.Records <= MarkersMax ? backlog.Records : 0;
             worst = backlog.Records > worst.Records ? backlog : worst;
         }
 
-        reader.Lag = new GroupTopicLag(group.Group, topic.Info.Name, group.Members, isKnown ? records : null, null, committed, commits);
+        reader.Lag = new GroupTopicLag(group.Group, topic.Name, group.Members, isKnown ? records : null, null, committed, commits);
         (reader.Pass, reader.Worst, reader.SmallLags) = (_pass, worst, small);
-        TakeRemoteAge(reader, topic.Info.Id);
+        TakeRemoteAge(reader, topic.Id);
         if (worst.Records == 0)
         {
             reader.Found = default;
         }
         else if (!reader.IsCurrent)
         {
-            _due.Add(reader);
+            _due.Enqueue(reader, (_pass - reader.LookupPass, worst.Records));
+            if (_due.Count > LookupsMax)
+            {
+                _due.Dequeue();
+            }
         }
+    }
+
+    /// <summary>Reads the bounds of a topic's partitions once for each pass. Returns null if the topic does not exist.</summary>
+    private TopicBounds? BoundsOf(HostedTopics hosted, string name)
+    {
+        if (!_topics.TryGetValue(name, out TopicBounds? bounds) && hosted.Find(name) is { } topic)
+        {
+            _topics[name] = bounds = new TopicBounds(topic.Info.Name, topic.Info.Id, new (Offset, Offset)?[topic.Partitions.Length]);
+            for (int i = 0; i < topic.Partitions.Length; i++)
+            {
+                bounds.Partitions[i] = BoundsOf(new PartitionId(bounds.Id, i), topic.Partitions[i]);
+            }
+        }
+
+        return bounds;
     }
 
     private (Offset Start, Offset End)? BoundsOf(PartitionId id, HostedPartition partition)
@@ -151,13 +171,8 @@ internal sealed class SampledLags(LocalNode self, ClusterView cluster, GroupCoor
             return null;
         }
 
-        if (!_remoteBounds.TryGetValue(id, out (Offset, Offset)? bounds))
-        {
-            _remoteBounds[id] = bounds = remote.Find(NoGroup, id) is { End: var end } ? (end.LogStart, end.HighWatermark) : null;
-            _requests.Add(new RemotePosition(partition.Leader, NoGroup, new LagPosition(id, new Offset(long.MaxValue))));
-        }
-
-        return bounds;
+        _requests.Add(new RemotePosition(partition.Leader, NoGroup, new LagPosition(id, new Offset(long.MaxValue))));
+        return remote.Find(NoGroup, id) is { End: var end } ? (end.LogStart, end.HighWatermark) : null;
     }
 
     private void TakeRemoteAge(Reader reader, TopicId topic)
@@ -172,16 +187,9 @@ internal sealed class SampledLags(LocalNode self, ClusterView cluster, GroupCoor
         reader.Requested = default;
     }
 
-    /// <summary>Serves the groups that have waited longest, and among those the ones with the largest lag.</summary>
     private void LookUpAges()
     {
-        if (_due.Count > LookupsMax)
-        {
-            _due.Sort(static (a, b) => a.LookupPass != b.LookupPass
-                ? a.LookupPass.CompareTo(b.LookupPass) : b.Worst.Records.CompareTo(a.Worst.Records));
-        }
-
-        foreach (Reader reader in _due.Take(LookupsMax))
+        while (_due.TryDequeue(out Reader? reader, out _))
         {
             if (cluster.Hosted.Find(reader.Lag.Topic) is not { } topic || reader.Worst.Partition >= topic.Partitions.Length)
             {
@@ -203,6 +211,9 @@ internal sealed class SampledLags(LocalNode self, ClusterView cluster, GroupCoor
             }
         }
     }
+
+    /// <summary>The log start and the last stable offset of each partition; null where they are unknown.</summary>
+    private sealed record TopicBounds(string Name, TopicId Id, (Offset Start, Offset End)?[] Partitions);
 
     /// <summary>The offsets of a partition that a group has still to commit.</summary>
     private readonly record struct Backlog(int Partition, long Next, long End)
