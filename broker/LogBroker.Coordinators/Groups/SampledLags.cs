@@ -163,7 +163,7 @@ internal sealed class SampledLags(LocalNode self, ClusterView cluster, GroupCoor
     {
         if (partition.Replica is { View.Serves: true } replica)
         {
-            return (replica.Log.Bounds.LogStart, replica.Context.LastStableOffset);
+            return (Offset.Min(replica.Context.Start, replica.Log.Bounds.LogStart), replica.Context.LastStableOffset);
         }
 
         if (partition.Leader == NodeId.None || partition.Leader == self.Id)
