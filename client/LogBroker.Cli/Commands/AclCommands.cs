@@ -37,7 +37,7 @@ internal static class AclCommands
                 await using LogBrokerClient client = await UserCommands.ConnectAsync(context, ct);
                 await client.Access.CreateRulesAsync(rules, ct);
                 UserNames.WarnIfUnmatchable(context, rules[0].Principal[AccessRule.UserPrefix.Length..]);
-                Array.ForEach(rules, rule => ChangeConfirmation.DiffLine(context, '+', Describe(rule)));
+                Array.ForEach(rules, rule => ChangeConfirmation.DiffLine(context, '+', AclRules.TextOf(rule)));
                 return Report(context, rules, $"added {HumanSize.Counted(rules.Length, "rule")}");
             },
         };
@@ -94,7 +94,7 @@ internal static class AclCommands
                     throw new CliException(ExitCode.NotFound, "no rule matches", "a prefix needs --prefix; see: logbroker acl list");
                 }
 
-                Array.ForEach(found, rule => ChangeConfirmation.DiffLine(context, '-', Describe(rule)));
+                Array.ForEach(found, rule => ChangeConfirmation.DiffLine(context, '-', AclRules.TextOf(rule)));
                 if (context.Arguments.GetValue(dryRun))
                 {
                     return Report(context, found, "nothing was deleted (dry run)");
@@ -109,10 +109,9 @@ internal static class AclCommands
         return options.AddTo(command, isFilter: true);
     }
 
-    /// <summary>Rejects a name such as <c>shop*</c>: the broker would store the rule, but it would match nothing.</summary>
     private static void RequireNoWildcard(AccessRule rule)
     {
-        if (rule.Name.EndsWith('*') && (rule.Name != AccessRule.Any || rule.Pattern == AccessPattern.Prefixed))
+        if (AclRules.HasMisplacedWildcard(rule))
         {
             throw CliException.Usage(
                 $"--{RuleOptions.KebabCaseName(rule.Resource)} {ShownValue.Of(rule.Name)}: "
@@ -136,16 +135,6 @@ internal static class AclCommands
 
         context.Info(message);
         return ExitCode.Ok;
-    }
-
-    private static string Describe(AccessRule rule)
-    {
-        string what = rule.Resource == AccessResource.Cluster ? "the cluster"
-            : rule.Pattern == AccessPattern.Prefixed ? $"{RuleOptions.KebabCaseName(rule.Resource)}s that begin with {rule.Name}"
-            : $"{RuleOptions.KebabCaseName(rule.Resource)} {rule.Name}";
-        string from = rule.Host == AccessRule.Any ? "" : $" from {rule.Host}";
-        return OutputText.EscapeControlChars(
-            $"{RuleOptions.KebabCaseName(rule.Permission)} {rule.Principal}{from}: {RuleOptions.KebabCaseName(rule.Operation)} on {what}");
     }
 
     private static OutputRecord RecordOf(AccessRule rule) => new()

@@ -128,10 +128,8 @@ internal static class ClusterMoveCommands
             : count;
     }
 
-    private static long ParseRate(string text) =>
-        text == "off" ? 0
-        : HumanUnits.TryParseBytes(text.EndsWith("/s", StringComparison.Ordinal) ? text[..^2] : text, out long bytes) && bytes > 0 ? bytes
-        : throw CliException.Usage($"'{text}' is not a rate above 0", "bytes per second, such as 50MiB or 100MB/s; off for no limit");
+    private static long ParseRate(string text) => MoveText.ParseRate(text)
+        ?? throw CliException.Usage($"'{text}' is not a rate above 0", "bytes per second, such as 50MiB or 100MB/s; off for no limit");
 
     private static async Task<ExitCode> WatchAsync(CommandContext context, LogBrokerClient client, CancellationToken ct)
     {

@@ -84,7 +84,7 @@ internal static class QuotaCommands
     }
 
     private static string Describe(QuotaDescription quota) =>
-        $"{string.Join(", ", quota.Values.Select(v => $"{v.Key} {QuotaArguments.Shown(v.Key, v.Value)}"))} for {quota.Entity}";
+        $"{string.Join(", ", quota.Values.Select(v => $"{v.Key} {QuotaText.Shown(v.Key, v.Value)}"))} for {quota.Entity}";
 
     private static OutputRecord[] RecordsOf(QuotaDescription quota) =>
     [
@@ -94,7 +94,7 @@ internal static class QuotaCommands
             { "clientId", Shown(quota.Entity.ClientId) },
             { "ip", Shown(quota.Entity.Ip) },
             { "key", limit.Key },
-            { "value", limit.Value, QuotaArguments.Shown(limit.Key, limit.Value) },
+            { "value", limit.Value, QuotaText.Shown(limit.Key, limit.Value) },
         }),
     ];
 

@@ -44,10 +44,6 @@ internal sealed class ReassignCommand
         };
     }
 
-    /// <summary>Returns the target nodes of one partition: the list, rotated by <paramref name="shift"/>.</summary>
-    internal static int[] Rotated(int[] nodes, int shift, int replicas) =>
-        [.. Enumerable.Range(shift, replicas).Select(index => nodes[index % nodes.Length])];
-
     private async Task<ExitCode> RunAsync(CommandContext context, CancellationToken ct)
     {
         ParseResult given = context.Arguments;
@@ -111,16 +107,13 @@ internal sealed class ReassignCommand
     private static async Task<WantedNodes[]> TargetsAsync(
         LogBrokerClient client, string[] topics, int[]? partitions, int[] to, int replicas, CancellationToken ct)
     {
-        var wanted = new List<WantedNodes>();
+        var all = new List<(string Topic, int Partition)>();
         foreach (string topic in topics)
         {
             int count = await ClusterMoveCommands.PartitionCountAsync(client, topic, partitions, ct);
-            foreach (int partition in partitions ?? Enumerable.Range(0, count))
-            {
-                wanted.Add(new WantedNodes(topic, partition, Rotated(to, wanted.Count, replicas == 0 ? to.Length : replicas)));
-            }
+            all.AddRange((partitions ?? Enumerable.Range(0, count)).Select(partition => (topic, partition)));
         }
 
-        return [.. wanted];
+        return MoveTargets.Of(all, to, replicas);
     }
 }

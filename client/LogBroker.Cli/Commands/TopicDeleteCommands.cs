@@ -35,21 +35,19 @@ internal static class TopicDeleteCommands
                 await using LogBrokerClient client = context.CreateClient();
                 await using var survey = new TopicSurvey(client, context.CreateQuickClient());
                 TopicDescription described = await survey.GetAsync(topic, ct);
-                IReadOnlyList<(int Partition, long Offset)> targets = await TargetsAsync(client, described, position, chosen, ct);
-                var plan = new Dictionary<int, long>();
-                long records = 0;
-                foreach ((int partition, long offset) in targets)
+                if (chosen?.FirstOrDefault(p => p >= described.Partitions.Count, -1) is int missing and >= 0)
                 {
-                    PartitionDescription current = described.Partitions[partition];
-                    if (offset > current.LogStartOffset)
-                    {
-                        plan[partition] = offset;
-                        records += offset - current.LogStartOffset;
-                        ChangeConfirmation.DiffLine(
-                            context, '-', $"partition {partition}: offsets {current.LogStartOffset} to {offset - 1}");
-                    }
+                    throw new CliException(ExitCode.NotFound, ErrorText.NoPartition(topic, missing, described.Partitions.Count));
                 }
 
+                TrimmedRange[] ranges = await TrimmedRange.PlanAsync(client, described, position, chosen, ct);
+                foreach (TrimmedRange range in ranges)
+                {
+                    ChangeConfirmation.DiffLine(context, '-', $"partition {range.Partition}: offsets {range.Start} to {range.Before - 1}");
+                }
+
+                Dictionary<int, long> plan = ranges.ToDictionary(range => range.Partition, range => range.Before);
+                long records = ranges.Sum(range => range.Records);
                 if (plan.Count == 0)
                 {
                     WriteTrimmed(context, topic, plan, "nothing to delete");
@@ -146,29 +144,6 @@ internal static class TopicDeleteCommands
                 return ExitCode.Ok;
             },
         };
-    }
-
-    /// <summary>
-    /// Returns the new log start offsets. With several partitions, an offset is capped at each high watermark. With one partition it is
-    /// exact, and the broker rejects it if it is out of range.
-    /// </summary>
-    private static async Task<IReadOnlyList<(int Partition, long Offset)>> TargetsAsync(
-        LogBrokerClient client, TopicDescription topic, Position position, int[]? chosen, CancellationToken ct)
-    {
-        int[] partitions = chosen ?? [.. topic.Partitions.Select(p => p.Partition)];
-        if (partitions.FirstOrDefault(p => p >= topic.Partitions.Count, -1) is var missing and >= 0)
-        {
-            throw new CliException(
-                ExitCode.NotFound, ErrorText.NoPartition(topic.Name, missing, topic.Partitions.Count));
-        }
-
-        if (position.Kind == PositionKind.Offset)
-        {
-            return [.. partitions.Select(p =>
-                (p, partitions.Length == 1 ? position.Value : Math.Min(position.Value, topic.Partitions[p].HighWatermark)))];
-        }
-
-        return [.. (await client.ListOffsetsAsync(topic.Name, position, partitions, ct)).Select(o => (o.Partition, o.Offset))];
     }
 
     private static void WriteTrimmed(CommandContext context, string topic, IReadOnlyDictionary<int, long> logStarts, string message)

@@ -109,15 +109,9 @@ internal static class TransactionCommands
         };
     }
 
-    private static TimeSpan? AgeOf(TransactionDescription transaction, CommandContext context) =>
-        transaction.State is TransactionState.Ongoing or TransactionState.PrepareCommit or TransactionState.PrepareAbort
-        && transaction.Started is { } started
-            ? TimeSpan.FromMilliseconds(Math.Max(0, (context.Host.Time.GetUtcNow() - started).TotalMilliseconds))
-            : null;
-
     private static OutputRecord Summary(TransactionDescription transaction, CommandContext context)
     {
-        TimeSpan? age = AgeOf(transaction, context);
+        TimeSpan? age = TransactionAge.Of(transaction, context.Host.Time);
         return new OutputRecord
         {
             { "transactionalId", transaction.TransactionalId },

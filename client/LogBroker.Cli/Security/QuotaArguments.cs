@@ -1,4 +1,3 @@
-using System.Globalization;
 using LogBroker.Protocol;
 
 namespace LogBroker.Cli;
@@ -41,25 +40,12 @@ internal sealed record QuotaArguments(QuotaEntity Entity, IReadOnlyDictionary<st
             : throw CliException.Usage($"{kind} has no name; write {kind}=NAME, or '{kind}={Default}' for the default");
     }
 
-    /// <summary>Formats a limit for display.</summary>
-    public static string Shown(string key, double value) =>
-        IsBytes(key) ? HumanSize.Bytes((long)value) + "/s" : value.ToString(CultureInfo.InvariantCulture);
-
     /// <summary>The limits as numbers.</summary>
     /// <exception cref="CliException">No limit is given, or one is not a positive number.</exception>
     public Dictionary<string, double> Values() => Limits.Count > 0
         ? Limits.ToDictionary(limit => limit.Key, limit => ValueOf(limit.Key, limit.Value ?? ""))
         : throw CliException.Usage($"no limit is named; add KEY=VALUE for some of {string.Join(", ", QuotaKeys.All)}");
 
-    private static bool IsBytes(string key) => key is QuotaKeys.ProducerByteRate or QuotaKeys.ConsumerByteRate;
-
-    private static double ValueOf(string key, string text)
-    {
-        string amount = text.EndsWith("/s", StringComparison.Ordinal) ? text[..^2] : text;
-        double value = IsBytes(key) && HumanUnits.TryParseBytes(amount, out long bytes) ? bytes
-            : double.TryParse(amount, NumberStyles.AllowDecimalPoint, CultureInfo.InvariantCulture, out double number) ? number
-            : 0;
-        return value > 0 && double.IsFinite(value) ? value : throw CliException.Usage(
-            $"{key}: {ShownValue.Of(text)} is not a number above 0; write it like {key}={(IsBytes(key) ? "1MiB" : "50")}");
-    }
+    private static double ValueOf(string key, string text) => QuotaText.Parse(key, text) ?? throw CliException.Usage(
+        $"{key}: {ShownValue.Of(text)} is not a number above 0; write it like {key}={QuotaText.ExampleOf(key)}");
 }

@@ -1,7 +1,6 @@
 using System.CommandLine;
 using System.Text.Json;
 using LogBroker.Protocol;
-using static LogBroker.Protocol.AccessOperation;
 
 namespace LogBroker.Cli;
 
@@ -106,8 +105,8 @@ internal sealed class RuleOptions
         var parts = new List<AccessRuleFilter>();
         foreach (AccessRuleFilter one in resources)
         {
-            AccessOperation[] possible = OperationsOn(one.Resource);
-            AccessOperation[] chosen = [.. named.Intersect(possible), .. RoleOperations(one.Resource, isProducer, isConsumer)];
+            AccessOperation[] possible = AclRules.OperationsOn(one.Resource);
+            AccessOperation[] chosen = [.. named.Intersect(possible), .. AclRules.RoleOperations(one.Resource, isProducer, isConsumer)];
             parts.AddRange(chosen.Length > 0 ? chosen.Select(operation => one with { Operation = operation }) : throw CliException.Usage(
                 $"--{KebabCaseName(one.Resource!.Value)} has none of these operations; "
                 + $"it has {string.Join(", ", possible.Select(KebabCaseName))}"));
@@ -116,25 +115,6 @@ internal sealed class RuleOptions
         string unused = string.Join(", ", named.Where(o => !parts.Exists(p => p.Operation == o)).Select(KebabCaseName));
         return unused.Length == 0 ? parts : throw CliException.Usage($"--operation: none of these resources has {unused}; leave it out");
     }
-
-    private static AccessOperation[] RoleOperations(AccessResource? resource, bool isProducer, bool isConsumer) => resource switch
-    {
-        AccessResource.Topic when isProducer && isConsumer => [Read, Write, Describe, Create],
-        AccessResource.Topic when isProducer => [Write, Describe, Create],
-        AccessResource.Topic when isConsumer => [Read, Describe],
-        AccessResource.TransactionalId when isProducer => [Write, Describe],
-        AccessResource.Group when isConsumer => [Read],
-        _ => [],
-    };
-
-    private static AccessOperation[] OperationsOn(AccessResource? resource) => resource switch
-    {
-        AccessResource.Topic => [All, Read, Write, Create, Delete, Alter, Describe, DescribeConfigs, AlterConfigs],
-        AccessResource.Group => [All, Read, Delete, Describe, DescribeConfigs, AlterConfigs],
-        AccessResource.TransactionalId => [All, Write, Describe],
-        AccessResource.Cluster => [All, Create, Alter, Describe, ClusterAction, DescribeConfigs, AlterConfigs, IdempotentWrite],
-        _ => Enum.GetValues<AccessOperation>(),
-    };
 
     private static AccessOperation OperationOf(string text)
     {

@@ -22,8 +22,7 @@ internal static class UserNames
     /// <summary>The name without <c>User:</c>. Names from tokens and certificates may have colons.</summary>
     public static string WithoutPrefix(string text, string field)
     {
-        bool hasPrefix = text.StartsWith(AccessRule.UserPrefix, StringComparison.OrdinalIgnoreCase);
-        string name = hasPrefix ? text[AccessRule.UserPrefix.Length..] : text;
+        string name = AclRules.UserOf(text);
         return name.Length > 0 && !name.Any(char.IsControl)
             ? name
             : throw CliException.Usage($"{field}: {ShownValue.Of(text)} is empty or has a control character; give a user's name");

@@ -56,28 +56,7 @@ internal static class OutputText
         && !IsText(Convert.FromHexString(text.AsSpan(2)));
 
     /// <summary>Escapes control characters as <c>\n</c>, <c>\t</c> or <c>\xHH</c>, so that data cannot control the terminal.</summary>
-    public static string EscapeControlChars(string text)
-    {
-        if (!text.Any(char.IsControl))
-        {
-            return text;
-        }
-
-        var shown = new StringBuilder(text.Length + 8);
-        foreach (char c in text)
-        {
-            shown.Append(c switch
-            {
-                '\n' => "\\n",
-                '\t' => "\\t",
-                '\r' => "\\r",
-                _ when char.IsControl(c) => "\\x" + ((int)c).ToString("x2", CultureInfo.InvariantCulture),
-                _ => c.ToString(),
-            });
-        }
-
-        return shown.ToString();
-    }
+    public static string EscapeControlChars(string text) => ControlChars.Escape(text);
 
     /// <summary>Converts a field name to a column title: <c>logStartOffset</c> becomes <c>LOG START OFFSET</c>.</summary>
     public static string Title(string name)

@@ -1,6 +1,7 @@
 using LogBroker.Client;
+using LogBroker.Protocol;
 
-namespace LogBroker.Cli;
+namespace LogBroker.Inspection;
 
 /// <summary>Describes plans and moves in a sentence. Pure.</summary>
 internal static class MoveText
@@ -10,6 +11,12 @@ internal static class MoveText
 
     /// <summary>Formats a rate like <c>12 MiB/s</c>.</summary>
     public static string Rate(long bytesPerSecond) => HumanSize.Bytes(bytesPerSecond) + "/s";
+
+    /// <summary>Parses a throttle like <c>50MiB/s</c>; 0 for <c>off</c>, and null if it is invalid.</summary>
+    public static long? ParseRate(string text) =>
+        text == "off" ? 0
+        : HumanUnits.TryParseBytes(text.EndsWith("/s", StringComparison.Ordinal) ? text[..^2] : text, out long bytes) && bytes > 0 ? bytes
+        : null;
 
     /// <summary>Formats a plan's size like <c>3 partitions, 1.2 GiB to copy</c>.</summary>
     public static string Size(MovePlan plan) =>
@@ -38,7 +45,7 @@ internal static class MoveText
         {
             PartitionMove oldest = open.OrderBy(move => move.State != MoveState.Copying).ThenByDescending(move => move.TimeInState).First();
             return $"{count}; {oldest.Topic}/{oldest.Partition} for {HumanSize.Duration(oldest.TimeInState)}: "
-                + OutputText.EscapeControlChars(oldest.Reason);
+                + ControlChars.Escape(oldest.Reason);
         }
 
         long left = open.Sum(move => move.BytesLeft);

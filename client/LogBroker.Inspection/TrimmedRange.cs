@@ -1,0 +1,37 @@
+using LogBroker.Client;
+
+namespace LogBroker.Inspection;
+
+/// <summary>The offsets that trimming a topic deletes in one partition.</summary>
+/// <param name="Partition">The partition.</param>
+/// <param name="Start">Its log start offset now.</param>
+/// <param name="Before">Its log start offset afterwards.</param>
+internal sealed record TrimmedRange(int Partition, long Start, long Before)
+{
+    /// <summary>The number of offsets.</summary>
+    public long Records => Before - Start;
+
+    /// <summary>
+    /// Plans the deletion of the records before a position, and leaves out partitions that lose nothing. With several partitions, an offset
+    /// is capped at each high watermark. With one partition it is exact, and the broker rejects it if it is out of range.
+    /// </summary>
+    /// <param name="client">Resolves the position.</param>
+    /// <param name="topic">The topic, as its leaders describe it.</param>
+    /// <param name="position">The first record to keep.</param>
+    /// <param name="chosen">Partitions that exist; null for all.</param>
+    /// <param name="ct">Cancels the lookup.</param>
+    public static async Task<TrimmedRange[]> PlanAsync(
+        LogBrokerClient client, TopicDescription topic, Position position, int[]? chosen, CancellationToken ct)
+    {
+        int[] partitions = chosen ?? [.. topic.Partitions.Select(p => p.Partition)];
+        IEnumerable<(int Partition, long Offset)> targets = position.Kind == PositionKind.Offset
+            ? partitions.Select(p =>
+                (p, partitions.Length == 1 ? position.Value : Math.Min(position.Value, topic.Partitions[p].HighWatermark)))
+            : (await client.ListOffsetsAsync(topic.Name, position, partitions, ct)).Select(o => (o.Partition, o.Offset));
+        return
+        [
+            .. targets.Select(t => new TrimmedRange(t.Partition, topic.Partitions[t.Partition].LogStartOffset, t.Offset))
+                .Where(range => range.Records > 0),
+        ];
+    }
+}
