@@ -56,7 +56,7 @@ internal sealed class HandlerSetup(ClusterServices cluster, Type handler, Consum
         {
             try
             {
-                await client.ReplayDeadLettersAsync<TKey, TValue>(
+                await client.ReplayDeadLettersOnRequestAsync<TKey, TValue>(
                     consumer.Topics.Single(), consumer.GroupId, HandleAsync, options, keys, values, stop).ConfigureAwait(false);
                 return;
             }

@@ -47,9 +47,9 @@ public static class LogBrokerHandlers
     }
 
     /// <summary>
-    /// Runs <see cref="LogBrokerClient.ReplayDeadLettersAsync"/> once when the host starts. The handler gets the dead letters of this group
-    /// and topic only, each with the position of its original record. Pass the same arguments as to <see cref="AddLogBrokerHandler"/>,
-    /// which may be registered too.
+    /// Replays dead letters when the host starts, and whenever the console or <see cref="LogBrokerClient.RequestReplayAsync"/> requests it.
+    /// The handler gets the dead letters of this group and topic only, each with the position of its original record. Pass the same
+    /// arguments as to <see cref="AddLogBrokerHandler"/>, which may be registered too.
     /// </summary>
     /// <exception cref="InvalidOperationException">The group has a replay for this topic already.</exception>
     public static IServiceCollection AddLogBrokerReplay<

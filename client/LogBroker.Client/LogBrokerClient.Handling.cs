@@ -76,14 +76,38 @@ public sealed partial class LogBrokerClient
         IDeserializer<TValue>? valueDeserializer = null,
         CancellationToken cancellationToken = default)
     {
-        ArgumentNullException.ThrowIfNull(handler);
-        options ??= new HandlerOptions();
-        var replay = new DeadLetterReplay(this, topic, group, options);
-        var call = new HandlerCall<TKey, TValue>(
-            _calls, replay.ReplayGroup, options, keyDeserializer ?? Serde.Default<TKey>(), valueDeserializer ?? Serde.Default<TValue>(),
-            handler);
+        (DeadLetterReplay replay, IHandlerCall call) = PrepareReplay(topic, group, handler, options, keyDeserializer, valueDeserializer);
         return replay.RunAsync(call, cancellationToken);
     }
+
+    /// <summary>
+    /// Runs <see cref="ReplayDeadLettersAsync"/> now, and again after each <see cref="RequestReplayAsync"/>, such as the console's. It has
+    /// the same parameters and exceptions, and runs until it is cancelled.
+    /// </summary>
+    public Task ReplayDeadLettersOnRequestAsync<TKey, TValue>(
+        string topic,
+        string group,
+        Func<Record<TKey, TValue>, CancellationToken, Task> handler,
+        HandlerOptions? options = null,
+        IDeserializer<TKey>? keyDeserializer = null,
+        IDeserializer<TValue>? valueDeserializer = null,
+        CancellationToken cancellationToken = default)
+    {
+        (DeadLetterReplay replay, IHandlerCall call) = PrepareReplay(topic, group, handler, options, keyDeserializer, valueDeserializer);
+        return replay.RunOnRequestAsync(call, cancellationToken);
+    }
+
+    /// <summary>
+    /// Makes the applications that run <see cref="ReplayDeadLettersOnRequestAsync"/> replay a group's dead letters. It completes when the
+    /// request is stored. It needs Write on the dead-letter topic's name plus <c>.replays</c>, and Create until that topic exists.
+    /// </summary>
+    /// <param name="topic">The topic of the original records.</param>
+    /// <param name="group">The group whose handler failed.</param>
+    /// <param name="deadLetterTopic">The handler's <see cref="HandlerOptions.DeadLetterTopic"/>.</param>
+    /// <param name="cancellationToken">Ends the wait; the request may still be stored.</param>
+    public Task RequestReplayAsync(
+        string topic, string group, string? deadLetterTopic = null, CancellationToken cancellationToken = default) =>
+        new DeadLetterReplay(this, topic, group, new() { DeadLetterTopic = deadLetterTopic }).Requests.AddAsync(cancellationToken);
 
     /// <summary>
     /// Reads the dead letters that <see cref="ReplayDeadLettersAsync"/> would replay now, without changing anything.
@@ -96,4 +120,15 @@ public sealed partial class LogBrokerClient
     public IAsyncEnumerable<ConsumedRecord> ReadDeadLettersAsync(
         string topic, string group, string? deadLetterTopic = null, CancellationToken cancellationToken = default) =>
         new DeadLetterReplay(this, topic, group, new HandlerOptions { DeadLetterTopic = deadLetterTopic }).ReadAsync(cancellationToken);
+
+    private (DeadLetterReplay Replay, IHandlerCall Call) PrepareReplay<TKey, TValue>(
+        string topic, string group, Func<Record<TKey, TValue>, CancellationToken, Task> handler, HandlerOptions? options,
+        IDeserializer<TKey>? keys, IDeserializer<TValue>? values)
+    {
+        ArgumentNullException.ThrowIfNull(handler);
+        options ??= new HandlerOptions();
+        var replay = new DeadLetterReplay(this, topic, group, options);
+        return (replay, new HandlerCall<TKey, TValue>(
+            _calls, replay.ReplayGroup, options, keys ?? Serde.Default<TKey>(), values ?? Serde.Default<TValue>(), handler));
+    }
 }

@@ -5,14 +5,14 @@ namespace LogBroker.Client;
 /// <summary>The compacted topic beside a dead-letter topic in which replays and redrives store their progress.</summary>
 internal sealed class CheckpointTopic(LogBrokerClient client, string deadLetterTopic)
 {
-    private readonly string _topic = deadLetterTopic + ".replays";
+    public string Name { get; } = deadLetterTopic + ".replays";
 
     /// <summary>Reads all keys and values, oldest first.</summary>
     public async Task<List<(string Key, string? Value)>> ReadAsync(CancellationToken cancellation)
     {
         try
         {
-            return await client.ReadAsync<string?, string?>(_topic, Position.Start, Position.End, cancellationToken: cancellation)
+            return await client.ReadAsync<string?, string?>(Name, Position.Start, Position.End, cancellationToken: cancellation)
                 .Select(static saved => (saved.Key ?? "", saved.Value)).ToListAsync(cancellation).ConfigureAwait(false);
         }
         catch (LogBrokerException e) when (e.Reason == ErrorCode.UnknownTopicOrPartition)
@@ -25,9 +25,9 @@ internal sealed class CheckpointTopic(LogBrokerClient client, string deadLetterT
     /// <summary>Writes keys and values, and creates the topic if it is missing.</summary>
     public async Task SaveAsync(IEnumerable<(string Key, string Value)> entries, CancellationToken cancellation)
     {
-        await client.Topics.EnsureAsync(_topic, Configure, cancellation).ConfigureAwait(false);
+        await client.Topics.EnsureAsync(Name, Configure, cancellation).ConfigureAwait(false);
         await using Producer producer = client.CreateProducer(DeadLetterWriter.Options);
-        Producer<string, string> checkpoints = producer.For<string, string>(_topic);
+        Producer<string, string> checkpoints = producer.For<string, string>(Name);
         await Task.WhenAll(entries.Select(e => checkpoints.ProduceAsync(e.Key, e.Value, cancellationToken: cancellation).AsTask()))
             .ConfigureAwait(false);
     }

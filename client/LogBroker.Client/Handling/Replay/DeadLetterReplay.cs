@@ -33,9 +33,12 @@ internal sealed class DeadLetterReplay
         byte[] bytes = Encoding.UTF8.GetBytes(name);
         ReplayGroup = bytes.Length <= GroupBytesMax ? name : "replay:" + Convert.ToHexStringLower(SHA256.HashData(bytes));
         _checkpoints = new ReplayCheckpoints(client, _deadLetterTopic, ReplayGroup);
+        Requests = new ReplayRequests(client, _deadLetterTopic, ReplayGroup);
     }
 
     public string ReplayGroup { get; }
+
+    public ReplayRequests Requests { get; }
 
     /// <summary>Reads the dead letters that a replay would handle now.</summary>
     public async IAsyncEnumerable<ConsumedRecord> ReadAsync([EnumeratorCancellation] CancellationToken cancellation)
@@ -84,6 +87,17 @@ internal sealed class DeadLetterReplay
 
         LogEvents.ReplayEnded(_client.Calls.Log, _group, _deadLetterTopic, result.Handled, result.FailedAgain);
         return result;
+    }
+
+    /// <summary>Replays now, and after each request. It ends only by throwing.</summary>
+    public async Task RunOnRequestAsync(IHandlerCall call, CancellationToken cancellation)
+    {
+        while (true)
+        {
+            await Requests.SkipAllAsync(cancellation).ConfigureAwait(false);
+            await RunAsync(call, cancellation).ConfigureAwait(false);
+            await Requests.WaitAsync(cancellation).ConfigureAwait(false);
+        }
     }
 
     private async Task<ReplayResult> HandleAsync(ReplayRange range, IHandlerCall call, CancellationToken cancellation)
