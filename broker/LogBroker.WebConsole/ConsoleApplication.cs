@@ -25,6 +25,7 @@ public sealed partial class ConsoleApplication : IAsyncDisposable
     private readonly StaticFiles _files = new();
     private readonly SemaphoreSlim _calls = new(CallsMax);
     private readonly SemaphoreSlim _streams = new(StreamsMax);
+    private readonly IConsoleHost _host;
     private readonly SessionStore _sessions;
     private readonly SignInApi _signIn;
     private readonly RecordDecoder _decoder;
@@ -34,7 +35,7 @@ public sealed partial class ConsoleApplication : IAsyncDisposable
     /// <summary>Creates the console of a node. It connects on the first call.</summary>
     public ConsoleApplication(IConsoleHost host, TimeProvider time, ILogger log)
     {
-        (_time, _log, _decoder) = (time, log, new RecordDecoder(time));
+        (_host, _time, _log, _decoder) = (host, time, log, new RecordDecoder(time));
         _sessions = new SessionStore(host, time);
         _signIn = new SignInApi(host, _sessions);
     }
@@ -93,7 +94,7 @@ public sealed partial class ConsoleApplication : IAsyncDisposable
         using var abort = CancellationTokenSource.CreateLinkedTokenSource(exchange.Context.RequestAborted, session.Ended, timeout.Token);
         try
         {
-            await route.Serve(new ApiCall(exchange, session, _decoder, _time, abort.Token));
+            await route.Serve(new ApiCall(exchange, session, _decoder, _time, abort.Token) { Host = _host });
         }
         catch (OperationCanceledException) when (session.Ended.IsCancellationRequested)
         {

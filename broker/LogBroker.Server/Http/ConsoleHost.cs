@@ -28,6 +28,8 @@ internal sealed class ConsoleHost(BrokerOptions options, Authenticator auth, Fun
         return (console.ServeAsync, console);
     }
 
+    public bool IsSuperUser(string user) => auth.Options.SuperUsers.Contains(user);
+
     public NodeEndpoint? FindEndpoint()
     {
         if (grpc() is not var (advertised, bound))

@@ -41,12 +41,14 @@ internal static class QueuesApi
         var options = new RedriveOptions
         {
             Copy = request.Copy,
-            Filter = request.Only is { } only ? dead => new Place(dead.Record.Partition, dead.Record.Offset) == only : null,
+            Filter = request.Only is { } only
+                ? dead => new Place(dead.Record.Topic, dead.Record.Partition, dead.Record.Offset) == only
+                : null,
         };
         return await call.Client.Queues.RedriveAsync(call.Required("queue"), options, call.Cancellation);
     }
 
     private sealed record Redrive(Place? Only, bool Copy);
 
-    private sealed record Place(int Partition, long Offset);
+    private sealed record Place(string Topic, int Partition, long Offset);
 }

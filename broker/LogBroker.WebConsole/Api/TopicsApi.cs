@@ -58,6 +58,10 @@ internal static class TopicsApi
             {
                 spec.Config["cleanup.policy"] = "compact";
             }
+            else if (request.Retention is { Length: > 0 } retention)
+            {
+                spec.Config["retention.ms"] = retention;
+            }
         }
 
         return Summary(await call.Client.Topics.CreateAsync(call.Topic, Configure, cancellationToken: call.Cancellation));
@@ -103,7 +107,7 @@ internal static class TopicsApi
         IsTable = topic.Config.FirstOrDefault(c => c.Key == "cleanup.policy")?.Value.Contains("compact", StringComparison.Ordinal),
     };
 
-    private sealed record NewTopic(int Partitions = 0, int Replicas = 0, bool IsTable = false);
+    private sealed record NewTopic(int Partitions = 0, int Replicas = 0, bool IsTable = false, string? Retention = null);
 
     private sealed record Setting(string Key, string? Value, bool IsConfirmed = false);
 }

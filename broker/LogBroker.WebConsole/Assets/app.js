@@ -1,4 +1,13 @@
 // The frame around all views: which address shows which, navigation, theme and keys.
+import { aclsView } from './access/acls.js';
+import { quotasView } from './access/quotas.js';
+import { userView } from './access/user.js';
+import { usersView } from './access/users.js';
+import { onKey, showKeys } from './frame/keys.js';
+import { markCurrent, navigation } from './frame/navigation.js';
+import { reassignmentsView } from './reassignments/reassignments.js';
+import { isUtc, toggleZone } from './shared/time-zone.js';
+import { transactionsView, transactionView } from './transactions/transactions.js';
 import { ask, go, pause } from './shared/api.js';
 import { clusterView } from './cluster/cluster.js';
 import { fill, h, icon } from './shared/dom.js';
@@ -14,10 +23,11 @@ import { topicView } from './topics/topic.js';
 import { topicsView } from './topics/topics.js';
 import { empty, failure, heading, toast } from './shared/widgets.js';
 
-const areas = { cluster: 'Cluster', topics: 'Topics', groups: 'Groups', queues: 'Queues', schemas: 'Schemas', settings: 'Settings' };
 const views = {
     cluster: clusterView, topics: topicsView, groups: groupsView, group: groupView, queues: queuesView, queue: queueView,
     schemas: schemasView, schema: schemaView, settings: settingsView,
+    access: usersView, user: userView, acls: aclsView, quotas: quotasView,
+    reassignments: reassignmentsView, transactions: transactionsView, transaction: transactionView,
 };
 const main = h('main', { tabindex: -1 });
 let session;
@@ -26,7 +36,7 @@ let leaving = new AbortController();
 function leave() {
     leaving.abort();
     leaving = new AbortController();
-    document.querySelector('dialog')?.close();
+    document.querySelector('dialog[open]')?.close();
 }
 
 function notFound() {
@@ -47,9 +57,7 @@ function route() {
     leave();
     if (/^\/(console\/?)?$/.test(location.pathname)) history.replaceState(null, '', '/console/cluster');
     const [area, topic, tab] = location.pathname.split('/').slice(2);
-    for (const link of document.querySelectorAll('.side nav a')) {
-        link.ariaCurrent = link.pathname === `/console/${['group', 'queue', 'schema'].includes(area) ? area + 's' : area}` ? 'page' : null;
-    }
+    markCurrent(area);
 
     // A view is built anew for each address. The focus returns to the control that was used, if it is still there.
     const used = main.contains(document.activeElement) ? document.activeElement : null;
@@ -68,18 +76,29 @@ function toggleTheme() {
     document.documentElement.style.colorScheme = localStorage.theme ?? '';
 }
 
+function zoneSwitch() {
+    const label = () => [icon('clock'), isUtc() ? 'UTC' : 'Local'];
+    function onclick() {
+        toggleZone();
+        fill(button, label()).focus();
+    }
+    const button = h('button.zone', { title: 'Switch between UTC and local time', onclick }, label());
+    return button;
+}
+
 function frame() {
-    const tool = (name, label, onclick) => h('button.icon', { 'aria-label': label, title: label, onclick }, icon(name));
+    const tool = (name, label, onclick) => h(`button.icon.${name}`, { 'aria-label': label, title: label, onclick }, icon(name));
     const signOut = () => ask('DELETE session').then(() => start(), error => toast(error.message));
     return [
         h('header.side',
             h('button.skip', { onclick: () => main.focus() }, 'Skip to content'),
             h('a.brand', { href: '/console/cluster' }, h('img', { src: '/console/assets/logo.svg', alt: '' }), 'LogBroker'),
-            h('nav', { 'aria-label': 'Main' },
-                Object.entries(areas).map(([area, name]) => h('a', { href: `/console/${area}` }, icon(area), name))),
+            navigation(),
             h('div.who',
                 h('div', h('strong', session.user ?? `Node ${session.nodeId}`),
                     h('small', session.user ? `node ${session.nodeId} · ` : 'version ', session.version.split('+')[0])),
+                zoneSwitch(),
+                tool('keyboard', 'Show the keys', showKeys),
                 tool('theme', 'Switch between light and dark', toggleTheme),
                 session.user && tool('leave', 'Sign out', signOut))),
         main,
@@ -114,12 +133,6 @@ addEventListener('click', event => {
     event.preventDefault();
     go(link.getAttribute('href'));
 });
-addEventListener('keydown', event => {
-    const search = main.querySelector('.search input');
-    if (event.key !== '/' || !search || event.ctrlKey || event.metaKey || event.target.closest('input, textarea, select, dialog')) return;
-    event.preventDefault();
-    search.focus();
-    search.select();
-});
+addEventListener('keydown', onKey);
 document.documentElement.style.colorScheme = localStorage.theme ?? '';
 start();

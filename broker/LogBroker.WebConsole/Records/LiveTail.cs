@@ -28,11 +28,17 @@ internal static class LiveTail
         Dictionary<int, long> next = (await call.Exchange.ReadAsync<Continuation>(Continuation.BytesMax)).Cursor ?? [];
         var from = Position.BeforeEnd(Math.Clamp(RecordsPerPeriod / 2 / Math.Max(1, next.Count), 1, OverlapMax));
         (int[] online, PartitionDescription[] offline) = await RecordPage.PartitionsAsync(call);
-        await call.Exchange.SendAsync(new { Offline = offline.Select(p => new { p.Partition, p.State }) }, call.Cancellation);
+        await call.Exchange.SendAsync(
+            new { Offline = offline.Select(p => new { p.Partition, p.State }), new RecordRows(call).Layout }, call.Cancellation);
         using var incomplete = new CancellationTokenSource(offline.Length > 0 ? IncompleteTimeout : Timeout.InfiniteTimeSpan, call.Time);
         using var abort = CancellationTokenSource.CreateLinkedTokenSource(call.Cancellation, incomplete.Token);
         try
         {
+            if (call.Text("query") is not null)
+            {
+                await FilteredTail.FollowAsync(call, online, next, abort.Token);
+            }
+
             while (online.Length > 0)
             {
                 var records = call.Client.ReadAsync(call.Topic, from, until: null, online, PartitionPager.Options, abort.Token);

@@ -2,7 +2,23 @@ using LogBroker.Client;
 
 namespace LogBroker.WebConsole;
 
-/// <summary>Reads one partition's rows for a page, forwards or backwards from an offset, on demand.</summary>
+/// <summary>A record that may become part of a page. It is decoded only if it does.</summary>
+/// <param name="Offset">Its offset.</param>
+/// <param name="Time">Its timestamp.</param>
+/// <param name="Copy">Null for a large record, which is read again if it is needed.</param>
+internal sealed record PageCandidate(long Offset, long Time, ConsumedRecord? Copy)
+{
+    private const int CopiedBytesMax = 8 * 1024;
+
+    public static PageCandidate Of(ConsumedRecord record)
+    {
+        int bytes = (record.Key?.Length ?? 0) + (record.Value?.Length ?? 0)
+            + record.Headers.Sum(h => h.Key.Length + (h.Value?.Length ?? 0));
+        return new(record.Offset, record.TimestampMs, bytes <= CopiedBytesMax ? record.Copy() : null);
+    }
+}
+
+/// <summary>Reads one partition's records for a page, forwards or backwards from an offset, on demand.</summary>
 /// <param name="call">The call for the page.</param>
 /// <param name="partition">The partition.</param>
 /// <param name="from">The offset to start at: inclusive forwards, exclusive backwards.</param>
@@ -13,8 +29,7 @@ internal sealed class PartitionPager(ApiCall call, int partition, long from, lon
     /// <summary>The most records that a backward step scans; a range with more is narrowed.</summary>
     private const int ScanRecordsMax = 1_000;
 
-    private readonly Queue<RecordRow> _rows = new();
-    private readonly RecordRows _decoded = new(call);
+    private readonly Queue<PageCandidate> _records = new();
     private long _nextRead = from;
 
     /// <summary>Small fetches: a page needs few records of each partition.</summary>
@@ -27,17 +42,23 @@ internal sealed class PartitionPager(ApiCall call, int partition, long from, lon
 
     public int Partition => partition;
 
-    /// <summary>The next row; null when none is buffered.</summary>
-    public RecordRow? Head => _rows.TryPeek(out RecordRow? row) ? row : null;
+    /// <summary>The next record; null when none is buffered.</summary>
+    public PageCandidate? Head => _records.TryPeek(out PageCandidate? record) ? record : null;
 
     /// <summary>Where the next page begins.</summary>
-    public long Cursor => Head is { } row ? row.Offset + (isBackward ? 1 : 0) : _nextRead;
+    public long Cursor => Head is { } record ? record.Offset + (isBackward ? 1 : 0) : _nextRead;
 
     public bool HasMore => isBackward ? Cursor > limit : Cursor < limit;
 
-    public RecordRow Dequeue() => _rows.Dequeue();
+    /// <summary>Removes the next record. Returns null if it had to be read again, and has been deleted meanwhile.</summary>
+    public async ValueTask<ConsumedRecord?> DequeueAsync()
+    {
+        PageCandidate next = _records.Dequeue();
+        return next.Copy ?? await Read(next.Offset, next.Offset + 1)
+            .Select(record => (ConsumedRecord?)record.Copy()).FirstOrDefaultAsync(call.Cancellation);
+    }
 
-    /// <summary>Reads up to <paramref name="count"/> rows, unless some are still buffered.</summary>
+    /// <summary>Reads up to <paramref name="count"/> records, unless some are still buffered.</summary>
     public Task FillAsync(int count) => Head is not null || !HasMore ? Task.CompletedTask
         : isBackward ? FillBackwardAsync(count)
         : FillForwardAsync(count);
@@ -46,8 +67,8 @@ internal sealed class PartitionPager(ApiCall call, int partition, long from, lon
     {
         await foreach (ConsumedRecord record in Read(_nextRead, limit))
         {
-            _rows.Enqueue(await _decoded.OfAsync(record));
-            if (_rows.Count == count)
+            _records.Enqueue(PageCandidate.Of(record));
+            if (_records.Count == count)
             {
                 _nextRead = record.Offset + 1;
                 return;
@@ -63,20 +84,22 @@ internal sealed class PartitionPager(ApiCall call, int partition, long from, lon
     /// </summary>
     private async Task FillBackwardAsync(int count)
     {
-        for (long span = count; _rows.Count == 0 && _nextRead > limit;)
+        for (long span = count; _records.Count == 0 && _nextRead > limit;)
         {
             long first = Math.Max(limit, _nextRead - span);
-            List<RecordRow> found = await Read(first, _nextRead).Take(ScanRecordsMax)
-                .Select((ConsumedRecord record, CancellationToken _) => _decoded.OfAsync(record)).ToListAsync(call.Cancellation);
+            List<PageCandidate> found =
+                await Read(first, _nextRead).Take(ScanRecordsMax).Select(PageCandidate.Of).ToListAsync(call.Cancellation);
             if (found.Count == ScanRecordsMax)
             {
                 span = Math.Max(count, (_nextRead - found[^1].Offset) / 2);
                 continue;
             }
 
-            found.Reverse();
-            found.ForEach(_rows.Enqueue);
-            (_nextRead, span) = (first, 2 * span);
+            (_nextRead, span) = (found.Count > count ? found[^count].Offset : first, 2 * span);
+            foreach (PageCandidate record in found.TakeLast(count).Reverse())
+            {
+                _records.Enqueue(record);
+            }
         }
     }
 

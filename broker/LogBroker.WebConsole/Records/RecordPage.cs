@@ -37,10 +37,12 @@ internal static class RecordPage
             .. online.Where(cursor.ContainsKey).Select(p => new PartitionPager(
                 call, p, Math.Min(Math.Max(cursor[p], starts[p]), ends[p]), from is null ? starts[p] : ends[p], isBackward: from is null)),
         ];
-        List<RecordRow> rows = await MergeAsync(pagers, isBackward: from is null, call.Cancellation);
+        var decoded = new RecordRows(call);
+        List<RecordRow> rows = await MergeAsync(pagers, decoded, isBackward: from is null, call.Cancellation);
         return new
         {
             Rows = rows,
+            decoded.Layout,
             Cursor = pagers.Any(pager => pager.HasMore) ? pagers.ToDictionary(pager => pager.Partition, pager => pager.Cursor) : null,
             Ends = ends,
             Offline = offline.Select(p => new { p.Partition, p.State }),
@@ -66,7 +68,8 @@ internal static class RecordPage
         : (await call.Client.ListOffsetsAsync(call.Topic, position, partitions, call.Cancellation))
             .ToDictionary(o => o.Partition, o => o.Offset);
 
-    private static async Task<List<RecordRow>> MergeAsync(PartitionPager[] pagers, bool isBackward, CancellationToken cancellation)
+    private static async Task<List<RecordRow>> MergeAsync(
+        PartitionPager[] pagers, RecordRows decoded, bool isBackward, CancellationToken cancellation)
     {
         // With many partitions, most contribute no row to the page, so read only enough of each to find that out.
         int firstCount = Math.Clamp(4 * Rows / Math.Max(1, pagers.Length), 1, Rows);
@@ -75,7 +78,11 @@ internal static class RecordPage
         var rows = new List<RecordRow>(Rows);
         while (rows.Count < Rows && pagers.Where(p => p.Head is not null).MinBy(p => isBackward ? -p.Head!.Time : p.Head!.Time) is { } next)
         {
-            rows.Add(next.Dequeue());
+            if (await next.DequeueAsync() is { } record)
+            {
+                rows.Add(await decoded.OfAsync(record));
+            }
+
             if (rows.Count < Rows)
             {
                 await next.FillAsync(Rows - rows.Count);

@@ -12,7 +12,7 @@ internal static class RecordSearch
     /// <summary>Builds the query from a call's parameters. Without a query, a text or a condition, it matches every record.</summary>
     public static SearchQuery QueryOf(ApiCall call) => new()
     {
-        Query = call.Text("query") ?? "",
+        Query = QueryParts.WithKeysAs(call.Text("query") ?? "", TypedKeys.TypeOf(call)),
         Text = call.Text("q") ?? "",
         Where = call.Text("where") is { } where ? [where] : [],
         IgnoreCase = call.Text("case") is null,
@@ -29,8 +29,8 @@ internal static class RecordSearch
         (int[] online, PartitionDescription[] offline) = await RecordPage.PartitionsAsync(call);
         query = query with { Partitions = online, NewestFirst = true, UntilOffsets = cursor, Limit = MatchesPerPage };
         IAsyncEnumerable<SearchEvent> events = call.Client.SearchEventsAsync(call.Topic, query, call.Cancellation);
-        await call.Exchange.SendAsync(new { Offline = offline.Select(p => new { p.Partition, p.State }) }, call.Cancellation);
         var rows = new RecordRows(call);
+        await call.Exchange.SendAsync(new { Offline = offline.Select(p => new { p.Partition, p.State }), rows.Layout }, call.Cancellation);
         await foreach (SearchEvent found in events)
         {
             RecordRow? row = found.Match is { } record ? await rows.OfAsync(record) : null;

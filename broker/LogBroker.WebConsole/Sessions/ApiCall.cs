@@ -14,6 +14,9 @@ internal sealed record ApiCall(Exchange Exchange, Session Session, RecordDecoder
 {
     public LogBrokerClient Client => Session.Client;
 
+    /// <summary>The node that serves the console.</summary>
+    public required IConsoleHost Host { get; init; }
+
     public string Topic => Required("topic");
 
     /// <summary>A query parameter; null when it is missing or empty.</summary>
@@ -26,6 +29,13 @@ internal sealed record ApiCall(Exchange Exchange, Session Session, RecordDecoder
         Text(name) is not { } text ? null
         : long.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out long number) && number <= max ? number
         : throw new ArgumentException($"{name} is {ShownValue.Of(text)}; it must be a whole number from 0 to {max}");
+
+    /// <summary>A parameter that is the name of an enum's value.</summary>
+    public T? Choice<T>(string name)
+        where T : struct, Enum =>
+        Text(name) is not { } text ? null
+        : text.All(char.IsAsciiLetter) && Enum.TryParse(text, ignoreCase: true, out T value) ? value
+        : throw new ArgumentException($"{name} is {ShownValue.Of(text)}; it must be one of {string.Join(", ", Enum.GetNames<T>())}");
 
     /// <summary>The requested partition, or null for all.</summary>
     public int[]? Partitions => Number("partition", int.MaxValue) is { } one ? [(int)one] : null;

@@ -16,6 +16,7 @@ internal sealed class Exchange(HttpContext context)
     {
         RespectNullableAnnotations = true,
         RespectRequiredConstructorParameters = true,
+        Converters = { new JsonStringEnumConverter(JsonNamingPolicy.CamelCase, allowIntegerValues: false) },
     };
 
     private static readonly JsonSerializerOptions WriteOptions = new(JsonSerializerDefaults.Web)

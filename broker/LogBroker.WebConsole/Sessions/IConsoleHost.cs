@@ -15,6 +15,9 @@ public interface IConsoleHost
     /// <summary>The authentication methods; empty when authentication is off.</summary>
     IReadOnlyList<string> Methods { get; }
 
+    /// <summary>True if the node's configuration names a user as a super user.</summary>
+    bool IsSuperUser(string user);
+
     /// <summary>Returns the node's gRPC endpoint; null while the node is starting.</summary>
     NodeEndpoint? FindEndpoint();
 

@@ -104,6 +104,8 @@ public sealed class LimitTests(Shop shop)
 
         public IReadOnlyList<string> Methods => ["token"];
 
+        public bool IsSuperUser(string user) => false;
+
         public NodeEndpoint FindEndpoint() => new("127.0.0.1:1", "127.0.0.1:1", UsesTls: true, AuthorityFile: null);
 
         public Task<Result<IConsoleUser>> SignInAsync(HttpContext request, string authorization) =>

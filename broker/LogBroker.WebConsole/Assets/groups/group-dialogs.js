@@ -2,6 +2,7 @@
 import { ask, go } from '../shared/api.js';
 import { h } from '../shared/dom.js';
 import { count, counted } from '../shared/format.js';
+import { positionHint, sentPosition } from '../shared/time-zone.js';
 import { confirm, field, input, notice, select, table } from '../shared/widgets.js';
 
 /** @typedef {{ topic: string, partition: number }} Partition */
@@ -17,28 +18,32 @@ function effectOf({ before, after }) {
     return after < before ? `reads ${count(before - after)} again` : `skips ${count(after - before)}`;
 }
 
+/** @type {import('../shared/list.js').Column<Change>[]} */
+const planColumns = [
+    ['Partition', nameOf, 'name'], ['Now', one => count(one.before), 'number'], ['Then', one => count(one.after), 'number'],
+    ['Effect', effectOf],
+];
+
 /**
  * @param {string} group
- * @param {Change[]} plan
- * @param {() => Promise<unknown>} changed
+ * @param {{ to: string | number, topic?: string, partition?: string | number }} target
+ * @param {() => Promise<unknown>} [changed]
+ * @returns {Promise<import('../shared/widgets.js').Step>}
  */
-function showPlan(group, plan, changed) {
-    confirm({
+export async function resetPlan(group, target, changed) {
+    const plan = await ask('GET reset', { group, ...target });
+    if (!plan.length) throw new Error('The group has committed nothing. Choose a topic.');
+    return {
         title: `Reset ${group} like this?`,
-        content: table('The plan', [
-            ['Partition', nameOf, 'name'],
-            ['Now', (/** @type {Change} */ one) => count(one.before), 'number'],
-            ['Then', (/** @type {Change} */ one) => count(one.after), 'number'],
-            ['Effect', effectOf],
-        ], plan),
+        content: table('The plan', planColumns, plan),
         verb: 'Reset offsets',
         isDangerous: true,
         async act() {
             await ask('POST reset', { group }, { body: plan });
-            await changed();
+            if (changed) await changed();
             return `Reset ${counted(plan.length, 'partition')}`;
         },
-    });
+    };
 }
 
 /**
@@ -47,20 +52,21 @@ function showPlan(group, plan, changed) {
  */
 export function resetOffsets({ group, members, partitions }, changed) {
     const topics = [...new Set(partitions.map(one => one.topic))];
+
+    // A topic's name has no slash.
+    const scopes = topics.flatMap(topic => [[topic, `${topic}, all partitions`],
+        ...partitions.filter(one => one.topic === topic).map(one => [nameOf(one), nameOf(one)])]);
     confirm({
         title: `Reset the offsets of ${group}`,
         content: [
             members.length > 0 && notice('warn', `The group has ${counted(members.length, 'member')}. Only an empty group can be reset.`),
-            field('To', input({ name: 'to', value: 'start', required: true }),
-                'start, end, an offset, -100 before the end, 2026-02-14 08:30 in UTC, or @-1h for an hour ago'),
-            field('In', select({ name: 'topic' }, [['', 'All its topics'], ...topics.map(topic => [topic, topic])])),
+            field('To', input({ name: 'to', value: 'start', required: true }), positionHint()),
+            field('In', select({ name: 'scope' }, [['', 'All its topics'], ...scopes])),
         ],
         verb: 'Show the plan',
-        isDangerous: false,
-        async act(/** @type {Record<string, string>} */ { to, topic }) {
-            const plan = await ask('GET reset', { group, to, topic });
-            if (!plan.length) throw new Error('The group has committed nothing. Choose a topic.');
-            setTimeout(showPlan, 0, group, plan, changed);
+        act({ to, scope }) {
+            const [topic, partition] = scope.split('/');
+            return resetPlan(group, { to: sentPosition(to), topic, partition }, changed);
         },
     });
 }

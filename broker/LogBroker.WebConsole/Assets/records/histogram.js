@@ -1,6 +1,7 @@
 // The number of a search's matches over time, as bars. A click on a bar narrows the search to its interval.
 import { fill, h } from '../shared/dom.js';
 import { counted, time } from '../shared/format.js';
+import { utcPosition } from '../shared/time-zone.js';
 
 /** @typedef {{ startMs: number, count: number }} Interval */
 
@@ -58,7 +59,8 @@ export function histogram(narrow) {
             const filled = h('span');
             filled.style.height = count ? `max(2px, ${100 * count / highest}%)` : '0';
             const title = `${counted(count, 'match', 'matches')} from ${shortTime(startMs)}`;
-            return h('div', { title, onclick: count > 0 && startMs >= 0 && (() => narrow(time(startMs), time(startMs + width.ms))) }, filled);
+            const onclick = () => narrow(utcPosition(startMs), utcPosition(startMs + width.ms));
+            return h('div', { title, onclick: count > 0 && startMs >= 0 && onclick }, filled);
         }
         fill(element,
             h('div.bars', { role: 'img', 'aria-label': `${total} from ${shortTime(start)} to ${shortTime(end)}` }, bars.map(barOf)),

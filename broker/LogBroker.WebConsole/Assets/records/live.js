@@ -1,4 +1,4 @@
-// The live tail. It goes on where it was after a lost connection, and rests while its tab is hidden.
+// The live tail, of all records or of a query's matches. It goes on where it was after a lost connection, and rests while its tab is hidden.
 import { ask, pause, stream } from '../shared/api.js';
 import { h, update } from '../shared/dom.js';
 import { counted } from '../shared/format.js';
@@ -8,14 +8,20 @@ import { badge, failure } from '../shared/widgets.js';
 const rowsMax = 300;
 const final = ['NOT_AUTHORIZED', 'UNAUTHENTICATED', 'UNKNOWN_TOPIC_OR_PARTITION', 'INVALID_ARGUMENT', 'INVALID_TOPIC'];
 
-export function follow({ topic, asked: { partition }, signal, describe }) {
+export function follow({ topic, asked, signal, describe }) {
+    const parameters = { ...asked, topic, from: null, until: null };
     const list = recordList(topic, signal);
     const [status, notes, problem] = [h('p.status'), h('div'), h('div')];
-    const state = { phase: 'Connecting', isPaused: false, waiting: [], seen: 0, skipped: 0, cursor: null };
+    const state = { phase: 'Connecting', isPaused: false, waiting: [], seen: 0, searched: 0, skipped: 0, cursor: asked.query && {} };
 
     function togglePause() {
         state.isPaused = !state.isPaused;
         draw();
+    }
+
+    function tally() {
+        if (state.searched) return `${counted(state.seen, 'match', 'matches')} in ${counted(state.searched, 'new record')}`;
+        return state.seen ? counted(state.seen, 'new record') : `Waiting for new ${asked.query ? 'matches' : 'records'}`;
     }
 
     function draw() {
@@ -23,7 +29,7 @@ export function follow({ topic, asked: { partition }, signal, describe }) {
         if (!isHeld && state.waiting.length) list.prepend(state.waiting.splice(0), rowsMax);
         update(status,
             state.phase !== 'Live' ? badge('warn', state.phase) : isHeld ? badge('note', 'Paused') : badge('good', 'Live'),
-            h('span', state.seen ? counted(state.seen, 'new record') : 'Waiting for new records',
+            h('span', tally(),
                 state.skipped > 0 && `, ${counted(state.skipped, 'offset')} skipped to keep up`,
                 list.isInUse && '. The list is paused while you inspect a record.'),
             h('button.small', { onclick: togglePause }, state.isPaused ? 'Resume' : 'Pause'));
@@ -31,21 +37,35 @@ export function follow({ topic, asked: { partition }, signal, describe }) {
 
     async function listen(over) {
         if (!state.cursor) {
-            const page = await ask('POST page', { topic, partition }, { body: {}, signal: over });
+            const page = await ask('POST page', parameters, { body: {}, signal: over });
+            list.layOut(page.layout);
             list.append(page.rows);
+            list.showLinked();
             state.cursor = page.ends;
         }
-        for await (const lines of stream('POST tail', { topic, partition }, { body: { cursor: state.cursor }, signal: over })) {
-            state.phase = 'Live';
+        for await (const lines of stream('POST tail', parameters, { body: { cursor: state.cursor }, signal: over })) {
+            // A filtered tail is live once it has the offsets to start from.
+            if (!asked.query || Object.keys(state.cursor).length || lines.some(line => line.cursor)) state.phase = 'Live';
             update(problem);
-            for (const { offline } of lines.filter(line => line.offline)) update(notes, offlineNotice(offline));
+            for (const { offline, layout } of lines.filter(line => line.offline)) {
+                update(notes, offlineNotice(offline));
+                list.layOut(layout);
+                list.showLinked();
+            }
+            for (const { rows, cursor, searched, skipped } of lines.filter(line => line.cursor)) {
+                Object.assign(state.cursor, cursor);
+                state.waiting.push(...rows);
+                state.seen += rows.length;
+                state.searched += searched;
+                state.skipped += skipped;
+            }
             for (const { row, skipped } of lines.filter(line => line.row)) {
                 state.cursor[row.partition] = row.offset + 1;
                 state.waiting.push(row);
                 state.seen++;
                 state.skipped += skipped;
             }
-            state.waiting.splice(0, state.waiting.length - rowsMax);
+            list.offer(state.waiting.splice(0, state.waiting.length - rowsMax));
         }
     }
 
@@ -64,7 +84,7 @@ export function follow({ topic, asked: { partition }, signal, describe }) {
     }
 
     let described = 0;
-    const timers = [setInterval(draw, 250), setInterval(() => described !== (described = state.seen) && describe(), 3000)];
+    const timers = [setInterval(draw, 250), setInterval(() => described !== (described = state.seen + state.searched) && describe(), 3000)];
     signal.addEventListener('abort', () => timers.forEach(clearInterval));
     draw();
     run();

@@ -1,5 +1,7 @@
 // The form for a new record.
 import { ask, topicAddress } from '../shared/api.js';
+import { binaryTypes, decode, encode } from './binary-types.js';
+import { choicesOf } from './columns.js';
 import { fromBase64, isText, toBase64, toHex, toText } from '../shared/bytes.js';
 import { fill, h, icon } from '../shared/dom.js';
 import { counted, size } from '../shared/format.js';
@@ -15,6 +17,8 @@ const durabilities = {
 
 function bytesOf(what, text, format) {
     if (format === 'null') return null;
+    const binary = binaryTypes.find(type => type.id === format);
+    if (binary) return encode(binary, text, what);
     if (format === 'hex') {
         const digits = text.replace(/\s/g, '');
         if (digits.length % 2 || /[^0-9a-f]/i.test(digits)) throw new Error(`The ${what} is not hex. Give two digits a byte, as in 00 ff.`);
@@ -38,7 +42,12 @@ function bytesControl(what, control, moreFormats = []) {
         read: () => bytesOf(what, control.value, format.value),
 
         // A copy must be exact. Controls change line ends, so what does not come back the same is given as hex.
-        write(bytes) {
+        write(bytes, typeId) {
+            const binary = binaryTypes.find(type => type.id === typeId && type.id !== 'double' && type.length === bytes?.length);
+            if (binary) {
+                [control.value, format.value] = [decode(binary, bytes), binary.id];
+                return;
+            }
             control.value = bytes && isText(bytes) ? toText(bytes) : '';
             format.value = !bytes ? 'null' : control.value === toText(bytes) ? 'text' : 'hex';
             if (format.value === 'hex') control.value = toHex(bytes);
@@ -48,8 +57,12 @@ function bytesControl(what, control, moreFormats = []) {
 }
 
 export function produceView({ topic, query, signal, summary, describe }) {
-    const key = bytesControl('key', input({ placeholder: 'none' }));
-    const value = bytesControl('value', h('textarea', { rows: 10, spellcheck: 'false' }), [['json', 'JSON'], ['null', 'Tombstone']]);
+    const binaryFormats = binaryTypes.map(type => [type.id, type.title]);
+    const { keyType } = choicesOf(topic);
+    const key = bytesControl('key', input({ placeholder: 'none' }), binaryFormats);
+    key.format.value = [...key.format.options].some(option => option.value === keyType) ? keyType : 'text';
+    const value = bytesControl('value', h('textarea', { rows: 10, spellcheck: 'false' }),
+        [['json', 'JSON'], ...binaryFormats, ['null', 'Tombstone']]);
     const partition = select({}, [['', 'By key']]);
     summary.then(known => partition.append(...Array.from({ length: known?.partitions ?? 0 }, (_, i) => h('option', `${i}`))));
     const [headerRows, headers, outcome] = [h('div.stack'), new Set(), h('div', { role: 'status' })];
@@ -70,7 +83,7 @@ export function produceView({ topic, query, signal, summary, describe }) {
     async function send(body) {
         const { partition, offset, durability } = await ask('POST record', { topic }, { body });
         fill(outcome, notice('good', 'Written to ',
-            h('a', { href: topicAddress(topic, 'record', { partition, offset }) }, `partition ${partition}, offset ${offset}`),
+            h('a', { href: topicAddress(topic, 'record', { partition, offset, keyType }) }, `partition ${partition}, offset ${offset}`),
             `, ${durabilities[durability]}.`));
         describe();
     }
@@ -98,7 +111,7 @@ export function produceView({ topic, query, signal, summary, describe }) {
 
     if (query.has('offset')) {
         ask('GET record', { topic, partition: query.get('partition'), offset: query.get('offset') }, { signal }).then(record => {
-            if (record.key !== null) key.write(fromBase64(record.key));
+            if (record.key !== null) key.write(fromBase64(record.key), keyType);
             value.write(fromBase64(record.value));
             for (const copied of record.headers) {
                 const header = addHeader();

@@ -1,10 +1,12 @@
 // The records of a topic: the controls, and pages of them. The address has all that the controls say.
 import { ask, callAddress, go, topicAddress } from '../shared/api.js';
+import { choicesOf, keyTypeSelect } from './columns.js';
 import { fill, h, icon } from '../shared/dom.js';
 import { counted } from '../shared/format.js';
 import { follow } from './live.js';
 import { offlineNotice, recordList } from './record-list.js';
 import { search } from './search.js';
+import { positionHint, sentPosition, shownPosition } from '../shared/time-zone.js';
 import { check, empty, failure, input, links, loading, searchBox, select } from '../shared/widgets.js';
 
 const examples = [
@@ -17,7 +19,7 @@ const linkedFilter = ({ q, where }) => (q || where) && h('p.faint', 'This link s
     q && ['the text ', h('code', q)], q && where && ' where ', where && h('code', where), '.');
 
 function controls(topic, asked, summary, isSearch) {
-    const { partition, from, live } = asked;
+    const { partition, from, live, columns, keyType } = asked;
     const partitions = select({ name: 'partition', 'aria-label': 'Partition', onchange: () => form.requestSubmit() },
         [['', 'All partitions'], ...(partition ? [[partition, `Partition ${partition}`]] : [])]);
     partitions.value = partition ?? '';
@@ -28,34 +30,37 @@ function controls(topic, asked, summary, isSearch) {
         partitions.value = partition ?? '';
     });
     const position = (name, label, placeholder) => input({
-        name, class: 'from', 'aria-label': label, placeholder, value: asked[name],
-        title: 'An offset, -100 before the end, 2026-02-14 08:30 in UTC, or @-1h for an hour ago',
+        name, class: 'from', 'aria-label': label, placeholder, value: shownPosition(asked[name] ?? ''), title: positionHint(),
     });
     function onsubmit(event) {
         event.preventDefault();
         const values = Object.fromEntries(new FormData(form));
-        const staysLive = live && !values.query.trim() && !values.from;
-        go(topicAddress(topic, 'records', { ...values, query: values.query.trim(), live: staysLive }));
+        const range = { from: sentPosition(values.from), until: sentPosition(values.until ?? '') };
+        go(topicAddress(topic, 'records', { ...values, ...range, query: values.query.trim(), live: !values.from && live, columns, keyType }));
     }
     const mode = (text, parameters, isCurrent) =>
-        [text, topicAddress(topic, 'records', { partition, ...parameters }), !isSearch && isCurrent];
+        [text, topicAddress(topic, 'records', { partition, ...parameters, columns, keyType }), isCurrent];
+    const filter = { query: asked.query, case: asked.case };
     const form = h('form.finder', { role: 'search', onsubmit },
         h('div.toolbar',
             searchBox('Search keys, values and headers', {
-                name: 'query', value: asked.query, list: 'examples', placeholder: 'Search, as in value.total > 100 and berlin',
+                name: 'query', value: asked.query, list: 'examples',
+                placeholder: `${live ? 'Filter' : 'Search'}, as in value.total > 100 and berlin`,
                 title: 'Words, "phrases", prefix*, *text* and conditions, with and, or and not',
             }),
             h('datalist', { id: 'examples' }, examples.map(value => h('option', { value }))),
-            h('button.primary', 'Search')),
+            h('button.primary', live ? 'Filter' : 'Search')),
         linkedFilter(asked),
         h('div.toolbar',
             links('segments', 'Order', [
-                mode('Newest', {}, !from && !live), mode('Oldest', { from: 'start' }, from === 'start'), mode('Live', { live: true }, live),
+                mode('Newest', filter, !from && !live), mode('Oldest', { from: 'start' }, !isSearch && from === 'start'),
+                mode('Live', { ...filter, live: true }, live),
             ]),
             partitions,
+            keyTypeSelect(topic),
             position('from', 'From', 'From offset or time'),
             isSearch && [
-                position('until', 'Until', 'Until offset or time'),
+                !live && position('until', 'Until', 'Until offset or time'),
                 check('Match case', { name: 'case', checked: 'case' in asked, onchange: () => form.requestSubmit() }),
             ],
             h('a.button', {
@@ -75,9 +80,10 @@ function browse({ topic, asked, signal }) {
         try {
             const page = await ask('POST page', { ...asked, topic }, { body: { cursor }, signal });
             const before = list.length;
+            list.layOut(page.layout);
             list.append(page.rows);
-            list.element.hidden = !list.length;
             if (cursor) list.focus(before);
+            else list.showLinked();
             fill(notes, offlineNotice(page.offline));
             fill(status, `${counted(list.length, 'record')}, ${asked.from ? 'oldest' : 'newest'} first`);
             fill(foot, page.cursor && h('button', { onclick: () => load(page.cursor) }, asked.from ? 'Show newer' : 'Show older'));
@@ -95,8 +101,9 @@ function browse({ topic, asked, signal }) {
 }
 
 export function recordsView({ topic, query, signal, summary, describe }) {
-    const asked = Object.fromEntries([...query].filter(([, value]) => value));
+    const asked = Object.fromEntries(
+        [...query, ...Object.entries(choicesOf(topic))].filter(([name, value]) => value && name !== 'open'));
     const isSearch = Boolean(asked.query || asked.q || asked.where);
-    const results = isSearch ? search : asked.live ? follow : browse;
+    const results = asked.live && !asked.q && !asked.where ? follow : isSearch ? search : browse;
     return [controls(topic, asked, summary, isSearch), h('div.stack.results', results({ topic, asked, signal, describe }))];
 }

@@ -6,15 +6,8 @@ import { matchCounts } from './match-counts.js';
 import { offlineNotice, recordList } from './record-list.js';
 import { empty, failure, meter } from '../shared/widgets.js';
 
-/** The first word or phrase of a query that is no operator and no part of a condition. */
-function firstTerm(query = '') {
-    const terms = query.replace(/\S+\s*(?:[<>!]=?|=|\scontains\s)\s*("[^"]*"|[^\s)]+)|\S+\s+(?:exists|missing)\b|\bnot\s+\S+/gi, '');
-    return [...terms.matchAll(/(?:[^\s:()"]+:)?\*?(?:"([^"]+)"|([^\s()*"]+))/g)].map(found => found[1] ?? found[2])
-        .find(term => !/^(and|or|not)$/i.test(term));
-}
-
 export function search({ topic, asked, signal }) {
-    const list = recordList(topic, signal, asked.q ?? firstTerm(asked.query));
+    const list = recordList(topic, signal);
     const [counts, times] = [matchCounts(topic, asked, signal), []];
     const [status, notes, foot] = [h('p.status'), h('div'), h('div.foot')];
 
@@ -55,9 +48,11 @@ export function search({ topic, asked, signal }) {
                 const rows = lines.map(line => line.row).filter(Boolean);
                 for (const { row, resume } of lines) Object.assign(cursor, row ? { [row.partition]: row.offset } : resume);
                 times.push(...rows.map(row => row.time));
-                for (const { offline } of lines.filter(line => line.offline)) fill(notes, offlineNotice(offline));
+                for (const { offline, layout } of lines.filter(line => line.offline)) {
+                    fill(notes, offlineNotice(offline));
+                    list.layOut(layout);
+                }
                 list.append(rows);
-                list.element.hidden = !list.length;
                 progress = lines.findLast(line => line.progress)?.progress ?? progress;
                 draw();
             }
@@ -65,6 +60,7 @@ export function search({ topic, asked, signal }) {
             status.role = 'status';
             finish(progress, performance.now() - begun, before === 0);
             if (before) list.focus(before);
+            else list.showLinked();
         } catch (error) {
             status.role = 'status';
             const how = cancel.signal.aborted ? 'Cancelled' : 'Failed';

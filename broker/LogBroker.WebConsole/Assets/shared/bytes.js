@@ -1,6 +1,8 @@
 // Keys and values as text, JSON or hex.
 import { h } from './dom.js';
 
+export { visible } from './dom.js';
+
 export function fromBase64(text) {
     if (text == null) return null;
     const binary = atob(text);
@@ -16,10 +18,6 @@ export function toBase64(bytes) {
 export const toHex = bytes => Array.from(bytes, byte => byte.toString(16).padStart(2, '0')).join(' ');
 
 export const toText = bytes => new TextDecoder('utf-8', { ignoreBOM: true }).decode(bytes);
-
-/** Characters that would hide or reorder others are shown by their numbers. */
-export const visible = text => text.replace(/[\0-\x08\x0b\x0c\x0e-\x1f\x7f-\x9f\u200b\u200e\u200f\u202a-\u202e\u2066-\u2069\ufeff]/g,
-    found => `\\u${found.charCodeAt(0).toString(16).padStart(4, '0')}`);
 
 export function isText(bytes) {
     try {
@@ -54,15 +52,18 @@ const colouredMax = 20000;
 
 /**
  * Indents and colours JSON, or its beginning. It works on the tokens as they were written: parsing would round large numbers, sort
- * numeric keys and drop repeated ones.
+ * numeric keys and drop repeated ones. A click on a field's name calls onField with its path, as a query writes it: ".items.sku".
+ * @param {string} text
+ * @param {(path: string) => void} [onField]
  */
-export function prettyJson(text) {
-    const parts = [];
+export function prettyJson(text, onField) {
+    const [parts, path] = [[], []];
     let [plain, depth] = ['', 0];
     const newLine = () => '\n' + '  '.repeat(Math.min(depth, depthMax));
     for (const [whole, string, colon] of text.replace(/^\ufeff/, '').matchAll(token)) {
         if (whole === '{' || whole === '[') {
             depth++;
+            if (depth >= 0) path[depth] = '';
             plain += whole + newLine();
         } else if (whole === '}' || whole === ']') {
             depth--;
@@ -70,9 +71,12 @@ export function prettyJson(text) {
         } else if (whole === ',') {
             plain += whole + newLine();
         } else if (parts.length >= colouredMax) {
-            plain += visible(string ?? whole) + (colon ? ': ' : '');
+            plain += (string ?? whole) + (colon ? ': ' : '');
         } else {
-            parts.push(plain, h(colon ? 'span.key' : string ? 'span.string' : 'span.literal', visible(string ?? whole)));
+            if (colon && depth >= 0) path[depth] = '.' + string.replace(/^"([\p{L}\p{N}_-]+)"$/u, '$1');
+            const field = colon && onField && depth <= depthMax && path.slice(0, depth + 1).join('');
+            const attributes = field ? { title: 'Show or hide as a column', onclick: () => onField(field) } : {};
+            parts.push(plain, h(colon ? 'span.key' : string ? 'span.string' : 'span.literal', attributes, string ?? whole));
             plain = colon ? ': ' : '';
         }
     }

@@ -1,5 +1,9 @@
 // Builds elements. Strings only ever become text nodes or attribute values, so no data can turn into markup.
 
+/** Characters that would hide or reorder others are shown by their numbers. Every text node goes through this. */
+export const visible = text => text.replace(/[\0-\x08\x0b\x0c\x0e-\x1f\x7f-\x9f\u061c\u200b\u200e\u200f\u202a-\u202e\u2066-\u2069\ufeff]/g,
+    found => `\\u${found.charCodeAt(0).toString(16).padStart(4, '0')}`);
+
 /** h('a.quiet', { href }, 'text'): the attributes may be left out; null and false children are skipped. */
 export function h(selector, ...children) {
     const [tag, ...classes] = selector.split('.');
@@ -10,6 +14,7 @@ export function h(selector, ...children) {
     for (const [name, value] of Object.entries(attributes)) {
         if (value == null || value === false) continue;
         if (name.startsWith('on') || name === 'value') element[name] = value;
+        else if (name === 'title' || name === 'data-title') element.setAttribute(name, visible(`${value}`));
         else element.setAttribute(name, value === true ? '' : value);
     }
     return element;
@@ -17,7 +22,8 @@ export function h(selector, ...children) {
 
 /** Replaces what an element holds. */
 export function fill(element, ...children) {
-    element.replaceChildren(...children.flat(Infinity).filter(child => child != null && child !== false));
+    const shown = children.flat(Infinity).filter(child => child != null && child !== false);
+    element.replaceChildren(...shown.map(child => (typeof child === 'string' ? visible(child) : child)));
     return element;
 }
 
@@ -52,6 +58,12 @@ const paths = {
     queues: 'M3 11l2.2-7h9.6L17 11v5H3zM3 11h4l1 2h4l1-2h4',
     schemas: 'M7.5 3.5C5 3.5 6.5 9 3.5 10c3 1 1.5 6.5 4 6.5M12.5 3.5c2.5 0 1 5.5 4 6.5-3 1-1.5 6.5-4 6.5',
     settings: 'M3 6h7M14 6h3M3 14h3M10 14h7M12 4v4M8 12v4',
+    transactions: 'M4 7h12M13 4l3 3-3 3M16 13H4M7 10l-3 3 3 3',
+    reassignments: 'M3 3.5h5v5H3zM12 11.5h5v5h-5zM5.5 11.5V14H9M11 6h3.5v2.5',
+    access: 'M4.5 9h11v7.5h-11zM7 9V6.5a3 3 0 0 1 6 0V9M10 12v1.5',
+    more: 'M3.5 5.5h13M3.5 10h13M3.5 14.5h13',
+    clock: 'M10 17a7 7 0 1 0 0-14 7 7 0 0 0 0 14M10 6v4l2.5 1.5',
+    keyboard: 'M2.5 5.5h15v9h-15zM6 8.5h.01M10 8.5h.01M14 8.5h.01M7 11.5h6',
     search: 'M9 14.5a5.5 5.5 0 1 0 0-11 5.5 5.5 0 0 0 0 11M13 13l4 4',
     plus: 'M10 4.5v11M4.5 10h11',
     close: 'M5.5 5.5l9 9M14.5 5.5l-9 9',

@@ -20,3 +20,43 @@ export function toggleZone() {
     localStorage.setItem(key, usesLocalTime ? 'local' : 'utc');
     dispatchEvent(new Event('route'));
 }
+
+const dateWithoutZone = /^(\d{4}-\d\d-\d\d)(?:[ T](\d\d:\d\d(?::\d\d(?:[.,]\d+)?)?))?$/;
+
+/**
+ * @param {string} text A position.
+ * @param {string} zone "Z" reads a date as UTC, and "" as local time.
+ * @returns {number} NaN unless it is a date without a zone.
+ */
+function instantOf(text, zone) {
+    const found = dateWithoutZone.exec(text.trim().replace(/^@/, ''));
+    return found ? Date.parse(`${found[1]}T${(found[2] || '00:00').replace(',', '.')}${zone}`) : NaN;
+}
+
+/**
+ * An instant as a position in UTC.
+ * @param {number} milliseconds
+ */
+export const utcPosition = milliseconds => new Date(milliseconds).toISOString().replace('T', ' ').replace(/((:00)?\.000)?Z$/, '');
+
+/**
+ * Converts a typed position for URLs and calls. Their dates are in UTC, so that a link means the same to every reader.
+ * @param {string} text
+ */
+export function sentPosition(text) {
+    const instant = instantOf(text, '');
+    return usesLocalTime && !isNaN(instant) ? utcPosition(instant) : text;
+}
+
+/**
+ * The reverse of sentPosition.
+ * @param {string} text
+ */
+export function shownPosition(text) {
+    const instant = instantOf(text, 'Z');
+    return usesLocalTime && !isNaN(instant) ? utcPosition(instant + zoneOffsetMs(instant)) : text;
+}
+
+/** Says what a position can be. */
+export const positionHint = () =>
+    `start, end, an offset, -100 before the end, 2026-02-14 08:30 in ${zoneName()}, or @-1h for an hour ago`;

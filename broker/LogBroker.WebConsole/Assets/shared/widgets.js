@@ -1,6 +1,6 @@
 // The parts that views are made of.
 import { pause } from './api.js';
-import { fill, h, icon, update } from './dom.js';
+import { fill, h, icon, update, visible } from './dom.js';
 import { capital, count, counted } from './format.js';
 
 /** A kind is good, warn, bad or note. */
@@ -32,8 +32,12 @@ export const stats = (...pairs) => h('dl.stats', pairs.map(([name, value]) => h(
 
 export const meter = (label, value, max, kind = 'note') => h(`progress.${kind}`, { 'aria-label': label, max: max || 1, value });
 
+/**
+ * @param {string} title
+ * @param {{ above?: string[] | null, below?: unknown, actions?: unknown }} [parts]
+ */
 export function heading(title, { above, below, actions } = {}) {
-    document.title = `${title} · LogBroker`;
+    document.title = `${visible(title)} · LogBroker`;
     return h('header.heading',
         h('div', h('div.title', above && [h('a', { href: above[1] }, above[0]), h('span', '/')], h('h1', title)), below),
         actions && h('div.actions', actions));
@@ -96,21 +100,51 @@ export function submitting(problem, act) {
     };
 }
 
-/** Asks before a change. It stays open when the change fails. */
-export function confirm({ title, content, verb, isDangerous, act }) {
-    const problem = h('div');
-    const cancel = h('button', { type: 'button', onclick: () => dialog.close() }, 'Cancel');
-    const onsubmit = submitting(problem, async values => {
-        const done = await act(values);
-        dialog.close();
-        if (done) toast(done);
-    });
-    const dialog = h('dialog', { 'aria-label': title, onclose: () => dialog.remove() },
-        h('form.stack', { onsubmit }, h('h2', title), content, problem,
-            h('div.actions', cancel, h(isDangerous ? 'button.danger' : 'button.primary', verb))));
+/**
+ * One step of a dialog, such as a form or the plan that follows it.
+ * @typedef {object} Step
+ * @property {string} title
+ * @property {unknown} [content]
+ * @property {string} [verb] Names the main button. A step without one can only be closed.
+ * @property {boolean} [isDangerous]
+ * @property {string} [busy] Shown while act runs.
+ * @property {(values: Record<string, string>) => Promise<Step | string | null | void>} [act] Returns the next step, or what was done.
+ * @property {() => Promise<Step>} [load] Fetches the step to show instead of this one.
+ */
+
+/**
+ * Asks before a change. The dialog replaces an open one, and stays open when the change fails.
+ * @param {Step} first
+ */
+export function confirm(first) {
+    document.querySelector('dialog[open]')?.close();
+    const dialog = h('dialog', { onclose: () => dialog.remove() });
+
+    /** A plan starts on Cancel, so that a second Enter changes nothing. */
+    function show(form) {
+        fill(dialog, form).ariaLabel = form.querySelector('h2').textContent;
+        (form.querySelector('input:enabled') ?? form.querySelector('.cancel')).focus();
+    }
+
+    function formOf({ title, content, verb, isDangerous, busy, act }, previous) {
+        const problem = h('div');
+        const onsubmit = submitting(problem, async values => {
+            if (busy) fill(problem, h('p.faint', { role: 'status' }, busy));
+            const result = await act(values);
+            if (result?.title) return show(formOf(result, form));
+            dialog.close();
+            if (result) toast(result);
+        });
+        const form = h('form.stack', { onsubmit }, h('h2', title), content, problem,
+            h('div.actions', previous && h('button.back', { type: 'button', onclick: () => show(previous) }, 'Back'),
+                h('button.cancel', { type: 'button', onclick: () => dialog.close() }, verb ? 'Cancel' : 'Close'),
+                verb && h(isDangerous ? 'button.danger' : 'button.primary', verb)));
+        return form;
+    }
     document.body.append(dialog);
     dialog.showModal();
-    (dialog.querySelector('input') ?? cancel).focus();
+    show(formOf(first.load ? { title: first.title, content: loading() } : first));
+    first.load?.().catch(error => ({ title: first.title, content: failure(error) })).then(step => show(formOf(step)));
 }
 
 export function toast(text) {

@@ -1,24 +1,51 @@
-// The form for a new topic.
+// The form for a new topic. Its empty fields show what the controller would choose.
 import { ask, go, topicAddress } from '../shared/api.js';
-import { h } from '../shared/dom.js';
+import { fill, h } from '../shared/dom.js';
+import { size, span } from '../shared/format.js';
 import { check, confirm, field, input } from '../shared/widgets.js';
 
 export function newTopic() {
-    const number = (/** @type {string} */ name) => input({ name, type: 'number', min: 1, max: 1000000, placeholder: 'default' });
+    const [partitions, replicas] = ['partitions', 'replicas']
+        .map(name => input({ name, type: 'number', min: 1, max: 1000000, placeholder: 'default' }));
+    const retention = input({ name: 'retention', placeholder: 'default' });
+    const others = h('small', '\u00a0');
+    let hasDefaults = false;
+
+    /** @param {string} topic A user may be allowed to create only some names, so the typed one is tried too. */
+    async function showDefaults(topic) {
+        const defaults = hasDefaults ? null : await ask('GET topic-defaults', { topic }).catch(() => null);
+        if (!defaults) return;
+        hasDefaults = true;
+        partitions.placeholder = `${defaults.partitions} (default)`;
+        replicas.placeholder = `${defaults.replicas} (default)`;
+
+        // The configuration needs a permission of its own.
+        const { 'retention.ms': ms, 'max.message.bytes': bytes, durability } = defaults.config;
+        if (!ms) return;
+        retention.placeholder = `${ms < 0 ? 'forever' : span(Number(ms)).replace(/ 0 \w+$/, '')} (default)`;
+        fill(others, `Other defaults: durability ${durability}, batches of up to ${size(Number(bytes))}. Its settings can be changed later.`);
+    }
+    const name = input({ name: 'topic', required: true, onchange: () => showDefaults(name.value.trim()) });
+    const onchange = (/** @type {{ target: HTMLInputElement }} */ event) => (retention.disabled = event.target.checked);
+    showDefaults('');
     confirm({
         title: 'New topic',
         content: [
-            field('Name', input({ name: 'topic', required: true })),
-            h('div.pair', field('Partitions', number('partitions')), field('Replicas', number('replicas'))),
-            check('A table: keep the newest record of each key', { name: 'table' }),
+            field('Name', name),
+            h('div.pair', field('Partitions', partitions), field('Replicas', replicas)),
+            field('Keep records for', retention, 'With a unit, as in 12h or 30d, or -1 for no limit.'),
+            check('A table: keep the newest record of each key', { name: 'table', onchange }),
+            others,
         ],
         verb: 'Create',
-        isDangerous: false,
-        async act(/** @type {Record<string, string>} */ values) {
-            const body = { partitions: Number(values.partitions), replicas: Number(values.replicas), isTable: 'table' in values };
-            const { name } = await ask('POST topic', { topic: values.topic.trim() }, { body });
-            go(topicAddress(name));
-            return `Created ${name}`;
+        async act(values) {
+            const body = {
+                partitions: Number(values.partitions), replicas: Number(values.replicas), isTable: 'table' in values,
+                retention: (values.retention || '').replaceAll(' ', ''),
+            };
+            const created = await ask('POST topic', { topic: values.topic.trim() }, { body });
+            go(topicAddress(created.name));
+            return `Created ${created.name}`;
         },
     });
 }

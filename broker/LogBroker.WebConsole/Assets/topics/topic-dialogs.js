@@ -4,6 +4,7 @@ import { h } from '../shared/dom.js';
 import { count, counted, size, span } from '../shared/format.js';
 import { confirm, field, input, notice } from '../shared/widgets.js';
 
+/** @typedef {import('../shared/widgets.js').Step} Step */
 /** @typedef {{ key: string, value: string | null, isConfirmed?: boolean }} Change */
 /** @typedef {{ records: number, expired: number, retentionMs: number, excessBytes: number, compacts: boolean, offline: number }} Loss */
 
@@ -11,10 +12,11 @@ import { confirm, field, input, notice } from '../shared/widgets.js';
  * @param {string} topic
  * @param {Change} change
  * @param {Loss} loss
- * @param {() => Promise<string | null>} act
+ * @param {Step['act']} act
+ * @returns {Step}
  */
-function confirmLoss(topic, { key, value }, loss, act) {
-    confirm({
+function lossPlan(topic, { key, value }, loss, act) {
+    return {
         title: `Delete records of ${topic}?`,
         content: [
             h('p', `Setting ${key} to ${value ?? 'its default'} deletes records. This cannot be undone.`),
@@ -28,7 +30,7 @@ function confirmLoss(topic, { key, value }, loss, act) {
         verb: 'Change and delete',
         isDangerous: true,
         act,
-    });
+    };
 }
 
 /**
@@ -39,14 +41,11 @@ function confirmLoss(topic, { key, value }, loss, act) {
 export function changeSetting(topic, { key, value, documentation }, changed) {
     /**
      * @param {Change} body
-     * @returns {Promise<string | null>}
+     * @returns {Promise<Step | string>}
      */
     async function set(body) {
         const { loss } = await ask('POST topic-setting', { topic }, { body });
-        if (loss) {
-            setTimeout(confirmLoss, 0, topic, body, loss, () => set({ ...body, isConfirmed: true }));
-            return null;
-        }
+        if (loss) return lossPlan(topic, body, loss, () => set({ ...body, isConfirmed: true }));
         await changed();
         return `Changed ${key}`;
     }
@@ -58,8 +57,7 @@ export function changeSetting(topic, { key, value, documentation }, changed) {
             field('New value', input({ name: 'value', value }), `${unit}Now ${value}. Empty: back to the default.`),
         ],
         verb: 'Change',
-        isDangerous: false,
-        act: (/** @type {Record<string, string>} */ values) => set({ key, value: values.value.trim() || null }),
+        act: values => set({ key, value: values.value.trim() || null }),
     });
 }
 
@@ -73,7 +71,7 @@ export function deleteTopic({ summary: { name, partitions, bytes }, topicId }) {
         ],
         verb: 'Delete',
         isDangerous: true,
-        async act(/** @type {Record<string, string>} */ values) {
+        async act(values) {
             if (values.name.trim() !== name) throw new Error(`That is not the name. Type ${name} to delete it.`);
             await ask('DELETE topic', { topic: name, id: topicId });
             go('/console/topics');

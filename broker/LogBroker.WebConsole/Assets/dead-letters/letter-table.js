@@ -1,0 +1,65 @@
+// Lists the pending dead letters of a queue or a group.
+import { ask, topicAddress } from '../shared/api.js';
+import { fill, h } from '../shared/dom.js';
+import { count, counted, time, unknown } from '../shared/format.js';
+import { failure, section, table } from '../shared/widgets.js';
+import { addressOf, nameOf } from './letter.js';
+import { replay } from './replay.js';
+
+/**
+ * @typedef {object} Letter
+ * @property {{ partition: number, offset: number, time: number, key: { text: string } | null }} record In the dead-letter topic.
+ * @property {import('./letter.js').Origin} origin
+ */
+/** @typedef {{ topic: string, letters: Letter[], hasMore: boolean }} Letters The topic is the dead-letter topic. */
+
+/** @type {(topic: string, letter: Letter) => import('./letter.js').Place} */
+export const placeOf = (topic, { record: { partition, offset } }) => ({ topic, partition, offset });
+
+/**
+ * @param {Letters} found
+ * @param {unknown} button Acts on all of them.
+ * @param {(letter: Letter) => unknown} [actionOf]
+ */
+export function letterTable({ topic, letters, hasMore }, button, actionOf) {
+    /** @type {import('../shared/list.js').Column<Letter>[]} */
+    const columns = [
+        ['Record', one => [h('a', { href: addressOf(placeOf(topic, one)) }, nameOf(one.origin)), h('small', time(one.record.time))], 'name'],
+        ['Key', ({ record }) => (record.key ? h('code', record.key.text) : unknown), 'name.wide'],
+        ['Reason', ({ origin }) => [origin.reason, h('small', origin.errorType)], 'name'],
+        ['Attempts', ({ origin }) => count(origin.attempts), 'number.wide'],
+    ];
+    return [
+        table(`Table of dead letters in ${topic}`, actionOf ? [...columns, ['Action', actionOf, 'number']] : columns, letters),
+        h('div.toolbar', button, h('span.faint', hasMore && 'The first ', counted(letters.length, 'dead letter'), ' in ',
+            h('a', { href: topicAddress(topic) }, topic))),
+    ];
+}
+
+/**
+ * A section of a group's page, which is empty without dead letters. Finding them reads their topics, so it does not refresh itself.
+ * @param {string} group
+ * @param {AbortSignal} signal
+ */
+export function groupDeadLetters(group, signal) {
+    const element = h('div');
+
+    /** @param {Letters} found */
+    function draw(found) {
+        const [first] = found.letters;
+        return letterTable(found, h('button', { onclick: () => replay(placeOf(found.topic, first), first.origin, load) }, 'Replay…'));
+    }
+
+    async function load() {
+        try {
+            const all = await ask('GET group-dead-letters', { group }, { signal });
+            fill(element, all.length > 0 && section('Dead letters', all.map(draw)));
+        } catch (error) {
+            // The group's page already reports a missing permission.
+            const isDenied = /** @type {{ code?: string }} */ (error).code === 'NOT_AUTHORIZED';
+            fill(element, !isDenied && section('Dead letters', failure(error)));
+        }
+    }
+    load();
+    return element;
+}

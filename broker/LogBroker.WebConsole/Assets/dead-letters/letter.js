@@ -1,0 +1,55 @@
+// The part of an open record that says why it is a dead letter, and what can be done about it.
+import { ask, groupAddress, topicAddress, withQuery } from '../shared/api.js';
+import { h } from '../shared/dom.js';
+import { counted } from '../shared/format.js';
+import { confirm, notice } from '../shared/widgets.js';
+import { redrive } from './redrive.js';
+import { replay } from './replay.js';
+
+/** @typedef {{ topic: string, partition: number, offset: number }} Place */
+/**
+ * The original record of a dead letter, and its failure.
+ * @typedef {Place & { group: string, queue: string | null, attempts: number, errorType: string, reason: string, details: string }} Origin
+ */
+
+/** @param {Place} place */
+export const nameOf = ({ topic, partition, offset }) => `${topic}/${partition} at ${offset}`;
+
+/** @param {Place} place */
+export const addressOf = ({ topic, partition, offset }) => topicAddress(topic, 'record', { partition, offset });
+
+/** @type {(place: Place, origin: Origin) => void} */
+function copy(place, origin) {
+    confirm({
+        title: `Copy this dead letter to ${origin.topic}?`,
+        content: [
+            notice('warn', h('strong', `Every group and queue that reads ${origin.topic} will get it, `),
+                'also those that have already handled the original.'),
+            h('p', 'The copy is a new record with the same key, value and headers. The dead letter stays pending. ',
+                origin.queue ? 'A redrive reaches only its own queue.' : 'A replay reaches only its own group.'),
+        ],
+        verb: 'Copy for all readers',
+        isDangerous: true,
+        act: async () => `Copied to ${nameOf({ ...await ask('POST dead-letter-copy', place), topic: origin.topic })}`,
+    });
+}
+
+/**
+ * @param {Place} place In the dead-letter topic.
+ * @param {{ origin: Origin, hasRecord: boolean }} letter
+ */
+export function deadLetterPanel(place, { origin, hasRecord }) {
+    const { queue, group, attempts } = origin;
+    const owner = queue ? ['Queue ', h('a', { href: withQuery('/console/queue', { name: queue }) }, queue)]
+        : ['Group ', h('a', { href: groupAddress(group) }, group)];
+    return h('div.dead-letter',
+        h('div.summary',
+            h('div', h('p.reason', origin.reason || 'No reason was given.'),
+                h('p.faint', owner, attempts > 0 ? ` gave up after ${counted(attempts, 'attempt')} on ` : ' could not deserialize ',
+                    h('a', { href: addressOf(origin) }, `the original, ${nameOf(origin)}`), '. ', h('code', origin.errorType))),
+            h('div.actions',
+                queue ? h('button.primary', { onclick: () => redrive(queue, { place, origin }) }, 'Redrive in its queue…')
+                    : h('button.primary', { onclick: () => replay(place, origin) }, 'Replay for its group…'),
+                hasRecord && h('button', { onclick: () => copy(place, origin) }, 'Copy to the topic…'))),
+        origin.details && h('div.viewer', h('pre', { tabindex: 0, role: 'group', 'aria-label': 'Stack trace' }, origin.details)));
+}

@@ -1,0 +1,39 @@
+// The main navigation. On a phone it shows its first entries, and the others after "More".
+import { h, icon } from '../shared/dom.js';
+
+/** @typedef {[path: string, title: string, key: string, otherPaths?: string[]]} Area The key follows "g". */
+
+/** @type {Area[]} */
+export const areas = [
+    ['cluster', 'Cluster', 'c', ['node']],
+    ['topics', 'Topics', 't'],
+    ['groups', 'Groups', 'g', ['group']],
+    ['queues', 'Queues', 'q', ['queue']],
+    ['schemas', 'Schemas', 's', ['schema']],
+    ['transactions', 'Transactions', 'x', ['transaction']],
+    ['reassignments', 'Reassignments', 'r'],
+    ['access', 'Access', 'a', ['user', 'acls', 'quotas']],
+    ['settings', 'Settings', ','],
+];
+
+/** @param {boolean} isExpanded */
+function expand(isExpanded) {
+    for (const button of document.querySelectorAll('.side nav button')) button.setAttribute('aria-expanded', `${isExpanded}`);
+}
+
+export function navigation() {
+    const more = h('button', { 'aria-expanded': 'false', onclick: () => expand(more.ariaExpanded !== 'true') }, icon('more'), 'More');
+    return h('nav', { 'aria-label': 'Main' }, areas.map(([path, title]) => h('a', { href: `/console/${path}` }, icon(path), title)), more);
+}
+
+/**
+ * Marks the entry that a page belongs to.
+ * @param {string} current The first part of the page's path.
+ */
+export function markCurrent(current) {
+    expand(false);
+    document.querySelectorAll('.side nav a').forEach((link, i) => {
+        const [path, , , others = []] = areas[i];
+        link.ariaCurrent = path === current || others.includes(current) ? 'page' : null;
+    });
+}

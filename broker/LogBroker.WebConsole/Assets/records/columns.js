@@ -1,0 +1,110 @@
+// The columns and the key type of a list of records. They are part of its URL, and the browser remembers them for each topic.
+import { go, withQuery } from '../shared/api.js';
+import { h, icon, update } from '../shared/dom.js';
+import { keepInAddress } from '../shared/list.js';
+import { select } from '../shared/widgets.js';
+import { binaryTypes } from './binary-types.js';
+
+/** @typedef {{ columns: string, keyType: string }} Choices */
+/** @typedef {{ name: string, isSearched: boolean }} Column */
+
+const [chosenMax, offeredFirst] = [12, 8];
+
+/** @type {string | null} The page is built anew after a click, and this column's button gets the focus back. */
+let toggled = null;
+
+/** @param {string} topic */
+const storageKey = topic => `columns:${topic}`;
+
+/**
+ * Returns the choices of the current URL. If it has none, the topic's remembered ones are added to it.
+ * @param {string} topic
+ * @returns {Choices}
+ */
+export function choicesOf(topic) {
+    let query = new URLSearchParams(location.search);
+    if (!query.has('columns') && !query.has('keyType')) query = new URLSearchParams(localStorage.getItem(storageKey(topic)) || '');
+    const choices = { columns: query.get('columns') || '', keyType: query.get('keyType') || '' };
+    keepInAddress(choices);
+    return choices;
+}
+
+/** @type {(topic: string, changes: Partial<Choices>) => void} */
+function choose(topic, changes) {
+    const choices = { ...choicesOf(topic), ...changes };
+    localStorage.setItem(storageKey(topic), new URLSearchParams(choices).toString());
+    go(withQuery(location.pathname, { ...Object.fromEntries(new URLSearchParams(location.search)), ...choices }));
+}
+
+/** @param {string} topic */
+export function keyTypeSelect(topic) {
+    const types = [{ id: '', title: 'auto' }, { id: 'text', title: 'Text' }, ...binaryTypes, { id: 'hex', title: 'Hex' }];
+    const control = select(
+        { 'aria-label': 'Key type', value: choicesOf(topic).keyType, onchange: () => choose(topic, { keyType: control.value }) },
+        types.map(({ id, title }) => [id, `Keys: ${id === 'uuid' ? title : title.toLowerCase()}`]));
+    return control;
+}
+
+/** @param {string} name Such as "value.total". */
+export const titleOf = name => name.replace(/^value\./, '');
+
+/**
+ * The buttons that add and remove columns.
+ * @param {string} topic
+ */
+export function columnPicker(topic) {
+    const element = h('div.columns', { role: 'group', 'aria-label': 'Columns' });
+
+    /** @type {Set<string>} */
+    const offered = new Set();
+
+    /** @type {Column[]} */
+    let columns = [];
+    let showsAll = false;
+    const chosen = () => columns.filter(column => !column.isSearched).map(column => column.name);
+
+    /** @param {string} name */
+    function toggle(name) {
+        const names = chosen().includes(name) ? chosen().filter(one => one !== name) : [...chosen(), name];
+        toggled = name;
+        choose(topic, { columns: names.slice(-chosenMax).join(',') });
+    }
+
+    /** @type {(name: string, isChosen: boolean) => unknown} */
+    const chip = (name, isChosen) => h('button.chip',
+        { type: 'button', 'aria-pressed': `${isChosen}`, 'data-name': name, title: name, onclick: () => toggle(name) },
+        icon(isChosen ? 'close' : 'plus'), h('span', titleOf(name)));
+
+    function toggleAll() {
+        showsAll = !showsAll;
+        draw();
+    }
+
+    function draw() {
+        const others = [...offered].filter(name => !columns.some(column => column.name === name));
+        update(element, chosen().length + others.length > 0 && [
+            h('span.faint', 'Columns'), chosen().map(name => chip(name, true)),
+            others.slice(0, showsAll ? others.length : offeredFirst).map(name => chip(name, false)),
+            others.length > offeredFirst
+                && h('button.plain', { type: 'button', onclick: toggleAll }, showsAll ? 'Fewer' : `${others.length - offeredFirst} more`),
+        ]);
+        const used = [...element.children].find(child => child.dataset.name === toggled);
+        if (used && element.getClientRects().length > 0) {
+            used.focus({ preventScroll: true });
+            toggled = null;
+        }
+    }
+
+    /** @param {Column[]} shown */
+    function show(shown) {
+        columns = shown;
+        draw();
+    }
+
+    /** @param {string[]} names Of fields that the records have. */
+    function offer(names) {
+        names.forEach(name => offered.add(name));
+        if (names.length) draw();
+    }
+    return { element, show, offer, toggle };
+}
