@@ -10,6 +10,8 @@ import { isUtc, toggleZone } from './shared/time-zone.js';
 import { transactionsView, transactionView } from './transactions/transactions.js';
 import { ask, go, pause } from './shared/api.js';
 import { clusterView } from './cluster/cluster.js';
+import { nodeView } from './cluster/node.js';
+import { connectionsView } from './connections/connections.js';
 import { fill, h, icon } from './shared/dom.js';
 import { groupView } from './groups/group.js';
 import { groupsView } from './groups/groups.js';
@@ -25,7 +27,7 @@ import { empty, failure, heading, toast } from './shared/widgets.js';
 
 const views = {
     cluster: clusterView, topics: topicsView, groups: groupsView, group: groupView, queues: queuesView, queue: queueView,
-    schemas: schemasView, schema: schemaView, settings: settingsView,
+    schemas: schemasView, schema: schemaView, settings: settingsView, node: nodeView, connections: connectionsView,
     access: usersView, user: userView, acls: aclsView, quotas: quotasView,
     reassignments: reassignmentsView, transactions: transactionsView, transaction: transactionView,
 };

@@ -9,6 +9,7 @@ export const areas = [
     ['topics', 'Topics', 't'],
     ['groups', 'Groups', 'g', ['group']],
     ['queues', 'Queues', 'q', ['queue']],
+    ['connections', 'Connections', 'n'],
     ['schemas', 'Schemas', 's', ['schema']],
     ['transactions', 'Transactions', 'x', ['transaction']],
     ['reassignments', 'Reassignments', 'r'],
