@@ -4,6 +4,7 @@ using Microsoft.Playwright;
 [assembly: CollectionBehavior(DisableTestParallelization = true)]
 [assembly: AssemblyFixture(typeof(Chromium))]
 [assembly: AssemblyFixture(typeof(Shop))]
+[assembly: AssemblyFixture(typeof(SecuredCluster))]
 
 namespace LogBroker.WebConsole.Tests;
 
@@ -21,7 +22,7 @@ public sealed class Chromium : IAsyncDisposable
     }
 
     /// <summary>A tab with cookies and storage of its own.</summary>
-    public async Task<Tab> OpenAsync(string site, string path)
+    public async Task<Tab> OpenAsync(string site, string path, string? timeZone = null)
     {
         _playwright ??= await Playwright.CreateAsync();
         _browser ??= await _playwright.Chromium.LaunchAsync(new()
@@ -36,6 +37,7 @@ public sealed class Chromium : IAsyncDisposable
         {
             BaseURL = site,
             IgnoreHTTPSErrors = true,
+            TimezoneId = timeZone,
             ViewportSize = new() { Width = 1280, Height = 800 },
         });
         context.SetDefaultTimeout(Tab.PatienceMs);

@@ -97,7 +97,8 @@ export const addAcl = (user, changed) =>
 export function aclActions(rule, changed) {
     const load = async () => form(await ask('GET acl-choices'), userOf(rule), rule, changed);
     return h('div.actions',
-        h('button.small', { 'aria-label': `Change ${sentenceOf(rule)}`, onclick: () => confirm({ title: 'Change an ACL', load }) }, 'Change…'),
+        h('button.small', { 'aria-label': `Change ${sentenceOf(rule)}`, onclick: () => confirm({ title: 'Change an ACL', load }) },
+            'Change…'),
         h('button.small.caution', { 'aria-label': `Delete ${sentenceOf(rule)}`, onclick: () => confirm(plan([], [rule], null, changed)) },
             'Delete…'));
 }

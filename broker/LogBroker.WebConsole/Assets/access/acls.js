@@ -29,5 +29,6 @@ export function aclsView(context) {
     const none = () => empty('No ACLs yet', 'Anything that no ACL allows is denied, except to super users.');
     const acls = list({ noun: 'ACL', columns: aclColumns(reload), text: sentenceOf, none });
     const view = refreshed(signal, () => ask('GET acls', {}, { signal }), acls.of);
-    return [accessHeading('acls', h('button.primary', { onclick: () => addAcl('', reload) }, icon('plus'), 'New ACL')), notEnforced(context), view];
+    const add = h('button.primary', { onclick: () => addAcl('', reload) }, icon('plus'), 'New ACL');
+    return [accessHeading('acls', add), notEnforced(context), view];
 }

@@ -67,7 +67,8 @@ function edit(old, changed) {
         title: old ? `Change the quota of ${entityText(old.entity)}` : 'New quota',
         content: [
             !old && [h('div.triple', parts.map(([name, title]) => field(capital(title), input({ name })))),
-                h('small', 'A user, a client id or both; or an IP address, for connections only. * is the default for each one without a quota.')],
+                h('small', 'A user, a client id or both; or an IP address, for connections only. ',
+                    '* is the default for each one without a quota.')],
             h('div.pair', Object.entries(keys).map(([name, [title, example]]) =>
                 field(title, input({ name, value: shown(name), placeholder: 'no limit' }), `${name}, as in ${example}`))),
         ],
@@ -90,11 +91,13 @@ export function quotaColumns(changed) {
         const name = entityText(quota.entity);
         const load = () => plan(quota.entity, Object.fromEntries(Object.keys(quota.limits).map(key => [key, ''])), changed);
         return h('div.actions', h('button.small', { 'aria-label': `Change ${name}`, onclick: () => edit(quota, changed) }, 'Change…'),
-            h('button.small.caution', { 'aria-label': `Delete ${name}`, onclick: () => confirm({ title: 'Delete a quota', load }) }, 'Delete…'));
+            h('button.small.caution', { 'aria-label': `Delete ${name}`, onclick: () => confirm({ title: 'Delete a quota', load }) },
+                'Delete…'));
     }
     return [
         ['Applies to', quota => capital(entityText(quota.entity)), 'name', quota => entityText(quota.entity)],
-        ['Limits', quota => Object.keys(quota.limits).sort().map(key => h('p', h('span.faint', titleOf(key)), ' ', quota.limits[key].text))],
+        ['Limits', quota => Object.keys(quota.limits).sort().map(key =>
+            h('p', h('span.faint', titleOf(key)), ' ', quota.limits[key].text))],
         ['Action', actions, 'number'],
     ];
 }

@@ -27,7 +27,8 @@ import { deleteUser, setPassword } from './users.js';
 
 /** @type {Record<string, [kind: string, title: string]>} */
 const verdicts = {
-    allowed: ['good', 'Allowed'], denied: ['bad', 'Denied'], notAllowed: ['note', 'Not allowed'], dependsOnHost: ['warn', 'From some hosts'],
+    allowed: ['good', 'Allowed'], denied: ['bad', 'Denied'], notAllowed: ['note', 'Not allowed'],
+        dependsOnHost: ['warn', 'From some hosts'],
 };
 
 /** @param {Permission} permission */
@@ -55,10 +56,12 @@ const checkAddress = (user, resource, name) => withQuery('/console/user', { user
  * @returns {import('../shared/list.js').Column<Resource>[]}
  */
 const resourceColumns = user => [
-    ['Resource', one => h('a', { href: checkAddress(user, one.resource, one.name) }, capital(resourceText(one.resource, one.name, one.isPrefix))),
-        'name'],
-    ['Operations', one => h('div.verdicts', one.permissions.filter(({ verdict }) => verdict !== 'notAllowed').map(({ operation, verdict }) =>
-        badge(verdicts[verdict][0], capital(operation) + (verdict === 'allowed' ? '' : ` (${verdicts[verdict][1].toLowerCase()})`))))],
+    ['Resource', one => h('a', { href: checkAddress(user, one.resource, one.name) },
+        capital(resourceText(one.resource, one.name, one.isPrefix))), 'name'],
+    ['Operations',
+        one => h('div.verdicts', one.permissions.filter(({ verdict }) => verdict !== 'notAllowed')
+            .map(({ operation, verdict }) => badge(verdicts[verdict][0], capital(operation)
+                + (verdict === 'allowed' ? '' : ` (${verdicts[verdict][1].toLowerCase()})`))))],
 ];
 
 /** @type {(user: string, query: URLSearchParams) => HTMLElement} */
@@ -89,7 +92,8 @@ export function userView(context) {
     /** @param {User} known */
     const permissions = known => [
         section('Permissions',
-            known.resources.length ? table('Table of permissions', resourceColumns(user), known.resources) : h('p', 'No ACL allows anything.'),
+            known.resources.length ? table('Table of permissions', resourceColumns(user), known.resources)
+                : h('p', 'No ACL allows anything.'),
             h('small', known.hasMoreResources && `These are the first ${known.resources.length} resources. `,
                 'A more specific ACL can add to a prefix, or deny a part of it. ',
                 known.isSuperUser === null && 'No ACL limits a super user; you may not see who is one.')),

@@ -11,7 +11,8 @@ import { accessHeading, notEnforced, userLink, userTitle } from './rules.js';
 /** @type {import('../shared/list.js').Column<User>[]} */
 const columns = [
     ['User', user => [userLink(user.name), user.isSuperUser && h('span.tag.set', 'super user')], 'name', user => userTitle(user.name)],
-    ['Signs in with', user => (user.hasPassword ? 'A password' : h('span.faint', user.name === '*' ? 'Any method' : 'A certificate or token')),
+    ['Signs in with', user => (user.hasPassword ? 'A password'
+        : h('span.faint', user.name === '*' ? 'Any method' : 'A certificate or token')),
         '', user => Number(user.hasPassword)],
     ['ACLs', user => count(user.acls), 'number', user => user.acls],
 ];
@@ -25,7 +26,8 @@ export function setPassword(known) {
         title: known ? `Set the password of ${known}` : 'New user',
         content: [
             !known && field('Name', input({ name: 'name', required: true })),
-            field('Password', input({ name: 'password', type: 'password', required: true, autocomplete: 'new-password' }), '8 to 1,024 bytes.'),
+            field('Password', input({ name: 'password', type: 'password', required: true, autocomplete: 'new-password' }),
+                '8 to 1,024 bytes.'),
         ],
         verb: 'Show the plan',
         async act({ name: typed, password }) {
@@ -33,7 +35,8 @@ export function setPassword(known) {
             const { hasPassword, acls } = await ask('GET user', { user: name });
             return {
                 title: hasPassword ? `Replace the password of ${name}?` : `Create the user ${name}?`,
-                content: hasPassword ? notice('warn', 'This user has a password. Connections and sessions that use it end within two seconds.')
+                content: hasPassword
+                    ? notice('warn', 'This user has a password. Connections and sessions that use it end within two seconds.')
                     : h('p', acls.length ? `The user gets the permissions of ${counted(acls.length, 'existing ACL')}.`
                         : 'The user has no permissions until an ACL allows some.'),
                 verb: hasPassword ? 'Replace' : 'Create',

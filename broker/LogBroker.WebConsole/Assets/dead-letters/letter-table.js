@@ -24,7 +24,8 @@ export const placeOf = (topic, { record: { partition, offset } }) => ({ topic, p
 export function letterTable({ topic, letters, hasMore }, button, actionOf) {
     /** @type {import('../shared/list.js').Column<Letter>[]} */
     const columns = [
-        ['Record', one => [h('a', { href: addressOf(placeOf(topic, one)) }, nameOf(one.origin)), h('small', time(one.record.time))], 'name'],
+        ['Record', one => [h('a', { href: addressOf(placeOf(topic, one)) }, nameOf(one.origin)), h('small', time(one.record.time))],
+            'name'],
         ['Key', ({ record }) => (record.key ? h('code', record.key.text) : unknown), 'name.wide'],
         ['Reason', ({ origin }) => [origin.reason, h('small', origin.errorType)], 'name'],
         ['Attempts', ({ origin }) => count(origin.attempts), 'number.wide'],

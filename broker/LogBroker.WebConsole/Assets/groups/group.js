@@ -74,6 +74,7 @@ export function groupView({ query, signal }) {
     if (!id) return null;
     let known = { group: id, members: [], partitions: [] };
     let history;
+    const deadLetters = groupDeadLetters(id, signal);
     const topicList = list({ noun: 'topic', id: 'topics', columns: topicColumns, sort: '-lag', pageRows: 20, text: one => one.topic });
     const partitionList = list({
         noun: 'partition', id: 'partitions', columns: partitionColumns, sort: 'partition', text: one => `${nameOf(one)} ${one.owner ?? ''}`,
@@ -99,6 +100,7 @@ export function groupView({ query, signal }) {
             h('div', transactions.map(blocker)),
             stats(['State', stateBadge(group.state)], ['Members', count(group.members.length)],
                 ['Lag in records', count(lag?.records)], ['Lag in time', duration(lag?.time)]),
+            kept(deadLetters),
             kept(history),
             h('div', sampled.topics.length > 1 && section('Topics', topicList.of(sampled.topics))),
             section('Partitions', partitionList.of(partitionRows(partitions, group.members))),
@@ -111,5 +113,5 @@ export function groupView({ query, signal }) {
         h('button', { onclick: () => resetOffsets(known, view.reload) }, 'Reset offsets…'),
         h('button.caution', { onclick: () => deleteGroup(id) }, 'Delete…'),
     ];
-    return [heading(visible(id), { above: ['Groups', '/console/groups'], actions }), view, groupDeadLetters(id, signal)];
+    return [heading(visible(id), { above: ['Groups', '/console/groups'], actions }), view];
 }

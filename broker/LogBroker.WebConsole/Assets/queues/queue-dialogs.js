@@ -23,8 +23,8 @@ export function purgeButton(queue, changed) {
             title: `Skip ${atLeast}${counted(total, 'unfinished record')} of ${queue}?`,
             content: [
                 table('The plan', columns, partitions),
-                h('p', 'The queue also skips scheduled records, and those that arrive until you confirm. It forgets its locks, attempts and ',
-                    'totals. The records stay in their topics, and other queues and groups still get them.'),
+                h('p', 'The queue also skips scheduled records, and those that arrive until you confirm. It forgets ',
+                    'its locks, attempts and totals. The records stay in their topics, and other queues and groups still get them.'),
             ],
             verb: 'Purge',
             isDangerous: true,

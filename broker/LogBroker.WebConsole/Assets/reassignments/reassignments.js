@@ -59,7 +59,8 @@ async function throttleForm(changed) {
             const { bytesPerSecond } = await ask('POST throttle', { rate, plan: true });
             return {
                 title: `Change the throttle from ${shown(now)} to ${shown(bytesPerSecond)}?`,
-                content: h('p', 'It applies to running and later moves. A partition that is written faster than this never finishes moving.'),
+                content: h('p', 'It applies to running and later moves. ',
+                    'A partition that is written faster than this never finishes moving.'),
                 verb: 'Set the throttle',
                 async act() {
                     await ask('POST throttle', { rate });
@@ -91,7 +92,8 @@ export function reassignmentsView({ signal }) {
         const open = all.filter(move => !move.hasEnded);
         return [
             h('div', (open.length > 0 || report.summary.includes(';')) && notice(report.isFromController ? 'note' : 'warn',
-                `${capital(report.summary)}. `, open.length > 1 && h('button.plain', { onclick: () => cancel(open, reload) }, 'Cancel all…'))),
+                `${capital(report.summary)}. `,
+                    open.length > 1 && h('button.plain', { onclick: () => cancel(open, reload) }, 'Cancel all…'))),
             moves.of(all),
         ];
     });

@@ -1,4 +1,4 @@
-// The live tail, of all records or of a query's matches. It goes on where it was after a lost connection, and rests while its tab is hidden.
+// The live tail, of all records or of a query's matches. It resumes after a lost connection, and rests while its tab is hidden.
 import { ask, pause, stream } from '../shared/api.js';
 import { h, update } from '../shared/dom.js';
 import { counted } from '../shared/format.js';

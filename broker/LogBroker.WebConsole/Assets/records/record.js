@@ -46,7 +46,8 @@ function viewer(title, bytes, decoded, fileName, { format, onFormat, onField } =
         const front = all.subarray(0, shownBytes);
         choices.forEach(button => button.setAttribute('aria-pressed', button.textContent === format));
         content.classList.toggle('hex', format === 'Hex');
-        fill(content, typed() ?? (format === 'Hex' ? hexDump(front) : format === 'JSON' ? prettyJson(toText(front), onName) : toText(front)));
+        fill(content, typed()
+            ?? (format === 'Hex' ? hexDump(front) : format === 'JSON' ? prettyJson(toText(front), onName) : toText(front)));
         fill(more, front.length < all.length && h('p.more', `The first ${size(front.length)} of ${size(all.length)}. `,
             h('button.plain', { onclick: () => draw(format, shownBytes * 8) }, 'Show more')));
     }
@@ -83,7 +84,8 @@ function details(topic, record, options) {
                 headers.length > 500 && h('p.more', `The first 500 of ${headers.length}.`)),
             h('div.links',
                 h('a', { href: topicAddress(topic, 'record', { partition, offset, keyType }) }, 'Link to this record'),
-                h('a', { href: topicAddress(topic, 'records', { partition, from: Math.max(0, offset - 5), open: `${partition}-${offset}` }) },
+                h('a', { href:
+                    topicAddress(topic, 'records', { partition, from: Math.max(0, offset - 5), open: `${partition}-${offset}` }) },
                     'Records around it'),
                 !deadLetter && h('a', { href: topicAddress(topic, 'produce', { partition, offset, keyType }) }, 'Produce a copy'))));
 }

@@ -36,7 +36,8 @@ function controls(topic, asked, summary, isSearch) {
         event.preventDefault();
         const values = Object.fromEntries(new FormData(form));
         const range = { from: sentPosition(values.from), until: sentPosition(values.until ?? '') };
-        go(topicAddress(topic, 'records', { ...values, ...range, query: values.query.trim(), live: !values.from && live, columns, keyType }));
+        go(topicAddress(topic, 'records',
+            { ...values, ...range, query: values.query.trim(), live: !values.from && live, columns, keyType }));
     }
     const mode = (text, parameters, isCurrent) =>
         [text, topicAddress(topic, 'records', { partition, ...parameters, columns, keyType }), isCurrent];

@@ -23,7 +23,7 @@ export function newTopic() {
         const { 'retention.ms': ms, 'max.message.bytes': bytes, durability } = defaults.config;
         if (!ms) return;
         retention.placeholder = `${ms < 0 ? 'forever' : span(Number(ms)).replace(/ 0 \w+$/, '')} (default)`;
-        fill(others, `Other defaults: durability ${durability}, batches of up to ${size(Number(bytes))}. Its settings can be changed later.`);
+        fill(others, `Other defaults: durability ${durability}, batches of up to ${size(Number(bytes))}. You can change them later.`);
     }
     const name = input({ name: 'topic', required: true, onchange: () => showDefaults(name.value.trim()) });
     const onchange = (/** @type {{ target: HTMLInputElement }} */ event) => (retention.disabled = event.target.checked);

@@ -81,7 +81,8 @@ export function transactionView({ query, signal }) {
     const id = query.get('id');
     if (!id) return null;
     const reload = () => view.reload();
-    const link = (/** @type {Partition} */ one) => h('a', { href: topicAddress(one.topic, 'records', { partition: one.partition }) }, nameOf(one));
+    const link = (/** @type {Partition} */ one) =>
+        h('a', { href: topicAddress(one.topic, 'records', { partition: one.partition }) }, nameOf(one));
     const view = refreshed(signal, () => ask('GET transaction', { id }, { signal }), (/** @type {Transaction} */ one) => [
         h('div', one.state === 'ongoing' && notice('note', h('div.toolbar',
             'Consumers of committed records wait for this transaction in its partitions.', abortButton(id, reload)))),

@@ -63,6 +63,27 @@ public sealed class HostedHandlerTests(HandlerBroker broker)
     }
 
     [Fact]
+    public async Task A_replay_runs_again_on_request()
+    {
+        string topic = await broker.TopicAsync(1, """{"count":7}""");
+        await using var failing = new RunningHandler(broker, topic, (_, _) => RunningHandler.FailIf(true), RunningHandler.Quick);
+        await broker.UntilCommittedAsync(topic, 1);
+        HostApplicationBuilder builder = Builder();
+        var calls = new ConcurrentQueue<Billing>();
+        builder.Services.AddSingleton(calls).AddLogBrokerReplay<Billing>(topic, topic);
+        using IHost host = builder.Build();
+        await host.StartAsync();
+        await broker.UntilCommittedAsync($"{topic}:replay:{topic}", 1);
+
+        await broker.Producer.For<string, string?>(topic).ProduceAsync("a", """{"count":8}""");
+        await broker.UntilCommittedAsync(topic, 2);
+        await broker.Client.RequestReplayAsync(topic, topic);
+        await broker.UntilCommittedAsync($"{topic}:replay:{topic}", 2);
+        await host.StopAsync();
+        Assert.Equal([7, 8], calls.Select(c => c.Order!.Count));
+    }
+
+    [Fact]
     public async Task The_trace_of_the_producer_goes_on_in_the_handler()
     {
         string topic = await broker.TopicAsync(1);
