@@ -54,6 +54,10 @@ internal static class TopicsApi
             {
                 spec.Config["cleanup.policy"] = "compact";
             }
+            else if (request.Retention is { Length: > 0 } retention)
+            {
+                spec.Config["retention.ms"] = retention;
+            }
         }
 
         return TopicSummary.Of(await call.Client.Topics.CreateAsync(call.Topic, Configure, cancellationToken: call.Cancellation));
@@ -82,7 +86,7 @@ internal static class TopicsApi
         return TopicSummary.Of(await call.Client.Topics.UpdateAsync(call.Topic, set, unset, cancellationToken: call.Cancellation));
     }
 
-    private sealed record NewTopic(int Partitions = 0, int Replicas = 0, bool IsTable = false);
+    private sealed record NewTopic(int Partitions = 0, int Replicas = 0, bool IsTable = false, string? Retention = null);
 
     private sealed record Setting(string Key, string? Value, bool IsConfirmed = false);
 }

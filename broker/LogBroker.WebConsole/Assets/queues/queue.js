@@ -8,6 +8,7 @@ import { deadLetters } from './dead-letters.js';
 import { fill, h, update } from '../shared/dom.js';
 import { count, counted, duration } from '../shared/format.js';
 import { list } from '../shared/list.js';
+import { purgeButton } from './queue-dialogs.js';
 import { queueBadge, reasonOf, states } from './queue-state.js';
 import { heading, notice, refreshed, section, stats, table } from '../shared/widgets.js';
 
@@ -126,5 +127,5 @@ export function queueView({ query, signal }) {
         update(settings, section('Settings', table('Table of settings', settingColumns, queue.definition.settings)));
         return summary(queue, lag.total);
     });
-    return [heading(visible(name), { above: ['Queues', '/console/queues'], below: null, actions: null }), view, details];
+    return [heading(visible(name), { above: ['Queues', '/console/queues'], actions: purgeButton(name, view.reload) }), view, details];
 }

@@ -4,6 +4,7 @@ import { h, update } from '../shared/dom.js';
 import { count, counted, size } from '../shared/format.js';
 import { list } from '../shared/list.js';
 import { overviewView } from './overview.js';
+import { partitionActions } from './partition-dialogs.js';
 import { produceView } from '../records/produce.js';
 import { recordView } from '../records/record.js';
 import { recordsView } from '../records/records.js';
@@ -26,7 +27,7 @@ function partitionsView({ topic, signal }) {
         ['Size', one => size(one.sizeBytes), 'number.wide', one => one.sizeBytes],
     ];
     const text = one => `partition ${one.partition} ${one.state} node ${one.leaderNodeId} ${one.detail}`;
-    const partitions = list({ noun: 'partition', id: 'partitions', sort: 'partition', columns, text });
+    const partitions = list({ noun: 'partition', id: 'partitions', sort: 'partition', columns, text, tools: partitionActions(topic) });
     return refreshed(signal, () => ask('GET partitions', { topic }, { signal }), partitions.of);
 }
 
