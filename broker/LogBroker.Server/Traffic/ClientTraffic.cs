@@ -36,7 +36,7 @@ internal sealed class ClientTraffic(TimeProvider time, string protocol, EndPoint
 
     public bool IsClosed { get => _isClosed; set => _isClosed = value; }
 
-    public bool HasTopics => !_topics.IsEmpty;
+    public int TopicCount => _topics.Count;
 
     /// <summary>The monotonic time of the traffic counters.</summary>
     public static long NowMs(TimeProvider time) => (long)time.GetElapsedTime(0).TotalMilliseconds;
@@ -54,6 +54,9 @@ internal sealed class ClientTraffic(TimeProvider time, string protocol, EndPoint
 
         return records;
     }
+
+    /// <summary>Limits a name that the client chose.</summary>
+    public static string Shortened(string text) => text.Length <= ShownCharsMax ? text : text[..ShownCharsMax] + "…";
 
     public void SetSoftware(string name, string version) => (Software, SoftwareVersion) = (Shortened(name), Shortened(version));
 
@@ -123,7 +126,7 @@ internal sealed class ClientTraffic(TimeProvider time, string protocol, EndPoint
         return new ConnectionInfo
         {
             Protocol = protocol,
-            ClientId = Shortened(clientId),
+            ClientId = clientId,
             Software = Software,
             SoftwareVersion = SoftwareVersion,
             User = user,
@@ -133,8 +136,6 @@ internal sealed class ClientTraffic(TimeProvider time, string protocol, EndPoint
             Topics = { _topics.Where(topic => isShown(topic.Key)).Select(topic => topic.Value.RatesAt(topic.Key, nowMs)) },
         };
     }
-
-    private static string Shortened(string text) => text.Length <= ShownCharsMax ? text : text[..ShownCharsMax] + "…";
 
     private TopicTraffic Of(string topic) => _topics.GetOrAdd(topic, static (_, clock) => new TopicTraffic(NowMs(clock)), time);
 }

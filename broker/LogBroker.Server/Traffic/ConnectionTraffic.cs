@@ -15,6 +15,7 @@ internal sealed class ConnectionTraffic(NodeTraffic node, string protocol, EndPo
     /// <summary>Returns the counters of a client. The first call for it adds it to the node's connections.</summary>
     public ClientTraffic Of(string user, string clientId)
     {
+        clientId = ClientTraffic.Shortened(clientId);
         if (Find(user, clientId) is { } known)
         {
             return known;

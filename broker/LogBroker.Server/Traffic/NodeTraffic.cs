@@ -3,11 +3,13 @@ namespace LogBroker.Server;
 /// <summary>The clients of this node: those that are connected, and recently closed ones that had traffic. Thread-safe.</summary>
 internal sealed class NodeTraffic(TimeProvider time)
 {
-    private const int ClosedMax = 2_000;
+    /// <summary>Limits the sum of the closed clients' topics.</summary>
+    private const int ClosedTopicsMax = 5_000;
 
     private readonly Lock _lock = new();
     private readonly HashSet<ClientTraffic> _open = [];
-    private readonly Queue<ClientTraffic> _closed = [];
+    private readonly Queue<(ClientTraffic Client, int Topics)> _closed = [];
+    private int _closedTopics;
 
     /// <summary>The last traffic of closed clients that were evicted before a sample had counted it.</summary>
     private Dictionary<string, TrafficChange> _evicted = [];
@@ -20,7 +22,7 @@ internal sealed class NodeTraffic(TimeProvider time)
         {
             lock (_lock)
             {
-                return [.. _open, .. _closed];
+                return [.. _open, .. _closed.Select(closed => closed.Client)];
             }
         }
     }
@@ -38,14 +40,15 @@ internal sealed class NodeTraffic(TimeProvider time)
         client.IsClosed = true;
         lock (_lock)
         {
-            if (_open.Remove(client) && client.HasTopics)
+            if (_open.Remove(client) && client.TopicCount is > 0 and var topics)
             {
-                _closed.Enqueue(client);
+                _closed.Enqueue((client, topics));
+                _closedTopics += topics;
             }
 
-            if (_closed.Count > ClosedMax)
+            while (_closedTopics > ClosedTopicsMax)
             {
-                _closed.Dequeue().AddChanges(_evicted, ClientTraffic.NowMs(time));
+                RemoveOldest().AddChanges(_evicted, ClientTraffic.NowMs(time));
             }
         }
     }
@@ -57,9 +60,9 @@ internal sealed class NodeTraffic(TimeProvider time)
         lock (_lock)
         {
             (sums, _evicted) = (_evicted, []);
-            while (_closed.TryPeek(out ClientTraffic? oldest) && !oldest.HasTopics)
+            while (_closed.TryPeek(out var oldest) && oldest.Client.TopicCount == 0)
             {
-                _closed.Dequeue();
+                RemoveOldest();
             }
         }
 
@@ -70,5 +73,12 @@ internal sealed class NodeTraffic(TimeProvider time)
         }
 
         return sums;
+    }
+
+    private ClientTraffic RemoveOldest()
+    {
+        (ClientTraffic client, int topics) = _closed.Dequeue();
+        _closedTopics -= topics;
+        return client;
     }
 }

@@ -41,7 +41,7 @@ internal static class FlowApi
                 .Take(RowsMax)
                 .Select(producer => new { Name = producer.Key, Topics = producer.Select(write => new { write.Topic, write.Rate }) }),
             Topics = topics.Order(StringComparer.Ordinal).Select(topic => new { Name = topic, Rate = rates.GetValueOrDefault(topic).In }),
-            Readers = readers.Where(reader => reader.Topics.Any(read => topics.Contains(read.Topic))).Take(RowsMax)
+            Readers = Pick(behind, readers, topics)
                 .Select(reader => reader with { Topics = reader.Topics.Where(read => topics.Contains(read.Topic)) }),
             Behind = behind.Select(reader => reader with { Topics = [] }),
             Totals = new
@@ -53,6 +53,17 @@ internal static class FlowApi
             },
             OnlyOwn = (await connections).Responses.Any(node => node.Response.OnlyOwn),
         };
+    }
+
+    /// <summary>Takes the most urgent readers, then the busiest of each topic, so that abandoned groups do not fill the column.</summary>
+    private static IEnumerable<Reader> Pick(Reader[] behind, Reader[] readers, HashSet<string> topics)
+    {
+        ILookup<string, Reader> byTopic = readers
+            .SelectMany(reader => reader.Topics.Where(read => topics.Contains(read.Topic)).Select(read => (read.Topic, Reader: reader)))
+            .ToLookup(read => read.Topic, read => read.Reader);
+        IEnumerable<Reader> busiest = byTopic.Select(topic => topic.MaxBy(reader => reader.Lag.Rate ?? 0)!);
+        IEnumerable<Reader> others = byTopic.SelectMany(topic => topic);
+        return behind.Concat(busiest).Concat(others.OrderByDescending(reader => reader.Lag.Rate ?? 0)).Distinct().Take(RowsMax);
     }
 
     private static IEnumerable<Reader> ReadersOf(string kind, IEnumerable<TopicLag> lags) =>

@@ -69,7 +69,8 @@ const producerBox = ({ name, topics }) => box(withQuery('/console/connections', 
 /** @param {Reader} reader */
 function readerBox({ kind, name, lag, topics }) {
     const state = lag.trend === 'unknown' ? null : trendText(lag);
-    const detail = isBehind(lag) ? `Lag ${count(lag.records)} · ${state}` : [state, `reads ${namesOf(topics)}`].filter(Boolean).join(' · ');
+    const detail = isBehind(lag) ? `Lag ${count(lag.records)} · ${state}`
+        : [state, `reads ${namesOf(topics)}`].filter(Boolean).join(' · ');
     return box(readerAddress(kind, name), visible(name), perSecond(lag.rate),
         [kind === 'queue' && h('span.tag', 'queue'), detail], isBehind(lag) ? lagKind(lag) : undefined);
 }

@@ -96,7 +96,8 @@ export function groupView({ query, signal }) {
         return [
             whyBehind(withCurrent(sampled.total, lag), group.members, partitions),
             h('div', group.waitingFor && notice('warn',
-                h('strong', `The rebalance has waited for ${duration(group.waiting)}`), h('small', `It waits for ${visible(group.waitingFor)}.`))),
+                h('strong', `The rebalance has waited for ${duration(group.waiting)}`),
+                h('small', `It waits for ${visible(group.waitingFor)}.`))),
             h('div', transactions.map(blocker)),
             stats(['State', stateBadge(group.state)], ['Members', count(group.members.length)],
                 ['Lag in records', count(lag?.records)], ['Lag in time', duration(lag?.time)]),

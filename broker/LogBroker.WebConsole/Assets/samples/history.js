@@ -21,6 +21,7 @@ import { notice, refreshed } from '../shared/widgets.js';
 
 export const namesMax = 1000;
 const samplesPerCoarsePoint = 12;
+const pointsMin = 13;
 
 /** @type {(query: Query, signal: AbortSignal) => Promise<History>} */
 export const loadHistory = (query, signal) => ask('POST history', {}, { body: { names: [], ...query }, signal });
@@ -73,6 +74,15 @@ function combined(histories) {
     return all;
 }
 
+/**
+ * The index of the first point to draw. A node that has just started has few points, and they get more of the width.
+ * @param {Points[]} series
+ */
+export function firstDrawn(series) {
+    const known = series[0].findIndex((_, i) => series.some(points => points[i] !== null));
+    return Math.max(0, Math.min(known, series[0].length - pointsMin));
+}
+
 /** @param {number} milliseconds */
 function spanName(milliseconds) {
     const minutes = milliseconds / 60000;
@@ -105,6 +115,7 @@ export function historySection(definitions, loadAll, signal) {
     /** @param {{ isCoarse: boolean, histories: History[] }} loaded */
     function draw(loaded) {
         const [[{ endMs, stepMs, gaps }], series] = [loaded.histories, combined(loaded.histories)];
+        const first = firstDrawn(Object.values(series));
         const fineMs = 60 * (loaded.isCoarse ? stepMs / samplesPerCoarsePoint : stepMs);
         const range = (/** @type {boolean} */ coarse) => h('button',
             { type: 'button', 'aria-pressed': `${coarse === loaded.isCoarse}`, onclick: () => choose(coarse) },
@@ -114,7 +125,7 @@ export function historySection(definitions, loadAll, signal) {
                 h('div.segments', { role: 'group', 'aria-label': 'Time range' }, range(false), range(true))),
             gapNotice(gaps),
             h('div.charts', definitions.map(({ lines }, i) =>
-                lines.every(line => series[line[2]]) && charts[i].of(endMs, stepMs, lines.map(line => series[line[2]])))));
+                lines.every(line => series[line[2]]) && charts[i].of(endMs, stepMs, lines.map(line => series[line[2]].slice(first))))));
     }
     const view = refreshed(signal, keepingLast(load), draw);
     return view;

@@ -1,12 +1,11 @@
 // The small charts in the rows of a list. Only those of the rows that are drawn are loaded.
 import { h } from '../shared/dom.js';
 import { svg } from '../shared/svg.js';
-import { loadHistory, namesMax } from './history.js';
+import { firstDrawn, loadHistory, namesMax } from './history.js';
 
 /** @typedef {import('../shared/chart.js').Points} Points */
 
 const [width, height] = [84, 22];
-const pointsMin = 12;
 
 /** Typing in a filter changes the rows faster than they are worth loading. */
 const delayMs = 150;
@@ -16,7 +15,7 @@ const delayMs = 150;
  * @param {Points} points
  */
 function sparkline(points) {
-    const shown = points.slice(Math.max(0, Math.min(points.findIndex(value => value !== null), points.length - pointsMin)));
+    const shown = points.slice(firstDrawn([points]));
     const max = Math.max(0, ...shown.map(value => value || 0));
     const x = (/** @type {number} */ i) => (1 + (i * (width - 2)) / (shown.length - 1)).toFixed(1);
     const y = (/** @type {number} */ value) => (height - 2 - (max && (value / max) * (height - 4))).toFixed(1);

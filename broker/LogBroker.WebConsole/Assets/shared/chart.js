@@ -16,9 +16,6 @@ import { failure } from './widgets.js';
 const library = '/console/assets/uPlot.esm.js';
 const height = 132;
 
-/** A node that has just started has few points. They are stretched to at most this fraction of the width each. */
-const stepsMin = 12;
-
 const compact = new Intl.NumberFormat('en-US', { notation: 'compact', maximumFractionDigits: 2 });
 
 /** @type {(seconds: number, withSeconds: boolean) => string} */
@@ -130,11 +127,7 @@ export function chart(title, lines, unit, signal) {
      * @param {Points[]} values One list for each line, all of the same length.
      */
     function of(endMs, stepMs, values) {
-        const { length } = values[0];
-        const known = values[0].findIndex((_, i) => values.some(points => points[i] !== null));
-        const first = Math.max(0, Math.min(known, length - 1 - stepsMin));
-        const times = values[0].map((_, i) => (endMs - (length - 1 - i) * stepMs) / 1000);
-        shown = { times: times.slice(first), values: values.map(points => points.slice(first)) };
+        shown = { times: values[0].map((_, i, { length }) => (endMs - (length - 1 - i) * stepMs) / 1000), values };
         area.ariaLabel = `${title}: ${lines.map(([, label], i) => `${label} at most ${unit.format(maxOf(values[i]))}`).join(', ')}`;
         redraw();
         return kept(element);

@@ -34,6 +34,8 @@ public sealed class OlderNodeTests
 
         public IReadOnlyList<string> Methods => [];
 
+        public bool IsSuperUser(string user) => false;
+
         public NodeEndpoint FindEndpoint() => new(address, address, UsesTls: false, AuthorityFile: null);
 
         public Task<Result<IConsoleUser>> SignInAsync(HttpContext request, string authorization) => throw new NotSupportedException();
