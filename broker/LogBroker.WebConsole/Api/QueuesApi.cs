@@ -7,16 +7,26 @@ internal static class QueuesApi
 {
     private const int LettersMax = 50;
 
-    public static async Task<object> ListAsync(ApiCall call) => await call.Client.Queues.DescribeAllAsync(call.Cancellation)
-        .Select(queue => new
+    public static async Task<object> ListAsync(ApiCall call)
+    {
+        var sampling = LatestSamples.LagsAsync(call, Protocol.V1.SampleKind.Queue);
+        List<QueueDescription> queues = await call.Client.Queues.DescribeAllAsync(call.Cancellation).ToListAsync(call.Cancellation);
+        (ICollection<TopicLag> lags, IEnumerable<string> gaps) = await sampling;
+        ILookup<string, TopicLag> byQueue = lags.ToLookup(lag => lag.Name);
+        return new
         {
-            queue.Name,
-            queue.Definition.Topics,
-            Workers = queue.Workers.Count,
-            Total = queue.IsComplete ? queue.Total : null,
-            BlockedBy = queue.Partitions.Select(p => p.BlockedBy).DefaultIfEmpty().Max(),
-        })
-        .ToListAsync(call.Cancellation);
+            Queues = queues.Select(queue => new
+            {
+                queue.Name,
+                queue.Definition.Topics,
+                Workers = queue.Workers.Count,
+                Total = queue.IsComplete ? queue.Total : null,
+                BlockedBy = queue.Partitions.Select(p => p.BlockedBy).DefaultIfEmpty().Max(),
+                Lag = byQueue[queue.Name].Total(),
+            }),
+            Gaps = gaps,
+        };
+    }
 
     public static async Task<object> DescribeAsync(ApiCall call) =>
         await call.Client.Queues.DescribeAsync(call.Required("queue"), call.Cancellation);
@@ -41,12 +51,14 @@ internal static class QueuesApi
         var options = new RedriveOptions
         {
             Copy = request.Copy,
-            Filter = request.Only is { } only ? dead => new Place(dead.Record.Partition, dead.Record.Offset) == only : null,
+            Filter = request.Only is { } only
+                ? dead => new Place(dead.Record.Topic, dead.Record.Partition, dead.Record.Offset) == only
+                : null,
         };
         return await call.Client.Queues.RedriveAsync(call.Required("queue"), options, call.Cancellation);
     }
 
     private sealed record Redrive(Place? Only, bool Copy);
 
-    private sealed record Place(int Partition, long Offset);
+    private sealed record Place(string Topic, int Partition, long Offset);
 }

@@ -15,6 +15,9 @@ public interface IConsoleHost
     /// <summary>The authentication methods; empty when authentication is off.</summary>
     IReadOnlyList<string> Methods { get; }
 
+    /// <summary>True if the node's configuration names a user as a super user.</summary>
+    bool IsSuperUser(string user);
+
     /// <summary>Returns the node's gRPC endpoint; null while the node is starting.</summary>
     NodeEndpoint? FindEndpoint();
 
@@ -37,4 +40,11 @@ public interface IConsoleUser
 /// <param name="Direct">The address that the console connects to instead of the advertised one.</param>
 /// <param name="UsesTls">True when the port needs TLS.</param>
 /// <param name="AuthorityFile">The CA certificates to trust; null for the system's.</param>
-public sealed record NodeEndpoint(string Advertised, string Direct, bool UsesTls, string? AuthorityFile);
+public sealed record NodeEndpoint(string Advertised, string Direct, bool UsesTls, string? AuthorityFile)
+{
+    /// <summary>The address that the node advertises to Kafka clients; empty if it serves none.</summary>
+    public string Kafka { get; init; } = "";
+
+    /// <summary>The <c>security.protocol</c> of that address.</summary>
+    public string KafkaProtocol { get; init; } = "";
+}
