@@ -38,6 +38,7 @@ internal static class TopicsApi
             p.LogStartOffset,
             p.HighWatermark,
             p.SizeBytes,
+            p.ArchivedBytes,
             p.State,
             p.Detail,
             Progress = led[p.Partition].MaxBy(leader => leader.LeaderEpoch)?.Replicas ?? [],

@@ -13,6 +13,7 @@ internal static class TopicSummary
         Replicas = topic.ReplicationFactor,
         Records = topic.Partitions.Sum(p => Math.Max(0, p.HighWatermark - p.LogStartOffset)),
         Bytes = topic.Partitions.Sum(p => p.SizeBytes),
+        ArchivedBytes = topic.Partitions.Sum(p => p.ArchivedBytes),
         Offline = topic.Partitions.Count(p => p.State != PartitionState.Online),
         Mirror = topic.Mirror is { } mirror
             ? new { mirror.Source, Lag = MirrorText.Lag(mirror), IsStale = MirrorText.IsStale(mirror), mirror.LastReport?.Problem }

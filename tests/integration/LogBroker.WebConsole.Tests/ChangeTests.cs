@@ -45,6 +45,27 @@ public sealed class ChangeTests(Chromium browser, Shop shop)
     }
 
     [HeavyFact]
+    public async Task An_archived_topic_shows_its_local_and_archived_bytes()
+    {
+        string site = await shop.SiteAsync();
+        await shop.Client.Topics.CreateAsync(
+            "history",
+            t => (t.Partitions, t.Config[ArchiveAdmin.EnableKey], t.Config["segment.bytes"]) = (1, "true", "64KiB"),
+            cancellationToken: Cancellation);
+        await using Producer producer = shop.Client.CreateProducer();
+        await producer.ProduceAsync("history", new ProducerRecord(new byte[40_000]), Cancellation);
+        await producer.ProduceAsync("history", new ProducerRecord(new byte[40_000]), Cancellation);
+        await TestTools.Wait.UntilAsync(
+            async () => (await shop.Client.Topics.GetAsync("history", Cancellation)).Partitions[0].ArchivedBytes > 0);
+
+        await using Tab tab = await browser.OpenAsync(site, "/console/topics");
+        await tab.Link("history").ClickAsync();
+        await Expect(tab.Page.Locator("p.facts")).ToContainTextAsync("KiB archived");
+        await tab.Field("Topic").GetByText("Partitions").ClickAsync();
+        await Expect(tab.TableRow("Online")).ToContainTextAsync("KiB local");
+    }
+
+    [HeavyFact]
     public async Task A_mirror_topic_shows_its_source_and_the_reported_lag()
     {
         string site = await shop.SiteAsync();

@@ -13,6 +13,8 @@ import { tableView } from '../records/table.js';
 import { changeSetting, deleteTopic } from './topic-dialogs.js';
 import { heading, links, notice, refreshed, replicas, section, stateBadge } from '../shared/widgets.js';
 
+const localAndArchived = (local, archived) => (archived ? `${size(local)} local · ${size(archived)} archived` : size(local));
+
 function partitionsView({ topic, signal }) {
     const columns = [
         ['Partition', one => h('a', { href: topicAddress(topic, 'records', { partition: one.partition }) }, `Partition ${one.partition}`),
@@ -24,7 +26,7 @@ function partitionsView({ topic, signal }) {
         ['Epoch', one => count(one.leaderEpoch), 'number.roomy', one => one.leaderEpoch],
         ['Log start', one => count(one.logStartOffset), 'number.wide', one => one.logStartOffset],
         ['End', one => count(one.highWatermark), 'number', one => one.highWatermark],
-        ['Size', one => size(one.sizeBytes), 'number.wide', one => one.sizeBytes],
+        ['Size', one => localAndArchived(one.sizeBytes, one.archivedBytes), 'number.wide', one => one.sizeBytes],
     ];
     const text = one => `partition ${one.partition} ${one.state} node ${one.leaderNodeId} ${one.detail}`;
     const partitions = list({ noun: 'partition', id: 'partitions', sort: 'partition', columns, text, tools: partitionActions(topic) });
@@ -70,7 +72,8 @@ export function topicView(context) {
     const describe = () => ask('GET topic', { topic }, { signal }).then(({ summary }) => {
         update(facts, [
             ((summary.isTable || summary.mirror) && summary.records ? 'at most ' : '') + counted(summary.records, 'record'),
-            size(summary.bytes), counted(summary.partitions, 'partition'), counted(summary.replicas, 'replica'),
+            localAndArchived(summary.bytes, summary.archivedBytes),
+            counted(summary.partitions, 'partition'), counted(summary.replicas, 'replica'),
         ].join(' · '));
         return summary;
     }, () => null);

@@ -112,7 +112,8 @@ public sealed class ArchiveConfigurationTests
     private static BrokerOptions? Load(string settings, out IReadOnlyList<ConfigError> errors)
     {
         IEnumerable<RawConfigValue> flags = $"Storage:DataDirectory=/srv/data {settings}".Split(' ', StringSplitOptions.RemoveEmptyEntries)
-            .Select(setting => setting.Split('=', 2)).Select(pair => new RawConfigValue(pair[0], pair[1], ConfigOrigin.Flag, "flag"));
+            .Select(setting => setting.Split('=', 2))
+            .Select(pair => new RawConfigValue(pair[0], pair[1], Server.ConfigOrigin.Flag, "flag"));
         return ConfigLoader.Load(null, new Hashtable(), flags, out errors) is { } config
             ? BrokerOptions.From(config, null, out errors)
             : null;
