@@ -90,7 +90,6 @@ internal static class ServerNode
         await using var broker = opened.Value;
         metrics.Observe(broker);
         fatal.OnStartupComplete();
-
         using var sampler = new NodeSampler(broker, auth.Traffic, options.Config.Duration(ConsoleKeys.SampleInterval), log);
         var facts = new LocalNodeInfo(options.Config, () => Volatile.Read(ref advertised), () => metrics.Uptime);
         facts = facts with { InsecurePorts = options.InsecurePortsWith(() => peers?.BoundEndPoints ?? []) };
