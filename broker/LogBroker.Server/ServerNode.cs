@@ -80,8 +80,8 @@ internal static class ServerNode
         await using var kafka = new KafkaListeners(options, auth, metrics, loggers);
         await using var registry = new RegistryListener(options, auth, loggers);
         var ports = new GrpcPorts(options, auth);
-        var settings = WithAddresses(SettingsOf(options, cluster, () => Volatile.Read(ref advertised).Length > 0), ports, kafka);
-        var opened = await OpenAsync(options, settings, peers, loggers, fatal, progress, signals.Requested);
+        var settings = SettingsOf(options, cluster, () => Volatile.Read(ref advertised).Length > 0, HostSystem.Disk);
+        var opened = await OpenAsync(options, WithAddresses(settings, ports, kafka), peers, loggers, fatal, progress, signals.Requested);
         if (!opened.IsOk)
         {
             return ExitWithError(opened.Error, signals.Requested);
@@ -90,31 +90,32 @@ internal static class ServerNode
         await using var broker = opened.Value;
         metrics.Observe(broker);
         fatal.OnStartupComplete();
-
+        using var sampler = new NodeSampler(broker, auth.Traffic, options.Config.Duration(ConsoleKeys.SampleInterval), log);
         var facts = new LocalNodeInfo(options.Config, () => Volatile.Read(ref advertised), () => metrics.Uptime);
         facts = facts with { InsecurePorts = options.InsecurePortsWith(() => peers?.BoundEndPoints ?? []) };
         await using var grpc = new GrpcServer(
-            GrpcOptions(options, broker, ports, metrics), Services(broker, facts, options, grpcHealth), loggers);
+            GrpcOptions(options, broker, ports, metrics), Services(broker, facts, sampler, options, grpcHealth), loggers);
         if ((auth.Open(broker.Access) ?? await OpenListenersAsync(options, broker, grpc, ports, kafka, registry)) is { } listenerError)
         {
             return ExitWithError(ServerExit.Failed, listenerError);
         }
 
         Volatile.Write(ref advertised, options.AddressOf(options.Advertised, grpc.BoundEndPoints[0]));
-        http.ConsoleRouter.Open(advertised, grpc.BoundEndPoints[0]);
+        http.ConsoleRouter.Open(advertised, grpc.BoundEndPoints[0], kafka.Advertised);
         health.Serving(broker);
         LogReady(options, log, broker, ports, kafka, http, registry, peers, advertised);
         progress.Ready($"serving gRPC on {grpc.BoundEndPoints[0]}");
-        WarmUp(cluster);
+        StartBackgroundWork(cluster, sampler);
         await UntilStoppedAsync(options, log, signals, removed.Task);
         health.Draining();
-        await StopAsync(options, broker, grpc, kafka, registry, log);
+        await StopAsync(options, broker, sampler, grpc, kafka, registry, log);
         return removed.Task.IsCompleted ? ExitWithError(ServerExit.Configuration, await removed.Task) : ServerExit.Ok;
     }
 
-    /// <summary>Warms up the JIT for leader changes, which a single node does not have.</summary>
-    private static void WarmUp(ClusterSettings? cluster)
+    /// <summary>Starts sampling, and warms up the JIT for leader changes, which a single node does not have.</summary>
+    private static void StartBackgroundWork(ClusterSettings? cluster, NodeSampler sampler)
     {
+        sampler.Start();
         if (cluster is not null)
         {
             ProduceWarmUp.Run();
@@ -149,12 +150,14 @@ internal static class ServerNode
 
     /// <summary>Transfers leadership first, then lets calls finish and flushes the logs.</summary>
     private static async Task StopAsync(
-        BrokerOptions options, Broker broker, GrpcServer grpc, KafkaListeners kafka, RegistryListener registry, ILogger log)
+        BrokerOptions options, Broker broker, NodeSampler sampler, GrpcServer grpc, KafkaListeners kafka, RegistryListener registry,
+        ILogger log)
     {
         long stoppedAt = TimeProvider.System.GetTimestamp();
         var stopTimeout = options.Config.Duration(ConfigTable.NodeStopTimeout);
         await TransferLeadershipAsync(broker, stopTimeout, log);
         await Task.WhenAll(grpc.StopAsync(stopTimeout), kafka.CloseAsync(stopTimeout), registry.CloseAsync(stopTimeout));
+        sampler.Dispose();
         await broker.StopAsync(CancellationToken.None);
         Log.Stopped(log, TimeProvider.System.GetElapsedTime(stoppedAt).TotalSeconds);
     }
@@ -263,7 +266,7 @@ internal static class ServerNode
     }
 
     /// <summary>Builds the broker's settings from the configuration.</summary>
-    internal static BrokerSettings SettingsOf(BrokerOptions options, ClusterSettings? cluster, Func<bool> isReachable) => new()
+    internal static BrokerSettings SettingsOf(BrokerOptions options, ClusterSettings? cluster, Func<bool> isReachable, IDisk disk) => new()
     {
         DataDirectory = options.DataDirectory,
         NodeId = new NodeId((int)options.Config.Number(ConfigTable.NodeId)),
@@ -278,6 +281,7 @@ internal static class ServerNode
         FetchWaitersMax = (int)options.Config.Number(ConfigTable.MaxFetchWaiters),
         Transactions = TransactionKeys.SettingsOf(options.Config.Number),
         Queues = QueueKeys.SettingsOf(options.Config.Number),
+        Archive = options.Archive.SettingsOf(disk),
         Groups = new GroupSettings
         {
             OffsetsPartitions = (int)options.Config.Number(ConfigTable.GroupsOffsetsPartitions),
@@ -335,7 +339,7 @@ internal static class ServerNode
 
     /// <summary>The public API.</summary>
     internal static GrpcServices Services(
-        IBroker broker, LocalNodeInfo facts, BrokerOptions options, HealthServiceImpl health)
+        IBroker broker, LocalNodeInfo facts, NodeSampler sampler, BrokerOptions options, HealthServiceImpl health)
     {
         var stop = options.Config.Duration(ConfigTable.NodeStopTimeout);
         var limits = new StreamLimits(
@@ -350,10 +354,12 @@ internal static class ServerNode
         new TopicsService(broker).AddTo(services);
         new TablesService(broker).AddTo(services);
         new ClusterService(broker, facts).AddTo(services);
+        new SampleMethods(broker, sampler).AddTo(services);
         new GroupsService(broker, facts).AddTo(services);
         new QueuesService(broker, limits.Time).AddTo(services);
         new TransactionsService(broker, facts).AddTo(services);
         new MirrorsService(broker, limits).AddTo(services);
+        new ArchiveService(broker).AddTo(services);
         new SchemasService(broker).AddTo(services);
         new AccessService(broker).AddTo(services);
         return services;

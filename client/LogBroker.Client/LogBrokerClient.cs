@@ -61,8 +61,13 @@ public sealed partial class LogBrokerClient : IAsyncDisposable
     /// <summary>Copies another cluster's batches and group offsets into mirror topics.</summary>
     public MirrorsAdmin Mirrors => field ??= new MirrorsAdmin(_calls, Metadata, _clusterCalls);
 
+    /// <summary>Inspects and checks the archive, and restores a cluster from it.</summary>
+    public ArchiveAdmin Archive => field ??= new ArchiveAdmin(_calls, Metadata, _clusterCalls);
+
     /// <summary>Reads and changes the schema registry.</summary>
     public SchemasAdmin Schemas => field ??= new SchemasAdmin(_calls);
+
+    internal SampleCalls Samples => field ??= new SampleCalls(_calls);
 
     internal BrokerCalls Calls => _calls;
 

@@ -16,6 +16,18 @@ internal readonly record struct FirstRecord(long AppendedMs, bool OnlyMarkersFol
     /// <summary>A range with more offsets than this is assumed to have data records, and is read only to find their age.</summary>
     private const int OnlyMarkersOffsetsMax = 10_000;
 
+    /// <summary>Returns the offset bounds of a partition that this node leads.</summary>
+    public static PartitionEnd EndOf(PartitionReplica replica, Offset next, bool withAge)
+    {
+        LogBounds bounds = replica.Log.Bounds;
+        Offset start = Offset.Min(replica.Context.Start, bounds.LogStart);
+        Offset from = Offset.Max(next, start);
+        StableLog stable = replica.Context.Stable;
+        Offset end = stable.LastStableOffset(bounds);
+        FirstRecord first = Find(replica, stable, from, end, withAge);
+        return new PartitionEnd(start, first.OnlyMarkersFollow ? Offset.Min(from, end) : end, first.AppendedMs);
+    }
+
     /// <summary>Looks for the first record in [from, end).</summary>
     public static FirstRecord Find(PartitionReplica replica, StableLog stable, Offset from, Offset end, bool withAge)
     {
