@@ -32,9 +32,20 @@ internal sealed record Backup(long Id, ObjectChain Chain, IReadOnlyList<string> 
         ];
     }
 
-    /// <summary>Returns the newest backup that is complete, or null.</summary>
-    public static async Task<Backup?> FindNewest(ClusterStore store, ArchiveKeys keys, PartitionId partition) =>
-        (await List(store, keys, partition)).FindLast(backup => backup.Complete is not null);
+    /// <summary>Returns the newest backup that is complete, if any, and a sentence if a missing object makes it older than it was.</summary>
+    public static async Task<(Backup? Newest, string? Loss)> FindNewest(
+        ClusterStore store, ArchiveKeys keys, PartitionId partition, string name)
+    {
+        List<Backup> all = await List(store, keys, partition);
+        Backup? newest = all.FindLast(backup => backup.Complete is not null);
+        IEnumerable<string> losses =
+            from backup in all
+            where backup.Id >= (newest?.Id ?? 0)
+            from hole in backup.Chain.Holes(backup.Chain.End)
+            select $"The backup of {name} lacks offsets {hole.From} to {hole.Until - 1}, so it is restored only up to offset "
+                + $"{newest?.Complete!.End ?? Offset.Zero}; an object is missing below {keys.Backup(partition, backup.Id)}.";
+        return (newest, losses.FirstOrDefault());
+    }
 
     /// <summary>Reads the listing of one backup.</summary>
     public static Backup Of(PartitionId partition, long id, string prefix, StoredObject[] objects)

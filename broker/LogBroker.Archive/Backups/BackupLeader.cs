@@ -16,11 +16,17 @@ internal sealed class BackupLeader : LeaderWork
     /// <summary>A backup may have this many objects, and one more for each download's worth of bytes.</summary>
     private const int ObjectsMin = 288;
 
+    /// <summary>A backup that is this many listings old has been complete for long, even if this leader has not seen it before.</summary>
+    private const int SettledListings = 24;
+
     private readonly Uploader _uploader;
     private volatile State? _state;
     private HashSet<string> _garbage = [];
     private volatile bool _mustList = true;
     private long _listedMs;
+
+    /// <summary>The newest backup that was complete at the last listing.</summary>
+    private long _completeId;
 
     public BackupLeader(ArchiveNode node, PartitionReplica replica)
         : base(node, replica) => _uploader = new Uploader(node, replica, Wake);
@@ -82,19 +88,14 @@ internal sealed class BackupLeader : LeaderWork
         List<Backup> all = await Backup.List(Node.Store, Node.Store.Keys, Replica.Id);
         await ConfirmLeadership();
         Backup? newest = all.FindLast(backup => backup.Complete is not null);
-        string? mismatch = newest is null ? null : await FindMismatch(newest.Complete!);
-
-        // A log loses its end legally only in these two ways. Otherwise this node may run on an old copy, and the backup is worth more.
-        if (mismatch is not null && Replica.Topic.Config.Durability != TopicDurability.Memory
-            && !Replica.Topic.RecoveredEnds.ContainsKey(Replica.Index))
+        bool mayContinue = newest is not null && await Fits(newest) && (_state is not null || !MayHaveMissedTombstones(newest.Complete!));
+        if (Replica.Context.IsMetadata && _state is null)
         {
-            throw new ArchiveException(
-                $"the objects below {Node.Store.Keys.Backups(Replica.Id)} are of another history than the log: {mismatch}. "
-                + "No backup is stored; restore the cluster from them, or delete them");
+            await StoredDefaults.Write(Node.Store, Node.Self.Settings.TopicDefaults);
         }
 
         // A restore may still be loading a backup that was replaced a short while ago.
-        long settledId = Node.Self.WallClockMs - Node.Settings.ListIntervalMs;
+        long settledId = Math.Max(_completeId, Node.Self.WallClockMs - (SettledListings * Node.Settings.ListIntervalMs));
         long keptId = all.FindLast(backup => backup.Complete is not null && backup.Id <= settledId)?.Id ?? 0;
         _garbage =
         [
@@ -102,10 +103,36 @@ internal sealed class BackupLeader : LeaderWork
             .. newest?.Complete is { Ranges.Count: > 0 } kept ? kept.Garbage : [], // without any object it would not count as complete
         ];
         ObjectChain chain = newest?.Complete ?? ObjectChain.Empty;
-        _state = new State(mismatch is null ? newest?.Id ?? 0 : 0, chain, chain.End) { LastId = all.LastOrDefault()?.Id ?? 0 };
+        _state = new State(mayContinue ? newest!.Id : 0, chain, chain.End) { LastId = all.LastOrDefault()?.Id ?? 0 };
         await _uploader.ContinueAt(_state.Id > 0 ? Offset.Max(chain.End, Log.Bounds.LogStart) : Log.Bounds.LogStart);
-        (_listedMs, _mustList) = (Node.NowMs, false);
+        (_listedMs, _completeId, _mustList) = (Node.NowMs, newest?.Id ?? 0, false);
     }
+
+    /// <summary>False if the log has lost the backup's end in a legal way. Throws if this node may run on an old copy (A7).</summary>
+    private async Task<bool> Fits(Backup backup)
+    {
+        // It is noted, because the log may grow past the backup, and compaction removes the batch that differs.
+        string prefix = Node.Store.Keys.Backup(Replica.Id, backup.Id);
+        string? noted = Node.Store.Notes.MismatchOf(prefix);
+        if ((noted ?? await FindMismatch(backup.Complete!)) is not { } mismatch)
+        {
+            return true;
+        }
+
+        if (noted is null)
+        {
+            Node.Store.Notes.NoteMismatch(prefix, mismatch);
+        }
+
+        bool isLegal = Replica.Topic.Config.Durability == TopicDurability.Memory || Replica.Topic.RecoveredEnds.ContainsKey(Replica.Index);
+        return isLegal ? false : throw new ArchiveException(
+            $"the objects below {Node.Store.Keys.Backups(Replica.Id)} are of another history than the log: {mismatch}. "
+            + "No backup is stored; restore the cluster from them, or delete them");
+    }
+
+    /// <summary>A replica that copied a compacted log does not know which tombstones its leader had removed.</summary>
+    private bool MayHaveMissedTombstones(ObjectChain chain) => !Replica.Context.IsMetadata && Log.Bounds.HighWatermark > chain.End
+        && Node.Self.WallClockMs - chain.LastOwn?.Name.AppendedMs > Replica.Topic.Config.DeleteRetentionMs;
 
     /// <summary>Records that were deleted from the log must not come back with a restore.</summary>
     private async Task AdvanceStart()

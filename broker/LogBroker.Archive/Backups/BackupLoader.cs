@@ -1,3 +1,4 @@
+using Google.Protobuf;
 using LogBroker.Protocol;
 using LogBroker.Protocol.Peer.V1;
 using LogBroker.Protocol.V1;
@@ -26,6 +27,10 @@ internal sealed class BackupLoader(ArchiveNode node, ChainReader reader, Partiti
         || (replica.Log.Bounds is var bounds && bounds.HighWatermark >= end
             && bounds.LogStart.Value >= replica.Topic.Archive.RestoredPartition(replica.Index)!.Start));
 
+    /// <summary>The cluster that has the backup of a restored partition.</summary>
+    public static ByteString ClusterOf(TopicRestored topic, TopicRestored.Types.Partition partition) =>
+        partition.BackupClusterId.IsEmpty ? topic.BackupClusterId : partition.BackupClusterId;
+
     public override PartitionArchive Status()
     {
         PartitionArchive status = base.Status();
@@ -35,8 +40,12 @@ internal sealed class BackupLoader(ArchiveNode node, ChainReader reader, Partiti
 
     public override async Task<ObjectChain> ListAgain()
     {
-        string prefix = ArchiveKeys.Of(Replica.Topic.Archive.Restored!.BackupClusterId).Backup(Replica.Id, _restored.Backup);
-        return ObjectChain.Of(Replica.Id, prefix, await Node.Store.List(prefix)).UpTo(new(_restored.End)).From(new(_restored.Start));
+        string prefix = ArchiveKeys.Of(ClusterOf(Replica.Topic.Archive.Restored!, _restored)).Backup(Replica.Id, _restored.Backup);
+        IReadOnlyList<StoredObject> objects = await Node.Store.List(prefix);
+        return objects.Count == 0 && _restored.Start < _restored.End
+            ? throw new ArchiveException(
+                $"the backup below {prefix} is gone, probably replaced by its running cluster; restore into nodes with empty directories")
+            : ObjectChain.Of(Replica.Id, prefix, objects).UpTo(new(_restored.End)).From(new(_restored.Start));
     }
 
     protected override bool IsDue() => true;

@@ -31,7 +31,8 @@ internal sealed class ArchiveNode(
 
     public ClusterFeatures Features => features;
 
-    public ClusterStore Store { get; } = new(env.Self, settings, cluster, directory, new ArchiveCounters(env.Metrics.Meter));
+    public ClusterStore Store { get; } =
+        new(env.Self, settings, cluster, directory, new StoreNotes(env.Logs, settings.Url), new ArchiveCounters(env.Metrics.Meter));
 
     /// <summary>The bytes of objects in memory (A1).</summary>
     public Budget Uploads { get; } = new(settings.UploadBytesMax);

@@ -9,7 +9,8 @@ namespace LogBroker.Archive;
 /// <see cref="IOException"/>. Thread-safe. Rules: docs/internals/archive.md.
 /// </summary>
 internal sealed class ClusterStore(
-    LocalNode self, ArchiveSettings settings, ClusterView cluster, DataDirectory directory, ArchiveCounters counters) : IDisposable
+    LocalNode self, ArchiveSettings settings, ClusterView cluster, DataDirectory directory, StoreNotes notes, ArchiveCounters counters)
+    : IDisposable
 {
     /// <summary>How long a failed check stands, so that many partitions cause few requests.</summary>
     private const int RecheckMs = 500;
@@ -26,6 +27,8 @@ internal sealed class ClusterStore(
     private volatile StoreId? _id;
 
     public ArchiveKeys Keys => new(directory.Meta.ClusterId);
+
+    public StoreNotes Notes => notes;
 
     /// <summary>Why the last check of the store failed; null if it passed, or there was none.</summary>
     public string? Problem { get => Volatile.Read(ref field); private set => Volatile.Write(ref field, value); }
@@ -118,6 +121,11 @@ internal sealed class ClusterStore(
         try
         {
             Guid id = await Identify();
+            if (Store.CanBeUnmounted && settings.StoresBackups && notes.StoreId != id)
+            {
+                notes.NoteStoreId(id); // backups alone put no id into the metadata
+            }
+
             if (_id?.Value != id || Problem is not null)
             {
                 ArchiveLog.ArchiveConnected(self.Log, settings.Url);
@@ -144,7 +152,7 @@ internal sealed class ClusterStore(
             .. (await Count("list", Store.List(prefix, _stop.Token)))
                 .Select(stored => Guid.TryParseExact(stored.Key.AsSpan(prefix.Length), "N", out Guid id) ? id : (Guid?)null).OfType<Guid>(),
         ];
-        if ((RecordedId ?? _id?.Value) is { } known)
+        if ((RecordedId ?? _id?.Value ?? notes.StoreId) is { } known)
         {
             return found.Contains(known) ? known : throw NotThisStore(known);
         }

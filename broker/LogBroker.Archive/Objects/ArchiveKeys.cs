@@ -13,6 +13,9 @@ internal readonly record struct ArchiveKeys(ClusterId Cluster)
 
     public string StoreIds => $"{Clusters}{Cluster}/";
 
+    /// <summary>A key, not a prefix.</summary>
+    public string TopicDefaults => $"{StoreIds}topic-defaults";
+
     public string Root => $"{Cluster}/";
 
     public static ArchiveKeys Of(Google.Protobuf.ByteString cluster) => new(new ClusterId(ArchiveCatalog.IdOf(cluster)));

@@ -15,6 +15,7 @@ internal sealed class ClusterRestore(
 {
     private const long GapDefault = 1_000_000_000;
     private const int NamesShown = 10;
+    private const int ParallelTopics = 32;
 
     private readonly List<string> _losses = [];
     private readonly Dictionary<string, (TopicInfo Topic, TopicRestored Restored)> _restored = [];
@@ -29,7 +30,7 @@ internal sealed class ClusterRestore(
             return isController.Error ?? new BrokerError(ErrorCode.InvalidArgument, $"gap {Gap} is outside 0 to {Limits.ImportOffsetsMax}");
         }
 
-        Result<SourceCluster> found = await new SourceChoice(node, reader).Find(request.Url);
+        Result<SourceCluster> found = await new SourceChoice(node, reader).Find(request.Url, cancellation);
         if (!found.IsOk)
         {
             return found.Error;
@@ -37,7 +38,7 @@ internal sealed class ClusterRestore(
 
         SourceCluster source = found.Value;
         var commits = new RestoreCommits(node, controller, topics, source, cancellation);
-        if ((await commits.Check() ?? CheckTakeOver(source)) is { } refusal)
+        if ((await commits.Check() ?? await CheckTakeOver(source)) is { } refusal)
         {
             return refusal;
         }
@@ -87,15 +88,53 @@ internal sealed class ClusterRestore(
         },
     };
 
-    /// <summary>A source whose metadata has changed since the restore is running, and needs its objects.</summary>
-    private BrokerError? CheckTakeOver(SourceCluster source) =>
-        request.TakeOver && node.Catalog.Restore is { IsFinished: true } earlier && earlier.SourceMetadataEnd < source.MetadataEnd.Value
-        && !node.Catalog.HasTakenOver(earlier.SourceClusterId)
+    private static bool IsKeptByQueues(SourceCluster source, TopicInfo topic) =>
+        topic.Config.RetentionWaitsForQueues && source.State.Queues.All.Any(q => q.Exists && q.Topics.Any(read => read.Id == topic.Id));
+
+    /// <summary>A source that has changed since the restore may be running, and has records that this cluster lacks.</summary>
+    private async Task<BrokerError?> CheckTakeOver(SourceCluster source) =>
+        request.TakeOver && node.Catalog.Restore is { IsFinished: true } earlier && !node.Catalog.HasTakenOver(earlier.SourceClusterId)
+        && (earlier.SourceMetadataEnd < source.MetadataEnd.Value || await HasNewerRecords(source))
             ? new BrokerError(
                 ErrorCode.InvalidArgument,
                 $"cluster {source.Keys.Cluster} has changed since this one was restored from it, so its objects were not taken over; "
                 + "stop it, and restore into nodes with empty data directories")
             : null;
+
+    private async Task<bool> HasNewerRecords(SourceCluster source)
+    {
+        var planner = new TopicPlanner(node.Store, source, Gap, [], []);
+        foreach (TopicInfo[] some in source.Topics.Chunk(ParallelTopics))
+        {
+            cancellation.ThrowIfCancellationRequested();
+            if ((await Waiting.All([.. some.Select(IsLonger)])).Contains(true))
+            {
+                return true;
+            }
+        }
+
+        return false;
+
+        async Task<bool> IsLonger(TopicInfo topic) => node.Cluster.Hosted.Catalog.Find(topic.Id)?.Archive.Restored is { } restored
+            && (await planner.Plan(topic)).Partitions.Zip(restored.Partitions).Any(pair => pair.First.End > pair.Second.End);
+    }
+
+    /// <summary>Gives a topic the settings that it had, whatever this cluster's defaults are, and keeps what its queues kept.</summary>
+    private TopicInfo Configured(SourceCluster source, TopicInfo topic)
+    {
+        Dictionary<string, string> overrides = StoredDefaults.Differences(source.TopicDefaults, node.Self.Settings.TopicDefaults);
+        foreach ((string key, string value) in topic.Overrides)
+        {
+            overrides[key] = value;
+        }
+
+        if (IsKeptByQueues(source, topic))
+        {
+            (overrides["retention.ms"], overrides["retention.bytes"]) = ("-1", "-1");
+        }
+
+        return topic with { Overrides = overrides };
+    }
 
     /// <summary>A topic that an earlier run has restored keeps its offsets. A finished restore adds no topic.</summary>
     private async Task PlanTopics(
@@ -103,7 +142,7 @@ internal sealed class ClusterRestore(
     {
         var committed = offsets.GroupBy(offset => offset.Partition).ToDictionary(all => all.Key, all => all.Max(o => o.Entry.Offset));
         var planner = new TopicPlanner(node.Store, source, Gap, committed, _losses);
-        foreach (TopicInfo[] some in source.Topics.Chunk(32))
+        foreach (TopicInfo[] some in source.Topics.Chunk(ParallelTopics))
         {
             cancellation.ThrowIfCancellationRequested();
             TopicRestored?[] plans = await Waiting.All([.. some.Select(Plan)]);
@@ -125,7 +164,7 @@ internal sealed class ClusterRestore(
             error = await commits.Begin(await node.Store.Connect());
             foreach ((TopicInfo topic, TopicRestored restored) in _restored.Values)
             {
-                error ??= await commits.AddTopic(topic, restored);
+                error ??= await commits.AddTopic(Configured(source, topic), restored);
             }
 
             error ??= await commits.AddSchemas() ?? await commits.AddAccess();
@@ -151,6 +190,7 @@ internal sealed class ClusterRestore(
         IEnumerable<string> TopicsWhere(Func<TopicInfo, bool> holds) =>
             _restored.Values.Select(entry => entry.Topic).Where(holds).Select(topic => topic.Name);
 
+        _losses.AddRange(source.Losses.Order(StringComparer.Ordinal));
         _losses.Add("Records and offset commits after the source's last uploads are lost, so a transaction may be restored in part.");
         Note(
             "These topics were neither archived nor compacted, and are empty",
@@ -162,6 +202,9 @@ internal sealed class ClusterRestore(
             "These topics were not restored, because they are newer than the restore, were deleted here, or their names are taken",
             source.Topics.Select(topic => topic.Name).Where(name => !_restored.ContainsKey(name)));
         Note("Queues are not restored; create them again", source.State.Queues.All.Where(q => q.Exists).Select(q => ShownValue.Of(q.Name)));
+        Note(
+            "These topics kept records for queues, and now keep all; set their retention.ms and retention.bytes once the queues exist",
+            TopicsWhere(topic => IsKeptByQueues(source, topic)));
         if (source.State.FeaturesInUse.Contains(ClusterFeature.Transactions))
         {
             _losses.Add("Transactional ids are not restored; their producers must start again.");
@@ -183,16 +226,15 @@ internal sealed class ClusterRestore(
     private bool IsRestored(TopicPartition partition) =>
         _restored.TryGetValue(partition.Topic, out var entry) && partition.Partition < entry.Restored.Partitions.Count;
 
-    /// <summary>A group that has read all restored records goes on at the first new one (A20). A mirror refills the lost ones.</summary>
+    /// <summary>A group that has read all restored records goes on at the first new one (A20).</summary>
     private RestoredGroup.Types.Offset Cut(TopicPartition partition, CommittedEntry entry)
     {
-        (TopicInfo topic, TopicRestored restored) = _restored[partition.Topic];
-        TopicRestored.Types.Partition at = restored.Partitions[partition.Partition];
+        TopicRestored.Types.Partition at = _restored[partition.Topic].Restored.Partitions[partition.Partition];
         return new RestoredGroup.Types.Offset
         {
             Topic = partition.Topic,
             Partition = partition.Partition,
-            Offset_ = entry.Offset < at.End || topic.Config.IsMirror ? entry.Offset : at.Next,
+            Offset_ = entry.Offset < at.End ? entry.Offset : at.Next,
             Metadata = entry.Metadata,
         };
     }

@@ -34,6 +34,7 @@ internal sealed class RestoreCommits(
 
         RestoreProgress progress = State.Archive.Restore?.Clone() ?? new() { SourceClusterId = source.Id };
         (progress.StoreId, progress.SourceMetadataEnd) = (ArchiveCatalog.BytesOf(storeId), source.MetadataEnd.Value);
+        progress.HighestSchemaId = source.State.Schemas.NextId() - 1;
         var producers = new MetadataRecord.ProducerIdBlock(new ProducerId(source.State.NextProducerId.Value + ProducerIdGap), 0);
         return error ?? (progress.IsFinished ? null : await controller.CommitAndHost(producers, RecordOf(progress)));
     });

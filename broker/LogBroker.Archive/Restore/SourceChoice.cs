@@ -11,7 +11,7 @@ internal sealed class SourceChoice(ArchiveNode node, ChainReader reader)
     private string Url => node.Settings.Url;
 
     /// <summary>Only the nodes' own store is read: a request must not make them open other places.</summary>
-    public async Task<Result<SourceCluster>> Find(string url)
+    public async Task<Result<SourceCluster>> Find(string url, CancellationToken cancellation)
     {
         url = url.TrimEnd('/');
         bool namesCluster = Guid.TryParseExact(url.AsSpan(url.LastIndexOf('/') + 1), "N", out Guid named)
@@ -28,18 +28,19 @@ internal sealed class SourceChoice(ArchiveNode node, ChainReader reader)
         }
 
         List<SourceCluster> found = [];
+        string? loss = null;
         foreach (ClusterId id in namesCluster ? [new ClusterId(named)] : await SourceCluster.List(node.Store))
         {
-            var source = new SourceCluster(node, reader, new ArchiveKeys(id));
-            await (id == node.Store.Keys.Cluster ? Task.CompletedTask : source.ReadMetadata());
-            found.AddRange(source.IsRestorable ? [source] : []);
+            SourceCluster? source = id == node.Store.Keys.Cluster ? null : await SourceCluster.Read(node, reader, new(id), cancellation);
+            found.AddRange(source?.IsRestorable == true ? [source] : []);
+            loss ??= source?.Losses.FirstOrDefault();
         }
 
         SourceCluster[] current = [.. found.Where(one => !found.Exists(other => other.State.Archive.HasTakenOver(one.Id)))];
         return current switch
         {
             [var only] => only,
-            [] => Invalid($"{url} has no backup of another cluster with topics or schemas; only Archive:Backups=true stores one"),
+            [] => Invalid(loss ?? $"{url} has no backup of another cluster with topics or schemas; only Archive:Backups=true stores one"),
             _ => Invalid($"{url} has backups of {current.Length} clusters; choose one:"
                 + string.Concat(current.OrderByDescending(one => one.ChangedMs).Take(ClustersShown).Select(Describe))),
         };

@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using Google.Protobuf;
 using LogBroker.Coordinators;
 using LogBroker.Protocol;
@@ -7,15 +8,22 @@ using LogBroker.Storage;
 namespace LogBroker.Archive;
 
 /// <summary>Another cluster, as its backups in the store show it. Its calls throw <see cref="IOException"/>. Not thread-safe.</summary>
-internal sealed class SourceCluster(ArchiveNode node, ChainReader reader, ArchiveKeys keys)
+internal sealed class SourceCluster(
+    ArchiveNode node, ChainReader reader, ArchiveKeys keys, TopicConfig defaults, CancellationToken cancellation)
 {
+    private const int ParallelPartitions = 16;
+
     public ArchiveKeys Keys => keys;
+
+    public TopicConfig TopicDefaults => defaults;
+
+    /// <summary>A sentence for each backup that was read and lacks an object.</summary>
+    public ConcurrentQueue<string> Losses { get; } = [];
 
     public ByteString Id { get; } = ArchiveCatalog.BytesOf(keys.Cluster.Value);
 
     /// <summary>Its topics, schemas, users and ACLs; not its nodes.</summary>
-    public MetadataState State { get; } =
-        new(node.Self.Settings.TopicDefaults, MetadataPartition.TopicWith(node.Self.Settings.MetadataSegmentBytes, []));
+    public MetadataState State { get; } = new(defaults, MetadataPartition.TopicWith(node.Self.Settings.MetadataSegmentBytes, []));
 
     /// <summary>All changes of its schema registry, oldest first.</summary>
     public List<RegistryChange> RegistryChanges { get; } = [];
@@ -40,8 +48,26 @@ internal sealed class SourceCluster(ArchiveNode node, ChainReader reader, Archiv
             .OfType<ClusterId>().Distinct(),
     ];
 
-    /// <summary>Reads the backup of its metadata, if it has one.</summary>
-    public Task ReadMetadata() => EachRecord(MetadataPartition.PartitionId, logged =>
+    /// <summary>Reads the backup of a cluster's metadata. Without one it is empty.</summary>
+    public static async Task<SourceCluster> Read(ArchiveNode node, ChainReader reader, ArchiveKeys keys, CancellationToken cancellation)
+    {
+        TopicConfig defaults = await StoredDefaults.Read(node.Store, keys) ?? node.Self.Settings.TopicDefaults;
+        var source = new SourceCluster(node, reader, keys, defaults, cancellation);
+        await source.EachRecord(MetadataPartition.PartitionId, "the metadata", source.ApplyMetadata);
+        return source;
+    }
+
+    /// <summary>Reads the committed offsets of its groups in the topics that it has, but not those that a mirror copies anyway.</summary>
+    public async Task<List<(string Group, TopicPartition Partition, CommittedEntry Entry)>> ReadOffsets() =>
+    [
+        .. from stored in await ReadStoredOffsets()
+        let read = State.Catalog.Find(stored.Key.Partition.Topic)
+        where stored.Value is { Offset: >= 0 } entry && entry.Topic == read?.Id && stored.Key.Partition.Partition < read.PartitionCount
+            && !(entry.IsImported && read.Config.IsMirror)
+        select (stored.Key.Group, stored.Key.Partition, stored.Value!.AfterRecoveries(read, stored.Key.Partition.Partition)),
+    ];
+
+    private BrokerError? ApplyMetadata(LogRecord logged)
     {
         Result<MetadataRecord> read = MetadataRecord.Read(logged.Value.GetValueOrDefault().Span);
         if (read.IsOk && read.Value is not (MetadataRecord.NodeRegistered or MetadataRecord.NodeAdmitted or MetadataRecord.NodeLeaving
@@ -53,42 +79,51 @@ internal sealed class SourceCluster(ArchiveNode node, ChainReader reader, Archiv
 
         (MetadataEnd, ChangedMs) = (logged.Offset + 1, logged.TimestampMs);
         return read.Error;
-    });
-
-    /// <summary>Reads the committed offsets of its groups in the topics that it has.</summary>
-    public async Task<List<(string Group, TopicPartition Partition, CommittedEntry Entry)>> ReadOffsets()
-    {
-        var offsets = new Dictionary<(string Group, TopicPartition Partition), CommittedEntry?>();
-        TopicInfo? topic = State.Catalog.Find(OffsetsTopic.Name);
-        for (int i = 0; i < topic?.PartitionCount; i++)
-        {
-            await EachRecord(new PartitionId(topic.Id, i), logged =>
-            {
-                ReadOnlySpan<byte> key = logged.Key.GetValueOrDefault().Span;
-                if (OffsetRecord.PartitionOf(key) is { } partition)
-                {
-                    offsets[(CoordinatorKeys.HeadOf(key)!.Value.Id, partition)] =
-                        logged.Value is { } value ? OffsetRecord.Read(value.Span) : null;
-                }
-
-                return null;
-            });
-        }
-
-        return
-        [
-            .. from stored in offsets
-            let read = State.Catalog.Find(stored.Key.Partition.Topic)
-            where stored.Value is { Offset: >= 0 } && stored.Value.Topic == read?.Id && stored.Key.Partition.Partition < read.PartitionCount
-            select (stored.Key.Group, stored.Key.Partition, stored.Value),
-        ];
     }
 
-    private async Task EachRecord(PartitionId partition, Func<LogRecord, BrokerError?> apply)
+    /// <summary>A cluster that was lost before it had a backup of any offsets has those of the one that it was restored from.</summary>
+    private async Task<List<KeyValuePair<(string Group, TopicPartition Partition), CommittedEntry?>>> ReadStoredOffsets()
     {
-        ObjectChain chain = (await Backup.FindNewest(node.Store, keys, partition))?.Complete ?? ObjectChain.Empty;
+        List<KeyValuePair<(string, TopicPartition), CommittedEntry?>> all = [];
+        TopicInfo? topic = State.Catalog.Find(OffsetsTopic.Name);
+        foreach (int[] some in Enumerable.Range(0, topic?.PartitionCount ?? 0).Chunk(ParallelPartitions))
+        {
+            all.AddRange((await Waiting.All([.. some.Select(i => ReadOffsetsOf(new PartitionId(topic!.Id, i)))])).SelectMany(read => read));
+        }
+
+        return all.Count == 0 && State.Archive.Restore is { } restore
+            ? await (await Read(node, reader, ArchiveKeys.Of(restore.SourceClusterId), cancellation)).ReadStoredOffsets()
+            : all;
+    }
+
+    private async Task<Dictionary<(string, TopicPartition), CommittedEntry?>> ReadOffsetsOf(PartitionId id)
+    {
+        var offsets = new Dictionary<(string, TopicPartition), CommittedEntry?>();
+        await EachRecord(id, $"{OffsetsTopic.Name}/{id.Index}", logged =>
+        {
+            ReadOnlySpan<byte> key = logged.Key.GetValueOrDefault().Span;
+            if (OffsetRecord.PartitionOf(key) is { } partition)
+            {
+                offsets[(CoordinatorKeys.HeadOf(key)!.Value.Id, partition)] = logged.Value is { } value ? OffsetRecord.Read(value.Span) : null;
+            }
+
+            return null;
+        });
+        return offsets;
+    }
+
+    private async Task EachRecord(PartitionId partition, string name, Func<LogRecord, BrokerError?> apply)
+    {
+        (Backup? backup, string? loss) = await Backup.FindNewest(node.Store, keys, partition, name);
+        if (loss is not null)
+        {
+            Losses.Enqueue(loss);
+        }
+
+        ObjectChain chain = backup?.Complete ?? ObjectChain.Empty;
         for (Offset at = chain.Start; at < chain.End;)
         {
+            cancellation.ThrowIfCancellationRequested();
             using LogSlice slice = await reader.Read(chain, at, chain.End, node.Settings.DownloadBytesMax, skipsAborted: true);
             if (await node.Work(() => Apply(slice, at, apply)) is { } error)
             {

@@ -45,13 +45,16 @@ internal sealed class TopicPlanner(
 
     private async Task<TopicRestored.Types.Partition> Plan(TopicInfo topic, int index)
     {
-        Backup? backup = topic.Config.IsCompacted ? await Backup.FindNewest(store, source.Keys, new PartitionId(topic.Id, index)) : null;
+        var name = new TopicPartition(topic.Name, index);
+        (Backup? backup, string? loss) = topic.Config.IsCompacted
+            ? await Backup.FindNewest(store, source.Keys, new PartitionId(topic.Id, index), $"partition {name}")
+            : default;
         ObjectChain chain = topic.Config.IsArchived
             ? await TieredListing.List(store, source.Keys, source.State.Archive, topic, index)
             : backup?.Complete ?? ObjectChain.Empty;
-        var name = new TopicPartition(topic.Name, index);
         lock (losses)
         {
+            losses.AddRange(loss is null ? [] : [loss]);
             losses.AddRange(chain.Holes(chain.End).Take(HolesShown)
                 .Select(hole => $"Offsets {hole.From} to {hole.Until - 1} of partition {name} are in no object."));
         }
@@ -59,7 +62,14 @@ internal sealed class TopicPlanner(
         // A mirror must go on at its source's offsets.
         TopicRestored.Types.Partition? earlier = topic.Archive.RestoredPartition(index);
         long used = Math.Max(chain.End.Value, Math.Max(committed.GetValueOrDefault(name), earlier?.Next ?? 0));
-        long next = gap == 0 || topic.Config.IsMirror ? chain.End.Value : used + gap;
+        long NextAfter(long end) => gap == 0 || topic.Config.IsMirror ? end : used + gap;
+        if (topic.Config.IsCompacted && backup is null && earlier is { Backup: > 0 })
+        {
+            // The source was lost before its first backup, so the one that it was restored from is the newest.
+            return new(earlier) { Next = NextAfter(earlier.End), BackupClusterId = BackupLoader.ClusterOf(topic.Archive.Restored!, earlier) };
+        }
+
+        long next = NextAfter(chain.End.Value);
         ObjectName? last = chain.Ranges.Select(range => range.Object).LastOrDefault(stored => !stored.IsGap)?.Name;
         return new TopicRestored.Types.Partition
         {

@@ -73,6 +73,9 @@ internal sealed class ArchivePurger(ArchiveNode node) : RepeatedWork(node, "dele
         Node.Store.Keys.Removed(removal),
         .. removal.Archive.Origins.Where(origin => Node.Catalog.HasTakenOver(origin.ClusterId))
             .Select(origin => ArchiveKeys.Of(origin.ClusterId).Generation(removal.Topic, origin.Generation)),
+        .. removal is { Generation: null, Archive.Restored.BackupClusterId: var source } && Node.Catalog.HasTakenOver(source)
+            ? [ArchiveKeys.Of(source).Topic(removal.Topic)]
+            : Array.Empty<string>(),
     ];
 
     private async Task Purge(string prefix)

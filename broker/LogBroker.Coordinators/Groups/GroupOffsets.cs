@@ -348,10 +348,14 @@ internal sealed class GroupOffsets(
         CommittedEntry? entry = group?.Offsets.GetValueOrDefault(partition);
         bool isRecreated = entry is not null
             && (groups.IsDeleted(entry.Topic) || (groups.Topics.Find(partition.Topic) is { } topic && topic.Id != entry.Topic));
-        return entry is null || isRecreated
-            ? StoredOffset.None(partition)
-            : RewindIfLost(
-                new(partition, entry.Offset, entry.LeaderEpoch, entry.Metadata, entry.CommittedAtMs), groups.TopicOf(entry.Topic));
+        if (entry is null || isRecreated)
+        {
+            return StoredOffset.None(partition);
+        }
+
+        CommittedEntry valid = entry.AfterRecoveries(groups.TopicOf(entry.Topic), partition.Partition);
+        var stored = new StoredOffset(partition, valid.Offset, valid.LeaderEpoch, valid.Metadata, valid.CommittedAtMs);
+        return valid.Offset == entry.Offset ? stored : stored with { LostOffset = entry.Offset };
     }
 
     /// <summary>
@@ -391,24 +395,5 @@ internal sealed class GroupOffsets(
                 writer.Write(group, tombstones, response: null);
             }
         }
-    }
-
-    /// <summary>
-    /// If a recovery from a lost majority dropped the records that a committed offset points to, rewinds the offset to the first record
-    /// written after the recovery (R50).
-    /// </summary>
-    private static StoredOffset RewindIfLost(StoredOffset stored, TopicInfo? topic)
-    {
-        StoredOffset corrected = stored;
-        foreach ((LogPosition position, long atMs) in topic?.RecoveredEnds.GetValueOrDefault(stored.Partition.Partition) ?? [])
-        {
-            bool predates = stored.LeaderEpoch > 0 ? stored.LeaderEpoch < position.Epoch.Value : stored.CommittedAtMs <= atMs;
-            if (predates && corrected.Offset > position.Offset.Value)
-            {
-                corrected = stored with { Offset = position.Offset.Value, LeaderEpoch = -1, LostOffset = stored.Offset };
-            }
-        }
-
-        return corrected;
     }
 }

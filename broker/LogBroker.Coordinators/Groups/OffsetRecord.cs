@@ -14,6 +14,25 @@ internal sealed record CommittedEntry(long Offset, int LeaderEpoch, string Metad
 {
     /// <summary>True if a mirror copied it from another cluster. Needs <see cref="ClusterFeature.Mirror"/>.</summary>
     public bool IsImported { get; init; }
+
+    /// <summary>
+    /// If a recovery from a lost majority dropped the records that the offset points to, rewinds it to the first record written after the
+    /// recovery (R50).
+    /// </summary>
+    public CommittedEntry AfterRecoveries(TopicInfo? topic, int partition)
+    {
+        CommittedEntry corrected = this;
+        foreach ((LogPosition position, long atMs) in topic?.RecoveredEnds.GetValueOrDefault(partition) ?? [])
+        {
+            bool predates = LeaderEpoch > 0 ? LeaderEpoch < position.Epoch.Value : CommittedAtMs <= atMs;
+            if (predates && corrected.Offset > position.Offset.Value)
+            {
+                corrected = this with { Offset = position.Offset.Value, LeaderEpoch = -1 };
+            }
+        }
+
+        return corrected;
+    }
 }
 
 /// <summary>

@@ -112,7 +112,8 @@ public sealed record SchemaCatalog
         HighestId < int.MaxValue ? (int)HighestId + 1 : Enumerable.Range(1, int.MaxValue).First(id => !ById.ContainsKey(id));
 
     /// <summary>Skips ids that a lost end of the metadata log may have given (G1).</summary>
-    internal SchemaCatalog AfterRecovery() => this with { HighestId = HighestId + RegistryLimits.RecoveryIdGap };
+    internal SchemaCatalog AfterRecovery(int highestKnown = 0) =>
+        this with { HighestId = Math.Max(HighestId, highestKnown) + RegistryLimits.RecoveryIdGap };
 
     /// <summary>What a change adds to <see cref="LoggedBytes"/>.</summary>
     internal static long LoggedBytesOf(RegistryChange change) => change.CalculateSize() + OverheadBytes;

@@ -152,9 +152,9 @@ public sealed class MetadataState(TopicConfig topicDefaults, TopicInfo metadataT
     {
         ArchiveCatalog before = Archive;
         Archive = before.With(change, _topics.GetValueOrDefault, Put);
-        if (change.Restore is { IsFinished: true, RegistryChanges: > 0 } && before.Restore?.IsFinished != true)
+        if (change.Restore is { IsFinished: true, HighestSchemaId: > 0 and var highest } && before.Restore?.IsFinished != true)
         {
-            _schemas = Schemas.AfterRecovery(); // the source may have given ids after its last backup
+            _schemas = Schemas.AfterRecovery(highest); // the source may have given ids after its last backup
         }
     }
 
