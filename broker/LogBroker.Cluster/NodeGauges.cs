@@ -43,7 +43,7 @@ internal sealed class NodeGauges(
         Gauge(
             "logbroker_cleaner_lag_seconds", "s", "Age of the oldest record that waits for a compaction that is due.",
             () => DirtyParts().Where(d => d.IsDue).Select(d => Math.Max(0, self.WallClockMs - d.OldestMs) / 1000).DefaultIfEmpty(0).Max());
-        ReplicaGauge("logbroker_topic_partition_start_offset", null, "First offset kept.", r => r.Log.Bounds.LogStart.Value);
+        ReplicaGauge("logbroker_topic_partition_start_offset", null, "First offset kept.", r => r.Context.Start.Value);
         ReplicaGauge("logbroker_topic_partition_high_watermark", null, "End of committed records.", r => r.Log.Bounds.HighWatermark.Value);
         ReplicaGauge(
             "logbroker_topic_partition_last_stable_offset", null, "End for committed readers: the start of the oldest open transaction.",

@@ -71,10 +71,9 @@ internal sealed class BackupLeader : LeaderWork
         }
 
         await AdvanceStart();
-        bool hasUploaded = IsUploadDue && await TryUpload();
         HashSet<string> deleted = await DeleteSome(_garbage);
         _garbage.ExceptWith(deleted);
-        return hasUploaded || deleted.Count > 0;
+        return (IsUploadDue && await TryUpload()) || deleted.Count > 0;
     }
 
     protected override void OnPaused(Exception? failure) => _uploader.ReturnUnused();

@@ -7,10 +7,14 @@ namespace LogBroker.Archive;
 /// <summary>A leader's work on the objects of its partition, for one leadership. Rules: docs/internals/archive.md.</summary>
 internal abstract class LeaderWork(ArchiveNode node, PartitionReplica replica) : RepeatedWork(node, replica.Name.ToString())
 {
-    private const int DeletionsPerStep = 16;
+    private const int DeletionsPerStep = 1_024;
+    private const int ParallelDeletions = 16;
     private const int DeletionPauseMs = 5_000;
 
     private long _deletesAtMs;
+
+    /// <summary>How many of the first objects could not be deleted.</summary>
+    private int _skipped;
     private volatile Exception? _deletionFailure;
 
     public PartitionReplica Replica => replica;
@@ -68,22 +72,33 @@ internal abstract class LeaderWork(ArchiveNode node, PartitionReplica replica) :
         return isSame ? null : $"the last batch of {last.Key} is not the log's at offset {name.Next - 1}";
     });
 
-    /// <summary>Deletes some of these objects, and returns their keys. A failure pauses deletions, but not uploads.</summary>
-    protected async Task<HashSet<string>> DeleteSome(IEnumerable<string> keys)
+    /// <summary>
+    /// Deletes some of these objects, and returns their keys. A failure pauses deletions, but not uploads, and they go on with the next
+    /// objects.
+    /// </summary>
+    protected async Task<HashSet<string>> DeleteSome(IReadOnlyCollection<string> keys)
     {
-        string[] some = MayDelete ? [.. keys.Take(DeletionsPerStep)] : [];
-        try
+        HashSet<string> deleted = [];
+        if (!MayDelete)
         {
-            await Waiting.All([.. some.Select(Node.Store.Delete)]);
-            _deletionFailure = MayDelete ? null : _deletionFailure;
-            return [.. some];
+            return deleted;
         }
-        catch (Exception e) when (Node.IsExpected(e))
+
+        _skipped = _skipped < keys.Count ? _skipped : 0;
+        foreach (string[] some in keys.Skip(_skipped).Take(DeletionsPerStep).Chunk(ParallelDeletions))
         {
-            Volatile.Write(ref _deletesAtMs, Node.NowMs + DeletionPauseMs);
-            _deletionFailure = e;
-            Node.Report(replica.Name.ToString(), e);
-            return [];
+            Exception?[] failures = await Waiting.All([.. some.Select(Node.TryDelete)]);
+            deleted.UnionWith(some.Where((_, i) => failures[i] is null));
+            if (failures.OfType<Exception>().ToArray() is [var first, ..] failed)
+            {
+                Volatile.Write(ref _deletesAtMs, Node.NowMs + DeletionPauseMs);
+                (_deletionFailure, _skipped) = (first, _skipped + failed.Length);
+                Node.Report(replica.Name.ToString(), first);
+                return deleted;
+            }
         }
+
+        _deletionFailure = _skipped > 0 ? _deletionFailure : null;
+        return deleted;
     }
 }

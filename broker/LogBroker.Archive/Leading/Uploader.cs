@@ -57,7 +57,7 @@ internal sealed class Uploader(ArchiveNode node, PartitionReplica replica, Actio
         long appended = replica.Context.AppendedBytes;
         bool hasRecords = replica.Log.Bounds.HighWatermark > from;
         long ageMs = Math.Max(0, node.Self.WallClockMs - replica.Log.AppendedMsOf(from, timestampMs: 0));
-        long bytes = replica.Log.Bounds.End > from ? await node.Work(() => replica.Log.BytesFrom(from)) : 0;
+        long bytes = replica.Log.Bounds.End > from ? await node.Work(() => Math.Max(0, replica.Log.BytesFrom(from))) : 0;
         Volatile.Write(ref _backlog, new Backlog(from, bytes, appended, hasRecords ? node.NowMs - Math.Min(ageMs, int.MaxValue) : null));
     }
 
@@ -80,7 +80,8 @@ internal sealed class Uploader(ArchiveNode node, PartitionReplica replica, Actio
         try
         {
             int bytesMax = (int)Math.Min(lease.Bytes, Bytes + replacedBytes + settings.BlockBytes);
-            using var builder = new ObjectBuilder(replica.Id, bytesMax, settings.BlockBytes);
+            int indexBytes = replica.Topic.Config.HasSearchIndex ? settings.ObjectBytesMax / 4 : 0;
+            using var builder = new ObjectBuilder(replica.Id, Math.Min(bytesMax, settings.ObjectBytesMax - indexBytes), settings.BlockBytes);
             ObjectName name = await node.Work(() => Build(builder, from));
             name = name with { IsPart = isPart?.Invoke(name.Next) ?? false };
             var stored = new ArchiveObject(replica.Id, prefix + name, name, builder.Bytes.Length);

@@ -66,6 +66,20 @@ internal sealed class ArchiveNode(
     /// <summary>Runs work that reads the disk or computes, on the archive's own threads. A simulated broker has none.</summary>
     public async Task<T> Work<T>(Func<T> work) => _workers is null ? work() : await _workers.Run(work);
 
+    /// <summary>Deletes an object, or returns why that failed.</summary>
+    public async Task<Exception?> TryDelete(string key)
+    {
+        try
+        {
+            await Store.Delete(key);
+            return null;
+        }
+        catch (Exception e) when (IsExpected(e))
+        {
+            return e;
+        }
+    }
+
     /// <summary>Completes after a time, in the caller's context.</summary>
     public Task Delay(long ms) => Waiting.InTime(new TaskCompletionSource().Task, TimeSpan.FromMilliseconds(ms), Self.Time);
 

@@ -10,7 +10,7 @@ internal sealed class ChainReader(ArchiveNode node)
     /// <summary>The downloads that are kept ahead of a reader, once it has shown that it goes on.</summary>
     private const int ReadAheadMax = 8;
 
-    /// <summary>The least that a read downloads, in blocks, unless it has a limit.</summary>
+    /// <summary>The least that a read downloads, in blocks, unless it has a limit or is only announced.</summary>
     private const int BlocksMin = 4;
     private const int NoRoomRetryMs = 20;
 
@@ -42,7 +42,8 @@ internal sealed class ChainReader(ArchiveNode node)
         }
 
         int block = layout.BlockOf(from);
-        long bytes = Math.Min(Math.Max(bytesMax, (long)BlocksMin * node.Settings.BlockBytes), node.Settings.DownloadBytesMax);
+        long bytesMin = (long)(bytesMax == 0 ? 1 : BlocksMin) * node.Settings.BlockBytes;
+        long bytes = Math.Min(Math.Max(bytesMax, bytesMin), node.Settings.DownloadBytesMax);
         Offset until = Offset.Min(limit, range.Until);
         if (_downloads.Get(layout, block, layout.EndOfRun(block, bytes, until), readAhead: 0) is not { } download)
         {

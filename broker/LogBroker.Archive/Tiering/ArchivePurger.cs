@@ -9,6 +9,7 @@ namespace LogBroker.Archive;
 internal sealed class ArchivePurger(ArchiveNode node) : RepeatedWork(node, "deleted topics")
 {
     private const int ParallelDeletions = 16;
+    private const int RetriesPerListing = 12;
 
     /// <summary>When to look again after a removal, in intervals of the listing: after an hour, and after a day.</summary>
     private static readonly int[] Looks = [1, 24];
@@ -43,12 +44,18 @@ internal sealed class ArchivePurger(ArchiveNode node) : RepeatedWork(node, "dele
             return false;
         }
 
+        bool isPurged = true;
         foreach (string prefix in PrefixesOf(removal!))
         {
-            await Purge(prefix);
+            isPurged &= await TryPurge(prefix);
         }
 
         _due.Dequeue();
+        if (!isPurged)
+        {
+            _due.Enqueue(removal!, Node.NowMs + (Node.Settings.ListIntervalMs / RetriesPerListing));
+        }
+
         return true;
     }
 
@@ -78,17 +85,27 @@ internal sealed class ArchivePurger(ArchiveNode node) : RepeatedWork(node, "dele
             : Array.Empty<string>(),
     ];
 
-    private async Task Purge(string prefix)
+    /// <summary>Returns false if objects remain. They must not keep other removals waiting.</summary>
+    private async Task<bool> TryPurge(string prefix)
     {
         IReadOnlyList<StoredObject> objects = await Node.Store.List(prefix);
+        int deleted = 0;
         foreach (StoredObject[] some in objects.Chunk(ParallelDeletions))
         {
-            await Waiting.All([.. some.Select(stored => Node.Store.Delete(stored.Key))]);
+            Exception[] failures = [.. (await Waiting.All([.. some.Select(stored => Node.TryDelete(stored.Key))])).OfType<Exception>()];
+            deleted += some.Length - failures.Length;
+            Array.ForEach(failures, failure => Node.Report(prefix, failure));
+            if (failures.Length == ParallelDeletions)
+            {
+                break;
+            }
         }
 
-        if (objects.Count > 0)
+        if (deleted > 0)
         {
-            ArchiveLog.ArchivePurged(Node.Self.Log, objects.Count, prefix);
+            ArchiveLog.ArchivePurged(Node.Self.Log, deleted, prefix);
         }
+
+        return deleted == objects.Count;
     }
 }

@@ -16,6 +16,8 @@ internal sealed class TieredLeader : LeaderWork
     /// <summary>A last object below this part of the usual size is uploaded again with the next records (A3).</summary>
     private const int SmallObjectDivisor = 16;
 
+    private static readonly TimeSpan StartCheckInterval = TimeSpan.FromSeconds(1);
+
     private readonly Uploader _uploader;
     private readonly StartRequests _requests = new();
 
@@ -162,11 +164,11 @@ internal sealed class TieredLeader : LeaderWork
             Replica.Maintain();
         }
 
+        // Deletions come first, because a full store refuses uploads.
         await AdvanceStart();
-        bool hasUploaded = await TryUpload();
         HashSet<string> deleted = await DeleteSome(_listing!.Chain.Garbage);
         _listing = deleted.Count > 0 ? _listing with { Chain = _listing.Chain.Without(deleted) } : _listing;
-        return hasUploaded || deleted.Count > 0;
+        return await TryUpload() || deleted.Count > 0;
     }
 
     protected override void OnPaused(Exception? failure)
@@ -246,16 +248,34 @@ internal sealed class TieredLeader : LeaderWork
         }
 
         ArchiveObject? small = chain.LastOwn is { } last && last.Until == missing && MayExtend(last, chain) ? last : null;
-        if (await _uploader.TryUpload(Prefix, small?.Name.First ?? missing, small?.Bytes ?? 0) is not { } stored)
+        if (await AdvanceStartDuring(_uploader.TryUpload(Prefix, small?.Name.First ?? missing, small?.Bytes ?? 0)) is not { } stored)
         {
             return false;
         }
 
-        _listing = _listing with { Chain = chain.With(stored) };
+        _listing = _listing with { Chain = _listing.Chain.With(stored) };
         await _uploader.ContinueAt(_listing.Chain.FirstMissing(LocalStart));
         _mustMakeRoom = false;
         Replica.Maintain();
         return true;
+    }
+
+    /// <summary>An upload may take longer than a request to delete records can wait.</summary>
+    private async Task<ArchiveObject?> AdvanceStartDuring(Task<ArchiveObject?> upload)
+    {
+        try
+        {
+            while (!await Waiting.InTime(upload, StartCheckInterval, Node.Self.Time))
+            {
+                await AdvanceStart();
+            }
+        }
+        finally
+        {
+            await upload;
+        }
+
+        return await upload;
     }
 
     /// <summary>An object that keeps growing would keep its oldest records beyond their retention.</summary>

@@ -155,7 +155,7 @@ internal sealed class TieredPartition(ArchiveNode node, ChainReader reader, Node
 
     /// <inheritdoc/>
     public Offset RetentionStart(Offset ofLocalLog) => _leader is not { } leader
-        ? ofLocalLog
+        ? (IsMetadataCurrent && !replica.Topic.Config.IsArchived ? ofLocalLog : Offset.Zero)
         : Offset.Max(leader.RetentionStart(), ofLocalLog > replica.Log.Bounds.LogStart ? ofLocalLog : Offset.Zero);
 
     /// <inheritdoc/>

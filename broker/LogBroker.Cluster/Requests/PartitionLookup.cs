@@ -17,7 +17,10 @@ internal sealed class PartitionLookup(PeerRouter peers, ClusterView cluster, Tic
 
         bool isReachable = view.Leader != NodeId.None && peers.IsReachable(view.Leader);
         Offset logStart = partition!.Replica?.Context.Start ?? Offset.None;
-        return new KnownPartition(isReachable ? view.Leader : NodeId.None, view.Epoch, logStart);
+        return new KnownPartition(isReachable ? view.Leader : NodeId.None, view.Epoch, logStart)
+        {
+            LocalStart = partition.Replica?.Log.Bounds.LogStart ?? Offset.Zero,
+        };
     }
 
     /// <summary>See <see cref="IBroker.WaitForLeader"/>.</summary>
@@ -44,4 +47,8 @@ internal sealed class PartitionLookup(PeerRouter peers, ClusterView cluster, Tic
 /// <param name="Leader">Its leader, if reachable, or none.</param>
 /// <param name="LeaderEpoch">The epoch of the last leader that is known.</param>
 /// <param name="LogStart">The first offset kept; <see cref="Offset.None"/> on a node without a replica.</param>
-public readonly record struct KnownPartition(NodeId Leader, Epoch LeaderEpoch, Offset LogStart);
+public readonly record struct KnownPartition(NodeId Leader, Epoch LeaderEpoch, Offset LogStart)
+{
+    /// <summary>The first offset on this node's disk. Only the leader serves archived offsets before it.</summary>
+    public Offset LocalStart { get; init; }
+}

@@ -33,12 +33,13 @@ internal sealed class PartitionReader(LocalNode self, PeerRouter peers, IBrokerT
         while (!attempt.IsFinal && attempt.Bytes < command.BytesMin)
         {
             long waitMs = deadlineMs - self.MonotonicMs;
-            if (waitMs <= 0 || changes.IsStopping)
+            bool hasRoom = FetchesParked < self.Settings.FetchWaitersMax;
+            if (waitMs <= 0 || changes.IsStopping || (awaitsArchive && !hasRoom))
             {
                 break;
             }
 
-            if (FetchesParked >= self.Settings.FetchWaitersMax)
+            if (!hasRoom)
             {
                 attempt.Response.Dispose();
                 return PartitionErrors.BusyFetches(self.Settings.FetchWaitersMax);
@@ -71,7 +72,7 @@ internal sealed class PartitionReader(LocalNode self, PeerRouter peers, IBrokerT
     private static FetchedSlices FailDownloads(FetchCommand command, FetchedSlices response) => new(
     [
         .. response.Items.ToArray().Select((item, i) =>
-            item.Download is null ? item : item with { Error = PartitionErrors.Downloading(command.Items[i].Partition) }),
+            item.IsDownloading ? item with { Error = PartitionErrors.Downloading(command.Items[i].Partition) } : item),
     ]);
 
     /// <summary>Leaders that got a fetch beyond their log end and have not confirmed their leadership.</summary>
@@ -229,7 +230,7 @@ internal sealed class PartitionReader(LocalNode self, PeerRouter peers, IBrokerT
             {
                 items[index] = FetchOne(hosted, command, index, command.BytesMax - bytes, isFirst: bytes == 0, isConfirmed, ref isFinal);
                 bytes += items[index].Slice.Length;
-                isDownloading |= items[index].Download is not null;
+                isDownloading |= items[index].IsDownloading;
                 index = index + 1 < items.Length ? index + 1 : 0;
             }
         }

@@ -235,6 +235,8 @@ public sealed class MetadataState(TopicConfig topicDefaults, TopicInfo metadataT
             }
         }
 
-        return config;
+        // The node's defaults may have changed to what an archived topic cannot have (A2 in docs/internals/archive.md).
+        TopicCleanup cleanup = config.Cleanup & ~TopicCleanup.Compact;
+        return config.IsArchived ? config with { Durability = TopicDurability.Fsync, Cleanup = cleanup } : config;
     }
 }

@@ -6,6 +6,8 @@ namespace LogBroker.Queues;
 /// <summary>Reads committed batches of a replica for its queues, and reports every failure as an error. Any thread.</summary>
 internal static class SliceReads
 {
+    private const int ParallelDownloads = 16;
+
     /// <summary>
     /// Returns a slice that begins with the batch of an offset before the high watermark. It is never empty. Archived batches must be
     /// downloaded already; only in those does <paramref name="skipsAborted"/> replace aborted ones, which the replica no longer knows.
@@ -82,17 +84,21 @@ internal static class SliceReads
     /// <summary>Stops at the first failure, which the read then meets itself.</summary>
     private static async Task Download(PartitionReplica replica, List<Offset> offsets)
     {
-        foreach (Offset offset in offsets)
+        foreach (Offset[] some in offsets.Chunk(ParallelDownloads))
+        {
+            if ((await Waiting.All([.. some.Select(TryDownload)])).Contains(false))
+            {
+                return;
+            }
+        }
+
+        async Task<bool> TryDownload(Offset offset)
         {
             Result<LogSlice> read = await ArchiveRead.Await(
                 replica.Self, replica.Name,
                 () => replica.Context.Archive!.Read(offset, StableLog.Unlimited, bytesMax: 0, skipsAborted: false));
-            if (!read.IsOk)
-            {
-                return;
-            }
-
-            read.Value.Dispose();
+            using LogSlice? slice = read.IsOk ? read.Value : null;
+            return read.IsOk;
         }
     }
 }

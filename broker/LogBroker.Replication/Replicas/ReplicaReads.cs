@@ -133,6 +133,7 @@ internal sealed class ReplicaReads(ReplicaContext replica)
         {
             Error = read.Error,
             Slice = read.Slice ?? LogSlice.Empty(item.Offset),
+            IsArchived = true,
             Download = read.Pending,
             LogStart = replica.Start,
         };

@@ -47,6 +47,12 @@ public readonly record struct FetchedItem(
     /// <summary>Where this fetch ends at the latest: <see cref="StableEnd"/>, or the high watermark if it reads uncommitted.</summary>
     public Offset End { get; init; } = HighWatermark;
 
+    /// <summary>True if the offset is before the local log, so the next fetch may have to wait for the archive.</summary>
+    public bool IsArchived { get; init; }
+
+    /// <summary>True if the slice is empty because the archive is being read.</summary>
+    public bool IsDownloading => Download is not null;
+
     /// <summary>Set if the slice is empty because the archive is being read. Completes when the fetch should be repeated.</summary>
     internal Task? Download { get; init; }
 }

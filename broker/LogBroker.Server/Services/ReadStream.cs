@@ -110,15 +110,19 @@ internal sealed class ReadStream(
         }
 
         return request.AllowFollower && query.Value.Kind != LogQueryKind.Timestamp
-            ? await FindLocally(query.Value)
+            ? await FindLocally(query.Value, query.Value.Kind switch
+            {
+                LogQueryKind.Offset => new Offset(query.Value.Value),
+                LogQueryKind.BeforeEnd => broker.Find(_partition).LocalStart,
+                _ => Offset.Zero,
+            })
             : await broker.FindOffset(_partition, query.Value with { ReadsUncommitted = ReadsUncommitted }, context.CancellationToken);
     }
 
     /// <summary>Resolves a position from the local replica's own bounds; the replica may be a follower.</summary>
-    private async ValueTask<Result<FoundOffset>> FindLocally(LogQuery query)
+    private async ValueTask<Result<FoundOffset>> FindLocally(LogQuery query, Offset probed)
     {
         bool isOffset = query.Kind == LogQueryKind.Offset;
-        var probed = new Offset(isOffset ? query.Value : query.Kind == LogQueryKind.BeforeEnd ? long.MaxValue : 0);
         var result = await broker.Fetch(CommandAt(probed, waitMs: 0), context.CancellationToken);
         if (!result.IsOk)
         {
@@ -131,6 +135,11 @@ internal sealed class ReadStream(
         if (item.Error is not null && (isOffset || item.Error.Code != ErrorCode.OffsetOutOfRange))
         {
             return item.Error;
+        }
+
+        if (!isOffset && probed > Offset.Zero && query.Value > item.End - probed)
+        {
+            return await FindLocally(query, Offset.Zero); // only a read before the local log proves where the partition starts
         }
 
         long start = item.LogStart.Value;

@@ -115,30 +115,17 @@ internal sealed class LogReader(PublishedLog log, LogIndexes indexes)
         return Offset.Min(offset, slice.BaseOffset);
     }
 
-    /// <summary>As <see cref="PartitionLog.BytesFrom"/>. A segment whose index cannot be read counts whole.</summary>
+    /// <summary>As <see cref="PartitionLog.BytesFrom"/>. It reads the previous batch, because the next one may not be committed.</summary>
     public long BytesFrom(Offset offset)
     {
+        Result<LogSlice> read = Read(offset > log.Bounds.LogStart ? offset - 1 : log.Bounds.LogStart, log.Bounds.End, bytesMax: 1);
+        using LogSlice? slice = read.IsOk ? read.Value : null;
         SegmentMap map = log.Map;
-        int at = map.IndexOf(offset);
-        long bytes = offset >= log.Bounds.End ? 0 : map.Segments.Skip(at).Sum(static segment => segment.Bytes);
-        if (bytes == 0 || at < 0 || !map.Segments[at].TryHold())
-        {
-            return bytes;
-        }
-
-        Segment first = map.Segments[at];
-        try
-        {
-            return bytes - (indexes.EntriesOf(first).FloorByOffset(offset - first.Base)?.Position ?? 0);
-        }
-        catch (Exception e) when (e is DiskException or LogDamageException)
-        {
-            return bytes;
-        }
-        finally
-        {
-            first.Release();
-        }
+        return slice is SegmentSlice found
+            ? map.Segments.Where(segment => segment.Base >= found.Segment.Base).Sum(static segment => segment.Bytes)
+                - found.Start - (found.NextOffset <= offset ? found.Length : 0)
+            : offset >= log.Bounds.End ? 0
+            : map.Segments.Skip(map.IndexOf(offset)).Sum(static segment => segment.Bytes);
     }
 
     public bool IsProbablyCold(Offset from, int bytesMax)

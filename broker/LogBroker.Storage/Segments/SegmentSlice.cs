@@ -24,6 +24,11 @@ internal sealed class SegmentSlice(Segment segment, long issuedAt) : LogSlice
 
     public override int Length => _length;
 
+    public Segment Segment => segment;
+
+    /// <summary>The byte of the segment at which it begins.</summary>
+    public long Start => _start;
+
     public override bool HasRecords => _hasRecords;
 
     public override Offset BaseOffset => _base;

@@ -123,7 +123,7 @@ internal sealed class ReplicaIndex(PartitionReplica replica, Action<ReplicaIndex
         if (at == files.Count || files[at].From > offset)
         {
             Offset until = at == files.Count ? IndexRun.Everything.Until : files[at].From;
-            return [new IndexRun(at == 0 ? Offset.Zero : files[at - 1].Until, until, IndexRunKind.NotIndexed)];
+            return [new IndexRun(at == 0 ? logStart : Offset.Max(logStart, files[at - 1].Until), until, IndexRunKind.NotIndexed)];
         }
 
         IndexHeader header = files[at];

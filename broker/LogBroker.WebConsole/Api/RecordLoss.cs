@@ -13,6 +13,9 @@ namespace LogBroker.WebConsole;
 /// <param name="Offline">The partitions that could not be counted.</param>
 internal sealed record RecordLoss(long Records, long Expired, long? RetentionMs, long ExcessBytes, bool Compacts, int Offline)
 {
+    /// <summary>The records that are only in an archive which the change switches off.</summary>
+    public long Archived { get; init; }
+
     /// <summary>Null when the change deletes none of the records that the topic has now.</summary>
     public static async Task<RecordLoss?> EstimateAsync(
         LogBrokerClient client, TopicDescription current, TopicDescription planned, CancellationToken cancellation)
@@ -23,7 +26,8 @@ internal sealed record RecordLoss(long Records, long Expired, long? RetentionMs,
         long? ageMs = LoweredLimit("delete", "retention.ms");
         long? bytes = LoweredLimit("delete", "retention.bytes");
         bool compacts = (LoweredLimit("compact", "min.compaction.lag.ms") ?? LoweredLimit("compact", "delete.retention.ms")) is not null;
-        if (ageMs is null && bytes is null && !compacts)
+        bool endsArchive = IsArchived(current) && !IsArchived(planned);
+        if (ageMs is null && bytes is null && !compacts && !endsArchive)
         {
             return null;
         }
@@ -31,12 +35,15 @@ internal sealed record RecordLoss(long Records, long Expired, long? RetentionMs,
         PartitionDescription[] online = [.. current.Partitions.Where(p => p.State == PartitionState.Online && p.HighWatermark >= 0)];
         long records = online.Sum(p => p.HighWatermark - p.LogStartOffset);
         long expired = ageMs is null ? 0 : await CountOlderAsync(client, current.Name, online, ageMs.Value, cancellation);
-        long excess = bytes is null ? 0 : online.Sum(p => Math.Max(0, p.SizeBytes - bytes.Value));
+        long excess = bytes is null ? 0 : online.Sum(p => Math.Max(0, p.SizeBytes + p.ArchivedBytes - bytes.Value));
+        long archived = endsArchive ? online.Sum(p => Math.Max(0, p.LocalStartOffset - p.LogStartOffset)) : 0;
         int offline = current.Partitions.Count - online.Length;
-        return offline > 0 || (records > 0 && (expired > 0 || excess > 0 || compacts))
-            ? new RecordLoss(records, expired, ageMs, excess, compacts, offline)
+        return offline > 0 || (records > 0 && (expired > 0 || excess > 0 || archived > 0 || compacts))
+            ? new RecordLoss(records, expired, ageMs, excess, compacts, offline) { Archived = archived }
             : null;
     }
+
+    private static bool IsArchived(TopicDescription topic) => topic.Config.Any(c => c is { Key: ArchiveAdmin.EnableKey, Value: "true" });
 
     /// <summary>The value of a key; unlimited when it is negative, or when the topic does not apply the policy that uses it.</summary>
     private static long LimitOf(TopicDescription topic, string policy, string key)

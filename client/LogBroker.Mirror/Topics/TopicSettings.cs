@@ -7,11 +7,12 @@ namespace LogBroker.Mirror.Topics;
 /// <summary>Decides which of a topic's settings are copied. Pure.</summary>
 internal static class TopicSettings
 {
-    /// <summary>Settings that refer to the source's own brokers or message formats.</summary>
+    /// <summary>Settings that refer to the source's own brokers, message formats or remote storage.</summary>
     private static readonly string[] NeverCopied =
     [
         MirrorsAdmin.SourceKey, "leader.replication.throttled.replicas", "follower.replication.throttled.replicas",
-        "message.format.version", "message.downconversion.enable",
+        "message.format.version", "message.downconversion.enable", ArchiveAdmin.EnableKey, "remote.log.copy.disable",
+        "remote.log.delete.on.disable", "local.retention.ms", "local.retention.bytes",
     ];
 
     /// <summary>Returns what must be set so that the target's topic behaves like the source's.</summary>
@@ -32,6 +33,8 @@ internal static class TopicSettings
     {
         { Name: "unclean.leader.election.enable", Value: "true" } =>
             "unclean.leader.election.enable=true has no effect: only a replica with every acknowledged record is elected",
+        { Name: ArchiveAdmin.EnableKey, Value: "true" } =>
+            $"the setting {ArchiveAdmin.EnableKey} is not copied, so all records stay on the target's disks unless you set it there",
         { Name: "max.message.bytes" } when long.TryParse(setting.Value, out long bytes) && bytes > Limits.BatchBytesMax =>
             $"max.message.bytes is {bytes}, but a batch above {Limits.BatchBytesMax} bytes stops its partition",
         _ => null,

@@ -38,7 +38,7 @@ internal sealed class RackReplicaSelector(KafkaCluster cluster)
             }
 
             PartitionLocation location = locations.Partitions[partition.Partition];
-            int node = location.Leader.Value == self
+            int node = location.Leader.Value == self && partitions[i].Offset >= cluster.Broker.Find(partition).LocalStart
                 ? Array.Find(nodes, n => n.Rack == rack && location.InSync.Contains(new NodeId(n.Id)))?.Id ?? -1
                 : -1;
             if (node >= 0)

@@ -67,7 +67,7 @@ internal sealed class StreamedPartitions(StreamFetchOptions options)
         {
             _items.Add(streamed.Next);
             waitMs = streamed.IsReported || _bytesMin > 1 ? waitMs : 0;
-            if (streamed.HasBacklog)
+            if (streamed is { HasBacklog: true, IsArchived: false })
             {
                 // It fills the response, so the partitions after it can be skipped.
                 waitMs = 0;
@@ -135,6 +135,9 @@ internal sealed class StreamedPartitions(StreamFetchOptions options)
         /// <summary>True when the last response had no space for all of its records.</summary>
         public bool HasBacklog { get; private set; }
 
+        /// <summary>True while it is read from the archive. The other partitions must not wait for that.</summary>
+        public bool IsArchived { get; private set; }
+
         /// <summary>Returns false when the partition leaves the stream.</summary>
         public bool Advance(in FetchedItem item, bool mayBeFull)
         {
@@ -144,7 +147,7 @@ internal sealed class StreamedPartitions(StreamFetchOptions options)
             }
 
             IsReported = true;
-            HasBacklog = mayBeFull && Next.Offset < item.End;
+            (HasBacklog, IsArchived) = (mayBeFull && Next.Offset < item.End && !item.IsDownloading, item.IsArchived);
             return item.Error is null && Next.Offset.Value < _until;
         }
     }

@@ -6,7 +6,11 @@ import { confirm, field, input, notice } from '../shared/widgets.js';
 
 /** @typedef {import('../shared/widgets.js').Step} Step */
 /** @typedef {{ key: string, value: string | null, isConfirmed?: boolean }} Change */
-/** @typedef {{ records: number, expired: number, retentionMs: number, excessBytes: number, compacts: boolean, offline: number }} Loss */
+/**
+ * @typedef {{
+ *     records: number, expired: number, retentionMs: number, excessBytes: number, archived: number, compacts: boolean, offline: number
+ * }} Loss
+ */
 
 /**
  * @param {string} topic
@@ -23,6 +27,7 @@ function lossPlan(topic, { key, value }, loss, act) {
             loss.expired > 0 && notice('warn', `Up to ${count(loss.expired)} of ${counted(loss.records, 'record')} will be deleted: `
                 + `those that were written more than ${span(loss.retentionMs)} ago.`),
             loss.excessBytes > 0 && notice('warn', `Up to ${size(loss.excessBytes)} of the oldest records will be deleted.`),
+            loss.archived > 0 && notice('warn', `The archive will be deleted, with ${counted(loss.archived, 'record')} that no node has.`),
             loss.compacts && notice('warn',
                 `Of ${counted(loss.records, 'record')}, compaction keeps only the newest of each key, and removes tombstones.`),
             loss.offline > 0 && notice('warn', `The records of ${counted(loss.offline, 'offline partition')} could not be counted.`),

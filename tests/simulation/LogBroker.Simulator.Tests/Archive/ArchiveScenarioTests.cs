@@ -1,5 +1,6 @@
 using LogBroker.Protocol;
 using LogBroker.Protocol.V1;
+using LogBroker.Storage;
 using LogBroker.TestKit;
 using static LogBroker.Simulator.Tests.ArchiveScript;
 
@@ -254,6 +255,41 @@ public sealed class ArchiveScenarioTests
         s.Store.IsUnmounted = false;
         s.UntilOnlyArchived(T);
         Assert.Equal(Range(0, 20), s.Offsets(T));
+    }
+
+    [Fact]
+    public void A8_ADirectoryThatHasOnlyBackupsIsMissedAfterARestart()
+    {
+        using var s = new ArchiveScript(nodes: 1);
+        s.Script.Create("plain");
+        s.UntilUploaded();
+        s.Store.IsUnmounted = true;
+        s.CrashLeader(ClusterLog);
+        s.Until(() => s.Status(ClusterLog).Problem.Contains("mount it", StringComparison.Ordinal));
+    }
+
+    [Fact]
+    public void A2_NoDefaultOfTheNodesCompactsAnArchivedTopicOrKeepsItInMemory()
+    {
+        using ArchiveScript s = new ArchiveScript(nodes: 1).WithArchivedRecords(5);
+        s.RestartWith(defaults => defaults with { Cleanup = TopicCleanup.Compact, Durability = TopicDurability.Memory });
+        Assert.True(s.Cluster.Newest!.Topics.Find(T.Topic)!.Config is { IsCompacted: false, Durability: TopicDurability.Fsync });
+    }
+
+    [Fact]
+    public void A17_AFullStoreIsFreedByADeletionThoughOneObjectIsLockedAndAnUploadHangs()
+    {
+        using ArchiveScript s = new ArchiveScript(nodes: 1, with: a => a with { ObjectBytesMax = 1_000 }).WithArchivedRecords(40);
+        string locked = s.ArchivedKeys()[0];
+        s.Store.Refuses = (operation, key) =>
+            operation == "put" ? key.EndsWith(".log", StringComparison.Ordinal) : operation == "delete" && key == locked;
+        s.Write(T, 5);
+        Assert.True(s.Call(T, b => b.DeleteRecords(T, new Offset(40), false, default)).IsOk);
+        s.Until(() => s.ArchivedKeys().SequenceEqual([locked]));
+
+        (s.Store.Holds, s.Store.Refuses) = ((operation, key) => operation == "put" && key.EndsWith(".log", StringComparison.Ordinal), null);
+        s.Until(() => s.Store.Held > 0);
+        Assert.True(s.Call(T, b => b.DeleteRecords(T, new Offset(41), false, default)).IsOk);
     }
 
     [Fact]

@@ -3,6 +3,7 @@ using System.Text;
 using LogBroker.Cluster;
 using LogBroker.Protocol;
 using LogBroker.Protocol.V1;
+using LogBroker.Storage;
 using LogBroker.TestKit;
 
 namespace LogBroker.Simulator.Tests;
@@ -14,6 +15,7 @@ internal sealed class ArchiveScript : IDisposable
     public const string Compacted = "cleanup.policy=compact segment.ms=1000 min.cleanable.dirty.ratio=0 delete.retention.ms=1000";
 
     public static readonly TopicPartition T = new("t", 0);
+    public static readonly TopicPartition ClusterLog = new(SimCluster.MetadataTopic, 0);
 
     private int _values;
 
@@ -114,7 +116,7 @@ internal sealed class ArchiveScript : IDisposable
     public T Call<T>(TopicPartition partition, Func<Broker, ValueTask<T>> call) => Await(Begin(Leader(partition).Node, b => call(b).AsTask()));
 
     public Result<TopicDescription> Alter(string settings) => Call(
-        new TopicPartition(SimCluster.MetadataTopic, 0), b => b.AlterTopic(new AlterTopicCommand(T.Topic, Pairs(settings), [], false), default));
+        ClusterLog, b => b.AlterTopic(new AlterTopicCommand(T.Topic, Pairs(settings), [], false), default));
 
     /// <summary>Writes batches of one record each.</summary>
     public void Write(TopicPartition partition, int records, Func<int, string>? key = null)
@@ -181,6 +183,13 @@ internal sealed class ArchiveScript : IDisposable
         _ = Cluster.InService.Count > 1 ? Leader(partition) : default;
         leader.Start();
         Until(() => leader.Broker is { NotReady: null });
+    }
+
+    /// <summary>Restarts the only node with other topic defaults.</summary>
+    public void RestartWith(Func<TopicConfig, TopicConfig> change)
+    {
+        Cluster.Settings = Cluster.Settings with { TopicDefaults = change(Cluster.Settings.TopicDefaults) };
+        CrashLeader(ClusterLog);
     }
 
     private static PartitionReplica? ReplicaOn(SimNode node, TopicPartition partition) =>

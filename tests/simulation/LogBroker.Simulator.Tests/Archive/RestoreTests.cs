@@ -13,7 +13,6 @@ public sealed class RestoreTests
 
     private static readonly TopicPartition Table = new("table", 0);
     private static readonly TopicPartition Plain = new("plain", 0);
-    private static readonly TopicPartition Metadata = new(SimCluster.MetadataTopic, 0);
     private static readonly string Golden = Path.Combine(RepositoryRoot.Path, "tests", "golden", "archive-v1");
 
     [Theory]
@@ -100,12 +99,12 @@ public sealed class RestoreTests
         for (int records = 1; records <= 9; records += 2)
         {
             using var s = new ArchiveScript(nodes: 3, new(lost.Store.Objects, StringComparer.Ordinal), seed: 2);
-            s.Until(() => s.Cluster.Registered.Count() == 3 && s.Leader(Metadata).Node.Broker!.Nodes.Count == 3);
+            s.Until(() => s.Cluster.Registered.Count() == 3 && s.Leader(ClusterLog).Node.Broker!.Nodes.Count == 3);
             s.Script.Run(1_000);
-            (SimNode controller, Offset end) = s.Leader(Metadata);
+            (SimNode controller, Offset end) = s.Leader(ClusterLog);
             _ = s.Begin(controller, b => b.Archive.Restore(new RestoreClusterRequest { Url = s.Store.Url }, default));
-            s.Script.RunUntil(() => s.Leader(Metadata).End >= end + records);
-            s.CrashLeader(Metadata);
+            s.Script.RunUntil(() => s.Leader(ClusterLog).End >= end + records);
+            s.CrashLeader(ClusterLog);
             AssertRestores(s);
         }
     }
@@ -122,6 +121,69 @@ public sealed class RestoreTests
         s.CrashLeader(Table);
         s.Store.Refuses = null;
         AssertRestores(s);
+    }
+
+    [Fact]
+    public void A19_ATopicKeepsTheRetentionThatItsClustersDefaultsOrItsQueuesGaveIt()
+    {
+        using var lost = new ArchiveScript(nodes: 1);
+        lost.RestartWith(defaults => defaults with { RetentionMs = -1 });
+        lost.Script.Create("kept", 1, Pairs("remote.storage.enable=true"));
+        lost.Script.Create("jobs", 1, Pairs("remote.storage.enable=true retention.ms=1000 retention.queues=wait"));
+        lost.Script.Ask(b => b.Queues.Change(new QueueChange("work", QueueChangeMode.CreateOrUpdate) { AddTopics = ["jobs"] }, default));
+        lost.UntilUploaded();
+
+        using var s = new ArchiveScript(nodes: 1, lost.Store.Objects, seed: 2);
+        Assert.Contains(Restore(s, new()).Value.Source.Losses, loss => loss.EndsWith("queues exist: jobs.", StringComparison.Ordinal));
+        Assert.All(["kept", "jobs"], topic => Assert.Equal(-1, s.Cluster.Newest!.Topics.Find(topic)!.Config.RetentionMs));
+    }
+
+    [Fact]
+    public void A19_AClusterThatIsLostBeforeItsFirstBackupsIsRestoredFromThoseOfItsSource()
+    {
+        using ArchiveScript first = Filled(nodes: 1);
+        using var second = new ArchiveScript(nodes: 1, first.Store.Objects, seed: 2);
+        string table = $"/{first.Cluster.Newest!.Topics.Find(Table.Topic)!.Id}/";
+        second.Store.Refuses = (operation, key) => operation == "put" && key.Contains(table, StringComparison.Ordinal);
+        Assert.True(Restore(second, new() { TakeOver = true }).IsOk);
+        second.Until(() => second.Status(ClusterLog) is { IsListed: true } status && status.ArchivedEndOffset == status.HighWatermark);
+
+        using var third = new ArchiveScript(nodes: 1, first.Store.Objects, seed: 3);
+        RestoreClusterResponse report = Restore(third, new()).Value;
+        Assert.Equal($"{second.Cluster.Newest!.ClusterId}", report.Source.ClusterId);
+        Assert.Equal(["early", "late"], report.Groups.Select(group => group.Group));
+        third.Until(() => third.Leader(Table).End.Value == 5 + (2 * Gap));
+        Assert.Contains(third.Read(Table), record => Text(record.Value) == "4");
+    }
+
+    [Fact]
+    public void A19_AMissingObjectOfABackupIsReported()
+    {
+        using var lost = new ArchiveScript(nodes: 1);
+        lost.Script.Create(Table.Topic, 1, Pairs("cleanup.policy=compact"));
+        for (int round = 0; round < 3; round++)
+        {
+            lost.Write(Table, 1, _ => $"key {round}");
+            lost.UntilUploaded();
+        }
+
+        string table = $"/{lost.Cluster.Newest!.Topics.Find(Table.Topic)!.Id}/";
+        lost.Store.Objects.Remove(lost.Store.Objects.Keys.Where(key => key.Contains(table, StringComparison.Ordinal)).ElementAt(1));
+        using var s = new ArchiveScript(nodes: 1, lost.Store.Objects, seed: 2);
+        Assert.StartsWith(
+            "The backup of partition table/0 lacks offsets 1 to 1, so it is restored only up to offset 1",
+            Restore(s, new()).Value.Source.Losses[0]);
+    }
+
+    [Fact]
+    public void A19_ASourceThatHasOnlyTakenRecordsSinceADrillIsNotTakenOver()
+    {
+        using ArchiveScript running = Filled(nodes: 1);
+        using var drill = new ArchiveScript(nodes: 1, running.Store.Objects, seed: 2);
+        AssertRestores(drill);
+        running.Write(T, 1);
+        running.UntilUploaded();
+        Assert.Contains("has changed since", Restore(drill, new() { TakeOver = true }).Error!.Message);
     }
 
     [Fact]
@@ -186,7 +248,7 @@ public sealed class RestoreTests
         request.Url = request.Url.Length > 0 ? request.Url : s.Store.Url;
         Result<RestoreClusterResponse> result = default;
         s.Until(
-            () => (result = s.Await(s.Begin(s.Leader(Metadata).Node, b => b.Archive.Restore(request, default)))).Error is not { } error
+            () => (result = s.Await(s.Begin(s.Leader(ClusterLog).Node, b => b.Archive.Restore(request, default)))).Error is not { } error
                 || !ErrorCatalogue.Get(error.Code).IsRetriable,
             () => $"{result.Error}");
         return result;
@@ -215,8 +277,8 @@ public sealed class RestoreTests
         IEnumerable<LogRecord> table = s.Read(Table).GroupBy(record => Text(record.Key), (_, all) => all.Last());
         Assert.Equal(["2 c=3", "3 a=4"], table.Where(r => r.Value is not null).Select(r => $"{r.Offset} {Text(r.Key)}={Text(r.Value)}").Order());
         Assert.Equal(new Offset(5 + Gap), s.TryWrite(Table, "d", "5").BaseOffset);
-        Assert.Equal(1, s.Leader(Metadata).Node.Broker!.Access.State.Rules.Count);
-        Assert.InRange(s.Call(Metadata, b => b.InitProducer(null, default)).Value.Id.Value, Gap, long.MaxValue);
+        Assert.Equal(1, s.Leader(ClusterLog).Node.Broker!.Access.State.Rules.Count);
+        Assert.InRange(s.Call(ClusterLog, b => b.InitProducer(null, default)).Value.Id.Value, Gap, long.MaxValue);
         return report;
     }
 

@@ -120,7 +120,7 @@ public sealed class ConfigApiTests
         Assert.Equal(kept, topic.Configs.Where(c => c.ConfigSource == 1).Select(c => (c.Name, c.Value!)));
         foreach ((string key, string value) in ((string, string)[])
             [
-                ("remote.storage.enable", "true"),
+                ("remote.storage.enable", "maybe"),
                 ("min.insync.replicas", "0"),
                 ("compression.type", "rar"),
             ])

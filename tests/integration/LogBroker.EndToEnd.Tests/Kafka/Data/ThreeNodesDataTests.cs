@@ -35,6 +35,21 @@ public sealed class ThreeNodesDataTests
     }
 
     [Fact]
+    public async Task A_reader_of_archived_records_is_not_sent_to_the_replica_in_its_rack()
+    {
+        using var store = new TempDirectory();
+        await using ThreeKafkaNodes cluster =
+            await ThreeKafkaNodes.StartAsync("--archive", store.Path, "--Storage:RetentionCheckInterval", "50ms");
+        await CreateAsync(cluster, leader: 3);
+        await cluster.AskAsync<ProduceResponse>(2, Requests.Produce(Topic, TestBatches.Of(2)), 12);
+        FetchRequest request = Requests.Fetch(Topic, Requests.From(0));
+        request.RackId = "rack-1";
+
+        (await cluster.RunAsync($"topic alter {Topic} -c remote.storage.enable=true -c local.retention.ms=1")).MustSucceed();
+        await Wait.UntilAsync(async () => await FetchAsync(cluster, 2, request, 11) is { PreferredReadReplica: -1, Records.Length: > 0 });
+    }
+
+    [Fact]
     public async Task What_was_read_from_a_dead_leader_is_no_truncation_to_the_next_one()
     {
         await using ThreeKafkaNodes cluster = await ThreeKafkaNodes.StartAsync();
