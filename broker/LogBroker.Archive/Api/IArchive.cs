@@ -17,6 +17,6 @@ public interface IArchive
     /// <summary>Lists the objects below the cluster's prefix that belong to none of its partitions.</summary>
     Task<Result<ListUnknownObjectsResponse>> ListUnknownObjects(CancellationToken cancellation);
 
-    /// <summary>Fills an empty cluster from another cluster's archive. Must be called on the controller. Returns the whole report.</summary>
+    /// <summary>Fills an empty cluster from another cluster's archive. Only for the controller. Returns the whole report.</summary>
     Task<Result<RestoreClusterResponse>> Restore(RestoreClusterRequest request, CancellationToken cancellation);
 }

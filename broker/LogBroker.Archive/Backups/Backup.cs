@@ -32,7 +32,7 @@ internal sealed record Backup(long Id, ObjectChain Chain, IReadOnlyList<string> 
         ];
     }
 
-    /// <summary>Returns the newest backup that is complete, if any, and a sentence if a missing object makes it older than it was.</summary>
+    /// <summary>Returns the newest complete backup, if any, and a sentence if a missing object makes it older than it was.</summary>
     public static async Task<(Backup? Newest, string? Loss)> FindNewest(
         ClusterStore store, ArchiveKeys keys, PartitionId partition, string name)
     {

@@ -81,7 +81,8 @@ internal sealed class Uploader(ArchiveNode node, PartitionReplica replica, Actio
         {
             int bytesMax = (int)Math.Min(lease.Bytes, Bytes + replacedBytes + settings.BlockBytes);
             int indexBytes = replica.Topic.Config.HasSearchIndex ? settings.ObjectBytesMax / 4 : 0;
-            using var builder = new ObjectBuilder(replica.Id, Math.Min(bytesMax, settings.ObjectBytesMax - indexBytes), settings.BlockBytes);
+            bytesMax = Math.Min(bytesMax, settings.ObjectBytesMax - indexBytes);
+            using var builder = new ObjectBuilder(replica.Id, bytesMax, settings.BlockBytes);
             ObjectName name = await node.Work(() => Build(builder, from));
             name = name with { IsPart = isPart?.Invoke(name.Next) ?? false };
             var stored = new ArchiveObject(replica.Id, prefix + name, name, builder.Bytes.Length);

@@ -3,7 +3,7 @@ using LogBroker.Storage;
 
 namespace LogBroker.Archive;
 
-/// <summary>What a node remembers of its store across restarts, in its state store. Thread-safe. Rules: docs/internals/archive.md.</summary>
+/// <summary>What a node remembers of its store across restarts. Thread-safe. Rules: docs/internals/archive.md.</summary>
 internal sealed class StoreNotes(LogEnvironment logs, string url)
 {
     /// <summary>The store id that the node has seen at its URL (A8); null before the first time.</summary>

@@ -104,7 +104,8 @@ internal sealed class SourceCluster(
             ReadOnlySpan<byte> key = logged.Key.GetValueOrDefault().Span;
             if (OffsetRecord.PartitionOf(key) is { } partition)
             {
-                offsets[(CoordinatorKeys.HeadOf(key)!.Value.Id, partition)] = logged.Value is { } value ? OffsetRecord.Read(value.Span) : null;
+                offsets[(CoordinatorKeys.HeadOf(key)!.Value.Id, partition)] =
+                    logged.Value is { } value ? OffsetRecord.Read(value.Span) : null;
             }
 
             return null;

@@ -66,7 +66,8 @@ internal sealed class TopicPlanner(
         if (topic.Config.IsCompacted && backup is null && earlier is { Backup: > 0 })
         {
             // The source was lost before its first backup, so the one that it was restored from is the newest.
-            return new(earlier) { Next = NextAfter(earlier.End), BackupClusterId = BackupLoader.ClusterOf(topic.Archive.Restored!, earlier) };
+            var cluster = BackupLoader.ClusterOf(topic.Archive.Restored!, earlier);
+            return new(earlier) { Next = NextAfter(earlier.End), BackupClusterId = cluster };
         }
 
         long next = NextAfter(chain.End.Value);

@@ -266,7 +266,7 @@ public sealed class PartitionLog : IDisposable
     public long? AppendedByMs(Offset offset) =>
         _log.Map is var map && map.IndexOf(offset) is >= 0 and var at && map.Segments[at].LastAppendMs is >= 0 and var ms ? ms : null;
 
-    /// <summary>The bytes from a committed offset to the end; whole segments if it cannot be read. May wait for the disk. Any thread.</summary>
+    /// <summary>The bytes from a committed offset to the end; whole segments if it cannot be read. May block. Any thread.</summary>
     public long BytesFrom(Offset offset) => _reader.BytesFrom(offset);
 
     /// <summary>

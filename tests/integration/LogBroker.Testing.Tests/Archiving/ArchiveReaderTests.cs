@@ -47,8 +47,8 @@ public sealed class ArchiveReaderTests : IAsyncLifetime
         await FillAsync(Topic);
         await _client.QueueAsync(Topic, order: "none");
         bool isRepaired = false;
-        await using var worker =
-            new RunningHandler(_server, Topic, (call, _) => RunningHandler.FailIf(!isRepaired && call.Contains("00 ", StringComparison.Ordinal)));
+        await using var worker = new RunningHandler(
+            _server, Topic, (call, _) => RunningHandler.FailIf(!isRepaired && call.Contains("00 ", StringComparison.Ordinal)));
         await _client.UntilAsync(Topic, c => c is { Accepted: Records - 29, Dead: 29, Unfinished: 0 });
 
         isRepaired = true;

@@ -6,7 +6,7 @@ using static LogBroker.Simulator.Tests.ArchiveScript;
 
 namespace LogBroker.Simulator.Tests;
 
-/// <summary>Failures of tiered storage that were reported for other systems, and bad days of a store. Rules: docs/internals/archive.md.</summary>
+/// <summary>Failures that were reported for other systems, and bad days of a store. Rules: docs/internals/archive.md.</summary>
 public sealed class ArchiveScenarioTests
 {
     private static bool IsUpload(string operation, string key) => operation == "put" && key.Contains("/log-", StringComparison.Ordinal);
@@ -126,7 +126,7 @@ public sealed class ArchiveScenarioTests
         s.Store.Faults = new SimStoreFaults { DelayMsMin = 2_000 };
         long bytes = s.Store.BytesRead;
         Assert.Equal(Range(0, 30), s.Offsets(T));
-        Assert.InRange(s.Store.BytesRead - bytes, 30_000, 2.1 * s.Status(T).ArchivedBytes); // so small an object is read whole for its trailer
+        Assert.InRange(s.Store.BytesRead - bytes, 30_000, 2.1 * s.Status(T).ArchivedBytes); // a small object is read whole for its trailer
     }
 
     /// <summary>KAFKA-15859: lookups by time waited for the store in the threads that serve requests.</summary>
@@ -352,7 +352,8 @@ public sealed class ArchiveScenarioTests
         (long[] at, long bytes) = (new long[Partitions], s.Store.BytesRead);
         s.Until(() =>
         {
-            var command = new FetchCommand([.. all.Select(p => new FetchItem(p, new(at[p.Partition]), 4_000, Epoch.None))], 1, 1 << 20, 100);
+            var command =
+                new FetchCommand([.. all.Select(p => new FetchItem(p, new(at[p.Partition]), 4_000, Epoch.None))], 1, 1 << 20, 100);
             using FetchedSlices response = s.Call(T, b => b.Fetch(command, default)).Value;
             at = [.. response.Items.ToArray().Select(item => item.Error is null ? item.Slice.NextOffset.Value : -1)];
             return at.All(offset => offset == 6);

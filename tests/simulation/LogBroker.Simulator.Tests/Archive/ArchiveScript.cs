@@ -24,7 +24,8 @@ internal sealed class ArchiveScript : IDisposable
     /// <param name="seed">Another seed gives another cluster id.</param>
     /// <param name="with">Changes the settings.</param>
     public ArchiveScript(
-        int nodes = 3, SortedDictionary<string, byte[]>? objects = null, ulong seed = 1, Func<ArchiveSettings, ArchiveSettings>? with = null)
+        int nodes = 3, SortedDictionary<string, byte[]>? objects = null, ulong seed = 1,
+        Func<ArchiveSettings, ArchiveSettings>? with = null)
     {
         var settings = new ArchiveSettings
         {
@@ -82,11 +83,12 @@ internal sealed class ArchiveScript : IDisposable
             && Math.Max(p.ArchivedEndOffset, p.StartOffset) == p.HighWatermark));
 
     public void UntilOnlyArchived(TopicPartition partition) => Until(() =>
-        Cluster.InService.Select(node => ReplicaOn(node, partition)?.Log.Bounds).All(b => b is null || b.LogStart == Leader(partition).End));
+        Cluster.InService.Select(node => ReplicaOn(node, partition)?.Log.Bounds)
+            .All(b => b is null || b.LogStart == Leader(partition).End));
 
     /// <summary>The keys of the topics' archived records, in offset order.</summary>
     public string[] ArchivedKeys(string ending = ".log") =>
-        [.. Store.Objects.Keys.Where(key => key.Contains("/log-", StringComparison.Ordinal) && key.EndsWith(ending, StringComparison.Ordinal))];
+        [.. Store.Objects.Keys.Where(k => k.Contains("/log-", StringComparison.Ordinal) && k.EndsWith(ending, StringComparison.Ordinal))];
 
     public (SimNode Node, Offset End) Leader(TopicPartition partition)
     {
@@ -97,7 +99,8 @@ internal sealed class ArchiveScript : IDisposable
     }
 
     public PartitionArchive Status(TopicPartition partition) =>
-        Leader(partition).Node.Broker!.Archive.Status().Partitions.SingleOrDefault(p => (p.Topic, p.Partition) == (partition.Topic, 0)) ?? new();
+        Leader(partition).Node.Broker!.Archive.Status().Partitions
+            .SingleOrDefault(p => (p.Topic, p.Partition) == (partition.Topic, 0)) ?? new();
 
     public Task<T> Begin<T>(SimNode node, Func<Broker, Task<T>> call)
     {
@@ -113,7 +116,8 @@ internal sealed class ArchiveScript : IDisposable
     }
 
     /// <summary>Calls a partition's leader, and waits for the result.</summary>
-    public T Call<T>(TopicPartition partition, Func<Broker, ValueTask<T>> call) => Await(Begin(Leader(partition).Node, b => call(b).AsTask()));
+    public T Call<T>(TopicPartition partition, Func<Broker, ValueTask<T>> call) =>
+        Await(Begin(Leader(partition).Node, b => call(b).AsTask()));
 
     public Result<TopicDescription> Alter(string settings) => Call(
         ClusterLog, b => b.AlterTopic(new AlterTopicCommand(T.Topic, Pairs(settings), [], false), default));
@@ -130,7 +134,8 @@ internal sealed class ArchiveScript : IDisposable
     public ProduceOutcome TryWrite(TopicPartition partition, string? key, string? value)
     {
         using var builder = new BatchBuilder(Limits.BatchBytesMax);
-        Assert.True(builder.TryAppend(_values++, key is null ? null : Encoding.UTF8.GetBytes(key), value is null ? null : Encoding.UTF8.GetBytes(value)));
+        Assert.True(builder.TryAppend(
+            _values++, key is null ? null : Encoding.UTF8.GetBytes(key), value is null ? null : Encoding.UTF8.GetBytes(value)));
         var done = new AwaitableProduce();
         var command = new ProduceCommand(partition, 0, Replication.RequiredAcks.Quorum, 5_000, Epoch.None);
         var batch = BatchBuffer.CopyOf(new ReadOnlySequence<byte>(builder.Finish()));
@@ -153,7 +158,8 @@ internal sealed class ArchiveScript : IDisposable
             ReadItem item = Fetch(partition, at.Value, waitMs: 500);
             idle = item.Bytes.Length == 0 ? idle + 1 : 0;
             Assert.True(item.Error is null && idle < 100, $"at {at}: {item.Error}");
-            for (ReadOnlyMemory<byte> rest = item.Bytes; !rest.IsEmpty && new RecordBatch(rest.Span) is var batch; rest = rest[batch.TotalBytes..])
+            for (ReadOnlyMemory<byte> rest = item.Bytes; !rest.IsEmpty && new RecordBatch(rest.Span) is var batch;
+                rest = rest[batch.TotalBytes..])
             {
                 Assert.Null(batch.IsControl ? null : LogReplayer.EachRecord(rest[..batch.TotalBytes], at, Add));
                 at = batch.NextOffset;
@@ -173,7 +179,8 @@ internal sealed class ArchiveScript : IDisposable
 
     public Result<FoundOffset> Find(LogQueryKind kind, long value = 0) => Call(T, b => b.FindOffset(T, new LogQuery(kind, value), default));
 
-    public VerifyArchiveResponse Verify(bool readsRecords = true) => Await(Begin(Leader(T).Node, b => b.Archive.Verify(T, readsRecords, default))).Value;
+    public VerifyArchiveResponse Verify(bool readsRecords = true) =>
+        Await(Begin(Leader(T).Node, b => b.Archive.Verify(T, readsRecords, default))).Value;
 
     /// <summary>Cuts the power of a partition's leader, and starts it again once another node has taken over.</summary>
     public void CrashLeader(TopicPartition partition)

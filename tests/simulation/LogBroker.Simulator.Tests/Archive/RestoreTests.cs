@@ -26,7 +26,7 @@ public sealed class RestoreTests
         RestoreClusterResponse planned = Restore(s, new() { ValidateOnly = true }).Value;
         Assert.Null(s.Cluster.Newest!.Topics.Find(T.Topic));
         Assert.Equal(planned, AssertRestores(s));
-        Assert.Equal(nodesAfter < nodesBefore, planned.Source.Losses.Any(loss => loss.Contains("fewer replicas", StringComparison.Ordinal)));
+        Assert.Equal(nodesAfter < nodesBefore, planned.Source.Losses.Any(l => l.Contains("fewer replicas", StringComparison.Ordinal)));
     }
 
     /// <summary>With LOGBROKER_RECORD_ARCHIVE=1 it writes the store instead; do that only for a new version of the format.</summary>
@@ -38,7 +38,8 @@ public sealed class RestoreTests
             using ArchiveScript lost = Filled(nodes: 1);
             Directory.CreateDirectory(Golden);
             File.WriteAllLines(
-                Path.Combine(Golden, "objects.txt"), lost.Store.Objects.Select(o => $"{o.Key} {Convert.ToBase64String(o.Value)}".TrimEnd()));
+                Path.Combine(Golden, "objects.txt"),
+                lost.Store.Objects.Select(o => $"{o.Key} {Convert.ToBase64String(o.Value)}".TrimEnd()));
         }
 
         var objects = File.ReadLines(Path.Combine(Golden, "objects.txt")).Select(line => line.Split(' '))
@@ -216,7 +217,7 @@ public sealed class RestoreTests
         Assert.InRange(s.Store.Objects.Where(o => o.Key.Contains(table, StringComparison.Ordinal)).Sum(o => o.Value.Length), 5_000, 35_000);
     }
 
-    /// <summary>Offsets 5 to 19 of "t" are archived, "table" has two of three keys left, and the group "late" has read all of "t".</summary>
+    /// <summary>Offsets 5 to 19 of "t" are archived, "table" has two of three keys left, and the group "late" is at the end.</summary>
     private static ArchiveScript Filled(int nodes)
     {
         ArchiveScript s = new ArchiveScript(nodes).WithArchivedRecords(20);
@@ -275,7 +276,8 @@ public sealed class RestoreTests
 
         s.Until(() => s.Status(Table) is { Topic: "table", Kind: PartitionArchive.Types.Kind.Backup });
         IEnumerable<LogRecord> table = s.Read(Table).GroupBy(record => Text(record.Key), (_, all) => all.Last());
-        Assert.Equal(["2 c=3", "3 a=4"], table.Where(r => r.Value is not null).Select(r => $"{r.Offset} {Text(r.Key)}={Text(r.Value)}").Order());
+        Assert.Equal(
+            ["2 c=3", "3 a=4"], table.Where(r => r.Value is not null).Select(r => $"{r.Offset} {Text(r.Key)}={Text(r.Value)}").Order());
         Assert.Equal(new Offset(5 + Gap), s.TryWrite(Table, "d", "5").BaseOffset);
         Assert.Equal(1, s.Leader(ClusterLog).Node.Broker!.Access.State.Rules.Count);
         Assert.InRange(s.Call(ClusterLog, b => b.InitProducer(null, default)).Value.Id.Value, Gap, long.MaxValue);

@@ -104,7 +104,8 @@ internal sealed class ArchiveChecks
             if (!batch.IsCompacted && !batch.IsControl && partition.Compaction is null)
             {
                 bool? commits = partition.Commits(SimLogModel.BodyOf(batch.Bytes));
-                Require(commits == !layout.Aborted.Include(batch), "ArchiveIsStable", $"{key} has {batch.BaseOffset}, committed: {commits}");
+                Require(
+                    commits == !layout.Aborted.Include(batch), "ArchiveIsStable", $"{key} has {batch.BaseOffset}, committed: {commits}");
             }
         }
 
@@ -128,7 +129,9 @@ internal sealed class ArchiveChecks
             (ObjectLayout layout, ReadOnlyMemory<byte> rest) = Open(partition, range.Object.Key, _store.Objects[range.Object.Key]);
             for (; !rest.IsEmpty && new RecordBatch(rest.Span) is var batch; rest = rest[batch.TotalBytes..])
             {
-                _ = batch.IsControl || layout.Aborted.Include(batch) ? null : LogReplayer.EachRecord(rest[..batch.TotalBytes], range.From, Add);
+                _ = batch.IsControl || layout.Aborted.Include(batch)
+                    ? null
+                    : LogReplayer.EachRecord(rest[..batch.TotalBytes], range.From, Add);
             }
         }
 

@@ -49,7 +49,8 @@ internal sealed class ArchiveWorkload
         PlanOutage();
         Every(400, () => _random.Pick(readers).Rewind(_random.Next(2) * _random.NextDouble()));
         Every(300, FindTime);
-        foreach (string topic in _mix.IsSwitchedOnLate && !_clients.Swarm.Compacts ? _topics.Partitions.Select(p => p.Topic).Distinct() : [])
+        bool switchesOn = _mix.IsSwitchedOnLate && !_clients.Swarm.Compacts;
+        foreach (string topic in switchesOn ? _topics.Partitions.Select(p => p.Topic).Distinct() : [])
         {
             Cluster.Scheduler.After(SimScheduler.Ms(_random.Between(0, 6_000)), () => SwitchOn(topic, _clients.Any()));
         }
@@ -60,7 +61,7 @@ internal sealed class ArchiveWorkload
         (_isOver, _isDown, _store.IsUnmounted, _store.Faults, _store.Holds) = (true, false, false, new SimStoreFaults(), null);
     }
 
-    /// <summary>After the healing the store must get all records and lose its garbage, and the leaders must serve all from the start.</summary>
+    /// <summary>After the healing the store must get all records and lose its garbage, and the leaders must serve them.</summary>
     public void Converge()
     {
         for (int ms = 0; WhyNotConverged() is { } why; ms += 200)
@@ -166,7 +167,8 @@ internal sealed class ArchiveWorkload
         _clients.Ask(_link, _clients.Any(), broker => broker.FindOffset(name, query, default), (end, found) =>
         {
             if (end == CallEnd.Answered && found.IsOk && found.Value is { TimestampMs: >= 0 } hit && (hit.TimestampMs < timeMs
-                || partition.Batches.Any(b => b.BaseOffset >= _topics.TrimmedUpto(name) && b.BaseOffset < hit.Offset && TimeOf(b) >= timeMs)))
+                || partition.Batches.Any(b => b.BaseOffset >= _topics.TrimmedUpto(name)
+                    && b.BaseOffset < hit.Offset && TimeOf(b) >= timeMs)))
             {
                 throw new SimViolation("TimesAreFound", $"{name}: {hit} was found for {timeMs}");
             }
