@@ -48,7 +48,8 @@ internal static class QuotasApi
     private static async Task<(QuotaEntity Entity, Dictionary<string, double?> Limits)> ReadAsync(ApiCall call)
     {
         Change change = await call.Exchange.ReadAsync<Change>();
-        var entity = new QuotaEntity(change.User is null ? null : AclRules.UserOf(change.User), change.ClientId, change.Ip);
+        string? name = AclRules.UserOf(change.User ?? "") is { Length: > 0 } user ? user : change.User;
+        var entity = new QuotaEntity(name, change.ClientId, change.Ip);
         return (entity, change.Limits.ToDictionary(limit => limit.Key, limit => string.IsNullOrEmpty(limit.Value) ? (double?)null
             : QuotaText.Parse(limit.Key, limit.Value.Replace(" ", "", StringComparison.Ordinal)) ?? throw new ArgumentException(
                 $"{limit.Key}: {ShownValue.Of(limit.Value)} is not a number above 0; write it like {QuotaText.ExampleOf(limit.Key)}")));

@@ -27,6 +27,9 @@ internal static class TopicPlansApi
         int total = (int)(call.Number("total", int.MaxValue) ?? throw new ArgumentException("the parameter total is missing"));
         TopicDescription before = await call.Client.Topics.GetAsync(call.Topic, call.Cancellation);
         TopicDescription after = await call.Client.Topics.AddPartitionsAsync(call.Topic, total, validateOnly, call.Cancellation);
+
+        // Until its cache expires, the client would refuse to read the new partitions.
+        await call.Client.Metadata.RefreshAsync(call.Topic, call.Cancellation);
         return new
         {
             Before = before.Partitions.Count,

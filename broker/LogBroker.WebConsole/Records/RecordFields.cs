@@ -2,6 +2,7 @@ using System.Globalization;
 using System.Runtime.InteropServices;
 using System.Text;
 using System.Text.Json;
+using LogBroker.Client;
 using LogBroker.Protocol;
 
 namespace LogBroker.WebConsole;
@@ -19,10 +20,10 @@ internal sealed class RecordFields(ShownRecord record) : IDisposable
     private readonly JsonDocument? _key = Parse(record.Key);
     private readonly JsonDocument? _value = Parse(record.Value);
 
-    /// <summary>The names of the fields that hold plain values, and of the headers.</summary>
-    public IEnumerable<string> Names =>
-        Leaves().Select(leaf => leaf.Name).Concat(record.Headers.Select(header => "header" + RecordColumn.Step(header.Key)))
-            .Where(name => name.Length <= NameCharsMax);
+    /// <summary>The names of the fields that hold plain values, and of the headers that are not a dead letter's.</summary>
+    public IEnumerable<string> Names => Leaves().Select(leaf => leaf.Name)
+        .Concat(DeadLetter.OriginalHeaders([.. record.Headers]).Select(header => "header" + RecordColumn.Step(header.Key)))
+        .Where(name => name.Length <= NameCharsMax);
 
     /// <summary>The text of a field, with commas between several values; null if the record lacks it.</summary>
     public string? CellOf(SearchCondition field)

@@ -32,6 +32,7 @@ public sealed class SchemaTests(Chromium browser, Shop shop)
         await tab.EnterAsync("Search keys, values and headers", "value.total > 100 and berlin");
         await tab.SeesAsync("Searched 5 records");
         await Expect(tab.Page.Locator("mark")).ToHaveTextAsync("Berlin");
+        await Expect(tab.Rows.Locator(".cell")).ToHaveTextAsync("180.25");
         await tab.Rows.ClickAsync();
         await Expect(tab.Field("Value")).ToHaveTextAsync("""{ "total": 180.25, "city": "Berlin" }""");
         await tab.LookAsync("decoded");

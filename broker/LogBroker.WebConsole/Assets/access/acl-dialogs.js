@@ -78,7 +78,7 @@ function form(choices, user, old, changed) {
             h('div.pair', field('Resource', resource), field('Match', pattern)),
             field('Name', name), operations,
             h('div.pair', field('Host', input({ name: 'host', value: given.host === '*' ? '' : given.host, placeholder: 'any' }),
-                'Such a user cannot sign in here.'), groupField),
+                'With a host, the user cannot sign in to the console.'), groupField),
         ],
         verb: 'Show the plan',
         async act(values) {

@@ -17,7 +17,7 @@ const parts = [['user', 'user'], ['clientId', 'client id'], ['ip', 'IP address']
 /** @type {Record<string, [title: string, example: string]>} */
 const keys = {
     producer_byte_rate: ['Produce rate', '10MiB/s'], consumer_byte_rate: ['Consume rate', '10MiB/s'],
-    request_percentage: ['Request time in %', '50'], connection_creation_rate: ['New connections a second', '20'],
+    request_percentage: ['Request time in %', '50'], connection_creation_rate: ['Connections a second', '20'],
     max_connections: ['Open connections', '100'],
 };
 

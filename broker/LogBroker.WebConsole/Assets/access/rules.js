@@ -31,7 +31,7 @@ export const userLink = name => h('a', { href: withQuery('/console/user', { user
 /** @type {(resource: string, name: string, isPrefix: boolean) => string} */
 export function resourceText(resource, name, isPrefix) {
     if (resource === 'cluster') return 'the cluster';
-    if (isPrefix) return `${resources[resource]}s that begin with ${name}`;
+    if (isPrefix) return `${resources[resource]}s that begin with "${name}"`;
     return name === '*' ? `all ${resources[resource]}s` : `${resources[resource]} ${name}`;
 }
 

@@ -48,6 +48,12 @@ const permissionColumns = [
     ['Why', reasonOf, 'explained'],
 ];
 
+/** @param {Resource} resource */
+const operationsOf = ({ permissions }) => ['allowed', 'dependsOnHost', 'denied'].map(verdict => {
+    const operations = permissions.filter(one => one.verdict === verdict).map(one => capital(one.operation));
+    return operations.length > 0 && h('p.verdict', badge(...verdicts[verdict]), operations.join(', '));
+});
+
 /** @type {(user: string, resource: string, name: string) => string} */
 const checkAddress = (user, resource, name) => withQuery('/console/user', { user, resource, name });
 
@@ -58,10 +64,7 @@ const checkAddress = (user, resource, name) => withQuery('/console/user', { user
 const resourceColumns = user => [
     ['Resource', one => h('a', { href: checkAddress(user, one.resource, one.name) },
         capital(resourceText(one.resource, one.name, one.isPrefix))), 'name'],
-    ['Operations',
-        one => h('div.verdicts', one.permissions.filter(({ verdict }) => verdict !== 'notAllowed')
-            .map(({ operation, verdict }) => badge(verdicts[verdict][0], capital(operation)
-                + (verdict === 'allowed' ? '' : ` (${verdicts[verdict][1].toLowerCase()})`))))],
+    ['Operations', operationsOf],
 ];
 
 /** @type {(user: string, query: URLSearchParams) => HTMLElement} */

@@ -12,7 +12,7 @@ import { confirm, field, input, table } from '../shared/widgets.js';
 export const nameOf = move => `${move.topic}/${move.partition}`;
 
 /** @param {Move} move */
-export const nodesOf = move => `${move.fromNodeIds.join(', ')} → ${move.toNodeIds.join(', ')}`;
+export const nodesOf = move => [...new Set([move.fromNodeIds.join(', '), move.toNodeIds.join(', ')])].join(' → ');
 
 /** @param {Move} move */
 export const targetOf = ({ topic, partition, toNodeIds }) => ({ topic, partition, nodeIds: toNodeIds });

@@ -27,7 +27,7 @@ function progress(move) {
     if (move.state !== 'copying') return move.bytesLeft ? `${size(move.bytesLeft)} left` : unknown;
     const all = Math.max(move.bytesToCopy || 0, move.bytesLeft);
     return [h('span.gauge', `${size(move.bytesLeft)} left`, meter(`Progress of ${nameOf(move)}`, all - move.bytesLeft, all)),
-        h('small', `${size(move.bytesPerSecond)}/s`, move.timeLeft !== null && `, about ${duration(move.timeLeft)}`)];
+        h('small.wide', `${size(move.bytesPerSecond)}/s`, move.timeLeft !== null && `, about ${duration(move.timeLeft)}`)];
 }
 
 /** @type {(moves: Move[], changed: () => Promise<unknown>) => void} */

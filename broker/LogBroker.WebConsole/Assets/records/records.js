@@ -59,9 +59,9 @@ function controls(topic, asked, summary, isSearch) {
             ]),
             partitions,
             keyTypeSelect(topic),
-            position('from', 'From', 'From offset or time'),
+            position('from', 'From', 'From offset, time'),
             isSearch && [
-                !live && position('until', 'Until', 'Until offset or time'),
+                !live && position('until', 'Until', 'Until offset, time'),
                 check('Match case', { name: 'case', checked: 'case' in asked, onchange: () => form.requestSubmit() }),
             ],
             h('a.button', {

@@ -89,14 +89,14 @@ public sealed class AccessTests(Chromium browser, SecuredCluster cluster)
             Cancellation);
         await using LogBrokerClient analyst = cluster.ClientOf("analyst");
         await using Tab tab = await cluster.SignInAsync(browser, "viewer", "/console/user?user=analyst");
-        await Expect(tab.Field("Table of permissions")).ToContainTextAsync("Topics that begin with hr.ReadDescribe");
+        await Expect(tab.Field("Table of permissions")).ToContainTextAsync("Topics that begin with \"hr.\"AllowedRead, Describe");
         (string Topic, bool IsAllowed, string Why)[] describes =
         [
             ("other", false, "Not allowedNo ACL allows it."),
             ("lab", false, "From some hostsAllow analyst from 127.0.0.9: Read on topic lab"),
             ("news", true, "AllowedAllow all users: Write on topic news, which implies Describe"),
             ("hr.pay", false, "DeniedDeny analyst: All on topic hr.pay"),
-            ("hr.days", true, "AllowedAllow analyst: Read on topics that begin with hr., which implies Describe"),
+            ("hr.days", true, "AllowedAllow analyst: Read on topics that begin with \"hr.\", which implies Describe"),
         ];
         foreach ((string topic, bool isAllowed, string why) in describes)
         {

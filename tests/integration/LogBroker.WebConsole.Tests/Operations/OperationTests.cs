@@ -32,6 +32,8 @@ public sealed class OperationTests(Chromium browser, SecuredCluster cluster)
         await Shop.WriteAsync(cluster.Admin, "invoices", 3, [Shop.Order(99) with { Partition = 0 }]);
         await users.Admin.Button("Delete records").ClickAsync();
         await users.Admin.SeesAsync("Deleted 16 records");
+        await users.Admin.Link("Records").ClickAsync();
+        await Expect(users.Admin.Rows).ToHaveCountAsync(1);
         Assert.Equal([10, 10, 0], await StartsAsync("invoices"));
     }
 
@@ -90,12 +92,12 @@ public sealed class OperationTests(Chromium browser, SecuredCluster cluster)
         await users.DoAsync(
             tab => tab.Button("Cancel photos/0").ClickAsync(),
             $"Stays on nodesphotos/0{from}", "Stop moving", "Alter the cluster", "cancelled the moves of photos/0");
-        await Expect(users.Admin.TableRow("photos/0")).ToContainTextAsync("Cancelled");
+        await Expect(users.Admin.TableRow("Cancelled")).ToContainTextAsync("photos/0");
 
         await cluster.Admin.Cluster.ThrottleMovesAsync(0, Cancellation);
         await PlanMoveAsync(users.Admin);
         await users.Admin.Button("Start moving").ClickAsync();
-        await Expect(users.Admin.TableRow("photos/0")).ToContainTextAsync("Done");
+        await Expect(users.Admin.TableRow("Done")).ToContainTextAsync("photos/0");
         Assert.Equal([to], (await cluster.Admin.Topics.GetAsync("photos", Cancellation)).Partitions[0].ReplicaNodeIds);
 
         await users.Admin.Button("Plan a reassignment").ClickAsync();
@@ -225,6 +227,10 @@ public sealed class OperationTests(Chromium browser, SecuredCluster cluster)
         await Shop.WriteAsync(cluster.Admin, topic, 2, Enumerable.Range(0, 20).Select(i => Shop.Order(i) with { Partition = i % 2 }));
     }
 
-    private async Task<IEnumerable<long>> StartsAsync(string topic) =>
-        (await cluster.Admin.ListOffsetsAsync(topic, Position.Start, null, Cancellation)).Select(start => start.Offset);
+    /// <summary>With a new client, which has no cached partition count.</summary>
+    private async Task<IEnumerable<long>> StartsAsync(string topic)
+    {
+        await using LogBrokerClient client = cluster.ClientOf("admin");
+        return (await client.ListOffsetsAsync(topic, Position.Start, null, Cancellation)).Select(start => start.Offset);
+    }
 }
