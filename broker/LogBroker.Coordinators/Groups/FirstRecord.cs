@@ -20,20 +20,33 @@ internal readonly record struct FirstRecord(long AppendedMs, bool OnlyMarkersFol
     public static PartitionEnd EndOf(PartitionReplica replica, Offset next, bool withAge)
     {
         LogBounds bounds = replica.Log.Bounds;
-        Offset from = Offset.Max(next, bounds.LogStart);
+        Offset start = Offset.Min(replica.Context.Start, bounds.LogStart);
+        Offset from = Offset.Max(next, start);
         StableLog stable = replica.Context.Stable;
         Offset end = stable.LastStableOffset(bounds);
         FirstRecord first = Find(replica, stable, from, end, withAge);
-        return new PartitionEnd(bounds.LogStart, first.OnlyMarkersFollow ? Offset.Min(from, end) : end, first.AppendedMs);
+        return new PartitionEnd(start, first.OnlyMarkersFollow ? Offset.Min(from, end) : end, first.AppendedMs);
     }
 
     /// <summary>Looks for the first record in [from, end).</summary>
     public static FirstRecord Find(PartitionReplica replica, StableLog stable, Offset from, Offset end, bool withAge)
     {
+        Offset localStart = replica.Log.Bounds.LogStart;
+        if (from < localStart && replica.Context.Archive?.AppendedMsOf(from) is > 0 and long archivedMs)
+        {
+            return new FirstRecord(withAge ? archivedMs : 0, OnlyMarkersFollow: false);
+        }
+
+        if (from < localStart && replica.Context.KnownStart is null)
+        {
+            return default;
+        }
+
+        from = Offset.Max(from, localStart);
         bool mayHaveOnlyMarkers = stable.MayHaveMarkers && end - from <= OnlyMarkersOffsetsMax;
 
-        // A mirror stores the source's markers and aborted records as gaps, and a forced promotion ends the log with a large one.
-        mayHaveOnlyMarkers |= replica.Topic.IsOrWasMirror && (withAge || end - from <= OnlyMarkersOffsetsMax);
+        // A mirror stores the source's markers and aborted records as gaps, and a forced promotion or a restore adds a large one.
+        mayHaveOnlyMarkers |= replica.Topic.MayHaveImports && (withAge || end - from <= OnlyMarkersOffsetsMax);
         if (!withAge && !mayHaveOnlyMarkers)
         {
             return default;
