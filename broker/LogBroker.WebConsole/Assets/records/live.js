@@ -86,6 +86,7 @@ export function follow({ topic, asked, signal, describe }) {
     let described = 0;
     const timers = [setInterval(draw, 250), setInterval(() => described !== (described = state.seen + state.searched) && describe(), 3000)];
     signal.addEventListener('abort', () => timers.forEach(clearInterval));
+    list.element.classList.add('tail');
     draw();
     run();
     return [problem, notes, status, list.element];

@@ -1,6 +1,5 @@
 using System.Buffers.Binary;
 using System.Text.RegularExpressions;
-using LogBroker.Client;
 using Microsoft.Playwright;
 using static Microsoft.Playwright.Assertions;
 using Position = LogBroker.Client.Position;
