@@ -12,7 +12,7 @@ internal sealed class BrokerArchive : IArchive, IReplicaPlugin, IDisposable
     private readonly Controller _controller;
     private readonly TopicCommands _topics;
     private readonly ChainReader _reader;
-    private readonly LedPartitions _led = new();
+    private readonly NodeLeaders _led = new();
     private readonly ArchivedRecords _records;
     private readonly ArchivePurger _purger;
     private readonly StoreCheck _check;
@@ -82,6 +82,7 @@ internal sealed class BrokerArchive : IArchive, IReplicaPlugin, IDisposable
         NodeId = _node.Self.Id.Value,
         Url = _node.Settings.Url,
         Problem = _node.Store.Problem ?? "",
+        AwaitsController = _node.Store.AwaitsController,
         StoresBackups = _node.Settings.StoresBackups,
         Partitions = { _led.All.Select(work => work.Status()).OrderBy(p => p.Topic, StringComparer.Ordinal).ThenBy(p => p.Partition) },
     };

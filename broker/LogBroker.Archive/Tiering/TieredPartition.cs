@@ -8,7 +8,7 @@ namespace LogBroker.Archive;
 /// Attaches the archive to one replica. It runs a <see cref="TieredLeader"/> while the replica leads an archived topic, and answers for
 /// the offsets before the local log. The hook's calls come from the partition's loop. Rules: docs/internals/archive.md.
 /// </summary>
-internal sealed class TieredPartition(ArchiveNode node, ChainReader reader, LedPartitions led, PartitionReplica replica)
+internal sealed class TieredPartition(ArchiveNode node, ChainReader reader, NodeLeaders led, PartitionReplica replica)
     : IArchivedLog, IReplicaHook
 {
     private const int CatchUpPauseMs = 100;
@@ -155,7 +155,7 @@ internal sealed class TieredPartition(ArchiveNode node, ChainReader reader, LedP
 
     /// <inheritdoc/>
     public Offset RetentionStart(Offset ofLocalLog) => _leader is not { } leader
-        ? ofLocalLog
+        ? (IsMetadataCurrent && !replica.Topic.Config.IsArchived ? ofLocalLog : Offset.Zero)
         : Offset.Max(leader.RetentionStart(), ofLocalLog > replica.Log.Bounds.LogStart ? ofLocalLog : Offset.Zero);
 
     /// <inheritdoc/>

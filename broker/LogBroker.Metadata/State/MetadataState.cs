@@ -152,9 +152,9 @@ public sealed class MetadataState(TopicConfig topicDefaults, TopicInfo metadataT
     {
         ArchiveCatalog before = Archive;
         Archive = before.With(change, _topics.GetValueOrDefault, Put);
-        if (change.Restore is { IsFinished: true, RegistryChanges: > 0 } && before.Restore?.IsFinished != true)
+        if (change.Restore is { IsFinished: true, HighestSchemaId: > 0 and var highest } && before.Restore?.IsFinished != true)
         {
-            _schemas = Schemas.AfterRecovery(); // the source may have given ids after its last backup
+            _schemas = Schemas.AfterRecovery(highest); // the source may have given ids after its last backup
         }
     }
 
@@ -235,6 +235,8 @@ public sealed class MetadataState(TopicConfig topicDefaults, TopicInfo metadataT
             }
         }
 
-        return config;
+        // The node's defaults may have changed to what an archived topic cannot have (A2 in docs/internals/archive.md).
+        TopicCleanup cleanup = config.Cleanup & ~TopicCleanup.Compact;
+        return config.IsArchived ? config with { Durability = TopicDurability.Fsync, Cleanup = cleanup } : config;
     }
 }
