@@ -15,9 +15,10 @@ const command = ({ grpc, usesTls }, user) => `logbroker -s ${grpc}${usesTls ? ' 
 /** @type {(addresses: Addresses, user: string | null) => HTMLElement} */
 function grpcCard(addresses, user) {
     const options = addresses.usesTls || user;
+    const lineBreak = addresses.grpc.includes(',') ? '\n    ' : '';
     return h('div.card', h('h3', 'gRPC'),
         snippet('Command line', [`${command(addresses, user)} topic list`]),
-        snippet('.NET, with the package LogBroker.Client', !options ? [`new LogBrokerClient("${addresses.grpc}")`] : [
+        snippet('.NET, with the package LogBroker.Client', !options ? [`new LogBrokerClient(${lineBreak}"${addresses.grpc}")`] : [
             'new LogBrokerClient(new LogBrokerClientOptions', '{', `    Servers = "${addresses.grpc}",`,
             addresses.usesTls ? '    Tls = new TlsOptions { AuthorityFile = caFile },' : '    SaslPlaintext = true,',
             Boolean(user) && '    Credentials = Credentials.Password(user, password),', '})',

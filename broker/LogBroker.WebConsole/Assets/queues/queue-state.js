@@ -4,11 +4,6 @@ import { badge } from '../shared/widgets.js';
 /** @typedef {'ready' | 'held' | 'waiting' | 'blockedByKey' | 'deadLettering'} State */
 /** @typedef {Record<State | 'unfinished' | 'accepted' | 'dead' | 'expired' | 'invalidSchedules' | 'oldestReadyAge', number>} Counts */
 
-/**
- * @template Row
- * @typedef {[title: string, cell: (row: Row) => unknown, classes?: string]} Column
- */
-
 /** @type {[State, string][]} */
 export const states = [
     ['ready', 'Ready'], ['held', 'Held'], ['waiting', 'Waiting'], ['blockedByKey', 'Blocked by key'], ['deadLettering', 'Dead-lettering'],

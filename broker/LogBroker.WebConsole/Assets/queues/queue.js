@@ -10,7 +10,7 @@ import { count, counted, duration } from '../shared/format.js';
 import { list } from '../shared/list.js';
 import { purgeButton } from './queue-dialogs.js';
 import { queueBadge, reasonOf, states } from './queue-state.js';
-import { heading, notice, refreshed, section, stats, table } from '../shared/widgets.js';
+import { heading, notice, refreshed, section, stats } from '../shared/widgets.js';
 
 /** @typedef {import('./queue-state.js').Counts} Counts */
 /** @typedef {import('../samples/lag.js').Lag} Lag */
@@ -51,10 +51,10 @@ const workerColumns = [
     ['Held', one => count(one.held), 'number', one => one.held],
 ];
 
-/** @type {import('./queue-state.js').Column<Setting>[]} */
+/** @type {import('../shared/list.js').Column<Setting>[]} */
 const settingColumns = [
-    ['Key', one => h('code', one.key), 'name'],
-    ['Value', one => [h('code', one.value), one.isDefault && h('span.tag', 'default')], 'name'],
+    ['Key', one => h('code', one.key), 'name', one => one.key],
+    ['Value', one => [h('code', one.value), one.isDefault && h('span.tag', 'default')], 'name', one => one.value],
 ];
 
 /** @param {Partition[]} partitions */
@@ -108,6 +108,7 @@ export function queueView({ query, signal }) {
         noun: 'worker', id: 'workers', columns: workerColumns, text: one => `${one.clientId} ${one.id} ${one.host}`,
         none: () => h('p', 'None now.'),
     });
+    const settingList = list({ noun: 'setting', id: 'settings', columns: settingColumns, text: one => `${one.key} ${one.value}` });
 
     /** @type {Queue | undefined} */
     let shown;
@@ -124,7 +125,7 @@ export function queueView({ query, signal }) {
             fill(details, history(), tables, section('Dead letters', deadLetters(name, signal, view.reload)), settings);
         }
         update(tables, section('Partitions', partitions.of(queue.partitions)), section('Workers', workers.of(queue.workers)));
-        update(settings, section('Settings', table('Table of settings', settingColumns, queue.definition.settings)));
+        update(settings, section('Settings', settingList.of(queue.definition.settings)));
         return summary(queue, lag.total);
     });
     return [heading(visible(name), { above: ['Queues', '/console/queues'], actions: purgeButton(name, view.reload) }), view, details];

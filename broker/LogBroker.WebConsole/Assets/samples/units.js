@@ -28,6 +28,6 @@ export const units = {
     bytes: { format: size, axis: binaryAxis },
     seconds: {
         format: value => (value < 1 ? `${rounded(value * 1000)} ms` : `${rounded(value)} s`),
-        axis: max => (max < 1 ? [0.001, ' ms'] : [1, ' s']),
+        axis: max => (max < 0.8 ? [0.001, ' ms'] : [1, ' s']),
     },
 };

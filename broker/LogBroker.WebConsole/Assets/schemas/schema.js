@@ -15,7 +15,7 @@ import { failure, heading, loading, notice, section, select, stats, table } from
 /** Unchanged lines that are shown around a change. */
 const contextLines = 6;
 
-/** @type {import('../queues/queue-state.js').Column<Reference>[]} */
+/** @type {import('../shared/list.js').Column<Reference>[]} */
 const referenceColumns = [
     ['Name', ({ name }) => visible(name), 'name'],
     ['Subject', ({ subject, version }) => h('a', { href: subjectAddress(subject, { version }) }, visible(subject)), 'name'],
