@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Measures the console's lists and the cost of samples on one node with 2,000 topics, 10,000 partitions and 10,000 groups.
+# Measures the console's lists and the CPU time of samples on one node with 2,000 topics, 10,000 partitions and 10,000 groups.
 # docs/guides/console.md has the method and the results.
 #
 #   bench/console.sh DIR [ARGUMENTS OF XUNIT]

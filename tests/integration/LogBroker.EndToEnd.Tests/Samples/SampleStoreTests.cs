@@ -87,6 +87,33 @@ public sealed class SampleStoreTests
         Assert.Equal([.. Unknown(59), 1], History(SampleMeasure.Lag));
     }
 
+    /// <summary>A series takes its memory for the whole hour when it first changes. Garbage is counted too.</summary>
+    [Fact]
+    public void The_history_of_2000_topics_and_10000_groups_takes_less_than_25_MB()
+    {
+        string[] names = [.. Enumerable.Range(0, 10_000).Select(number => $"name-{number}")];
+        long before = GC.GetAllocatedBytesForCurrentThread();
+        for (int i = 0; i < 3; i++)
+        {
+            Assert.True(_store.Begin(Start + i));
+            foreach (string topic in names.AsSpan(0, 2_000))
+            {
+                _store.Add(_store.Find(SampleKind.Topic, topic, topic), i, i, i, i, i, i, i, i);
+            }
+
+            foreach (string group in names)
+            {
+                _store.Add(_store.Find(SampleKind.Group, group, "t"), i, i, i, i);
+            }
+
+            _store.End();
+        }
+
+        long bytes = GC.GetAllocatedBytesForCurrentThread() - before;
+        TestContext.Current.TestOutputHelper?.WriteLine($"{bytes} bytes");
+        Assert.InRange(bytes, 15_000_000, 25_000_000);
+    }
+
     private static IEnumerable<float> Unknown(int count) => Enumerable.Repeat(float.NaN, count);
 
     private void Sample(long slot, double? lag, double committed = 0)

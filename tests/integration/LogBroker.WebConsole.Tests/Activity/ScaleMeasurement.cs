@@ -3,9 +3,6 @@ using System.Globalization;
 using LogBroker.Client;
 using LogBroker.EndToEnd.Tests;
 using LogBroker.Protocol;
-using LogBroker.Protocol.V1;
-using LogBroker.Rpc;
-using LogBroker.Testing;
 
 namespace LogBroker.WebConsole.Tests;
 
@@ -60,39 +57,6 @@ public sealed class ScaleMeasurement(Chromium browser)
         await Wait.ForAsync(TimeSpan.FromSeconds(20));
         double share = (SamplerSeconds(large) - before) / Stopwatch.GetElapsedTime(began).TotalSeconds;
         Report($"the sampling thread: {100 * share:F2} % of a core");
-    }
-
-    /// <summary>A broker inside a test starts sampling with the first request for samples, so the heap can be compared.</summary>
-    [HeavyFact]
-    public async Task The_memory_of_samples()
-    {
-        await (await StartAsync(Topics)).DisposeAsync();
-        await using LogBrokerTestServer server = await LogBrokerTestServer.StartAsync(new LogBrokerTestServerOptions
-        {
-            InMemory = false,
-            Configuration = new Dictionary<string, string> { ["Console:SampleInterval"] = "500ms" },
-        });
-        await server.Nodes[0].StopAsync();
-        Directory.Delete(server.DirectoryPath + "/node-1", recursive: true);
-        Directory.CreateSymbolicLink(server.DirectoryPath + "/node-1", DirectoryOf(Topics));
-        await server.Nodes[0].StartAsync();
-        await TrafficAsync(server.Servers, Topics);
-        await CommitAsync(server.Servers, Topics);
-        long before = GC.GetTotalMemory(forceFullCollection: true);
-        await using GrpcChannel channel = GrpcChannel.ForAddress("http://" + server.Servers);
-        var method = Method.Create(
-            MethodType.Unary, ServiceNames.Cluster, "ListLatestSamples", ListLatestSamplesRequest.Parser, ListLatestSamplesResponse.Parser);
-        await Wait.UntilAsync(async () =>
-        {
-            using var call = channel.Unary(method, new() { Kind = SampleKind.Group, Measures = { SampleMeasure.Committed } });
-            return (await call.ResponseAsync).Columns[0].Values.Count(rate => rate == 0) == Topics * PerTopic;
-        });
-
-        // A series takes its memory for the whole hour when it first changes.
-        await TrafficAsync(server.Servers, Topics);
-        await CommitAsync(server.Servers, Topics);
-        await Wait.ForAsync(TimeSpan.FromSeconds(3));
-        Report($"samples: {(GC.GetTotalMemory(forceFullCollection: true) - before) / 1e6:F1} MB of live heap");
     }
 
     private static string DirectoryOf(int topics)
@@ -159,7 +123,7 @@ public sealed class ScaleMeasurement(Chromium browser)
         {
             await Task.WhenAll(Enumerable.Range(0, PerTopic).Select(
                 p => producer.ProduceAsync($"topic-{i}", Shop.Record("key", "value") with { Partition = p }, cancellation).AsTask()));
-            await client.ReadAsync($"topic-{i}", Client.Position.Start, Client.Position.End).Take(1).CountAsync(cancellation);
+            await client.ReadAsync($"topic-{i}", Position.Start, Position.End).Take(1).CountAsync(cancellation);
         });
     }
 
