@@ -34,6 +34,7 @@ start_minio() {
   while [ "$SECONDS" -lt "$deadline" ]; do
     port=$((20000 + RANDOM % 10000))
     minio_endpoint=http://127.0.0.1:$port
+    : > "$1.log"
     MINIO_UPDATE=off MINIO_BROWSER=off MINIO_CALLHOME_ENABLE=off MINIO_ROOT_USER=dummykey MINIO_ROOT_PASSWORD=dummysecret \
       "$LOGBROKER_MINIO" --certs-dir "$1.certs" server "$1" --address "127.0.0.1:$port" > "$1.log" 2>&1 &
     minio_pid=$!

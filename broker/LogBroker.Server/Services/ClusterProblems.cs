@@ -57,18 +57,21 @@ internal static class ClusterProblems
     }
 
     /// <summary>A store that fails, and records that stay out of it. Names no topic, because the caller may not see all.</summary>
-    public static List<Problem> OfArchive(GetArchiveStatusResponse archive, long uploadIntervalMs)
+    /// <param name="archive">This node's status.</param>
+    /// <param name="uploadIntervalMs">Archive:UploadInterval.</param>
+    /// <param name="isSupported">False while a node of the cluster is too old for the archive.</param>
+    public static List<Problem> OfArchive(GetArchiveStatusResponse archive, long uploadIntervalMs, bool isSupported = true)
     {
         const string Command = "logbroker archive status";
         const long GraceMs = 5 * 60_000;
         var problems = new List<Problem>();
 
-        // A rolling restart that adds the store waits for health after each node, and may reach the controller last.
+        // A rolling restart waits for health after each node, also one that adds the store, upgrades or downgrades.
         if (archive is { AwaitsController: false, Problem.Length: > 0 })
         {
             Add(problems, Problem.Types.Scope.Node, false, Command, $"the archive fails: {archive.Problem}");
         }
-        else if (!archive.AwaitsController && archive.Partitions.Count(p => p.Problem.Length > 0) is > 0 and var failing)
+        else if (isSupported && !archive.AwaitsController && archive.Partitions.Count(p => p.Problem.Length > 0) is > 0 and var failing)
         {
             // The store's own messages begin with its URL, and have only the ids of topics.
             string? cause = archive.Partitions.Select(p => p.Problem)

@@ -4,6 +4,7 @@ using LogBroker.Cluster;
 using LogBroker.Metadata;
 using LogBroker.Protocol;
 using LogBroker.Protocol.V1;
+using LogBroker.Replication;
 using LogBroker.Rpc.Server;
 
 namespace LogBroker.Server;
@@ -107,7 +108,8 @@ internal sealed class ClusterService(IBroker broker, LocalNodeInfo facts)
         var problems = ClusterProblems.Of(
             status, cluster, facts.DiskLowPercent, context.Caller.Connection.Authenticator.CertificateProblem);
         problems.InsertRange(0, ClusterProblems.OfNode(broker)); // these may explain the others
-        problems.AddRange(ClusterProblems.OfArchive(broker.Archive.Status(), facts.Config.Number(ArchiveKeys.UploadInterval)));
+        problems.AddRange(ClusterProblems.OfArchive(
+            broker.Archive.Status(), facts.Config.Number(ArchiveKeys.UploadInterval), broker.Supports(ClusterFeature.Archive)));
         var response = new GetStatusResponse
         {
             ClusterId = cluster.Cluster?.ToString() ?? "",

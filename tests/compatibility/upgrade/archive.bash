@@ -15,6 +15,15 @@ until_archived() {
   done
 }
 
+# until_logged FILE TEXT
+until_logged() {
+  local deadline=$((SECONDS + 60))
+  until grep -q "$2" "$1"; do
+    [ "$SECONDS" -lt "$deadline" ] || fail "$1 does not say '$2'"
+    sleep 0.1
+  done
+}
+
 # check_archive_is_refused NODE: that node runs the released version.
 check_archive_is_refused() {
   ! "$logbroker" topic create history -c remote.storage.enable=true 2> archive.err || fail "a topic is archived beside a released node"
@@ -29,12 +38,19 @@ check_backups_are_stored() {
 }
 
 check_first_upload_ends_the_way_back() {
+  local log
+  log=$(find "$cluster" -maxdepth 2 -type f -path '*node-3*' -name '*.log')
+  ! grep 'feature archive is now in use' "$log" || fail "the archive was in use before the first upload"
   seq 100 | "$RELEASED_CLI" produce history -q
   until_archived history
+  until_logged "$log" 'feature archive is now in use'
   runs "$RELEASED_SERVER"
-  ! "$logbroker" dev restart 3 --dir "$cluster" > dev.out 2>&1 || fail "a released node started after the first upload"
+  # It exits at once if it knows that the feature's record is committed. Otherwise it starts, and the others refuse it.
+  "$logbroker" dev restart 3 --dir "$cluster" > dev.out 2>&1 || true
+  ! "$logbroker" cluster health --wait-healthy --timeout 5s || fail "a released node joined after the first upload"
+  tail -n 2 "$log"
   replace_nodes "${logbrokerd:?}" 3
   "$RELEASED_CLI" consume history | diff <(seq 100) - || fail "the released SDK reads other records from the archived topic"
   "$logbroker" archive verify --read-records || fail "the archive is damaged"
-  pass "after the first upload a released node does not start, and continues when it is upgraded again"
+  pass "after the first upload a released node cannot join, and continues when it is upgraded again"
 }
