@@ -79,12 +79,10 @@ public sealed class Broker : IBroker, IAsyncDisposable
         var groups = new BrokerGroups(self, settings.Groups, threads, cluster, coordinators, offsetsTopic, _features);
         var barrier = new MetadataBarrier(self, peers, cluster);
         var registry = new RegistryCommands(self, peers, threads, cluster, controller, _features, watches);
-        Plugins.AddRange(barrier, new BrokerMirrors(self, cluster, barrier, groups));
-        Plugins.Add(new BrokerSchemas(cluster, _features, barrier, watches, registry));
+        var schemas = new BrokerSchemas(cluster, _features, barrier, watches, registry);
         var archive = new ArchiveNode(env, settings.Archive, cluster, _features, directory, barrier.Pass, indexes.BuildForArchive);
-        Plugins.Add(new BrokerArchive(archive, controller, _topics));
-        Groups = groups;
-        Queues = new BrokerQueues(queues, threads, watches, controller, _features, _topics, TopicOf(queues.StateTopic));
+        Plugins.AddRange(barrier, new BrokerMirrors(self, cluster, barrier, groups), schemas, new BrokerArchive(archive, controller, _topics));
+        (Groups, Queues) = (groups, new BrokerQueues(queues, threads, watches, controller, _features, _topics, TopicOf(queues.StateTopic)));
         _writer = new PartitionWriter(env.Refusals, _changes, cluster, _features, barrier, new MirrorImports(cluster, env.Budget, barrier));
         _reader = new PartitionReader(self, peers, threads, _changes, cluster);
         _lookup = new PartitionLookup(peers, cluster, watches);

@@ -1,4 +1,3 @@
-using LogBroker.Coordinators;
 using LogBroker.Protocol;
 
 namespace LogBroker.Archive;

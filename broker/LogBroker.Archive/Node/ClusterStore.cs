@@ -1,5 +1,4 @@
 using System.Text;
-using LogBroker.Protocol;
 using LogBroker.Storage;
 
 namespace LogBroker.Archive;

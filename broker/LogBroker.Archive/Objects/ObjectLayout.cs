@@ -1,5 +1,4 @@
 using System.Buffers.Binary;
-using Google.Protobuf;
 using LogBroker.Protocol;
 using LogBroker.Protocol.Peer.V1;
 

@@ -1,4 +1,3 @@
-using LogBroker.Coordinators;
 using LogBroker.Protocol;
 using LogBroker.Protocol.Peer.V1;
 using LogBroker.Protocol.V1;

@@ -1,6 +1,5 @@
 using System.Collections.Concurrent;
 using Google.Protobuf;
-using LogBroker.Coordinators;
 using LogBroker.Protocol;
 using LogBroker.Protocol.Peer.V1;
 using LogBroker.Storage;

@@ -38,9 +38,9 @@ internal sealed class ClusterDescriptionCache(IBroker broker, TimeProvider time)
 
     private Entry Refresh()
     {
-        long now = time.GetTimestamp();
         var cluster = broker.DescribeCluster();
-        var entry = new Entry(now, cluster, cluster.Partitions.ToDictionary(p => p.Name, p => p.Replicas));
+        var replicas = cluster.Partitions.ToDictionary(p => p.Name, p => p.Replicas);
+        var entry = new Entry(time.GetTimestamp(), cluster, replicas); // timed afterwards, or a slow one would never be used twice
         Volatile.Write(ref _entry, entry);
         return entry;
     }

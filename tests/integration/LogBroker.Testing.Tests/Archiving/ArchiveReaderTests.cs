@@ -5,7 +5,6 @@ using LogBroker.KafkaWire;
 using LogBroker.Protocol;
 using LogBroker.Testing.Tests.Handling;
 using LogBroker.Testing.Tests.Queues;
-using static LogBroker.Testing.Tests.SearchTopics;
 
 namespace LogBroker.Testing.Tests;
 
