@@ -15,14 +15,8 @@ until_archived() {
   done
 }
 
-# until_logged FILE TEXT
-until_logged() {
-  local deadline=$((SECONDS + 60))
-  until grep -q "$2" "$1"; do
-    [ "$SECONDS" -lt "$deadline" ] || fail "$1 does not say '$2'"
-    sleep 0.1
-  done
-}
+# The controller logs it.
+is_archive_in_use() { grep -q 'feature archive is now in use' "$cluster"/node-?.log; }
 
 # check_archive_is_refused NODE: that node runs the released version.
 check_archive_is_refused() {
@@ -38,17 +32,19 @@ check_backups_are_stored() {
 }
 
 check_first_upload_ends_the_way_back() {
-  local log
-  log=$(find "$cluster" -maxdepth 2 -type f -path '*node-3*' -name '*.log')
-  ! grep 'feature archive is now in use' "$log" || fail "the archive was in use before the first upload"
+  local deadline=$((SECONDS + 60))
+  ! is_archive_in_use || fail "the archive was in use before the first upload"
   seq 100 | "$RELEASED_CLI" produce history -q
   until_archived history
-  until_logged "$log" 'feature archive is now in use'
+  until is_archive_in_use; do
+    [ "$SECONDS" -lt "$deadline" ] || fail "the first upload did not use the feature"
+    sleep 0.1
+  done
   runs "$RELEASED_SERVER"
   # It exits at once if it knows that the feature's record is committed. Otherwise it starts, and the others refuse it.
   "$logbroker" dev restart 3 --dir "$cluster" > dev.out 2>&1 || true
   ! "$logbroker" cluster health --wait-healthy --timeout 5s || fail "a released node joined after the first upload"
-  tail -n 2 "$log"
+  tail -n 2 "$cluster/node-3.log"
   replace_nodes "${logbrokerd:?}" 3
   "$RELEASED_CLI" consume history | diff <(seq 100) - || fail "the released SDK reads other records from the archived topic"
   "$logbroker" archive verify --read-records || fail "the archive is damaged"
