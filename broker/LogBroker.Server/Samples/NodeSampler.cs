@@ -107,7 +107,7 @@ internal sealed partial class NodeSampler(Broker broker, NodeTraffic traffic, Ti
         foreach (TopicCounts topic in counts.Topics)
         {
             SampleSubject subject = Store.Find(SampleKind.Topic, topic.Topic.Name, topic.Topic.Name, topic.Topic.Id.GetHashCode());
-            if (subject.LastSlot == 0)
+            if (subject.LastSlot == 0 && !Store.HasJustRestarted)
             {
                 subject.GrowthTo(0, 0, 0); // replicas count from 0
             }

@@ -25,8 +25,12 @@ internal sealed class SampleStore(long intervalMs)
     private long _firstSlot;
     private long _previousSlot;
     private long _slot;
+    private bool _wasCleared;
 
     public Lock Lock { get; } = new();
+
+    /// <summary>True during the first sample after the history was discarded. A new subject is then no new topic.</summary>
+    public bool HasJustRestarted => _wasCleared && _previousSlot == 0;
 
     /// <summary>Starts the sample of a slot. Returns false if it has one already. A clock that was set back discards everything.</summary>
     public bool Begin(long slot)
@@ -34,7 +38,7 @@ internal sealed class SampleStore(long intervalMs)
         if (slot < _slot - LateSlotsMax)
         {
             _subjects.Clear();
-            (_arraysLeft, _slot) = (ArraysMax, 0);
+            (_arraysLeft, _slot, _wasCleared) = (ArraysMax, 0, true);
         }
 
         if (slot <= _slot)
@@ -113,13 +117,14 @@ internal sealed class SampleStore(long intervalMs)
             foreach (SampleMeasure measure in request.Measures)
             {
                 (int ring, SampleSummary summary) = (RingOf(request.Kind, measure), SampleMeasures.SummaryOf(measure));
+                bool isHidden = IsHidden(request.Kind, measure, isVisible);
                 response.Columns.Add(new LatestSampleColumn
                 {
-                    Values = { Array.ConvertAll(subjects, s => s.Rings[ring].Current(summary, _slot)) },
+                    Values = { Array.ConvertAll(subjects, s => isHidden ? double.NaN : s.Rings[ring].Current(summary, _slot)) },
                     Slopes =
                     {
                         measure != SampleMeasure.Lag ? []
-                            : Array.ConvertAll(subjects, s => (float)(s.Rings[ring].Slope(_slot) * 1000 / intervalMs)),
+                            : Array.ConvertAll(subjects, s => isHidden ? float.NaN : (float)(s.Rings[ring].Slope(_slot) * 1000 / intervalMs)),
                     },
                 });
             }
@@ -146,7 +151,8 @@ internal sealed class SampleStore(long intervalMs)
                 {
                     from name in request.Names.DefaultIfEmpty("")
                     from measure in request.Measures
-                    select Combine(byName[name], request, measure, (_slot / slots) - SampleRing.Points + 1),
+                    let subjects = IsHidden(request.Kind, measure, isVisible) ? [] : byName[name]
+                    select Combine(subjects, request, measure, (_slot / slots) - SampleRing.Points + 1),
                 },
             };
         }
@@ -154,7 +160,11 @@ internal sealed class SampleStore(long intervalMs)
 
     private static int RingOf(SampleKind kind, SampleMeasure measure) => Array.IndexOf(SampleMeasures.Of(kind), measure);
 
-    private static SampleSeries Combine(
+    /// <summary>A node's lag is that of all its groups, so the caller must see them all.</summary>
+    private bool IsHidden(SampleKind kind, SampleMeasure measure, Func<SampleSubject, bool> isVisible) =>
+        kind == SampleKind.Node && measure == SampleMeasure.Lag && !Select(SampleKind.Group, "").All(isVisible);
+
+    private SampleSeries Combine(
         IEnumerable<SampleSubject> subjects, GetSampleHistoryRequest request, SampleMeasure measure, long firstPoint)
     {
         (int ring, bool isMax) = (RingOf(request.Kind, measure), SampleMeasures.SummaryOf(measure) == SampleSummary.Max);
@@ -162,7 +172,11 @@ internal sealed class SampleStore(long intervalMs)
         foreach (SampleSubject subject in subjects)
         {
             points ??= [.. Enumerable.Repeat(float.NaN, SampleRing.Points)];
-            for (int i = 0; i < points.Length; i++)
+
+            // The node to which a subject has moved reports the coarse point of the move.
+            bool hasMoved = request.Coarse && subject.LastSlot != _slot;
+            long endPoint = hasMoved ? (subject.LastSlot + 1) / SampleRing.SlotsPerCoarsePoint : long.MaxValue;
+            for (int i = 0; i < points.Length && firstPoint + i < endPoint; i++)
             {
                 float value = subject.Rings[ring].At(firstPoint + i, request.Coarse, subject.LastSlot);
                 if (!float.IsNaN(value))

@@ -5,6 +5,7 @@ using LogBroker.Protocol;
 using LogBroker.Protocol.V1;
 using LogBroker.Queues;
 using LogBroker.Replication;
+using LogBroker.Storage;
 
 namespace LogBroker.Server;
 
@@ -18,6 +19,7 @@ internal sealed class ClientTraffic(TimeProvider time, string protocol, EndPoint
     public const int IdleMsMax = 300_000;
 
     private const int ShownCharsMax = 256;
+    private const int RecordBytesMin = 7;
 
     private readonly long _startedMs = NowMs(time);
     private readonly ConcurrentDictionary<string, TopicTraffic> _topics = new(concurrencyLevel: 1, capacity: 1, StringComparer.Ordinal);
@@ -75,7 +77,7 @@ internal sealed class ClientTraffic(TimeProvider time, string protocol, EndPoint
     {
         if (item.Slice.Length > 0)
         {
-            Of(topic).OnFetched(item.Slice.NextOffset - from, item.Slice.Length);
+            Of(topic).OnFetched(RecordsIn(item.Slice, from), item.Slice.Length);
         }
     }
 
@@ -135,6 +137,26 @@ internal sealed class ClientTraffic(TimeProvider time, string protocol, EndPoint
             Closed = IsClosed,
             Topics = { _topics.Where(topic => isShown(topic.Key)).Select(topic => topic.Value.RatesAt(topic.Key, nowMs)) },
         };
+    }
+
+    /// <summary>Offsets stand for records, unless there are too many for the size: compaction or a restore has left gaps then.</summary>
+    private static long RecordsIn(LogSlice slice, Offset from)
+    {
+        long offsets = slice.NextOffset - Offset.Max(from, slice.BaseOffset);
+        if (offsets <= slice.Length / RecordBytesMin)
+        {
+            return offsets;
+        }
+
+        try
+        {
+            using SliceMemory batches = slice.Open();
+            return Math.Min(offsets, RecordsIn(batches.Bytes.Span));
+        }
+        catch (IOException)
+        {
+            return 0; // sending it fails too
+        }
     }
 
     private TopicTraffic Of(string topic) => _topics.GetOrAdd(topic, static (_, clock) => new TopicTraffic(NowMs(clock)), time);

@@ -8,6 +8,9 @@ internal static class UsersApi
 {
     private const int ResourcesMax = 200;
 
+    /// <summary>The broker audits each denial, and these pages refresh themselves.</summary>
+    private static readonly TimeSpan DeniedInterval = TimeSpan.FromMinutes(10);
+
     /// <summary>The users who have a password, and those who only have ACLs: certificate and token users are not stored.</summary>
     public static async Task<object> ListAsync(ApiCall call)
     {
@@ -72,12 +75,14 @@ internal static class UsersApi
     /// <summary>Null without the permission.</summary>
     private static async Task<IReadOnlyList<QuotaDescription>?> QuotasAsync(ApiCall call)
     {
+        DateTimeOffset now = call.Time.GetUtcNow();
         try
         {
-            return await call.Client.Access.ListQuotasAsync(call.Cancellation);
+            return now < call.Session.QuotasDeniedUntil ? null : await call.Client.Access.ListQuotasAsync(call.Cancellation);
         }
         catch (LogBrokerException e) when (e.Reason == ErrorCode.NotAuthorized)
         {
+            call.Session.QuotasDeniedUntil = now + DeniedInterval;
             return null;
         }
     }

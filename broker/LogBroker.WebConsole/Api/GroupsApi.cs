@@ -25,9 +25,7 @@ internal static class GroupsApi
     {
         Position to = Position.Parse(call.Required("to").Trim(), call.Time);
         string[]? topics = call.Text("topic") is { } topic ? [topic] : null;
-        int[]? partitions = call.Partitions;
-        OffsetPlan plan = await call.Client.Groups.PlanResetAsync(call.Required("group"), to, topics, call.Cancellation);
-        return plan.Changes.Where(change => partitions?.Contains(change.Partition) != false);
+        return (await call.Client.Groups.PlanResetAsync(call.Required("group"), to, topics, call.Partitions, call.Cancellation)).Changes;
     }
 
     /// <summary>Sets the offsets that the user saw in the plan, instead of resolving the position again.</summary>

@@ -20,7 +20,7 @@ internal static class FlowApi
         (Dictionary<string, RecordRates> rates, _) = await LatestSamples.TopicsAsync(call);
         Reader[] readers =
         [
-            .. ReadersOf("group", (await groups).Lags).Concat(ReadersOf("queue", (await queues).Lags))
+            .. ReadersOf("group", (await groups).Lags.Where(lag => !IsIdleReplay(lag))).Concat(ReadersOf("queue", (await queues).Lags))
                 .OrderByDescending(reader => (reader.Lag.Urgency(), reader.Lag.Rate ?? 0)),
         ];
         Write[] writes = WritesOf((await connections).Responses.SelectMany(node => node.Response.Connections));
@@ -65,6 +65,9 @@ internal static class FlowApi
         IEnumerable<Reader> others = byTopic.SelectMany(topic => topic);
         return behind.Concat(busiest).Concat(others.OrderByDescending(reader => reader.Lag.Rate ?? 0)).Distinct().Take(RowsMax);
     }
+
+    /// <summary>The group of a replay has no members between replays, and lags by the dead letters of all groups.</summary>
+    private static bool IsIdleReplay(TopicLag lag) => lag.Lag.IsEmpty && lag.Name.Contains(":replay:", StringComparison.Ordinal);
 
     private static IEnumerable<Reader> ReadersOf(string kind, IEnumerable<TopicLag> lags) =>
         lags.GroupBy(lag => lag.Name).Select(topics => new Reader(kind, topics.Key, topics.Total()!, topics));

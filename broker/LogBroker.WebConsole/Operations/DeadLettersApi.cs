@@ -10,28 +10,40 @@ internal static class DeadLettersApi
     private const int CountedMax = 1_000;
     private const int TopicsMax = 20;
 
+    /// <summary>A large topic of other groups' dead letters must not fail the page of this one.</summary>
+    private static readonly TimeSpan ScanTimeMax = TimeSpan.FromSeconds(10);
+
     /// <summary>The first dead letters that a group has not replayed, in the default dead-letter topics that the user may read.</summary>
     public static async Task<object> OfGroupAsync(ApiCall call)
     {
         string group = call.Required("group");
         var (rows, found) = (new RecordRows(call), new List<object>());
+        using var timeout = new CancellationTokenSource(ScanTimeMax, call.Time);
+        using var scan = CancellationTokenSource.CreateLinkedTokenSource(timeout.Token, call.Cancellation);
         IReadOnlyList<GroupOffset> committed = await call.Client.Groups.GetCommittedAsync(group, call.Cancellation);
         foreach (string topic in committed.Select(o => o.Topic).Distinct().Where(t => TopicName.Check(t + ".dead") is null).Take(TopicsMax))
         {
+            (List<object> letters, bool isCutShort) = ([], false);
             try
             {
-                var letters = await call.Client.ReadDeadLettersAsync(topic, group, null, call.Cancellation).Take(LettersMax + 1)
-                    .Select(async (ConsumedRecord dead, CancellationToken _) =>
-                        new { Origin = DeadLetter.From(dead.Headers)! with { Details = "" }, Record = await rows.OfAsync(dead) })
-                    .ToListAsync(call.Cancellation);
-                if (letters.Count > 0)
+                await foreach (ConsumedRecord dead in call.Client.ReadDeadLettersAsync(topic, group, null, scan.Token).Take(LettersMax + 1))
                 {
-                    found.Add(new { Topic = topic + ".dead", Letters = letters.Take(LettersMax), HasMore = letters.Count > LettersMax });
+                    letters.Add(new { Origin = DeadLetter.From(dead.Headers)! with { Details = "" }, Record = await rows.OfAsync(dead) });
                 }
+            }
+            catch (OperationCanceledException) when (timeout.IsCancellationRequested)
+            {
+                isCutShort = true;
             }
             catch (LogBrokerException e) when (e.Reason == ErrorCode.NotAuthorized)
             {
                 // The user may not know whether this topic has dead letters.
+            }
+
+            if (letters.Count > 0)
+            {
+                bool hasMore = isCutShort || letters.Count > LettersMax;
+                found.Add(new { Topic = topic + ".dead", Letters = letters.Take(LettersMax), HasMore = hasMore });
             }
         }
 
@@ -49,7 +61,20 @@ internal static class DeadLettersApi
 
     public static async Task<object> RequestReplayAsync(ApiCall call)
     {
-        await call.Client.RequestReplayAsync(call.Topic, call.Required("group"), call.Required("dead"), call.Cancellation);
+        string dead = call.Required("dead");
+        var replay = new DeadLetterReplay(call.Client, call.Topic, call.Required("group"), new() { DeadLetterTopic = dead });
+        try
+        {
+            // This trial needs the permissions of the CLI's replay: Read on the replay's group, and on the dead letters.
+            OffsetPlan trial = await call.Client.Groups.PlanResetAsync(replay.ReplayGroup, Position.Start, [dead], call.Cancellation);
+            await trial.ApplyAsync(validateOnly: true, call.Cancellation);
+        }
+        catch (LogBrokerException e) when (e.Reason == ErrorCode.GroupNotEmpty)
+        {
+            // A replay is running, and takes the request when it has ended.
+        }
+
+        await replay.Requests.AddAsync(call.Cancellation);
         return new { };
     }
 

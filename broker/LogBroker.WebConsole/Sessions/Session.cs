@@ -42,6 +42,9 @@ internal sealed class Session : IAsyncDisposable
     /// </summary>
     public TopicSurvey Topics => new(Client, FastClient);
 
+    /// <summary>Until then the pages of users do not ask for quotas again.</summary>
+    public DateTimeOffset QuotasDeniedUntil { get; set; }
+
     public CancellationToken Ended => _ended.Token;
 
     /// <inheritdoc/>

@@ -62,11 +62,16 @@ public sealed class GroupsAdmin
     /// <param name="topics">The topics; null means those for which the group has committed something.</param>
     /// <param name="cancellationToken">Ends the wait.</param>
     public Task<OffsetPlan> PlanResetAsync(
-        string group, Position to, IReadOnlyCollection<string>? topics = null, CancellationToken cancellationToken = default)
+        string group, Position to, IReadOnlyCollection<string>? topics = null, CancellationToken cancellationToken = default) =>
+        PlanResetAsync(group, to, topics, partitions: null, cancellationToken);
+
+    /// <summary>Plans a reset of only some partitions, so that the others need not be online.</summary>
+    internal Task<OffsetPlan> PlanResetAsync(
+        string group, Position to, IReadOnlyCollection<string>? topics, int[]? partitions, CancellationToken cancellationToken)
     {
         Check.Group(group);
         CheckTopics(topics);
-        return _calls.PlanAsync(group, to, topics, cancellationToken);
+        return _calls.PlanAsync(group, to, topics, partitions, cancellationToken);
     }
 
     /// <summary>Plans an offset reset to a time: the first record with that time or a later one.</summary>

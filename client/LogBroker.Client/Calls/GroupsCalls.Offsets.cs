@@ -73,13 +73,13 @@ internal sealed partial class GroupsCalls
     }
 
     public async Task<OffsetPlan> PlanAsync(
-        string group, Position to, IReadOnlyCollection<string>? topics, CancellationToken cancellation)
+        string group, Position to, IReadOnlyCollection<string>? topics, int[]? partitions, CancellationToken cancellation)
     {
         Dictionary<TopicPartition, long> before = await CommittedAsync(group, cancellation).ConfigureAwait(false);
         var after = new Dictionary<TopicPartition, long>();
         foreach (string topic in Topics(group, topics, before))
         {
-            foreach (ListedOffset at in await ResolveAsync(topic, to, cancellation).ConfigureAwait(false))
+            foreach (ListedOffset at in await ResolveAsync(topic, to, partitions, cancellation).ConfigureAwait(false))
             {
                 after[new TopicPartition(topic, at.Partition)] = at.Offset;
             }
@@ -230,15 +230,16 @@ internal sealed partial class GroupsCalls
     }
 
     /// <summary>Resolves a position in every partition, clamping an out-of-range offset.</summary>
-    private async Task<IReadOnlyList<ListedOffset>> ResolveAsync(string topic, Position to, CancellationToken cancellation)
+    private async Task<IReadOnlyList<ListedOffset>> ResolveAsync(
+        string topic, Position to, int[]? partitions, CancellationToken cancellation)
     {
         if (to.Kind != PositionKind.Offset)
         {
-            return await ListAsync(topic, to, null, cancellation).ConfigureAwait(false);
+            return await ListAsync(topic, to, partitions, cancellation).ConfigureAwait(false);
         }
 
-        IReadOnlyList<ListedOffset> starts = await ListAsync(topic, Position.Start, null, cancellation).ConfigureAwait(false);
-        IReadOnlyList<ListedOffset> ends = await ListAsync(topic, Position.End, null, cancellation).ConfigureAwait(false);
+        IReadOnlyList<ListedOffset> starts = await ListAsync(topic, Position.Start, partitions, cancellation).ConfigureAwait(false);
+        IReadOnlyList<ListedOffset> ends = await ListAsync(topic, Position.End, partitions, cancellation).ConfigureAwait(false);
         return
         [
             .. starts.Zip(

@@ -145,6 +145,9 @@ internal static partial class LogEvents
         "group {Group}: the replay of {Topic} has ended: {Handled} dead letters handled, {FailedAgain} failed again")]
     public static partial void ReplayEnded(ILogger log, string group, string topic, long handled, long failedAgain);
 
+    [LoggerMessage(607, LogLevel.Error, "group {Group}: the requested replay of {Topic} has failed: {Message}")]
+    public static partial void RequestedReplayFailed(ILogger log, string group, string topic, string message);
+
     [LoggerMessage(700, LogLevel.Warning, "queue {Queue}: attempt {Attempt} at offset {Offset} of {Partition} failed, and will be retried")]
     public static partial void QueueAttemptFailed(
         ILogger log, Exception exception, string queue, int attempt, TopicPartition partition, long offset);

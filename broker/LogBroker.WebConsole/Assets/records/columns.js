@@ -17,13 +17,14 @@ let toggled = null;
 const storageKey = topic => `columns:${topic}`;
 
 /**
- * Returns the choices of the current URL. If it has none, the topic's remembered ones are added to it.
+ * Returns the choices of the current URL. If it has none, the topic's remembered ones are added, unless they could change what it finds.
  * @param {string} topic
  * @returns {Choices}
  */
 export function choicesOf(topic) {
     let query = new URLSearchParams(location.search);
-    if (!query.has('columns') && !query.has('keyType')) query = new URLSearchParams(localStorage.getItem(storageKey(topic)) || '');
+    const isDecided = ['columns', 'keyType', 'query', 'key'].some(name => query.has(name));
+    if (!isDecided) query = new URLSearchParams(localStorage.getItem(storageKey(topic)) || '');
     const choices = { columns: query.get('columns') || '', keyType: query.get('keyType') || '' };
     keepInAddress(choices);
     return choices;

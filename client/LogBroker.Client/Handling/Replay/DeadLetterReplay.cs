@@ -89,13 +89,21 @@ internal sealed class DeadLetterReplay
         return result;
     }
 
-    /// <summary>Replays now, and after each request. It ends only by throwing.</summary>
+    /// <summary>Replays now, and after each request. It ends only by throwing, but a request alone does not end it.</summary>
     public async Task RunOnRequestAsync(IHandlerCall call, CancellationToken cancellation)
     {
-        while (true)
+        for (bool isRequested = false; ; isRequested = true)
         {
             await Requests.SkipAllAsync(cancellation).ConfigureAwait(false);
-            await RunAsync(call, cancellation).ConfigureAwait(false);
+            try
+            {
+                await RunAsync(call, cancellation).ConfigureAwait(false);
+            }
+            catch (LogBrokerException e) when (isRequested && !e.IsRetriable && e is not OutcomeUnknownException)
+            {
+                LogEvents.RequestedReplayFailed(_client.Calls.Log, _group, _deadLetterTopic, e.Message);
+            }
+
             await Requests.WaitAsync(cancellation).ConfigureAwait(false);
         }
     }

@@ -49,6 +49,31 @@ public sealed class SampleStoreTests
     }
 
     [Fact]
+    public void The_minute_in_which_a_group_has_moved_is_left_to_its_new_node()
+    {
+        for (int i = 0; i < 16; i++)
+        {
+            Sample(Start + i, lag: i < 15 ? 5 : null);
+        }
+
+        Assert.Equal([.. Unknown(58), 5, float.NaN], History(SampleMeasure.Lag, isCoarse: true));
+    }
+
+    [Fact]
+    public void A_nodes_lag_is_unknown_to_a_caller_who_may_not_describe_one_of_its_groups()
+    {
+        Assert.True(_store.Begin(Start));
+        _store.Add(_store.Find(SampleKind.Group, "g", "t"), 5, 0, 0, 1);
+        _store.Add(_store.Find(SampleKind.Node, "", ""), [.. SampleMeasures.Of(SampleKind.Node).Select(_ => 5.0)]);
+        _store.End();
+        var latest = new ListLatestSamplesRequest { Kind = SampleKind.Node, Measures = { SampleMeasure.Lag } };
+        var history = new GetSampleHistoryRequest { Kind = SampleKind.Node, Measures = { SampleMeasure.Lag } };
+        Assert.Equal([5], _store.Latest(latest, _ => true).Columns[0].Values);
+        Assert.Equal([double.NaN], _store.Latest(latest, subject => subject.Kind == SampleKind.Node).Columns[0].Values);
+        Assert.Empty(_store.History(history, subject => subject.Kind == SampleKind.Node).Series[0].Values);
+    }
+
+    [Fact]
     public void A_late_sample_leaves_no_gap_and_a_clock_that_jumps_leaves_no_wrong_history()
     {
         Sample(Start, lag: 1);

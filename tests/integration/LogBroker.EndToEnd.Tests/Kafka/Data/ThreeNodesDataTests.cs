@@ -37,7 +37,7 @@ public sealed class ThreeNodesDataTests
     [Fact]
     public async Task A_reader_of_archived_records_is_not_sent_to_the_replica_in_its_rack()
     {
-        using var store = new TempDirectory();
+        using var store = new TestDirectory();
         await using ThreeKafkaNodes cluster =
             await ThreeKafkaNodes.StartAsync("--archive", store.Path, "--Storage:RetentionCheckInterval", "50ms");
         await CreateAsync(cluster, leader: 3);
