@@ -63,8 +63,7 @@ public sealed class Broker : IBroker, IAsyncDisposable
         var membership = new Membership(self, logs, peers, threads, directory, _changes, cluster, controller, _metadata);
         _features = new ClusterFeatures(self, peers, cluster, controller, watches);
         _topics = new TopicCommands(self, peers, threads, directory, _changes, cluster, controller, _features, watches);
-        _producerIds = new ProducerIdAllocator(cluster, controller);
-        Access = new AccessCommands(cluster, controller, _features);
+        (_producerIds, Access) = (new ProducerIdAllocator(cluster, controller), new AccessCommands(cluster, controller, _features));
         _leaderships = new Leaderships(self, peers, cluster, controller, watches);
         var loads = new LeaderLoads(self, peers, cluster, watches);
         var completed = new MoveCompletions(self, peers, threads, cluster, controller);
@@ -80,8 +79,9 @@ public sealed class Broker : IBroker, IAsyncDisposable
         var barrier = new MetadataBarrier(self, peers, cluster);
         var registry = new RegistryCommands(self, peers, threads, cluster, controller, _features, watches);
         var schemas = new BrokerSchemas(cluster, _features, barrier, watches, registry);
-        var archive = new ArchiveNode(env, settings.Archive, cluster, _features, directory, barrier.Pass, indexes.BuildForArchive);
-        Plugins.AddRange(barrier, new BrokerMirrors(self, cluster, barrier, groups), schemas, new BrokerArchive(archive, controller, _topics));
+        var archive = new BrokerArchive(
+            new(env, settings.Archive, cluster, _features, directory, barrier.Pass, indexes.BuildForArchive), controller, _topics);
+        Plugins.AddRange(barrier, new BrokerMirrors(self, cluster, barrier, groups), schemas, archive);
         (Groups, Queues) = (groups, new BrokerQueues(queues, threads, watches, controller, _features, _topics, TopicOf(queues.StateTopic)));
         _writer = new PartitionWriter(env.Refusals, _changes, cluster, _features, barrier, new MirrorImports(cluster, env.Budget, barrier));
         _reader = new PartitionReader(self, peers, threads, _changes, cluster);

@@ -124,7 +124,8 @@ internal sealed class SampleStore(long intervalMs)
                     Slopes =
                     {
                         measure != SampleMeasure.Lag ? []
-                            : Array.ConvertAll(subjects, s => isHidden ? float.NaN : (float)(s.Rings[ring].Slope(_slot) * 1000 / intervalMs)),
+                            : isHidden ? [float.NaN]
+                            : Array.ConvertAll(subjects, s => (float)(s.Rings[ring].Slope(_slot) * 1000 / intervalMs)),
                     },
                 });
             }
