@@ -7,15 +7,15 @@ usage() {
 usage: bench/archive.sh [OPTION N]... [produce] [read] [move] [start]
 
   --rounds 3        pairs of runs; the report has their medians
-  --seconds 4       produce: the length of a run, after half as long a warm-up
-  --read-mb 1000    read: the size of the topic
+  --seconds 8       produce: the length of a run, after half as long a warm-up
+  --read-mb 3000    read: the size of the topic
   --move-mb 10000   move: the size of the partition; one pair
   --local-mb 200    move: its local retention
   --objects 1000    start: with this many objects, and with ten times as many
 END
 }
 
-declare -A option=([rounds]=3 [seconds]=4 [read-mb]=1000 [move-mb]=10000 [local-mb]=200 [objects]=1000)
+declare -A option=([rounds]=3 [seconds]=8 [read-mb]=3000 [move-mb]=10000 [local-mb]=200 [objects]=1000)
 goals=()
 while [ $# -gt 0 ]; do
   case $1 in

@@ -8,7 +8,8 @@ namespace LogBroker.Archive;
 internal sealed class ChainReader(ArchiveNode node)
 {
     /// <summary>The downloads that are kept ahead of a reader, once it has shown that it goes on.</summary>
-    private const int ReadAheadMax = 8;
+    private const int ReadAheadMax = 16;
+    private const int TrailersAhead = 8;
 
     /// <summary>The least that a read downloads, in blocks, unless it has a limit or is only announced.</summary>
     private const int BlocksMin = 4;
@@ -130,6 +131,14 @@ internal sealed class ChainReader(ArchiveNode node)
         Offset first = current.Layout.OffsetOf(current.FirstBlock);
         int count = current.ReadAhead > 0 ? current.ReadAhead : readUpTo - first > current.Until - readUpTo ? 1 : 0;
         Offset at = current.Until;
+
+        // A reader that has to wait for a trailer begins with one download again, so trailers are fetched further ahead.
+        int firstRange = chain.IndexAfter(at);
+        for (int i = firstRange; i < Math.Min(firstRange + count, chain.Ranges.Count) && i <= firstRange + TrailersAhead; i++)
+        {
+            _ = chain.Ranges[i] is { Object.IsGap: false } ahead && ahead.From < limit ? _layouts.Get(ahead.Object) : null;
+        }
+
         for (int i = 0; i < count && at < limit && chain.Find(at) is { Object.IsGap: false } range; i++)
         {
             if (_layouts.Get(range.Object) is not { Done.Task.IsCompleted: true, Layout: { } layout })
