@@ -175,6 +175,8 @@ goal_move() {
   seconds move 2 > move-plain
   "$logbroker" topic alter t "${archived[@]}" -c "local.retention.bytes=${option[local-mb]}000000" --yes --quiet
   until_status t "\$6 == \$7 && (\$7 - \$5) / \$7 * ${option[move-mb]} < 1.3 * ${option[local-mb]}"
+  # The disk must be done with the deleted segments.
+  until [ "$(du -sm cluster 2> /dev/null | cut -f 1)" -lt $((option[local-mb] + option[move-mb] / 10 + 500)) ]; do sleep 1; done
   sync -f .
   seconds move 1 > move-archived
   report "move: ${option[move-mb]} MB local / ${option[local-mb]} MB local, command included" move-plain move-archived s 'at least 10'
