@@ -56,6 +56,11 @@ internal static class RestoreCommand
         context.Info(
             $"{(options.ValidateOnly ? "dry run: would restore" : "restored")} {HumanSize.Counted(report.Topics.Count, "topic")} and "
             + $"{HumanSize.Counted(report.Groups.Count, "group")} of cluster {report.SourceClusterId}");
+        if (options.Gap is null && report.Topics.Count > 0)
+        {
+            context.Info("new records skip a billion offsets (--gap), which lag and record counts include until readers have passed them");
+        }
+
         if (report.Groups.Count(group => group.Problem.Length > 0) is > 0 and var failed)
         {
             context.Error(

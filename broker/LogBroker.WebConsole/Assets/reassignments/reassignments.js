@@ -80,7 +80,7 @@ export function reassignmentsView({ signal }) {
     const columns = [
         ['Partition', move => h('a', { href: topicAddress(move.topic, 'partitions') }, nameOf(move)), 'name', nameOf],
         ['Nodes', nodesOf, 'nowrap.wide'],
-        ['State', move => [badge(kinds[move.state] || 'note', capital(move.state)), h('small.wide', move.reason)], '', move => move.state],
+        ['State', move => [badge(kinds[move.state] || 'note', capital(move.state)), h('small.wide', move.reason)], 'wide', move => move.state],
         ['Progress', progress, 'number', move => move.bytesLeft],
         ['Action', move => !move.hasEnded
             && h('button.small', { 'aria-label': `Cancel ${nameOf(move)}`, onclick: () => cancel([move], reload) }, 'Cancel…'), 'number'],

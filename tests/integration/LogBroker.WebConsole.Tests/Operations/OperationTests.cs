@@ -172,7 +172,7 @@ public sealed class OperationTests(Chromium browser, SecuredCluster cluster)
         await users.GoAsync("/console/topics/orders.dead/records?open=0-0");
         await admin.LookAsync("dead-letter-topic");
         await users.DoAsync(
-            tab => tab.Button("Replay for its group…").ClickAsync(), "Replay 1 dead letter for billing?", "Replay", "Create topic", null);
+            tab => tab.Button("Replay for its group…").ClickAsync(), "Replay 1 dead letter for billing?", "Replay", "Read group", null);
         await admin.SeesAsync("Replayed 1 dead letter");
         Assert.Equal([(1, 3)], replayed);
         Assert.Equal(20, await cluster.Admin.ReadAsync("orders", Position.Start, Position.End).CountAsync());
