@@ -70,6 +70,9 @@ internal sealed class ClusterStore(
         await CheckMounted();
         await PutUnchecked(key, content);
         await CheckMounted();
+
+        // The directory may have been unmounted only between the two checks, such as while this process was paused.
+        _ = Store.CanBeUnmounted ? await ReadUnchecked(key, 0, new byte[1]) : 0;
     }
 
     /// <summary>Fills the destination from a position, or throws. A missing object throws <see cref="ObjectNotFoundException"/>.</summary>
@@ -192,7 +195,7 @@ internal sealed class ClusterStore(
         _stop.Token.ThrowIfCancellationRequested();
     }
 
-    /// <summary>A call that a check precedes and follows has not met an empty mount point.</summary>
+    /// <summary>Throws if the directory is an empty mount point now.</summary>
     private async Task CheckMounted()
     {
         Guid id = _id!.Value;

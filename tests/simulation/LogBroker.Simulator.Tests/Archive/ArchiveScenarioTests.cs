@@ -258,6 +258,23 @@ public sealed class ArchiveScenarioTests
     }
 
     [Fact]
+    public void A8_AnUploadIntoAMountPointIsRepeatedThoughTheDirectoryIsBackAtOnce()
+    {
+        using ArchiveScript s = new ArchiveScript(nodes: 1).WithArchivedRecords(1);
+        int unmounts = 0;
+        s.Store.Refuses = (operation, key) =>
+        {
+            s.Store.IsUnmounted |= operation == "put" && key.Contains("/log-", StringComparison.Ordinal) && unmounts++ == 0;
+            return false;
+        };
+        s.Store.Changed = (_, _) => s.Store.IsUnmounted = false;
+        s.Write(T, 1);
+        s.UntilOnlyArchived(T);
+        Assert.Equal(Range(0, 2), s.Offsets(T));
+        Assert.Equal(2, unmounts);
+    }
+
+    [Fact]
     public void A8_ADirectoryThatHasOnlyBackupsIsMissedAfterARestart()
     {
         using var s = new ArchiveScript(nodes: 1);
