@@ -45,7 +45,7 @@ public sealed class ThreeNodesDataTests
         FetchRequest request = Requests.Fetch(Topic, Requests.From(0));
         request.RackId = "rack-1";
 
-        (await cluster.RunAsync($"topic alter {Topic} -c remote.storage.enable=true -c local.retention.ms=1")).MustSucceed();
+        (await cluster.RunAsync($"topic alter {Topic} -c remote.storage.enable=true -c local.retention.ms=1 --yes")).MustSucceed();
         await Wait.UntilAsync(async () => await FetchAsync(cluster, 2, request, 11) is { PreferredReadReplica: -1, Records.Length: > 0 });
     }
 
