@@ -15,7 +15,7 @@ internal sealed class RestoreCommits(
     private const int RegistryBytesPerCommit = 256 * 1024;
     private const int AccessChangesPerCommit = 200;
 
-    /// <summary>The features that restored data may need. Queues and transactions start anew.</summary>
+    /// <summary>The features that restored data may need. Queues and transactions are not restored.</summary>
     private static readonly ClusterFeature[] KeptFeatures =
         [ClusterFeature.Codecs, ClusterFeature.TopicSettings, ClusterFeature.Mirror, ClusterFeature.Access, ClusterFeature.Schemas];
 
@@ -45,8 +45,7 @@ internal sealed class RestoreCommits(
         topic = topic with { ReplicationFactor = Math.Min(topic.ReplicationFactor, node.Cluster.NodeCount), RequestId = "" };
         return State.Deleted.ContainsKey(topic.Id) || TopicChecks.FindExisting(topic, State.Catalog) is not null
             ? null
-            : TopicChecks.Capacity(node.Cluster.Hosted.PartitionCount, topic.PartitionCount)
-                ?? await topics.Add(topic, replicas: null, new MetadataRecord.ArchiveChanged(new ArchiveChange { Topic = restored }));
+            : TopicChecks.Capacity(node.Cluster.Hosted.PartitionCount, topic.PartitionCount) ?? await Create(topic, restored);
     });
 
     /// <summary>Repeats the source's changes, so that schemas keep their ids and versions.</summary>
@@ -112,6 +111,14 @@ internal sealed class RestoreCommits(
             : new BrokerError(
                 ErrorCode.InvalidArgument,
                 $"only an empty cluster can be restored, but {problem}; start nodes with empty data directories");
+    }
+
+    /// <summary>A topic must never exist without its offsets. With thousands of partitions, they need a batch of their own.</summary>
+    private async Task<BrokerError?> Create(TopicInfo topic, TopicRestored restored)
+    {
+        var offsets = new MetadataRecord.ArchiveChanged(new ArchiveChange { Topic = restored });
+        BrokerError? error = await topics.Add(topic, replicas: null, offsets);
+        return error?.Code == ErrorCode.LimitExceeded ? await controller.Commit(offsets) ?? await topics.Add(topic) : error;
     }
 
     private Task<BrokerError?> CopyRegistryChanges()

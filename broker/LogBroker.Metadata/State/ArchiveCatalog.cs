@@ -16,6 +16,9 @@ internal sealed record ArchiveCatalog
     /// <summary>Null unless the cluster was restored from another. Never changed.</summary>
     public RestoreProgress? Restore { get; init; }
 
+    /// <summary>The offsets of a restored topic that is still to be created, or null.</summary>
+    public TopicRestored? Pending { get; init; }
+
     /// <summary>The objects that may be deleted (A15), oldest first.</summary>
     public ImmutableList<ArchiveRemoval> Removals { get; init; } = [];
 
@@ -72,7 +75,9 @@ internal sealed record ArchiveCatalog
                 ImmutableHashSet<int> partitions = restored.Origins.Count > 0 ? [.. Enumerable.Range(0, restored.Partitions.Count)] : [];
                 TopicArchive inherited = topic.Archive with { Restored = restored, Origins = restored.Origins, Partitions = partitions };
                 put(topic with { Archive = inherited });
-                return this;
+                return this with { Pending = null };
+            case { Topic: { } restored }:
+                return this with { Pending = restored };
             default:
                 return this;
         }

@@ -172,6 +172,11 @@ public sealed class MetadataState(TopicConfig topicDefaults, TopicInfo metadataT
                     Effective(created.Overrides),
                     created.RequestId);
                 Put(ArchiveCatalog.Configured(PlaceOnFounders(first), offset));
+                if (Archive.Pending is { } restored)
+                {
+                    ApplyToArchive(new() { Topic = restored });
+                }
+
                 break;
             case MetadataRecord.ConfigChanged changed when _topics.TryGetValue(changed.Id, out TopicInfo? topic):
                 TopicConfig config = Effective(changed.Overrides);

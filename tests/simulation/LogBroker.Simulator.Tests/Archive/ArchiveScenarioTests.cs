@@ -348,11 +348,7 @@ public sealed class ArchiveScenarioTests
     public void ANewReplicaCopiesOnlyTheLocalLogAndThenServesTheArchive()
     {
         using ArchiveScript s = new ArchiveScript().WithArchivedRecords(50);
-        SimNode added = s.Script.Node(4);
-        s.Script.Ask<bool>(async b => await b.Moves.AddNode(added.Id, SimCluster.PeerAddressOf(added.Id), default) is { } e ? e : true);
-        s.Cluster.TakeIntoService(added);
-        s.Script.Ask(b => new ValueTask<Result<MovePlan>>(b.Moves.Reassign([new WantedNodes(T, [added.Id])], false, default)));
-        s.Until(() => s.Leader(T).Node == added);
+        SimNode added = s.MoveToNewNode(T);
         Assert.InRange(added.Broker!.DescribeTopic(T.Topic).Value.Partitions[0].SizeBytes, 0, 1_000);
         Assert.Equal(Range(0, 50), s.Offsets(T));
     }

@@ -182,6 +182,29 @@ internal sealed class ArchiveScript : IDisposable
     public VerifyArchiveResponse Verify(bool readsRecords = true) =>
         Await(Begin(Leader(T).Node, b => b.Archive.Verify(T, readsRecords, default))).Value;
 
+    /// <summary>Restores this cluster, by default from its own store, and repeats that after a retriable error.</summary>
+    public Result<RestoreClusterResponse> Restore(RestoreClusterRequest request)
+    {
+        request.Url = request.Url.Length > 0 ? request.Url : Store.Url;
+        Result<RestoreClusterResponse> result = default;
+        Until(
+            () => (result = Await(Begin(Leader(ClusterLog).Node, b => b.Archive.Restore(request, default)))).Error is not { } error
+                || !ErrorCatalogue.Get(error.Code).IsRetriable,
+            () => $"{result.Error}");
+        return result;
+    }
+
+    /// <summary>Adds the spare node, and makes it the only replica of a partition.</summary>
+    public SimNode MoveToNewNode(TopicPartition partition)
+    {
+        SimNode added = Script.Node(4);
+        Script.Ask<bool>(async b => await b.Moves.AddNode(added.Id, SimCluster.PeerAddressOf(added.Id), default) is { } e ? e : true);
+        Cluster.TakeIntoService(added);
+        Script.Ask(b => new ValueTask<Result<MovePlan>>(b.Moves.Reassign([new WantedNodes(partition, [added.Id])], false, default)));
+        Until(() => Leader(partition).Node == added);
+        return added;
+    }
+
     /// <summary>Cuts the power of a partition's leader, and starts it again once another node has taken over.</summary>
     public void CrashLeader(TopicPartition partition)
     {

@@ -23,7 +23,7 @@ public sealed class RestoreTests
     {
         using ArchiveScript lost = Filled(nodesBefore);
         using var s = new ArchiveScript(nodesAfter, lost.Store.Objects, seed: 2);
-        RestoreClusterResponse planned = Restore(s, new() { ValidateOnly = true }).Value;
+        RestoreClusterResponse planned = s.Restore(new() { ValidateOnly = true }).Value;
         Assert.Null(s.Cluster.Newest!.Topics.Find(T.Topic));
         Assert.Equal(planned, AssertRestores(s));
         Assert.Equal(nodesAfter < nodesBefore, planned.Source.Losses.Any(l => l.Contains("fewer replicas", StringComparison.Ordinal)));
@@ -64,7 +64,7 @@ public sealed class RestoreTests
 
         drill.CrashLeader(T);
         Assert.Equal([.. Range(5, 15), 20 + Gap], drill.Offsets(T, 5));
-        Assert.Contains("has changed since", Restore(drill, new() { TakeOver = true }).Error!.Message);
+        Assert.Contains("has changed since", drill.Restore(new() { TakeOver = true }).Error!.Message);
         Assert.True(drill.Call(T, b => b.DeleteRecords(T, new Offset(18), false, default)).IsOk);
         drill.Script.Ask(b => b.DeleteTopic(T.Topic, null, false, default));
         drill.Script.Run(30_000);
@@ -80,11 +80,11 @@ public sealed class RestoreTests
         AssertRestores(second);
         second.UntilUploaded();
         using var third = new ArchiveScript(nodes: 1, first.Store.Objects, seed: 3);
-        Assert.Contains("backups of 2 clusters", Restore(third, new()).Error!.Message);
-        Assert.True(Restore(second, new() { TakeOver = true }).Value.Source.IsTakenOver);
+        Assert.Contains("backups of 2 clusters", third.Restore(new()).Error!.Message);
+        Assert.True(second.Restore(new() { TakeOver = true }).Value.Source.IsTakenOver);
         second.UntilUploaded();
 
-        Assert.Equal($"{second.Cluster.Newest!.ClusterId}", Restore(third, new() { TakeOver = true, Gap = 10 }).Value.Source.ClusterId);
+        Assert.Equal($"{second.Cluster.Newest!.ClusterId}", third.Restore(new() { TakeOver = true, Gap = 10 }).Value.Source.ClusterId);
         third.Write(T, 1);
         Assert.Equal([.. Range(5, 15), 20 + Gap, 21 + Gap + 10], third.Offsets(T, 5));
         third.UntilOnlyArchived(T);
@@ -117,7 +117,7 @@ public sealed class RestoreTests
         using var s = new ArchiveScript(nodes: 3, lost.Store.Objects, seed: 2);
         string table = $"/{lost.Cluster.Newest!.Topics.Find(Table.Topic)!.Id}/";
         s.Store.Refuses = (operation, key) => operation == "get" && key.Contains(table, StringComparison.Ordinal);
-        Assert.True(Restore(s, new()).IsOk);
+        Assert.True(s.Restore(new()).IsOk);
         Assert.Contains("is being restored", s.TryWrite(Table, "k", "v").Error!.Message);
         s.CrashLeader(Table);
         s.Store.Refuses = null;
@@ -135,7 +135,7 @@ public sealed class RestoreTests
         lost.UntilUploaded();
 
         using var s = new ArchiveScript(nodes: 1, lost.Store.Objects, seed: 2);
-        Assert.Contains(Restore(s, new()).Value.Source.Losses, loss => loss.EndsWith("queues exist: jobs.", StringComparison.Ordinal));
+        Assert.Contains(s.Restore(new()).Value.Source.Losses, loss => loss.EndsWith("queues exist: jobs.", StringComparison.Ordinal));
         Assert.All(["kept", "jobs"], topic => Assert.Equal(-1, s.Cluster.Newest!.Topics.Find(topic)!.Config.RetentionMs));
     }
 
@@ -146,11 +146,11 @@ public sealed class RestoreTests
         using var second = new ArchiveScript(nodes: 1, first.Store.Objects, seed: 2);
         string table = $"/{first.Cluster.Newest!.Topics.Find(Table.Topic)!.Id}/";
         second.Store.Refuses = (operation, key) => operation == "put" && key.Contains(table, StringComparison.Ordinal);
-        Assert.True(Restore(second, new() { TakeOver = true }).IsOk);
+        Assert.True(second.Restore(new() { TakeOver = true }).IsOk);
         second.Until(() => second.Status(ClusterLog) is { IsListed: true } status && status.ArchivedEndOffset == status.HighWatermark);
 
         using var third = new ArchiveScript(nodes: 1, first.Store.Objects, seed: 3);
-        RestoreClusterResponse report = Restore(third, new()).Value;
+        RestoreClusterResponse report = third.Restore(new()).Value;
         Assert.Equal($"{second.Cluster.Newest!.ClusterId}", report.Source.ClusterId);
         Assert.Equal(["early", "late"], report.Groups.Select(group => group.Group));
         third.Until(() => third.Leader(Table).End.Value == 5 + (2 * Gap));
@@ -173,7 +173,7 @@ public sealed class RestoreTests
         using var s = new ArchiveScript(nodes: 1, lost.Store.Objects, seed: 2);
         Assert.StartsWith(
             "The backup of partition table/0 lacks offsets 1 to 1, so it is restored only up to offset 1",
-            Restore(s, new()).Value.Source.Losses[0]);
+            s.Restore(new()).Value.Source.Losses[0]);
     }
 
     [Fact]
@@ -184,37 +184,50 @@ public sealed class RestoreTests
         AssertRestores(drill);
         running.Write(T, 1);
         running.UntilUploaded();
-        Assert.Contains("has changed since", Restore(drill, new() { TakeOver = true }).Error!.Message);
+        Assert.Contains("has changed since", drill.Restore(new() { TakeOver = true }).Error!.Message);
+    }
+
+    /// <summary>A simulated metadata batch has 64 KiB. A real one overflows at about 8,000 partitions with five replicas.</summary>
+    [Fact]
+    public void A19_ATopicWhoseOffsetsAndPlacementsExceedOneMetadataBatchIsRestored()
+    {
+        const int Partitions = 2_200;
+        using var lost = new ArchiveScript(nodes: 1);
+        lost.Script.Create(Plain.Topic, Partitions);
+        lost.UntilUploaded();
+
+        using var s = new ArchiveScript(nodes: 3, lost.Store.Objects, seed: 2);
+        Assert.Null(s.Restore(new()).Error);
+        s.CrashLeader(ClusterLog);
+        Assert.All([0, Partitions - 1], i => Assert.Equal(new Offset(Gap), s.TryWrite(Plain with { Partition = i }, null, "new").BaseOffset));
+    }
+
+    [Fact]
+    public void A20_AGroupThatARecoveryHasRewoundIsRestoredAtTheRewoundOffset()
+    {
+        using ArchiveScript lost = Filled(nodes: 1);
+        var partition = new PartitionId(lost.Cluster.Newest!.Topics.Find(T.Topic)!.Id, 0);
+        SimNode node = lost.Leader(ClusterLog).Node;
+        var recovered = new MetadataRecord.PartitionRecovered(partition, [node.Id], 0, new LogPosition(new Epoch(2), new Offset(12)));
+        Assert.Null(lost.Await(lost.Begin(node, b => b.Cluster.Metadata.Change([recovered], b.Self.WallClockMs))));
+        lost.UntilUploaded();
+
+        using var s = new ArchiveScript(nodes: 1, lost.Store.Objects, seed: 2);
+        Assert.Equal(["early 8", "late 12"], s.Restore(new()).Value.Groups.Select(g => $"{g.Group} {g.Offsets[0].Offset_}"));
     }
 
     [Fact]
     public void ARestoreNamesAWrongUrlAnEmptyStoreAndAClusterThatIsNotEmpty()
     {
         using ArchiveScript lost = Filled(nodes: 1);
-        Assert.Contains("no backup of another cluster", Restore(lost, new()).Error!.Message);
+        Assert.Contains("no backup of another cluster", lost.Restore(new()).Error!.Message);
         using var s = new ArchiveScript(nodes: 1, lost.Store.Objects, seed: 2);
-        Assert.Contains("the archive of this cluster is s3://simulated", Restore(s, new() { Url = "/etc" }).Error!.Message);
-        Assert.Contains("gap -1", Restore(s, new() { Gap = -1 }).Error!.Message);
+        Assert.Contains("the archive of this cluster is s3://simulated", s.Restore(new() { Url = "/etc" }).Error!.Message);
+        Assert.Contains("gap -1", s.Restore(new() { Gap = -1 }).Error!.Message);
         s.Script.Create("own");
         string url = $"{s.Store.Url}/{lost.Cluster.Newest!.ClusterId}/";
-        Assert.Contains("it has the topic \"own\"", Restore(s, new() { Url = url }).Error!.Message);
+        Assert.Contains("it has the topic \"own\"", s.Restore(new() { Url = url }).Error!.Message);
         Assert.DoesNotContain(ClusterFeature.Archive, s.Cluster.Newest!.Features.InUse);
-    }
-
-    [Fact]
-    public void A18_TheBackupOfATableThatKeepsChangingStaysAsSmallAsTheTable()
-    {
-        using var s = new ArchiveScript(nodes: 1);
-        s.Script.Create(Table.Topic, 1, Pairs(Compacted));
-        for (int round = 0; round < 30; round++)
-        {
-            s.Write(Table, 5, i => $"key {i}");
-            s.Script.Run(1_500);
-        }
-
-        s.Script.Run(25_000);
-        string table = $"/{s.Cluster.Newest!.Topics.Find(Table.Topic)!.Id}/";
-        Assert.InRange(s.Store.Objects.Where(o => o.Key.Contains(table, StringComparison.Ordinal)).Sum(o => o.Value.Length), 5_000, 35_000);
     }
 
     /// <summary>Offsets 5 to 19 of "t" are archived, "table" has two of three keys left, and the group "late" is at the end.</summary>
@@ -244,21 +257,10 @@ public sealed class RestoreTests
         return s;
     }
 
-    private static Result<RestoreClusterResponse> Restore(ArchiveScript s, RestoreClusterRequest request)
-    {
-        request.Url = request.Url.Length > 0 ? request.Url : s.Store.Url;
-        Result<RestoreClusterResponse> result = default;
-        s.Until(
-            () => (result = s.Await(s.Begin(s.Leader(ClusterLog).Node, b => b.Archive.Restore(request, default)))).Error is not { } error
-                || !ErrorCatalogue.Get(error.Code).IsRetriable,
-            () => $"{result.Error}");
-        return result;
-    }
-
     /// <summary>Restores what <see cref="Filled"/> has made, and writes one more record to "t".</summary>
     private static RestoreClusterResponse AssertRestores(ArchiveScript s)
     {
-        Result<RestoreClusterResponse> restored = Restore(s, new());
+        Result<RestoreClusterResponse> restored = s.Restore(new());
         Assert.Null(restored.Error);
         RestoreClusterResponse report = restored.Value;
         Assert.Equal(["plain None", "t Archived", "table Loaded"], report.Topics.Select(topic => $"{topic.Name} {topic.Records}"));

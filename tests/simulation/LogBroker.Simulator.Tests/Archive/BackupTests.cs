@@ -1,0 +1,83 @@
+using System.Text;
+using LogBroker.Protocol;
+using LogBroker.TestKit;
+using static LogBroker.Simulator.Tests.ArchiveScript;
+
+namespace LogBroker.Simulator.Tests;
+
+/// <summary>The backups of compacted partitions, while compaction changes their logs. Rules: docs/internals/archive.md.</summary>
+public sealed class BackupTests
+{
+    private static readonly TopicPartition Table = new("table", 0);
+
+    [Fact]
+    public void A18_TheBackupOfATableThatKeepsChangingStaysAsSmallAsTheTable()
+    {
+        using var s = new ArchiveScript(nodes: 1);
+        s.Script.Create(Table.Topic, 1, Pairs(Compacted));
+        for (int round = 0; round < 30; round++)
+        {
+            s.Write(Table, 5, i => $"key {i}");
+            s.Script.Run(1_500);
+        }
+
+        s.Script.Run(25_000);
+        string table = $"/{s.Cluster.Newest!.Topics.Find(Table.Topic)!.Id}/";
+        Assert.InRange(s.Store.Objects.Where(o => o.Key.Contains(table, StringComparison.Ordinal)).Sum(o => o.Value.Length), 5_000, 35_000);
+    }
+
+    [Fact]
+    public void A18_AKeyStaysDeletedThoughANewLeaderNeverSawItsTombstone()
+    {
+        using var lost = new ArchiveScript();
+        lost.Script.Create(Table.Topic, 1, Pairs(Compacted));
+        lost.Write(Table, 2, i => i == 0 ? "first" : "deleted");
+        lost.UntilUploaded();
+        lost.Store.Refuses = (operation, _) => operation == "put";
+        Assert.Null(lost.TryWrite(Table, "deleted", null).Error);
+        WriteUntil(lost, () => !lost.Read(Table).Any(record => KeyOf(record) == "deleted"));
+        lost.MoveToNewNode(Table);
+        lost.Store.Refuses = null;
+        lost.UntilUploaded();
+
+        using var s = new ArchiveScript(nodes: 1, lost.Store.Objects, seed: 2);
+        Assert.Null(s.Restore(new()).Error);
+        s.UntilUploaded();
+        Assert.Equal(["first", "kept"], s.Read(Table).Select(KeyOf).Distinct());
+    }
+
+    [Fact]
+    public void A7_MondaysDiskLeavesFridaysBackupAloneAfterCompactionHasRemovedTheDifference()
+    {
+        using var friday = new ArchiveScript(nodes: 1);
+        friday.Script.Create(Table.Topic, 1, Pairs(Compacted));
+        friday.Write(Table, 2, i => $"monday {i}");
+        friday.UntilUploaded();
+        SimDiskCopy monday = friday.Script.Node(1).Copy();
+        friday.CrashLeader(Table); // both histories go on in the same leader epoch
+        friday.Write(Table, 3, i => $"friday {i}");
+        friday.UntilUploaded();
+        string[] keys = [.. friday.Store.Objects.Keys];
+
+        using var s = new ArchiveScript(nodes: 1, friday.Store.Objects);
+        s.Script.Node(1).Kill(LossMode.KeepAll);
+        s.Script.Node(1).Restore(monday);
+        s.Script.Node(1).Start();
+        bool IsRefused() => s.Status(Table).Problem.Contains("of another history", StringComparison.Ordinal);
+        s.Until(IsRefused);
+        WriteUntil(s, () => s.Offsets(Table, 2) is [> 4, ..]);
+        s.CrashLeader(Table);
+        s.Until(IsRefused);
+        Assert.Equal(keys, s.Store.Objects.Keys);
+    }
+
+    /// <summary>Overwrites the key "kept", so that segments roll and are compacted.</summary>
+    private static void WriteUntil(ArchiveScript s, Func<bool> holds) => s.Until(() =>
+    {
+        s.Write(Table, 1, _ => "kept");
+        s.Script.Run(1_000);
+        return holds();
+    });
+
+    private static string KeyOf(LogRecord record) => Encoding.UTF8.GetString(record.Key!.Value.Span);
+}
