@@ -1,4 +1,5 @@
 using LogBroker.Protocol.V1;
+using LogBroker.Replication;
 using LogBroker.Rpc;
 using static LogBroker.EndToEnd.Tests.RawFetchStream;
 
@@ -70,6 +71,20 @@ public sealed class StreamFetchTests(ServerFixture fixture) : IAsyncDisposable
         Assert.Equal(5_000, partitions.NextFetch(1_000).WaitMsMax);
         Assert.Null(partitions.Apply(new() { Remove = { 2 } }));
         Assert.Equal(0, partitions.NextFetch(1_000).WaitMsMax);
+    }
+
+    [Theory]
+    [InlineData(false, 1)]
+    [InlineData(true, 2)]
+    public void A_backlog_keeps_other_partitions_out_of_a_fetch_unless_it_is_in_the_archive(bool isArchived, int partitionsFetched)
+    {
+        var partitions = new LogBroker.Server.StreamedPartitions(new());
+        Assert.Null(partitions.Apply(new() { Add = { Partition(1, _topic), Partition(2, _topic, 1) } }));
+        var backlog = new FetchedItem(null, new ModelSlice(new(0), new(10)), new(0), new(50), new(1)) { IsArchived = isArchived };
+        var idle = new FetchedItem(null, Storage.LogSlice.Empty(new(0)), new(0), new(0), new(1));
+        using var fetched = new FetchedSlices([backlog, idle]);
+        partitions.Advance(fetched, new());
+        Assert.Equal(partitionsFetched, partitions.NextFetch(1_000).Items.Count);
     }
 
     [Theory]

@@ -115,21 +115,6 @@ public sealed class FetchSessionTests
         }
     }
 
-    private sealed class ModelSlice(Offset from, Offset next) : LogSlice
-    {
-        public override int Length => 100;
-
-        public override Offset BaseOffset => from;
-
-        public override Offset NextOffset => next;
-
-        public override void CopyTo(int start, Span<byte> destination) => destination.Clear();
-
-        public override void Dispose()
-        {
-        }
-    }
-
     /// <summary>A client with a session: it sends what has changed, and keeps what it has heard of each partition.</summary>
     private sealed class ModelReader(FetchSessions sessions)
     {
