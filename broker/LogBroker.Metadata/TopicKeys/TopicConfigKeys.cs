@@ -178,6 +178,9 @@ public static class TopicConfigKeys
             .OrderBy(k => k.Key, StringComparer.Ordinal),
     ];
 
+    /// <summary>The keys that a user may want to set, although a topic's description lacks them until then.</summary>
+    public static IEnumerable<TopicConfigKey> Optional => ListedOnlyWhenSet.Where(k => k.Key != MirrorSource);
+
     /// <summary>
     /// The effective configuration of <paramref name="overrides"/> on top of <paramref name="defaults"/>. All problems are reported
     /// together in one <see cref="ErrorCode.InvalidConfig"/>; the error's metadata has one entry per invalid key.

@@ -19,6 +19,9 @@ internal sealed class ConsoleHost(BrokerOptions options, Authenticator auth, Fun
     public IReadOnlyList<string> Methods =>
         options.Security.DefaultListener.Security is { AllowsAnonymous: false } security ? security.Accepted(auth.Options.Methods) : [];
 
+    public IEnumerable<(string Key, string Value, string Documentation)> OptionalTopicSettings =>
+        TopicConfigKeys.Optional.Select(key => (key.Key, key.Show(options.TopicDefaults), key.Documentation));
+
     /// <summary>Loads the console. Not inlined, because compiling the caller would then load the console assembly.</summary>
     [MethodImpl(MethodImplOptions.NoInlining)]
     public static (RequestDelegate Serve, IAsyncDisposable End) Start(

@@ -8,7 +8,16 @@ internal static class TopicsApi
     public static async Task<object> DescribeAsync(ApiCall call)
     {
         TopicDescription topic = await call.Session.Topics.GetAsync(call.Topic, call.Cancellation);
-        return new { Summary = TopicSummary.Of(topic), topic.TopicId, topic.Config };
+
+        // A user who may not read the configuration gets none.
+        IEnumerable<TopicConfigEntry> optional = topic.Config.Count == 0 ? []
+            : call.Host.OptionalTopicSettings.Select(s => new TopicConfigEntry(s.Key, s.Value, ConfigOrigin.Default, s.Documentation));
+        return new
+        {
+            Summary = TopicSummary.Of(topic),
+            topic.TopicId,
+            Config = topic.Config.UnionBy(optional, entry => entry.Key).OrderBy(entry => entry.Key, StringComparer.Ordinal),
+        };
     }
 
     /// <summary>Lists a topic's partitions. Replica progress comes from the leaders, because only they know it.</summary>

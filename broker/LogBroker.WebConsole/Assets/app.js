@@ -61,7 +61,7 @@ function route() {
     const [area, topic, tab] = location.pathname.split('/').slice(2);
     markCurrent(area);
 
-    // A view is built anew for each address. The focus returns to the control that was used, if it is still there.
+    // A view is rebuilt for each address. The focus returns to the control that was used, if it is still there.
     const used = main.contains(document.activeElement) ? document.activeElement : null;
     const isSame = other => other.tagName === used?.tagName && other.name === used.name && other.textContent === used.textContent;
     const context = { query: new URLSearchParams(location.search), signal: leaving.signal, session };

@@ -13,7 +13,10 @@ internal static class DeadLettersApi
     /// <summary>A large topic of other groups' dead letters must not fail the page of this one.</summary>
     private static readonly TimeSpan ScanTimeMax = TimeSpan.FromSeconds(10);
 
-    /// <summary>The first dead letters that a group has not replayed, in the default dead-letter topics that the user may read.</summary>
+    /// <summary>
+    /// The first dead letters that a group has not replayed, in the default dead-letter topics that the user may read. If the time runs
+    /// out, it also names the topic whose dead letters were being read.
+    /// </summary>
     public static async Task<object> OfGroupAsync(ApiCall call)
     {
         string group = call.Required("group");
@@ -45,9 +48,14 @@ internal static class DeadLettersApi
                 bool hasMore = isCutShort || letters.Count > LettersMax;
                 found.Add(new { Topic = topic + ".dead", Letters = letters.Take(LettersMax), HasMore = hasMore });
             }
+
+            if (isCutShort)
+            {
+                return new { Found = found, StoppedAt = topic };
+            }
         }
 
-        return found;
+        return new { Found = found };
     }
 
     /// <summary>Counts the dead letters that a replay would handle. When the first one changes, a replay has started.</summary>

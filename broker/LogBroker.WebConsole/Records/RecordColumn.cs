@@ -40,6 +40,10 @@ internal sealed partial record RecordColumn(string Name, SearchCondition Field, 
                 return Of(field, isSearched: false);
             }
         }
+        catch (SearchSyntaxException e) when (name.StartsWith("value.", StringComparison.Ordinal))
+        {
+            throw new ArgumentException($"the column {ShownValue.Of(name)} cannot be shown: {e.Problem}", e);
+        }
         catch (SearchSyntaxException)
         {
             // Its message is about a condition, which the user has not written.

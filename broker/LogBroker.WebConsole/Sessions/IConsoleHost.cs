@@ -15,6 +15,9 @@ public interface IConsoleHost
     /// <summary>The authentication methods; empty when authentication is off.</summary>
     IReadOnlyList<string> Methods { get; }
 
+    /// <summary>The topic settings that a description lacks until they are set, with their defaults.</summary>
+    IEnumerable<(string Key, string Value, string Documentation)> OptionalTopicSettings { get; }
+
     /// <summary>True if the node's configuration names a user as a super user.</summary>
     bool IsSuperUser(string user);
 

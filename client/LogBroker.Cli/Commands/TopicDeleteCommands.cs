@@ -111,11 +111,13 @@ internal static class TopicDeleteCommands
                 foreach (TopicDescription topic in found)
                 {
                     long records = topic.Partitions.Sum(p => p.HighWatermark - p.LogStartOffset);
+                    long archived = topic.Partitions.Sum(p => p.ArchivedBytes);
                     ChangeConfirmation.DiffLine(
                         context,
                         '-',
                         $"topic {topic.Name}: {HumanSize.Counted(topic.Partitions.Count, "partition")}, "
-                        + $"{HumanSize.Counted(records, "record")}, {HumanSize.Bytes(topic.Partitions.Sum(p => p.SizeBytes))}");
+                        + $"{HumanSize.Counted(records, "record")}, {HumanSize.Bytes(topic.Partitions.Sum(p => p.SizeBytes))}"
+                        + (archived > 0 ? $", and {HumanSize.Bytes(archived)} in the archive" : ""));
                 }
 
                 if (!isDry && found.Count > 0)

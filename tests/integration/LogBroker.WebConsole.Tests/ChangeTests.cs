@@ -45,7 +45,7 @@ public sealed class ChangeTests(Chromium browser, Shop shop)
     }
 
     [HeavyFact]
-    public async Task An_archived_topic_shows_its_local_and_archived_bytes()
+    public async Task An_archived_topic_shows_its_local_and_archived_bytes_and_warns_before_the_archive_is_deleted()
     {
         string site = await shop.SiteAsync();
         await shop.Client.Topics.CreateAsync(
@@ -59,10 +59,30 @@ public sealed class ChangeTests(Chromium browser, Shop shop)
             async () => (await shop.Client.Topics.GetAsync("history", Cancellation)).Partitions[0].ArchivedBytes > 0);
 
         await using Tab tab = await browser.OpenAsync(site, "/console/topics");
+        await Expect(tab.TableRow("history")).ToContainTextAsync("KiB archived");
+        await tab.LookAsync("topics-archived");
         await tab.Link("history").ClickAsync();
         await Expect(tab.Page.Locator("p.facts")).ToContainTextAsync("KiB archived");
         await tab.Field("Topic").GetByText("Partitions").ClickAsync();
         await Expect(tab.TableRow("Online")).ToContainTextAsync("KiB local");
+
+        foreach ((string key, string value) in new[] { ("local.retention.bytes", "1"), ("remote.log.delete.on.disable", "true") })
+        {
+            await tab.Page.GotoAsync("/console/topics/history/settings");
+            await tab.Button("Change " + key).ClickAsync();
+            await tab.EnterAsync("New value", value);
+            await tab.SeesAsync("Changed " + key);
+        }
+
+        await TestTools.Wait.UntilAsync(
+            async () => (await shop.Client.Topics.GetAsync("history", Cancellation)).Partitions[0].LocalStartOffset == 1);
+        await tab.Button("Change " + ArchiveAdmin.EnableKey).ClickAsync();
+        await tab.EnterAsync("New value", "false");
+        await tab.SeesAsync("The archive will be deleted, with 1 record that no node has.");
+        await tab.Button("Cancel").ClickAsync();
+        await tab.Button("Delete topic…").ClickAsync();
+        await tab.SeesAsync("KiB in the archive are deleted too");
+        await tab.LookAsync("delete-archived");
     }
 
     [HeavyFact]

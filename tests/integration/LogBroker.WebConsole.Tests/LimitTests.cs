@@ -102,6 +102,8 @@ public sealed class LimitTests(Shop shop)
 
         public string Version => "1";
 
+        public IEnumerable<(string Key, string Value, string Documentation)> OptionalTopicSettings => [];
+
         public IReadOnlyList<string> Methods => ["token"];
 
         public bool IsSuperUser(string user) => false;

@@ -54,7 +54,7 @@ public sealed class Shop : IAsyncDisposable
             _server = await ServerProcess.StartAsync(arguments:
             [
                 "--groups:offsetspartitions", "1", "--groups:initialrebalancedelay", "0", "--storage:cleanerinterval", "50ms",
-                "--queues:partitions", "1", "--console:sampleinterval", "1s",
+                "--queues:partitions", "1", "--console:sampleinterval", "1s", "--storage:retentioncheckinterval", "200ms",
             ]);
             Client = new LogBrokerClient(_server.GrpcAddress);
             await WriteAsync(Client, "orders", 4, Enumerable.Range(0, Orders).Select(Order));

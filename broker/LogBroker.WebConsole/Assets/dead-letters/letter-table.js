@@ -2,7 +2,7 @@
 import { ask, topicAddress } from '../shared/api.js';
 import { fill, h } from '../shared/dom.js';
 import { count, counted, time, unknown } from '../shared/format.js';
-import { failure, section, table } from '../shared/widgets.js';
+import { failure, notice, section, table } from '../shared/widgets.js';
 import { addressOf, nameOf } from './letter.js';
 import { replay } from './replay.js';
 
@@ -53,8 +53,10 @@ export function groupDeadLetters(group, signal) {
 
     async function load() {
         try {
-            const all = await ask('GET group-dead-letters', { group }, { signal });
-            fill(element, all.length > 0 && section('Dead letters', all.map(draw)));
+            const { found, stoppedAt } = await ask('GET group-dead-letters', { group }, { signal });
+            const warning = stoppedAt && notice('warn', `The search ran out of time in ${stoppedAt}.dead, so there may be more. `,
+                h('code', 'logbroker dead-letter list'), ' has no time limit.');
+            fill(element, (found.length > 0 || warning) && section('Dead letters', [warning, found.map(draw)]));
         } catch (error) {
             // The group's page already reports a missing permission.
             const isDenied = /** @type {{ code?: string }} */ (error).code === 'NOT_AUTHORIZED';

@@ -10,7 +10,7 @@ import { binaryTypes } from './binary-types.js';
 
 const [chosenMax, offeredFirst] = [12, 8];
 
-/** @type {string | null} The page is built anew after a click, and this column's button gets the focus back. */
+/** @type {string | null} A click rebuilds the page, and this column's button gets the focus back. */
 let toggled = null;
 
 /** @param {string} topic */
@@ -31,17 +31,26 @@ export function choicesOf(topic) {
 }
 
 /** @type {(topic: string, changes: Partial<Choices>) => void} */
+function remember(topic, changes) {
+    const before = Object.fromEntries(new URLSearchParams(localStorage.getItem(storageKey(topic)) || ''));
+    localStorage.setItem(storageKey(topic), new URLSearchParams({ ...before, ...changes }).toString());
+}
+
+/** @type {(topic: string, changes: Partial<Choices>) => void} */
 function choose(topic, changes) {
     const choices = { ...choicesOf(topic), ...changes };
-    localStorage.setItem(storageKey(topic), new URLSearchParams(choices).toString());
     go(withQuery(location.pathname, { ...Object.fromEntries(new URLSearchParams(location.search)), ...choices }));
 }
 
 /** @param {string} topic */
 export function keyTypeSelect(topic) {
     const types = [{ id: '', title: 'auto' }, { id: 'text', title: 'Text' }, ...binaryTypes, { id: 'hex', title: 'Hex' }];
+    function onchange() {
+        remember(topic, { keyType: control.value });
+        choose(topic, { keyType: control.value });
+    }
     const control = select(
-        { 'aria-label': 'Key type', value: choicesOf(topic).keyType, onchange: () => choose(topic, { keyType: control.value }) },
+        { 'aria-label': 'Key type', value: choicesOf(topic).keyType, onchange },
         types.map(({ id, title }) => [id, `Keys: ${id === 'uuid' ? title : title.toLowerCase()}`]));
     return control;
 }
@@ -99,6 +108,9 @@ export function columnPicker(topic) {
     /** @param {Column[]} shown */
     function show(shown) {
         columns = shown;
+
+        // Only now has the broker accepted them. A rejected column would fail every later visit.
+        if (toggled !== null) remember(topic, { columns: chosen().join(',') });
         draw();
     }
 

@@ -66,12 +66,13 @@ export function changeSetting(topic, { key, value, documentation }, changed) {
     });
 }
 
-/** @param {{ summary: { name: string, partitions: number, bytes: number }, topicId: string }} topic */
-export function deleteTopic({ summary: { name, partitions, bytes }, topicId }) {
+/** @param {{ summary: { name: string, partitions: number, bytes: number, archivedBytes: number }, topicId: string }} topic */
+export function deleteTopic({ summary: { name, partitions, bytes, archivedBytes }, topicId }) {
     confirm({
         title: `Delete ${name}?`,
         content: [
             h('p', `This deletes ${counted(partitions, 'partition')} with ${size(bytes)} of records. It cannot be undone.`),
+            archivedBytes > 0 && notice('warn', `Its ${size(archivedBytes)} in the archive are deleted too.`),
             field('Type the name of the topic', input({ name: 'name', required: true })),
         ],
         verb: 'Delete',

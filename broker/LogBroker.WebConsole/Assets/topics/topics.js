@@ -18,7 +18,8 @@ const columnsWith = rates => [
     ['Replicas', topic => count(topic.replicas), 'number.roomy', topic => topic.replicas],
     ['Records', topic => ((topic.isTable || topic.mirror) && topic.records ? '≤ ' : '') + count(topic.records), 'number',
         topic => topic.records],
-    ['Size', topic => size(topic.bytes), 'number.wide', topic => topic.bytes],
+    ['Size', topic => [size(topic.bytes), topic.archivedBytes > 0 && h('small', `${size(topic.archivedBytes)} archived`)], 'number.wide',
+        topic => topic.bytes],
     ['Writes', topic => rates.cell(topic.name, perSecond(topic.rates?.in)), 'number.wide', topic => topic.rates?.in],
     ['Reads', topic => perSecond(topic.rates?.out), 'number.roomy', topic => topic.rates?.out],
 ];

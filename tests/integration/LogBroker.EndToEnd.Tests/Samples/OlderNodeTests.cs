@@ -32,6 +32,8 @@ public sealed class OlderNodeTests
 
         public string Version => "1";
 
+        public IEnumerable<(string Key, string Value, string Documentation)> OptionalTopicSettings => [];
+
         public IReadOnlyList<string> Methods => [];
 
         public bool IsSuperUser(string user) => false;

@@ -29,6 +29,7 @@ public sealed class ArchiveCommandTests : IDisposable
         Assert.Matches("\nlocalBytes\t[0-9]+\narchivedBytes\t[1-9]", (await RunAsync(server, "topic", "describe", "orders")).Output);
         Assert.Equal(Records, (await RunAsync(server, "consume", "orders")).MustSucceed().Output.Count('\n'));
         Assert.Equal(3, (await RunAsync(server, "archive", "status", "mistyped")).ExitCode);
+        Assert.Contains("KiB in the archive", (await RunAsync(server, "topic", "delete", "orders", "--dry-run")).MustSucceed().Error);
     }
 
     [Fact]

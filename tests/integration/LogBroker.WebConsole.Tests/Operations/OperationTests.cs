@@ -185,6 +185,13 @@ public sealed class OperationTests(Chromium browser, SecuredCluster cluster)
         ConsumedRecord copy =
             await cluster.Admin.ReadAsync("orders", Position.At(10), Position.End, [1]).Select(r => r.Copy()).SingleAsync();
         Assert.Equal(["source"], copy.Headers.Select(header => header.Key));
+
+        await admin.Page.RouteAsync(
+            "**/group-dead-letters?*",
+            route => route.FulfillAsync(new() { Json = new { found = Array.Empty<int>(), stoppedAt = "orders" } }));
+        await admin.Link("Groups").First.ClickAsync();
+        await admin.Link("billing").ClickAsync();
+        await admin.SeesAsync("The search ran out of time in orders.dead");
     }
 
     [HeavyFact]

@@ -44,6 +44,21 @@ public sealed class ReadableRecordTests(Chromium browser, Shop shop)
     }
 
     [HeavyFact]
+    public async Task A_column_that_is_rejected_is_not_remembered()
+    {
+        string site = await shop.SiteAsync();
+        string nested = string.Concat(Enumerable.Repeat("{\"a\":", 70)) + "1" + new string('}', 70);
+        await Shop.WriteAsync(shop.Client, "nested", 1, [Shop.Record("k", $$"""{"id":7,"deep":{{nested}}}""")]);
+        await using Tab tab = await browser.OpenAsync(site, "/console/topics/nested/records");
+        await tab.Button("id").ClickAsync();
+        await Expect(Cells(tab, 0)).ToHaveTextAsync(["7"]);
+        await tab.Page.Locator(".chip", new() { HasText = "deep.a" }).ClickAsync();
+        await tab.SeesAsync("cannot be shown: a path may have at most 64 steps");
+        await tab.Page.GotoAsync("/console/topics/nested/records");
+        await Expect(Cells(tab, 0)).ToHaveTextAsync(["7"]);
+    }
+
+    [HeavyFact]
     public async Task Odd_names_stay_text_in_columns_and_a_word_deep_in_a_value_is_shown()
     {
         const string Name = "<img src=x onerror=alert(1)>,\u202E\\\"";

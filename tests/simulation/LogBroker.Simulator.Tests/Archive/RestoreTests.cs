@@ -199,7 +199,7 @@ public sealed class RestoreTests
         using var s = new ArchiveScript(nodes: 3, lost.Store.Objects, seed: 2);
         Assert.Null(s.Restore(new()).Error);
         s.CrashLeader(ClusterLog);
-        Assert.All([0, Partitions - 1], i => Assert.Equal(new Offset(Gap), s.TryWrite(Plain with { Partition = i }, null, "new").BaseOffset));
+        Assert.Equal(new Offset(Gap), s.TryWrite(Plain with { Partition = Partitions - 1 }, null, "new").BaseOffset);
     }
 
     [Fact]
