@@ -14,8 +14,8 @@ internal sealed record HostedPartition(int Index, PartitionReplica? Replica, Log
     /// <summary>Its location if this node holds no replica of it; otherwise null.</summary>
     public RemotePartition? RemoteState { get; init; }
 
-    /// <summary>Its leadership as this node knows it; null if its replica could not be opened.</summary>
-    public ReplicaView? View => Replica?.View ?? RemoteState?.View;
+    /// <summary>Its leadership as this node knows it, even while its loop is stuck; null if its replica could not be opened.</summary>
+    public ReplicaView? View => Replica?.AdvertisedView ?? RemoteState?.View;
 
     /// <summary>Its leader as this node knows it, or none.</summary>
     public NodeId Leader => View?.Leader ?? NodeId.None;

@@ -38,8 +38,12 @@ public sealed class SickNodeTests
         PartitionLocation replaced = PlaceAt(_follower);
         Assert.NotEqual(_leader.Id, replaced.Leader);
         Assert.Equal(replaced.Leader, PlaceAt(_leader).Leader);
+
+        // Kafka's clients get this as a hint with NOT_LEADER_OR_FOLLOWER, and librdkafka then requests no metadata.
+        KnownPartition hint = _leader.Broker!.Find(Orders);
+        Assert.Equal((replaced.Leader, replaced.LeaderEpoch), (hint.Leader, hint.LeaderEpoch));
         Assert.True(heartbeats[^1].IsLeaving, "older versions would hand the leadership back");
-        Assert.False(_leader.Broker!.Health.NeedsRestart);
+        Assert.False(_leader.Broker.Health.NeedsRestart);
 
         _script.Run(30_000);
         Assert.Equal(sickness == Sickness.LoopsHang, _leader.Broker.Health.NeedsRestart);
