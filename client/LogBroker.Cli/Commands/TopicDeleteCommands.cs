@@ -110,14 +110,7 @@ internal static class TopicDeleteCommands
                 bool isDry = context.Arguments.GetValue(change.DryRun);
                 foreach (TopicDescription topic in found)
                 {
-                    long records = topic.Partitions.Sum(p => p.HighWatermark - p.LogStartOffset);
-                    long archived = topic.Partitions.Sum(p => p.ArchivedBytes);
-                    ChangeConfirmation.DiffLine(
-                        context,
-                        '-',
-                        $"topic {topic.Name}: {HumanSize.Counted(topic.Partitions.Count, "partition")}, "
-                        + $"{HumanSize.Counted(records, "record")}, {HumanSize.Bytes(topic.Partitions.Sum(p => p.SizeBytes))}"
-                        + (archived > 0 ? $", and {HumanSize.Bytes(archived)} in the archive" : ""));
+                    ChangeConfirmation.DiffLine(context, '-', Contents(topic));
                 }
 
                 if (!isDry && found.Count > 0)
@@ -146,6 +139,15 @@ internal static class TopicDeleteCommands
                 return ExitCode.Ok;
             },
         };
+    }
+
+    private static string Contents(TopicDescription topic)
+    {
+        long records = topic.Partitions.Sum(p => p.HighWatermark - p.LogStartOffset);
+        long archived = topic.Partitions.Sum(p => p.ArchivedBytes);
+        return $"topic {topic.Name}: {HumanSize.Counted(topic.Partitions.Count, "partition")}, {HumanSize.Counted(records, "record")}, "
+            + HumanSize.Bytes(topic.Partitions.Sum(p => p.SizeBytes))
+            + (archived > 0 ? $", and {HumanSize.Bytes(archived)} in the archive" : "");
     }
 
     private static void WriteTrimmed(CommandContext context, string topic, IReadOnlyDictionary<int, long> logStarts, string message)
