@@ -125,8 +125,19 @@ internal abstract class RecordFlow(ChaosCluster cluster, string topic) : IAsyncD
         try
         {
             ClusterStatus[] all = await Task.WhenAll(Cluster.Servers.Split(',').Select(s => client.Cluster.GetStatusAsync(s, default)));
-            return all.All(s => s is { IsFormed: true, NodeIdsUnheard: [], PartitionsLeaderless: 0, PartitionsUnderReplicated: 0 })
-                && (await client.Cluster.GetMetadataAsync([Topic])).Topics.Any(t => t.Partitions.Any(p => p.LeaderNodeId == node));
+            if (!all.All(s => s is { IsFormed: true, NodeIdsUnheard: [], PartitionsLeaderless: 0, PartitionsUnderReplicated: 0 }))
+            {
+                return false;
+            }
+
+            // A node that was slow to respond when the topics were created may be the preferred leader of no partition.
+            PartitionMetadata[] partitions = [.. (await client.Cluster.GetMetadataAsync([Topic])).Topics.SelectMany(t => t.Partitions)];
+            if (partitions.Length > 0 && partitions.All(p => p.ReplicaNodeIds[0] != node))
+            {
+                await client.Cluster.ReassignAsync([new(Topic, node - 1, [.. partitions[0].ReplicaNodeIds.OrderBy(id => id != node)])]);
+            }
+
+            return partitions.Any(p => p.LeaderNodeId == node);
         }
         catch (LogBrokerException e) when (e.IsRetriable)
         {
