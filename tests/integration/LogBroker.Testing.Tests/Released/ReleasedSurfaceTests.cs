@@ -16,6 +16,7 @@ public sealed class ReleasedSurfaceTests
     private static readonly Dictionary<string, Assembly> Packages = new()
     {
         ["LogBroker.Client"] = typeof(LogBrokerClient).Assembly,
+        ["LogBroker.Client.ConfluentSerdes"] = Assembly.Load("LogBroker.Client.ConfluentSerdes"),
         ["LogBroker.Client.Extensions"] = typeof(LogBrokerHealth).Assembly,
         ["LogBroker.Protocol"] = typeof(Offset).Assembly,
         ["LogBroker.Rpc"] = typeof(RpcException).Assembly,
@@ -48,6 +49,17 @@ public sealed class ReleasedSurfaceTests
     [Fact]
     public async Task Metrics_and_their_labels() =>
         ReleasedList.IsKept("metrics", await MetricNames.AfterWorkAsync(ServerTests.Cancellation));
+
+    [Fact]
+    public void Routes_of_the_schema_registry()
+    {
+        Type table = Assembly.Load("LogBroker.Registry").GetType("LogBroker.Registry.Routes", throwOnError: true)!;
+        var routes = (object[])table.GetField("All", BindingFlags.NonPublic | BindingFlags.Static)!.GetValue(null)!;
+        ReleasedList.IsKept(
+            "registry", routes.Select(route => $"{Of(route, "Method")} /{string.Join('/', (string[])Of(route, "Segments"))}"));
+
+        static object Of(object route, string property) => route.GetType().GetProperty(property)!.GetValue(route)!;
+    }
 
     [Fact]
     public async Task Pages_of_the_http_port()
