@@ -12,11 +12,4 @@ internal static class SyntaxTrees
 
     public static SyntaxTree Of(string path) =>
         Trees.GetOrAdd(path, p => new Lazy<SyntaxTree>(() => CSharpSyntaxTree.ParseText(Repository.Read(p), Options))).Value;
-
-    /// <summary>How many lines a node has, without the comments in front of it.</summary>
-    public static int LinesOf(SyntaxNode node)
-    {
-        FileLinePositionSpan span = node.SyntaxTree.GetLineSpan(node.Span);
-        return span.EndLinePosition.Line - span.StartLinePosition.Line + 1;
-    }
 }
