@@ -147,7 +147,7 @@ internal sealed class TransactionCoordinator : ICoordinator, ITransactionPartici
         foreach (TransactionalId entity in _store.Active.ToArray())
         {
             _store.CheckTimers(entity, nowMs);
-            if (nowMs >= entity.TimeoutAtMs && entity.State.AreMarkersDone)
+            if (nowMs >= entity.TimeoutAtMs)
             {
                 TransactionLog.TimedOut(_self.Log, ShownValue.Of(entity.Id), entity.State.TimeoutMs);
                 AbortIf(entity, EndedBy.Timeout, static _ => true);
@@ -219,7 +219,7 @@ internal sealed class TransactionCoordinator : ICoordinator, ITransactionPartici
             && !entity.State.OpenPartitions.Contains(request.Partition))
         {
             _requests.Run(
-                new TransactionRequest(entity.Id, machine => machine.Add(producer, [request.Partition]), static (_, _) => { }, Ignore));
+                new TransactionRequest(entity.Id, machine => machine.Enlist(producer, [request.Partition]), static (_, _) => { }, Ignore));
         }
 
         OutcomeResponse response = TransactionMachine.Outcome(entity?.Written, request);

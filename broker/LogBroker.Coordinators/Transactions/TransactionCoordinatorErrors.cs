@@ -27,8 +27,9 @@ internal static class TransactionCoordinatorErrors
     public static BrokerError Fenced(string id, short epoch, TransactionState state) => About(
         ErrorCode.ProducerFenced,
         id,
-        $"is at epoch {state.Name.Epoch}, not {epoch}: " + (state.Last?.Name.Epoch == epoch ? state.Last.By : EndedBy.NewProducer) switch
+        $"is at epoch {state.Name.Epoch}, not {epoch}: " + CauseOfEnd(epoch, state) switch
         {
+            EndedBy.Timeout when state.IsAborting => "its transaction was aborted while a partition of the previous one was offline",
             EndedBy.Timeout => $"its transaction was open for more than {state.TimeoutMs} ms, and was aborted",
             EndedBy.Operator => "an operator has aborted its transaction",
             EndedBy.Producer => "that transaction has ended",
@@ -52,6 +53,16 @@ internal static class TransactionCoordinatorErrors
 
     public static BrokerError Late(string id) => PartitionErrors.With(
         About(ErrorCode.NotCoordinator, id, "was used on a newer connection, so this request may be late"), (LateKey, "true"));
+
+    private static EndedBy CauseOfEnd(short epoch, TransactionState state)
+    {
+        if (state.IsAborting && state.Previous?.Epoch == epoch)
+        {
+            return EndedBy.Timeout;
+        }
+
+        return state.Last?.Name.Epoch == epoch ? state.Last.By : EndedBy.NewProducer;
+    }
 
     private static BrokerError About(ErrorCode code, string id, string what) =>
         TransactionsTopic.Kind.ErrorFor(code, id, $"transactional id {ShownValue.Of(id)} {what}");

@@ -28,6 +28,9 @@ internal readonly struct TransactionMachine(string id, TransactionState? state, 
 {
     public const int PartitionsMax = 10_000;
 
+    /// <summary>True if a partition is late with the marker of the last transaction, probably because it is offline.</summary>
+    public bool IsMarkerOverdue { get; init; }
+
     /// <summary>Begins a new epoch, and aborts an open transaction in the same record (T6).</summary>
     public Decision Init(TransactionInit init)
     {
@@ -38,7 +41,12 @@ internal readonly struct TransactionMachine(string id, TransactionState? state, 
 
         if (init.Current is { } current && current != state.Identity)
         {
-            return current == state.Previous ? state : TransactionCoordinatorErrors.Fenced(id, current.Epoch, state);
+            if (current != state.Previous)
+            {
+                return TransactionCoordinatorErrors.Fenced(id, current.Epoch, state);
+            }
+
+            return state.IsAborting ? Decision.Wait : state;
         }
 
         if (!state.OpenPartitions.IsEmpty && !state.AreMarkersDone)
@@ -54,9 +62,21 @@ internal readonly struct TransactionMachine(string id, TransactionState? state, 
 
     /// <summary>
     /// Adds partitions. A partition cannot tell two transactions of one epoch apart, so the second transaction opens only once all markers
-    /// of the first are committed. The record that opens it stores that fact too (T5).
+    /// of the first are committed. The record that opens it stores that fact too (T5). While a marker is overdue, no transaction opens in
+    /// a later epoch either, because it could not be committed (T27).
     /// </summary>
     public Decision Add(ProducerIdentity producer, IReadOnlyList<PartitionId> partitions)
+    {
+        if (IsMarkerOverdue && producer == state?.Identity && state.OpenPartitions.IsEmpty)
+        {
+            return Decision.Wait;
+        }
+
+        return Enlist(producer, partitions);
+    }
+
+    /// <summary>Adds partitions even while a marker is overdue. The transaction of a partition that has written needs a timeout.</summary>
+    public Decision Enlist(ProducerIdentity producer, IReadOnlyList<PartitionId> partitions)
     {
         if (CheckProducer(producer) is { } error)
         {
@@ -84,6 +104,11 @@ internal readonly struct TransactionMachine(string id, TransactionState? state, 
     /// <summary>Ends the open transaction. Repeating the last commit or abort gives the same result in any protocol version (T4).</summary>
     public Decision End(ProducerIdentity producer, TransactionEnd how)
     {
+        if (state is { IsAborting: true } && producer == state.Previous)
+        {
+            return Decision.Wait;
+        }
+
         // An abort that bumps the epoch is accepted even if no partition is recorded: an earlier coordinator may have let a partition write
         // and failed before it recorded that (T10).
         if (producer == state?.Identity && (!state.OpenPartitions.IsEmpty || how is { Commits: false, BumpsEpoch: true }))
@@ -105,12 +130,29 @@ internal readonly struct TransactionMachine(string id, TransactionState? state, 
         return CheckProducer(producer) ?? TransactionCoordinatorErrors.InvalidState(id, "has no open transaction");
     }
 
-    /// <summary>Aborts the open transaction, if there is one, and fences its producer (T6).</summary>
-    public Decision Abort(EndedBy by) =>
-        state is null ? TransactionCoordinatorErrors.Unknown(id)
-        : state.OpenPartitions.IsEmpty ? state
-        : state.AreMarkersDone ? Decide(commits: false, by, bumpsEpoch: true) with { HasEpochPerTransaction = false }
-        : Decision.Wait;
+    /// <summary>
+    /// Aborts the open transaction, if there is one, and fences its producer (T6). The record holds one decision, so while the previous
+    /// transaction lacks a marker, only the epoch changes. That is enough for the partitions that ask for the outcome (T27).
+    /// </summary>
+    public Decision Abort(EndedBy by)
+    {
+        if (state is null)
+        {
+            return TransactionCoordinatorErrors.Unknown(id);
+        }
+
+        if (state.OpenPartitions.IsEmpty || state.IsAborting)
+        {
+            return state;
+        }
+
+        if (!state.AreMarkersDone)
+        {
+            return state.WithNextEpoch(newProducerId) with { Previous = state.Identity, HasEpochPerTransaction = false };
+        }
+
+        return Decide(commits: false, by, bumpsEpoch: true) with { HasEpochPerTransaction = false };
+    }
 
     /// <summary>Builds the response to a partition that requests its open transaction's outcome, from committed state (T13).</summary>
     public static OutcomeResponse Outcome(TransactionState? state, OutcomeRequest request)

@@ -78,7 +78,11 @@ internal sealed class TransactionRequests(
         }
 
         TransactionalId? entity = store.Find(id);
-        Decision decision = request.Decide(new TransactionMachine(id, entity?.State, self.WallClockMs, _newProducerId));
+        var machine = new TransactionMachine(id, entity?.State, self.WallClockMs, _newProducerId)
+        {
+            IsMarkerOverdue = entity is { IsMarkerOverdue: true },
+        };
+        Decision decision = request.Decide(machine);
         bool writes = decision.State is { } next && !ReferenceEquals(next, entity?.State);
         if (decision.Error is null && ValidateAndTrackConnection(request, entity) is { } error)
         {

@@ -52,8 +52,15 @@ internal sealed record TransactionState(ProducerId Producer, TransactionName Nam
 
     public bool AreMarkersDone => Last is null || Last.AwaitingMarker.IsEmpty;
 
+    /// <summary>
+    /// True if the open transaction is that of <see cref="Previous"/>: it is aborted, and its decision is stored once the last
+    /// transaction has all its markers (T27).
+    /// </summary>
+    public bool IsAborting => Previous is not null && !OpenPartitions.IsEmpty && !AreMarkersDone;
+
     public TransactionPhase Phase => this switch
     {
+        { IsAborting: true } => TransactionPhase.PrepareAbort,
         { OpenPartitions.IsEmpty: false } => TransactionPhase.Ongoing,
         { AreMarkersDone: false } => Last!.Marker.Commits ? TransactionPhase.PrepareCommit : TransactionPhase.PrepareAbort,
         { Last: null } or { StartMs: < 0 } => TransactionPhase.Empty,
@@ -62,6 +69,19 @@ internal sealed record TransactionState(ProducerId Producer, TransactionName Nam
 
     public TransactionState WithMarkerDone(PartitionId partition) =>
         this with { Last = Last! with { AwaitingMarker = Last.AwaitingMarker.Remove(partition) } };
+
+    /// <summary>Stores the decision for which <see cref="IsAborting"/> has waited.</summary>
+    public TransactionState WithAbortDecided()
+    {
+        ProducerIdentity aborted = Previous!.Value;
+        var name = new TransactionName(aborted.Epoch, 0);
+        var marker = new Marker(Commits: false, name.NextEpoch);
+        return this with
+        {
+            OpenPartitions = [],
+            Last = new EndedTransaction(aborted.Id, name, marker, EndedBy.Timeout, Identity, OpenPartitions),
+        };
+    }
 
     public TransactionState WithNextEpoch(Func<ProducerId> newProducerId) => Name.Epoch < EpochMax
         ? this with { Name = Name.NextEpoch }

@@ -46,7 +46,7 @@ internal sealed class TransactionStore(
     {
         var entity = new TransactionalId(id, state) { Connection = connection };
         Index(entity);
-        if (!state.OpenPartitions.IsEmpty)
+        if (!state.OpenPartitions.IsEmpty && !state.IsAborting)
         {
             long leftMs = state.StartMs + state.TimeoutMs - self.DeletionClockMs;
             entity.TimeoutAtMs = self.MonotonicMs + Math.Min(state.TimeoutMs, Math.Max(leftMs, TakeoverMsMin));
@@ -82,7 +82,7 @@ internal sealed class TransactionStore(
         Unindex(entity);
         (entity.State, entity.Written, entity.StoreAtMs) = (next, next, long.MaxValue);
         Index(entity);
-        entity.TimeoutAtMs = next.OpenPartitions.IsEmpty ? long.MaxValue
+        entity.TimeoutAtMs = next.OpenPartitions.IsEmpty || next.IsAborting ? long.MaxValue
             : before.OpenPartitions.IsEmpty ? self.MonotonicMs + next.TimeoutMs
             : entity.TimeoutAtMs;
         UpdateTimers(entity);
@@ -113,6 +113,7 @@ internal sealed class TransactionStore(
     {
         if (nowMs >= entity.ResendAtMs)
         {
+            entity.AreMarkersResent = true;
             SendMarkers(entity);
         }
 
@@ -176,6 +177,7 @@ internal sealed class TransactionStore(
     private void OnDecided(TransactionalId entity, EndedTransaction decided)
     {
         metrics.OnEnded(decided);
+        entity.AreMarkersResent = false;
         if (!decided.AwaitingMarker.IsEmpty)
         {
             entity.AwaitingMarkerAppend = [.. decided.AwaitingMarker];
@@ -203,6 +205,7 @@ internal sealed class TransactionStore(
 
     private void OnMarked(TransactionalId entity, PartitionId partition, bool isCommitted)
     {
+        bool isAborting = entity.State.IsAborting;
         if (entity.AwaitingMarkerAppend.Remove(partition) && entity.AwaitingMarkerAppend.Count == 0)
         {
             ResumeEndRequests(entity);
@@ -212,6 +215,11 @@ internal sealed class TransactionStore(
         if (entity.State.AreMarkersDone)
         {
             (entity.ResendAtMs, entity.StoreAtMs) = (long.MaxValue, self.MonotonicMs + StoreAfterMs);
+            if (isAborting)
+            {
+                Write(entity.Id, entity.State.WithAbortDecided());
+            }
+
             (List<MarkerWaiter> waiters, entity.MarkerCommitWaiters) = (entity.MarkerCommitWaiters, []);
             waiters.ForEach(static waiter => waiter.Resume(null));
         }

@@ -28,6 +28,12 @@ internal sealed class TransactionalId(string id, TransactionState state) : Coord
     /// <summary>When markers are sent again; never while the decision is uncommitted, or after the last marker is done.</summary>
     public long ResendAtMs { get; set; } = long.MaxValue;
 
+    /// <summary>True once the markers of the last transaction had to be sent again.</summary>
+    public bool AreMarkersResent { get; set; }
+
+    /// <summary>True if a partition has not appended the last marker, or has not committed it before it was resent (T27).</summary>
+    public bool IsMarkerOverdue => !State.AreMarkersDone && (AwaitingMarkerAppend.Count > 0 || AreMarkersResent);
+
     /// <summary>When to record that all markers are committed, unless another write of the state does that first.</summary>
     public long StoreAtMs { get; set; } = long.MaxValue;
 

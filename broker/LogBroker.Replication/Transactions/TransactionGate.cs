@@ -201,7 +201,7 @@ internal sealed partial class TransactionGate(LocalNode self, PartitionId partit
     {
         if ((producer.Held.Count > 0 || producer.Request is not null) && nowMs >= WakeAt(producer.DeadlineMs))
         {
-            Refuse(producer, "its coordinator has not responded in time");
+            Refuse(producer, "its coordinator is unreachable, or its previous transaction has not ended in all partitions");
         }
         else if (producer.Request is not null && nowMs >= WakeAt(producer.ResendAtMs))
         {

@@ -151,7 +151,7 @@ public sealed class CoordinatorFailureTests
         _s.Network.Withholds = message => message is AdmissionRequest;
         BrokerError? error = _s.Await(_s.Send(producer, A, Batch(producer, A, "a"))).Error;
         Assert.Equal(ErrorCode.Busy, error?.Code);
-        Assert.Contains("its coordinator has not responded in time; nothing was written", error?.Message);
+        Assert.Contains("its coordinator is unreachable", error?.Message);
     }
 
     private void KillCoordinator()
