@@ -25,6 +25,12 @@ internal sealed class PartitionWriter(
         }
 
         BrokerError? error = TransactionErrors.CheckBatch(header, command);
+        if (header.ProducerId.IsForDeadLetters)
+        {
+            error = new BrokerError(
+                ErrorCode.InvalidProducerIdMapping, $"producer id {header.ProducerId} is reserved for dead letters; request a new id");
+        }
+
         return header.IsTransactional ? Route(command with { Acks = RequiredAcks.Quorum }, batch, callback, error ?? CheckTransactions())
             : command.Transactional is null ? Route(command, batch, callback, error)
             : Route(command with { Transactional = null }, batch, callback, error);

@@ -24,9 +24,6 @@ internal sealed class DeadLetterSender(
     private const int LettersMax = 250;
     private const int RetryMs = 500;
 
-    /// <summary>Above the ids that the controller allocates, and above those of transactions.</summary>
-    private const long ProducerIdBase = 1L << 62;
-
     private bool _isBusy;
     private long _retryAtMs;
 
@@ -71,12 +68,17 @@ internal sealed class DeadLetterSender(
 
     private DeadLetterPlan NextPlan(TopicInfo target)
     {
-        DeadLetterPlan? last = State.Head.Plan is { ProducerEpoch: < short.MaxValue } usable ? usable : null;
+        DeadLetterPlan? last = State.Head.Plan;
+        if (last is not null && (last.ProducerEpoch == short.MaxValue || !new ProducerId(last.ProducerId).IsForDeadLetters))
+        {
+            last = null; // its epochs are used up, or an older version chose its id
+        }
+
         return new DeadLetterPlan
         {
             TopicId = QueueInfoCodec.BytesOf(target.Id),
             Partition = replica.Index % target.PartitionCount,
-            ProducerId = last?.ProducerId ?? (ProducerIdBase | (long)(node.Calls.RandomId() >> 3)),
+            ProducerId = last?.ProducerId ?? ProducerId.ForDeadLetters(node.Calls.RandomId()).Value,
             ProducerEpoch = last is null ? 0 : last.ProducerEpoch + 1,
         };
     }

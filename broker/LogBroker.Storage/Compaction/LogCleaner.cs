@@ -11,9 +11,9 @@ namespace LogBroker.Storage;
 /// Memory is bounded: the map, a buffer of 512 KiB, one batch and its decompressed records. When the map is full, only the part before the
 /// first record that did not fit is compacted. Used by one thread at a time; the log stays in use meanwhile.
 /// <para>
-/// Failure policy: when only the disk's headroom (its reserve of free space) is left, the finished part is kept and frees space for the
-/// next run. When the log was closed or its segments were removed, nothing has changed. Damage quarantines the partition. Any other failed
-/// write or sync ends the process.
+/// Failure policy: when its part of the disk's headroom (its reserve of free space) is used up, the finished part is kept and frees space
+/// for the next run. When the log was closed or its segments were removed, nothing has changed. Damage quarantines the partition. Any other
+/// failed write or sync ends the process.
 /// </para>
 /// </remarks>
 public sealed class LogCleaner(LogEnvironment env, long mapBytes)

@@ -7,8 +7,8 @@ namespace LogBroker.Storage;
 /// <summary>
 /// Writes the remaining records of neighbouring segments to one temporary file. Offsets stay without gaps: a batch without remaining
 /// records becomes an empty one, and neighbouring empty batches of one leader epoch are merged. For one thread, used once. Failure policy:
-/// disk exceptions go to the caller, which removes the file. Only the broker's own partitions may use the disk's headroom (its reserve of
-/// free space).
+/// disk exceptions go to the caller, which removes the file. Compaction frees space, so it may use a part of the disk's headroom (its
+/// reserve of free space); the broker's own partitions may use all of it.
 /// </summary>
 internal sealed class SegmentRewrite : IDisposable
 {
@@ -297,7 +297,8 @@ internal sealed class SegmentRewrite : IDisposable
 
     private void WriteOut(ReadOnlySpan<byte> bytes)
     {
-        if (!_plan.Log.MayUseHeadroom && !_plan.Log.Env.Space.TryReserve(bytes.Length))
+        DiskSpaceGuard space = _plan.Log.Env.Space;
+        if (!_plan.Log.MayUseHeadroom && !space.TryReserve(bytes.Length) && !space.FitsInHeadroom(bytes.Length))
         {
             throw new DiskFullException("compaction into", Path, errno: 0);
         }

@@ -12,6 +12,9 @@ public sealed class DiskSpaceGuard
     /// </summary>
     private const long ResumeBytes = 1 << 20;
 
+    /// <summary>The most that <see cref="FitsInHeadroom"/> leaves for votes, state and the broker's own partitions.</summary>
+    private const long OwnWritesBytesMax = 256L << 20;
+
     private const int PauseMs = 100;
 
     private readonly IDisk _disk;
@@ -74,6 +77,13 @@ public sealed class DiskSpaceGuard
         Volatile.Write(ref _neededBytes, available < bytes ? headroom + bytes : 0);
         Interlocked.Exchange(ref _budgetBytes, Math.Max(0, (available - bytes) / 4));
         return available >= bytes;
+    }
+
+    /// <summary>True if a write that leads to free space may use the headroom. Half of that, at most 256 MiB, stays free.</summary>
+    public bool FitsInHeadroom(long bytes)
+    {
+        DiskSpace space = Space;
+        return space.FreeBytes - bytes >= Math.Min(HeadroomBytes(space.TotalBytes) / 2, OwnWritesBytesMax);
     }
 
     /// <summary>Records that the file system refused a write.</summary>

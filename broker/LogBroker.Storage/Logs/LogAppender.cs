@@ -40,7 +40,7 @@ internal sealed class LogAppender(
             totalBytes += bytes.Length;
         }
 
-        AppendOutcome outcome = AppendStamped(batches, totalBytes, nowMs, nowMs, isBacklog: false);
+        AppendOutcome outcome = AppendStamped(batches, totalBytes, nowMs, nowMs, isBacklog: false, isUncommittedCopy: false);
         log.Env.Metrics.AppendSeconds.Record(log.Env.Time.GetElapsedTime(started).TotalSeconds);
         return outcome;
     }
@@ -96,12 +96,15 @@ internal sealed class LogAppender(
         return null;
     }
 
-    /// <summary>Appends batches that already have offsets and epoch. sinceMs is when the leader appended the first of them.</summary>
-    public AppendOutcome AppendStamped(ReadOnlySpan<Memory<byte>> batches, long totalBytes, long nowMs, long sinceMs, bool isBacklog)
+    /// <summary>
+    /// Appends batches that already have offsets and epoch. sinceMs is when the leader appended the first of them. isUncommittedCopy is
+    /// true on a follower if the leader has committed none of them.
+    /// </summary>
+    public AppendOutcome AppendStamped(
+        ReadOnlySpan<Memory<byte>> batches, long totalBytes, long nowMs, long sinceMs, bool isBacklog, bool isUncommittedCopy)
     {
         Offset first = log.Bounds.End;
-        if ((!log.MayUseHeadroom && !log.Env.Space.TryReserve(totalBytes) && !AreTransactionMarkers(batches))
-            || !tailWriter.TryEraseLeftover())
+        if (!HasSpaceFor(batches, totalBytes, isUncommittedCopy) || !tailWriter.TryEraseLeftover())
         {
             return new AppendOutcome(0, first, RefuseDiskFull());
         }
@@ -222,19 +225,39 @@ internal sealed class LogAppender(
             batches.Length);
 
     /// <summary>
-    /// Transaction markers may use the disk's reserve of free space, because retention, which frees space, waits for them
-    /// (T12 in docs/internals/transactions.md).
+    /// Transaction markers and dead letters may use the disk's headroom, because retention, which frees space, waits for them (T12 in
+    /// docs/internals/transactions.md, Q23 in docs/internals/queues.md). They commit only after the batches before them, so a follower
+    /// also takes those, unless other replicas have committed them.
     /// </summary>
-    private static bool AreTransactionMarkers(ReadOnlySpan<Memory<byte>> batches)
+    private bool HasSpaceFor(ReadOnlySpan<Memory<byte>> batches, long totalBytes, bool isUncommittedCopy)
     {
-        foreach (Memory<byte> batch in batches)
+        if (log.MayUseHeadroom || log.Env.Space.TryReserve(totalBytes))
         {
-            if (!TransactionMarker.Is(new RecordBatch(batch.Span)))
+            return true;
+        }
+
+        int markers = 0;
+        int deadLetters = 0;
+        foreach (Memory<byte> bytes in batches)
+        {
+            var batch = new RecordBatch(bytes.Span);
+            if (TransactionMarker.Is(batch))
             {
-                return false;
+                markers++;
+            }
+            else if (batch.ProducerId.IsForDeadLetters)
+            {
+                deadLetters++;
             }
         }
 
-        return true;
+        if (markers == batches.Length)
+        {
+            return true;
+        }
+
+        int awaited = markers + deadLetters;
+        bool freesSpace = awaited == batches.Length || (awaited > 0 && isUncommittedCopy);
+        return freesSpace && log.Env.Space.FitsInHeadroom(totalBytes);
     }
 }

@@ -105,7 +105,8 @@ internal sealed class ReplicatedAppender(PublishedLog log, LogAppender appender)
 
         long bytes = pendingBatches.Sum(b => (long)b.Length);
         bool isBacklog = IsBacklog(bytes, new RecordBatch(pendingBatches[^1].Span).NextOffset, committed);
-        AppendOutcome outcome = appender.AppendStamped(CollectionsMarshal.AsSpan(pendingBatches), bytes, nowMs, sinceMs, isBacklog);
+        AppendOutcome outcome = appender.AppendStamped(
+            CollectionsMarshal.AsSpan(pendingBatches), bytes, nowMs, sinceMs, isBacklog, isUncommittedCopy: committed <= log.Bounds.End);
         pendingBatches.Clear();
         return outcome.Error;
     }

@@ -54,6 +54,9 @@ public readonly record struct TopicPartition(string Topic, int Partition)
 /// </summary>
 public readonly record struct ProducerId(long Value)
 {
+    private const long DeadLetterPrefix = 0x7DEAD;
+    private const int DeadLetterRandomBits = 44;
+
     /// <summary>A batch without a producer id.</summary>
     public static ProducerId None => new(-1);
 
@@ -62,6 +65,13 @@ public readonly record struct ProducerId(long Value)
 
     /// <summary>True for the ids of transactional producers: 2^61 to 2^62 - 1 (T1 in docs/internals/transactions.md).</summary>
     public bool IsTransactional => Value >> 61 == 1;
+
+    /// <summary>True for the 2^44 ids with which queues write dead letters (Q23 in docs/internals/queues.md).</summary>
+    public bool IsForDeadLetters => Value >> DeadLetterRandomBits == DeadLetterPrefix;
+
+    /// <summary>Makes an id for dead letters from the high bits of a random number.</summary>
+    public static ProducerId ForDeadLetters(ulong random) =>
+        new((DeadLetterPrefix << DeadLetterRandomBits) | (long)(random >> (64 - DeadLetterRandomBits)));
 
     /// <inheritdoc/>
     public override string ToString() => Value.ToString(System.Globalization.CultureInfo.InvariantCulture);

@@ -351,16 +351,27 @@ public sealed class CompactionTests
 
     /// <summary>It filled the disk up to the last byte, and the next flush of the state store ended the node.</summary>
     [Fact]
-    public void A_compaction_leaves_the_headroom_of_the_disk_alone()
+    public void A_compaction_leaves_half_of_the_headroom_alone()
     {
         KeyedLog log = Filled(keys: 200, batches: 80);
         log.World.HeadroomBytes = 64 * 1024;
         log.Reopen();
-        log.World.Disk.TotalBytes -= log.World.Disk.Space("/data").FreeBytes - log.World.HeadroomBytes - 1_000;
+        log.World.Disk.TotalBytes -= log.World.Disk.Space("/data").FreeBytes - (log.World.HeadroomBytes / 2) - 1_000;
         Assert.Null(log.Compact());
         Assert.Null(log.World.Failure.Cause);
         Assert.DoesNotContain(log.World.Disk.AllFiles, f => f.EndsWith(".tmp", StringComparison.Ordinal));
         log.Log.MayUseHeadroom = true; // the broker's own
+        Assert.NotNull(log.Compact());
+        log.Check();
+    }
+
+    [Fact]
+    public void A_compaction_frees_a_disk_that_is_full_for_producers()
+    {
+        KeyedLog log = Filled(keys: 200, batches: 80);
+        log.World.HeadroomBytes = 1 << 20;
+        log.Reopen();
+        log.World.Disk.TotalBytes -= log.World.Disk.Space("/data").FreeBytes - log.World.HeadroomBytes;
         Assert.NotNull(log.Compact());
         log.Check();
     }

@@ -40,7 +40,7 @@ internal sealed class InitProducerIdHandler(IBroker broker)
         }
 
         Result<ProducerIdentity> result = error is not null ? error
-            : request.TransactionalId is null ? new ProducerIdentity(new ProducerId(NewId()), 0)
+            : request.TransactionalId is null ? new ProducerIdentity(NewId(), 0)
             : await broker.Transactions.Init(InitOf(request), call.Aborted);
         return result.IsOk
             ? new InitProducerIdResponse { ProducerId = result.Value.Id.Value, ProducerEpoch = result.Value.Epoch }
@@ -56,10 +56,16 @@ internal sealed class InitProducerIdHandler(IBroker broker)
         request.TransactionTimeoutMs,
         request.ProducerId == -1 ? null : new ProducerIdentity(new ProducerId(request.ProducerId), request.ProducerEpoch));
 
-    private static long NewId()
+    private static ProducerId NewId()
     {
         Span<byte> bytes = stackalloc byte[sizeof(long)];
-        RandomNumberGenerator.Fill(bytes);
-        return RandomIdMin | (BinaryPrimitives.ReadInt64LittleEndian(bytes) & (RandomIdMin - 1));
+        ProducerId id;
+        do
+        {
+            RandomNumberGenerator.Fill(bytes);
+            id = new ProducerId(RandomIdMin | (BinaryPrimitives.ReadInt64LittleEndian(bytes) & (RandomIdMin - 1)));
+        }
+        while (id.IsForDeadLetters);
+        return id;
     }
 }

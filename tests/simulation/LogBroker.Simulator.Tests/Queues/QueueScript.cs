@@ -19,11 +19,12 @@ internal sealed class QueueScript : IDisposable
 
     private long _values;
 
-    public QueueScript(string settings = "", int nodes = 1, string topic = "", QueueSettings? limits = null)
+    public QueueScript(string settings = "", int nodes = 1, string topic = "", QueueSettings? limits = null, long headroomBytes = 0)
     {
         Script = Script.Start(nodes, prepare: cluster => cluster.Settings = cluster.Settings with
         {
             Queues = (limits ?? new QueueSettings()) with { Partitions = 1, SegmentBytes = 2 << 20 },
+            DiskHeadroomBytes = headroomBytes,
         });
         Script.Create(Jobs.Topic, 1, Pairs("segment.bytes=1048576 " + topic)!);
         AddQueue(Queue, settings);
