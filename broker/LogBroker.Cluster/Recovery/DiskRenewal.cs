@@ -59,7 +59,7 @@ internal sealed class DiskRenewal(
 
     /// <summary>
     /// Reopens all replicas under a new directory id. They keep their records, which their leaders check by position, and cannot vote
-    /// until they are readmitted (R23, R24). Peer connections and the metadata keep the old directory id until the next start.
+    /// until they are readmitted (R23, R24). Peer connections keep the old directory id until the next start.
     /// </summary>
     private Task Renew() => changes.Run(async () =>
     {

@@ -104,7 +104,8 @@ internal sealed class ClusterDiscovery
             : $"the metadata of the cluster is not known yet: node {_self.Id} reads it from the controller";
     }
 
-    private bool IsRegistered => _cluster.Nodes.Any(n => n.Node == _self.Id && n.Directory == _self.Directory);
+    private bool IsRegistered =>
+        _cluster.Nodes.Any(n => n.Node == _self.Id && (n.Directory == _self.Directory || n.Directory == _self.ReplicaDirectory));
 
     private void LogRefusal()
     {

@@ -69,7 +69,7 @@ internal sealed class Membership(
             case ClusterOffered offer when offer.Cluster != meta.ClusterId:
                 ControlLog.ForeignCluster(self.Log, offer.Cluster.ToString(), from.Node.Value, meta.ClusterId.ToString());
                 break;
-            case NodeRegistration registration when registration.Node.Node == from.Node && registration.Node.Directory == from.Directory:
+            case NodeRegistration registration when registration.Node.Node == from.Node:
                 threads.Start(() => Register(registration.Node));
                 break;
         }
@@ -140,9 +140,19 @@ internal sealed class Membership(
             settings.Rack,
             NodeRecord.Describe(settings.Version, self.Settings.KafkaAddress(), settings.SupportedFeatures)
                 + self.Settings.Listeners().Words);
-        if (cluster.Nodes.FirstOrDefault(n => n.Node == self.Id) == record)
+
+        // New partitions name their voters by the registered id, so it must follow when the directory proves to be an old copy. That is a
+        // second step, because a controller of version 0.2.0 accepts only the id of the handshake.
+        NodeRecord renewed = record with { Directory = self.ReplicaDirectory };
+        NodeRecord? registered = cluster.Nodes.FirstOrDefault(n => n.Node == self.Id);
+        if (registered == renewed)
         {
             return;
+        }
+
+        if (registered == record)
+        {
+            record = renewed;
         }
 
         if (controllerNode == self.Id)

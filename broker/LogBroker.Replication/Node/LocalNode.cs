@@ -17,11 +17,11 @@ internal sealed class LocalNode(TimeProvider time)
 
     public required NodeId Id { get; init; }
 
-    /// <summary>The directory id used in peer handshakes and in the metadata.</summary>
+    /// <summary>The directory id used in peer handshakes.</summary>
     public required DirectoryId Directory { get; init; }
 
     /// <summary>
-    /// The directory id that replicas use: <see cref="Directory"/>, or a new id if the directory proved to be an old copy.
+    /// The id that replicas and the registration use: <see cref="Directory"/>, or a new one if the directory proved to be an old copy.
     /// </summary>
     public required DirectoryId ReplicaDirectory { get; set; }
 

@@ -55,6 +55,22 @@ public sealed class OldCopyTests
         Work(script, 500);
     }
 
+    /// <summary>The metadata kept the node's old directory id, so a new partition's only voter had no vote, and never got one.</summary>
+    [Fact]
+    public void ATopicThatIsCreatedOnItLaterGetsALeader()
+    {
+        Script script = Started();
+        SimDiskCopy copy = Copy(script, 3, isRunning: true);
+        Work(script, 3_000);
+        Restore(script, 3, copy);
+        script.RunUntil(() => IsWithoutVote(script, 3));
+        script.RunUntil(() => script.Cluster.Newest!.Cluster.Nodes.Any(n => n.Directory == script.Node(3).Broker!.Self.ReplicaDirectory));
+
+        var command = new CreateTopicCommand("single", 1, 1, new Dictionary<string, string>(), "single", false) { Replicas = [[new(3)]] };
+        script.Ask(broker => broker.CreateTopic(command, CancellationToken.None));
+        Assert.Equal(Offset.Zero, script.Send(new TopicPartition("single", 0), script.Batch(1)).BaseOffset);
+    }
+
     /// <summary>A directory that was moved to another machine as it was at its end is no old copy, and is waited for once only.</summary>
     [Fact]
     public void AMovedDirectoryKeepsItsVote()
