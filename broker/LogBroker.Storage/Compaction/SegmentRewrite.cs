@@ -183,7 +183,10 @@ internal sealed class SegmentRewrite : IDisposable
         }
 
         _filter.BatchHorizonMs = batch.DeleteHorizonMs;
-        RewriteOutcome outcome = batch.IsControl || _plan.Transactions?.IsAborted(batch) == true
+
+        // Aborts before the log start are forgotten, so such a batch must not be written as committed.
+        bool isOutcomeUnknown = batch.IsTransactional && batch.NextOffset <= _plan.Log.Bounds.LogStart;
+        RewriteOutcome outcome = batch.IsControl || isOutcomeUnknown || _plan.Transactions?.IsAborted(batch) == true
             ? RewriteOutcome.Emptied
             : _rewriter.Rewrite(bytes, _filter, _plan.HorizonMs);
         if (outcome == RewriteOutcome.Emptied)

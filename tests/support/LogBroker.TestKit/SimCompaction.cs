@@ -16,6 +16,9 @@ internal sealed class SimCompaction(TopicPartition name)
     /// </summary>
     public List<SimFold> Lost { get; } = [];
 
+    /// <summary>The highest log start of any replica. Transactions before it may be emptied, whatever their outcome (T21).</summary>
+    public Offset DeletedUpto { get; set; }
+
     /// <summary>True when a newer record of the key was committed and is lost.</summary>
     public bool WasSuperseded(ReadOnlySpan<byte> key, Offset offset)
     {
@@ -74,12 +77,13 @@ internal sealed class SimCompaction(TopicPartition name)
 
                 bool isSuperseded = due.Key is { } key
                     && (line.Fold.Newest(key.Span)!.Value.Offset > due.Offset || WasSuperseded(key.Span, due.Offset));
-                Require(isSuperseded || due.IsTombstone, $"the newest record of its key is gone from {due.Offset}", where);
+                bool isDeleted = item.Producer.IsTransactional && item.Position.Offset <= DeletedUpto;
+                Require(isSuperseded || isDeleted || due.IsTombstone, $"the newest record of its key is gone from {due.Offset}", where);
             }
         }
 
         Require(next == batch.NextOffset, $"a compacted batch ends at {batch.NextOffset}, committed is {next}", where);
-        Require(left.Count == 0, "a record that was never committed", where);
+        Require(left.Count == 0, $"the record at {left.Keys.FirstOrDefault()} was never committed", where);
     }
 
     private void Require(bool condition, string what, string where)

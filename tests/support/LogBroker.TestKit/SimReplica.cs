@@ -62,6 +62,7 @@ internal sealed partial class SimReplica(SimCluster cluster, SimNode node, SimPa
         _epochs = replica.Log.Epochs;
         _compactions = 0;
         _log = new SimLogModel(node.Disk, replica.Log.Directory, partition);
+        partition.Compaction?.DeletedUpto = Offset.Max(partition.Compaction.DeletedUpto, _bounds.LogStart);
         _isUnreadable = partition.IsDeleted || (!TryRebuild(_bounds) && !TryGoOn(before, _bounds));
         NoteLost(before);
         if (before is not null && !IsExcused && !partition.IsDeleted)
@@ -298,6 +299,7 @@ internal sealed partial class SimReplica(SimCluster cluster, SimNode node, SimPa
 
     private void Follow(PartitionLog log, LogBounds bounds)
     {
+        partition.Compaction?.DeletedUpto = Offset.Max(partition.Compaction.DeletedUpto, bounds.LogStart);
         if (_isUnreadable)
         {
             _isUnreadable = !TryRebuild(bounds);

@@ -106,6 +106,21 @@ public sealed class CommittedReadTests
         s.AssertHas(A, "kept", "open");
     }
 
+    /// <summary>A trim made the replicas forget an abort, and compaction then wrote its deleted record as committed.</summary>
+    [Fact]
+    public void T21_Compaction_does_not_commit_an_abort_that_a_trim_has_passed()
+    {
+        var s = new TransactionScript(new(Compacted) { ["cleanup.policy"] = "compact,delete", ["segment.ms"] = "30000" });
+        TransactionalClient producer = s.Producer(Version2);
+        s.Write(producer, A, "aborted");
+        s.End(producer, commits: false);
+        s.Write(producer, A, "kept");
+        s.End(producer, commits: true);
+        s.Script.Ask(b => b.DeleteRecords(A, new Offset(2), false, default));
+        Assert.True(s.Script.Cluster.RunUntil(() => s.Replica(A, 2).Live!.Log.CleanedUpto.Value > 2, SimScheduler.Ms(60_000)));
+        Assert.Equal(["kept"], s.Read(A, 2, from: 2));
+    }
+
     /// <summary>Redpanda's report on Kafka 3.9 to 4.2, June 2026. A tombstone waits for the replica too.</summary>
     [Theory]
     [InlineData(false)]
