@@ -13,12 +13,16 @@ internal sealed class SearchIndexes(LocalNode self, LogEnvironment logs, Cluster
     /// <summary>The indexes that have requested work since the thread last looked.</summary>
     private readonly ConcurrentDictionary<ReplicaIndex, bool> _requested = new();
 
+    /// <summary>Used only by the thread that indexes.</summary>
+    private readonly Dictionary<ReplicaIndex, IndexUpdater> _updaters = [];
+
     // Neither has a timer or a wait handle, so there is nothing to dispose.
     private readonly CancellationTokenSource _stop = new();
     private readonly ManualResetEventSlim _hasWork = new();
     private readonly Lock _lock = new();
     private volatile IRecordWords? _words;
     private volatile Thread? _thread;
+    private bool _hasNoThread;
     private long _round;
     private long _roundBeganMs;
 
@@ -65,6 +69,19 @@ internal sealed class SearchIndexes(LocalNode self, LogEnvironment logs, Cluster
     /// <summary>Indexes the batches of an object, on the caller's thread. Returns no file if the topic has no index.</summary>
     public IReadOnlyList<BuiltIndexFile> BuildForArchive(PartitionReplica replica, ReadOnlyMemory<byte> batches) =>
         _words is { } words && replica.Topic.Config.HasSearchIndex ? ArchivedIndex.Build(replica, batches.Span, words) : [];
+
+    /// <summary>Does the thread's work once, for a simulation that has only one thread. Never call <see cref="Start"/> too.</summary>
+    public void UpdateOnCallersThread(IRecordWords words, Lazy<IndexBuilder> builder)
+    {
+        if (_words is null)
+        {
+            _hasNoThread = true;
+            Start(words);
+        }
+
+        _round++;
+        UpdateEach(words, builder);
+    }
 
     /// <summary>Abandons the file that is being built, and waits for the thread.</summary>
     public void Dispose()
@@ -113,7 +130,7 @@ internal sealed class SearchIndexes(LocalNode self, LogEnvironment logs, Cluster
     {
         lock (_lock)
         {
-            if (_thread is null && _words is { } words && !_requested.IsEmpty && !_stop.IsCancellationRequested)
+            if (_thread is null && !_hasNoThread && _words is { } words && !_requested.IsEmpty && !_stop.IsCancellationRequested)
             {
                 _thread = new Thread(() => Run(words)) { IsBackground = true, Name = "search-index" };
                 _thread.Start();
@@ -124,12 +141,11 @@ internal sealed class SearchIndexes(LocalNode self, LogEnvironment logs, Cluster
     private void Run(IRecordWords words)
     {
         LogCleaner.LowerThreadPriority();
-        var updaters = new Dictionary<ReplicaIndex, IndexUpdater>();
         try
         {
             while (!_stop.IsCancellationRequested)
             {
-                UpdateAll(updaters, words);
+                UpdateAll(words);
                 _hasWork.Wait(_stop.Token);
             }
         }
@@ -140,32 +156,40 @@ internal sealed class SearchIndexes(LocalNode self, LogEnvironment logs, Cluster
     }
 
     /// <summary>Runs until no index has work. The builder's memory is held only meanwhile.</summary>
-    private void UpdateAll(Dictionary<ReplicaIndex, IndexUpdater> updaters, IRecordWords words)
+    private void UpdateAll(IRecordWords words)
     {
         var builder = new Lazy<IndexBuilder>(static () => new IndexBuilder());
-        for (bool hasWork = true; hasWork;)
+        do
         {
             _hasWork.Reset();
-            foreach (ReplicaIndex index in _requested.Keys)
+        }
+        while (UpdateEach(words, builder));
+    }
+
+    /// <summary>Gives each index one turn, in an order that is the same in every run. Returns true if more work may be waiting.</summary>
+    private bool UpdateEach(IRecordWords words, Lazy<IndexBuilder> builder)
+    {
+        foreach (ReplicaIndex index in _requested.Keys.OrderBy(static index => index.Directory, StringComparer.Ordinal))
+        {
+            _requested.TryRemove(index, out _);
+            _updaters.TryAdd(index, new IndexUpdater(index, logs));
+        }
+
+        bool hasWork = false;
+        foreach (IndexUpdater updater in _updaters.Values)
+        {
+            if (_stop.IsCancellationRequested)
             {
-                _requested.TryRemove(index, out _);
-                updaters.TryAdd(index, new IndexUpdater(index, logs));
+                break;
             }
 
-            hasWork = false;
-            foreach (IndexUpdater updater in updaters.Values)
+            hasWork |= updater.Step(words, builder, Volatile.Read(ref _round), _stop.Token);
+            if (updater.IsFinished)
             {
-                if (_stop.IsCancellationRequested)
-                {
-                    break;
-                }
-
-                hasWork |= updater.Step(words, builder, Volatile.Read(ref _round), _stop.Token);
-                if (updater.IsFinished)
-                {
-                    updaters.Remove(updater.Index);
-                }
+                _updaters.Remove(updater.Index);
             }
         }
+
+        return hasWork;
     }
 }

@@ -15,6 +15,17 @@ public sealed class CommandTests
     }
 
     [Fact]
+    public void TheSummaryNamesThePairsThatNeverMetAndThoseThatAreRefused()
+    {
+        var output = new StringWriter();
+        string others = Factors.NamesOf(Factors.All.Except([Factor.Groups, Factor.Tables]));
+        Assert.Equal(0, SimulatorCommand.Run(["--seeds", "1", "--with", "groups,tables", "--without", others], output));
+        Assert.Contains("273 of 274 pairs never met:", output.ToString(), StringComparison.Ordinal);
+        Assert.Contains("  groups with compaction,transactions,", output.ToString(), StringComparison.Ordinal);
+        Assert.Contains("refused: compaction with archive: a compacted topic", output.ToString(), StringComparison.Ordinal);
+    }
+
+    [Fact]
     public void OneSeedShowsItsStepsWhenAsked()
     {
         var output = new StringWriter();
@@ -30,6 +41,8 @@ public sealed class CommandTests
     [InlineData("--seeds")]
     [InlineData("--seeds", "many")]
     [InlineData("--sed", "1")]
+    [InlineData("--seeds", "1", "--with", "nothing")]
+    [InlineData("--seeds", "1", "--with", "queues", "--wipes")]
     public void WrongCommandsGetTheUsage(params string[] args)
     {
         var output = new StringWriter();

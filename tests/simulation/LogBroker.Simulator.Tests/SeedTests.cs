@@ -13,7 +13,7 @@ public sealed class SeedTests
     [MemberData(nameof(FirstSeeds))]
     public void NothingIsBroken(ulong first)
     {
-        SimulationResult[] results = RunAll(first, seed => Swarm.Of(seed));
+        SimulationResult[] results = RunAll(first, seed => Swarm.OfBasics(seed));
 
         // A run in which nothing happened would prove nothing.
         Assert.InRange(results.Sum(r => r.Acknowledged), 40 * SeedsPerCase, int.MaxValue);
@@ -112,12 +112,12 @@ public sealed class SeedTests
     [InlineData(44UL, 1)]
     public void TheSameSeedTwiceGivesTheSameTrace(ulong seed, int nodes)
     {
-        SimulationResult first = Simulation.Run(seed, Swarm.Of(seed, nodes));
-        SimulationResult second = Simulation.Run(seed, Swarm.Of(seed, nodes), keptLines: 5);
+        SimulationResult first = Simulation.Run(seed, Swarm.OfBasics(seed, nodes));
+        SimulationResult second = Simulation.Run(seed, Swarm.OfBasics(seed, nodes), keptLines: 5);
         Assert.Null(first.Violation);
         Assert.Equal(first.TraceHash, second.TraceHash);
         Assert.Equal(first.Steps, second.Steps);
-        Assert.NotEqual(first.TraceHash, Simulation.Run(seed + 1, Swarm.Of(seed + 1, nodes)).TraceHash);
+        Assert.NotEqual(first.TraceHash, Simulation.Run(seed + 1, Swarm.OfBasics(seed + 1, nodes)).TraceHash);
     }
 
     [Theory]
@@ -137,7 +137,7 @@ public sealed class SeedTests
     [Fact]
     public void EachKindOfFaultComesUp()
     {
-        Swarm[] swarms = [.. Enumerable.Range(1, 200).Select(s => Swarm.Of((ulong)s))];
+        Swarm[] swarms = [.. Enumerable.Range(1, 200).Select(s => Swarm.OfBasics((ulong)s))];
         Assert.All(
             new Func<Swarm, double>[]
             {

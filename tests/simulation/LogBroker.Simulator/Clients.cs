@@ -1,4 +1,5 @@
 using System.Buffers;
+using System.Runtime.ExceptionServices;
 using LogBroker.Cluster;
 using LogBroker.Protocol;
 using LogBroker.TestKit;
@@ -22,6 +23,7 @@ internal enum CallEnd
 internal sealed class Clients(SimCluster cluster, Swarm swarm, SimRandom random)
 {
     private static readonly long AnswerTicksMax = SimScheduler.Ms(2_000);
+    private static readonly long TaskTicksMax = SimScheduler.Ms(300_000);
 
     /// <summary>The broker-side produce timeout, in milliseconds.</summary>
     public const int ProduceTimeoutMs = 1_500;
@@ -89,6 +91,38 @@ internal sealed class Clients(SimCluster cluster, Swarm swarm, SimRandom random)
 
     public NodeId Any() => random.Pick(cluster.InService).Id;
 
+    /// <summary>Completes in a step of the scheduler.</summary>
+    public Task Sleep(double ms)
+    {
+        var done = new TaskCompletionSource();
+        cluster.Scheduler.After(SimScheduler.Ms(ms), done.SetResult);
+        return done.Task;
+    }
+
+    /// <summary>Takes steps until a client's task has ended, and throws its exception.</summary>
+    public void RunToEnd(Task task)
+    {
+        if (!cluster.RunUntil(() => task.IsCompleted, TaskTicksMax))
+        {
+            throw new SimViolation("RequestsSucceed", "a client has waited for five minutes without faults");
+        }
+
+        task.GetAwaiter().GetResult();
+    }
+
+    /// <summary>Makes the exception of a task end the run, although nothing waits for it yet.</summary>
+    public async Task InBackground(Task task)
+    {
+        try
+        {
+            await task;
+        }
+        catch (Exception e)
+        {
+            cluster.Scheduler.After(0, () => ExceptionDispatchInfo.Throw(e));
+        }
+    }
+
     private void Send<T>(Call<T> call, ClientLink link, NodeId to, Action<SimNode> request)
     {
         SimNode node = cluster.Node(to);
@@ -132,6 +166,11 @@ internal sealed class Clients(SimCluster cluster, Swarm swarm, SimRandom random)
         if (outcome.Error is null)
         {
             Acknowledged++;
+            if (!cluster.IsChecked || name.Topic == RecreatedTopic.Name)
+            {
+                return; // there is no model, or the name may stand for several
+            }
+
             if (cluster.Checks.Find(name) is not { } partition)
             {
                 throw new SimViolation("AckedIsCommitted", $"{name} acknowledged a batch and has no replica");

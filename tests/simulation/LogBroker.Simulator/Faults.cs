@@ -16,6 +16,7 @@ internal sealed class Faults(SimCluster cluster, Swarm swarm, SimRandom random)
 
     private (SimDiskCopy Disks, int Joinings)? _copy;
     private SimNode? _asleep;
+    private SimNode? _keptDown;
     private bool _isOver;
 
     /// <summary>The one node that may lose data at rest.</summary>
@@ -74,9 +75,23 @@ internal sealed class Faults(SimCluster cluster, Swarm swarm, SimRandom random)
         });
     }
 
+    /// <summary>Kills a node's process, and does not start it until <see cref="Release"/>.</summary>
+    public void KeepDown(SimNode node)
+    {
+        _keptDown = node;
+        Count("kept down", node, n => n.Kill(LossMode.KeepAll));
+    }
+
+    public void Release()
+    {
+        SimNode node = _keptDown!;
+        _keptDown = null;
+        StartIfDown(node);
+    }
+
     private void StartIfDown(SimNode node)
     {
-        if (node.State == SimNodeState.Down && node.IsInService && node != _asleep)
+        if (node.State == SimNodeState.Down && node.IsInService && node != _asleep && node != _keptDown)
         {
             node.Start();
         }
@@ -100,6 +115,7 @@ internal sealed class Faults(SimCluster cluster, Swarm swarm, SimRandom random)
         Try(swarm.CrashesPerSecond, Crash);
         Try(swarm.Restores > 0 ? CopiesPerSecond : 0, () => Count("copy", Victim, n => _copy = (n.Copy(), n.Joinings)));
         Try(swarm.StopsPerSecond, () => Count("stop", Any(), n => n.Stop()));
+        Try(swarm.VictimStopsPerSecond, () => Count("stop", Victim, n => n.Stop()));
         Try(swarm.PausesPerSecond, () => Count("pause", Any(), Pause));
         Try(swarm.PartitionsPerSecond, Partition);
         Try(swarm.LinkResetsPerSecond, () => Count("reset", Any(), n => cluster.Network.Reset(n.Id, Other(n.Id))));

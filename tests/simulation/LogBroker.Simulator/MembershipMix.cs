@@ -39,14 +39,20 @@ internal sealed record MembershipMix
     public static Swarm Of(ulong seed)
     {
         var random = new SimRandom(seed ^ 0x3E3B_0000_3E3B_0000);
-        double Rate(double max, double chance) => random.Chance(chance) ? max * random.NextDouble() : 0;
         int nodes = random.Pick([1, 1, 2, 3, 3, 3, 3, 3, 3, 3, 3, 4]);
         Swarm swarm = random.Next(8) switch
         {
             0 => Swarm.OfElections(seed),
             1 => Swarm.OfWipes(seed),
-            _ => Swarm.Of(seed, nodes: 3),
+            _ => Swarm.OfBasics(seed, nodes: 3),
         };
+        return AddTo(swarm, nodes, random);
+    }
+
+    /// <summary>Adds node changes and reassignments to a fault mix, and takes away the faults that so few nodes cannot survive.</summary>
+    public static Swarm AddTo(Swarm swarm, int nodes, SimRandom random)
+    {
+        double Rate(double max, double chance) => random.Chance(chance) ? max * random.NextDouble() : 0;
         bool mayLose = nodes >= 3 && (swarm.DamagesAtRest || random.Chance(0.3)) && !swarm.IsInMemory;
         swarm = mayLose ? swarm : swarm with { Wipes = 0, Restores = 0, Flips = 0 };
         return (random.Chance(0.5) ? Calmer(swarm) : swarm) with

@@ -18,6 +18,7 @@ namespace LogBroker.Simulator;
 /// <param name="Clients">Counts of group, table and conditional append activity.</param>
 /// <param name="Moves">Counts of node and replica changes.</param>
 /// <param name="LastLines">The newest lines of the trace, when they were kept.</param>
+/// <param name="Happened">The features that did work, and the events that took place.</param>
 internal sealed record SimulationResult(
     ulong Seed,
     ulong TraceHash,
@@ -32,7 +33,8 @@ internal sealed record SimulationResult(
     int Lost,
     ClientCounts Clients,
     MoveCounts Moves,
-    IReadOnlyList<string> LastLines);
+    IReadOnlyList<string> LastLines,
+    IReadOnlySet<Factor> Happened);
 
 /// <summary>
 /// Runs one seed: creates topics, runs clients under faults, then heals everything and requires convergence. Not thread-safe.
@@ -52,6 +54,8 @@ internal sealed partial class Simulation
     private readonly SimUpgrade? _upgrade;
     private readonly MembershipChanges? _membership;
     private readonly ArchiveWorkload? _archive;
+    private readonly IndexWorkload? _index;
+    private readonly RecreatedTopic? _recreated;
     private readonly List<PlainProducer> _plain = [];
     private readonly List<IdempotentProducer> _idempotent = [];
     private readonly List<PartitionReader> _readers = [];
@@ -70,9 +74,11 @@ internal sealed partial class Simulation
         _clients = new Clients(_cluster, swarm, _cluster.Random.Fork());
         _changes = new TopicChanges(_clients);
         _values = _cluster.Random.Fork();
-        _upgrade = swarm.OldVersions > 0 ? new SimUpgrade(_cluster, _cluster.Random.Fork(), swarm.OldVersions) : null;
+        _upgrade = swarm.OldVersions > 0 ? new SimUpgrade(_cluster, _cluster.Random.Fork(), swarm.OldVersions, swarm.OldFeatures) : null;
         _membership = swarm.Membership is { } mix ? new MembershipChanges(_clients, mix, _faults, _cluster.Random.Fork()) : null;
         _archive = swarm.Archive is null ? null : new ArchiveWorkload(_clients, _changes);
+        _index = swarm.IsIndexed ? new IndexWorkload(_clients, () => [.. _changes.Partitions, .. _changes.Tables]) : null;
+        _recreated = swarm.RecreatesTopic ? new RecreatedTopic(_clients, _changes, NewBatch) : null;
     }
 
     /// <summary>Runs a seed.</summary>
@@ -109,10 +115,31 @@ internal sealed partial class Simulation
             cluster.Checks.Partitions.Sum(p => p.BatchesLost),
             simulation.CountedAbove() with { FeatureUses = simulation._upgrade?.Uses ?? 0 },
             simulation._membership?.Counts ?? default,
-            [.. cluster.Trace.Kept]);
+            [.. cluster.Trace.Kept],
+            simulation.Happened());
     }
 
     private void Live(Action<string>? trace)
+    {
+        RunFaults();
+        if (_swarm is { LosesMajority: true, LosesMajorityAfterHealing: false })
+        {
+            LetSurvivorFallBehind();
+        }
+        else
+        {
+            Heal();
+            RunEventsAfterHealing();
+            RunFinalChecks();
+        }
+
+        if (_swarm.LosesMajority || _swarm.RestoresAllNodes)
+        {
+            _events.UnionWith(Rollback.Run(_clients, _changes, _archive?.Store, _queue?.Checks, trace));
+        }
+    }
+
+    private void RunFaults()
     {
         foreach (SimNode node in _cluster.Nodes)
         {
@@ -137,17 +164,27 @@ internal sealed partial class Simulation
         _membership?.Begin();
         BeginClients();
         _archive?.Begin(_readers);
+        _index?.Begin();
+        _recreated?.Begin();
         if (_swarm.Sickness is { } sickness)
         {
             new SickNode(_clients, _faults.Victim).Run(sickness, _changes.Partitions, () => NewBatch(1));
         }
 
         _cluster.RunUntil(_cluster.Scheduler.NowTicks + SimScheduler.Ms(_swarm.FaultySeconds * 1_000));
-        if (_swarm.LosesMajority)
+    }
+
+    private void LetSurvivorFallBehind()
+    {
+        if (_swarm.SurvivorDownSeconds > 0)
         {
-            MajorityLoss.Run(_cluster, _swarm, trace);
-            return;
+            _faults.KeepDown(_cluster.Random.Pick(_cluster.InService));
+            _cluster.RunUntil(_cluster.Scheduler.NowTicks + SimScheduler.Ms(_swarm.SurvivorDownSeconds * 1_000));
         }
+    }
+
+    private void Heal()
+    {
         _archive?.Heal();
         _faults.Heal();
         _upgrade?.End();
@@ -161,11 +198,29 @@ internal sealed partial class Simulation
         _transactions?.RequireNothingHangs(() => _copiers.TrueForAll(c => c.HasStopped));
         _queue?.Drain();
         Converge();
+    }
+
+    private void RunFinalChecks()
+    {
         _changes.TrimWhatIsQuiet();
         Converge();
         _archive?.Converge();
         ReadEverywhere();
         CheckAbove();
+        _clients.RunToEnd(RequireAcknowledgedRecords());
+    }
+
+    /// <summary>A reader must get every committed record that no trim, retention or newer record has released.</summary>
+    private async Task RequireAcknowledgedRecords()
+    {
+        var records = new AcknowledgedRecords(_changes);
+        var client = new RetryingClient(_clients);
+        foreach (TopicPartition name in _changes.All.Where(name => !TopicChanges.IsExpiring(name)))
+        {
+            SimPartition partition = _cluster.Checks.Find(name)!;
+            records.AddCommitted(partition, partition.CommittedEnd, _ => Promise.Readable);
+            records.RequireKept(name, await client.ReadAll(name), stored: new HashSet<RecordId>());
+        }
     }
 
     private void MakeTopics()

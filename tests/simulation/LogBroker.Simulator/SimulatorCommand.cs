@@ -4,14 +4,8 @@ using System.Globalization;
 namespace LogBroker.Simulator;
 
 /// <summary>
-/// The command line. <c>--seeds N [--from N]</c> runs many seeds and lists the failing ones with the last lines of their traces. <c>--seed
-/// N [--trace]</c> runs one. <c>--nodes N</c> overrides the seed's node count. These options select fault mixes, which run one after the
-/// other: <c>--wipes</c> (one node repeatedly loses its disk), <c>--copies</c> (it restarts on stale copies), <c>--elections</c> (constant
-/// leader changes), <c>--groups</c> (consumer groups), <c>--tables</c> (tables and conditional appends), <c>--compaction</c> (compacted
-/// topics), <c>--memory</c> (topics acknowledged in memory), <c>--membership</c> (node changes and reassignments), <c>--recovery</c>
-/// (permanent loss of a majority), <c>--log</c> (only the log, without the features built on it), <c>--sick-node</c> (one degraded node,
-/// while clients must make progress with the others), <c>--transactions</c> (transactional clients on top of one of the other mixes),
-/// <c>--queues</c> and <c>--archive</c> (a work queue, or a failing store, likewise). Exit code 1 for a violation, 2 for a usage error.
+/// The command line, which README.md describes. <c>--seeds N</c> runs many seeds and lists the failing ones, <c>--seed N</c> runs one.
+/// Without the flag of a narrow fault mix, each seed draws from all features and events. Exit code 1 for a violation, 2 for a usage error.
 /// </summary>
 internal static class SimulatorCommand
 {
@@ -34,55 +28,75 @@ internal static class SimulatorCommand
         ["--log"] = Swarm.OfLog,
     };
 
-    private static readonly string Usage = "usage: LogBroker.Simulator --seeds COUNT [--from SEED] [--lines N] [--quiet] "
-        + $"| --seed SEED [--trace]; both with [--nodes N] and any of {string.Join(' ', Mixtures.Keys)}";
+    private static readonly string Usage = $"""
+        usage: LogBroker.Simulator --seeds COUNT [--from SEED] [--lines N] [--quiet] | --seed SEED [--trace]
+          both with [--nodes N], and either [--with NAMES] [--without NAMES] or any of {string.Join(' ', Mixtures.Keys)}
+          NAMES are some of {Factors.NamesOf(Factors.All)}
+        """;
 
     public static int Run(string[] args, TextWriter output)
     {
         var options = new Dictionary<string, ulong>(StringComparer.Ordinal);
+        var lists = new Dictionary<string, HashSet<Factor>>(StringComparer.Ordinal);
         for (int i = 0; i < args.Length; i++)
         {
-            bool isFlag = args[i] is "--trace" or "--quiet" || Mixtures.ContainsKey(args[i]);
-            bool isKnown = isFlag || args[i] is "--seeds" or "--from" or "--seed" or "--nodes" or "--lines";
-            ulong value = 1;
-            if (!isKnown || (!isFlag && (++i == args.Length || !ulong.TryParse(args[i], CultureInfo.InvariantCulture, out value))))
+            string name = args[i];
+            if (name is "--trace" or "--quiet" || Mixtures.ContainsKey(name))
+            {
+                options[name] = 1;
+                continue;
+            }
+
+            string? value = args.ElementAtOrDefault(++i);
+            if (name is "--with" or "--without" && value is not null && Factors.Parse(value) is { } factors)
+            {
+                lists[name] = factors;
+            }
+            else if (name is "--seeds" or "--from" or "--seed" or "--nodes" or "--lines"
+                && ulong.TryParse(value, CultureInfo.InvariantCulture, out ulong number))
+            {
+                options[name] = number;
+            }
+            else
             {
                 output.WriteLine(Usage);
                 return 2;
             }
-
-            options[isFlag ? args[i] : args[i - 1]] = value;
         }
 
-        if (!options.ContainsKey("--seed") && !options.ContainsKey("--seeds"))
+        string[] named = [.. args.Where(Mixtures.ContainsKey).Distinct()];
+        if ((!options.ContainsKey("--seed") && !options.ContainsKey("--seeds")) || (named.Length > 0 && lists.Count > 0))
         {
             output.WriteLine(Usage);
             return 2;
         }
 
         int? nodes = options.TryGetValue("--nodes", out ulong n) ? (int)n : null;
-        string[] named = [.. args.Where(Mixtures.ContainsKey).Distinct()];
-        int exitCode = named.Length == 0 ? RunMixture(seed => Swarm.Of(seed, nodes), options, output) : 0;
+        if (named.Length == 0)
+        {
+            var narrowing = new Narrowing
+            {
+                With = lists.GetValueOrDefault("--with", []),
+                Without = lists.GetValueOrDefault("--without", []),
+                Nodes = nodes,
+            };
+            return RunMixture(seed => DefaultMix.Of(seed, narrowing), options, new PairCoverage(), output);
+        }
+
+        int exitCode = 0;
         foreach (string name in named)
         {
             output.Write(named.Length > 1 ? $"{name}: " : "");
-            exitCode |= RunMixture(seed => Mixtures[name](seed, nodes), options, output);
+            exitCode |= RunMixture(seed => Mixtures[name](seed, nodes), options, pairs: null, output);
         }
 
         return exitCode;
     }
 
-    private static int RunMixture(Func<ulong, Swarm> mixture, Dictionary<string, ulong> options, TextWriter output)
-    {
-        if (options.TryGetValue("--seed", out ulong seed))
-        {
-            return RunOne(seed, mixture, options.ContainsKey("--trace"), output);
-        }
-
-        int lines = (int)options.GetValueOrDefault("--lines");
-        ulong from = options.GetValueOrDefault("--from", 1UL);
-        return RunMany(from, options["--seeds"], mixture, lines, options.ContainsKey("--quiet"), output);
-    }
+    private static int RunMixture(Func<ulong, Swarm> mixture, Dictionary<string, ulong> options, PairCoverage? pairs, TextWriter output) =>
+        options.TryGetValue("--seed", out ulong seed)
+            ? RunOne(seed, mixture, options.ContainsKey("--trace"), output)
+            : RunMany(mixture, options, pairs, output);
 
     private static int RunOne(ulong seed, Func<ulong, Swarm> mixture, bool trace, TextWriter output)
     {
@@ -92,8 +106,11 @@ internal static class SimulatorCommand
         return result.Violation is null ? 0 : 1;
     }
 
-    private static int RunMany(ulong from, ulong count, Func<ulong, Swarm> mixture, int lines, bool isQuiet, TextWriter output)
+    private static int RunMany(Func<ulong, Swarm> mixture, Dictionary<string, ulong> options, PairCoverage? pairs, TextWriter output)
     {
+        ulong from = options.GetValueOrDefault("--from", 1UL);
+        ulong count = options["--seeds"];
+        int lines = (int)options.GetValueOrDefault("--lines");
         var failed = new List<SimulationResult>();
         var began = Stopwatch.StartNew();
         long acknowledged = 0;
@@ -112,12 +129,13 @@ internal static class SimulatorCommand
             lost += result.Lost;
             above = above.Plus(result.Clients);
             moves = moves.Plus(result.Moves);
+            pairs?.Add(result.Happened);
             if (result.Violation is not null)
             {
                 failed.Add(result);
                 Report(lines == 0 ? result : Simulation.Run(seed, mixture(seed), keptLines: lines), output);
             }
-            else if (!isQuiet)
+            else if (!options.ContainsKey("--quiet"))
             {
                 output.WriteLine(string.Create(
                     CultureInfo.InvariantCulture,
@@ -133,6 +151,7 @@ internal static class SimulatorCommand
             + $"{lost} batches of memory topics lost with the power, "
             + $"{failed.Count} seeds broke something"));
         Report(above, moves, output);
+        pairs?.Report(output);
         foreach (IGrouping<string, SimulationResult> group in failed.GroupBy(f => f.Violation!.Name))
         {
             output.WriteLine($"{group.Key}: seeds {string.Join(' ', group.Select(f => f.Seed))}");
@@ -165,6 +184,7 @@ internal static class SimulatorCommand
             + $"{result.Lost} batches lost; "
             + $"faults: {faults}"));
         Report(result.Clients, result.Moves, output);
+        output.WriteLine($"happened: {Factors.NamesOf(result.Happened)}");
         if (result.Violation is { } violation)
         {
             output.WriteLine($"seed {result.Seed} BROKE {violation.Message}");

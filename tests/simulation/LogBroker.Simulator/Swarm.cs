@@ -1,3 +1,4 @@
+using LogBroker.Protocol;
 using LogBroker.Storage;
 using LogBroker.TestKit;
 
@@ -35,6 +36,9 @@ internal sealed record Swarm
     public double CrashesOfAll { get; init; }
 
     public double StopsPerSecond { get; init; }
+
+    /// <summary>Further stops per second of the one node that may lose its disk.</summary>
+    public double VictimStopsPerSecond { get; init; }
 
     public double PausesPerSecond { get; init; }
 
@@ -126,6 +130,16 @@ internal sealed record Swarm
     /// <summary>Changes of topics per second: trims, new partitions, new and deleted topics.</summary>
     public double ChangesPerSecond { get; init; }
 
+    /// <summary>The kinds of those changes; each is as likely as it is frequent in the list.</summary>
+    public IReadOnlyList<TopicChange> Changes { get; init; } =
+        [TopicChange.AddPartition, TopicChange.CreateAndDelete, TopicChange.Trim, TopicChange.Trim];
+
+    /// <summary>True when a topic in use is deleted and created again (<see cref="RecreatedTopic"/>).</summary>
+    public bool RecreatesTopic { get; init; }
+
+    /// <summary>The features that the older version supports.</summary>
+    public IReadOnlyList<ClusterFeature> OldFeatures { get; init; } = [];
+
     /// <summary>The fraction of starts at which a node runs an older version; 0 when there is no upgrade.</summary>
     public double OldVersions { get; init; }
 
@@ -144,8 +158,32 @@ internal sealed record Swarm
     /// <summary>How one node is degraded while clients must make progress; null for no such check.</summary>
     public Sickness? Sickness { get; init; }
 
-    /// <summary>True when the faults end with the loss of nodes and a recovery (<see cref="MajorityLoss"/>).</summary>
+    /// <summary>Like <see cref="Sickness"/>, once the other faults have healed.</summary>
+    public Sickness? SicknessAfterHealing { get; init; }
+
+    /// <summary>True when a partition's only node stays down after the healing (<see cref="OfflinePartition"/>).</summary>
+    public bool HasOfflinePartition { get; init; }
+
+    /// <summary>True when a backlog fills the disks after the healing (<see cref="FullDisks"/>).</summary>
+    public bool FillsDisksWithBacklog { get; init; }
+
+    /// <summary>True when the seed ends with the loss of nodes and a recovery (<see cref="MajorityLoss"/>).</summary>
     public bool LosesMajority { get; init; }
+
+    /// <summary>True when those nodes are lost after the final checks, instead of in the middle of the faults.</summary>
+    public bool LosesMajorityAfterHealing { get; init; }
+
+    /// <summary>How long one node is down before the others are lost, so that it and the store differ.</summary>
+    public double SurvivorDownSeconds { get; init; }
+
+    /// <summary>True when the seed ends with a restore of all nodes from old copies (<see cref="Rollback"/>).</summary>
+    public bool RestoresAllNodes { get; init; }
+
+    /// <summary>True when the seed's topics have remote.storage.enable, at least after a while.</summary>
+    public bool ArchivesTopics => Archive is { ArchivesTopics: true } && !Compacts;
+
+    /// <summary>True when the seed's topics have a search index.</summary>
+    public bool IsIndexed { get; init; }
 
     /// <summary>True when the victim may find its disk empty, old or damaged.</summary>
     public bool DamagesAtRest => Wipes + Restores + Flips > 0;
@@ -181,10 +219,10 @@ internal sealed record Swarm
     }
 
     /// <summary>
-    /// The default fault mix. Groups and tables each occur in about a third of the seeds, compacted topics in a fifth, in-memory topics in
-    /// a seventh, fewer file descriptors than segments in a third, and upgrades in a sixth.
+    /// The base of several narrow mixes. Groups and tables each occur in about a third of the seeds, compacted topics in a fifth, in-memory
+    /// topics in a seventh, fewer file descriptors than segments in a third, and upgrades in a sixth.
     /// </summary>
-    public static Swarm Of(ulong seed, int? nodes = null)
+    public static Swarm OfBasics(ulong seed, int? nodes = null)
     {
         var random = new SimRandom(seed ^ 0x6060_6060_6060_6060);
         Swarm swarm = OfLog(seed, nodes);
@@ -201,7 +239,7 @@ internal sealed record Swarm
     public static Swarm OfUpgrades(ulong seed)
     {
         var random = new SimRandom(seed ^ 0x0DD0_0000_0DD0_0000);
-        return Of(seed, nodes: 3) with
+        return OfBasics(seed, nodes: 3) with
         {
             OldVersions = 0.1 + random.UpTo(0.6),
             StopsPerSecond = 0.3 + random.UpTo(1),
@@ -216,7 +254,7 @@ internal sealed record Swarm
     public static Swarm OfMemory(ulong seed)
     {
         var random = new SimRandom(seed ^ 0x3E3E_0000_3E3E_0000);
-        Swarm swarm = Of(seed);
+        Swarm swarm = OfBasics(seed);
         return WithMemory(swarm) with
         {
             CrashesPerSecond = 0.3 + random.UpTo(1.5),
@@ -239,7 +277,7 @@ internal sealed record Swarm
         Flips = 0,
     };
 
-    private static Swarm WithCompaction(Swarm swarm, SimRandom random) => swarm with
+    public static Swarm WithCompaction(Swarm swarm, SimRandom random) => swarm with
     {
         Compacts = true,
         CleanerMapBytes = random.Chance(0.5) ? 1024 : 64 * 1024,
@@ -328,7 +366,7 @@ internal sealed record Swarm
         return WithTables(swarm, random) with { PlainProducers = 1, IdempotentProducers = 1, Readers = 1 };
     }
 
-    private static Swarm WithGroups(Swarm swarm, SimRandom random) => swarm with
+    public static Swarm WithGroups(Swarm swarm, SimRandom random) => swarm with
     {
         Groups = (int)random.Between(1, 2),
         Members = (int)random.Between(2, 4),
@@ -337,7 +375,7 @@ internal sealed record Swarm
         PartitionsMax = swarm.PartitionsMax + 1,
     };
 
-    private static Swarm WithTables(Swarm swarm, SimRandom random) => swarm with
+    public static Swarm WithTables(Swarm swarm, SimRandom random) => swarm with
     {
         TableReaders = (int)random.Between(1, 2),
         Conditionals = (int)random.Between(1, 3),

@@ -3,9 +3,19 @@ using LogBroker.TestKit;
 
 namespace LogBroker.Simulator;
 
+internal enum TopicChange
+{
+    AddPartition,
+    CreateAndDelete,
+    Trim,
+}
+
 /// <summary>Creates the initial topics, then trims, adds partitions, and creates and deletes topics. Not thread-safe.</summary>
 internal sealed class TopicChanges(Clients clients)
 {
+    /// <summary>The topic that fills the disks in a seed without a queue.</summary>
+    public const string Backlog = "backlog";
+
     private readonly ClientLink _link = new(clients.Cluster.Nodes.Count);
     private readonly Dictionary<TopicPartition, Offset> _trimmed = [];
     private readonly Dictionary<TopicPartition, Offset> _answered = [];
@@ -26,20 +36,58 @@ internal sealed class TopicChanges(Clients clients)
     /// <summary>The counter and step partitions of the table topic, which is never trimmed.</summary>
     public List<TopicPartition> Tables { get; } = [];
 
+    /// <summary>The partitions of further permanent topics, which only some clients use.</summary>
+    public List<TopicPartition> Others { get; } = [];
+
+    public IEnumerable<TopicPartition> All => Partitions.Concat(Tables).Concat(Others);
+
+    public bool HasTrimmed => _answered.Count > 0;
+
+    public bool HasAddedPartition { get; private set; }
+
+    /// <summary>True for the topics whose retention deletes all that it may.</summary>
+    public static bool IsExpiring(TopicPartition partition) => partition.Topic is QueueMix.Jobs or Backlog;
+
+    public bool IsCompacted(TopicPartition partition) => Tables.Contains(partition) || (clients.Swarm.Compacts && !IsExpiring(partition));
+
+    public bool HasSizeLimit(TopicPartition partition) =>
+        clients.Swarm.Archive is { RetentionBytes: >= 0 } && Partitions.Contains(partition);
+
+    public bool IsInQueue(TopicPartition partition) =>
+        clients.Swarm.Queues is not null && (Partitions.Contains(partition) || partition.Topic == QueueMix.Jobs);
+
+    public bool MayBeTrimmed(TopicPartition partition) =>
+        clients.Swarm.ChangesPerSecond > 0 && clients.Swarm.Changes.Contains(TopicChange.Trim) && Partitions.Contains(partition);
+
+    /// <summary>The configuration of the seed's topics, with the archive on from the start and without a limit of size.</summary>
+    public Dictionary<string, string> ConfigWithoutRetention() => WithSeedSettings(
+        clients.Swarm.ArchivesTopics ? (clients.Swarm.Archive! with { RetentionBytes = -1, IsSwitchedOnLate = false }).TopicConfig()
+            : Config(clients.Swarm));
+
     /// <summary>Creates a topic, retrying until it exists.</summary>
     public void Create(string topic, int partitions, Action made) => Create(topic, partitions, Config(clients.Swarm), Partitions, made);
 
     /// <summary>Creates the table topic.</summary>
     public void CreateTables(Action made) => Create("table", 2, TableConfig(), Tables, made);
 
-    private void Create(string topic, int partitions, Dictionary<string, string> config, List<TopicPartition> into, Action made)
+    private Dictionary<string, string> WithSeedSettings(Dictionary<string, string> config)
     {
         if (clients.Swarm.IsInMemory)
         {
             config["durability"] = "memory";
         }
 
-        var command = new CreateTopicCommand(topic, partitions, 0, config, topic, false);
+        if (clients.Swarm.IsIndexed)
+        {
+            config["search.index"] = "true";
+        }
+
+        return config;
+    }
+
+    private void Create(string topic, int partitions, Dictionary<string, string> config, List<TopicPartition> into, Action made)
+    {
+        var command = new CreateTopicCommand(topic, partitions, 0, WithSeedSettings(config), topic, false);
         clients.Ask(_link, _to, b => b.CreateTopic(command, CancellationToken.None), (end, response) =>
         {
             bool isMade = end == CallEnd.Answered && (response!.IsOk || response.Error!.Code == ErrorCode.TopicAlreadyExists);
@@ -65,7 +113,7 @@ internal sealed class TopicChanges(Clients clients)
     /// <summary>Trims idle partitions. Followers must still learn of the trim, and it must be acknowledged.</summary>
     public void TrimWhatIsQuiet()
     {
-        foreach (TopicPartition partition in clients.Swarm.ChangesPerSecond > 0 ? Partitions : [])
+        foreach (TopicPartition partition in Partitions.Where(MayBeTrimmed))
         {
             var before = new Offset(clients.Cluster.Checks.Find(partition)!.CommittedEnd.Value / 2);
             _unanswered++;
@@ -81,7 +129,7 @@ internal sealed class TopicChanges(Clients clients)
             ["min.cleanable.dirty.ratio"] = "0",
             ["delete.retention.ms"] = "2000",
         }
-        : swarm.Archive?.TopicConfig() ?? [];
+        : swarm.ArchivesTopics ? swarm.Archive!.TopicConfig() : [];
 
     /// <summary>Tombstones stay for longer than any clock jumps.</summary>
     private static Dictionary<string, string> TableConfig() => new()
@@ -133,15 +181,15 @@ internal sealed class TopicChanges(Clients clients)
         }
 
         Plan();
-        switch (clients.Random.Next(4))
+        switch (clients.Random.Pick(clients.Swarm.Changes))
         {
-            case 0:
+            case TopicChange.AddPartition:
                 Grow();
                 break;
-            case 1:
+            case TopicChange.CreateAndDelete:
                 CreateAndDelete();
                 break;
-            default:
+            case TopicChange.Trim:
                 Trim();
                 break;
         }
@@ -203,6 +251,7 @@ internal sealed class TopicChanges(Clients clients)
             if (end == CallEnd.Answered && response!.IsOk && !Partitions.Contains(added))
             {
                 Partitions.Add(added);
+                HasAddedPartition = true;
             }
         });
     }

@@ -108,7 +108,7 @@ internal sealed class SimChecks(SimCluster cluster)
         {
             SimReplica[] replicas = [.. cluster.VotersOf(partition.Id).Select(v => Find(v, partition.Id)).OfType<SimReplica>()];
             SimReplica[] live = [.. replicas.Where(r => r.Live is not null)];
-            bool isKnown = cluster.Nodes.Any(n => n.Broker?.Topics.Find(partition.Name.Topic) is not null);
+            bool isKnown = cluster.Nodes.Any(n => n.Broker?.Topics.Find(partition.Id.Topic) is not null);
             if (partition.IsDeleted || !isKnown)
             {
                 if (live.Length > 0)

@@ -115,6 +115,21 @@ internal sealed class SimCluster
 
     public static string PeerAddressOf(NodeId node) => $"node-{node}:7071";
 
+    /// <summary>A cluster with the same machines, settings and time, whose disks are empty and whose logs are not checked.</summary>
+    public SimCluster Successor(Action<string>? trace)
+    {
+        var successor = new SimCluster(~Seed, Founders.Count, trace, spares: Nodes.Count - Founders.Count)
+        {
+            IsChecked = false,
+            Settings = Settings,
+        };
+        successor.RunUntil(Scheduler.NowTicks);
+        return successor;
+    }
+
+    /// <summary>Call it after setting <see cref="SimNode.IsInService"/>.</summary>
+    public void UpdateInService() => InService = [.. Nodes.Where(n => n.IsInService)];
+
     /// <summary>Starts a machine that was switched off as a new node: it is empty, and joins through the others.</summary>
     public void TakeIntoService(SimNode node)
     {
@@ -128,7 +143,7 @@ internal sealed class SimCluster
 
         node.Joinings++;
         node.IsInService = true;
-        InService = [.. Nodes.Where(n => n.IsInService)];
+        UpdateInService();
         node.Start();
     }
 
@@ -137,7 +152,7 @@ internal sealed class SimCluster
     {
         Trace.Note("switched off", node.Id.Value);
         node.IsInService = false;
-        InService = [.. Nodes.Where(n => n.IsInService)];
+        UpdateInService();
         node.Kill(mode);
     }
 

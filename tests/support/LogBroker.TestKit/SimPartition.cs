@@ -65,6 +65,9 @@ internal sealed partial class SimPartition(
     /// <summary>The size of the batches that were ever appended, and are not committed.</summary>
     public long UncommittedBytes => _bytesByChain.Values.Sum(bytes => (long)bytes.Length) - Batches.Sum(b => (long)BytesOf(b).Length);
 
+    /// <summary>Every batch and marker that a replica ever had, committed or not.</summary>
+    public IEnumerable<byte[]> Appended => _bytesByChain.Values;
+
     public void KeepBytes(ulong chain, ReadOnlySpan<byte> batch) =>
         _bytesByChain[chain] = _bytesByChain.GetValueOrDefault(chain) ?? batch.ToArray();
 

@@ -6,13 +6,19 @@ namespace LogBroker.TestKit;
 /// An upgrade in which each node start picks an older version or this one. A client uses a feature as soon as the cluster allows it, which
 /// must be only after every node has run this version. A used feature stays in use. Not thread-safe.
 /// </summary>
-internal sealed class SimUpgrade(SimCluster cluster, SimRandom random, double oldVersions)
+internal sealed class SimUpgrade(SimCluster cluster, SimRandom random, double oldVersions, IReadOnlyList<ClusterFeature> oldFeatures)
 {
-    private const ClusterFeature Feature = ClusterFeature.Codecs;
-
+    private readonly ClusterFeature _feature = ClusterFeatureName.All.Except(oldFeatures).First();
     private readonly HashSet<NodeId> _upgraded = [];
     private bool _isUsed;
     private bool _isOver;
+
+    /// <summary>An older version that can run queues, moves and the archive. It lacks mirror topics, and all later features.</summary>
+    public static IReadOnlyList<ClusterFeature> FeaturesOfOlderRelease { get; } =
+        [.. ClusterFeatureName.All.Where(feature => feature != ClusterFeature.Mirror && feature <= ClusterFeature.Archive)];
+
+    /// <summary>True once a node was given the older version.</summary>
+    public bool HasChosenOld { get; private set; }
 
     /// <summary>Uses of the feature that were allowed.</summary>
     public int Uses { get; private set; }
@@ -22,8 +28,10 @@ internal sealed class SimUpgrade(SimCluster cluster, SimRandom random, double ol
     /// <summary>Chooses the version that a node runs when it starts next.</summary>
     public void Choose(SimNode node)
     {
-        node.Reads = !_isOver && random.Chance(oldVersions) ? [] : ClusterFeatureName.All;
-        if (node.Reads.Count > 0)
+        bool isOld = !_isOver && random.Chance(oldVersions);
+        node.Reads = isOld ? oldFeatures : ClusterFeatureName.All;
+        HasChosenOld |= isOld && node.IsInService;
+        if (!isOld)
         {
             _upgraded.Add(node.Id);
         }
@@ -33,7 +41,7 @@ internal sealed class SimUpgrade(SimCluster cluster, SimRandom random, double ol
     public void End()
     {
         _isOver = true;
-        foreach (SimNode node in cluster.Nodes.Where(n => n.Reads.Count == 0))
+        foreach (SimNode node in cluster.Nodes.Where(n => !n.Reads.Contains(_feature)))
         {
             if (node.State == SimNodeState.Down)
             {
@@ -49,16 +57,16 @@ internal sealed class SimUpgrade(SimCluster cluster, SimRandom random, double ol
     /// <summary>Describes an unmet final condition, or returns null.</summary>
     public string? WhyNotConverged()
     {
-        foreach (SimNode node in cluster.Nodes)
+        foreach (SimNode node in cluster.InService)
         {
-            if (node.Broker?.Supports(Feature) != true)
+            if (node.Broker?.Supports(_feature) != true)
             {
-                return $"node {node.Id} does not know that all nodes read {Feature}";
+                return $"node {node.Id} does not know that all nodes read {_feature}";
             }
 
-            if (_isUsed && !node.Broker.Features.InUse.Contains(Feature))
+            if (_isUsed && !node.Broker.Features.InUse.Contains(_feature))
             {
-                return $"node {node.Id} does not know that {Feature} are in use";
+                return $"node {node.Id} does not know that {_feature} are in use";
             }
         }
 
@@ -75,13 +83,14 @@ internal sealed class SimUpgrade(SimCluster cluster, SimRandom random, double ol
         Begin();
         random.Pick(cluster.Nodes).Call(async broker =>
         {
-            if (await broker.Features.Use(Feature, CancellationToken.None) is null)
+            if (await broker.Features.Use(_feature, CancellationToken.None) is null)
             {
                 _isUsed = true;
                 Uses++;
-                if (_upgraded.Count < cluster.Nodes.Count)
+                IEnumerable<NodeId> founders = cluster.Founders.Intersect(cluster.Members).Where(n => cluster.Node(n).Joinings == 0);
+                foreach (NodeId old in founders.Except(_upgraded))
                 {
-                    throw new SimViolation("OnlyWhatAllRead", $"{Feature} may be written, and {_upgraded.Count} nodes have ever read them");
+                    throw new SimViolation("OnlyWhatAllRead", $"{_feature} may be written, and node {old} has never read them");
                 }
             }
         });

@@ -24,7 +24,8 @@ internal sealed class ArchiveChecks
         store.Changed = (operation, key) =>
         {
             if (operation == "put" && key.Contains("/backup/", StringComparison.Ordinal) && !store.IsUnmounted
-                && PartitionOf(key) is { Compaction: not null } partition && !TopicName.IsInternal(partition.Name.Topic))
+                && PartitionOf(key) is { Compaction: not null, IsDeleted: false } partition
+                && !TopicName.IsInternal(partition.Name.Topic))
             {
                 CheckBackup(partition, key[..(key.LastIndexOf('/') + 1)], mayMissTombstones);
             }
@@ -33,6 +34,9 @@ internal sealed class ArchiveChecks
     }
 
     public int Uploads { get; private set; }
+
+    /// <summary>The clients' partitions of which the store was sent records.</summary>
+    public HashSet<SimPartition> Uploaded { get; } = [];
 
     /// <summary>The names below a partition's archive, without their prefix.</summary>
     public IEnumerable<string> NamesOf(PartitionId id) => _store.Objects.Keys.Select(key => key.Split('/'))
@@ -80,7 +84,7 @@ internal sealed class ArchiveChecks
 
     private void CheckSent(string key, byte[] content)
     {
-        if (PartitionOf(key) is not { } partition)
+        if (PartitionOf(key) is not { IsDeleted: false } partition)
         {
             return;
         }
@@ -88,12 +92,17 @@ internal sealed class ArchiveChecks
         if (ArchiveKeys.StartOf(key.AsSpan(key.LastIndexOf('/') + 1)) is { } start)
         {
             Require(
-                start <= _topics.TrimmedUpto(partition.Name) || partition.Name.Topic == QueueMix.Jobs, "ReadersSeeAll",
+                start <= _topics.TrimmedUpto(partition.Name) || TopicChanges.IsExpiring(partition.Name), "ReadersSeeAll",
                 $"{partition.Name}: {start} is stored as the start, and nothing calls for that");
             return;
         }
 
         Uploads++;
+        if (_topics.Partitions.Contains(partition.Name) || _topics.Tables.Contains(partition.Name))
+        {
+            Uploaded.Add(partition);
+        }
+
         (ObjectLayout layout, ReadOnlyMemory<byte> batches) = Open(partition, key, content);
         Offset next = layout.Object.Name.First;
         for (ReadOnlySpan<byte> rest = batches.Span; !rest.IsEmpty; rest = rest[new RecordBatch(rest).TotalBytes..])
@@ -171,7 +180,7 @@ internal sealed class ArchiveChecks
     {
         Offset localStart = replica.Log.Bounds.LogStart;
         Offset end = _recorded.Contains(partition.Id) ? Covered(partition.Id).End
-            : partition.Name.Topic == QueueMix.Jobs ? localStart
+            : TopicChanges.IsExpiring(partition.Name) ? localStart
             : _topics.TrimmedUpto(partition.Name);
         Require(localStart <= end, "CommittedIsArchived", $"{partition.Name}: node {replica.Self.Id} begins at {localStart}, not by {end}");
 

@@ -12,6 +12,9 @@ internal sealed record ArchiveMix
     /// <summary>Outages of the store per second; for a directory, half of them are unmounts.</summary>
     public double OutagesPerSecond { get; init; }
 
+    /// <summary>False if the store only gets backups.</summary>
+    public bool ArchivesTopics { get; init; } = true;
+
     public bool IsDirectory { get; init; }
 
     /// <summary>True if the topics get remote.storage.enable while the faults run, instead of at their creation.</summary>
@@ -27,9 +30,8 @@ internal sealed record ArchiveMix
     public static Swarm Of(ulong seed)
     {
         var random = new SimRandom(seed ^ 0xA5A5_0000_A5A5_0000);
-        double Rate(double max) => random.Chance(0.6) ? random.UpTo(max) : 0;
         Swarm swarm = random.Pick<Func<ulong, Swarm>>([
-            TransactionMix.Calm, s => Swarm.Of(s), s => Swarm.OfLog(s), Swarm.OfWipes, Swarm.OfElections, Swarm.OfCompaction,
+            TransactionMix.Calm, s => Swarm.OfBasics(s), s => Swarm.OfLog(s), Swarm.OfWipes, Swarm.OfElections, Swarm.OfCompaction,
             TransactionMix.Of, TransactionMix.Of, TransactionMix.Of, MembershipMix.Of, MembershipMix.Of, QueueMix.Of])(seed);
         return swarm with
         {
@@ -37,23 +39,29 @@ internal sealed record ArchiveMix
             IsInMemory = false,
             OldVersions = 0,
             Readers = 2,
-            Archive = new ArchiveMix
+            Archive = Draw(random, mayExpire: swarm.Queues is null && !swarm.Compacts),
+        };
+    }
+
+    public static ArchiveMix Draw(SimRandom random, bool mayExpire)
+    {
+        double Rate(double max) => random.Chance(0.6) ? random.UpTo(max) : 0;
+        return new ArchiveMix
+        {
+            Settings = SettingsOf(random),
+            Faults = new SimStoreFaults
             {
-                Settings = SettingsOf(random),
-                Faults = new SimStoreFaults
-                {
-                    DelayMsMax = random.Pick([2, 20, 200]),
-                    Refusals = Rate(0.1),
-                    LostResponses = Rate(0.1),
-                    LateWrites = Rate(0.2),
-                    Hangs = Rate(0.01),
-                },
-                OutagesPerSecond = Rate(0.4),
-                IsDirectory = random.Chance(0.3),
-                IsSwitchedOnLate = random.Chance(0.3),
-                RetentionBytes = swarm.Queues is null && !swarm.Compacts && random.Chance(0.3) ? random.Between(30_000, 200_000) : -1,
-                AimedFaults = Rate(0.05),
+                DelayMsMax = random.Pick([2, 20, 200]),
+                Refusals = Rate(0.1),
+                LostResponses = Rate(0.1),
+                LateWrites = Rate(0.2),
+                Hangs = Rate(0.01),
             },
+            OutagesPerSecond = Rate(0.4),
+            IsDirectory = random.Chance(0.3),
+            IsSwitchedOnLate = random.Chance(0.3),
+            RetentionBytes = mayExpire && random.Chance(0.3) ? random.Between(30_000, 200_000) : -1,
+            AimedFaults = Rate(0.05),
         };
     }
 

@@ -30,6 +30,10 @@ internal sealed class ArchiveWorkload
 
     public ArchiveChecks Checks { get; }
 
+    public SimObjectStore Store => _store;
+
+    public int Outages { get; private set; }
+
     public int Downloads => _store.Requests.GetValueOrDefault("get");
 
     private SimCluster Cluster => _clients.Cluster;
@@ -49,7 +53,7 @@ internal sealed class ArchiveWorkload
         PlanOutage();
         Every(400, () => _random.Pick(readers).Rewind(_random.Next(2) * _random.NextDouble()));
         Every(300, FindTime);
-        bool switchesOn = _mix.IsSwitchedOnLate && !_clients.Swarm.Compacts;
+        bool switchesOn = _mix.IsSwitchedOnLate && _clients.Swarm.ArchivesTopics;
         foreach (string topic in switchesOn ? _topics.Partitions.Select(p => p.Topic).Distinct() : [])
         {
             Cluster.Scheduler.After(SimScheduler.Ms(_random.Between(0, 6_000)), () => SwitchOn(topic, _clients.Any()));
@@ -61,6 +65,9 @@ internal sealed class ArchiveWorkload
         (_isOver, _isDown, _store.IsUnmounted, _store.Faults, _store.Holds) = (true, false, false, new SimStoreFaults(), null);
     }
 
+    /// <summary>Begins or ends an outage after the healing.</summary>
+    public void SetDown(bool isDown) => _store.Refuses = (_, _) => isDown;
+
     /// <summary>After the healing the store must get all records and lose its garbage, and the leaders must serve them.</summary>
     public void Converge()
     {
@@ -70,7 +77,7 @@ internal sealed class ArchiveWorkload
             Cluster.RunUntil(Cluster.Scheduler.NowTicks + SimScheduler.Ms(200));
         }
 
-        foreach (TopicPartition name in _topics.Partitions)
+        foreach (TopicPartition name in _clients.Swarm.ArchivesTopics ? _topics.Partitions : [])
         {
             var reader = new PartitionReader(_clients, name, readsFollowers: false) { TrimmedUpto = _topics.TrimmedUpto, PauseMsMax = 1 };
             reader.Begin();
@@ -92,7 +99,7 @@ internal sealed class ArchiveWorkload
             return behind.ToString();
         }
 
-        foreach (TopicPartition name in _clients.Swarm.Compacts ? [] : _topics.Partitions)
+        foreach (TopicPartition name in _clients.Swarm.ArchivesTopics ? _topics.Partitions : [])
         {
             SimPartition partition = Cluster.Checks.Find(name)!;
             (Offset start, Offset end) = Checks.Covered(partition.Id);
@@ -128,6 +135,7 @@ internal sealed class ArchiveWorkload
                 bool unmounts = _mix.IsDirectory && _random.Chance(0.5)
                     && Cluster.InService.All(node => node.Broker?.Cluster.MetadataIfBootstrapped?.State.Archive.StoreId is not null);
                 (_store.IsUnmounted, _isDown) = _isOver ? default : (unmounts, !unmounts);
+                Outages += _isOver ? 0 : 1;
                 Cluster.Scheduler.After(SimScheduler.Ms(_random.Between(1_500, 4_000)), () =>
                 {
                     (_store.IsUnmounted, _isDown) = (false, false);

@@ -45,6 +45,11 @@ internal sealed class QueueChecks(SimCluster cluster, Swarm swarm, Func<TopicPar
         foreach (LogRecord record in QueueRecords.Of(states, _batchesRead))
         {
             (QueueStateKey key, long? item) = QueueStateKey.Read(record.Key!.Value.ToArray());
+            if (key.Queue != QueueMix.Queue)
+            {
+                continue;
+            }
+
             CommittedQueuePartition partition = Of(cluster.Checks.Find(key.Partition)!.Name);
             var value = ByteString.CopyFrom(record.Value.GetValueOrDefault().Span);
             if (item is null)
@@ -63,7 +68,8 @@ internal sealed class QueueChecks(SimCluster cluster, Swarm swarm, Func<TopicPar
     public void CompareLeaders()
     {
         CatchUp();
-        IEnumerable<PartitionReplica> replicas = cluster.Nodes.SelectMany(node => node.Broker?.Hosted.Replicas ?? []);
+        IEnumerable<PartitionReplica> replicas = cluster.Nodes.SelectMany(node => node.Broker?.Hosted.Replicas ?? [])
+            .Where(replica => replica.Name.Topic != RecreatedTopic.Name);
         foreach (QueuePartition leader in replicas.SelectMany(replica => ReplicaQueues.Of(replica)?.Partitions ?? []))
         {
             Of(leader.Replica.Name).Compare(leader);

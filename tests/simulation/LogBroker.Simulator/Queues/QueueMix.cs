@@ -48,17 +48,19 @@ internal sealed record QueueMix
             TableReaders = 0,
             Conditionals = 0,
             OldVersions = 0,
-            Queues = new QueueMix
-            {
-                Settings = SettingsOf(random),
-                Overrides = OverridesOf(random),
-                Workers = [.. Enumerable.Range(0, 3).Select(_ => random.Chance(0.3) ? WorkerProtocol.Kafka : WorkerProtocol.Stream)],
-                Keys = random.Pick([2, 4, 30]),
-                Crashes = random.UpTo(0.05),
-                AimedFaults = random.Chance(0.7) ? random.UpTo(0.02) : 0,
-            },
+            Queues = Draw(random),
         };
     }
+
+    public static QueueMix Draw(SimRandom random) => new()
+    {
+        Settings = SettingsOf(random),
+        Overrides = OverridesOf(random),
+        Workers = [.. Enumerable.Range(0, 3).Select(_ => random.Chance(0.3) ? WorkerProtocol.Kafka : WorkerProtocol.Stream)],
+        Keys = random.Pick([2, 4, 30]),
+        Crashes = random.UpTo(0.05),
+        AimedFaults = random.Chance(0.7) ? random.UpTo(0.02) : 0,
+    };
 
     private static QueueSettings SettingsOf(SimRandom random) => new()
     {

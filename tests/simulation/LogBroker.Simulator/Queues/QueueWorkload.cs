@@ -14,6 +14,7 @@ internal sealed class QueueWorkload(Clients clients, TopicChanges topics)
     private readonly QueueMix _mix = clients.Swarm.Queues!;
     private readonly SimRandom _random = clients.Random.Fork();
     private readonly ClientLink _link = new(clients.Cluster.Nodes.Count);
+    private readonly List<SimQueueWorker> _workers = [];
     private IdempotentProducer? _producer;
     private long _jobs;
 
@@ -25,7 +26,7 @@ internal sealed class QueueWorkload(Clients clients, TopicChanges topics)
     public void Begin()
     {
         var config = new Dictionary<string, string> { ["retention.queues"] = "wait", ["retention.bytes"] = "1", ["segment.ms"] = "1000" };
-        config = clients.Swarm.Archive is null ? config : new([.. config, .. ArchiveMix.Enabling()]);
+        config = clients.Swarm.Archive is not { ArchivesTopics: true } ? config : new([.. config, .. ArchiveMix.Enabling()]);
         Retry(broker => broker.CreateTopic(new CreateTopicCommand(Jobs.Topic, 1, 0, config, Jobs.Topic, false), CancellationToken.None));
         var change = new QueueChange(QueueMix.Queue, QueueChangeMode.CreateOrUpdate)
         {
@@ -38,10 +39,24 @@ internal sealed class QueueWorkload(Clients clients, TopicChanges topics)
         (_producer = new IdempotentProducer(clients, Jobs, NewBatch)).Begin();
         foreach ((int number, WorkerProtocol protocol) in _mix.Workers.Index())
         {
-            new SimQueueWorker(clients, Checks, number, protocol).Begin();
+            _workers.Add(new SimQueueWorker(clients, Checks, number, protocol));
+            _workers[^1].Begin();
         }
 
+        topics.Others.Add(Jobs);
         Operate();
+    }
+
+    public void PauseWorkers() => _workers.ForEach(worker => worker.IsPaused = true);
+
+    /// <summary>Lets the workers go on, and makes them reject one job.</summary>
+    public void ResumeWorkers(Offset rejected)
+    {
+        foreach (SimQueueWorker worker in _workers)
+        {
+            worker.IsPaused = false;
+            worker.Rejected = (Jobs, rejected.Value);
+        }
     }
 
     /// <summary>After the healing: every record must be finished within a minute.</summary>

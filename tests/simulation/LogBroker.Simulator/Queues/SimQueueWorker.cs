@@ -19,12 +19,23 @@ internal sealed class SimQueueWorker(Clients clients, QueueChecks checks, int nu
     private bool _givesBackOthers;
     private NodeId? _busyNode; // the node whose last response had records
 
+    public bool IsPaused { get; set; }
+
+    /// <summary>A job that it rejects even after the healing.</summary>
+    public (TopicPartition Partition, long Offset)? Rejected { get; set; }
+
     private SimScheduler Scheduler => clients.Cluster.Scheduler;
 
     public void Begin() => Scheduler.After(SimScheduler.Ms(clients.IsHealed && _busyNode is not null ? 0 : _random.UpTo(200)), Step);
 
     private void Step()
     {
+        if (IsPaused)
+        {
+            Scheduler.After(SimScheduler.Ms(100), Step);
+            return;
+        }
+
         if (!clients.IsHealed && _random.Chance(_mix.Crashes))
         {
             Scheduler.After(SimScheduler.Ms(_random.UpTo(3 * _mix.Config.LockMs)), Step);
@@ -94,6 +105,11 @@ internal sealed class SimQueueWorker(Clients clients, QueueChecks checks, int nu
             (_, 5) when protocol != WorkerProtocol.Kafka => SettleAction.GiveBack,
             _ => SettleAction.Accept,
         };
+        if (Rejected == (held.Partition, held.Offset))
+        {
+            action = SettleAction.Reject;
+        }
+
         if (action != SettleAction.Renew)
         {
             _held.Remove(held);

@@ -35,25 +35,24 @@ internal sealed record TransactionMix
     public static Swarm Of(ulong seed)
     {
         var random = new SimRandom(seed ^ 0x7A7A_0000_7A7A_0000);
-        double Rate(double max) => random.Chance(0.7) ? random.UpTo(max) : 0;
         Func<ulong, Swarm> mix = random.Pick<Func<ulong, Swarm>>([
-            Calm, Calm, s => Swarm.Of(s), Swarm.OfCompaction, Swarm.OfTables, Swarm.OfWipes, Swarm.OfMemory, Swarm.OfElections,
+            Calm, Calm, s => Swarm.OfBasics(s), Swarm.OfCompaction, Swarm.OfTables, Swarm.OfWipes, Swarm.OfMemory, Swarm.OfElections,
             Swarm.OfUpgrades, MembershipMix.Of]);
-        return mix(seed) with
+        return mix(seed) with { PlainProducers = 1, IdempotentProducers = 1, Transactions = Draw(random) };
+    }
+
+    public static TransactionMix Draw(SimRandom random)
+    {
+        double Rate(double max) => random.Chance(0.7) ? random.UpTo(max) : 0;
+        return new TransactionMix
         {
-            PlainProducers = 1,
-            IdempotentProducers = 1,
-            Transactions = new TransactionMix
-            {
-                Protocols = [.. Enumerable.Range(0, (int)random.Between(2, 4))
-                    .Select(_ => random.Pick(Enum.GetValues<TransactionProtocol>()))],
-                TimeoutMs = (int)random.Between(500, TimeoutMsMax),
-                Aborts = random.UpTo(0.5),
-                Freezes = Rate(0.02),
-                Replacements = Rate(0.04),
-                LateRequests = Rate(0.9),
-                AimedFaults = Rate(0.03),
-            },
+            Protocols = [.. Enumerable.Range(0, (int)random.Between(2, 4)).Select(_ => random.Pick(Enum.GetValues<TransactionProtocol>()))],
+            TimeoutMs = (int)random.Between(500, TimeoutMsMax),
+            Aborts = random.UpTo(0.5),
+            Freezes = Rate(0.02),
+            Replacements = Rate(0.04),
+            LateRequests = Rate(0.9),
+            AimedFaults = Rate(0.03),
         };
     }
 

@@ -51,12 +51,7 @@ internal sealed class TransactionalClient(Clients clients, string id, Transactio
 
     public void Reconnect() => Connection = TransactionCaller.NextConnection();
 
-    public Task Sleep(double ms)
-    {
-        var done = new TaskCompletionSource();
-        clients.Cluster.Scheduler.After(SimScheduler.Ms(ms), done.SetResult);
-        return done.Task;
-    }
+    public Task Sleep(double ms) => clients.Sleep(ms);
 
     /// <summary>Begins a new epoch: as a new producer, or as the same one after an error (KIP-360).</summary>
     public async Task<BrokerError?> Init(bool isSameProducer = false)
@@ -93,9 +88,11 @@ internal sealed class TransactionalClient(Clients clients, string id, Transactio
         return first;
     }
 
-    public async Task<BrokerError?> Write(TopicPartition partition, byte[] batch) =>
-        (await Repeat(partition, (link, node) => WriteOnce(link, node, partition, batch), error => Task.FromResult(clients.Next(error))))
-            .Error;
+    public async Task<BrokerError?> Write(TopicPartition partition, byte[] batch) => (await WriteAt(partition, batch)).Error;
+
+    /// <summary>Writes a batch, and returns its offset.</summary>
+    public Task<Result<Offset>> WriteAt(TopicPartition partition, byte[] batch) =>
+        Repeat(partition, (link, node) => WriteOnce(link, node, partition, batch), error => Task.FromResult(clients.Next(error)));
 
     public Task<Result<Offset>> WriteOnce(ClientLink link, NodeId node, TopicPartition partition, byte[] batch)
     {

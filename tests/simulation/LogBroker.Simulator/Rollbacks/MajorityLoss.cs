@@ -8,9 +8,8 @@ using LogBroker.TestKit;
 namespace LogBroker.Simulator;
 
 /// <summary>
-/// Loses some nodes permanently in the middle of a seed's faults, then recovers the cluster from the others (R45 to R49).
-/// Survivors crash at any step of it, the lost directories come back, and finally the lost nodes rejoin empty. The disks move to a second
-/// <see cref="SimCluster"/> for this, because the invariants of the first do not hold across a recovery. Not thread-safe.
+/// Loses some nodes permanently, then recovers the cluster from the others (R45 to R49).
+/// Survivors crash at any step of it, the lost directories come back, and finally the lost nodes rejoin empty. Not thread-safe.
 /// </summary>
 internal sealed class MajorityLoss : IProduceCallback
 {
@@ -21,28 +20,16 @@ internal sealed class MajorityLoss : IProduceCallback
 
     private readonly SimCluster _cluster;
     private readonly SimNode[] _survivors;
-    private readonly RecoveredRecords _records = new();
+    private readonly RecoveredRecords _records;
     private int _crashesLeft;
     private long _batches;
 
-    private MajorityLoss(SimCluster before, Swarm swarm, NodeId[] survivors, Action<string>? trace)
+    /// <summary>Takes the cluster that <see cref="Rollback"/> has moved the disks to. Its nodes are down.</summary>
+    public MajorityLoss(SimCluster cluster, NodeId[] survivors, RecoveredRecords records)
     {
-        _records.NoteBeforeLoss(before, survivors);
-        _cluster = new SimCluster(~before.Seed, swarm.Nodes, trace, spares: before.Nodes.Count - swarm.Nodes)
-        {
-            IsChecked = false,
-            Settings = before.Settings,
-        };
-        _cluster.Network.Faults = swarm.Network;
-        foreach ((SimNode old, SimNode node) in before.Nodes.Zip(_cluster.Nodes))
-        {
-            old.Ended = null;
-            old.Kill(Random.Pick(Losses));
-            node.Restore(old.Copy(), isSnapshot: Random.Chance(0.5));
-            (node.Joinings, node.IsInService) = (old.Joinings, old.IsInService);
-        }
-
-        _survivors = [.. survivors.Select(_cluster.Node)];
+        _cluster = cluster;
+        _survivors = [.. survivors.Select(cluster.Node)];
+        _records = records;
         _crashesLeft = Random.Next(8);
     }
 
@@ -54,16 +41,9 @@ internal sealed class MajorityLoss : IProduceCallback
     public static Swarm SwarmOf(ulong seed)
     {
         Swarm swarm = seed % 2 == 0 ? MembershipMix.Of(seed) : Swarm.OfLog(seed, seed % 4 == 1 ? 3 : 5);
-        return swarm with
+        return AddTo(swarm) with
         {
-            LosesMajority = true,
             FaultySeconds = 2 + (seed % 7),
-            Membership = swarm.Membership is { } mix ? mix with { ThrottlesPerSecond = 0 } : null,
-
-            // With fewer, the checks' own reads would close files and hit the faults that are meant for the brokers.
-            OpenFilesMax = LogEnvironment.OpenFilesMaxDefault,
-
-            // Batches are compared by their checksums, so nothing else may change or lose them.
             Compacts = false,
             IsInMemory = false,
             TableReaders = 0,
@@ -75,24 +55,47 @@ internal sealed class MajorityLoss : IProduceCallback
         };
     }
 
-    public static void Run(SimCluster before, Swarm swarm, Action<string>? trace)
+    public static Swarm AddTo(Swarm swarm) => swarm with
     {
-        NodeId[] Staying() =>
-            [.. before.Registered.Where(n => before.Node(n).IsInService && before.Newest!.Cluster.MemberList.IsStaying(n))];
-        _ = before.RunUntil(() => Staying().Length > 0, SimScheduler.Ms(PatienceMs));
-        NodeId[] candidates = Staying();
-        before.Random.Shuffle(candidates);
-        var loss = new MajorityLoss(before, swarm, candidates[..(int)before.Random.Between(1, candidates.Length - 1)], trace);
-        try
+        LosesMajority = true,
+        Membership = swarm.Membership is { } mix ? mix with { ThrottlesPerSecond = 0 } : null,
+
+        // With fewer, the checks' own reads would close files and hit the faults that are meant for the brokers.
+        OpenFilesMax = LogEnvironment.OpenFilesMaxDefault,
+    };
+
+    /// <summary>
+    /// Chooses among the members whose directories an operator could recover from: not empty, and without flipped bits. Those that are down
+    /// come first, because they lack the most. Returns null if there is none.
+    /// </summary>
+    public static NodeId[]? ChooseSurvivors(SimCluster cluster)
+    {
+        bool IsIntact(SimNode node) => node is { IsInService: true, IsDamaged: false }
+            && cluster.Checks.Find(node.Id, MetadataPartition.PartitionId) is { IsExcused: false };
+        NodeId[] Candidates() =>
+            [.. cluster.Registered.Where(n => IsIntact(cluster.Node(n)) && cluster.Newest!.Cluster.MemberList.IsStaying(n))];
+        if (!cluster.RunUntil(() => Candidates().Length > 0, SimScheduler.Ms(PatienceMs)))
         {
-            loss.Recover();
-            loss.FenceLostDirectories();
-            loss.Rejoin();
+            return null;
         }
-        finally
+
+        NodeId[] candidates = Candidates();
+        cluster.Random.Shuffle(candidates);
+        int count = (int)cluster.Random.Between(1, candidates.Length - 1);
+        return [.. candidates.OrderBy(node => cluster.Node(node).State != SimNodeState.Down).Take(count)];
+    }
+
+    public void Run()
+    {
+        Recover();
+        FenceLostDirectories();
+        Rejoin();
+        foreach (SimNode node in _cluster.Nodes)
         {
-            loss._cluster.End();
+            node.IsInService = node.State != SimNodeState.Down;
         }
+
+        _cluster.UpdateInService();
     }
 
     public void Completed(ulong correlationId, in ProduceOutcome outcome)
@@ -114,7 +117,8 @@ internal sealed class MajorityLoss : IProduceCallback
         }
 
         // Lost nodes that run meanwhile may form their own majority and write records that must never reach a survivor.
-        foreach (SimNode lost in LostDirectories().Where(_ => Random.Chance(0.5)))
+        // With a store they would also upload them, which is why the operator must keep those nodes stopped.
+        foreach (SimNode lost in LostDirectories().Where(_ => _cluster.Settings.Archive.OpenStore is null && Random.Chance(0.5)))
         {
             lost.Start();
         }

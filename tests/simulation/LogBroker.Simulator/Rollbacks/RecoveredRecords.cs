@@ -4,7 +4,10 @@ using LogBroker.TestKit;
 
 namespace LogBroker.Simulator;
 
-/// <summary>The batches that a recovered cluster must have, each at its offset.</summary>
+/// <summary>
+/// The batches that each replica of a recovered cluster must have, each at its offset. They are compared by their checksums, so the
+/// partitions whose batches may change or vanish are left to <see cref="AcknowledgedRecords"/>.
+/// </summary>
 internal sealed class RecoveredRecords
 {
     private const int ReadBytesMax = 1024 * 1024;
@@ -15,13 +18,14 @@ internal sealed class RecoveredRecords
     /// <summary>Records the survivors' committed and flushed batches, or all committed batches where they are a majority.</summary>
     public void NoteBeforeLoss(SimCluster cluster, IReadOnlyList<NodeId> survivors)
     {
-        uint surviving = survivors.Aggregate(0u, (set, node) => set | (1u << node.Value));
-        foreach (SimNode node in cluster.Nodes.Where(n => n.Broker is not null))
+        foreach (SimNode node in cluster.Nodes.Where(n => n is { Broker: not null, IsDamaged: false }))
         {
-            foreach (PartitionReplica replica in node.Broker!.Hosted.Replicas.Where(r => !r.Log.IsClosed))
+            foreach (PartitionReplica replica in node.Broker!.Hosted.Replicas.Where(r => !r.Log.IsClosed && IsComparable(r)))
             {
                 SimPartition partition = cluster.Checks.Find(replica.Id)!;
-                if (SimVoters.IsMajority(surviving, partition.Voters.InForce))
+                uint intact = survivors.Where(n => cluster.Checks.Find(n, replica.Id)?.IsExcused != true)
+                    .Aggregate(0u, (set, n) => set | (1u << n.Value));
+                if (SimVoters.IsMajority(intact, partition.Voters.InForce))
                 {
                     Note(replica, replica.Core.HighWatermark);
                 }
@@ -41,6 +45,11 @@ internal sealed class RecoveredRecords
     /// <summary>Records the batches of a replica up to an offset; no other replica may have shown different ones.</summary>
     public void Note(PartitionReplica replica, Offset until)
     {
+        if (!IsComparable(replica))
+        {
+            return;
+        }
+
         Dictionary<Offset, uint> due = _due[replica.Id] = _due.GetValueOrDefault(replica.Id) ?? [];
         foreach ((Offset offset, uint crc) in BatchesOf(replica.Log, until))
         {
@@ -53,6 +62,11 @@ internal sealed class RecoveredRecords
 
     public void RequireIn(PartitionReplica replica)
     {
+        if (!IsComparable(replica))
+        {
+            return;
+        }
+
         LogBounds bounds = replica.Log.Bounds;
         Note(replica, bounds.HighWatermark);
         if (_due[replica.Id].Keys.Any(offset => offset >= bounds.HighWatermark))
@@ -61,11 +75,16 @@ internal sealed class RecoveredRecords
                 "LastCopyIsServed", $"{replica.Name} ends at {bounds.HighWatermark}, and had a batch at {_due[replica.Id].Keys.Max()}");
         }
 
-        if (bounds.LogStart > _deletedUpTo.GetValueOrDefault(replica.Id))
+        bool hasRetention = replica.Topic.Config is { RetentionBytes: >= 0 } or { IsArchived: true }
+            || TopicChanges.IsExpiring(replica.Name);
+        if (!hasRetention && bounds.LogStart > _deletedUpTo.GetValueOrDefault(replica.Id))
         {
             throw new SimViolation("LastCopyIsServed", $"{replica.Name} begins at {bounds.LogStart}, and nobody deleted so much");
         }
     }
+
+    private static bool IsComparable(PartitionReplica replica) =>
+        replica.Topic.Config is { IsCompacted: false, Durability: not TopicDurability.Memory };
 
     private static List<(Offset Offset, uint Crc)> BatchesOf(PartitionLog log, Offset until)
     {

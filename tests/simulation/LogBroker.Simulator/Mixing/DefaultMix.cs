@@ -1,0 +1,216 @@
+using LogBroker.Storage;
+using LogBroker.TestKit;
+
+namespace LogBroker.Simulator;
+
+/// <summary>Draws a random subset of all features and events for a seed, and builds the fault mix that has them.</summary>
+internal sealed class DefaultMix
+{
+    private static readonly Factor[] NeedPeers =
+    [
+        Factor.Cuts, Factor.Wipes, Factor.OldCopy, Factor.Moves, Factor.Recovery, Factor.Upgrades, Factor.OfflinePartition, Factor.SickNode,
+    ];
+
+    private readonly ulong _seed;
+    private readonly SimRandom _random;
+    private readonly HashSet<Factor> _factors;
+
+    private DefaultMix(ulong seed, Narrowing narrowing)
+    {
+        _seed = seed;
+        _random = new SimRandom(seed ^ 0xDEFA_0000_DEFA_0000);
+        _factors = [.. Factors.All.Where(factor => _random.Chance(ChanceOf(factor)))];
+        _factors.UnionWith(narrowing.With);
+        _factors.ExceptWith(narrowing.Without);
+        foreach ((Factor one, Factor other, _) in Factors.Refused.Where(pair => Has(pair.One) && Has(pair.Other)))
+        {
+            bool keepsOne = narrowing.With.Contains(one) || (!narrowing.With.Contains(other) && _random.Chance(0.5));
+            _factors.Remove(keepsOne ? other : one);
+        }
+
+        // Of the topics that clients write, only compacted ones have backups.
+        if (Has(Factor.Backups) && !Has(Factor.Compaction) && !narrowing.Without.Contains(Factor.Tables))
+        {
+            _factors.Add(Factor.Tables);
+        }
+
+        bool isSingle = _random.Chance(Has(Factor.OldCopiesOfAll) ? 0.3 : 0.05) && !narrowing.With.Overlaps(NeedPeers);
+        Nodes = narrowing.Nodes ?? (isSingle ? 1 : _random.Pick([3, 3, 3, 3, 3, 5]));
+        if (Nodes == 1)
+        {
+            _factors.ExceptWith(NeedPeers);
+        }
+    }
+
+    private int Nodes { get; }
+
+    public static Swarm Of(ulong seed) => Of(seed, new Narrowing());
+
+    public static Swarm Of(ulong seed, Narrowing narrowing)
+    {
+        var mix = new DefaultMix(seed, narrowing);
+        Swarm swarm = mix.WithFeatures(mix.WithFaults(mix.Background()));
+        return mix.WithOperations(mix.WithMoves(swarm, keepsNodes: narrowing.Nodes is not null));
+    }
+
+    /// <summary>Factors that take long, or that take other faults away, are rarer.</summary>
+    private static double ChanceOf(Factor factor) => factor switch
+    {
+        Factor.Crashes or Factor.Cuts => 0.7,
+        Factor.Archive or Factor.Trims or Factor.StoreOutages => 0.5,
+        Factor.Memory or Factor.Recovery or Factor.OldCopiesOfAll or Factor.Upgrades or Factor.OfflinePartition => 0.2,
+        Factor.SickNode => 0.12,
+        _ => 0.33,
+    };
+
+    private bool Has(Factor factor) => _factors.Contains(factor);
+
+    /// <summary>Zero without the factor; otherwise the background's rate, or one that lets it happen a few times.</summary>
+    private double RateOf(Factor factor, double background, double max) =>
+        Has(factor) ? Math.Max(background, 0.15 + _random.UpTo(max)) : 0;
+
+    /// <summary>The network, the machines' speed and the small faults, from one of the mixes that test the log.</summary>
+    private Swarm Background()
+    {
+        Swarm swarm = _random.Next(8) switch
+        {
+            0 when Nodes == 3 => Swarm.OfElections(_seed),
+            1 when Nodes == 3 => Swarm.OfWipes(_seed),
+            2 or 3 when Nodes == 3 => TransactionMix.Calm(_seed),
+            _ => Swarm.OfLog(_seed, Nodes),
+        };
+        return swarm with
+        {
+            FaultySeconds = _random.Between(6, 12),
+            OpenFilesMax = _random.Chance(0.3) ? 2 : swarm.OpenFilesMax,
+            MappingsMax = _random.Chance(0.5) ? _random.Next(3) : swarm.MappingsMax,
+        };
+    }
+
+    private Swarm WithFaults(Swarm swarm)
+    {
+        swarm = swarm with
+        {
+            CrashesPerSecond = RateOf(Factor.Crashes, swarm.CrashesPerSecond, 1),
+            PartitionsPerSecond = RateOf(Factor.Cuts, swarm.PartitionsPerSecond, 1),
+            SwizzlesPerSecond = Has(Factor.Cuts) ? swarm.SwizzlesPerSecond : 0,
+            FullDisksPerSecond = RateOf(Factor.FullDisks, 0, 0.3),
+            Wipes = Has(Factor.Wipes) ? _random.Pick([0.3, 0.6, 0.9]) : 0,
+            Flips = Has(Factor.Wipes) && !Has(Factor.Memory) ? swarm.Flips : 0,
+            Restores = Has(Factor.OldCopy) ? 0.9 : 0,
+        };
+        if (!swarm.DamagesAtRest)
+        {
+            return swarm;
+        }
+
+        return swarm with
+        {
+            VictimStopsPerSecond = 0.2 + _random.UpTo(0.5),
+            DownSecondsMax = Math.Min(swarm.DownSecondsMax, 2),
+
+            // A power cut can cost a replica of an in-memory topic its vote, and two replicas without one never regain it (R24).
+            Losses = Has(Factor.Memory) ? [LossMode.KeepAll] : swarm.Losses,
+        };
+    }
+
+    private Swarm WithFeatures(Swarm swarm)
+    {
+        swarm = swarm with { IsInMemory = Has(Factor.Memory), IsIndexed = Has(Factor.Index) };
+        if (Has(Factor.Groups))
+        {
+            swarm = Swarm.WithGroups(swarm, _random);
+            swarm = swarm with { Committers = 1, Classics = (int)_random.Between(0, swarm.Members) };
+        }
+
+        if (Has(Factor.Tables))
+        {
+            swarm = Swarm.WithTables(swarm, _random);
+        }
+
+        if (Has(Factor.Compaction))
+        {
+            swarm = Swarm.WithCompaction(swarm, _random);
+        }
+
+        if (Has(Factor.Transactions))
+        {
+            swarm = swarm with { Transactions = TransactionMix.Draw(_random), PlainProducers = 1, IdempotentProducers = 1 };
+        }
+
+        if (Has(Factor.Queues))
+        {
+            // An ordered queue finishes one record for each commit, so the producers must be slow.
+            swarm = swarm with { Queues = QueueMix.Draw(_random), ProduceMsMax = 250, PlainProducers = 1, IdempotentProducers = 1 };
+        }
+
+        if (Has(Factor.Archive) || Has(Factor.Backups))
+        {
+            ArchiveMix archive = ArchiveMix.Draw(_random, mayExpire: Has(Factor.Archive) && !Has(Factor.Queues));
+            double outages = RateOf(Factor.StoreOutages, archive.OutagesPerSecond, 0.4);
+            swarm = swarm with { Archive = archive with { ArchivesTopics = Has(Factor.Archive), OutagesPerSecond = outages } };
+        }
+
+        return swarm;
+    }
+
+    private Swarm WithMoves(Swarm swarm, bool keepsNodes)
+    {
+        if (!Has(Factor.Moves))
+        {
+            return swarm;
+        }
+
+        bool needsMajority = swarm.DamagesAtRest || Has(Factor.Recovery) || Has(Factor.SickNode);
+        int nodes = needsMajority ? _random.Pick([3, 3, 4]) : _random.Pick([1, 2, 3, 3, 4]);
+        return MembershipMix.AddTo(swarm, keepsNodes ? Nodes : nodes, _random);
+    }
+
+    /// <summary>Adds the events that are an operator's commands, or that have a phase of their own.</summary>
+    private Swarm WithOperations(Swarm swarm)
+    {
+        (Factor Factor, TopicChange Change)[] kinds =
+        [
+            (Factor.Trims, TopicChange.Trim), (Factor.Trims, TopicChange.Trim), (Factor.AddedPartitions, TopicChange.AddPartition),
+            (Factor.RecreatedTopics, TopicChange.CreateAndDelete),
+        ];
+        TopicChange[] changes = [.. kinds.Where(kind => Has(kind.Factor)).Select(kind => kind.Change)];
+        bool needsHealing = Has(Factor.OfflinePartition) || Has(Factor.SickNode);
+        bool mayLackAllFeatures = swarm is { Queues: null, Membership: null } && (!swarm.ArchivesTopics || swarm.Archive!.IsSwitchedOnLate);
+        swarm = swarm with
+        {
+            Changes = changes,
+            ChangesPerSecond = changes.Length * (0.3 + _random.UpTo(1)),
+            RecreatesTopic = Has(Factor.RecreatedTopics),
+            OldVersions = Has(Factor.Upgrades) ? 0.2 + _random.UpTo(0.5) : 0,
+            StopsPerSecond = Math.Max(swarm.StopsPerSecond, RateOf(Factor.Upgrades, 0, 0.5)),
+            OldFeatures = mayLackAllFeatures && _random.Chance(0.5) ? [] : SimUpgrade.FeaturesOfOlderRelease,
+            SicknessAfterHealing = Has(Factor.SickNode) ? _random.Pick(Enum.GetValues<Sickness>()) : null,
+            HasOfflinePartition = Has(Factor.OfflinePartition),
+            FillsDisksWithBacklog = Has(Factor.FullDisks),
+            RestoresAllNodes = Has(Factor.OldCopiesOfAll),
+        };
+        if (!Has(Factor.Recovery))
+        {
+            return swarm;
+        }
+
+        return MajorityLoss.AddTo(swarm) with
+        {
+            LosesMajorityAfterHealing = needsHealing || _random.Chance(0.15),
+            SurvivorDownSeconds = _random.Chance(0.6) ? 1 + _random.UpTo(5) : 0,
+        };
+    }
+}
+
+/// <summary>Restricts what the default mix draws.</summary>
+internal sealed record Narrowing
+{
+    /// <summary>Factors that every seed has.</summary>
+    public IReadOnlySet<Factor> With { get; init; } = new HashSet<Factor>();
+
+    /// <summary>Factors that no seed draws.</summary>
+    public IReadOnlySet<Factor> Without { get; init; } = new HashSet<Factor>();
+
+    public int? Nodes { get; init; }
+}

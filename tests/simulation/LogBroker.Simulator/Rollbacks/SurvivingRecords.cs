@@ -1,0 +1,62 @@
+using LogBroker.Protocol;
+using LogBroker.TestKit;
+
+namespace LogBroker.Simulator;
+
+/// <summary>Works out from the model of the log which records a cluster owes when the model ends. Not thread-safe.</summary>
+internal sealed class SurvivingRecords(SimCluster cluster, TopicChanges topics, QueueChecks? queue, StoredRecords stored)
+{
+    /// <summary>Adds what any survivor has on its disk, and what the store has. Without survivors, no node is lost.</summary>
+    public void AddTo(AcknowledgedRecords records, NodeId[]? survivors)
+    {
+        queue?.CatchUp();
+        foreach (SimPartition partition in topics.All.Select(cluster.Checks.Find).OfType<SimPartition>())
+        {
+            bool mayLackRecords = !partition.IsDurable && (partition.MayHaveLost || partition.HasLostInMemory);
+            if (topics.HasSizeLimit(partition.Name) || (survivors is not null && mayLackRecords))
+            {
+                continue;
+            }
+
+            if (survivors is null)
+            {
+                records.AddCommitted(partition, partition.CommittedEnd, record => PromiseOf(partition, record));
+                continue;
+            }
+
+            SimReplica[] replicas = [.. survivors.Select(node => cluster.Checks.Find(node, partition.Id)).OfType<SimReplica>()];
+            Offset end = partition.Batches
+                .LastOrDefault(batch => replicas.Any(r => !r.IsExcused && r.HoldsDurably((batch.Position, batch.Chain)))).Position.Offset;
+            records.AddCommitted(partition, end, record => PromiseOf(partition, record));
+            AddStored(records, partition, end, replicas.Select(replica => replica.Position.Offset).Append(end).Max());
+        }
+    }
+
+    /// <summary>A backup counts only after the end of every survivor's log, because a survivor's records may replace its keys.</summary>
+    private void AddStored(AcknowledgedRecords records, SimPartition partition, Offset committedEnd, Offset appendedEnd)
+    {
+        Offset trimmed = topics.TrimmedUpto(partition.Name);
+        if (partition.Name.Topic == QueueMix.Jobs)
+        {
+            return;
+        }
+
+        foreach (RecordId record in stored.Archived(partition.Id).Where(record => record.Offset >= Offset.Max(trimmed, committedEnd)))
+        {
+            records.Add(partition.Name, record, Promise.Readable | Promise.Stored);
+        }
+
+        foreach (RecordId record in stored.BackedUp(partition.Id).Where(record => record.Offset >= Offset.Max(trimmed, appendedEnd)))
+        {
+            records.Add(partition.Name, record, Promise.Stored);
+        }
+    }
+
+    private Promise PromiseOf(SimPartition partition, RecordId record)
+    {
+        Promise promise = partition.Name.Topic == QueueMix.Jobs ? Promise.None : Promise.Readable;
+        bool isUnfinished = topics.IsInQueue(partition.Name) && queue!.Of(partition.Name) is { IsChecked: true } state
+            && !state.MayBeFinished(state.Jobs[record.Offset.Value]);
+        return isUnfinished ? promise | Promise.Delivered : promise;
+    }
+}
