@@ -25,6 +25,9 @@ internal sealed class BrokerArchive : IArchive, IReplicaPlugin, IDisposable
         ArchiveGauges.Observe(node.Env.Metrics.Meter, _led, _reader);
     }
 
+    /// <summary>Opens the store for a recovery from a lost majority, which runs before any replica.</summary>
+    public RecoveryStore OpenForRecovery(ChangeLock changes) => new(_node, _reader, changes);
+
     /// <inheritdoc/>
     public void Attach(PartitionReplica replica)
     {
@@ -117,6 +120,29 @@ internal sealed class BrokerArchive : IArchive, IReplicaPlugin, IDisposable
     /// <inheritdoc/>
     public Task<Result<ListUnknownObjectsResponse>> ListUnknownObjects(CancellationToken cancellation) =>
         Use<ListUnknownObjectsResponse>(async () => _node.Cluster.MayMissTopics is { } error ? error : await UnknownObjects.List(_node));
+
+    /// <inheritdoc/>
+    public async Task<Result<SetAsideHistoryResponse>> SetAsideHistory(SetAsideHistoryRequest request, CancellationToken cancellation)
+    {
+        if (!Guid.TryParseExact(request.KeptClusterId, "N", out Guid id) || id == _node.Store.Keys.Cluster.Value)
+        {
+            return new BrokerError(
+                ErrorCode.InvalidArgument,
+                $"kept_cluster_id {ShownValue.Of(request.KeptClusterId)} must be 32 hexadecimal digits, and not this cluster's id");
+        }
+
+        var move = new HistoryMove(_node, _reader, new ArchiveKeys(new ClusterId(id)), cancellation);
+        if (request.CopiesMetadata)
+        {
+            return await Use(move.CopyMetadata);
+        }
+
+        var partition = new TopicPartition(request.Topic, request.Partition);
+        LeaderWork? work = Array.Find(_led.All, work => work.Replica.Name == partition);
+        return work is null
+            ? PartitionErrors.Named(partition, ErrorCode.NotLeader, $"node {_node.Self.Id} does not upload partition {partition}")
+            : await Use(() => move.Move(work));
+    }
 
     /// <inheritdoc/>
     public Task<Result<RestoreClusterResponse>> Restore(RestoreClusterRequest request, CancellationToken cancellation) =>

@@ -55,7 +55,6 @@ public sealed class Broker : IBroker, IAsyncDisposable
         var hosting = new TopicHosting(self, logs, peers, threads, directory, cluster, opener, Plugins);
         _metadata = new MetadataFollower(self, logs, threads, directory, _changes, cluster, opener, hosting);
         var renewal = new DiskRenewal(self, logs, peers, threads, directory, _changes, cluster, opener, _metadata);
-        var recovery = new SurvivorRecovery(self, logs, peers, threads, directory, _changes, opener, _metadata);
 
         // Controller operations.
         var watches = new TickWatches(self, _changes);
@@ -92,6 +91,8 @@ public sealed class Broker : IBroker, IAsyncDisposable
         // Peer messages, metrics and ticks.
         var groupLags = new GroupLags(self, peers, metrics, threads, cluster, coordinators);
         var calls = new NodeCalls(self, peers, _changes);
+        var recovery = new SurvivorRecovery(
+            self, logs, peers, threads, directory, _changes, opener, _metadata, archive.OpenForRecovery(_changes));
         _messages = new NodeMessages(
             threads, _changes, cluster, membership, _features, offsetsTopic, transactionsTopic, router, groupLags, calls, loads, completed,
             recovery, Plugins);

@@ -17,6 +17,9 @@ public interface IArchive
     /// <summary>Lists the objects below the cluster's prefix that belong to none of its partitions.</summary>
     Task<Result<ListUnknownObjectsResponse>> ListUnknownObjects(CancellationToken cancellation);
 
+    /// <summary>Moves the objects that the log of a partition contradicts to another prefix. Only for its leader.</summary>
+    Task<Result<SetAsideHistoryResponse>> SetAsideHistory(SetAsideHistoryRequest request, CancellationToken cancellation);
+
     /// <summary>Fills an empty cluster from another cluster's archive. Only for the controller. Returns the whole report.</summary>
     Task<Result<RestoreClusterResponse>> Restore(RestoreClusterRequest request, CancellationToken cancellation);
 }

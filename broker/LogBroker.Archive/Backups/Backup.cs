@@ -8,8 +8,8 @@ namespace LogBroker.Archive;
 /// </summary>
 /// <param name="Id">The time at which it was begun, or more if an earlier one has that id.</param>
 /// <param name="Chain">Its objects.</param>
-/// <param name="Keys">The keys of all objects below its prefix.</param>
-internal sealed record Backup(long Id, ObjectChain Chain, IReadOnlyList<string> Keys)
+/// <param name="Objects">Everything below its prefix.</param>
+internal sealed record Backup(long Id, ObjectChain Chain, IReadOnlyList<StoredObject> Objects)
 {
     /// <summary>
     /// The objects up to the last one at which the backup may end (A18 in docs/internals/archive.md); null if there is none yet.
@@ -17,7 +17,7 @@ internal sealed record Backup(long Id, ObjectChain Chain, IReadOnlyList<string> 
     public ObjectChain? Complete { get; private init; }
 
     /// <summary>Lists a partition's backups, oldest first.</summary>
-    public static async Task<List<Backup>> List(ClusterStore store, ArchiveKeys keys, PartitionId partition)
+    public static async Task<List<Backup>> List(IObjectListing store, ArchiveKeys keys, PartitionId partition)
     {
         string prefix = keys.Backups(partition);
         return
@@ -55,6 +55,6 @@ internal sealed record Backup(long Id, ObjectChain Chain, IReadOnlyList<string> 
         IEnumerable<Offset> ends = objects.Select(stored => ObjectName.Parse(stored.Key.AsSpan(prefix.Length)))
             .Where(name => name is { IsPart: false } whole && whole.Next <= unbroken).Select(name => name!.Value.Next);
         ObjectChain? complete = ends.OrderDescending().Select(chain.UpTo).FirstOrDefault(upTo => upTo.FirstMissing(upTo.Start) == upTo.End);
-        return new Backup(id, chain, [.. objects.Select(stored => stored.Key)]) { Complete = complete };
+        return new Backup(id, chain, objects) { Complete = complete };
     }
 }

@@ -28,6 +28,9 @@ internal sealed class BackupLeader : LeaderWork
     /// <summary>The newest backup that was complete at the last listing.</summary>
     private long _completeId;
 
+    /// <summary>The highest id that the store may have or have had.</summary>
+    private long _lastId;
+
     public BackupLeader(ArchiveNode node, PartitionReplica replica)
         : base(node, replica) => _uploader = new Uploader(node, replica, Wake);
 
@@ -60,6 +63,17 @@ internal sealed class BackupLeader : LeaderWork
             ? (_state is { Target: null } ? newest : all.FindLast(backup => backup.Complete is not null) ?? newest).Chain
             : ObjectChain.Empty;
 
+    /// <summary>All backups go, because the older ones lead up to the newest.</summary>
+    public override async Task<OtherHistory?> FindOtherHistory()
+    {
+        List<Backup> all = await Backup.List(Node.Store, Node.Store.Keys, Replica.Id);
+        await ConfirmLeadership();
+        Backup? newest = all.FindLast(backup => backup.Complete is not null);
+        return newest is null || await FindMismatch(newest) is null
+            ? null
+            : new OtherHistory([.. all.SelectMany(backup => backup.Objects)]);
+    }
+
     protected override bool IsDue() => (IsUploadDue && !_uploader.IsWaiting) || MustList() || (_garbage.Count > 0 && MayDelete)
         || (_state is { Id: > 0 } state && Log.Bounds.LogStart > state.Chain.Start);
 
@@ -87,10 +101,17 @@ internal sealed class BackupLeader : LeaderWork
         List<Backup> all = await Backup.List(Node.Store, Node.Store.Keys, Replica.Id);
         await ConfirmLeadership();
         Backup? newest = all.FindLast(backup => backup.Complete is not null);
-        bool mayContinue = newest is not null && await Fits(newest) && (_state is not null || !MayHaveMissedTombstones(newest.Complete!));
+        _lastId = Math.Max(_lastId, all.LastOrDefault()?.Id ?? 0);
+        if (newest is not null && await FindMismatch(newest) is { } mismatch)
+        {
+            throw new OtherHistoryException(Node.Store.Keys.Backups(Replica.Id), mismatch);
+        }
+
+        History.OnFitted();
+        bool mayContinue = newest is not null && MayContinue(newest);
         if (Replica.Context.IsMetadata && _state is null)
         {
-            await StoredDefaults.Write(Node.Store, Node.Self.Settings.TopicDefaults);
+            await StoredDefaults.Write(Node.Store, Node.Store.Keys, Node.Self.Settings.TopicDefaults);
         }
 
         // A restore may still be loading a backup that was replaced a short while ago.
@@ -98,35 +119,51 @@ internal sealed class BackupLeader : LeaderWork
         long keptId = all.FindLast(backup => backup.Complete is not null && backup.Id <= settledId)?.Id ?? 0;
         _garbage =
         [
-            .. all.Where(backup => backup.Id < keptId).SelectMany(backup => backup.Keys),
+            .. all.Where(backup => backup.Id < keptId).SelectMany(backup => backup.Objects).Select(stored => stored.Key),
             .. newest?.Complete is { Ranges.Count: > 0 } kept ? kept.Garbage : [], // without any object it would not count as complete
         ];
         ObjectChain chain = newest?.Complete ?? ObjectChain.Empty;
-        _state = new State(mayContinue ? newest!.Id : 0, chain, chain.End) { LastId = all.LastOrDefault()?.Id ?? 0 };
+        _state = new State(mayContinue ? newest!.Id : 0, chain, chain.End);
         await _uploader.ContinueAt(_state.Id > 0 ? Offset.Max(chain.End, Log.Bounds.LogStart) : Log.Bounds.LogStart);
         (_listedMs, _completeId, _mustList) = (Node.NowMs, newest?.Id ?? 0, false);
     }
 
-    /// <summary>False if the log has lost the backup's end in a legal way. Throws if this node may run on an old copy (A7).</summary>
-    private async Task<bool> Fits(Backup backup)
+    /// <summary>Returns why a backup is of another history than the log, or null (A7).</summary>
+    private async Task<string?> FindMismatch(Backup backup)
     {
         // It is noted, because the log may grow past the backup, and compaction removes the batch that differs.
         string prefix = Node.Store.Keys.Backup(Replica.Id, backup.Id);
-        string? noted = Node.Store.Notes.MismatchOf(prefix);
-        if ((noted ?? await FindMismatch(backup.Complete!)) is not { } mismatch)
+        if (Node.Store.Notes.MismatchOf(prefix) is { } noted)
         {
-            return true;
+            return noted;
         }
 
-        if (noted is null)
+        string? mismatch = await Node.Work(() => History.FindMismatch(backup.Chain));
+        if (mismatch is not null)
         {
             Node.Store.Notes.NoteMismatch(prefix, mismatch);
         }
 
-        bool isLegal = Replica.Topic.Config.Durability == TopicDurability.Memory || Replica.Topic.RecoveredEnds.ContainsKey(Replica.Index);
-        return isLegal ? false : throw new ArchiveException(
-            $"the objects below {Node.Store.Keys.Backups(Replica.Id)} are of another history than the log: {mismatch}. "
-            + "No backup is stored; restore the cluster from them, or delete them");
+        return mismatch;
+    }
+
+    /// <summary>False if the new records belong into a new backup.</summary>
+    private bool MayContinue(Backup backup)
+    {
+        // Such a start may be of another history, and would hide the records that have its offsets now.
+        if (backup.Chain.Start > Log.Bounds.LogStart)
+        {
+            return false;
+        }
+
+        // New objects would overlap parts that a recovery has loaded, with other checksums.
+        ObjectChain complete = backup.Complete!;
+        if (backup.Chain.End > complete.End && backup.Chain.LastOwn is { } last && History.WasLoadedByRecovery(BatchId.Of(last.Name)))
+        {
+            return false;
+        }
+
+        return _state is not null || !MayHaveMissedTombstones(complete);
     }
 
     /// <summary>A replica that copied a compacted log does not know which tombstones its leader had removed.</summary>
@@ -154,10 +191,9 @@ internal sealed class BackupLeader : LeaderWork
     {
         if (MustBeginAgain(_state!))
         {
-            long id = Math.Max(Node.Self.WallClockMs, _state!.LastId + 1);
-            _state = new State(id, ObjectChain.Empty, _state.CompleteEnd)
+            _lastId = Math.Max(Node.Self.WallClockMs, _lastId + 1);
+            _state = new State(_lastId, ObjectChain.Empty, _state!.CompleteEnd)
             {
-                LastId = id,
                 Target = _uploader.Limit,
                 TombstonesDropped = Log.TombstonesDroppedUpTo,
             };
@@ -196,9 +232,6 @@ internal sealed class BackupLeader : LeaderWork
     /// <param name="CompleteEnd">The end of the last complete backup.</param>
     private sealed record State(long Id, ObjectChain Chain, Offset CompleteEnd)
     {
-        /// <summary>The highest id that the store may have.</summary>
-        public long LastId { get; init; }
-
         /// <summary>While uploads are under way, the offset that they must reach.</summary>
         public Offset? Target { get; init; }
 

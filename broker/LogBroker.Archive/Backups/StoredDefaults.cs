@@ -18,9 +18,11 @@ internal static class StoredDefaults
         .Where(key => key.Show(config) != key.Show(other) && key.Apply(other, key.Show(config)).IsOk)
         .ToDictionary(key => key.Key, key => key.Show(config));
 
-    public static Task Write(ClusterStore store, TopicConfig defaults) => store.Put(store.Keys.TopicDefaults, Encoding.UTF8.GetBytes(
-        "# Topic defaults that differ from the built-in ones.\n"
-        + string.Concat(Differences(defaults, BuiltIn).Select(pair => $"{pair.Key}={pair.Value}\n"))));
+    public static Task Write(ClusterStore store, ArchiveKeys keys, TopicConfig defaults)
+    {
+        string lines = string.Concat(Differences(defaults, BuiltIn).Select(pair => $"{pair.Key}={pair.Value}\n"));
+        return store.Put(keys.TopicDefaults, Encoding.UTF8.GetBytes("# Topic defaults that differ from the built-in ones.\n" + lines));
+    }
 
     /// <summary>Returns null if the cluster has stored none.</summary>
     public static async Task<TopicConfig?> Read(ClusterStore store, ArchiveKeys keys)

@@ -1,6 +1,5 @@
 using LogBroker.Protocol;
 using LogBroker.Protocol.V1;
-using LogBroker.Storage;
 
 namespace LogBroker.Archive;
 
@@ -22,6 +21,8 @@ internal abstract class LeaderWork(ArchiveNode node, PartitionReplica replica) :
     /// <summary>The epoch in which the leadership began.</summary>
     public Epoch ServesSince { get; } = replica.View.ServesSince;
 
+    protected LogHistory History { get; } = new(replica);
+
     protected bool MayDelete => Node.NowMs >= Volatile.Read(ref _deletesAtMs);
 
     /// <summary>Describes the partition without waiting. Any thread.</summary>
@@ -33,10 +34,14 @@ internal abstract class LeaderWork(ArchiveNode node, PartitionReplica replica) :
         LocalStartOffset = replica.Log.Bounds.LogStart.Value,
         HighWatermark = replica.Log.Bounds.HighWatermark.Value,
         Problem = (Failure ?? _deletionFailure)?.Message ?? "",
+        HasOtherHistory = Failure is OtherHistoryException,
     };
 
     /// <summary>Lists the objects that hold the partition's records now. Any thread.</summary>
     public abstract Task<ObjectChain> ListAgain();
+
+    /// <summary>Lists the objects, and returns those that the log contradicts; null if they fit (A7). Any thread.</summary>
+    public virtual Task<OtherHistory?> FindOtherHistory() => Task.FromResult<OtherHistory?>(null);
 
     /// <summary>Throws unless no other leader had been elected when it was called.</summary>
     protected async Task ConfirmLeadership()
@@ -47,30 +52,6 @@ internal abstract class LeaderWork(ArchiveNode node, PartitionReplica replica) :
             throw new ArchiveException($"node {Node.Self.Id} could not confirm that it still leads the partition");
         }
     }
-
-    /// <summary>Returns why the objects were not made from this log, or null (A7). Confirm the leadership after listing them.</summary>
-    protected Task<string?> FindMismatch(ObjectChain chain) => Node.Work(() =>
-    {
-        LogBounds bounds = replica.Log.Bounds;
-        if (chain.End > bounds.HighWatermark)
-        {
-            return $"they reach offset {chain.End}, but the log ends at {bounds.HighWatermark}";
-        }
-
-        if (chain.LastOwn is not { Name: var name } last || name.Next <= bounds.LogStart)
-        {
-            return null;
-        }
-
-        using LogSlice slice = Uploader.Read(replica, name.Next - 1, StableLog.Unlimited, bytesMax: 1);
-        Span<byte> header = stackalloc byte[BatchHeader.Bytes];
-        slice.CopyTo(0, header);
-        var batch = new RecordBatch(header);
-        uint crc = ObjectName.CrcOf(batch);
-        bool isSame = batch.LeaderEpoch == name.LastEpoch
-            && (crc == 0 || name.LastCrc == 0 || (crc, batch.NextOffset) == (name.LastCrc, name.Next));
-        return isSame ? null : $"the last batch of {last.Key} is not the log's at offset {name.Next - 1}";
-    });
 
     /// <summary>
     /// Deletes some of these objects, and returns their keys. A failure pauses deletions, but not uploads, and they go on with the next

@@ -22,4 +22,11 @@ internal static partial class ArchiveLog
 
     [LoggerMessage(3505, LogLevel.Information, "Restored {Topics} topics of cluster {Source}")]
     public static partial void ClusterRestored(ILogger logger, int topics, string source);
+
+    [LoggerMessage(3506, LogLevel.Warning,
+        "Deleted the start marker {Key}, which names no batch of partition {Partition}; its records stay from offset {Start} on")]
+    public static partial void StartIgnored(ILogger logger, string key, string partition, long start);
+
+    [LoggerMessage(3507, LogLevel.Warning, "Moved {Objects} objects of another history of partition {Partition} to {Prefix}")]
+    public static partial void HistorySetAside(ILogger logger, int objects, string partition, string prefix);
 }

@@ -9,7 +9,7 @@ namespace LogBroker.Archive;
 /// </summary>
 internal sealed class ClusterStore(
     LocalNode self, ArchiveSettings settings, ClusterView cluster, DataDirectory directory, StoreNotes notes, ArchiveCounters counters)
-    : IDisposable
+    : IObjectListing, IDisposable
 {
     /// <summary>How long a failed check stands, so that many partitions cause few requests.</summary>
     private const int RecheckMs = 500;
@@ -24,6 +24,7 @@ internal sealed class ClusterStore(
     private Task<Guid>? _check;
     private long _checkedMs;
     private volatile StoreId? _id;
+    private volatile StoreId? _recoveredId;
 
     public ArchiveKeys Keys => new(directory.Meta.ClusterId);
 
@@ -38,9 +39,12 @@ internal sealed class ClusterStore(
     private string NotUsedYet =>
         $"{settings.Url} has nothing below {Keys.StoreIds}: the controller has not used it yet, or this node sees another store";
 
-    private Guid? RecordedId => cluster.MetadataIfBootstrapped?.State.Archive.StoreId;
+    private Guid? RecordedId => cluster.MetadataIfBootstrapped?.State.Archive.StoreId ?? _recoveredId?.Value;
 
     private IObjectStore Store => Volatile.Read(ref _store)!;
+
+    /// <summary>Sets the id that the metadata names, for a recovery, during which the node has not opened its metadata log.</summary>
+    public void Expect(Guid id) => _recoveredId = new StoreId(id);
 
     /// <summary>Returns the store's id. Makes requests only at first, after a failure, and if the metadata names another.</summary>
     public async Task<Guid> Connect()

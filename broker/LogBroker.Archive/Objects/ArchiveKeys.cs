@@ -20,7 +20,7 @@ internal readonly record struct ArchiveKeys(ClusterId Cluster)
 
     public static ArchiveKeys Of(Google.Protobuf.ByteString cluster) => new(new ClusterId(ArchiveCatalog.IdOf(cluster)));
 
-    /// <summary>The key of the empty object that marks an offset as the start.</summary>
+    /// <summary>The key of the object that marks an offset as the start.</summary>
     public static string Start(string prefix, Offset start) => prefix + StartName + Digits(start.Value);
 
     /// <summary>The offset that a name marks as the start, or null for another name.</summary>

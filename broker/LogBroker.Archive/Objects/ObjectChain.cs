@@ -13,11 +13,15 @@ internal sealed class ObjectChain
     private readonly (Offset Offset, string Key)[] _starts;
     private readonly ArchiveRange[] _ranges;
 
+    /// <summary>The start without any marker.</summary>
+    private readonly Offset _startMin;
+
     private ObjectChain(Offset start, IEnumerable<ArchiveObject> objects, IEnumerable<(Offset Offset, string Key)> starts)
     {
         // In this order an object follows all that cover it. All leaders agree on it, so none deletes the last of two equals (A4).
         _objects = [.. objects.OrderBy(o => o.Name.First).ThenByDescending(o => o.Until).ThenBy(o => o.Key, StringComparer.Ordinal)];
         _starts = [.. starts.OrderBy(stored => stored.Offset)];
+        _startMin = start;
         Start = _starts.Length > 0 ? Offset.Max(start, _starts[^1].Offset) : start;
         var ranges = new List<ArchiveRange>(_objects.Length);
         List<string> garbage = [.. _starts.SkipLast(1).Select(stored => stored.Key)];
@@ -55,6 +59,12 @@ internal sealed class ObjectChain
     /// <summary>The keys that may be deleted: earlier starts, and objects that end before the start or lie within another.</summary>
     public IReadOnlyList<string> Garbage { get; }
 
+    /// <summary>All objects, also those that are garbage, in order of their first offsets.</summary>
+    public IReadOnlyList<ArchiveObject> Objects => _objects;
+
+    /// <summary>In offset order.</summary>
+    public IReadOnlyList<(Offset Offset, string Key)> StartMarkers => _starts;
+
     /// <summary>The last object, if this cluster has stored it.</summary>
     public ArchiveObject? LastOwn => _ranges is [.., { Object: { IsInherited: false } last }] ? last : null;
 
@@ -77,15 +87,15 @@ internal sealed class ObjectChain
         return new ObjectChain(Offset.Zero, objects, starts);
     }
 
-    public ObjectChain With(ArchiveObject stored) => new(Start, _objects.Where(o => o.Key != stored.Key).Append(stored), _starts);
+    public ObjectChain With(ArchiveObject stored) => new(_startMin, _objects.Where(o => o.Key != stored.Key).Append(stored), _starts);
 
-    public ObjectChain WithStart(Offset start, string key) => new(Start, _objects, _starts.Append((start, key)));
+    public ObjectChain WithStart(Offset start, string key) => new(_startMin, _objects, _starts.Append((start, key)));
 
     public ObjectChain Without(IReadOnlySet<string> keys) =>
-        new(Start, _objects.Where(o => !keys.Contains(o.Key)), _starts.Where(stored => !keys.Contains(stored.Key)));
+        new(_startMin, _objects.Where(o => !keys.Contains(o.Key)), _starts.Where(stored => !keys.Contains(stored.Key)));
 
     /// <summary>Only the objects that end at or before an offset.</summary>
-    public ObjectChain UpTo(Offset end) => new(Start, _objects.Where(o => o.Until <= end), _starts);
+    public ObjectChain UpTo(Offset end) => new(_startMin, _objects.Where(o => o.Until <= end), _starts);
 
     /// <summary>Puts another cluster's objects in front, as far as they were restored (A19).</summary>
     /// <param name="earlier">That cluster's objects.</param>
@@ -97,11 +107,11 @@ internal sealed class ObjectChain
         IEnumerable<ArchiveObject> inherited = earlier._objects.Where(o => o.Name.First < end)
             .Select(o => o with { Until = Offset.Min(o.Until, end), IsInherited = true, IsReadOnly = isReadOnly });
         inherited = gap.Until > end ? inherited.Append(gap) : inherited;
-        return new(Offset.Max(Start, Offset.Min(earlier.Start, end)), _objects.Concat(inherited), _starts);
+        return new(Offset.Max(_startMin, Offset.Min(earlier.Start, end)), _objects.Concat(inherited), _starts);
     }
 
     /// <summary>Moves the start forward without an object that says so.</summary>
-    public ObjectChain From(Offset start) => start > Start ? new(start, _objects, _starts) : this;
+    public ObjectChain From(Offset start) => start > _startMin ? new(start, _objects, _starts) : this;
 
     /// <summary>The index in <see cref="Ranges"/> of the first range that ends after an offset; their count if there is none.</summary>
     public int IndexAfter(Offset offset)

@@ -31,9 +31,20 @@ internal sealed class SourceChoice(ArchiveNode node, ChainReader reader)
         string? loss = null;
         foreach (ClusterId id in namesCluster ? [new ClusterId(named)] : await SourceCluster.List(node.Store))
         {
-            SourceCluster? source = id == node.Store.Keys.Cluster ? null : await SourceCluster.Read(node, reader, new(id), cancellation);
-            found.AddRange(source?.IsRestorable == true ? [source] : []);
-            loss ??= source?.Losses.FirstOrDefault();
+            // A history that was set aside is only a part of its cluster, and is restored only by its id.
+            var keys = new ArchiveKeys(id);
+            if (keys == node.Store.Keys || (!namesCluster && await HistoryMove.IsSetAside(node.Store, keys)))
+            {
+                continue;
+            }
+
+            SourceCluster source = await SourceCluster.Read(node, reader, keys, cancellation);
+            if (source.IsRestorable)
+            {
+                found.Add(source);
+            }
+
+            loss ??= source.Losses.FirstOrDefault();
         }
 
         SourceCluster[] current = [.. found.Where(one => !found.Exists(other => other.State.Archive.HasTakenOver(one.Id)))];

@@ -19,6 +19,7 @@ internal sealed class TieredLeader : LeaderWork
     private static readonly TimeSpan StartCheckInterval = TimeSpan.FromSeconds(1);
 
     private readonly Uploader _uploader;
+    private readonly StartMarkers _markers;
     private readonly StartRequests _requests = new();
 
     /// <summary>No replica has deleted beyond this offset by ordinary retention, before the archive was switched on (A6).</summary>
@@ -34,6 +35,7 @@ internal sealed class TieredLeader : LeaderWork
         : base(node, replica)
     {
         _uploader = new Uploader(node, replica, Wake);
+        _markers = new StartMarkers(node, replica);
         _archivedAt = replica.Log.Bounds.HighWatermark;
         Generation = replica.Topic.Archive.Generation;
     }
@@ -139,6 +141,32 @@ internal sealed class TieredLeader : LeaderWork
 
     public override async Task<ObjectChain> ListAgain() => (await ListObjects()).From(IsRecorded ? Offset.Zero : LocalStart);
 
+    public override async Task<OtherHistory?> FindOtherHistory()
+    {
+        ObjectChain listed = await ListObjects();
+        await ConfirmLeadership();
+        ObjectChain chain = listed.Without(await _markers.FindForeign(listed));
+        if (await Node.Work(() => History.FindMismatch(chain)) is null)
+        {
+            return null;
+        }
+
+        ArchiveObject[] foreign = await Node.Work(() =>
+            chain.Objects.Where(stored => !stored.IsInherited && History.IsOwn(stored) == false).OrderBy(stored => stored.Until).ToArray());
+        if (foreign.MinBy(stored => stored.Name.First) is not { } first)
+        {
+            throw new ArchiveException("the log was changed while it was compared with the archive");
+        }
+
+        Offset localStart = LocalStart;
+        bool isShared = first.Name.First < localStart && chain.Start < localStart;
+        return new OtherHistory([.. foreign.Select(stored => new StoredObject(stored.Key, stored.Bytes))])
+        {
+            Start = (Prefix, Offset.Max(first.Name.First, listed.Start)),
+            Shared = isShared ? (first, localStart) : null,
+        };
+    }
+
     public override void Close()
     {
         base.Close();
@@ -199,17 +227,23 @@ internal sealed class TieredLeader : LeaderWork
             throw new ArchiveException("the archive was changed while it was listed");
         }
 
-        string? mismatch = await FindMismatch(chain);
+        HashSet<string> foreignMarkers = await _markers.FindForeign(chain);
+        string? mismatch = await Node.Work(() => History.FindMismatch(foreignMarkers.Count > 0 ? chain.Without(foreignMarkers) : chain));
+        if (mismatch is null && foreignMarkers.Count > 0)
+        {
+            await ConfirmLeadership();
+            chain = await _markers.Replace(chain, Prefix, foreignMarkers);
+        }
+
         await _uploader.ContinueAt(chain.FirstMissing(LocalStart));
         (_listing, _mustList) = (new Listing(chain, storeId, Node.NowMs, Fits: mismatch is null, wasRecorded), false);
         SignalListing();
         if (mismatch is not null)
         {
-            throw new ArchiveException(
-                $"the objects below {Prefix} are of another history than the log: {mismatch}. Nothing is uploaded or deleted; "
-                + "restore the cluster from them, or delete those that the log contradicts");
+            throw new OtherHistoryException(Prefix, mismatch);
         }
 
+        History.OnFitted();
         Replica.Maintain();
     }
 
@@ -221,9 +255,7 @@ internal sealed class TieredLeader : LeaderWork
         if (start > _listing!.Chain.Start)
         {
             await ConfirmLeadership();
-            string key = ArchiveKeys.Start(Prefix, start);
-            await Node.Store.Put(key, ReadOnlyMemory<byte>.Empty);
-            _listing = _listing with { Chain = _listing.Chain.WithStart(start, key) };
+            _listing = _listing with { Chain = await _markers.Store(_listing.Chain, Prefix, start) };
             Replica.Maintain();
         }
 

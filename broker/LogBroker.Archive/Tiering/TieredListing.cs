@@ -11,7 +11,7 @@ internal static class TieredListing
     /// <param name="catalog">That cluster's metadata.</param>
     /// <param name="topic">The topic, as that cluster knows it.</param>
     /// <param name="index">The partition.</param>
-    public static async Task<ObjectChain> List(ClusterStore store, ArchiveKeys keys, ArchiveCatalog catalog, TopicInfo topic, int index)
+    public static async Task<ObjectChain> List(IObjectListing store, ArchiveKeys keys, ArchiveCatalog catalog, TopicInfo topic, int index)
     {
         var partition = new PartitionId(topic.Id, index);
         ObjectChain chain = await ListOne(store, keys, partition, topic.Archive.Generation);
@@ -36,7 +36,7 @@ internal static class TieredListing
         return chain.From(new Offset(restored.Start));
     }
 
-    private static async Task<ObjectChain> ListOne(ClusterStore store, ArchiveKeys keys, PartitionId partition, long generation)
+    private static async Task<ObjectChain> ListOne(IObjectListing store, ArchiveKeys keys, PartitionId partition, long generation)
     {
         string prefix = keys.Partition(partition, generation);
         return ObjectChain.Of(partition, prefix, await store.List(prefix));

@@ -13,6 +13,7 @@ internal sealed class TieredPartition(ArchiveNode node, ChainReader reader, Node
 {
     private const int CatchUpPauseMs = 100;
 
+    private readonly ArchivedTimestamps _timestamps = new(replica);
     private volatile TieredLeader? _leader;
     private volatile CatchUp? _catchUp;
 
@@ -55,7 +56,26 @@ internal sealed class TieredPartition(ArchiveNode node, ChainReader reader, Node
     }
 
     /// <inheritdoc/>
-    public void Maintain() => Reconcile();
+    public void Maintain()
+    {
+        Reconcile();
+        if (IsRecorded && _leader is { Failure: null, Chain: { } chain })
+        {
+            _timestamps.OnListed(chain);
+        }
+    }
+
+    /// <inheritdoc/>
+    public long? LargestTimestampBefore(Offset localStart) => _timestamps.Before(localStart);
+
+    /// <inheritdoc/>
+    public void OnLocalStartAdvancing(Offset to)
+    {
+        if (replica.Topic.Config.IsArchived)
+        {
+            _timestamps.OnLocalStartAdvancing(to);
+        }
+    }
 
     /// <inheritdoc/>
     public async Task<Result<Offset>> FindStart()
@@ -165,6 +185,11 @@ internal sealed class TieredPartition(ArchiveNode node, ChainReader reader, Node
     /// <summary>Starts and ends the leader's work to match the leadership and the metadata.</summary>
     private void Reconcile()
     {
+        if (replica.Topic.Config.IsArchived)
+        {
+            _timestamps.Load();
+        }
+
         ReplicaView view = replica.View;
         if (_catchUp is { } earlier && !(view.Serves && view.ServesSince == earlier.Since))
         {

@@ -31,13 +31,14 @@ public sealed class OfflineRecovery(IDisk disk, string path)
             return Invalid($"{path} does not belong to a cluster, so it has no majority to lose: start the node as it is");
         }
 
-        var metadata = new MetadataState(new TopicConfig(), MetadataPartition.TopicWith(Limits.SegmentBytesDefault, meta.FormedWith));
-        var files = DataDirectory.ListPartitions(disk, path).ToDictionary(p => new TopicPartition(p.TopicDirectory, p.Index), p => p.Path);
-        if (Replay(metadata, files.GetValueOrDefault(DirectoryOf(metadata.Partitions.First()))) is { } unreadable)
+        Dictionary<TopicPartition, string> files = ListFiles();
+        Result<MetadataState> replayed = Replay(meta, files);
+        if (!replayed.IsOk)
         {
-            return unreadable;
+            return replayed.Error;
         }
 
+        MetadataState metadata = replayed.Value;
         NodeId[] members = [.. (MembersFile.Read(disk, path, meta, out _)?.Members ?? metadata.Members.Members).Select(m => m.Node)];
         NodeId[] staying = [.. (survivors ?? members.Except(lost)).Distinct().OrderBy(node => node.Value)];
         if (ValidateNodes(meta.NodeId, lost, staying, survivors is null ? members : null) is { } refusal)
@@ -62,10 +63,37 @@ public sealed class OfflineRecovery(IDisk disk, string path)
         return new RecoveryPreview(meta.NodeId, staying, partitions);
     }
 
+    /// <summary>Adds to a plan what the archive's store has. Changes nothing.</summary>
+    public async Task<Result<RecoveryPreview>> WithStore(RecoveryPreview preview, IObjectStore store, CancellationToken cancellation)
+    {
+        Result<MetaFile> meta = ReadMeta();
+        Result<MetadataState> metadata = meta.IsOk ? Replay(meta.Value, ListFiles()) : meta.Error;
+        if (!metadata.IsOk)
+        {
+            return metadata.Error;
+        }
+
+        Result<Dictionary<TopicPartition, LogPosition>> ends =
+            await new StorePreview(store, meta.Value.ClusterId, cancellation).FindEnds(metadata.Value);
+        return ends.IsOk ? preview with { Partitions = [.. preview.Partitions.Select(WithStoredEnd)] } : ends.Error;
+
+        PartitionPreview WithStoredEnd(PartitionPreview partition)
+        {
+            if (!ends.Value.TryGetValue(partition.Name, out LogPosition end))
+            {
+                return partition;
+            }
+
+            bool isAhead = partition.Outlook != RecoveryOutlook.Complete && StoredLog.IsAhead(end, partition.End ?? default);
+            return partition with { StoredEnd = end.Offset, Outlook = isAhead ? RecoveryOutlook.FromArchive : partition.Outlook };
+        }
+    }
+
     /// <summary>Stores a recovery request for the next start. An existing request is replaced only if it names other survivors.</summary>
     /// <param name="preview">The plan.</param>
     /// <param name="id">A random id for the request.</param>
-    public BrokerError? Request(RecoveryPreview preview, Guid id)
+    /// <param name="withoutArchive">True to ignore the archive's store, and so not to wait for it.</param>
+    public BrokerError? Request(RecoveryPreview preview, Guid id, bool withoutArchive = false)
     {
         using IDisposable? fileLock = DataDirectory.TryLock(disk, path);
         if (fileLock is null)
@@ -87,8 +115,14 @@ public sealed class OfflineRecovery(IDisk disk, string path)
         var request = new RecoveryRequest { Id = id.ToBytes(), Replaced = before?.Replaced + 1 ?? 0 };
         request.Survivors.Add(preview.Survivors.Select(node => node.Value));
 
+        if (before is not null && before.Survivors.Equals(request.Survivors))
+        {
+            request = before;
+        }
+
         // Always written, because an earlier run may have crashed before its fsync.
-        files.Write(before is not null && before.Survivors.Equals(request.Survivors) ? before : request);
+        request.WithoutArchive = withoutArchive;
+        files.Write(request);
         return null;
     }
 
@@ -110,7 +144,10 @@ public sealed class OfflineRecovery(IDisk disk, string path)
         RecoveryOutlook outlook = RecoveryPlanner.AreMajority(survivors, sets.Voters, sets.Next) ? RecoveryOutlook.Complete
             : tail is not null || survivors.Any(partition.Includes) ? RecoveryOutlook.TailAtRisk
             : RecoveryOutlook.Empty;
-        return new PartitionPreview(partition.Name, [.. sets.All], tail?.End, tail?.LastTimestampMs ?? -1, outlook);
+        return new PartitionPreview(partition.Name, [.. sets.All], tail?.End, tail?.LastTimestampMs ?? -1, outlook)
+        {
+            IsArchived = partition.Topic.Config.IsArchived,
+        };
     }
 
     private static TopicPartition DirectoryOf(PartitionInfo partition) =>
@@ -121,9 +158,14 @@ public sealed class OfflineRecovery(IDisk disk, string path)
     private Result<MetaFile> ReadMeta() =>
         MetaFile.TryRead(disk, path) ?? Invalid($"{path} is not a data directory: it has no {MetaFile.FileName}");
 
+    private Dictionary<TopicPartition, string> ListFiles() =>
+        DataDirectory.ListPartitions(disk, path).ToDictionary(p => new TopicPartition(p.TopicDirectory, p.Index), p => p.Path);
+
     /// <summary>Applies the metadata log up to its first gap or damage.</summary>
-    private BrokerError? Replay(MetadataState metadata, string? directory)
+    private Result<MetadataState> Replay(MetaFile meta, Dictionary<TopicPartition, string> files)
     {
+        var metadata = new MetadataState(new TopicConfig(), MetadataPartition.TopicWith(Limits.SegmentBytesDefault, meta.FormedWith));
+        string? directory = files.GetValueOrDefault(DirectoryOf(metadata.Partitions.First()));
         Offset next = Offset.Zero;
         IEnumerable<string> segments = directory is null ? [] : LogTail.SegmentsOf(disk, directory);
         foreach (DumpedBatch dumped in segments.SelectMany(segment => LogVerifier.Dump(disk, segment)))
@@ -139,6 +181,6 @@ public sealed class OfflineRecovery(IDisk disk, string path)
             }
         }
 
-        return null;
+        return metadata;
     }
 }

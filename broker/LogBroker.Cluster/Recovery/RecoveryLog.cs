@@ -17,6 +17,10 @@ internal static partial class RecoveryLog
     [LoggerMessage(3203, LogLevel.Warning, "Recovered {Partitions} partitions in epoch {Epoch}; {Lost} of them had lost their majority")]
     public static partial void Recovered(ILogger log, int partitions, int epoch, int lost);
 
+    [LoggerMessage(3204, LogLevel.Warning,
+        "The archive has more of partition {Partition} than any survivor, up to offset {End}; this node's files are kept in {Kept}")]
+    public static partial void Replaced(ILogger log, string partition, long end, string kept);
+
     [LoggerMessage(3035, LogLevel.Warning,
         "The data directory was copied here since its last start: this node rejoins once all other nodes have responded, because an "
         + "unreachable node may know that the copy is stale")]

@@ -2,11 +2,12 @@ using LogBroker.Protocol;
 using RecoveryDecision = LogBroker.Protocol.Peer.V1.RecoveryDecision;
 using RecoveryReport = LogBroker.Protocol.Peer.V1.RecoveryReport;
 using Replica = LogBroker.Protocol.Peer.V1.RecoveryReport.Types.Replica;
+using StoredRecords = LogBroker.Protocol.Peer.V1.StoredRecords;
 
 namespace LogBroker.Cluster;
 
 /// <summary>Plans a recovery from a lost majority: picks each partition's log and voters from the survivors' reports (R46).</summary>
-/// <remarks>Rule numbers refer to docs/internals/replication.md.</remarks>
+/// <remarks>Rule numbers refer to docs/internals/replication.md and docs/internals/archive.md.</remarks>
 internal static class RecoveryPlanner
 {
     /// <summary>More elections than the lost nodes can have held without any survivor noticing.</summary>
@@ -21,7 +22,7 @@ internal static class RecoveryPlanner
             .ToLookup(copy => copy.Partition);
         int metadataSource = replicas[MetadataPartition.PartitionId].First().Node;
         RecoveryReport metadata = reports[metadataSource];
-        return new RecoveryDecision
+        var decision = new RecoveryDecision
         {
             Id = id.ToBytes(),
 
@@ -40,10 +41,24 @@ internal static class RecoveryPlanner
             {
                 metadata.Partitions.Where(p => p.IsKnown)
                     .OrderBy(p => p.Partition() != MetadataPartition.PartitionId)
-                    .Select(p => Decide([.. replicas[p.Partition()].DefaultIfEmpty(new(p.Partition(), metadataSource, new Replica()))])),
+                    .Select(p => Decide(p, [.. replicas[p.Partition()]], metadataSource)),
             },
             DeletedTopics = { metadata.DeletedTopics.Intersect(replicas.Select(copy => copy.Key.Topic.Value.ToBytes())) },
         };
+        if (decision.Partitions.Any(partition => partition.Stored is not null))
+        {
+            decision.StoreId = metadata.StoreId;
+        }
+
+        return decision;
+    }
+
+    /// <summary>True if the store has records that a replica lacks, and the replica is of no other history (A21).</summary>
+    public static bool ContinuesFromStore(StoredRecords stored, Replica replica)
+    {
+        var storedEnd = new LogPosition(new Epoch(stored.Epoch), new Offset(stored.End));
+        var replicaEnd = new LogPosition(new Epoch(replica.Epoch), new Offset(replica.End));
+        return !replica.ContradictsStore && StoredLog.IsAhead(storedEnd, replicaEnd);
     }
 
     /// <summary>True if these nodes are a majority of each voter set, so that one of them has every committed record.</summary>
@@ -51,11 +66,32 @@ internal static class RecoveryPlanner
         2 * voters.Count(nodes.Contains) > voters.Count
         && (nextVoters.Count == 0 || 2 * nextVoters.Count(nodes.Contains) > nextVoters.Count);
 
-    private static RecoveryDecision.Types.Partition Decide(Copy[] replicas)
+    /// <param name="known">The partition, as the node with the most advanced metadata has reported it.</param>
+    /// <param name="replicas">Its surviving replicas, the most advanced first.</param>
+    /// <param name="metadataSource">That node.</param>
+    private static RecoveryDecision.Types.Partition Decide(RecoveryReport.Types.Partition known, Copy[] replicas, int metadataSource)
     {
-        (PartitionId partition, int source, Replica best) = replicas[0];
+        (PartitionId partition, int source, Replica best) =
+            replicas.FirstOrDefault(new Copy(known.Partition(), metadataSource, new Replica()));
         int[] withVote = [.. replicas.Where(copy => copy.Replica.HasVote).Select(copy => copy.Node)];
         bool lostMajority = !AreMajority(withVote, best.Voters, best.NextVoters);
+        if (known.Stored is { } stored && ContinuesFromStore(stored, best))
+        {
+            // A store whose records were all deleted has no epoch.
+            int epoch = stored.Epoch > 0 ? stored.Epoch : Math.Max(1, best.Epoch);
+            return new RecoveryDecision.Types.Partition
+            {
+                TopicId = known.TopicId,
+                Index = known.Index,
+                Source = metadataSource,
+                End = stored.End,
+                Voters = { metadataSource },
+                LostMajority = true,
+                Diverging = { replicas.Select(copy => copy.Node) },
+                Stored = new StoredRecords(stored) { Epoch = epoch },
+            };
+        }
+
         return new RecoveryDecision.Types.Partition
         {
             TopicId = partition.Topic.Value.ToBytes(),

@@ -16,6 +16,9 @@ public enum RecoveryOutlook
 
     /// <summary>The partition has files here, but is not in this node's metadata. The files are kept.</summary>
     Unknown,
+
+    /// <summary>The archive's store has more than this survivor: it continues from there, unless another survivor has more.</summary>
+    FromArchive,
 }
 
 /// <summary>One partition of a <see cref="RecoveryPreview"/>.</summary>
@@ -25,7 +28,14 @@ public enum RecoveryOutlook
 /// <param name="LastTimestampMs">The timestamp of its last batch here, or -1.</param>
 /// <param name="Outlook">The expected effect of the recovery.</param>
 public sealed record PartitionPreview(
-    TopicPartition Name, IReadOnlyList<NodeId> Voters, LogPosition? End, long LastTimestampMs, RecoveryOutlook Outlook);
+    TopicPartition Name, IReadOnlyList<NodeId> Voters, LogPosition? End, long LastTimestampMs, RecoveryOutlook Outlook)
+{
+    /// <summary>True if its topic has <c>remote.storage.enable=true</c>.</summary>
+    public bool IsArchived { get; init; }
+
+    /// <summary>The offset after its last record in the archive's store; null if that has none, or was not read.</summary>
+    public Offset? StoredEnd { get; init; }
+}
 
 /// <summary>The plan that <c>logbroker storage recover</c> shows.</summary>
 /// <param name="Node">The node that owns the data directory.</param>

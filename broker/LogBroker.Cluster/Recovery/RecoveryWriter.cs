@@ -18,7 +18,6 @@ internal sealed class RecoveryWriter(
     /// <summary>Writes everything, and returns the member list with which the node continues.</summary>
     public ClusterMembers Write(ClusterMembers before)
     {
-        directory.RaiseFormatTo(MetaFile.RecoveryFormatVersion);
         SetOrphansAside();
         RecoveryDecision.Types.Partition[] continued = [.. decision.Partitions.Where(p => p.Source == self.Id.Value)];
         foreach (RecoveryDecision.Types.Partition empty in continued.Where(p => p.End == 0))

@@ -18,11 +18,18 @@ internal sealed class SurvivingLogs
     private readonly Dictionary<PartitionId, string> _paths = [];
 
     /// <summary>Reads the node's metadata log up to an offset, committed or not, and finds the partition of each directory.</summary>
-    public SurvivingLogs(LocalNode self, LogEnvironment logs, DataDirectory directory, PartitionOpener opener, Offset metadataLimit)
+    /// <param name="self">The node.</param>
+    /// <param name="logs">Its disk and state store.</param>
+    /// <param name="directory">Its data directory.</param>
+    /// <param name="opener">Opens the logs.</param>
+    /// <param name="metadataLimit">That offset.</param>
+    /// <param name="decided">The partitions of the decision, if there is one.</param>
+    public SurvivingLogs(
+        LocalNode self, LogEnvironment logs, DataDirectory directory, PartitionOpener opener, Offset metadataLimit,
+        IEnumerable<PartitionId> decided)
     {
         (_self, _logs, _directory, _opener) = (self, logs, directory, opener);
-        Metadata = new MetadataState(
-            self.Settings.TopicDefaults, MetadataPartition.TopicWith(self.Settings.MetadataSegmentBytes, directory.Meta.FormedWith));
+        Metadata = NewMetadata();
         WithLog(MetadataPartition.PartitionId, (log, _) =>
         {
             log.RaiseHighWatermark(log.Bounds.End); // only to make the whole log readable; not stored
@@ -34,6 +41,7 @@ internal sealed class SurvivingLogs
         ILookup<(string, int), PartitionId> stored = _logs.State.Scan(StateKey.OfPartitions())
             .Where(entry => StateKey.KindOf(entry.Key) == StateKind.HardState)
             .Select(entry => StateKey.PartitionOf(entry.Key))
+            .Union(decided)
             .ToLookup(id => (id.Topic.Short, id.Index));
         var known = Metadata.Partitions.ToDictionary(p => directory.PathOf(p.Topic.Name, p.Topic.Id, p.Index), p => p.Id);
         foreach (PartitionDirectory found in directory.ListPartitions())
@@ -57,18 +65,29 @@ internal sealed class SurvivingLogs
         }
     }
 
+    /// <summary>Makes a report name the partitions and the deleted topics of this metadata. Its replicas stay.</summary>
+    public static void Describe(RecoveryReport report, MetadataState metadata)
+    {
+        report.DeletedTopics.Clear();
+        report.DeletedTopics.Add(metadata.Deleted.Keys.Select(id => id.Value.ToBytes()));
+        HashSet<PartitionId> reported = [.. report.Partitions.Select(entry => entry.Partition())];
+        report.Partitions.Add(metadata.Partitions.Select(partition => partition.Id).Where(id => !reported.Contains(id)).Select(EntryOf));
+        foreach (RecoveryReport.Types.Partition entry in report.Partitions)
+        {
+            entry.IsKnown = metadata.Find(entry.Partition()) is not null;
+        }
+    }
+
+    /// <summary>The state before the first metadata record.</summary>
+    public MetadataState NewMetadata() =>
+        new(_self.Settings.TopicDefaults, MetadataPartition.TopicWith(_self.Settings.MetadataSegmentBytes, _directory.Meta.FormedWith));
+
     public RecoveryReport Report(RecoveryRequest request, Epoch epochMin)
     {
-        var report = new RecoveryReport { Request = request, Epoch = epochMin.Value };
-        report.DeletedTopics.Add(Metadata.Deleted.Keys.Select(id => id.Value.ToBytes()));
+        var report = new RecoveryReport { Request = request, Epoch = epochMin.Value, SupportsStore = true };
         foreach (PartitionId id in Metadata.Partitions.Select(p => p.Id).Union(_paths.Keys))
         {
-            var entry = new RecoveryReport.Types.Partition
-            {
-                TopicId = id.Topic.Value.ToBytes(),
-                Index = id.Index,
-                IsKnown = Metadata.Find(id) is not null,
-            };
+            RecoveryReport.Types.Partition entry = EntryOf(id);
             if (_paths.ContainsKey(id))
             {
                 WithLog(id, (log, identity) => entry.Replica = ReplicaOf(log, identity));
@@ -79,29 +98,64 @@ internal sealed class SurvivingLogs
             report.Partitions.Add(entry);
         }
 
+        Describe(report, Metadata);
         return report;
     }
+
+    /// <summary>An offset before which a replica's records are known to be committed.</summary>
+    public Offset CommittedEndOf(PartitionId id) => HardStateStore.LoadHighWatermark(_logs.State, id);
 
     /// <summary>Opens a log, or creates an empty one. Anything that <paramref name="use"/> appends is durable on return.</summary>
     public void WithLog(PartitionId id, Action<PartitionLog, ReplicaIdentity> use)
     {
-        TopicInfo? topic = Metadata.Topic(id.Topic);
-        string path = _paths.GetValueOrDefault(id)
-            ?? _directory.CreatePartition(topic?.Name ?? throw new RecoveryException($"the files of {id} are gone"), id.Topic, id.Index);
-        ReplicaIdentity identity = ReplicaIdentityStore.Load(_logs.State, id, _self.Id, _self.ReplicaDirectory, BootstrapVoters(id));
-        LogOpening opening = _opener.OpenLastCopy(topic?.Config ?? _self.Settings.TopicDefaults, id, path, NameOf(id), ref identity);
-        using PartitionLog log = opening.Log ?? throw new RecoveryException(DamageMessage(opening.Damage!, path));
-        log.MayUseHeadroom = true;
+        using PartitionLog log = Open(id, out ReplicaIdentity identity);
         use(log, identity);
         log.Close(syncState: false);
     }
 
+    /// <summary>The same for a use that waits.</summary>
+    public async Task WithLog(PartitionId id, Func<PartitionLog, Task> use)
+    {
+        using PartitionLog log = Open(id, out _);
+        await use(log);
+        log.Close(syncState: false);
+    }
+
+    /// <summary>Moves a partition's files aside, once in each recovery. Returns their new path, or null if none were moved.</summary>
+    public string? MoveAside(PartitionId id, Epoch recovery)
+    {
+        int index = Directories.FindIndex(found => found.Id == id);
+        if (index < 0 || _directory.WasMovedAside(Directories[index].Directory, recovery))
+        {
+            return null;
+        }
+
+        string kept = _directory.MoveAside(Directories[index].Directory, id, _logs.State, recovery);
+        Directories.RemoveAt(index);
+        _paths.Remove(id);
+        return kept;
+    }
+
     public TopicPartition NameOf(PartitionId id) => new(Metadata.Topic(id.Topic)?.Name ?? id.Topic.ToString(), id.Index);
+
+    private static RecoveryReport.Types.Partition EntryOf(PartitionId id) => new() { TopicId = id.Topic.Value.ToBytes(), Index = id.Index };
 
     private static string DamageMessage(LogDamage damage, string path) => damage.IsTransient
         ? damage.ToString()
         : $"{damage}. This may be the last copy, so it was not changed. Stop the node, repair {path} or move it out of the data "
             + "directory (docs/operations/recovery.md), and start the node again";
+
+    private PartitionLog Open(PartitionId id, out ReplicaIdentity identity)
+    {
+        TopicInfo? topic = Metadata.Topic(id.Topic);
+        string path = _paths.GetValueOrDefault(id)
+            ?? _directory.CreatePartition(topic?.Name ?? throw new RecoveryException($"the files of {id} are gone"), id.Topic, id.Index);
+        identity = ReplicaIdentityStore.Load(_logs.State, id, _self.Id, _self.ReplicaDirectory, BootstrapVoters(id));
+        LogOpening opening = _opener.OpenLastCopy(topic?.Config ?? _self.Settings.TopicDefaults, id, path, NameOf(id), ref identity);
+        PartitionLog log = opening.Log ?? throw new RecoveryException(DamageMessage(opening.Damage!, path));
+        log.MayUseHeadroom = true;
+        return log;
+    }
 
     private IReadOnlyList<FormedVoter> BootstrapVoters(PartitionId id) => Metadata.Topic(id.Topic)?.VotersOf(id.Index) ?? [];
 

@@ -13,7 +13,7 @@ namespace LogBroker.Cluster;
 /// </summary>
 internal sealed class SurvivorRecovery(
     LocalNode self, LogEnvironment logs, PeerRouter peers, IBrokerThreads threads, DataDirectory directory, ChangeLock changes,
-    PartitionOpener opener, MetadataFollower metadata)
+    PartitionOpener opener, MetadataFollower metadata, RecoveryStore store)
 {
     private const int RepeatTicks = 20;
 
@@ -66,7 +66,10 @@ internal sealed class SurvivorRecovery(
     {
         try
         {
-            Apply(Nodes.Recovery.Decision is { } stored && stored.IsFor(request.Id) ? stored : Store(_received ?? Decide(request)));
+            RecoveryDecision decision = Nodes.Recovery.Decision is { } stored && stored.IsFor(request.Id)
+                ? stored
+                : Store(_received ?? await Decide(request));
+            await Apply(decision);
         }
         catch (Exception e) when (e is RecoveryException or DiskFullException or DiskBusyException)
         {
@@ -91,12 +94,11 @@ internal sealed class SurvivorRecovery(
     }
 
     /// <exception cref="RecoveryException">A report is missing, or another survivor decides.</exception>
-    private RecoveryDecision Decide(RecoveryRequest request)
+    private async Task<RecoveryDecision> Decide(RecoveryRequest request)
     {
         if (!ReportsOf(request).TryGetValue(self.Id.Value, out RecoveryReport? own))
         {
-            own = new SurvivingLogs(self, logs, directory, opener, new Offset(long.MaxValue))
-                .Report(request, Nodes.CurrentMembers!.FencedAt);
+            own = await Report(request);
             Receive(self.Id, own);
         }
 
@@ -122,9 +124,39 @@ internal sealed class SurvivorRecovery(
             }
         }
 
-        return request.Survivors[0] == self.Id.Value
-            ? RecoveryPlanner.Decide(reports, Nodes.AddressOf, self.Settings.NewId())
-            : throw new RecoveryException($"node {request.Survivors[0]} has not decided yet");
+        if (request.Survivors[0] != self.Id.Value)
+        {
+            throw new RecoveryException($"node {request.Survivors[0]} has not decided yet");
+        }
+
+        RecoveryDecision decision = RecoveryPlanner.Decide(reports, Nodes.AddressOf, self.Settings.NewId());
+        if (!decision.StoreId.IsEmpty && reports.FirstOrDefault(report => !report.Value.SupportsStore) is { Value: not null } old)
+        {
+            throw new RecoveryException($"node {old.Key} runs a version that cannot continue partitions from the archive. Upgrade it");
+        }
+
+        return decision;
+    }
+
+    private async Task<RecoveryReport> Report(RecoveryRequest request)
+    {
+        var surviving = new SurvivingLogs(self, logs, directory, opener, new Offset(long.MaxValue), decided: []);
+        RecoveryReport report = surviving.Report(request, Nodes.CurrentMembers!.FencedAt);
+        try
+        {
+            if (!request.WithoutArchive)
+            {
+                await new StoreSurvey(store, surviving).AddTo(report);
+            }
+        }
+        catch (IOException e) when (e is ArchiveException or ObjectStoreException)
+        {
+            throw new RecoveryException(
+                $"the archive may have records that no survivor has, and cannot be read: {e.Message}. Repair it. To continue without "
+                + "those records, stop the node and run `logbroker storage recover` again with --without-archive");
+        }
+
+        return report;
     }
 
     private Dictionary<int, RecoveryReport> ReportsOf(RecoveryRequest request)
@@ -142,11 +174,36 @@ internal sealed class SurvivorRecovery(
         return decision;
     }
 
-    private void Apply(RecoveryDecision decision)
+    /// <summary>Replaces the logs of the partitions that continue from the store, and returns the logs as they are then.</summary>
+    private async Task<SurvivingLogs> LoadStoredLogs(RecoveryDecision decision)
     {
         // The node whose metadata log continues may have appended to it before a crash, so it reads only up to the old end.
         var limit = new Offset(decision.Partitions[0].Source == self.Id.Value ? decision.Change() : long.MaxValue);
-        var surviving = new SurvivingLogs(self, logs, directory, opener, limit);
+        SurvivingLogs Open() => new(self, logs, directory, opener, limit, decision.Partitions.Select(partition => partition.Partition()));
+        SurvivingLogs surviving = Open();
+        try
+        {
+            foreach (RecoveryDecision.Types.Partition partition in decision.Partitions.Where(partition => partition.Stored is not null))
+            {
+                await new StoredLogLoader(self, logs, store, surviving, decision).Replace(partition);
+                if (partition.Partition() == MetadataPartition.PartitionId)
+                {
+                    surviving = Open(); // the other partitions may be known only to the new metadata
+                }
+            }
+        }
+        catch (IOException e) when (e is ArchiveException or ObjectStoreException)
+        {
+            throw new RecoveryException($"partitions continue from the archive, which cannot be read: {e.Message}. Repair it");
+        }
+
+        return surviving;
+    }
+
+    private async Task Apply(RecoveryDecision decision)
+    {
+        directory.RaiseFormatTo(MetaFile.RecoveryFormatVersion);
+        SurvivingLogs surviving = await LoadStoredLogs(decision);
         ClusterMembers members = new RecoveryWriter(self, logs, directory, surviving, decision).Write(Nodes.CurrentMembers!);
         _files.DeleteRequest();
         Nodes.Recovered(members);

@@ -33,6 +33,12 @@ internal interface IArchivedLog
     /// <summary>The first record before a limit with at least this timestamp; without a timestamp, the first with the largest.</summary>
     Task<Result<TimestampHit?>> FindTimestamp(long? timestampMs, Offset limit);
 
+    /// <summary>No record before this local start has a later timestamp; null if this replica does not know. Needs no store.</summary>
+    long? LargestTimestampBefore(Offset localStart);
+
+    /// <summary>Called before the local start advances. Partition loop only.</summary>
+    void OnLocalStartAdvancing(Offset to);
+
     /// <summary>Estimates when the first record from an offset on was appended; 0 if the archive has none, or is not listed.</summary>
     long AppendedMsOf(Offset offset);
 

@@ -12,9 +12,13 @@ internal sealed class ChangeLock
 
     private readonly SemaphoreSlim _gate = new(1, 1);
     private volatile bool _isStopping;
+    private volatile bool _isStopRequested;
 
     /// <summary>True once shutdown has begun; no new change is accepted.</summary>
     public bool IsStopping => _isStopping;
+
+    /// <summary>True from the moment that a stop waits for the running change, so that a long one can end early.</summary>
+    public bool IsStopRequested => _isStopRequested;
 
     /// <summary>Runs a change after all earlier ones; skips it if the broker is stopping.</summary>
     public async Task Run(Func<Task> change)
@@ -53,6 +57,7 @@ internal sealed class ChangeLock
     /// <param name="cancellation">Shortens the wait: after a fatal failure, a change that waits for its commit never ends.</param>
     public async Task<bool> Stop(CancellationToken cancellation)
     {
+        _isStopRequested = true;
         bool isEntered;
         try
         {

@@ -21,9 +21,7 @@ internal sealed class OffsetLookup(ReplicaContext replica)
 
             LogBounds bounds = replica.Log.Bounds;
             Offset end = query.ReadsUncommitted ? bounds.HighWatermark : replica.Stable.LastStableOffset(bounds);
-            Result<Offset> start = replica.KnownStart is { } known ? Offset.Min(known, bounds.LogStart)
-                : IsLocal(query, bounds.LogStart, end) ? bounds.LogStart
-                : await replica.Archive!.FindStart();
+            Result<Offset> start = await StartFor(query, bounds.LogStart, end);
             if (!start.IsOk)
             {
                 return start.Error;
@@ -44,15 +42,26 @@ internal sealed class OffsetLookup(ReplicaContext replica)
         }
     }
 
-    private static bool IsLocal(LogQuery query, Offset localStart, Offset end) => query.Kind switch
-    {
-        LogQueryKind.BeforeEnd => query.Value <= end - localStart,
-        LogQueryKind.Offset => query.Value >= localStart.Value,
-        LogQueryKind.LocalStart => true,
-        _ => false,
-    };
-
     private static FoundOffset At(Offset offset, long timestampMs = -1) => new(offset, timestampMs, Epoch.None);
+
+    /// <summary>The offset from which to search: the local start if the result cannot be before it, else the partition's start.</summary>
+    private async ValueTask<Result<Offset>> StartFor(LogQuery query, Offset localStart, Offset end)
+    {
+        bool isLocal = query.Kind switch
+        {
+            LogQueryKind.BeforeEnd => query.Value <= end - localStart,
+            LogQueryKind.Offset => query.Value >= localStart.Value,
+            LogQueryKind.Timestamp => query.Value > replica.Archive?.LargestTimestampBefore(localStart),
+            LogQueryKind.LocalStart => true,
+            _ => false,
+        };
+        if (isLocal)
+        {
+            return localStart;
+        }
+
+        return replica.KnownStart is { } known ? Offset.Min(known, localStart) : await replica.Archive!.FindStart();
+    }
 
     private BrokerError? Refusal(LogQuery query, ReplicaView view) => replica.CheckServesAsLeader(view, query.LeaderEpoch)
         ?? (!query.ReadsUncommitted && replica.Stable.UnindexedFrom < replica.Log.Epochs.Markers[^1].Start

@@ -200,6 +200,7 @@ internal sealed class ReplicaLogStart(ReplicaContext replica, ReplicaProducers p
             return false;
         }
 
+        replica.Archive?.OnLocalStartAdvancing(to);
         replica.Log.AdvanceLogStart(to);
         if (replica.Log.Bounds.LogStart > replica.Core.LogStart)
         {

@@ -19,8 +19,13 @@ internal static class RestoredLog
             return;
         }
 
-        // No producer has state here. A replica whose snapshot does not cover its log start could not pass its state on.
-        var start = new LogPosition(new Epoch(restored.Epoch), new Offset(restored.Next));
+        Begin(logs, log, new LogPosition(new Epoch(restored.Epoch), new Offset(restored.Next)));
+    }
+
+    /// <summary>Empties a log, and begins it at a position before which no producer has state.</summary>
+    public static void Begin(LogEnvironment logs, PartitionLog log, LogPosition start)
+    {
+        // A replica whose snapshot does not cover its log start could not pass its state on.
         byte[] snapshot = ProducerSnapshot.Write(new ProducerTable(1, 1), start.Offset, 0);
         logs.StoreState(new StateBatch().Put(StateKey.Of(log.Id, StateKind.ProducerSnapshot), snapshot), "start of a restored partition");
         log.Reset(start);

@@ -34,7 +34,7 @@ public sealed record TopicInfo(
     public long MirrorChangedAtMs { get; init; }
 
     /// <summary>True if its logs may have imported batches.</summary>
-    public bool MayHaveImports => Config.IsMirror || MirrorChangedAtMs > 0 || Archive.Restored is not null;
+    public bool MayHaveImports => Config.IsMirror || MirrorChangedAtMs > 0 || Archive.Restored is not null || !RecoveredEnds.IsEmpty;
 
     /// <summary>Its objects in the store.</summary>
     public TopicArchive Archive { get; init; } = TopicArchive.None;

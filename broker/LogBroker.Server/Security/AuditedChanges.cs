@@ -5,6 +5,8 @@ using LogBroker.Protocol;
 using LogBroker.Queues;
 using RestoreClusterRequest = LogBroker.Protocol.V1.RestoreClusterRequest;
 using RestoreClusterResponse = LogBroker.Protocol.V1.RestoreClusterResponse;
+using SetAsideHistoryRequest = LogBroker.Protocol.V1.SetAsideHistoryRequest;
+using SetAsideHistoryResponse = LogBroker.Protocol.V1.SetAsideHistoryResponse;
 
 namespace LogBroker.Server;
 
@@ -78,6 +80,14 @@ internal readonly struct AuditedChanges(IBroker broker, Caller caller, Cancellat
         await broker.Queues.Redrive(queue, partition, offsets, cancellation),
         validateOnly: offsets.Count == 0,
         $"redrove offsets of {partition} in queue {queue}: {string.Join(", ", offsets)}");
+
+    /// <summary>Audited before it starts, because it may fail after some of the objects have moved.</summary>
+    public Task<Result<SetAsideHistoryResponse>> SetAsideHistory(SetAsideHistoryRequest request)
+    {
+        string what = request.CopiesMetadata ? "a copy of the metadata" : $"objects of {ShownValue.Of(request.Topic)}/{request.Partition}";
+        Audit(error: null, validateOnly: false, $"requested to set aside {what} as cluster {ShownValue.Of(request.KeptClusterId)}");
+        return broker.Archive.SetAsideHistory(request, cancellation);
+    }
 
     /// <summary>Audited before it starts, because it has many steps and may fail after some of them.</summary>
     public Task<Result<RestoreClusterResponse>> RestoreCluster(RestoreClusterRequest request)

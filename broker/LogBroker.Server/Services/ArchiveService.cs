@@ -21,6 +21,7 @@ internal sealed class ArchiveService(IBroker broker)
         table.Unary<GetArchiveStatusRequest, GetArchiveStatusResponse>(nameof(GetArchiveStatus), GetArchiveStatus);
         table.Unary<VerifyArchiveRequest, VerifyArchiveResponse>(nameof(VerifyArchive), VerifyArchive);
         table.Unary<ListUnknownObjectsRequest, ListUnknownObjectsResponse>(nameof(ListUnknownObjects), ListUnknownObjects);
+        table.Unary<SetAsideHistoryRequest, SetAsideHistoryResponse>(nameof(SetAsideHistory), SetAsideHistory);
         table.ServerStreaming<RestoreClusterRequest, RestoreClusterResponse>(nameof(RestoreCluster), RestoreCluster);
     }
 
@@ -65,6 +66,9 @@ internal sealed class ArchiveService(IBroker broker)
 
     private async Task<ListUnknownObjectsResponse> ListUnknownObjects(ListUnknownObjectsRequest request, ServerCallContext context) =>
         Respond(await broker.Archive.ListUnknownObjects(context.CancellationToken), context);
+
+    private async Task<SetAsideHistoryResponse> SetAsideHistory(SetAsideHistoryRequest request, ServerCallContext context) =>
+        Respond(await context.ChangesOf(broker).SetAsideHistory(request), context);
 
     private async Task RestoreCluster(
         RestoreClusterRequest request, IServerStreamWriter<RestoreClusterResponse> responses, ServerCallContext context)

@@ -63,6 +63,7 @@ internal static class CallPermissions
 
         GetArchiveStatusRequest or ListUnknownObjectsRequest => caller.CheckCluster(Describe),
         VerifyArchiveRequest r => caller.CheckCluster(Describe) ?? CheckUserTopics(caller, [r.Topic]),
+        SetAsideHistoryRequest r => caller.CheckCluster(Alter) ?? CheckUserTopics(caller, r.CopiesMetadata ? [] : [r.Topic]),
         RestoreClusterRequest => caller.CheckRestore(),
 
         // The schema registry checks these itself, in the same way for its REST API.

@@ -322,11 +322,14 @@ public sealed partial class DataDirectory : IDisposable
             DeleteState(state, StateKey.OfPartition(known), kept: null);
         }
 
-        string kept = $"{partition.Path}~orphaned-{recovery}";
+        string kept = OrphanPathOf(partition, recovery);
         _disk.Rename(partition.Path, kept);
         _disk.SyncDirectory(TopicsPath + "/" + partition.TopicDirectory);
         return kept;
     }
+
+    /// <summary>True if this recovery has moved earlier files of a partition aside, so that the present ones are its own.</summary>
+    public bool WasMovedAside(PartitionDirectory partition, Epoch recovery) => _disk.DirectoryExists(OrphanPathOf(partition, recovery));
 
     /// <summary>All directories of partitions, in order of name and number.</summary>
     public IReadOnlyList<PartitionDirectory> ListPartitions() => _topics.List();
@@ -355,6 +358,8 @@ public sealed partial class DataDirectory : IDisposable
 
     /// <summary>Releases the lock.</summary>
     public void Dispose() => _lock.Dispose();
+
+    private static string OrphanPathOf(PartitionDirectory partition, Epoch recovery) => $"{partition.Path}~orphaned-{recovery}";
 
     private static void DeleteState(IStateStore state, byte[] prefix, StateKind? kept)
     {

@@ -122,4 +122,7 @@ public enum StateKind : byte
 
     /// <summary>An aborted transaction, by the offset of its marker. Written by the index, in one batch with the open ones.</summary>
     AbortedTransaction = (byte)'A',
+
+    /// <summary>A log start, and the largest timestamp of the archived records before it; a hint. Written by the archive.</summary>
+    ArchivedTimestamp = (byte)'m',
 }

@@ -8,7 +8,12 @@ namespace LogBroker.Cli;
 internal static class ArchiveCommands
 {
     public static CliCommand Create() =>
-        new("archive", "Inspect and check the records and backups in the object store.") { Status(), ArchiveVerifyCommand.Create() };
+        new("archive", "Inspect and check the records and backups in the object store.")
+        {
+            Status(),
+            ArchiveVerifyCommand.Create(),
+            ArchiveResolveCommand.Create(),
+        };
 
     /// <summary>The optional topics of a command.</summary>
     public static Argument<string[]> Topics(string description) =>

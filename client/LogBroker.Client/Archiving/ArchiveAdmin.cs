@@ -46,6 +46,42 @@ public sealed class ArchiveAdmin
     }
 
     /// <summary>
+    /// Moves the objects that the logs contradict (<see cref="ArchivedPartition.HasOtherHistory"/>) to a new cluster id in the same store,
+    /// and lets uploads continue. No record is deleted: <see cref="RestoreAsync"/> brings them into an empty cluster. Safe to repeat; each
+    /// run moves what is left to an id of its own.
+    /// </summary>
+    public async Task<SetAsideHistory> SetAsideHistoryAsync(CancellationToken cancellationToken = default)
+    {
+        // The metadata comes last, so that a repeated run still finds the backup that describes the other history.
+        ArchiveStatus status = await _archive.GetStatusAsync(cancellationToken).ConfigureAwait(false);
+        ArchivedPartition[] partitions =
+            [.. status.Partitions.Where(static p => p.HasOtherHistory).OrderBy(static p => p.Topic == TopicName.ClusterMetadata)];
+        if (partitions.Length == 0)
+        {
+            return new SetAsideHistory("", [], 0, 0, CanBeRestored: false);
+        }
+
+        string id = Guid.NewGuid().ToString("N");
+        Task<SetAsideHistoryResponse> SendAsync(ArchivedPartition p, bool copiesMetadata) => _archive.SetAsideAsync(
+            new SetAsideHistoryRequest { Topic = p.Topic, Partition = p.Partition, KeptClusterId = id, CopiesMetadata = copiesMetadata },
+            p.LeaderNodeId,
+            cancellationToken);
+
+        SetAsideHistoryResponse begun = await SendAsync(partitions[0], copiesMetadata: true).ConfigureAwait(false);
+        long objects = 0;
+        long bytes = 0;
+        foreach (ArchivedPartition partition in partitions)
+        {
+            SetAsideHistoryResponse moved = await SendAsync(partition, copiesMetadata: false).ConfigureAwait(false);
+            objects += moved.Objects;
+            bytes += moved.Bytes;
+        }
+
+        return new SetAsideHistory(
+            id, [.. partitions.Select(static p => new TopicPartition(p.Topic, p.Partition))], objects, bytes, begun.HasMetadata);
+    }
+
+    /// <summary>
     /// Fills an empty cluster from another cluster's archive, waits until every partition serves its records, and stores the groups'
     /// offsets. Safe to repeat, also after a failure or a cancellation: a partition for which a group has an offset is left alone.
     /// </summary>

@@ -50,6 +50,35 @@ internal sealed class ArchiveCalls(BrokerCalls calls, MetadataCache metadata, Cl
         default,
         cancellation);
 
+    /// <summary>Repeats a request until no objects are left. It goes to this node, or after a failure to the new leader.</summary>
+    public async Task<SetAsideHistoryResponse> SetAsideAsync(SetAsideHistoryRequest request, int node, CancellationToken cancellation)
+    {
+        while (true)
+        {
+            SetAsideHistoryResponse response = await CallAsync(
+                FindServerAsync,
+                channel => UnaryAsync(channel, ArchiveMethods.SetAsideHistory, request, cancellation),
+                new CallInfo(Topic: request.Topic, Partition: request.Partition),
+                cancellation).ConfigureAwait(false);
+            if (response.ObjectsLeft == 0)
+            {
+                return response;
+            }
+        }
+
+        async Task<string> FindServerAsync(int attempt)
+        {
+            if (attempt > 1)
+            {
+                ArchiveStatus status = await GetStatusAsync(cancellation).ConfigureAwait(false);
+                node = status.Partitions.FirstOrDefault(p => (p.Topic, p.Partition) == (request.Topic, request.Partition))?.LeaderNodeId
+                    ?? node;
+            }
+
+            return calls.Servers.AddressOf(node) ?? throw new ServerUnreachableException($"the address of node {node} is not known");
+        }
+    }
+
     /// <summary>Restores at the controller, and returns all parts of its report as one.</summary>
     public Task<RestoreClusterResponse> RestoreAsync(RestoreClusterRequest request, CancellationToken cancellation) => CallAsync(
         async _ => calls.Servers.AddressOf((await cluster.ListNodesAsync(null, cancellation).ConfigureAwait(false)).ControllerNodeId)
@@ -81,6 +110,7 @@ internal sealed class ArchiveCalls(BrokerCalls calls, MetadataCache metadata, Cl
         UnarchivedBytes = p.UnarchivedBytes,
         UnarchivedAge = TimeSpan.FromMilliseconds(p.UnarchivedAgeMs),
         Problem = p.Problem,
+        HasOtherHistory = p.HasOtherHistory,
     };
 
     private static async Task<TResponse> UnaryAsync<TRequest, TResponse>(

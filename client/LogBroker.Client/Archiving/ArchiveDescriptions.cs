@@ -1,3 +1,5 @@
+using LogBroker.Protocol;
+
 namespace LogBroker.Client;
 
 /// <summary>The state of the archive, as all nodes report it.</summary>
@@ -62,7 +64,22 @@ public sealed record ArchivedPartition(string Topic, int Partition, int LeaderNo
 
     /// <summary>Why uploads, deletions or reads fail; empty if they work.</summary>
     public string Problem { get; init; } = "";
+
+    /// <summary>
+    /// True if the store has records that the log lacks, or has differently. Nothing is uploaded or deleted until
+    /// <see cref="ArchiveAdmin.SetAsideHistoryAsync"/> has run.
+    /// </summary>
+    public bool HasOtherHistory { get; init; }
 }
+
+/// <summary>Objects that were set aside, because the logs contradict them.</summary>
+/// <param name="ClusterId">The id below which the store has them now; empty if there were none.</param>
+/// <param name="Partitions">Their partitions.</param>
+/// <param name="Objects">How many were moved.</param>
+/// <param name="Bytes">Their size.</param>
+/// <param name="CanBeRestored">False if the cluster stores no backup of its metadata, without which no restore reads them.</param>
+public sealed record SetAsideHistory(
+    string ClusterId, IReadOnlyList<TopicPartition> Partitions, long Objects, long Bytes, bool CanBeRestored);
 
 /// <summary>The result of checking one partition's objects.</summary>
 /// <param name="Objects">How many were checked.</param>

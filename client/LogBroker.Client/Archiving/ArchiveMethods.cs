@@ -20,6 +20,9 @@ internal static class ArchiveMethods
         ListUnknownObjectsRequest.Parser,
         ListUnknownObjectsResponse.Parser);
 
+    public static readonly Method<SetAsideHistoryRequest, SetAsideHistoryResponse> SetAsideHistory = Method.Create(
+        MethodType.Unary, ServiceNames.Archive, nameof(SetAsideHistory), SetAsideHistoryRequest.Parser, SetAsideHistoryResponse.Parser);
+
     public static readonly Method<RestoreClusterRequest, RestoreClusterResponse> RestoreCluster = Method.Create(
         MethodType.ServerStreaming,
         ServiceNames.Archive,

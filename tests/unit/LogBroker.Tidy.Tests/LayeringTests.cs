@@ -48,6 +48,7 @@ public sealed class LayeringTests
         ["LogBroker.Cli"] =
         [
             "LogBroker.Client", "LogBroker.Inspection", "LogBroker.Mirror", "LogBroker.Cluster", "LogBroker.Storage", "LogBroker.Protocol",
+            "LogBroker.Archive.S3",
         ],
     };
 

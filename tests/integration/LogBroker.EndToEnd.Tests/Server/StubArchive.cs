@@ -14,6 +14,9 @@ internal sealed class StubArchive : IArchive
 
     public Task<Result<ListUnknownObjectsResponse>> ListUnknownObjects(CancellationToken cancellation) => throw new NotSupportedException();
 
+    public Task<Result<SetAsideHistoryResponse>> SetAsideHistory(SetAsideHistoryRequest request, CancellationToken cancellation) =>
+        throw new NotSupportedException();
+
     public Task<Result<RestoreClusterResponse>> Restore(RestoreClusterRequest request, CancellationToken cancellation) =>
         throw new NotSupportedException();
 }

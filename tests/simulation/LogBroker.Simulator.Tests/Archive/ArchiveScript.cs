@@ -136,9 +136,14 @@ internal sealed class ArchiveScript : IDisposable
         using var builder = new BatchBuilder(Limits.BatchBytesMax);
         Assert.True(builder.TryAppend(
             _values++, key is null ? null : Encoding.UTF8.GetBytes(key), value is null ? null : Encoding.UTF8.GetBytes(value)));
+        return TryWrite(partition, builder.Finish().ToArray());
+    }
+
+    public ProduceOutcome TryWrite(TopicPartition partition, byte[] bytes)
+    {
         var done = new AwaitableProduce();
         var command = new ProduceCommand(partition, 0, Replication.RequiredAcks.Quorum, 5_000, Epoch.None);
-        var batch = BatchBuffer.CopyOf(new ReadOnlySequence<byte>(builder.Finish()));
+        var batch = BatchBuffer.CopyOf(new ReadOnlySequence<byte>(bytes));
         Leader(partition).Node.Call(broker => broker.Produce(command, batch, done).AsTask());
         return Await(done.Done);
     }
@@ -193,6 +198,40 @@ internal sealed class ArchiveScript : IDisposable
             () => $"{result.Error}");
         return result;
     }
+
+    /// <summary>Does what <c>archive resolve</c> does, and repeats requests that fail. Returns the id of the other history.</summary>
+    public string ResolveHistories()
+    {
+        string id = new Guid(Cluster.Random.Next(), 1, 1, new byte[8]).ToString("N");
+        void Send(TopicPartition partition, bool copiesMetadata) => Until(() =>
+        {
+            var request = new SetAsideHistoryRequest
+            {
+                Topic = partition.Topic,
+                Partition = partition.Partition,
+                KeptClusterId = id,
+                CopiesMetadata = copiesMetadata,
+            };
+            return Await(Begin(Leader(partition).Node, b => b.Archive.SetAsideHistory(request, default)))
+                is { IsOk: true, Value.ObjectsLeft: 0 };
+        });
+
+        TopicPartition[] partitions =
+        [
+            .. Cluster.InService.SelectMany(node => node.Broker?.Archive.Status().Partitions ?? []).Where(p => p.HasOtherHistory)
+                .Select(p => new TopicPartition(p.Topic, p.Partition)).OrderBy(partition => partition == ClusterLog),
+        ];
+        Send(ClusterLog, copiesMetadata: true);
+        foreach (TopicPartition partition in partitions)
+        {
+            Send(partition, copiesMetadata: false);
+        }
+
+        return id;
+    }
+
+    /// <summary>The command <c>storage recover</c>, for a stopped node.</summary>
+    public OfflineRecovery Recovery(int node) => new(Script.Node(node).Disk, Cluster.Settings.DataDirectory);
 
     /// <summary>Adds the spare node, and makes it the only replica of a partition.</summary>
     public SimNode MoveToNewNode(TopicPartition partition)

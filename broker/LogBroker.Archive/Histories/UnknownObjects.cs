@@ -13,17 +13,29 @@ internal static class UnknownObjects
 
     public static async Task<ListUnknownObjectsResponse> List(ArchiveNode node)
     {
-        ArchiveKeys keys = node.Store.Keys;
-        IReadOnlyList<StoredObject> listing = await node.Store.List(keys.Root);
-        TopicCatalog topics = node.Cluster.Hosted.Catalog;
-        ILookup<TopicId, ArchiveRemoval> removed = node.Catalog.Removals.ToLookup(removal => removal.Topic);
-        StoredObject[] unknown = [.. listing.Where(stored => !IsKnown(stored.Key))];
+        StoredObject[] unknown = await Find(node);
         return new ListUnknownObjectsResponse
         {
             Keys = { unknown.Take(KeysMax).Select(stored => stored.Key) },
             Count = unknown.Length,
             Bytes = unknown.Sum(stored => stored.Bytes),
         };
+    }
+
+    /// <summary>True if a key ends with the name of a start marker, or of an object with records.</summary>
+    public static bool HasValidName(string key)
+    {
+        ReadOnlySpan<char> name = key.AsSpan(key.LastIndexOf('/') + 1);
+        return ObjectName.Parse(name) is not null || ArchiveKeys.StartOf(name) is not null;
+    }
+
+    public static async Task<StoredObject[]> Find(ArchiveNode node)
+    {
+        ArchiveKeys keys = node.Store.Keys;
+        IReadOnlyList<StoredObject> listing = await node.Store.List(keys.Root);
+        TopicCatalog topics = node.Cluster.Hosted.Catalog;
+        ILookup<TopicId, ArchiveRemoval> removed = node.Catalog.Removals.ToLookup(removal => removal.Topic);
+        return [.. listing.Where(stored => !IsKnown(stored.Key))];
 
         bool IsKnown(string key)
         {
@@ -39,8 +51,7 @@ internal static class UnknownObjects
                 return true; // the controller is about to delete it
             }
 
-            if (topics.Find(id) is not { } topic || index >= topic.PartitionCount
-                || (ObjectName.Parse(parts[^1]) is null && ArchiveKeys.StartOf(parts[^1]) is null))
+            if (topics.Find(id) is not { } topic || index >= topic.PartitionCount || !HasValidName(key))
             {
                 return false;
             }

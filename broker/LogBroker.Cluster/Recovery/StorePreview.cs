@@ -1,0 +1,49 @@
+using LogBroker.Protocol;
+using LogBroker.Storage;
+
+namespace LogBroker.Cluster;
+
+/// <summary>Looks up what the archive's store has of a stopped node's partitions, for the plan of a recovery. Only lists.</summary>
+internal sealed class StorePreview(IObjectStore store, ClusterId cluster, CancellationToken cancellation) : IObjectListing
+{
+    private const int ParallelListings = 32;
+
+    private readonly ArchiveKeys _keys = new(cluster);
+
+    public Task<IReadOnlyList<StoredObject>> List(string prefix) => store.List(prefix, cancellation);
+
+    /// <summary>Returns the end of each partition that the store has records of.</summary>
+    public async Task<Result<Dictionary<TopicPartition, LogPosition>>> FindEnds(MetadataState metadata)
+    {
+        Dictionary<TopicPartition, LogPosition> ends = [];
+        try
+        {
+            if ((await List(_keys.StoreIds)).Count == 0)
+            {
+                return new BrokerError(
+                    ErrorCode.InvalidArgument,
+                    $"--archive: {store.Url} has nothing below {_keys.StoreIds}, so it is not this cluster's archive; give the nodes' "
+                    + "Archive:Url, and mount it");
+            }
+
+            foreach (PartitionInfo[] some in metadata.Partitions.Chunk(ParallelListings))
+            {
+                StoredLog?[] found = await Waiting.All(
+                    [.. some.Select(partition => StoredLog.Find(this, _keys, metadata.Archive, partition, hasBackups: true))]);
+                foreach ((PartitionInfo partition, StoredLog? stored) in some.Zip(found))
+                {
+                    if (stored is not null)
+                    {
+                        ends[partition.Name] = stored.End;
+                    }
+                }
+            }
+        }
+        catch (ObjectStoreException e)
+        {
+            return new BrokerError(ErrorCode.OffsetNotAvailable, e.Message);
+        }
+
+        return ends;
+    }
+}

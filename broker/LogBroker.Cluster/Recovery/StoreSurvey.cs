@@ -1,0 +1,81 @@
+using LogBroker.Protocol;
+using LogBroker.Storage;
+using RecoveryReport = LogBroker.Protocol.Peer.V1.RecoveryReport;
+using StoredRecords = LogBroker.Protocol.Peer.V1.StoredRecords;
+
+namespace LogBroker.Cluster;
+
+/// <summary>
+/// Builds a survivor's report with what the archive's store has of each partition (A21 in docs/internals/archive.md). Changes nothing, and
+/// throws the store's failures.
+/// </summary>
+internal sealed class StoreSurvey(RecoveryStore store, SurvivingLogs surviving)
+{
+    private const int ParallelListings = 32;
+
+    /// <summary>Adds the store to the report of the survivor's own logs.</summary>
+    public async Task AddTo(RecoveryReport report)
+    {
+        MetadataState metadata = surviving.Metadata;
+        if (!metadata.Partitions.Any(store.MayHave))
+        {
+            return;
+        }
+
+        report.StoreId = (await store.Connect(metadata.Archive.StoreId)).ToBytes();
+        var entries = report.Partitions.ToDictionary(entry => entry.Partition());
+        RecoveryReport.Types.Partition metadataEntry = entries[MetadataPartition.PartitionId];
+        if (await store.Find(metadata.Archive, metadata.Partitions.First()) is { } backup)
+        {
+            await Add(report, metadataEntry, backup);
+            if (RecoveryPlanner.ContinuesFromStore(metadataEntry.Stored, metadataEntry.Replica))
+            {
+                metadata = await Replay(backup.Chain);
+                report.StoreId = (await store.Connect(metadata.Archive.StoreId)).ToBytes();
+                SurvivingLogs.Describe(report, metadata);
+                entries = report.Partitions.ToDictionary(entry => entry.Partition());
+            }
+        }
+
+        foreach (PartitionInfo[] some in metadata.Partitions.Skip(1).Where(store.MayHave).Chunk(ParallelListings))
+        {
+            StoredLog?[] found = await Waiting.All([.. some.Select(partition => store.Find(metadata.Archive, partition))]);
+            foreach ((PartitionInfo partition, StoredLog? stored) in some.Zip(found))
+            {
+                if (stored is not null)
+                {
+                    await Add(report, entries[partition.Id], stored);
+                }
+            }
+        }
+    }
+
+    private async Task Add(RecoveryReport report, RecoveryReport.Types.Partition entry, StoredLog stored)
+    {
+        entry.Stored = new StoredRecords { Epoch = stored.End.Epoch.Value, End = stored.End.Offset.Value, BackupId = stored.BackupId };
+        report.Epoch = Math.Max(report.Epoch, entry.Stored.Epoch);
+        if (entry.Replica is not null && RecoveryPlanner.ContinuesFromStore(entry.Stored, entry.Replica))
+        {
+            Offset committed = surviving.CommittedEndOf(entry.Partition());
+            await surviving.WithLog(entry.Partition(), async log =>
+            {
+                log.RaiseHighWatermark(log.Bounds.End); // only to make the whole log readable; not stored
+                entry.Replica.ContradictsStore = await store.Contradicts(stored.Chain, log, committed);
+            });
+        }
+    }
+
+    private async Task<MetadataState> Replay(ObjectChain backup)
+    {
+        MetadataState metadata = surviving.NewMetadata();
+        for (Offset at = backup.Start; at < backup.End;)
+        {
+            using LogSlice slice = await store.Read(backup, at);
+            using SliceMemory batches = slice.Open();
+            SurvivingLogs.ThrowIfError(MetadataReplay.Apply(metadata, batches.Bytes, at, ClusterFeatureName.All));
+            at = slice.NextOffset;
+        }
+
+        return metadata;
+    }
+}
