@@ -70,6 +70,7 @@ internal sealed class PartitionMonitor(QueueNode node, QueuePartition partition)
             { LoadProblem: { } problem } => (QueueBlocker.Coordinator, problem),
             { Coordinator.Problem: { } problem } => (QueueBlocker.Coordinator, $"the queue's coordinator is not available: {problem}"),
             { Scanner.Problem: { } problem } => (QueueBlocker.Leader, problem),
+            { Archived.Problem: { } problem } => (QueueBlocker.Leader, problem),
             { DeadLetters.Problem: { } problem } => (QueueBlocker.DeadLetterTopic, problem),
             { Machine: { } loaded } => BlockerOf(loaded, counts!),
             _ => (QueueBlocker.None, ""),

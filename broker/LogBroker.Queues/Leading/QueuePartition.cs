@@ -53,12 +53,14 @@ internal sealed class QueuePartition
     /// <summary>Reads of the state that wait for the end of a poll. See <see cref="ReplicaQueues.Inspect"/>.</summary>
     public List<Action<Result<QueuePartition>>> Inspections { get; } = [];
 
-    /// <summary>Null until the state is loaded, like <see cref="Scanner"/> and <see cref="DeadLetters"/>.</summary>
+    /// <summary>Null until the state is loaded, like the three properties after it.</summary>
     public QueueMachine? Machine { get; private set; }
 
     public QueueScanner? Scanner { get; private set; }
 
     public DeadLetterSender? DeadLetters { get; private set; }
+
+    public ArchivedEntries? Archived { get; private set; }
 
     /// <summary>Why the stored state cannot be read, or null.</summary>
     public string? LoadProblem { get; private set; }
@@ -186,6 +188,7 @@ internal sealed class QueuePartition
         Machine = new QueueMachine(state, _config);
         Scanner = new QueueScanner(_node, Replica, Machine, Reader, Wake);
         DeadLetters = new DeadLetterSender(_node, Replica, Key.Queue, Machine, Post, AfterCommit);
+        Archived = new ArchivedEntries(Replica, state.Order, Post);
         Monitor.OnLoaded(head);
     }
 
@@ -222,6 +225,11 @@ internal sealed class QueuePartition
         machine.AdvanceTime(nowMs, _node.NowMs);
         _operations.Apply(machine);
         DeadLetters!.Poll(nowMs);
+        if (!Fetches.IsEmpty)
+        {
+            Archived!.Poll(nowMs);
+        }
+
         Scanner!.Poll(Fetches.Demand(machine));
         bool wasLimited = state.IsWriteHalfFull && !Coordinator.IsBusy; // work that did not fit can continue once this write has started
         if (!Coordinator.IsBusy)

@@ -19,9 +19,12 @@ internal sealed class DeliveryOrder(EntryTable entries, Dictionary<ulong, Parked
     private readonly MinHeap<(long DueMs, long Offset)> _timers = new();
     private readonly MinHeap<long> _suspects = new();
     private readonly MinHeap<long> _ready = new(); // may also have offsets that a lower one of their key has displaced since
+    private readonly HashSet<long> _postponed = []; // ready, but in neither heap
 
     /// <summary>Ready entries that any worker can take.</summary>
-    public int ReadyCount => entries.CountOf(Ready) - _suspects.Count;
+    public int ReadyCount => entries.CountOf(Ready) - _suspects.Count - _postponed.Count;
+
+    public bool HasPostponed => _postponed.Count > 0;
 
     public long NextDueMs => _timers.Count > 0 ? _timers.Min.DueMs : long.MaxValue;
 
@@ -34,7 +37,8 @@ internal sealed class DeliveryOrder(EntryTable entries, Dictionary<ulong, Parked
     /// <summary>The lowest ready offset, or null.</summary>
     public long? Peek(bool includesSuspects)
     {
-        while (_ready.Count > 0 && !(entries.Contains(_ready.Min) && entries[_ready.Min] is { State: Ready, IsSuspect: false }))
+        while (_ready.Count > 0 && !(entries.Contains(_ready.Min) && entries[_ready.Min] is { State: Ready, IsSuspect: false }
+            && !_postponed.Contains(_ready.Min)))
         {
             _ready.Pop();
         }
@@ -49,6 +53,24 @@ internal sealed class DeliveryOrder(EntryTable entries, Dictionary<ulong, Parked
     {
         (entry.IsSuspect ? _suspects : _ready).Pop();
         entries.SetState(ref entry, Held);
+    }
+
+    /// <summary>Lets later entries pass the one that <see cref="Peek"/> has just returned. Its key still waits for it.</summary>
+    public void Postpone(long offset)
+    {
+        (entries[offset].IsSuspect ? _suspects : _ready).Pop();
+        _postponed.Add(offset);
+    }
+
+    /// <summary>Puts the postponed entries back in line.</summary>
+    public void Resume()
+    {
+        foreach (long offset in _postponed)
+        {
+            (entries[offset].IsSuspect ? _suspects : _ready).Push(offset);
+        }
+
+        _postponed.Clear();
     }
 
     /// <summary>Starts the timer of an entry that is scheduled or backing off.</summary>
@@ -115,6 +137,7 @@ internal sealed class DeliveryOrder(EntryTable entries, Dictionary<ulong, Parked
         _timers.Clear();
         _suspects.Clear();
         _ready.Clear();
+        _postponed.Clear();
         foreach (long offset in entries.OffsetsFrom(0))
         {
             if (entries[offset] is { Key: not 0, State: not DeadLettering } entry && (entry.State == Held || entry.Failures > 0))
@@ -140,6 +163,7 @@ internal sealed class DeliveryOrder(EntryTable entries, Dictionary<ulong, Parked
     private void Block(long offset, ref MinHeap<long>? blocked)
     {
         entries.SetState(ref entries[offset], BlockedByKey);
+        _postponed.Remove(offset);
         blocked ??= _spareHeaps.TryPop(out MinHeap<long>? spare) ? spare : new MinHeap<long>();
         blocked.Push(offset);
     }

@@ -19,12 +19,22 @@ internal sealed class QueueScript : IDisposable
 
     private long _values;
 
-    public QueueScript(string settings = "", int nodes = 1, string topic = "", QueueSettings? limits = null, long headroomBytes = 0)
+    public QueueScript(
+        string settings = "", int nodes = 1, string topic = "", QueueSettings? limits = null, long headroomBytes = 0, bool hasStore = false)
     {
-        Script = Script.Start(nodes, prepare: cluster => cluster.Settings = cluster.Settings with
+        Script = Script.Start(nodes, prepare: cluster =>
         {
-            Queues = (limits ?? new QueueSettings()) with { Partitions = 1, SegmentBytes = 2 << 20 },
-            DiskHeadroomBytes = headroomBytes,
+            cluster.Settings = cluster.Settings with
+            {
+                Queues = (limits ?? new QueueSettings()) with { Partitions = 1, SegmentBytes = 2 << 20 },
+                DiskHeadroomBytes = headroomBytes,
+            };
+            if (hasStore)
+            {
+                Store = new SimObjectStore(cluster.Scheduler, new SimRandom(1)) { CanBeUnmounted = true };
+                var archive = new Archive.ArchiveSettings { Url = Store.Url, OpenStore = () => Store, UploadIntervalMs = 500 };
+                cluster.Settings = cluster.Settings with { Archive = archive, RetentionCheckMs = 500 };
+            }
         });
         Script.Create(Jobs.Topic, 1, Pairs("segment.bytes=1048576 " + topic)!);
         AddQueue(Queue, settings);
@@ -32,6 +42,8 @@ internal sealed class QueueScript : IDisposable
     }
 
     public Script Script { get; }
+
+    public SimObjectStore? Store { get; private set; }
 
     public SimCluster Cluster => Script.Cluster;
 
