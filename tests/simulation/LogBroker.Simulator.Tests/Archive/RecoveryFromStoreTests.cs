@@ -220,8 +220,7 @@ public sealed class RecoveryFromStoreTests
     {
         foreach (NodeId lost in s.Cluster.Founders.Skip(survivors))
         {
-            s.Cluster.Node(lost).IsInService = true;
-            s.Cluster.Node(lost).Start();
+            s.Cluster.TakeIntoService(s.Cluster.Node(lost));
         }
 
         s.Until(() => s.Script.Node(1).Broker!.Cluster.Metadata.State.Partitions.All(partition => partition.Target is null));
