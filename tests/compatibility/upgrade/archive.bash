@@ -1,4 +1,4 @@
-# Sourced by latest.sh: upgraded nodes have Archive:Url, and can go back until the first upload of an archived topic.
+# Sourced by format-2.sh: upgraded nodes have Archive:Url, and can go back until the first upload of an archived topic.
 # shellcheck shell=bash
 : "${logbroker:?}" "${work:?}" "${cluster:?}"
 

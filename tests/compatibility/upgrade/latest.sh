@@ -1,127 +1,74 @@
 #!/usr/bin/env bash
-# A rolling upgrade from the latest release, and back. The command lines of both versions produce and consume throughout. On old, mixed, new
-# and again old nodes, each of them also writes and reads a table, and resumes a group from the offset that the other one committed.
+# A rolling upgrade from the latest release, and back, with the features that it has in use. On old, mixed, new and again old nodes, the
+# command lines of both versions write a transaction, work on a queue, register a schema, and trim an archived topic.
 set -euo pipefail
-released=f2ab7338
+released=71ac9a8c
 # shellcheck source=tests/compatibility/upgrade/released.bash
 source "$(dirname "$0")/released.bash"
-# shellcheck source=tests/compatibility/upgrade/queues.bash
-source "$(dirname "$0")/queues.bash"
-# shellcheck source=tests/compatibility/upgrade/archive.bash
-source "$(dirname "$0")/archive.bash"
-declare -A cli=([old]=$RELEASED_CLI [new]=$logbroker) producer consumer
-checks=0
+# shellcheck source=tests/compatibility/upgrade/clients.bash
+source "$(dirname "$0")/clients.bash"
+rounds=0
 
-# Prints numbered records until the file `stop` exists.
-records() {
-  local last=0
-  while [ -d "$work" ] && [ ! -e stop ]; do
-    seq -f "$1-%.0f" $((last + 1)) $((last + 50))
-    last=$((last + 50))
-    sleep 0.1
-  done
-}
-
-start_clients() {
-  local version
-  for version in old new; do
-    records "$version" | tee "$version.sent" | "${cli[$version]}" produce orders > /dev/null 2> "$version-producer.err" &
-    producer[$version]=$!
-    "${cli[$version]}" consume orders --follow > "$version.received" 2> "$version-consumer.err" &
-    consumer[$version]=$!
-    children+=("${producer[$version]}" "${consumer[$version]}")
-  done
-}
-
-# until_received VERSION COUNT
-until_received() {
-  local deadline=$((SECONDS + 120))
-  until [ "$(wc -l < "$1.received")" -ge "$2" ]; do
-    kill -0 "${consumer[$1]}" 2> /dev/null || fail "the $1 consumer ended"
-    [ "$SECONDS" -lt "$deadline" ] || fail "the $1 consumer received $(wc -l < "$1.received") records of $2"
-    sleep 0.1
-  done
-}
-
-# Prints a record, and once it is in the log, a line without a key.
-good_then_bad_line() {
+# Waits until the store has all records of the topic "history".
+until_archived() {
   local deadline=$((SECONDS + 60))
-  printf 'key\taborted\n'
-  until [[ "$("$logbroker" consume payments --isolation uncommitted)" == *aborted* ]] || [ "$SECONDS" -ge "$deadline" ]; do
-    sleep 0.1
+  until "$logbroker" archive status history | tee status | awk -F '\t' '$1 == "partitions" && $6 == $7 { found = 1 } END { exit !found }'; do
+    [ "$SECONDS" -lt "$deadline" ] || fail "the topic was not archived: $(cat status)"
+    sleep 0.2
   done
-  echo "no key"
 }
 
-check_clients() {
+check_features() {
   local nodes=$1 version got
   for version in old new; do
-    checks=$((checks + 1))
-    printf 'key-%02d\t%d\n' "$checks" "$checks" | tee -a table | "${cli[$version]}" produce stock -K '\t' -q
-    got=$("${cli[$version]}" table get stock key-01 --linearizable | cut -f 2)
-    [ "$got" = 1 ] || fail "the $version command line got \"$got\" for key-01 from $nodes"
-    "${cli[$version]}" table scan stock --linearizable | cut -f 1,2 | diff table - || fail "the $version scan differs on $nodes"
-    got=$(timeout 120 "${cli[$version]}" consume stock --group audit -n 1 -q)
-    [ "$got" = "$checks" ] || fail "the $version group member resumed at \"$got\" instead of $checks on $nodes"
-    until_received "$version" "$(cat ./*.sent | wc -l)"
+    rounds=$((rounds + 1))
+    echo "job-$rounds" | "${cli[$version]}" produce jobs --atomic -q
+    got=$(timeout 120 "${cli[$version]}" queue work mail -n 1 -q -- awk 1)
+    [ "$got" = "job-$rounds" ] || fail "the $version worker got \"$got\" instead of job-$rounds from $nodes"
+
+    printf '{"type":"record","name":"Round%d","fields":[{"name":"n","type":"long"}]}' "$rounds" > round.avsc
+    "${cli[$version]}" schema register "round-$rounds" round.avsc > /dev/null
+    printf '{"n":%d}\n' "$rounds" "$rounds" | "${cli[$version]}" produce history --schema "round-$rounds" -q
+    until_archived
+    "${cli[$version]}" topic trim history --before "$rounds" --yes -q > /dev/null
+    got=$("${cli[$version]}" consume history --decode -q | paste -sd ' ')
+    [ "$got" = "$(seq "$rounds" | awk '{ print; print }' | tail -n "$rounds" | sed 's/.*/{"n":&}/' | paste -sd ' ')" ] \
+      || fail "the $version command line read \"$got\" from the archived topic on $nodes"
   done
-  pass "both command lines produce, consume, read a table and resume a group on $nodes"
+  "$logbroker" archive verify --read-records -q || fail "the archive is damaged on $nodes"
+  pass "transactions, the queue, schemas and the archive work on $nodes"
+}
+
+check() {
+  check_clients "$1"
+  check_features "$1"
 }
 
 cd "$work"
+mkdir archive
+export LOGBROKER__Archive__Url=$work/archive LOGBROKER__Archive__UploadInterval=200ms LOGBROKER__Storage__RetentionCheckInterval=200ms
+export LOGBROKER__Groups__OffsetsPartitions=3 LOGBROKER__Transactions__Partitions=3
 runs "$RELEASED_SERVER"
 eval "$("$logbroker" dev up --nodes 3 --dir "$cluster" --server-path "$work/current/logbrokerd" 2> dev.err)"
 [ -n "${LOGBROKER_SERVERS:-}" ] || fail "no cluster: $(cat dev.err)"
 "$RELEASED_CLI" topic create orders --partitions 3
 "$RELEASED_CLI" topic create stock --partitions 1 -c cleanup.policy=compact
-# A reassignment raises the data directories to format 2.
-for voters in 1,2 1,2,3; do
-  "$RELEASED_CLI" cluster reassign --topic orders --partition 0 --to "$voters" --apply --wait > /dev/null
-done
-grep -q '"formatVersion": *2' "$cluster"/node-?/meta.json || fail "no data directory has format 2"
+"$RELEASED_CLI" topic create jobs --partitions 1
+"$RELEASED_CLI" topic create history --partitions 1 -c remote.storage.enable=true -c local.retention.ms=1000 -c segment.ms=1000
+"$RELEASED_CLI" queue create mail --topic jobs -q
 
 start_clients
-check_clients "released nodes"
+check "released nodes"
 replace_nodes "$logbrokerd" 1 2
-check_clients "nodes of both versions"
-check_queue_is_refused 3
-check_archive_is_refused 3
+check "nodes of both versions"
 replace_nodes "$logbrokerd" 3
-check_clients "upgraded nodes"
-check_backups_are_stored
+check "upgraded nodes"
 replace_nodes "$RELEASED_SERVER" 3 2 1
-check_clients "downgraded nodes"
-
-touch stop
-for version in old new; do
-  wait "${producer[$version]}" || fail "the $version producer failed"
-done
-children=("${consumer[@]}")
-sort ./*.sent > expected
-for version in old new; do
-  until_received "$version" "$(wc -l < expected)"
-  sort "$version.received" | cmp - expected || fail "the $version consumer did not receive each record once"
-done
-"$logbroker" consume orders | sort | cmp - expected || fail "the topic does not hold each record once"
-pass "$(wc -l < expected) records, none lost, none twice"
-
-# The first transaction and the first upload need all nodes upgraded, and end the way back.
-"$logbroker" topic create payments --partitions 1
-replace_nodes "$logbrokerd" 1 2
-! echo early | "$logbroker" produce payments --atomic --timeout 3s 2> early.err || fail "a transaction began beside a released node"
-replace_nodes "$logbrokerd" 3
-check_first_upload_ends_the_way_back
-echo first | "$logbroker" produce payments --atomic -q
-! good_then_bad_line | "$logbroker" produce payments --atomic -K '\t' 2> aborted.err || fail "no abort"
-[[ "$("$logbroker" consume payments --isolation uncommitted)" == *aborted* ]] || fail "the aborted record is not in the log"
-echo last | "$logbroker" produce payments --atomic -q
-[ "$(timeout 60 "$RELEASED_CLI" consume payments | paste -sd ' ')" = "first last" ] || fail "the released SDK reads other than committed records"
-pass "transactions wait for the last upgrade, and the released SDK reads only what they commit"
-check_queue_delivers_old_records
+check "downgraded nodes"
+stop_clients
 
 "$logbroker" dev down --dir "$cluster" > dev.out 2>&1 || fail "the nodes did not stop: $(cat dev.out)"
 for directory in "$cluster"/node-?; do
   ! compgen -G "$directory/state.damaged-*" || fail "a version could not read the state store of $directory"
-  grep -q '"formatVersion": *4' "$directory/meta.json" || fail "$directory does not have format 4"
   "$logbroker" storage verify "$directory" || fail "damage in $directory"
 done

@@ -1,4 +1,4 @@
-# Sourced by latest.sh: the first queue needs all nodes upgraded, and then delivers the records that the released version wrote.
+# Sourced by format-2.sh: the first queue needs all nodes upgraded, and then delivers the records that the released version wrote.
 # shellcheck shell=bash
 : "${logbroker:?}"
 
