@@ -17,7 +17,10 @@ internal sealed class RestoreCommits(
 
     /// <summary>The features that restored data may need. Queues and transactions are not restored.</summary>
     private static readonly ClusterFeature[] KeptFeatures =
-        [ClusterFeature.Codecs, ClusterFeature.TopicSettings, ClusterFeature.Mirror, ClusterFeature.Access, ClusterFeature.Schemas];
+    [
+        ClusterFeature.Codecs, ClusterFeature.TopicSettings, ClusterFeature.Mirror, ClusterFeature.MirrorOrigins, ClusterFeature.Access,
+        ClusterFeature.Schemas,
+    ];
 
     private MetadataState State => node.Cluster.Metadata.State;
 

@@ -207,6 +207,7 @@ internal sealed class ClusterFeatures(LocalNode self, PeerRouter peers, ClusterV
         ClusterFeature.Transactions => "transactions",
         ClusterFeature.Queues => "queues",
         ClusterFeature.Mirror => "mirror topics",
+        ClusterFeature.MirrorOrigins => "the origins of mirrored topics",
         ClusterFeature.Schemas => "schemas",
         ClusterFeature.Archive => "archived topics",
         _ => $"requests that use {ClusterFeatureName.Of(feature)}",

@@ -61,6 +61,11 @@ public static class TopicConfigKeys
     /// <summary>The key that makes a topic a mirror.</summary>
     public const string MirrorSource = "mirror.source";
 
+    /// <summary>The key that lists a topic's ids in the clusters that it was mirrored from.</summary>
+    public const string MirrorOrigins = "mirror.origins";
+
+    private const int MirrorOriginsCharsMax = 1_024;
+
     /// <summary>The longest string in a metadata record. Kafka has the same limit.</summary>
     private const int ValueBytesMax = short.MaxValue;
 
@@ -154,6 +159,10 @@ public static class TopicConfigKeys
             "Identifies the topic of another cluster that logbroker mirror copies into this one. While it is set, producers are refused "
             + "and retention deletes nothing.",
             Limits.MirrorSourceCharsMax, c => c.MirrorSource, (c, v) => c with { MirrorSource = v }),
+        Identifier(MirrorOrigins,
+            "The topic's ids in the clusters that logbroker mirror has copied it from, separated by commas. Dead letters and the progress "
+            + "of redrives and replays name these ids.",
+            MirrorOriginsCharsMax, c => c.MirrorOrigins, (c, v) => c with { MirrorOrigins = v }),
         Choice(RetentionQueues,
             "wait: retention deletes no record that a queue has not finished. ignore: it does, and the queue counts it as expired.",
             [("ignore", false), ("wait", true)],
@@ -179,7 +188,10 @@ public static class TopicConfigKeys
     ];
 
     /// <summary>The keys that a user may want to set, although a topic's description lacks them until then.</summary>
-    public static IEnumerable<TopicConfigKey> Optional => ListedOnlyWhenSet.Where(k => k.Key != MirrorSource);
+    public static IEnumerable<TopicConfigKey> Optional => ListedOnlyWhenSet.Where(k => !IsSetByMirror(k.Key));
+
+    /// <summary>True for the keys that only <c>logbroker mirror</c> sets.</summary>
+    public static bool IsSetByMirror(string key) => key is MirrorSource or MirrorOrigins;
 
     /// <summary>
     /// The effective configuration of <paramref name="overrides"/> on top of <paramref name="defaults"/>. All problems are reported

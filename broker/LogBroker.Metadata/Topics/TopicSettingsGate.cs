@@ -26,6 +26,14 @@ internal sealed class TopicSettingsGate(LocalNode self, ClusterFeatures features
             return withoutMirror;
         }
 
+        if (set.ContainsKey(TopicConfigKeys.MirrorOrigins) && await Enable(ClusterFeature.MirrorOrigins, validateOnly) is { } unsupported)
+        {
+            // As an invalid key it is left out by the mirror, which so continues during an upgrade.
+            return unsupported.Code == ErrorCode.UnsupportedVersion
+                ? TopicConfigKeys.InvalidConfig(new Dictionary<string, string> { [TopicConfigKeys.MirrorOrigins] = unsupported.Message })
+                : unsupported;
+        }
+
         string? gatedKey = set.Keys.FirstOrDefault(key => TopicConfigKeys.Find(key)!.NeedsFeature(topic.Config, topic.ReplicationFactor));
         bool enablesRecompression = topic.IgnoresCompressionType && set.ContainsKey(TopicConfigKeys.CompressionType);
         if (gatedKey is null && !enablesRecompression)

@@ -55,6 +55,9 @@ public enum ClusterFeature
 
     /// <summary>Records that only the archive has, which an older node would report as deleted: metadata records of kind 21.</summary>
     Archive,
+
+    /// <summary>The topic key mirror.origins. An older controller would refuse to change, and so to promote, a topic that has it.</summary>
+    MirrorOrigins,
 }
 
 /// <summary>The feature names used in the metadata log and on the wire. They never change.</summary>
@@ -63,7 +66,7 @@ public static class ClusterFeatureName
     private static readonly string[] Names =
     [
         "codecs", "classic-groups", "access", "membership", "topic-settings", "recovery", "peer-secret-tls", "transactions", "queues",
-        "mirror", "schemas", "archive",
+        "mirror", "schemas", "archive", "mirror-origins",
     ];
 
     /// <summary>The features that this version supports.</summary>

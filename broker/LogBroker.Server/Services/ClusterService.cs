@@ -70,6 +70,7 @@ internal sealed class ClusterService(IBroker broker, LocalNodeInfo facts)
             Name = topic.Name,
             TopicId = topic.Id.ToString(),
             MessageBytesMax = (int)Math.Min(topic.Config.AppendBytesMax, facts.BatchBytesMax),
+            OriginIds = { topic.Config.MirrorOrigins.Split(',', StringSplitOptions.RemoveEmptyEntries) },
         };
         foreach (var partition in topic.Partitions)
         {

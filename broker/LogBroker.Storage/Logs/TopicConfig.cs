@@ -76,6 +76,9 @@ public sealed record TopicConfig
     /// <summary>True for a mirror topic, which takes only imported batches.</summary>
     public bool IsMirror => MirrorSource.Length > 0;
 
+    /// <summary>mirror.origins: the ids that the topic has in the clusters that it was mirrored from, separated by commas.</summary>
+    public string MirrorOrigins { get; init; } = "";
+
     /// <summary>segment.bytes: a segment is rolled before it grows beyond this.</summary>
     public int SegmentBytesMax { get; init; } = Limits.SegmentBytesDefault;
 

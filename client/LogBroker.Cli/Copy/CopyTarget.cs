@@ -112,7 +112,7 @@ internal sealed class CopyTarget(CommandContext context, LogBrokerClient client,
     {
         // Another cluster has other defaults. Two timestamp settings are skipped: they would overwrite or reject older timestamps.
         ILookup<bool, TopicConfigEntry> isCopied = source.Config
-            .Where(c => c.Key != MirrorsAdmin.SourceKey)
+            .Where(c => c.Key is not (MirrorsAdmin.SourceKey or MirrorsAdmin.OriginsKey))
             .Where(c => c.Origin == ConfigOrigin.Topic || (c.Origin == ConfigOrigin.Broker && !isSameCluster))
             .ToLookup(c => c.Key is not (TargetLimits.TypeKey or TargetLimits.BeforeKey));
         TopicDescription created = await client.Topics.CreateAsync(

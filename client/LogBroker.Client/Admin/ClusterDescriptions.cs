@@ -24,7 +24,14 @@ public sealed record ClusterMetadata(string ClusterId, int NodeId, IReadOnlyList
 /// <param name="MessageBytesMax">
 /// The largest batch that it accepts, in bytes: max.message.bytes, or less when a segment or a request cannot hold as much.
 /// </param>
-public sealed record TopicMetadata(string Name, string TopicId, IReadOnlyList<PartitionMetadata> Partitions, int MessageBytesMax);
+public sealed record TopicMetadata(string Name, string TopicId, IReadOnlyList<PartitionMetadata> Partitions, int MessageBytesMax)
+{
+    /// <summary>Its ids in the clusters that it was mirrored from. Mirrored records may name those.</summary>
+    internal IReadOnlyList<string> OriginIds { get; init; } = [];
+
+    /// <summary>Its own id, followed by <see cref="OriginIds"/>.</summary>
+    internal IEnumerable<string> AllIds => OriginIds.Prepend(TopicId);
+}
 
 /// <summary>The client-facing metadata of a partition.</summary>
 /// <param name="Partition">Its number, from 0.</param>

@@ -85,5 +85,8 @@ internal sealed partial class ClusterCalls(BrokerCalls calls)
         [.. topic.Partitions.OrderBy(p => p.Partition)
             .Select(p => new PartitionMetadata(
                 p.Partition, p.LeaderNodeId, p.LeaderEpoch, [.. p.ReplicaNodeIds]) { ReplicaError = p.Error })],
-        topic.MessageBytesMax);
+        topic.MessageBytesMax)
+    {
+        OriginIds = topic.OriginIds.Count == 0 ? Array.Empty<string>() : topic.OriginIds,
+    };
 }

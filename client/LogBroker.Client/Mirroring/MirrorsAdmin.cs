@@ -13,6 +13,9 @@ public sealed class MirrorsAdmin
     /// <summary>The topic key that makes a topic a mirror, and identifies its source. Removing it promotes the topic.</summary>
     public const string SourceKey = "mirror.source";
 
+    /// <summary>The topic key that lists a topic's ids in the clusters that it was mirrored from. It stays after the promotion.</summary>
+    public const string OriginsKey = "mirror.origins";
+
     private readonly BrokerCalls _calls;
     private readonly MetadataCache _metadata;
     private readonly ClusterCalls _cluster;

@@ -59,8 +59,9 @@ internal sealed class PartitionComparison(MirrorClusters clusters, TopicPartitio
             : hasEqualHeaders ? null : "headers";
     }
 
-    private RecordScan Scan(bool ofSource, long from, long until) =>
-        ofSource ? new SourceScan(clusters, partition, from, until) : new TargetScan(clusters.Target, partition, from, until);
+    private RecordScan Scan(bool ofSource, long from, long until) => ofSource
+        ? new SourceScan(clusters, partition, isCompacted, from, until)
+        : new TargetScan(clusters.Target, partition, from, until);
 
     private async Task<Difference?> CompareAsync(long from, long until, CancellationToken ct)
     {

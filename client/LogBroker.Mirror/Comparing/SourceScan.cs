@@ -6,13 +6,15 @@ using LogBroker.Protocol;
 namespace LogBroker.Mirror.Comparing;
 
 /// <summary>Reads a range of the source, and retries while its leader changes.</summary>
-internal sealed class SourceScan(MirrorClusters clusters, TopicPartition partition, long from, long until)
+internal sealed class SourceScan(MirrorClusters clusters, TopicPartition partition, bool isCompacted, long from, long until)
     : RecordScan("source", from, until)
 {
     private const int AttemptsMax = 10;
 
     private SourceLeader? _leader;
     private SourceFetch? _fetch;
+
+    private TimeSpan WaitMax => clusters.Options.SyncInterval / 4;
 
     public override void Dispose()
     {
@@ -26,7 +28,8 @@ internal sealed class SourceScan(MirrorClusters clusters, TopicPartition partiti
         {
             try
             {
-                return await FetchOnceAsync(offset, isLastAttempt: attempt == AttemptsMax, ct);
+                bool acceptsEmpty = attempt == AttemptsMax && await MayEndInGapAsync(offset, ct);
+                return await FetchOnceAsync(offset, acceptsEmpty, ct);
             }
             catch (SourceException e) when (e.IsRetriable && attempt < AttemptsMax)
             {
@@ -36,15 +39,45 @@ internal sealed class SourceScan(MirrorClusters clusters, TopicPartition partiti
         }
     }
 
-    private async Task<(ReadOnlyMemory<byte>, long)> FetchOnceAsync(long offset, bool isLastAttempt, CancellationToken ct)
+    /// <summary>
+    /// Compaction can leave no batch between an offset and the log's end, but a slow source also responds without batches. So an empty
+    /// response counts only if the log has no record at all, or if the source serves an earlier one.
+    /// </summary>
+    private async Task<bool> MayEndInGapAsync(long offset, CancellationToken ct)
+    {
+        if (!isCompacted)
+        {
+            return false;
+        }
+
+        long first = await clusters.GetSourceOffsetAsync(partition, SourceOffsetKind.FirstRecord, ct);
+        if (first < 0)
+        {
+            return true;
+        }
+
+        if (first >= offset)
+        {
+            return false;
+        }
+
+        using SourceFetch probe = await RequestAsync(first, ct);
+        return probe.Partitions is [{ Batches.IsEmpty: false }];
+    }
+
+    private async Task<SourceFetch> RequestAsync(long offset, CancellationToken ct)
+    {
+        _leader ??= await clusters.FindLeaderAsync(partition, ct);
+        return await clusters.Source.FetchAsync(_leader.Broker, [_leader.At(offset)], new(FetchBytes, FetchBytes, WaitMax), ct);
+    }
+
+    private async Task<(ReadOnlyMemory<byte>, long)> FetchOnceAsync(long offset, bool acceptsEmpty, CancellationToken ct)
     {
         ReleaseFetch();
-        _leader ??= await clusters.FindLeaderAsync(partition, ct);
-        var limits = new SourceFetchLimits(FetchBytes, FetchBytes, clusters.Options.SyncInterval / 4);
-        _fetch = await clusters.Source.FetchAsync(_leader.Broker, [_leader.At(offset)], limits, ct);
+        _fetch = await RequestAsync(offset, ct);
         if (_fetch.Partitions is not [var fetched])
         {
-            await Task.Delay(limits.WaitMax, clusters.Time, ct); // throttled by a quota
+            await Task.Delay(WaitMax, clusters.Time, ct); // throttled by a quota
             return (default, offset);
         }
 
@@ -65,10 +98,18 @@ internal sealed class SourceScan(MirrorClusters clusters, TopicPartition partiti
             return (batches.Bytes, batches.NextOffset);
         }
 
-        // Compaction can leave no batch between an offset and the log's end.
-        return batches.Fault is not null ? throw batches.Fault
-            : isLastAttempt && fetched.LastStableOffset >= Until ? (default(ReadOnlyMemory<byte>), Until)
-            : throw MirrorClusters.FailureOf(partition, KafkaError.OffsetNotAvailable);
+        if (batches.Fault is not null)
+        {
+            throw batches.Fault;
+        }
+
+        if (acceptsEmpty && fetched.LastStableOffset >= Until)
+        {
+            return (default, Until);
+        }
+
+        throw new SourceException(
+            SourceFailure.Unavailable, $"{partition} returns no records at offset {offset} yet; its storage may be slow");
     }
 
     private void ReleaseFetch()

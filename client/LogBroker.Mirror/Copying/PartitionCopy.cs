@@ -97,6 +97,7 @@ internal sealed class PartitionCopy : IAsyncDisposable
             CheckStart(target, sourceStart);
             await DivergenceCheck.RunAsync(_clusters, _partition, target, Topic.IsCompacted, ct);
             await CheckTombstonesAsync(target, ct);
+            target = await FollowStartAsync(target, sourceStart, ct);
             if (Progress.Status.Problem == OtherMirror)
             {
                 Progress.OnStored(target.End); // its progress counts, because it may always be first
@@ -124,6 +125,20 @@ internal sealed class PartitionCopy : IAsyncDisposable
                 ? $"warning: {_partition}: {missed}"
                 : throw new MirrorException(ExitCode.Conflict, missed, GapsHint));
         }
+    }
+
+    /// <summary>A cursor deletes only after its imports, and a full disk refuses those until this deletion has freed space.</summary>
+    private async Task<TargetLog> FollowStartAsync(TargetLog target, long sourceStart, CancellationToken ct)
+    {
+        long start = Math.Min(sourceStart, target.End);
+        if (start <= target.Start || target.IsNew)
+        {
+            return target;
+        }
+
+        var before = new Dictionary<int, long> { [_partition.Partition] = start };
+        await _clusters.Target.Mirrors.DeleteBeforeAsync(_partition.Topic, Topic.SourceId!, before, ct);
+        return target with { Start = start };
     }
 
     private async Task CheckTombstonesAsync(TargetLog target, CancellationToken ct)

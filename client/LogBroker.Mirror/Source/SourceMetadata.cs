@@ -27,6 +27,9 @@ internal enum SourceOffsetKind
     LogStart,
     LastStable,
     HighWatermark,
+
+    /// <summary>The first record that has a timestamp; -1 if there is none.</summary>
+    FirstRecord,
 }
 
 /// <summary>A listed offset, or -1 and an error.</summary>

@@ -7,6 +7,9 @@ namespace LogBroker.Mirror.Topics;
 /// <summary>Decides which of a topic's settings are copied. Pure.</summary>
 internal static class TopicSettings
 {
+    /// <summary>As many ids as fit into the value of <c>mirror.origins</c>.</summary>
+    private const int OriginsMax = 30;
+
     /// <summary>Settings that refer to the source's own brokers, message formats or remote storage.</summary>
     private static readonly string[] NeverCopied =
     [
@@ -14,6 +17,23 @@ internal static class TopicSettings
         "message.format.version", "message.downconversion.enable", ArchiveAdmin.EnableKey, "remote.log.copy.disable",
         "remote.log.delete.on.disable", "local.retention.ms", "local.retention.bytes",
     ];
+
+    /// <summary>
+    /// Adds a LogBroker's topic id to its <c>mirror.origins</c>, because its dead letters and the progress of its redrives name that id.
+    /// </summary>
+    public static IReadOnlyList<SourceSetting> WithOrigin(IReadOnlyList<SourceSetting> settings, TopicPair pair)
+    {
+        bool isLogBroker = settings.Any(s => s.Name == MirrorsAdmin.SourceKey);
+        if (!isLogBroker)
+        {
+            return settings;
+        }
+
+        string earlier = settings.FirstOrDefault(s => s.Name == MirrorsAdmin.OriginsKey).Value ?? "";
+        IEnumerable<string> ids = $"{pair.Source.Id:N},{earlier}".Split(',', StringSplitOptions.RemoveEmptyEntries).Distinct();
+        var origins = new SourceSetting(MirrorsAdmin.OriginsKey, string.Join(',', ids.Take(OriginsMax)), SettingSource.Topic);
+        return [.. settings.Where(s => s.Name != MirrorsAdmin.OriginsKey), origins];
+    }
 
     /// <summary>Returns what must be set so that the target's topic behaves like the source's.</summary>
     public static Dictionary<string, string> ChangesOf(IEnumerable<SourceSetting> source, TopicDescription target)

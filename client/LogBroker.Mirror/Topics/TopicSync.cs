@@ -40,7 +40,7 @@ internal sealed class TopicSync(MirrorClusters clusters, bool validateOnly = fal
             {
                 results[pair.Name] = FindObstacle(pair, configs[pair.Name], listing.TargetClusterId) is { } obstacle
                     ? Failed(pair, obstacle)
-                    : await SyncAsync(pair, configs[pair.Name].Settings, token);
+                    : await SyncAsync(pair, TopicSettings.WithOrigin(configs[pair.Name].Settings, pair), token);
             }
             catch (MirrorException e)
             {
@@ -106,6 +106,7 @@ internal sealed class TopicSync(MirrorClusters clusters, bool validateOnly = fal
         }
 
         changes.Remove(MirrorsAdmin.SourceKey);
+        changes.Remove(MirrorsAdmin.OriginsKey);
         return new SyncedTopic(pair with { Target = after }, action, changes, notes);
     }
 

@@ -70,7 +70,7 @@ internal sealed class AlterConfigsHandler(IBroker broker)
         }
 
         // A tool that does not know mirror.source must not promote a mirror topic by leaving the key out.
-        string[] unset = [.. topic.Overrides.Keys.Where(k => !set.ContainsKey(k) && k != TopicConfigKeys.MirrorSource)];
+        string[] unset = [.. topic.Overrides.Keys.Where(k => !set.ContainsKey(k) && !TopicConfigKeys.IsSetByMirror(k))];
         return new AlterTopicCommand(topic.Name, set, unset, validateOnly);
     }
 }

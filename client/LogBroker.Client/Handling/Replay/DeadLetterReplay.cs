@@ -153,7 +153,7 @@ internal sealed class DeadLetterReplay
 
         long[] ends = await OffsetsAsync(Position.End, cancellation).ConfigureAwait(false);
         var range = new ReplayRange(_topic, _group, topic.TopicId, new long[ends.Length], ends);
-        range = await _checkpoints.SkipReplayedAsync(range, cancellation).ConfigureAwait(false);
+        range = await _checkpoints.SkipReplayedAsync(range, topic, cancellation).ConfigureAwait(false);
         return await SkipCommittedAsync(range, cancellation).ConfigureAwait(false);
     }
 

@@ -10,11 +10,12 @@ internal sealed class ReplayCheckpoints(LogBrokerClient client, string deadLette
 {
     private readonly CheckpointTopic _topic = new(client, deadLetterTopic);
 
-    /// <summary>Returns the range without what earlier replays have done.</summary>
-    public async Task<ReplayRange> SkipReplayedAsync(ReplayRange range, CancellationToken cancellation)
+    /// <summary>Returns the range without what earlier replays have done, here or where the topic was mirrored from.</summary>
+    public async Task<ReplayRange> SkipReplayedAsync(ReplayRange range, TopicMetadata topic, CancellationToken cancellation)
     {
         long[] from = [.. range.From];
-        Dictionary<string, int> partitions = range.Partitions.ToDictionary(p => KeyOf(range, p));
+        Dictionary<string, int> partitions = topic.AllIds.Distinct()
+            .SelectMany(id => range.Partitions, (id, partition) => (KeyOf(id, partition), partition)).ToDictionary();
         foreach ((string key, string? value) in await _topic.ReadAsync(cancellation).ConfigureAwait(false))
         {
             if (partitions.TryGetValue(key, out int partition) && long.TryParse(value, CultureInfo.InvariantCulture, out long offset))
@@ -28,8 +29,8 @@ internal sealed class ReplayCheckpoints(LogBrokerClient client, string deadLette
 
     /// <summary>Stores that everything before the start of the range is replayed.</summary>
     public Task SaveAsync(ReplayRange range, CancellationToken cancellation) => _topic.SaveAsync(
-        range.From.Select((offset, partition) => (KeyOf(range, partition), offset.ToString(CultureInfo.InvariantCulture))), cancellation);
+        range.From.Select((offset, p) => (KeyOf(range.DeadLetterTopicId, p), offset.ToString(CultureInfo.InvariantCulture))), cancellation);
 
     /// <summary>Contains the topic's id, so that a dead-letter topic that was deleted and created again starts without progress.</summary>
-    private string KeyOf(ReplayRange range, int partition) => $"{replayGroup}/{range.DeadLetterTopicId}/{partition}";
+    private string KeyOf(string topicId, int partition) => $"{replayGroup}/{topicId}/{partition}";
 }

@@ -28,10 +28,10 @@ internal sealed class PendingDeadLetters(
         {
             if (queue.DeadLetterTopic is { } topic)
             {
-                string id = (await client.Metadata.RefreshAsync(topic, cancellation).ConfigureAwait(false)).TopicId;
+                TopicMetadata metadata = await client.Metadata.RefreshAsync(topic, cancellation).ConfigureAwait(false);
                 var ends = await client.ListOffsetsAsync(topic, Position.End, null, cancellation).ConfigureAwait(false);
                 var saved = await new CheckpointTopic(client, topic).ReadAsync(cancellation).ConfigureAwait(false);
-                return new(client, queue, ends, [.. ends.Select((_, partition) => new RedriveProgress(name, id, partition, saved))]);
+                return new(client, queue, ends, [.. ends.Select((_, partition) => new RedriveProgress(name, metadata, partition, saved))]);
             }
         }
         catch (LogBrokerException e) when (e.Reason == ErrorCode.UnknownTopicOrPartition)

@@ -87,7 +87,7 @@ internal sealed class QueueRedrive(LogBrokerClient client, QueueDefinition queue
     {
         DeadLetter origin = letters[0].Letter;
         TopicMetadata? topic = _topics.GetValueOrDefault(origin.Topic);
-        bool exists = topic is not null && (origin.TopicId ?? topic.TopicId) == topic.TopicId
+        bool exists = topic is not null && topic.AllIds.Contains(origin.TopicId ?? topic.TopicId)
             && (uint)origin.Partition < topic.Partitions.Count;
         Dictionary<long, RedriveStatus> statuses = [];
         long[] offsets = exists ? [.. letters.Select(static l => l.Letter.Offset).Where(static o => o >= 0).Distinct().Order()] : [];

@@ -13,15 +13,23 @@ internal sealed class RedriveProgress
     private readonly Dictionary<long, long> _unsaved = [];
     private long _rangeFrom;
 
-    /// <summary>The key has the topic's id, so that a dead-letter topic that was created again starts without progress.</summary>
-    public RedriveProgress(string queue, string topicId, int partition, IEnumerable<(string Key, string? Value)> saved)
+    /// <summary>
+    /// The key has the topic's id, so that a dead-letter topic that was created again starts without progress. Ranges that were stored in
+    /// the clusters that it was mirrored from count too.
+    /// </summary>
+    public RedriveProgress(string queue, TopicMetadata topic, int partition, IEnumerable<(string Key, string? Value)> saved)
     {
-        (Partition, _keyPrefix) = (partition, $"{queue}:redrive/{topicId}/{partition}/");
+        string PrefixOf(string topicId) => $"{queue}:redrive/{topicId}/{partition}/";
+
+        Partition = partition;
+        _keyPrefix = PrefixOf(topic.TopicId);
+        string[] prefixes = [.. topic.AllIds.Select(PrefixOf)];
         List<(long From, long Until)> ranges = [];
         foreach ((string key, string? value) in saved)
         {
-            if (key.StartsWith(_keyPrefix, StringComparison.Ordinal)
-                && long.TryParse(key.AsSpan(_keyPrefix.Length), CultureInfo.InvariantCulture, out long from)
+            string? prefix = Array.Find(prefixes, known => key.StartsWith(known, StringComparison.Ordinal));
+            if (prefix is not null
+                && long.TryParse(key.AsSpan(prefix.Length), CultureInfo.InvariantCulture, out long from)
                 && long.TryParse(value, CultureInfo.InvariantCulture, out long until))
             {
                 ranges.Add((from, until));

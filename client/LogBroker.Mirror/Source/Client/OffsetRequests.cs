@@ -77,7 +77,12 @@ internal sealed class OffsetRequests(BrokerRouter brokers)
 
     private static ListOffsetsRequest RequestOf(IEnumerable<SourcePartition> partitions, SourceOffsetKind kind)
     {
-        long timestamp = kind == SourceOffsetKind.LogStart ? Earliest : Latest;
+        long timestamp = kind switch
+        {
+            SourceOffsetKind.LogStart => Earliest,
+            SourceOffsetKind.FirstRecord => 0,
+            _ => Latest,
+        };
         IEnumerable<ListOffsetsRequest.ListOffsetsTopic> topics = partitions.GroupBy(
             partition => partition.Topic,
             partition => new ListOffsetsRequest.ListOffsetsPartition { PartitionIndex = partition.Index, Timestamp = timestamp },

@@ -46,7 +46,7 @@ internal sealed class FakeKafka : ISourceCluster
     public async Task<IReadOnlyDictionary<SourcePartition, SourceOffset>> ListOffsetsAsync(
         IReadOnlyCollection<SourcePartition> partitions, SourceOffsetKind kind, CancellationToken cancellation) =>
         await Respond(() => partitions.ToDictionary(p => p, p => Topics.GetValueOrDefault(p.Topic)?.Logs[p.Index] is { } log
-            ? new SourceOffset(kind == SourceOffsetKind.LogStart ? log.Start : kind == SourceOffsetKind.LastStable ? log.Stable : log.End)
+            ? new SourceOffset(log.OffsetOf(kind))
             : new SourceOffset(-1, KafkaError.UnknownTopicOrPartition)));
 
     public Task<SourceFetch> FetchAsync(

@@ -23,6 +23,9 @@ internal sealed class FakeLog
 
     public long End { get; set; }
 
+    /// <summary>Fetches return no records and no error, as when Kafka's remote storage is slow.</summary>
+    public bool IsSlow { get; set; }
+
     public long Stable
     {
         get
@@ -36,6 +39,14 @@ internal sealed class FakeLog
 
     /// <summary>The records that <see cref="Fill"/> writes, as a consumer shows them.</summary>
     public static string[] Filled(long from, int count) => [.. Enumerable.Range(0, count).Select(i => $"{from + i}:k{from + i}=v")];
+
+    public long OffsetOf(SourceOffsetKind kind) => kind switch
+    {
+        SourceOffsetKind.LogStart => Start,
+        SourceOffsetKind.LastStable => Stable,
+        SourceOffsetKind.HighWatermark => End,
+        _ => Batches is [var first, ..] ? Math.Max(Start, new RecordBatch(first).BaseOffset.Value) : -1,
+    };
 
     /// <summary>Appends batches of ten records.</summary>
     public FakeLog Fill(int records, long producer = 0)
@@ -129,6 +140,7 @@ internal sealed class FakeLog
             long stable = Stable;
             List<byte> bytes = [];
             foreach (byte[] batch in Batches.Where(b => new RecordBatch(b).LastOffset.Value is var o && o >= position.Offset && o < stable)
+                .Where(_ => !IsSlow)
                 .TakeWhile(b => error == KafkaError.None && (bytes.Count + b.Length <= bytesMax || (isFirst && bytes.Count == 0))))
             {
                 bytes.AddRange(batch);
