@@ -1,6 +1,7 @@
 using LogBroker.Client;
 using LogBroker.Kafka;
 using LogBroker.Mirror.Source;
+using LogBroker.Mirror.Source.Registry;
 using LogBroker.Protocol;
 
 namespace LogBroker.Mirror;
@@ -38,6 +39,9 @@ internal sealed class MirrorClusters(ISourceCluster source, LogBrokerClient targ
     public static SourceException FailureOf(TopicPartition partition, KafkaError error) => error == KafkaError.TopicAuthorizationFailed
         ? new(SourceFailure.Authorization, $"the user lacks the permission Read on topic {partition.Topic}")
         : new(SourceFailure.Unavailable, $"{partition} is unavailable ({error})");
+
+    /// <summary>Returns a reader of the source's schemas; null if they are not to be copied.</summary>
+    public ISourceRegistry? OpenRegistry() => options.CopiesSchemas ? options.Registry ?? source.OpenRegistry() : null;
 
     /// <summary>Returns recent metadata. Callers share one request, because all partitions of a broker fail together.</summary>
     public Task<SourceMetadata> GetSourceMetadataAsync(CancellationToken ct)

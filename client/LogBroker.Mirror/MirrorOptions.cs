@@ -1,3 +1,5 @@
+using LogBroker.Mirror.Source.Registry;
+
 namespace LogBroker.Mirror;
 
 /// <summary>Selects what is mirrored, and how.</summary>
@@ -9,6 +11,12 @@ internal sealed record MirrorOptions
 
     /// <summary>Also copies ACLs and quotas.</summary>
     public bool CopiesAccess { get; init; }
+
+    /// <summary>False leaves both schema registries alone.</summary>
+    public bool CopiesSchemas { get; init; } = true;
+
+    /// <summary>The source's schema registry; null for the one that is built into a LogBroker.</summary>
+    public ISourceRegistry? Registry { get; init; }
 
     /// <summary>The replication factor of new topics; 0 for the target's default.</summary>
     public int ReplicationFactor { get; init; }

@@ -24,6 +24,12 @@ public sealed record SchemaCatalog
     /// <summary>The subjects that have versions or settings, in order of name.</summary>
     public IEnumerable<SubjectInfo> Subjects => ByName.Values.Where(subject => subject.Name.Length > 0);
 
+    /// <summary>The metadata offset after the last change; 0 before the first.</summary>
+    public long Revision { get; private init; }
+
+    /// <summary>The highest id that was given or skipped.</summary>
+    public int HighestGivenId => int.CreateSaturating(HighestId);
+
     private long HighestId { get; init; }
 
     private ImmutableSortedDictionary<string, SubjectInfo> ByName { get; init; } =
@@ -39,6 +45,11 @@ public sealed record SchemaCatalog
 
     /// <summary>Returns a subject; one without versions and settings if the catalog does not hold it.</summary>
     public SubjectInfo Subject(string name) => ByName.GetValueOrDefault(name) ?? new SubjectInfo(name);
+
+    /// <summary>After any later change: the registry's settings, then the subjects that have changed, oldest change first.</summary>
+    public IEnumerable<SubjectInfo> ChangedAfter(long revision) => revision >= Revision
+        ? []
+        : Subjects.Where(subject => subject.Revision > revision).OrderBy(subject => subject.Revision).Prepend(Subject(""));
 
     /// <summary>The settings of a subject, or of the registry for the empty name.</summary>
     public SubjectSettings SettingsOf(string subject)
@@ -122,7 +133,7 @@ public sealed record SchemaCatalog
     internal SchemaCatalog With(RegistryChange change, long offset)
     {
         SubjectInfo subject = Subject(change.Subject) with { Revision = offset + 1 };
-        SchemaCatalog next = this with { LoggedBytes = LoggedBytes + LoggedBytesOf(change) };
+        SchemaCatalog next = this with { LoggedBytes = LoggedBytes + LoggedBytesOf(change), Revision = offset + 1 };
         return change switch
         {
             { Stored: { } stored } => next.Store(subject, stored),

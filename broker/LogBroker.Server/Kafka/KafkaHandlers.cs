@@ -15,6 +15,7 @@ internal static class KafkaHandlers
             .. KafkaGroupHandlers.Of(settings),
             .. KafkaShareGroupHandlers.Of(settings),
             .. KafkaTransactionHandlers.Of(settings.Broker),
+            new DescribeSchemasHandler(settings.Broker),
             new SaslHandshakeHandler(),
             new SaslAuthenticateHandler(),
         ];

@@ -54,6 +54,7 @@ internal readonly record struct KafkaPermissions(
         KafkaApi.AlterClientQuotas => new(Cluster: AlterConfigs),
         // None: ListGroups omits the groups that the caller may not describe, and every client needs the list of nodes.
         KafkaApi.ListGroups or KafkaApi.DescribeCluster => new(),
+        KafkaApi.DescribeSchemas => new(), // none: the response omits the subjects that the caller may not describe
         KafkaApi.ApiVersions or KafkaApi.SaslHandshake or KafkaApi.SaslAuthenticate => new(AllowsAnonymous: true), // precede authentication
         _ => throw new InvalidOperationException($"{api} has no row in {nameof(KafkaPermissions)}"),
     };

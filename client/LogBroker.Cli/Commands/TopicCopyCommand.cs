@@ -95,7 +95,12 @@ internal sealed class TopicCopyCommand
             target.Limits.Originals = state.Restore;
         }
 
-        var run = new CopyRun(context, client, source, plan, target) { Pacer = pacer, StatePath = statePath };
+        var run = new CopyRun(context, client, source, plan, target)
+        {
+            Pacer = pacer,
+            StatePath = statePath,
+            Schemas = targetContext == context ? null : new CopiedSchemaCheck(context, client.Schemas, targetClient.Schemas),
+        };
         await run.PlanAsync(ct);
         bool resumes = plan.Offsets.Count > 0;
         await target.PrepareAsync(source, (await client.Cluster.GetMetadataAsync(null, ct)).ClusterId, resumes || given.GetValue(_yes), ct);

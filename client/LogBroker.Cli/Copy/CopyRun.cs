@@ -28,6 +28,9 @@ internal sealed class CopyRun(CommandContext context, LogBrokerClient client, To
     /// <summary>Limits the rate; null for no limit.</summary>
     public RatePacer? Pacer { get; init; }
 
+    /// <summary>Null within one cluster.</summary>
+    public CopiedSchemaCheck? Schemas { get; init; }
+
     /// <summary>
     /// True if <c>--until</c> is a time. That filters records throughout the partition, so no offset expresses the progress.
     /// </summary>
@@ -141,6 +144,11 @@ internal sealed class CopyRun(CommandContext context, LogBrokerClient client, To
             ct.ThrowIfCancellationRequested();
             if (readEvent.Kind == ReadEventKind.Record && !(IsBetweenTimes && readEvent.Record.TimestampMs < plan.From.Value))
             {
+                if (Schemas is not null)
+                {
+                    await Schemas.CheckAsync(readEvent.Record, ct);
+                }
+
                 await writer.WriteAsync(readEvent.Record, ct);
             }
             else if (readEvent.Kind == ReadEventKind.Truncated)

@@ -26,7 +26,15 @@ internal sealed class MirrorArguments
 
     public Option<string?> ExcludedTopics { get; } = Options.Text("--exclude-topics", null, "REGEX,…", "Leave out these topics.");
 
-    public Option<string?> Groups { get; } = Options.Text("--groups", null, "REGEX,…", "Only the offsets of these groups. Default: all.");
+    public Option<string?> Groups { get; } = Options.Text("--groups", null, "REGEX,…", "Only these groups and queues. Default: all.");
+
+    public Option<string?> Registry { get; } =
+        Options.Text("--source-registry", null, "URL", "Copy the schemas of this registry. A LogBroker's own need no option.");
+
+    public Option<string?> RegistryAuthority { get; } =
+        Options.Text("--source-ca", null, "FILE", "The CA certificate of --source-registry, as PEM.");
+
+    public Option<bool> NoSchemas { get; } = Options.Switch("--no-schemas", null, "Copy no schemas, and let no record wait for its own.");
 
     public Option<bool> Access { get; } = Options.Switch("--access", null, "Also copy ACLs and quotas.");
 
@@ -68,6 +76,7 @@ internal sealed class MirrorArguments
         {
             IncludesTopic = name => topics?.IsMatch(name) != false && excluded?.IsMatch(name) != true,
             IncludesGroup = name => groups?.IsMatch(name) != false,
+            CopiesSchemas = !given.GetValue(NoSchemas),
             CopiesAccess = given.GetValue(Access),
             ReplicationFactor = (int)(given.GetValue(Replicas) ?? 0),
             ConvertsExisting = given.GetValue(Convert),
@@ -80,13 +89,28 @@ internal sealed class MirrorArguments
     {
         string servers = context.Arguments.GetValue(Source)
             ?? throw CliException.Usage("name the source's servers, or add --force if the source is lost");
+        using RegistryApiReader? registry = OpenRegistry(context);
         await using ISourceCluster source = KafkaSource.Open(servers, context.Arguments.GetValue(Config));
         await using LogBrokerClient target = CreateTarget(context);
-        return await work(new MirrorClusters(source, target, options));
+        MirrorOptions withRegistry = options with { Registry = registry is null ? null : new RestRegistry(registry) };
+        return await work(new MirrorClusters(source, target, withRegistry));
     }
 
     /// <summary>Allows more time than other commands, because a topic may have thousands of partitions.</summary>
     public static LogBrokerClient CreateTarget(CommandContext context) => context.CreateClient(context.Timeout ?? TimeSpan.FromSeconds(30));
+
+    private RegistryApiReader? OpenRegistry(CommandContext context)
+    {
+        ParseResult given = context.Arguments;
+        if (given.GetValue(Registry) is not { } url)
+        {
+            Options.RejectIfGiven(given, [RegistryAuthority], "needs --source-registry");
+            return null;
+        }
+
+        Options.RejectIfGiven(given, [NoSchemas], "excludes --source-registry");
+        return new RegistryApiReader(context, url, given.GetValue(RegistryAuthority));
+    }
 
     private static void Show(CommandContext context, string message)
     {

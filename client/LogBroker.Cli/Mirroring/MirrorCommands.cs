@@ -18,7 +18,11 @@ internal static class MirrorCommands
     private static CliCommand Plan(MirrorArguments shared) => new("plan", "Show what 'mirror run' would copy, and what it would not.")
     {
         Arguments = { shared.Source },
-        Options = { shared.Config, shared.Topics, shared.ExcludedTopics, shared.Groups, shared.Access, shared.Replicas, shared.Convert },
+        Options =
+        {
+            shared.Config, shared.Topics, shared.ExcludedTopics, shared.Groups, shared.Access, shared.Replicas, shared.Convert,
+            shared.Registry, shared.RegistryAuthority, shared.NoSchemas,
+        },
         Examples =
         [
             ("mirror plan kafka1:9092", "all topics and groups"),
@@ -56,10 +60,12 @@ internal static class MirrorCommands
         context.Output.Single(new OutputRecord
         {
             { "offsetsToCopy", lag, HumanSize.Count(lag) },
+            { "schemaVersionsToCopy", plan.SchemaVersions ?? 0, null, plan.SchemaVersions is not null },
             { "aclsToCopy", plan.Access?.Rules.Count ?? 0, null, plan.Access is not null },
             { "quotasToCopy", plan.Access?.Quotas.Count ?? 0, null, plan.Access is not null },
             { "topics", plan.Topics.Select(t => RecordOf(t.Topic, t.Lag)).ToArray() },
             { "groups", plan.Groups.Select(g => new OutputRecord { { "group", g.Group }, { "partitions", g.Partitions } }).ToArray() },
+            { "queues", plan.Queues.Select(q => new OutputRecord { { "queue", q.Name }, { "partitions", q.Starts.Count } }).ToArray() },
             { "notes", notes.ToArray() },
         });
         return plan.Notes.Any(n => n.IsError) ? ExitCode.Conflict : ExitCode.Ok;

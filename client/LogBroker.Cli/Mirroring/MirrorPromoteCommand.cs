@@ -26,7 +26,11 @@ internal sealed class MirrorPromoteCommand
         return new CliCommand("promote", "End the mirroring of topics, so that they accept producers.")
         {
             Arguments = { shared.Source },
-            Options = { shared.Config, shared.Topics, shared.ExcludedTopics, shared.Groups, it._force, it._gap, it._yes },
+            Options =
+            {
+                shared.Config, shared.Topics, shared.ExcludedTopics, shared.Groups, shared.Registry, shared.RegistryAuthority,
+                shared.NoSchemas, it._force, it._gap, it._yes,
+            },
             Examples =
             [
                 ("mirror promote kafka1:9092", "after the source's producers and consumers have stopped"),
@@ -52,7 +56,7 @@ internal sealed class MirrorPromoteCommand
         context.Host.Stdout.Flush();
         int topics = promoted.DistinctBy(p => p.Partition.Topic).Count();
         context.Info(topics == 0
-            ? "the selected topics already accept producers; nothing was changed"
+            ? "the selected topics already accept producers; none was changed"
             : $"promoted {HumanSize.Counted(topics, "topic")}; restart the clients with this cluster's address");
         return ExitCode.Ok;
     }

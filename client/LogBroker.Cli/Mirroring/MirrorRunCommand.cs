@@ -25,13 +25,13 @@ internal sealed class MirrorRunCommand
     {
         var it = new MirrorRunCommand();
         MirrorArguments shared = it._shared;
-        return new CliCommand("run", "Copy records, group offsets and topic settings, until stopped.")
+        return new CliCommand("run", "Copy records, schemas, settings, and the progress of groups and queues, until stopped.")
         {
             Arguments = { shared.Source },
             Options =
             {
                 shared.Config, shared.Topics, shared.ExcludedTopics, shared.Groups, shared.Access, shared.Replicas, it._untilCaughtUp,
-                it._rate, it._metrics, it._allowGaps, shared.Convert,
+                it._rate, it._metrics, it._allowGaps, shared.Convert, shared.Registry, shared.RegistryAuthority, shared.NoSchemas,
             },
             Examples =
             [

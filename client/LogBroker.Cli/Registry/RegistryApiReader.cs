@@ -5,6 +5,7 @@ using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using System.Text;
 using System.Text.Json;
+using LogBroker.Mirror.Source.Registry;
 using LogBroker.Protocol;
 
 namespace LogBroker.Cli;
@@ -60,6 +61,10 @@ internal sealed class RegistryApiReader : IDisposable
         await ReadLevelAsync(registry, SourceRegistry.AllSubjects, "config", ct);
         return registry;
     }
+
+    /// <summary>True if the registry has a schema.</summary>
+    public async Task<bool> HasAsync(SchemaId id, CancellationToken ct) =>
+        await GetAsync($"schemas/{(id.Guid is null ? "ids" : "guids")}/{id}", json => SourceJson.Text(json, "schema"), ct) is not null;
 
     public void Dispose() => _http.Dispose();
 

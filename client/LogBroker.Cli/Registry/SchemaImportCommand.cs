@@ -1,5 +1,6 @@
 using System.CommandLine;
 using LogBroker.Client;
+using LogBroker.Mirror.Source.Registry;
 using LogBroker.Protocol;
 
 namespace LogBroker.Cli;

@@ -1,4 +1,5 @@
 using LogBroker.Client;
+using LogBroker.Mirror.Source.Registry;
 using LogBroker.Protocol;
 using LogBroker.Schemas;
 

@@ -1,5 +1,6 @@
 using System.Text.Json;
 using LogBroker.Client;
+using LogBroker.Mirror.Source.Registry;
 
 namespace LogBroker.Cli;
 

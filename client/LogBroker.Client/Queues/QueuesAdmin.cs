@@ -95,8 +95,23 @@ public sealed class QueuesAdmin
             request.Targets.Add(partitions?.Select(p => new ResetQueueRequest.Types.Target(whole) { Partition = p }) ?? [whole]);
         }
 
-        ResetQueueResponse response = await CallAsync(QueueCalls.Reset, request, validateOnly, cancellationToken).ConfigureAwait(false);
-        return [.. response.Starts.Select(static s => new QueueStartOffset(s.Topic, s.Partition, s.Offset))];
+        return await ResetAsync(request, cancellationToken).ConfigureAwait(false);
+    }
+
+    /// <summary>Restarts partitions of a queue, each at a position of its own, all or none.</summary>
+    public Task<IReadOnlyList<QueueStartOffset>> ResetPartitionsAsync(
+        string queue, IReadOnlyDictionary<TopicPartition, Position> positions, bool validateOnly = false,
+        CancellationToken cancellationToken = default)
+    {
+        ArgumentNullException.ThrowIfNull(positions);
+        var request = new ResetQueueRequest { Queue = Check.Queue(queue), ValidateOnly = validateOnly };
+        foreach (((string topic, int partition), Position to) in positions)
+        {
+            request.Targets.Add(
+                new ResetQueueRequest.Types.Target { Topic = topic, Partition = partition, Position = PositionCoding.ToWire(to) });
+        }
+
+        return ResetAsync(request, cancellationToken);
     }
 
     /// <summary>
@@ -147,6 +162,12 @@ public sealed class QueuesAdmin
         var request = new GetQueueRequest { Queue = Check.Queue(queue) };
         (QueueMetadata found, _) = await _client.Calls.CallAsync(QueueCalls.Get, request, rules, cancellation).ConfigureAwait(false);
         return QueueCalls.DefinitionOf(found);
+    }
+
+    private async Task<IReadOnlyList<QueueStartOffset>> ResetAsync(ResetQueueRequest request, CancellationToken cancellation)
+    {
+        ResetQueueResponse response = await CallAsync(QueueCalls.Reset, request, request.ValidateOnly, cancellation).ConfigureAwait(false);
+        return [.. response.Starts.Select(static s => new QueueStartOffset(s.Topic, s.Partition, s.Offset))];
     }
 
     private async IAsyncEnumerable<QueueDescription> PagesAsync(

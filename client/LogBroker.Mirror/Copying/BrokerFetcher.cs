@@ -78,7 +78,7 @@ internal sealed class BrokerFetcher(CopyPipeline pipeline, int broker)
         {
             if (_byPartition.GetValueOrDefault(fetched.Partition) is { IsClosed: false } cursor)
             {
-                if (cursor.Accept(fetched) is { IsCompleted: false } import)
+                if (cursor.Accept(fetched, fetch.BrokerRunningSince) is { IsCompleted: false } import)
                 {
                     imports.Add(import);
                 }

@@ -15,7 +15,11 @@ internal sealed class CopyCursor(CopyPipeline pipeline, SourceLeader leader, str
     private long _fetchOffset = fetchOffset;
     private long _sentEnd = target.End;
     private long _sentStart = target.Start;
+    private Task _started = Task.CompletedTask;
     private Task _stored = Task.CompletedTask;
+
+    /// <summary>The <see cref="System.Diagnostics.Stopwatch"/> timestamp from before the logs were compared.</summary>
+    public required long ComparedAt { get; init; }
 
     public required PartitionProgress Progress { get; init; }
 
@@ -42,8 +46,15 @@ internal sealed class CopyCursor(CopyPipeline pipeline, SourceLeader leader, str
     public void Fail(Exception failure) => _closed.TrySetException(failure);
 
     /// <summary>Starts to import a response. Its bytes are in use until the returned task ends.</summary>
-    public Task Accept(in FetchedPartition fetched)
+    public Task Accept(in FetchedPartition fetched, long brokerRunningSince)
     {
+        // A broker that has restarted from an old copy of its data has other records, possibly in the same leader epoch.
+        if (brokerRunningSince > ComparedAt)
+        {
+            _closed.TrySetResult();
+            return Task.CompletedTask;
+        }
+
         if (fetched.Error != KafkaError.None)
         {
             Fail(fetched.Error == KafkaError.CorruptMessage
@@ -62,7 +73,7 @@ internal sealed class CopyCursor(CopyPipeline pipeline, SourceLeader leader, str
         // The source may start inside a batch, so the gap before its start is written with that batch, unless the log is empty.
         long end = batches.NextOffset > _fetchOffset || fetched.HighWatermark == _fetchOffset ? batches.NextOffset : _sentEnd;
         long start = fetched.LogStartOffset <= end ? Math.Max(_sentStart, fetched.LogStartOffset) : _sentStart;
-        Task import = end > _sentEnd ? pipeline.ImportAsync(leader.Partition, sourceId, _sentEnd, batches) : Task.CompletedTask;
+        Task import = end > _sentEnd ? ImportAsync(batches) : Task.CompletedTask;
         if (end > _sentEnd || start > _sentStart)
         {
             _stored = FinishAsync(_stored, import, start > _sentStart ? start : null, end);
@@ -83,6 +94,13 @@ internal sealed class CopyCursor(CopyPipeline pipeline, SourceLeader leader, str
         }
 
         return import;
+    }
+
+    private Task ImportAsync(CommittedBatches batches)
+    {
+        Task<Task> start = pipeline.StartImportAsync(_started, leader.Partition, sourceId, _sentEnd, batches);
+        _started = start;
+        return start.Unwrap();
     }
 
     private bool MayImport(in CommittedBatches batches)

@@ -10,7 +10,9 @@ namespace LogBroker.Mirror.Copying;
 /// Moves batches from the source's brokers to the target. Its memory is one response per broker and a fixed number of responses that are
 /// being imported, whatever the number of partitions. Thread-safe.
 /// </summary>
-internal sealed class CopyPipeline(MirrorClusters clusters) : IAsyncDisposable
+/// <param name="clusters">The clusters.</param>
+/// <param name="prepare">Copies what the target must have before it gets some fetched batches of a topic.</param>
+internal sealed class CopyPipeline(MirrorClusters clusters, Func<string, ReadOnlyMemory<byte>, Task> prepare) : IAsyncDisposable
 {
     private const int ResponsesImportingMax = 6;
     private const int PartitionBytesMax = 1024 * 1024;
@@ -83,11 +85,12 @@ internal sealed class CopyPipeline(MirrorClusters clusters) : IAsyncDisposable
         }
     }
 
-    public async Task ImportAsync(TopicPartition partition, string sourceId, long expectedOffset, CommittedBatches batches)
+    /// <summary>Starts an import once it is prepared and the partition's previous one has started. Returns the import.</summary>
+    public async Task<Task> StartImportAsync(
+        Task previousStart, TopicPartition partition, string sourceId, long expectedOffset, CommittedBatches batches)
     {
-        await _importer.ImportAsync(partition, sourceId, expectedOffset, batches.Bytes, batches.NextOffset, _stop.Token);
-        Interlocked.Add(ref _records, batches.Records);
-        Interlocked.Add(ref _bytes, batches.Bytes.Length);
+        await Task.WhenAll(previousStart, prepare(partition.Topic, batches.Bytes));
+        return ImportAsync(partition, sourceId, expectedOffset, batches);
     }
 
     /// <summary>Stops fetching. The partitions must have ended.</summary>
@@ -96,6 +99,13 @@ internal sealed class CopyPipeline(MirrorClusters clusters) : IAsyncDisposable
         await _stop.CancelAsync();
         await Task.WhenAll(_fetchers.Values.Select(f => f.Running));
         await _importer.DisposeAsync();
+    }
+
+    private async Task ImportAsync(TopicPartition partition, string sourceId, long expectedOffset, CommittedBatches batches)
+    {
+        await _importer.ImportAsync(partition, sourceId, expectedOffset, batches.Bytes, batches.NextOffset, _stop.Token);
+        Interlocked.Add(ref _records, batches.Records);
+        Interlocked.Add(ref _bytes, batches.Bytes.Length);
     }
 
     private async Task ReleaseAsync(SourceFetch fetch, List<Task> imports, bool hasSlot)

@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using LogBroker.Client;
 using LogBroker.Mirror.Batches;
 using LogBroker.Mirror.Comparing;
@@ -94,6 +95,7 @@ internal sealed class PartitionCopy : IAsyncDisposable
             }
 
             long sourceStart = await _clusters.GetSourceOffsetAsync(_partition, SourceOffsetKind.LogStart, ct);
+            long comparedAt = Stopwatch.GetTimestamp();
             CheckStart(target, sourceStart);
             await DivergenceCheck.RunAsync(_clusters, _partition, target, Topic.IsCompacted, ct);
             await CheckTombstonesAsync(target, ct);
@@ -105,6 +107,7 @@ internal sealed class PartitionCopy : IAsyncDisposable
 
             return new CopyCursor(_pipeline, leader, Topic.SourceId!, target, Math.Max(target.End, sourceStart))
             {
+                ComparedAt = comparedAt,
                 Progress = Progress,
                 Tombstones = _tombstones,
                 Cancellation = ct,

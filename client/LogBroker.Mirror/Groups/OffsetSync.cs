@@ -23,13 +23,17 @@ internal sealed class OffsetSync(MirrorClusters clusters)
 
     public static MirrorNote Note(string group, string text, bool isError = false) => new("group " + ShownValue.Of(group), text, isError);
 
+    /// <summary>True for a failure to store offsets that a retry will not change.</summary>
+    public static bool IsRefusal(Exception e) =>
+        e is ArgumentException or LogBrokerException { IsRetriable: false, Reason: not ErrorCode.OutcomeUnknown };
+
     /// <summary>Reads the selected groups, with their offsets in some partitions.</summary>
     public async Task<(SourceGroup Group, MirroredOffset[] Offsets, MirrorNote? Note)[]> ReadAsync(
         Func<TopicPartition, bool> includes, CancellationToken ct)
     {
-        ILookup<bool, SourceGroup> isShare = (await clusters.Source.ListGroupsAsync(ct))
-            .Where(g => clusters.Options.IncludesGroup(g.Id)).DistinctBy(g => g.Id).ToLookup(g => g.ProtocolType == "share");
-        var groups = isShare[false].ToDictionary(g => g.Id);
+        var groups = (await clusters.Source.ListGroupsAsync(ct))
+            .Where(g => clusters.Options.IncludesGroup(g.Id) && g.ProtocolType != "share" && ProgressGroup.QueueOf(g.Id) is null)
+            .DistinctBy(g => g.Id).ToDictionary(g => g.Id);
         List<(SourceGroup, MirroredOffset[], MirrorNote?)> read = [];
         foreach (SourceGroupOffsets group in await clusters.Source.GetCommittedOffsetsAsync(groups.Keys, ct))
         {
@@ -46,11 +50,6 @@ internal sealed class OffsetSync(MirrorClusters clusters)
             {
                 read.Add((groups[group.Group], offsets, null));
             }
-        }
-
-        foreach (SourceGroup group in isShare[true])
-        {
-            read.Add((group, [], Note(group.Id, "the state of a share group or queue is not copied")));
         }
 
         return [.. read];
@@ -80,19 +79,25 @@ internal sealed class OffsetSync(MirrorClusters clusters)
         return [.. results.OrderBy(g => g.Group.Id, StringComparer.Ordinal)];
     }
 
+    /// <summary>Stores the offsets that have changed or are due for renewal. False if the group has moved to the target.</summary>
+    public async Task<bool> StoreAsync(
+        string group, IEnumerable<MirroredOffset> offsets, IReadOnlyList<GroupOffset> stored, CancellationToken ct)
+    {
+        IEnumerable<MirroredOffset> recent = stored.Where(o => clusters.Time.GetUtcNow() - o.CommittedAt < RenewalAge)
+            .Select(o => new MirroredOffset(new(o.Topic, o.Partition), o.Offset, o.Metadata));
+        MirroredOffset[] changed = [.. offsets.Except(recent)];
+        return changed.Length == 0 || await clusters.Target.Mirrors.CommitOffsetsAsync(group, changed, ct) == MirrorCommitResult.Stored;
+    }
+
     private async Task<MirrorNote?> CommitAsync(string group, List<MirroredOffset> offsets, CancellationToken ct)
     {
         try
         {
-            IEnumerable<GroupOffset> stored = (await clusters.Target.Groups.GetCommittedAsync(group, ct))
-                .Where(o => clusters.Time.GetUtcNow() - o.CommittedAt < RenewalAge);
-            MirroredOffset[] changed =
-                [.. offsets.Except(stored.Select(o => new MirroredOffset(new(o.Topic, o.Partition), o.Offset, o.Metadata)))];
-            return changed.Length == 0 || await clusters.Target.Mirrors.CommitOffsetsAsync(group, changed, ct) == MirrorCommitResult.Stored
+            return await StoreAsync(group, offsets, await clusters.Target.Groups.GetCommittedAsync(group, ct), ct)
                 ? null
                 : Note(group, "it has members or commits of its own in the target, so its offsets are no longer copied");
         }
-        catch (Exception e) when (e is ArgumentException or LogBrokerException { IsRetriable: false, Reason: not ErrorCode.OutcomeUnknown })
+        catch (Exception e) when (IsRefusal(e))
         {
             return Note(group, "the target refuses its offsets: " + e.Message, isError: true);
         }

@@ -1,6 +1,7 @@
 using LogBroker.Client;
 using LogBroker.Mirror.Access;
 using LogBroker.Mirror.Groups;
+using LogBroker.Mirror.Queues;
 using LogBroker.Mirror.Source;
 using LogBroker.Mirror.Topics;
 using LogBroker.Protocol;
@@ -10,11 +11,15 @@ namespace LogBroker.Mirror.Planning;
 /// <summary>What <c>mirror run</c> would copy, and what would not carry over. Making it changes nothing.</summary>
 /// <param name="Topics">Each topic with the number of offsets to copy.</param>
 /// <param name="Groups">Each group with the number of its committed offsets.</param>
+/// <param name="Queues">The queues that read these topics.</param>
+/// <param name="SchemaVersions">The number of versions to copy; null if the source's registry is not read.</param>
 /// <param name="Access">The ACLs and quotas to copy, if they were requested.</param>
 /// <param name="Notes">Everything that does not carry over as it is.</param>
 internal sealed record MirrorPlan(
     IReadOnlyList<(SyncedTopic Topic, long Lag)> Topics,
     IReadOnlyList<(string Group, int Partitions)> Groups,
+    IReadOnlyList<SourceQueue> Queues,
+    int? SchemaVersions,
     AccessPlan? Access,
     IReadOnlyList<MirrorNote> Notes)
 {
@@ -36,15 +41,32 @@ internal sealed record MirrorPlan(
         }
 
         var groups = await new OffsetSync(clusters).ReadAsync(partitions.Contains, ct);
+        SourceQueue[] queues =
+        [
+            .. (await clusters.Source.GetQueuesAsync(clusters.Options.IncludesGroup, [], ct))
+                .Where(queue => queue.Starts.Count == 0 || queue.Starts.Keys.Select(QueueSync.NameOf).Any(partitions.Contains)),
+        ];
+        SchemaPlan schemas = await SchemaPlan.MakeAsync(clusters, copied, ends, ct);
         AccessPlan? access = clusters.Options.CopiesAccess ? await AccessPlan.ReadAsync(clusters, ct) : null;
         return new MirrorPlan(
             [.. topics.Select(t => (t, t.Pair.Partitions.Where(partitions.Contains).Sum(p => Math.Max(0, ends[p] - firsts[p]))))],
             [.. groups.Where(g => g.Note is null).Select(g => (g.Group.Id, g.Offsets.Length)).OrderBy(g => g.Id, StringComparer.Ordinal)],
+            queues,
+            schemas.VersionsToCopy,
             access,
             [
                 .. listing.Notes, .. topics.SelectMany(t => t.Notes), .. groups.Select(g => g.Note).OfType<MirrorNote>(),
+                .. schemas.Notes, .. queues.Select(queue => NoteOn(queue, clusters.Options)).OfType<MirrorNote>(),
                 .. access?.Notes ?? [new MirrorNote("ACLs and quotas", "they are copied only with --access")], .. GeneralNotes(copied),
             ]);
+    }
+
+    private static MirrorNote? NoteOn(SourceQueue queue, MirrorOptions options)
+    {
+        string deadLetters = QueueSync.DeadLetterTopicOf(queue);
+        bool leavesOut = deadLetters.Length > 0 && !options.IncludesTopic(deadLetters);
+        return QueueSnapshot.FailureOf(queue)
+            ?? (leavesOut ? QueueSnapshot.Note(queue.Name, $"its dead-letter topic {deadLetters} is not selected") : null);
     }
 
     private static IEnumerable<MirrorNote> GeneralNotes(TopicPair[] topics)

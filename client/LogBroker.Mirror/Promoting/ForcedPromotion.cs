@@ -1,6 +1,8 @@
 using System.Collections.Concurrent;
 using LogBroker.Client;
 using LogBroker.Mirror.Batches;
+using LogBroker.Mirror.Queues;
+using LogBroker.Mirror.Schemas;
 using LogBroker.Protocol;
 
 namespace LogBroker.Mirror.Promoting;
@@ -20,11 +22,15 @@ internal sealed class ForcedPromotion(LogBrokerClient target, MirrorOptions opti
     {
         TopicDescription[] selected = await target.Topics.ListAsync(false, ct).Where(t => options.IncludesTopic(t.Name)).ToArrayAsync(ct);
         var sourceIds = selected.Where(t => t.Mirror is not null).ToDictionary(t => t.Name, t => t.Mirror!.Source);
+        if (selected.Length == 0)
+        {
+            throw new MirrorException(ExitCode.NotFound, "no topic of the target is selected", "see: logbroker topic list");
+        }
+
         if (sourceIds.Count == 0)
         {
-            return selected.Length > 0
-                ? []
-                : throw new MirrorException(ExitCode.NotFound, "no topic of the target is selected", "see: logbroker topic list");
+            await CreateMissedQueuesAsync([.. selected.Select(topic => topic.Name)], ct);
+            return [];
         }
 
         if (sourceIds.Values.Select(MirrorSourceId.ClusterOf).Distinct().ToArray() is [_, _, ..] sources)
@@ -33,15 +39,42 @@ internal sealed class ForcedPromotion(LogBrokerClient target, MirrorOptions opti
             throw new MirrorException(ExitCode.Conflict, message, "select those of the lost cluster with --topics");
         }
 
-        await confirm([.. sourceIds.Keys]);
+        string[] topics = [.. sourceIds.Keys];
+        await confirm(topics);
+        QueueSnapshot[] queues = await ReadQueuesAsync(topics, ct);
+        var queuePromotion = new QueuePromotion(target, options.Notify);
+        await queuePromotion.CreateAsync(queues, ct);
         TopicPartition[] partitions =
             [.. selected.Where(t => t.Mirror is not null).SelectMany(t => t.Partitions, (t, p) => new TopicPartition(t.Name, p.Partition))];
         var results = new ConcurrentDictionary<TopicPartition, PromotedPartition>();
         await using MirrorImporter importer = target.Mirrors.CreateImporter();
         await MirrorClusters.ForEachAsync(
             partitions, async (p, token) => results[p] = await AppendGapAsync(importer, p, sourceIds[p.Topic], token), ct);
-        await WritableTopics.OpenAsync(target, [.. sourceIds.Keys], options.Notify, ct);
+        await SchemaIdGap.SkipAsync(target, sourceHighestId: 0, options.Notify, ct);
+        await WritableTopics.OpenAsync(target, topics, options.Notify, ct);
+        await queuePromotion.FinishAsync(queues, ct);
         return [.. partitions.Select(p => results[p])];
+    }
+
+    /// <summary>A list of groups lacks those whose coordinator is changing, so an earlier run may have missed a snapshot.</summary>
+    private async Task CreateMissedQueuesAsync(string[] topics, CancellationToken ct)
+    {
+        HashSet<string> existing = await target.Queues.ListAsync(ct).Select(queue => queue.Name).ToHashSetAsync(null, ct);
+        QueueSnapshot[] missed = [.. (await ReadQueuesAsync(topics, ct)).Where(queue => !existing.Contains(queue.Name))];
+        var queuePromotion = new QueuePromotion(target, options.Notify);
+        await queuePromotion.CreateAsync(missed, ct);
+        await queuePromotion.FinishAsync(missed, ct);
+    }
+
+    private async Task<QueueSnapshot[]> ReadQueuesAsync(string[] topics, CancellationToken ct)
+    {
+        List<QueueSnapshot> queues = [];
+        foreach (string name in await QueueSnapshot.ListAsync(target, options, ct))
+        {
+            queues.Add(await QueueSnapshot.ReadAsync(target, name, topics, ct));
+        }
+
+        return [.. queues];
     }
 
     private async Task<PromotedPartition> AppendGapAsync(

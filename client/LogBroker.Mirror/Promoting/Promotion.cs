@@ -2,6 +2,8 @@ using System.Collections.Concurrent;
 using LogBroker.Mirror.Batches;
 using LogBroker.Mirror.Comparing;
 using LogBroker.Mirror.Groups;
+using LogBroker.Mirror.Queues;
+using LogBroker.Mirror.Schemas;
 using LogBroker.Mirror.Source;
 using LogBroker.Mirror.Topics;
 using LogBroker.Protocol;
@@ -44,8 +46,13 @@ internal sealed class Promotion(MirrorClusters clusters)
         TopicPartition[] partitions = [.. topics.SelectMany(t => t.Partitions)];
         await CheckCompleteAsync(topics.ToDictionary(t => t.Name), partitions, ct);
         await CopySettingsAndOffsetsAsync(listing with { Pairs = topics }, ct);
+        QueueSnapshot[] queues = await ReadQueuesAsync(ct);
         ThrowIfAny(Refused, await FindChangedTopicsAsync(topics, ct));
+        await CopySchemasAsync(ct);
+        var queuePromotion = new QueuePromotion(clusters.Target, clusters.Options.Notify);
+        await queuePromotion.CreateAsync(queues, ct);
         await WritableTopics.OpenAsync(clusters.Target, names, clusters.Options.Notify, ct);
+        await queuePromotion.FinishAsync(queues, ct);
         await CheckNoLateWritesAsync(topics, partitions, ct);
         return [.. partitions.Select(p => new PromotedPartition(p, _logs[p].End, _logs[p].End, _logs[p].LastBatch?.TimestampMs))];
     }
@@ -100,6 +107,49 @@ internal sealed class Promotion(MirrorClusters clusters)
             Refused, notes.Where(n => n.IsError).Select(n => $"{n.Subject}: {n.Text}"), "fix that, or narrow --topics or --groups");
         Warn(notes.Concat(groups.Where(g => g is { Note: null, Group.State: not ("" or "Empty" or "Dead") })
             .Select(g => OffsetSync.Note(g.Group.Id, "it still has members in the source; their later commits are not copied"))));
+    }
+
+    /// <summary>Reads the queues that read the partitions which are being promoted.</summary>
+    private async Task<QueueSnapshot[]> ReadQueuesAsync(CancellationToken ct)
+    {
+        string[] known = await QueueSnapshot.ListAsync(clusters.Target, clusters.Options, ct);
+        List<QueueSnapshot> snapshots = [];
+        List<string> problems = [];
+        foreach (SourceQueue queue in await clusters.Source.GetQueuesAsync(clusters.Options.IncludesGroup, known, ct))
+        {
+            var starts = queue.Starts.Where(s => _logs.ContainsKey(QueueSync.NameOf(s.Key)))
+                .ToDictionary(s => QueueSync.NameOf(s.Key), s => s.Value);
+            if (starts.Count == 0 && queue.Starts.Count > 0)
+            {
+                continue;
+            }
+
+            if (QueueSnapshot.FailureOf(queue) is { } failure)
+            {
+                problems.Add($"{failure.Subject}: {failure.Text}");
+            }
+            else if (starts.ContainsValue(null))
+            {
+                problems.Add($"queue {ShownValue.Of(queue.Name)}: the source does not return its progress in every partition");
+            }
+            else
+            {
+                snapshots.Add(new QueueSnapshot(queue.Name, queue.Settings, starts.ToDictionary(s => s.Key, s => s.Value!.Value)));
+            }
+        }
+
+        ThrowIfAny(Refused, problems, "fix that, or narrow --topics or --groups");
+        return [.. snapshots];
+    }
+
+    private async Task CopySchemasAsync(CancellationToken ct)
+    {
+        CopiedSchemas? copied = await new SchemaSync(clusters, ct).CopyAsync();
+        Warn(copied?.Notes ?? []);
+        if (copied is not { HighestId: 0 })
+        {
+            await SchemaIdGap.SkipAsync(clusters.Target, copied?.HighestId ?? 0, clusters.Options.Notify, ct);
+        }
     }
 
     private async Task<IEnumerable<string>> FindChangedTopicsAsync(TopicPair[] topics, CancellationToken ct)

@@ -3,13 +3,15 @@ using LogBroker.Kafka;
 using LogBroker.Mirror.Access;
 using LogBroker.Mirror.Copying;
 using LogBroker.Mirror.Groups;
+using LogBroker.Mirror.Queues;
+using LogBroker.Mirror.Schemas;
 using LogBroker.Mirror.Source;
 using LogBroker.Mirror.Topics;
 using LogBroker.Protocol;
 
 namespace LogBroker.Mirror.Running;
 
-/// <summary>One <c>mirror run</c>: copies each partition, and repeatedly copies topics, offsets and ACLs. Stores nothing.</summary>
+/// <summary>One <c>mirror run</c>: copies each partition, and repeatedly all that belongs to them. Stores nothing.</summary>
 internal sealed class MirrorRun : IAsyncDisposable
 {
     private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(20);
@@ -17,7 +19,12 @@ internal sealed class MirrorRun : IAsyncDisposable
     private readonly MirrorClusters _clusters;
     private readonly CopyPipeline _pipeline;
     private readonly ConcurrentDictionary<TopicPartition, PartitionCopy> _partitions = [];
+    private readonly CancellationTokenSource _disposed = new();
+    private readonly SchemaSync _schemaSync;
+    private readonly QueueSync _queueSync;
     private readonly SyncJob _topics;
+    private readonly SyncJob _schemas;
+    private readonly SyncJob _queues;
     private readonly SyncJob _offsets;
     private readonly SyncJob _access;
     private readonly SyncJob _report;
@@ -27,9 +34,14 @@ internal sealed class MirrorRun : IAsyncDisposable
     public MirrorRun(MirrorClusters clusters)
     {
         _clusters = clusters;
-        _pipeline = new CopyPipeline(clusters);
+        _schemaSync = new SchemaSync(clusters, _disposed.Token);
+        _queueSync = new QueueSync(clusters, _partitions.ContainsKey, EndOf, _disposed.Token);
+        _pipeline = new CopyPipeline(
+            clusters, (topic, batches) => Task.WhenAll(_schemaSync.RequireAsync(batches), _queueSync.RequireAsync(topic)));
         _mayConvert = clusters.Options.ConvertsExisting;
         _topics = new SyncJob(clusters, "copying topic settings", SyncTopicsAsync);
+        _schemas = new SyncJob(clusters, "copying schemas", SyncSchemasAsync);
+        _queues = new SyncJob(clusters, "copying queues", async ct => (await _queueSync.CopyAsync().WaitAsync(ct)).Notes);
         _offsets = new SyncJob(clusters, "copying group offsets", SyncOffsetsAsync);
         _access = new SyncJob(clusters, "copying ACLs and quotas", SyncAccessAsync);
         _report = new SyncJob(clusters, "reporting the lag", ReportAsync);
@@ -39,7 +51,7 @@ internal sealed class MirrorRun : IAsyncDisposable
     public RunStatus Status => new(
         [.. _partitions.Select(p => p.Value.Progress.Status)],
         _groups,
-        [.. _topics.Errors, .. _offsets.Errors, .. _access.Errors],
+        [.. _topics.Errors, .. _schemas.Errors, .. _queues.Errors, .. _offsets.Errors, .. _access.Errors],
         _pipeline.Records,
         _pipeline.Bytes);
 
@@ -54,10 +66,12 @@ internal sealed class MirrorRun : IAsyncDisposable
 
         await _topics.CompleteAsync(ct);
         await _access.CompleteAsync(ct);
+        await _schemas.CompleteAsync(ct);
         using var stop = CancellationTokenSource.CreateLinkedTokenSource(ct);
         Task[] tasks =
         [
             _topics.RepeatAsync(5, stop.Token), _offsets.RepeatAsync(1, stop.Token), _access.RepeatAsync(15, stop.Token),
+            _schemas.RepeatAsync(_schemaSync.IsCostly ? 150 : 1, stop.Token), _queues.RepeatAsync(1, stop.Token),
             _report.RepeatAsync(1, stop.Token), untilCaughtUp ? WaitUntilCaughtUpAsync(stop.Token) : RefreshLagLoopAsync(stop.Token),
         ];
         Task first = await Task.WhenAny(tasks);
@@ -65,12 +79,14 @@ internal sealed class MirrorRun : IAsyncDisposable
         await Task.WhenAll(tasks).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         await first;
         await _offsets.CompleteAsync(ct);
+        await _queues.CompleteAsync(ct);
         await _report.CompleteAsync(ct);
     }
 
     public async ValueTask DisposeAsync()
     {
         await Task.WhenAll(_partitions.Values.Select(p => p.DisposeAsync().AsTask()));
+        await _disposed.CancelAsync();
         await _pipeline.DisposeAsync();
     }
 
@@ -137,11 +153,23 @@ internal sealed class MirrorRun : IAsyncDisposable
         }
     }
 
-    /// <summary>Leaves out partitions that may have diverged, because the source's offsets would name other records there.</summary>
+    /// <summary>Null for a partition that may have diverged, because the source's offsets would name other records there.</summary>
+    private long? EndOf(TopicPartition partition) =>
+        _partitions.GetValueOrDefault(partition)?.Progress.Status is { } status && IsFollowing(status) ? status.End : null;
+
+    private async Task<IEnumerable<MirrorNote>> SyncSchemasAsync(CancellationToken ct)
+    {
+        // Once all topics are promoted, a forgotten mirror must not change the target's registry.
+        if (_partitions.IsEmpty)
+        {
+            return [];
+        }
+
+        return (await _schemaSync.CopyAsync().WaitAsync(ct))?.Notes ?? [];
+    }
+
     private async Task<IEnumerable<MirrorNote>> SyncOffsetsAsync(CancellationToken ct)
     {
-        long? EndOf(TopicPartition partition) => _partitions.GetValueOrDefault(partition)?.Progress.Status
-            is { } status && IsFollowing(status) ? status.End : null;
         _groups = await new OffsetSync(_clusters).RunAsync(EndOf, ct);
         return _groups.Select(g => g.Note).OfType<MirrorNote>();
     }

@@ -1,3 +1,5 @@
+using LogBroker.Mirror.Source.Registry;
+
 namespace LogBroker.Mirror.Source;
 
 /// <summary>
@@ -25,6 +27,15 @@ internal interface ISourceCluster : IAsyncDisposable
 
     /// <summary>Returns all committed offsets of each group.</summary>
     Task<IReadOnlyList<SourceGroupOffsets>> GetCommittedOffsetsAsync(IReadOnlyCollection<string> groups, CancellationToken cancellation);
+
+    /// <summary>
+    /// Returns the selected queues, or share groups, that read a topic. Those in <paramref name="known"/> are read even if no broker lists
+    /// them, as happens while their coordinator changes.
+    /// </summary>
+    Task<IReadOnlyList<SourceQueue>> GetQueuesAsync(Func<string, bool> includes, IEnumerable<string> known, CancellationToken cancellation);
+
+    /// <summary>Creates a reader of the schema registry that is built into a LogBroker.</summary>
+    ISourceRegistry OpenRegistry();
 
     /// <summary>Returns all settings of each topic, defaults included.</summary>
     Task<IReadOnlyList<SourceTopicConfig>> GetTopicConfigsAsync(IReadOnlyCollection<string> topics, CancellationToken cancellation);

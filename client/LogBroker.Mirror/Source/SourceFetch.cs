@@ -38,5 +38,8 @@ internal sealed class SourceFetch(IReadOnlyList<FetchedPartition> partitions, ID
     /// <summary>The partitions, in the broker's order. Empty if a quota throttled the fetch.</summary>
     public IReadOnlyList<FetchedPartition> Partitions => partitions;
 
+    /// <summary>The <see cref="System.Diagnostics.Stopwatch"/> timestamp since which the broker is known not to have restarted.</summary>
+    public long BrokerRunningSince { get; set; }
+
     public void Dispose() => buffer?.Dispose();
 }

@@ -20,6 +20,7 @@ internal static class KnownDifferences
         // Versions.
         new(@"^versions .*ApiKeys\[(?!7[6-9]|9[0-2])\d+\].* \| -$",
             "APIs are listed when they work: not delegation tokens and streams groups"),
+        new(@"^versions .*ApiKeys\[1000\]", "DescribeSchemas is LogBroker's own, and lets a mirror read the schema registry"),
         new(@"^versions .*ApiKeys\[24\]\.MaxVersion: 5 \| 3$", "later versions of AddPartitionsToTxn are only used between Kafka brokers"),
         new(@"^versions .*Features\[(?!group|metadata|share|transaction).* \| -$",
             "these features switch on what is not there, such as streams groups"),

@@ -24,6 +24,9 @@ internal sealed class BrokerConnection(Stream stream, BrokerAddress address, Sou
     /// <summary>The <see cref="Environment.TickCount64"/> from which the SASL session is too old for another request.</summary>
     public long ExpiresAtMs { get; set; } = long.MaxValue;
 
+    /// <summary>The <see cref="System.Diagnostics.Stopwatch"/> timestamp since which the broker is known not to have restarted.</summary>
+    public long RunningSince { get; set; }
+
     /// <summary>Learns the broker's versions, with version 0 of the request, which every broker has.</summary>
     public async Task NegotiateAsync(CancellationToken cancellation)
     {

@@ -58,17 +58,7 @@ internal sealed class BrokerRouter(BrokerAddress[] bootstrap, ConnectionPool con
         }
     }
 
-    private static SourceTopic TopicOf(MetadataResponse.MetadataResponseTopic topic) => new(
-        topic.Name ?? "",
-        topic.TopicId,
-        topic.IsInternal,
-        [
-            .. topic.Partitions.OrderBy(p => p.PartitionIndex)
-                .Select(p => new SourcePartitionState(p.PartitionIndex, p.LeaderId, p.LeaderEpoch, p.ReplicaNodes.Length)),
-        ],
-        (KafkaError)topic.ErrorCode);
-
-    private async Task<T> UseAnyAsync<T>(Func<BrokerConnection, CancellationToken, Task<T>> call, CancellationToken cancellation)
+    public async Task<T> UseAnyAsync<T>(Func<BrokerConnection, CancellationToken, Task<T>> call, CancellationToken cancellation)
     {
         if (_preferred is { } preferred)
         {
@@ -84,6 +74,16 @@ internal sealed class BrokerRouter(BrokerAddress[] bootstrap, ConnectionPool con
 
         return await RaceAsync(call, cancellation);
     }
+
+    private static SourceTopic TopicOf(MetadataResponse.MetadataResponseTopic topic) => new(
+        topic.Name ?? "",
+        topic.TopicId,
+        topic.IsInternal,
+        [
+            .. topic.Partitions.OrderBy(p => p.PartitionIndex)
+                .Select(p => new SourcePartitionState(p.PartitionIndex, p.LeaderId, p.LeaderEpoch, p.ReplicaNodes.Length)),
+        ],
+        (KafkaError)topic.ErrorCode);
 
     /// <summary>Tries the bootstrap servers and a few other brokers at once, so that unreachable ones cost one timeout in total.</summary>
     private async Task<T> RaceAsync<T>(Func<BrokerConnection, CancellationToken, Task<T>> call, CancellationToken cancellation)

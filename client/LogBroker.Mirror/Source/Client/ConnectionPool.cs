@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using LogBroker.Mirror.Source.Configuration;
 
 namespace LogBroker.Mirror.Source.Client;
@@ -12,15 +13,17 @@ internal sealed class ConnectionPool(SourceOptions options) : IDisposable
     private const int IdleMsMax = 120_000;
 
     private readonly List<(BrokerConnection Connection, long UsableUntilMs)> _idle = [];
+    private readonly Dictionary<BrokerAddress, (int Open, long Since)> _brokers = [];
     private bool _isDisposed;
     private volatile bool _hasSucceeded;
 
     /// <summary>Runs a call, which must be safe to repeat.</summary>
     public async Task<T> UseAsync<T>(BrokerAddress address, Func<BrokerConnection, Task<T>> call, CancellationToken cancellation)
     {
+        bool hasLostOne = false;
         for (BrokerConnection? reused = Take(address); ; reused = null)
         {
-            BrokerConnection? connection = reused ?? await BrokerConnector.ConnectAsync(address, options, cancellation);
+            BrokerConnection? connection = reused ?? await OpenAsync(address, hasLostOne, cancellation);
             try
             {
                 T result = await call(connection);
@@ -30,7 +33,7 @@ internal sealed class ConnectionPool(SourceOptions options) : IDisposable
             }
             catch (IOException) when (reused is not null)
             {
-                // The broker may have closed it while it was idle.
+                hasLostOne = true; // the broker may have closed it while it was idle
             }
             catch (IOException)
             {
@@ -41,7 +44,10 @@ internal sealed class ConnectionPool(SourceOptions options) : IDisposable
             }
             finally
             {
-                connection?.Dispose();
+                if (connection is not null)
+                {
+                    Close(connection);
+                }
             }
         }
     }
@@ -56,6 +62,30 @@ internal sealed class ConnectionPool(SourceOptions options) : IDisposable
         }
     }
 
+    private async Task<BrokerConnection> OpenAsync(BrokerAddress address, bool hasLostOne, CancellationToken cancellation)
+    {
+        BrokerConnection connection = await BrokerConnector.ConnectAsync(address, options, cancellation);
+        lock (_idle)
+        {
+            (int open, long since) = _brokers.GetValueOrDefault(address);
+            bool mayHaveRestarted = hasLostOne || open == 0;
+            connection.RunningSince = mayHaveRestarted ? Stopwatch.GetTimestamp() : since;
+            _brokers[address] = (open + 1, connection.RunningSince);
+        }
+
+        return connection;
+    }
+
+    private void Close(BrokerConnection connection)
+    {
+        connection.Dispose();
+        lock (_idle)
+        {
+            (int open, long since) = _brokers[connection.Address];
+            _brokers[connection.Address] = (open - 1, since);
+        }
+    }
+
     /// <summary>Takes the most recently used connection to a broker, and closes all expired ones.</summary>
     private BrokerConnection? Take(BrokerAddress address)
     {
@@ -67,7 +97,7 @@ internal sealed class ConnectionPool(SourceOptions options) : IDisposable
                 (BrokerConnection connection, long usableUntilMs) = _idle[at];
                 if (usableUntilMs <= Environment.TickCount64)
                 {
-                    connection.Dispose();
+                    Close(connection);
                     _idle.RemoveAt(at);
                 }
                 else if (taken is null && connection.Address == address)

@@ -1,5 +1,6 @@
 using LogBroker.Kafka;
 using LogBroker.Mirror.Source.Configuration;
+using LogBroker.Mirror.Source.Registry;
 
 namespace LogBroker.Mirror.Source.Client;
 
@@ -38,8 +39,14 @@ internal sealed class KafkaSource : ISourceCluster
     public async Task<SourceFetch> FetchAsync(
         int brokerId, IReadOnlyList<FetchPosition> positions, SourceFetchLimits limits, CancellationToken cancellation)
     {
-        SourceFetch fetch = await _brokers.UseAsync(
-            brokerId, connection => FetchRequests.FetchAsync(connection, positions, limits, _requestTimeout, cancellation), cancellation);
+        async Task<SourceFetch> RequestAsync(BrokerConnection connection)
+        {
+            SourceFetch response = await FetchRequests.FetchAsync(connection, positions, limits, _requestTimeout, cancellation);
+            response.BrokerRunningSince = connection.RunningSince;
+            return response;
+        }
+
+        SourceFetch fetch = await _brokers.UseAsync(brokerId, RequestAsync, cancellation);
         if (fetch.Partitions.Any(partition => SourceErrors.IsTransient(partition.Error)))
         {
             _brokers.OnStaleMetadata();
@@ -52,6 +59,12 @@ internal sealed class KafkaSource : ISourceCluster
 
     public Task<IReadOnlyList<SourceGroupOffsets>> GetCommittedOffsetsAsync(
         IReadOnlyCollection<string> groups, CancellationToken cancellation) => _groups.GetOffsetsAsync(groups, cancellation);
+
+    public Task<IReadOnlyList<SourceQueue>> GetQueuesAsync(
+        Func<string, bool> includes, IEnumerable<string> known, CancellationToken cancellation) =>
+        new QueueRequests(_brokers).ReadAsync(includes, known, cancellation);
+
+    public ISourceRegistry OpenRegistry() => new SchemaRequests(_brokers);
 
     public async Task<IReadOnlyList<SourceTopicConfig>> GetTopicConfigsAsync(
         IReadOnlyCollection<string> topics, CancellationToken cancellation)

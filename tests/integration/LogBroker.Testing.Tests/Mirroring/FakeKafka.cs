@@ -1,6 +1,8 @@
 using System.Collections.Concurrent;
 using LogBroker.Kafka;
 using LogBroker.Mirror.Source;
+using LogBroker.Mirror.Source.Registry;
+using LogBroker.Protocol;
 
 namespace LogBroker.Testing.Tests.Mirroring;
 
@@ -16,6 +18,8 @@ internal sealed class FakeKafka : ISourceCluster
 
     /// <summary>Each group's offset in orders/0.</summary>
     public ConcurrentDictionary<string, long> Groups { get; } = [];
+
+    public ConcurrentDictionary<string, SourceQueue> Queues { get; } = [];
 
     public List<SourceAcl> Acls { get; } = [];
 
@@ -73,6 +77,12 @@ internal sealed class FakeKafka : ISourceCluster
         IReadOnlyCollection<string> groups, CancellationToken cancellation) =>
         await Respond(() => groups.Select(g => new SourceGroupOffsets(g, [new(new("orders", 0), Groups[g], "of " + g)])).ToArray());
 
+    public Task<IReadOnlyList<SourceQueue>> GetQueuesAsync(
+        Func<string, bool> includes, IEnumerable<string> known, CancellationToken cancellation) =>
+        Respond<IReadOnlyList<SourceQueue>>(() => [.. Queues.Values.Where(queue => includes(queue.Name))]);
+
+    public ISourceRegistry OpenRegistry() => new NoRegistry();
+
     public async Task<IReadOnlyList<SourceTopicConfig>> GetTopicConfigsAsync(
         IReadOnlyCollection<string> topics, CancellationToken cancellation) =>
         await Respond(() => topics.Select(t => new SourceTopicConfig(t, Topics.GetValueOrDefault(t)?.Settings ?? [])).ToArray());
@@ -90,6 +100,13 @@ internal sealed class FakeKafka : ISourceCluster
         BeforeCall?.Invoke(method);
         return IsDown ? throw new SourceException(SourceFailure.Unavailable, "connection refused") : response();
     });
+
+    private sealed class NoRegistry : ISourceRegistry
+    {
+        public Func<SchemaId, CancellationToken, Task<bool>>? Lookup => null;
+
+        public Task<SourceRegistry?> ReadChangesAsync(CancellationToken cancellation) => Task.FromResult<SourceRegistry?>(null);
+    }
 
     /// <summary>Overwrites the batches, as the next user of a pooled buffer would.</summary>
     private sealed class PooledBuffer(FakeKafka owner, List<FetchedPartition> partitions) : IDisposable

@@ -92,6 +92,51 @@ public sealed class MirrorRecordTests : MirrorScenario
         await AssertCopiedAsync(FakeLog.Filled(35, 15));
     }
 
+    [Theory]
+    [InlineData("delete")]
+    [InlineData("compact")]
+    public async Task A_source_that_responds_without_records_is_awaited_and_not_called_diverged(string policy)
+    {
+        FakeLog log = Source.Create("orders", 1, "cleanup.policy=" + policy).Fill(20);
+        await CopyAsync();
+        log.Fill(10).IsSlow = true;
+        await using RunningMirror mirror = Start();
+        await mirror.UntilAsync(s => s.Partitions is [{ Problem: not null }]);
+        Assert.Contains("returns no records at offset 10 yet", mirror.Status.Partitions[0].Problem);
+        await Assert.ThrowsAsync<Mirror.Source.SourceException>(VerifyAsync);
+
+        log.IsSlow = false;
+        await mirror.UntilEndAsync(30);
+        await AssertCopiedAsync(FakeLog.Filled(0, 30));
+    }
+
+    [Fact]
+    public async Task A_log_whose_end_compaction_has_emptied_is_still_compared()
+    {
+        FakeLog log = Source.Create("orders", 1, "cleanup.policy=compact").Append("a=1").Append("b=1").Append("b");
+        await CopyAsync();
+        log.Compact(1, 2);
+        await AssertVerifiedAsync();
+        log.Compact(0);
+        Assert.Equal(0, (await VerifyAsync())[0].Offset);
+    }
+
+    [Fact]
+    public async Task A_full_target_follows_the_source_s_deletions_although_its_imports_are_refused()
+    {
+        FakeLog log = Source.Create().Fill(20);
+        await CopyAsync();
+        Broker.Nodes[0].IsDiskFull = true;
+        log.Fill(10).Start = 15;
+        await using RunningMirror mirror = Start();
+        await Wait.UntilAsync(async () => (await Target.ListOffsetsAsync("orders", Position.Start))[0].Offset == 15);
+        Assert.Equal(20, (await Target.ListOffsetsAsync("orders", Position.End))[0].Offset);
+
+        Broker.Nodes[0].IsDiskFull = false;
+        await mirror.UntilEndAsync(30);
+        await AssertCopiedAsync(FakeLog.Filled(15, 15));
+    }
+
     [Fact]
     public async Task Compaction_during_a_pause_stops_the_copy_only_if_a_tombstone_was_missed()
     {

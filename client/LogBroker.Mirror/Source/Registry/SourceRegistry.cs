@@ -1,7 +1,7 @@
 using System.Text.Json;
 using LogBroker.Protocol;
 
-namespace LogBroker.Cli;
+namespace LogBroker.Mirror.Source.Registry;
 
 /// <summary>One version in the registry that is imported.</summary>
 /// <param name="Version">Its subject, number and id.</param>
@@ -34,6 +34,9 @@ internal sealed record SourceVersion(SchemaVersion Version, SchemaDefinition Sch
                 : Array.Find(UnsupportedFields, name => SourceJson.HasContent(SourceJson.Optional(json, name))));
     }
 
+    /// <summary>The ways in which a record can name its schema.</summary>
+    public SchemaId[] Ids() => Guid is { } guid ? [new(Version.Id), new(guid)] : [new(Version.Id)];
+
     public SourceVersion AsDeleted() => this with { Version = Version with { IsDeleted = true } };
 }
 
@@ -48,6 +51,14 @@ internal sealed class SourceRegistry
 
     /// <summary>The compatibility levels that are set, by subject.</summary>
     public Dictionary<string, SchemaCompatibility> Levels { get; } = new(StringComparer.Ordinal);
+
+    /// <summary>The schemas of the subjects that the reader may not describe: the guid of each id. Only a LogBroker reports them.</summary>
+    public Dictionary<int, Guid> Hidden { get; } = [];
+
+    /// <summary>The highest id that was given or skipped; 0 if the registry does not report it.</summary>
+    public int HighestId { get; set; }
+
+    public IEnumerable<SourceVersion> Versions => Subjects.Values.SelectMany(versions => versions.Values);
 
     public Dictionary<int, SourceVersion> VersionsOf(string subject) =>
         Subjects.TryGetValue(subject, out Dictionary<int, SourceVersion>? versions) ? versions : Subjects[subject] = [];

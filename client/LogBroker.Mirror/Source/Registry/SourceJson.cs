@@ -1,6 +1,6 @@
 using System.Text.Json;
 
-namespace LogBroker.Cli;
+namespace LogBroker.Mirror.Source.Registry;
 
 /// <summary>Reads the fields of another registry's JSON. A missing or mistyped field is a <see cref="FormatException"/>.</summary>
 internal static class SourceJson
