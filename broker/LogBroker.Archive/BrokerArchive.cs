@@ -11,6 +11,7 @@ internal sealed class BrokerArchive : IArchive, IReplicaPlugin, IDisposable
     private readonly ArchiveNode _node;
     private readonly Controller _controller;
     private readonly TopicCommands _topics;
+    private readonly QueueSupport _queues;
     private readonly ChainReader _reader;
     private readonly NodeLeaders _led = new();
     private readonly ArchivedRecords _records;
@@ -18,8 +19,9 @@ internal sealed class BrokerArchive : IArchive, IReplicaPlugin, IDisposable
     private readonly StoreCheck _check;
     private long _tickedMs;
 
-    public BrokerArchive(ArchiveNode node, Controller controller, TopicCommands topics)
+    public BrokerArchive(ArchiveNode node, Controller controller, TopicCommands topics, QueueSupport queues)
     {
+        _queues = queues;
         (_node, _controller, _topics, _reader) = (node, controller, topics, new ChainReader(node));
         (_records, _purger, _check) = (new ArchivedRecords(node, controller), new ArchivePurger(node), new StoreCheck(node));
         ArchiveGauges.Observe(node.Env.Metrics.Meter, _led, _reader);
@@ -146,7 +148,7 @@ internal sealed class BrokerArchive : IArchive, IReplicaPlugin, IDisposable
 
     /// <inheritdoc/>
     public Task<Result<RestoreClusterResponse>> Restore(RestoreClusterRequest request, CancellationToken cancellation) =>
-        Use(new ClusterRestore(_node, _reader, _controller, _topics, request, cancellation).Run);
+        Use(new ClusterRestore(_node, _reader, _controller, _topics, _queues, request, cancellation).Run);
 
     public void Dispose()
     {

@@ -79,7 +79,8 @@ public sealed class Broker : IBroker, IAsyncDisposable
         var registry = new RegistryCommands(self, peers, threads, cluster, controller, _features, watches);
         var schemas = new BrokerSchemas(cluster, _features, barrier, watches, registry);
         var archive = new BrokerArchive(
-            new(env, settings.Archive, cluster, _features, directory, barrier.Pass, indexes.BuildForArchive), controller, _topics);
+            new(env, settings.Archive, cluster, _features, directory, barrier.Pass, indexes.BuildForArchive), controller, _topics,
+            new QueueSupport(settings.Queues, TopicOf(queues.StateTopic)));
         Plugins.AddRange(barrier, new BrokerMirrors(self, cluster, barrier, groups), schemas, archive);
         (Groups, Queues) = (groups, new BrokerQueues(queues, threads, watches, controller, _features, _topics, TopicOf(queues.StateTopic)));
         _writer = new PartitionWriter(env.Refusals, _changes, cluster, _features, barrier, new MirrorImports(cluster, env.Budget, barrier));

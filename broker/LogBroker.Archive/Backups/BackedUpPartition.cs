@@ -15,8 +15,9 @@ internal sealed class BackedUpPartition(ArchiveNode node, ChainReader reader, No
     public Offset? Applied => (_work as BackupLeader)?.KeepsTombstonesFrom;
 
     /// <summary>True for the topics that a restore needs, and that cannot be archived.</summary>
-    public static bool HasBackups(TopicInfo topic) =>
-        topic.IsInternal ? topic.Id == MetadataPartition.TopicId || topic.Name == OffsetsTopic.Name : topic.Config.IsCompacted;
+    public static bool HasBackups(TopicInfo topic) => topic.IsInternal
+        ? topic.Id == MetadataPartition.TopicId || topic.Name == OffsetsTopic.Name || topic.Name == Queues.QueueCoordinator.Kind.Topic
+        : topic.Config.IsCompacted;
 
     /// <inheritdoc/>
     public void OnLeaderChanged() => Reconcile();

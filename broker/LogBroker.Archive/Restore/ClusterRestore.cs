@@ -9,7 +9,7 @@ namespace LogBroker.Archive;
 /// Rules: docs/internals/archive.md.
 /// </summary>
 internal sealed class ClusterRestore(
-    ArchiveNode node, ChainReader reader, Controller controller, TopicCommands topics, RestoreClusterRequest request,
+    ArchiveNode node, ChainReader reader, Controller controller, TopicCommands topics, QueueSupport queues, RestoreClusterRequest request,
     CancellationToken cancellation)
 {
     private const long GapDefault = 1_000_000_000;
@@ -87,9 +87,6 @@ internal sealed class ClusterRestore(
         },
     };
 
-    private static bool IsKeptByQueues(SourceCluster source, TopicInfo topic) =>
-        topic.Config.RetentionWaitsForQueues && source.State.Queues.All.Any(q => q.Exists && q.Topics.Any(read => read.Id == topic.Id));
-
     /// <summary>A source that has changed since the restore may be running, and has records that this cluster lacks.</summary>
     private async Task<BrokerError?> CheckTakeOver(SourceCluster source) =>
         request.TakeOver && node.Catalog.Restore is { IsFinished: true } earlier && !node.Catalog.HasTakenOver(earlier.SourceClusterId)
@@ -118,18 +115,13 @@ internal sealed class ClusterRestore(
             && (await planner.Plan(topic)).Partitions.Zip(restored.Partitions).Any(pair => pair.First.End > pair.Second.End);
     }
 
-    /// <summary>Gives a topic the settings that it had, whatever this cluster's defaults are, and keeps what its queues kept.</summary>
+    /// <summary>Gives a topic the settings that it had, whatever this cluster's defaults are.</summary>
     private TopicInfo Configured(SourceCluster source, TopicInfo topic)
     {
         Dictionary<string, string> overrides = StoredDefaults.Differences(source.TopicDefaults, node.Self.Settings.TopicDefaults);
         foreach ((string key, string value) in topic.Overrides)
         {
             overrides[key] = value;
-        }
-
-        if (IsKeptByQueues(source, topic))
-        {
-            (overrides["retention.ms"], overrides["retention.bytes"]) = ("-1", "-1");
         }
 
         return topic with { Overrides = overrides };
@@ -160,13 +152,14 @@ internal sealed class ClusterRestore(
         BrokerError? error = null;
         if (!wasFinished)
         {
-            error = await commits.Begin(await node.Store.Connect());
+            var queueRestore = new QueueRestore(node, controller, queues, source, cancellation);
+            error = await commits.Begin(await node.Store.Connect()) ?? await queueRestore.Add(_restored.Values);
             foreach ((TopicInfo topic, TopicRestored restored) in _restored.Values)
             {
                 error ??= await commits.AddTopic(Configured(source, topic), restored);
             }
 
-            error ??= await commits.AddSchemas() ?? await commits.AddAccess();
+            error ??= await queueRestore.RemoveMissingTopics() ?? await commits.AddSchemas() ?? await commits.AddAccess();
         }
 
         error ??= await commits.Finish(request.TakeOver);
@@ -200,10 +193,7 @@ internal sealed class ClusterRestore(
         Note(
             "These topics were not restored, because they are newer than the restore, were deleted here, or their names are taken",
             source.Topics.Select(topic => topic.Name).Where(name => !_restored.ContainsKey(name)));
-        Note("Queues are not restored; create them again", source.State.Queues.All.Where(q => q.Exists).Select(q => ShownValue.Of(q.Name)));
-        Note(
-            "These topics kept records for queues, and now keep all; set their retention.ms and retention.bytes once the queues exist",
-            TopicsWhere(topic => IsKeptByQueues(source, topic)));
+        _losses.AddRange(QueueRestore.Losses(source));
         if (source.State.FeaturesInUse.Contains(ClusterFeature.Transactions))
         {
             _losses.Add("Transactional ids are not restored; their producers must start again.");

@@ -15,11 +15,11 @@ internal sealed class RestoreCommits(
     private const int RegistryBytesPerCommit = 256 * 1024;
     private const int AccessChangesPerCommit = 200;
 
-    /// <summary>The features that restored data may need. Queues and transactions are not restored.</summary>
+    /// <summary>The features that restored data may need. Transactions are not restored.</summary>
     private static readonly ClusterFeature[] KeptFeatures =
     [
         ClusterFeature.Codecs, ClusterFeature.TopicSettings, ClusterFeature.Mirror, ClusterFeature.MirrorOrigins, ClusterFeature.Access,
-        ClusterFeature.Schemas,
+        ClusterFeature.Schemas, ClusterFeature.Queues,
     ];
 
     private MetadataState State => node.Cluster.Metadata.State;

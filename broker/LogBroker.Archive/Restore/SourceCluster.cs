@@ -112,7 +112,8 @@ internal sealed class SourceCluster(
         return offsets;
     }
 
-    private async Task EachRecord(PartitionId partition, string name, Func<LogRecord, BrokerError?> apply)
+    /// <summary>Applies the records in the newest backup of a partition.</summary>
+    public async Task EachRecord(PartitionId partition, string name, Func<LogRecord, BrokerError?> apply)
     {
         (Backup? backup, string? loss) = await Backup.FindNewest(node.Store, keys, partition, name);
         if (loss is not null)

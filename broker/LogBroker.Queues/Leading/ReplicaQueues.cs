@@ -96,7 +96,7 @@ internal sealed class ReplicaQueues(QueueNode node, PartitionReplica replica) : 
             return wanted;
         }
 
-        long limit = node.Cluster.MayMissTopics is null ? wanted.Value : 0; // first, because the metadata may catch up meanwhile
+        long limit = node.Cluster.MayMissTopics is null && IsRestored() ? wanted.Value : 0; // first: the metadata may catch up meanwhile
         Reconcile();
         limit = _partitions.Select(partition => partition.Machine?.State.Start ?? 0).Append(limit).Min();
         bool deletesAny = limit > replica.Context.Start.Value;
@@ -123,13 +123,18 @@ internal sealed class ReplicaQueues(QueueNode node, PartitionReplica replica) : 
 
     private BrokerError WhyNotHere(string queue) => replica.Context.CheckServesAsLeader(replica.View, Epoch.None)
         ?? node.Cluster.MayMissTopics
+        ?? (IsRestored() ? null : PartitionErrors.NotYetServing(replica.Name))
         ?? (_catalog.Find(queue)?.Exists == true ? QueueErrors.DoesNotRead(queue, replica.Topic.Name) : QueueErrors.Unknown(queue));
+
+    /// <summary>False while a restore still loads the log. A queue would take its short end for lost records (Q7), and go back.</summary>
+    private bool IsRestored() => replica.Topic.Archive.Restored is null
+        || replica.Log.Bounds.End.Value >= (replica.Topic.Archive.RestoredPartition(replica.Index)?.Next ?? 0);
 
     /// <summary>Opens and closes partitions to match the leadership and the metadata.</summary>
     private void Reconcile()
     {
         ReplicaView view = replica.View;
-        QueueCatalog catalog = view.Serves ? node.Cluster.Queues : QueueCatalog.Empty;
+        QueueCatalog catalog = view.Serves && IsRestored() ? node.Cluster.Queues : QueueCatalog.Empty;
         if (catalog != _catalog || view.ServesSince != _servesSince || Array.Exists(_partitions, static p => p.Coordinator.IsFenced))
         {
             bool isSameLeadership = view.ServesSince == _servesSince;

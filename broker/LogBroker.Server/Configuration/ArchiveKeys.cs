@@ -24,8 +24,8 @@ internal static class ArchiveKeys
     { AllowsEmpty = true };
 
     public static readonly ConfigKey Backups = new("Archive:Backups", ConfigType.Flag, "",
-        "Also stores the metadata, committed offsets and compacted topics, which a restore of the cluster needs. The metadata includes "
-        + "users' password hashes. Empty: true if Archive:Url is set.")
+        "Also stores the metadata, committed offsets, the state of queues and compacted topics, which a restore of the cluster needs. "
+        + "The metadata includes users' password hashes. Empty: true if Archive:Url is set.")
     { AllowsEmpty = true };
 
     public static readonly ConfigKey UploadInterval = new("Archive:UploadInterval", ConfigType.Duration, "5m",

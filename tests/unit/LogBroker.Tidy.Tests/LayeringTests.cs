@@ -23,7 +23,7 @@ public sealed class LayeringTests
         ["LogBroker.Coordinators"] = ["LogBroker.Metadata"],
         ["LogBroker.Views"] = ["LogBroker.Metadata"],
         ["LogBroker.Queues"] = ["LogBroker.Coordinators"],
-        ["LogBroker.Archive"] = ["LogBroker.Coordinators"],
+        ["LogBroker.Archive"] = ["LogBroker.Queues"],
         ["LogBroker.Registry"] = ["LogBroker.Metadata", "LogBroker.Schemas"],
         ["LogBroker.Cluster"] = ["LogBroker.Archive", "LogBroker.Queues", "LogBroker.Views"],
         ["LogBroker.Server"] =

@@ -99,6 +99,45 @@ public sealed class ArchiveCommandTests : IDisposable
         Assert.Equal([true, true, false], (await client.Archive.GetStatusAsync()).Nodes.Select(node => node.HasResponded));
     }
 
+    [Theory]
+    [InlineData("remote.storage.enable=true")]
+    [InlineData("cleanup.policy=compact")]
+    public async Task A_restored_queue_has_its_settings_and_continues_at_its_oldest_unfinished_record(string setting)
+    {
+        QueueDefinition before;
+        await using (LogBrokerTestServer source = await StartAsync(nodes: 1, _store.FullName))
+        {
+            await using LogBrokerClient old = source.CreateClient();
+            var lost = new Mirroring.Site(source, old);
+            await lost.RunAsync($"topic create jobs -p 2 -c {setting} -c retention.queues=wait -c retention.ms=3600000");
+            await lost.RunAsync("topic create jobs.dead -p 1 -c remote.storage.enable=true");
+            await lost.RunAsync("queue create work -t jobs --attempts 3");
+            await lost.ProduceAsync("jobs -K : -p 0", "a:done b:bad");
+            await lost.ProduceAsync("jobs -K : -p 0 --delay 1h", "c:scheduled");
+            await lost.ProduceAsync("jobs -K : -p 0", "d:again");
+            await lost.ProduceAsync("jobs -K : -p 1", "e:done");
+            await lost.WorkAsync("work", "jobs");
+            await lost.ProduceAsync("jobs -K : -p 0", "f:open");
+            before = await old.Queues.GetAsync("work");
+            await Wait.UntilAsync(async () => (await old.Archive.GetStatusAsync()).Partitions is var all
+                && all.Any(p => p.Topic == "__share_group_state") && all.All(p => p.ArchivedEndOffset == p.HighWatermark));
+        }
+
+        await using LogBrokerTestServer target = await StartAsync(nodes: 1, _store.FullName);
+        await using LogBrokerClient client = target.CreateClient();
+        var restored = new Mirroring.Site(target, client);
+        await restored.RunAsync("cluster restore " + _store.FullName);
+        Assert.Equal(before.Settings, (await client.Queues.GetAsync("work")).Settings);
+        Assert.Contains((await client.Topics.GetAsync("jobs")).Config, c => c is { Key: "retention.ms", Value: "3600000" });
+        await restored.ProduceAsync("jobs -K : -p 1", "g:later");
+        Assert.Equal("again later open", await restored.WorkAsync("work", "jobs"));
+
+        await restored.RunAsync("cluster restore " + _store.FullName);
+        await restored.RunAsync("queue redrive work --yes");
+        Assert.Equal("bad", await restored.WorkAsync("work", "jobs", rejectsBad: false));
+        Assert.Equal(1, (await client.Queues.DescribeAsync("work")).Total.Waiting);
+    }
+
     [Fact]
     public async Task Adding_the_store_in_a_rolling_restart_keeps_the_cluster_healthy()
     {

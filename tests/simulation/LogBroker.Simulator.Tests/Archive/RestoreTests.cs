@@ -132,11 +132,16 @@ public sealed class RestoreTests
         lost.Script.Create("kept", 1, Pairs("remote.storage.enable=true"));
         lost.Script.Create("jobs", 1, Pairs("remote.storage.enable=true retention.ms=1000 retention.queues=wait"));
         lost.Script.Ask(b => b.Queues.Change(new QueueChange("work", QueueChangeMode.CreateOrUpdate) { AddTopics = ["jobs"] }, default));
+        var jobs = new TopicPartition("jobs", 0);
+        lost.Write(jobs, 3);
         lost.UntilUploaded();
 
         using var s = new ArchiveScript(nodes: 1, lost.Store.Objects, seed: 2);
-        Assert.Contains(s.Restore(new()).Value.Source.Losses, loss => loss.EndsWith("queues exist: jobs.", StringComparison.Ordinal));
-        Assert.All(["kept", "jobs"], topic => Assert.Equal(-1, s.Cluster.Newest!.Topics.Find(topic)!.Config.RetentionMs));
+        Assert.True(s.Restore(new()).IsOk);
+        Assert.Equal(-1, s.Cluster.Newest!.Topics.Find("kept")!.Config.RetentionMs);
+        Assert.Equal(1_000, s.Cluster.Newest!.Topics.Find("jobs")!.Config.RetentionMs);
+        s.Script.Run(30_000);
+        Assert.Equal([0, 1, 2], s.Offsets(jobs));
     }
 
     [Fact]
