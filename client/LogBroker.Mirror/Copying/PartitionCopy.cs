@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using LogBroker.Client;
+using LogBroker.Kafka;
 using LogBroker.Mirror.Batches;
 using LogBroker.Mirror.Comparing;
 using LogBroker.Mirror.Source;
@@ -94,7 +95,7 @@ internal sealed class PartitionCopy : IAsyncDisposable
                 throw new MirrorException(ExitCode.Conflict, mismatch, MirrorException.RecopyHint);
             }
 
-            long sourceStart = await _clusters.GetSourceOffsetAsync(_partition, SourceOffsetKind.LogStart, ct);
+            long sourceStart = await FindSourceStartAsync(leader, target, ct);
             long comparedAt = Stopwatch.GetTimestamp();
             CheckStart(target, sourceStart);
             await DivergenceCheck.RunAsync(_clusters, _partition, target, Topic.IsCompacted, ct);
@@ -116,6 +117,25 @@ internal sealed class PartitionCopy : IAsyncDisposable
         finally
         {
             _pipeline.StartSlots.Release();
+        }
+    }
+
+    /// <summary>A source cannot look its start up while its archive is out, but a fetch shows that the next record is there.</summary>
+    private async Task<long> FindSourceStartAsync(SourceLeader leader, TargetLog target, CancellationToken ct)
+    {
+        try
+        {
+            return await _clusters.GetSourceOffsetAsync(_partition, SourceOffsetKind.LogStart, ct);
+        }
+        catch (SourceException e) when (e.IsRetriable)
+        {
+            using SourceFetch probe = await _clusters.Source.FetchAsync(leader.Broker, [leader.At(target.End)], new(1, 1, default), ct);
+            if (probe.Partitions is [{ Error: KafkaError.None } fetched] && fetched.LogStartOffset <= target.End)
+            {
+                return Math.Max(0, fetched.LogStartOffset);
+            }
+
+            throw;
         }
     }
 
