@@ -1,4 +1,5 @@
 using LogBroker.Client;
+using LogBroker.Protocol;
 
 namespace LogBroker.Inspection;
 
@@ -8,8 +9,8 @@ namespace LogBroker.Inspection;
 /// <param name="Before">Its log start offset afterwards.</param>
 internal sealed record TrimmedRange(int Partition, long Start, long Before)
 {
-    /// <summary>The number of offsets.</summary>
-    public long Records => Before - Start;
+    /// <summary>The number of offsets, without those of gaps.</summary>
+    public long Records { get; private init; }
 
     /// <summary>
     /// Plans the deletion of the records before a position, and leaves out partitions that lose nothing. With several partitions, an offset
@@ -30,8 +31,13 @@ internal sealed record TrimmedRange(int Partition, long Start, long Before)
             : (await client.ListOffsetsAsync(topic.Name, position, partitions, ct)).Select(o => (o.Partition, o.Offset));
         return
         [
-            .. targets.Select(t => new TrimmedRange(t.Partition, topic.Partitions[t.Partition].LogStartOffset, t.Offset))
-                .Where(range => range.Records > 0),
+            .. from target in targets
+            let partition = topic.Partitions[target.Partition]
+            where target.Offset > partition.LogStartOffset
+            select new TrimmedRange(target.Partition, partition.LogStartOffset, target.Offset)
+            {
+                Records = partition.Gaps.RecordsBetween(partition.LogStartOffset, target.Offset),
+            },
         ];
     }
 }

@@ -80,6 +80,10 @@ internal sealed class TopicPlanner(
             Epoch = Math.Max(last?.LastEpoch.Value ?? 1, earlier?.Epoch ?? 1),
             LastRecordMs = last?.AppendedMs ?? 0,
             Backup = backup?.Id ?? 0,
+            EarlierGaps =
+            {
+                topic.GapsOf(index).Where(old => old.Until <= chain.End.Value).SelectMany(old => new[] { old.From, old.Until }),
+            },
         };
     }
 }

@@ -93,12 +93,13 @@ internal sealed class GroupLags(
             (Offset Next, PartitionEnd End)? known = partition.Replica is { View.Serves: true } replica
                 ? (position.Next, FirstRecord.EndOf(replica, position.Next, withAge))
                 : _remoteEnds.Find(group.Group, position.Partition);
+            IReadOnlyList<OffsetGap> gaps = cluster.Hosted.Find(topic)?.Info.GapsOf(partition.Index) ?? [];
             yield return known is not { } at
                 ? new GroupPartitionLag(topic, IsKnown: false, 0, 0)
                 : new GroupPartitionLag(
                     topic,
                     IsKnown: true,
-                    Math.Max(0, at.End.HighWatermark.Value - Offset.Max(at.Next, at.End.LogStart).Value),
+                    gaps.RecordsBetween(Offset.Max(at.Next, at.End.LogStart).Value, at.End.HighWatermark.Value),
                     at.End.FirstMs > 0 ? Math.Max(0, self.WallClockMs - at.End.FirstMs) : 0);
         }
     }

@@ -121,7 +121,8 @@ internal sealed class SampledLags(LocalNode self, ClusterView cluster, GroupCoor
             }
 
             bool isAtEnd = stored is { Offset: LogicalOffset.Latest, IsCommitted: true };
-            var backlog = new Backlog(index, isAtEnd ? logEnd.Value : Math.Max(stored.Offset, logStart.Value), logEnd.Value);
+            long next = isAtEnd ? logEnd.Value : Math.Max(stored.Offset, logStart.Value);
+            var backlog = new Backlog(index, next, topic.Info.GapsOf(index).RecordsBetween(next, logEnd.Value));
             records += backlog.Records;
             small += backlog.Records <= MarkersMax ? backlog.Records : 0;
             worst = backlog.Records > worst.Records ? backlog : worst;
@@ -149,7 +150,7 @@ internal sealed class SampledLags(LocalNode self, ClusterView cluster, GroupCoor
     {
         if (!_topics.TryGetValue(name, out TopicBounds? bounds) && hosted.Find(name) is { } topic)
         {
-            _topics[name] = bounds = new TopicBounds(topic.Info.Name, topic.Info.Id, new (Offset, Offset)?[topic.Partitions.Length]);
+            _topics[name] = bounds = new TopicBounds(topic.Info, new (Offset, Offset)?[topic.Partitions.Length]);
             for (int i = 0; i < topic.Partitions.Length; i++)
             {
                 bounds.Partitions[i] = BoundsOf(new PartitionId(bounds.Id, i), topic.Partitions[i]);
@@ -213,13 +214,15 @@ internal sealed class SampledLags(LocalNode self, ClusterView cluster, GroupCoor
     }
 
     /// <summary>The log start and the last stable offset of each partition; null where they are unknown.</summary>
-    private sealed record TopicBounds(string Name, TopicId Id, (Offset Start, Offset End)?[] Partitions);
+    private sealed record TopicBounds(TopicInfo Info, (Offset Start, Offset End)?[] Partitions)
+    {
+        public string Name => Info.Name;
+
+        public TopicId Id => Info.Id;
+    }
 
     /// <summary>The offsets of a partition that a group has still to commit.</summary>
-    private readonly record struct Backlog(int Partition, long Next, long End)
-    {
-        public long Records => Math.Max(0, End - Next);
-    }
+    private readonly record struct Backlog(int Partition, long Next, long Records);
 
     /// <summary>The first record of a backlog, as of a wall-clock time. <c>FirstMs</c> is 0 if none was found.</summary>
     private readonly record struct Lookup(Backlog Of, long AtMs, long FirstMs = 0, bool HasOnlyMarkers = false)

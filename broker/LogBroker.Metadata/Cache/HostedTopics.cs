@@ -67,6 +67,7 @@ internal sealed record HostedPartition(int Index, PartitionReplica? Replica, Log
         {
             LocalStart = bounds.LogStart,
             ArchivedBytes = Replica.Context.Archive?.Bytes ?? 0,
+            Gaps = Replica.Topic.GapsOf(Index),
         };
     }
 }

@@ -32,6 +32,9 @@ public sealed record PartitionDescription(
 
     /// <summary>The size of its objects, which only the leader knows. <see cref="SizeBytes"/> is that of the local log.</summary>
     public long ArchivedBytes { get; init; }
+
+    /// <summary>The offsets that restores and forced promotions have skipped.</summary>
+    public IReadOnlyList<OffsetGap> Gaps { get; init; } = [];
 }
 
 /// <summary>Describes a topic.</summary>

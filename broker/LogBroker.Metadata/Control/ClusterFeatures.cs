@@ -210,6 +210,7 @@ internal sealed class ClusterFeatures(LocalNode self, PeerRouter peers, ClusterV
         ClusterFeature.MirrorOrigins => "the origins of mirrored topics",
         ClusterFeature.Schemas => "schemas",
         ClusterFeature.Archive => "archived topics",
+        ClusterFeature.Gaps => "recorded gaps",
         _ => $"requests that use {ClusterFeatureName.Of(feature)}",
     };
 

@@ -74,12 +74,28 @@ internal sealed record ArchiveCatalog
             case { Topic: { } restored } when find(new TopicId(IdOf(restored.TopicId))) is { } topic:
                 ImmutableHashSet<int> partitions = restored.Origins.Count > 0 ? [.. Enumerable.Range(0, restored.Partitions.Count)] : [];
                 TopicArchive inherited = topic.Archive with { Restored = restored, Origins = restored.Origins, Partitions = partitions };
-                put(topic with { Archive = inherited });
+                put(topic.WithGaps(GapsOf(restored)) with { Archive = inherited });
                 return this with { Pending = null };
             case { Topic: { } restored }:
                 return this with { Pending = restored };
             default:
                 return this;
+        }
+    }
+
+    /// <summary>The gaps of a restored topic: those of its source, and its own (A20).</summary>
+    private static IEnumerable<(int Partition, OffsetGap Gap)> GapsOf(TopicRestored restored)
+    {
+        foreach ((int index, TopicRestored.Types.Partition partition) in restored.Partitions.Index())
+        {
+            // Version 0.2.0 has stored the earlier gaps only as the origins of an archived topic.
+            IEnumerable<OffsetGap> earlier = partition.EarlierGaps.Count > 0
+                ? partition.EarlierGaps.Chunk(2).Select(bounds => new OffsetGap(bounds[0], bounds[^1]))
+                : restored.Origins.Where(origin => index < origin.Ends.Count).Select(o => new OffsetGap(o.Ends[index], o.Nexts[index]));
+            foreach (OffsetGap gap in earlier.Append(new OffsetGap(partition.End, partition.Next)))
+            {
+                yield return (index, gap);
+            }
         }
     }
 }

@@ -32,6 +32,7 @@ namespace LogBroker.Metadata;
 ///  19 queue changed        a StoredQueue of queue_state.proto; needs the feature "queues"
 ///  20 registry changed     a RegistryChange of registry.proto; needs the feature "schemas"
 ///  21 archive changed      an ArchiveChange of archive_state.proto; needs the feature "archive"
+///  22 gaps added           16 bytes topic id | i16 count, then i32 partition | i64 from | i64 until; needs the feature "gaps"
 /// </code>
 /// A reader that finds another version or kind stops: the log was written by a newer version. Immutable.
 /// </summary>
@@ -62,6 +63,7 @@ public abstract record MetadataRecord
         QueueChanged = 19,
         RegistryChanged = 20,
         ArchiveChanged = 21,
+        GapsAdded = 22,
     }
 
     /// <summary>Creates a topic.</summary>
@@ -133,6 +135,9 @@ public abstract record MetadataRecord
 
     /// <summary>Changes what is known of the archive, or of the restore from one.</summary>
     public sealed record ArchiveChanged(Protocol.Peer.V1.ArchiveChange Change) : MetadataRecord;
+
+    /// <summary>Records the offsets that a forced promotion has skipped in some partitions of a topic.</summary>
+    public sealed record GapsAdded(TopicId Id, IReadOnlyList<(int Partition, OffsetGap Gap)> Gaps) : MetadataRecord;
 
     /// <summary>Serializes the record.</summary>
     public byte[] Write()
@@ -250,6 +255,18 @@ public abstract record MetadataRecord
             case ArchiveChanged archive:
                 bytes.Write([(byte)Kind.ArchiveChanged, .. archive.Change.ToByteArray()]);
                 break;
+            case GapsAdded added:
+                bytes.WriteByte((byte)Kind.GapsAdded);
+                WriteId(bytes, added.Id);
+                WriteInt16(bytes, added.Gaps.Count);
+                foreach ((int partition, OffsetGap gap) in added.Gaps)
+                {
+                    WriteInt32(bytes, partition);
+                    WriteInt64(bytes, gap.From);
+                    WriteInt64(bytes, gap.Until);
+                }
+
+                break;
         }
     }
 
@@ -299,6 +316,7 @@ public abstract record MetadataRecord
             Kind.RecompressionEnabled => new RecompressionEnabled(reader.Id()),
             Kind.PartitionRecovered => new PartitionRecovered(
                 new(reader.Id(), reader.Int32()), reader.Nodes(), reader.Int64(), new(new(reader.Int32()), new(reader.Int64()))),
+            Kind.GapsAdded => new GapsAdded(reader.Id(), reader.Gaps()),
             _ => null,
         };
         return record is null ? new BrokerError(ErrorCode.UnsupportedVersion, $"metadata record of unknown kind {(byte)kind}")
@@ -446,6 +464,17 @@ public abstract record MetadataRecord
             }
 
             return nodes;
+        }
+
+        public List<(int, OffsetGap)> Gaps()
+        {
+            var gaps = new List<(int, OffsetGap)>();
+            for (int left = Int16(); left > 0 && !_isTruncated; left--)
+            {
+                gaps.Add((Int32(), new OffsetGap(Int64(), Int64())));
+            }
+
+            return gaps;
         }
 
         public long Int64() => BinaryPrimitives.ReadInt64BigEndian(Take(8));

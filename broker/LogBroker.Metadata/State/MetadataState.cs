@@ -188,6 +188,9 @@ public sealed class MetadataState(TopicConfig topicDefaults, TopicInfo metadataT
             case MetadataRecord.RecompressionEnabled enabled when _topics.TryGetValue(enabled.Id, out TopicInfo? topic):
                 Put(topic with { IsRecompressionEnabled = true });
                 break;
+            case MetadataRecord.GapsAdded skipped when _topics.TryGetValue(skipped.Id, out TopicInfo? topic):
+                Put(topic.WithGaps(skipped.Gaps));
+                break;
             case MetadataRecord.PartitionsAdded added when _topics.TryGetValue(added.Id, out TopicInfo? topic):
                 Put(PlaceOnFounders(topic with { PartitionCount = Math.Max(topic.PartitionCount, added.Partitions) }));
                 break;

@@ -51,6 +51,9 @@ internal readonly record struct PartitionInfo(TopicInfo Topic, int Index)
     {
         ReplicationFactor = Topic.ReplicationFactor,
         RecoveredEnds = Topic.RecoveredEnds.SetItem(Index, [.. Topic.RecoveredEnds.GetValueOrDefault(Index) ?? [], end]),
+        Gaps = Topic.Gaps.ContainsKey(Index)
+            ? Topic.Gaps.SetItem(Index, [.. Topic.GapsOf(Index).Where(gap => gap.Until <= end.Position.Offset.Value)])
+            : Topic.Gaps,
     };
 
     /// <summary>The topic after a reassignment of this partition completes; later ones stay pending.</summary>

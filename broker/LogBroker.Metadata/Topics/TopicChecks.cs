@@ -54,6 +54,25 @@ internal static class TopicChecks
             : config.Error;
     }
 
+    /// <summary>Validates the gaps of a change. They come with a promotion, at most one for each partition.</summary>
+    public static BrokerError? CheckGaps(TopicInfo before, TopicInfo after, IReadOnlyList<(int Partition, OffsetGap Gap)> gaps)
+    {
+        HashSet<int> seen = [];
+        foreach ((int partition, OffsetGap gap) in gaps)
+        {
+            if (after.Config.IsMirror || (uint)partition >= (uint)before.PartitionCount || !seen.Add(partition)
+                || gap.From < 0 || gap.Until <= gap.From)
+            {
+                return new BrokerError(
+                    ErrorCode.InvalidArgument,
+                    $"gaps: offsets {gap.From} to {gap.Until} of partition {partition} are not valid; unset mirror.source in the same "
+                    + $"request, and give at most one rising range for each of the partitions 0 to {before.PartitionCount - 1}");
+            }
+        }
+
+        return null;
+    }
+
     /// <summary>The topic with the configuration that a command asks for.</summary>
     public static Result<TopicInfo> PlanConfig(TopicInfo topic, AlterTopicCommand command, TopicConfig defaults)
     {

@@ -168,13 +168,26 @@ internal sealed class TopicCommands(
                 return planned.Error;
             }
 
+            if (TopicChecks.CheckGaps(topic.Info, planned.Value, command.Gaps) is { } invalid)
+            {
+                return invalid;
+            }
+
             if (command.ValidateOnly)
             {
                 return (topic with { Info = planned.Value }).Describe();
             }
 
-            var changed = new MetadataRecord.ConfigChanged(topic.Info.Id, planned.Value.Overrides);
-            if (await controller.CommitAndHost([changed, .. RecompressionRecords(planned.Value)]) is { } error)
+            List<MetadataRecord> records =
+                [new MetadataRecord.ConfigChanged(topic.Info.Id, planned.Value.Overrides), .. RecompressionRecords(planned.Value)];
+
+            // A promotion must not fail for the sake of counts, so the gaps are left out while a node cannot read them.
+            if (command.Gaps.Count > 0 && topic.Info.Config.IsMirror && await features.CommitUnderLock(ClusterFeature.Gaps) is null)
+            {
+                records.Add(new MetadataRecord.GapsAdded(topic.Info.Id, command.Gaps));
+            }
+
+            if (await controller.CommitAndHost([.. records]) is { } error)
             {
                 return error;
             }

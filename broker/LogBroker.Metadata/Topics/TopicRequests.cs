@@ -30,4 +30,8 @@ public sealed record AlterTopicCommand(
     string Name,
     IReadOnlyDictionary<string, string> Set,
     IReadOnlyCollection<string> Unset,
-    bool ValidateOnly);
+    bool ValidateOnly)
+{
+    /// <summary>The offsets that a forced promotion has skipped. They count only if the change ends the topic's mirroring.</summary>
+    public IReadOnlyList<(int Partition, OffsetGap Gap)> Gaps { get; init; } = [];
+}

@@ -86,7 +86,7 @@ internal sealed class PartitionMonitor(QueueNode node, QueuePartition partition)
             Start = state.Start,
             Cursor = state.Head.Cursor,
             End = end,
-            Ready = state.Entries.CountOf(Ready) + Math.Max(0, end - state.Head.Cursor),
+            Ready = state.Entries.CountOf(Ready) + Replica.Topic.GapsOf(Replica.Index).RecordsBetween(state.Head.Cursor, end),
             Held = state.Locks.Count,
             Waiting = state.Entries.CountOf(Scheduled) + state.Entries.CountOf(BackingOff),
             BlockedByKey = state.Entries.CountOf(BlockedByKey) + state.Parked.Values.Sum(parked => Math.Max(0, parked.Records)),

@@ -221,7 +221,7 @@ internal sealed class QueuePartition
             _truncateAt = null;
         }
 
-        machine.Cursor.TrimBefore(Replica.Context.KnownStart?.Value ?? 0);
+        machine.Cursor.TrimBefore(Replica.Context.KnownStart?.Value ?? 0, Replica.Topic.GapsOf(Replica.Index));
         machine.AdvanceTime(nowMs, _node.NowMs);
         _operations.Apply(machine);
         DeadLetters!.Poll(nowMs);

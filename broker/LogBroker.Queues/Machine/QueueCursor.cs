@@ -105,7 +105,7 @@ internal sealed class QueueCursor(QueueState state)
     }
 
     /// <summary>Expires the records before the log start (Q20), but still writes their dead letters. Stops if the write is full.</summary>
-    public void TrimBefore(long logStart)
+    public void TrimBefore(long logStart, IReadOnlyList<OffsetGap> gaps)
     {
         if (logStart <= _trimmedTo)
         {
@@ -123,7 +123,7 @@ internal sealed class QueueCursor(QueueState state)
         _trimmedTo = logStart;
         if (state.Head.Cursor < logStart)
         {
-            state.Head.Expired += logStart - state.Head.Cursor;
+            state.Head.Expired += gaps.RecordsBetween(state.Head.Cursor, logStart);
             (state.Head.Cursor, state.Head.CursorEpoch) = (logStart, Epoch.None.Value);
             state.RequestWrite();
         }

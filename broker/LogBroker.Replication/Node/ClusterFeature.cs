@@ -58,6 +58,9 @@ public enum ClusterFeature
 
     /// <summary>The topic key mirror.origins. An older controller would refuse to change, and so to promote, a topic that has it.</summary>
     MirrorOrigins,
+
+    /// <summary>The offsets that a forced promotion has skipped: metadata records of kind 22.</summary>
+    Gaps,
 }
 
 /// <summary>The feature names used in the metadata log and on the wire. They never change.</summary>
@@ -66,7 +69,7 @@ public static class ClusterFeatureName
     private static readonly string[] Names =
     [
         "codecs", "classic-groups", "access", "membership", "topic-settings", "recovery", "peer-secret-tls", "transactions", "queues",
-        "mirror", "schemas", "archive", "mirror-origins",
+        "mirror", "schemas", "archive", "mirror-origins", "gaps",
     ];
 
     /// <summary>The features that this version supports.</summary>

@@ -9,6 +9,8 @@ namespace LogBroker.Replication;
 /// </summary>
 internal sealed class OffsetLookup(ReplicaContext replica)
 {
+    private IReadOnlyList<OffsetGap> Gaps => replica.Topic.GapsOf(replica.Log.Id.Index);
+
     public async ValueTask<Result<FoundOffset>> Find(LogQuery query)
     {
         while (true)
@@ -49,7 +51,7 @@ internal sealed class OffsetLookup(ReplicaContext replica)
     {
         bool isLocal = query.Kind switch
         {
-            LogQueryKind.BeforeEnd => query.Value <= end - localStart,
+            LogQueryKind.BeforeEnd => query.Value <= Gaps.RecordsBetween(localStart.Value, end.Value),
             LogQueryKind.Offset => query.Value >= localStart.Value,
             LogQueryKind.Timestamp => query.Value > replica.Archive?.LargestTimestampBefore(localStart),
             LogQueryKind.LocalStart => true,
@@ -70,8 +72,8 @@ internal sealed class OffsetLookup(ReplicaContext replica)
 
     private Result<FoundOffset> FindByPosition(LogQuery query, Offset start, Offset end, Offset highWatermark) => query.Kind switch
     {
-        LogQueryKind.AfterStart when query.Value >= 0 => At(query.Value < end - start ? start + query.Value : end),
-        LogQueryKind.BeforeEnd when query.Value >= 0 => At(query.Value < end - start ? end - query.Value : start),
+        LogQueryKind.AfterStart when query.Value >= 0 => At(new Offset(Gaps.AfterStart(start.Value, end.Value, query.Value))),
+        LogQueryKind.BeforeEnd when query.Value >= 0 => At(new Offset(Gaps.BeforeEnd(start.Value, end.Value, query.Value))),
         LogQueryKind.LocalStart => At(Offset.Min(replica.Log.Bounds.LogStart, end)),
         LogQueryKind.ArchivedEnd => At(replica.Archive?.End ?? Offset.None),
         LogQueryKind.Offset when query.Value >= start.Value && query.Value <= highWatermark.Value => At(new Offset(query.Value)),

@@ -52,6 +52,25 @@ public sealed record TopicInfo(
     public ImmutableDictionary<int, IReadOnlyList<RecoveredEnd>> RecoveredEnds { get; init; } =
         ImmutableDictionary<int, IReadOnlyList<RecoveredEnd>>.Empty;
 
+    /// <summary>The offsets that restores and forced promotions have skipped in each partition, in order.</summary>
+    public ImmutableDictionary<int, IReadOnlyList<OffsetGap>> Gaps { get; init; } =
+        ImmutableDictionary<int, IReadOnlyList<OffsetGap>>.Empty;
+
+    /// <summary>A partition's gaps. Allocates nothing.</summary>
+    public IReadOnlyList<OffsetGap> GapsOf(int partition) => Gaps.TryGetValue(partition, out IReadOnlyList<OffsetGap>? gaps) ? gaps : [];
+
+    /// <summary>Adds gaps, oldest first. Each replaces what its partition had from its first offset on.</summary>
+    public TopicInfo WithGaps(IEnumerable<(int Partition, OffsetGap Gap)> added)
+    {
+        var gaps = Gaps.ToBuilder();
+        foreach ((int partition, OffsetGap gap) in added.Where(entry => entry.Gap.Until > entry.Gap.From))
+        {
+            gaps[partition] = [.. (gaps.GetValueOrDefault(partition) ?? []).Where(earlier => earlier.Until <= gap.From), gap];
+        }
+
+        return this with { Gaps = gaps.ToImmutable() };
+    }
+
     /// <summary>A partition's current assignment: from its last completed reassignment, or else its initial voters.</summary>
     public ReplicaAssignment AssignmentOf(int partition) =>
         Assignments.GetValueOrDefault(partition)?.Current ?? new ReplicaAssignment(NodesOf(partition), VoterLists.NoChange);

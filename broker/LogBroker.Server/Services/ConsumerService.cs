@@ -30,6 +30,8 @@ internal sealed class ConsumerService(IBroker broker, StreamLimits limits)
             SearchStream.RunAsync(search, request, isQuery: true, responses, context));
     }
 
+    internal static SkippedOffsets ToMessage(OffsetGap gap) => new() { FromOffset = gap.From, UntilOffset = gap.Until };
+
     /// <summary>Converts a requested position to the broker's query.</summary>
     public static Result<LogQuery> QueryOf(Position? position, string field) => position?.PositionCase switch
     {
@@ -128,6 +130,7 @@ internal sealed class ConsumerService(IBroker broker, StreamLimits limits)
                 listed.Offset = found.Value.Offset.Value;
                 listed.TimestampMs = found.Value.TimestampMs;
                 listed.LeaderEpoch = found.Value.LeaderEpoch.Value;
+                listed.Gaps.Add(broker.Topics.Find(partition.Topic)?.GapsOf(partition.Partition).Select(ToMessage) ?? []);
                 if (partition.WithAge)
                 {
                     listed.AgeMs = found.Value.AgeMs;

@@ -137,7 +137,8 @@ internal sealed class ReadStream(
             return item.Error;
         }
 
-        if (!isOffset && probed > Offset.Zero && query.Value > item.End - probed)
+        IReadOnlyList<OffsetGap> gaps = broker.Topics.Find(_partition.Topic)?.GapsOf(_partition.Partition) ?? [];
+        if (!isOffset && probed > Offset.Zero && query.Value > gaps.RecordsBetween(probed.Value, item.End.Value))
         {
             return await FindLocally(query, Offset.Zero); // only a read before the local log proves where the partition starts
         }
@@ -146,8 +147,8 @@ internal sealed class ReadStream(
         long end = Math.Max(start, item.End.Value);
         long found = query.Kind switch
         {
-            LogQueryKind.AfterStart => query.Value < end - start ? start + query.Value : end,
-            LogQueryKind.BeforeEnd => query.Value < end - start ? end - query.Value : start,
+            LogQueryKind.AfterStart => gaps.AfterStart(start, end, query.Value),
+            LogQueryKind.BeforeEnd => gaps.BeforeEnd(start, end, query.Value),
             _ => query.Value,
         };
         return new FoundOffset(new Offset(found), -1, item.LeaderEpoch);

@@ -93,7 +93,10 @@ internal sealed class TopicsService(IBroker broker)
             return ErrorMap.Refuse<Topic>(context, ErrorMap.Invalid("unset", ShownValue.Of(conflictingKey), "is in `set` as well"));
         }
 
-        var command = new AlterTopicCommand(request.Name, request.Set, request.Unset, request.ValidateOnly);
+        var command = new AlterTopicCommand(request.Name, request.Set, request.Unset, request.ValidateOnly)
+        {
+            Gaps = [.. request.Gaps.Select(gap => (gap.Key, new OffsetGap(gap.Value.FromOffset, gap.Value.UntilOffset)))],
+        };
         return Respond(await context.ChangesOf(broker).AlterTopic(command), context);
     }
 
@@ -227,6 +230,7 @@ internal sealed class TopicsService(IBroker broker)
             SizeBytes = partition.SizeBytes,
             ArchivedBytes = partition.ArchivedBytes,
             LocalStartOffset = partition.LocalStart.Value,
+            Gaps = { partition.Gaps.Select(ConsumerService.ToMessage) },
             State = (Partition.Types.State)partition.State,
             Detail = partition.Detail,
         };

@@ -33,10 +33,10 @@ internal sealed record RecordLoss(long Records, long Expired, long? RetentionMs,
         }
 
         PartitionDescription[] online = [.. current.Partitions.Where(p => p.State == PartitionState.Online && p.HighWatermark >= 0)];
-        long records = online.Sum(p => p.HighWatermark - p.LogStartOffset);
+        long records = online.Sum(p => p.Records);
         long expired = ageMs is null ? 0 : await CountOlderAsync(client, current.Name, online, ageMs.Value, cancellation);
         long excess = bytes is null ? 0 : online.Sum(p => Math.Max(0, p.SizeBytes + p.ArchivedBytes - bytes.Value));
-        long archived = endsArchive ? online.Sum(p => Math.Max(0, p.LocalStartOffset - p.LogStartOffset)) : 0;
+        long archived = endsArchive ? online.Sum(p => p.Gaps.RecordsBetween(p.LogStartOffset, p.LocalStartOffset)) : 0;
         int offline = current.Partitions.Count - online.Length;
         return offline > 0 || (records > 0 && (expired > 0 || excess > 0 || archived > 0 || compacts))
             ? new RecordLoss(records, expired, ageMs, excess, compacts, offline) { Archived = archived }
@@ -79,6 +79,6 @@ internal sealed record RecordLoss(long Records, long Expired, long? RetentionMs,
             }
         }
 
-        return low.Select((offset, i) => offset - partitions[i].LogStartOffset).Sum();
+        return low.Select((offset, i) => partitions[i].Gaps.RecordsBetween(partitions[i].LogStartOffset, offset)).Sum();
     }
 }

@@ -11,7 +11,7 @@ internal static class TopicSummary
         topic.IsInternal,
         Partitions = topic.Partitions.Count,
         Replicas = topic.ReplicationFactor,
-        Records = topic.Partitions.Sum(p => Math.Max(0, p.HighWatermark - p.LogStartOffset)),
+        Records = topic.Partitions.Sum(p => p.Records),
         Bytes = topic.Partitions.Sum(p => p.SizeBytes),
         ArchivedBytes = topic.Partitions.Sum(p => p.ArchivedBytes),
         Offline = topic.Partitions.Count(p => p.State != PartitionState.Online),

@@ -58,7 +58,7 @@ internal static class RestoreCommand
             + $"{HumanSize.Counted(report.Groups.Count, "group")} of cluster {report.SourceClusterId}");
         if (options.Gap is null && report.Topics.Count > 0)
         {
-            context.Info("new records skip a billion offsets (--gap), which lag and record counts include until readers have passed them");
+            context.Info("new records skip a billion offsets (--gap); Kafka's tools count them as lag until readers have passed them");
         }
 
         if (report.Groups.Count(group => group.Problem.Length > 0) is > 0 and var failed)

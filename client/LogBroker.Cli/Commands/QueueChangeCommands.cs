@@ -69,7 +69,12 @@ internal static class QueueChangeCommands
                 int[]? numbers = isAll ? null : [.. chosen.Select(p => p.Partition)];
                 IReadOnlyList<QueueStartOffset> starts =
                     await client.Queues.ResetAsync(queue.Name, position, isAll ? null : chosen[0].Topic, numbers, !applies, ct);
-                context.Output.List("changes", chosen.Join(starts, p => (p.Topic, p.Partition), s => (s.Topic, s.Partition), ResetLine));
+                Dictionary<(string, int), IReadOnlyList<OffsetGap>> gaps = await GapsOfAsync(client, starts, ct);
+                context.Output.List("changes", chosen.Join(
+                    starts,
+                    p => (p.Topic, p.Partition),
+                    s => (s.Topic, s.Partition),
+                    (p, s) => ResetLine(p, s, gaps.GetValueOrDefault((s.Topic, s.Partition)) ?? [])));
                 context.Host.Stdout.Flush();
                 context.Info(applies
                     ? $"reset {HumanSize.Counted(starts.Count, "partition")} of queue {queue.Name}"
@@ -162,7 +167,30 @@ internal static class QueueChangeCommands
             .Concat(queue.Settings.Select(s => $"{s.Key}={s.Value}{(s.IsDefault ? " (default)" : "")}"));
     }
 
-    private static OutputRecord ResetLine(QueuePartitionDescription before, QueueStartOffset after)
+    /// <summary>Leaves out a topic that cannot be described now, because the reset may have been applied already.</summary>
+    private static async Task<Dictionary<(string, int), IReadOnlyList<OffsetGap>>> GapsOfAsync(
+        LogBrokerClient client, IEnumerable<QueueStartOffset> starts, CancellationToken ct)
+    {
+        Dictionary<(string, int), IReadOnlyList<OffsetGap>> gaps = [];
+        foreach (string topic in starts.Select(start => start.Topic).Distinct())
+        {
+            try
+            {
+                foreach (PartitionDescription partition in (await client.Topics.GetAsync(topic, ct)).Partitions)
+                {
+                    gaps[(topic, partition.Partition)] = partition.Gaps;
+                }
+            }
+            catch (LogBrokerException)
+            {
+                // Its counts include the gaps then.
+            }
+        }
+
+        return gaps;
+    }
+
+    private static OutputRecord ResetLine(QueuePartitionDescription before, QueueStartOffset after, IReadOnlyList<OffsetGap> gaps)
     {
         string? unknown = before.Counts is null ? "?" : null;
         return new OutputRecord
@@ -172,7 +200,7 @@ internal static class QueueChangeCommands
             { "before", before.Start, unknown },
             { "after", after.Offset },
             { "unfinishedBefore", before.Counts?.Unfinished, unknown },
-            { "unfinishedAfter", before.Counts is null ? null : Math.Max(0, before.End - after.Offset), unknown },
+            { "unfinishedAfter", before.Counts is null ? null : gaps.RecordsBetween(after.Offset, before.End), unknown },
         };
     }
 }

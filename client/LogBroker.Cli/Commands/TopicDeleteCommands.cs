@@ -143,7 +143,7 @@ internal static class TopicDeleteCommands
 
     private static string Contents(TopicDescription topic)
     {
-        long records = topic.Partitions.Sum(p => p.HighWatermark - p.LogStartOffset);
+        long records = topic.Partitions.Sum(p => p.Records);
         long archived = topic.Partitions.Sum(p => p.ArchivedBytes);
         return $"topic {topic.Name}: {HumanSize.Counted(topic.Partitions.Count, "partition")}, {HumanSize.Counted(records, "record")}, "
             + HumanSize.Bytes(topic.Partitions.Sum(p => p.SizeBytes))

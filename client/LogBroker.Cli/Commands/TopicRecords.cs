@@ -8,7 +8,7 @@ internal static class TopicRecords
     /// <summary>A line of <c>topic list</c>.</summary>
     public static OutputRecord Summary(TopicDescription topic)
     {
-        long records = topic.Partitions.Sum(p => p.HighWatermark - p.LogStartOffset);
+        long records = topic.Partitions.Sum(p => p.Records);
         long bytes = topic.Partitions.Sum(p => p.SizeBytes);
         return new OutputRecord
         {

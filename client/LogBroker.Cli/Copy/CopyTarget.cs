@@ -48,7 +48,7 @@ internal sealed class CopyTarget(CommandContext context, LogBrokerClient client,
             MayAlter |= found is null;
             Limits.LoadConfig(target);
             Check(source, target, isSameCluster);
-            long records = target.Partitions.Sum(p => p.HighWatermark - p.LogStartOffset);
+            long records = target.Partitions.Sum(p => p.Records);
             if (records > 0 && !mayHaveRecords)
             {
                 context.Info($"topic {name} has {HumanSize.Counted(records, "record")} already");

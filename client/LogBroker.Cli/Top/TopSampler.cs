@@ -99,7 +99,7 @@ internal sealed class TopSampler : IAsyncDisposable
         PartitionDescription[] online = [.. topic.Partitions.Where(p => p.State == PartitionState.Online)];
         double? rate = _records.PerSecond(online.Select(p => ((topic.TopicId, "", p.Partition), p.HighWatermark)));
         long? growth = (long?)_bytes.PerSecond(online.Select(p => ((topic.TopicId, "", p.Partition), p.SizeBytes)));
-        long records = topic.Partitions.Sum(p => p.HighWatermark - p.LogStartOffset);
+        long records = topic.Partitions.Sum(p => p.Records);
         long bytes = topic.Partitions.Sum(p => p.SizeBytes);
         return new OutputRecord
         {

@@ -1,3 +1,5 @@
+using LogBroker.Protocol;
+
 namespace LogBroker.Client;
 
 /// <summary>A broker.</summary>
@@ -141,4 +143,6 @@ public sealed record ListedOffset(string Topic, int Partition, long Offset, Date
 
     /// <summary>True if only transaction markers and aborted records follow the offset. Requested with <see cref="Age"/>.</summary>
     internal bool OnlyMarkersFollow { get; init; }
+
+    internal IReadOnlyList<OffsetGap> Gaps { get; init; } = [];
 }

@@ -194,7 +194,9 @@ public sealed record GroupPartition(
     /// Records from the committed offset to the end, without those that were deleted; null when one of the two is not known. With nothing
     /// committed it counts from the start of the partition, where <see cref="AutoOffsetReset.Earliest"/> begins.
     /// </summary>
-    public long? Lag => LagFrom < 0 || HighWatermark < 0 ? null : Math.Max(0, HighWatermark - LagFrom);
+    public long? Lag => LagFrom < 0 || HighWatermark < 0 ? null : Gaps.RecordsBetween(LagFrom, HighWatermark);
+
+    internal IReadOnlyList<OffsetGap> Gaps { get; init; } = [];
 
     internal long LagFrom => Math.Max(Committed, LogStart);
 

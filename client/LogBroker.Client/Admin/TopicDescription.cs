@@ -1,3 +1,5 @@
+using LogBroker.Protocol;
+
 namespace LogBroker.Client;
 
 /// <summary>A snapshot of a topic.</summary>
@@ -58,6 +60,12 @@ public sealed record PartitionDescription(
 
     /// <summary>The first offset on the leader's disk. Earlier records are only in the archive.</summary>
     public long LocalStartOffset { get => Math.Max(field, LogStartOffset); init; }
+
+    /// <summary>The offsets that restores and forced promotions have skipped, in order.</summary>
+    public IReadOnlyList<OffsetGap> Gaps { get; init; } = [];
+
+    /// <summary>The offsets from its start to its end, without <see cref="Gaps"/>. Markers and compacted records count too.</summary>
+    public long Records => Gaps.RecordsBetween(LogStartOffset, HighWatermark);
 }
 
 /// <summary>The availability of a partition. The numeric values are those of the gRPC API.</summary>

@@ -126,21 +126,22 @@ internal sealed partial class GroupsCalls(BrokerCalls calls, MetadataCache metad
     /// <summary>Adds the log start and the end of each partition, if its leader is available.</summary>
     private async Task<GroupPartition[]> AddBoundsAsync(GroupPartition[] partitions, CancellationToken cancellation)
     {
-        Dictionary<TopicPartition, long>[] bounds = await Task.WhenAll(
+        Dictionary<TopicPartition, ListedOffset>[] bounds = await Task.WhenAll(
             BoundsAsync(partitions, Position.Start, cancellation),
             BoundsAsync(partitions.Where(static p => p.HighWatermark < 0), Position.End, cancellation)).ConfigureAwait(false);
         return
         [
             .. partitions.Select(p => p with
             {
-                HighWatermark = p.HighWatermark >= 0 ? p.HighWatermark : bounds[1].GetValueOrDefault(p.Id, -1),
-                LogStart = bounds[0].GetValueOrDefault(p.Id, -1),
+                HighWatermark = p.HighWatermark >= 0 ? p.HighWatermark : bounds[1].GetValueOrDefault(p.Id)?.Offset ?? -1,
+                LogStart = bounds[0].GetValueOrDefault(p.Id)?.Offset ?? -1,
+                Gaps = bounds[0].GetValueOrDefault(p.Id)?.Gaps ?? [],
             }).Select(CommittedPositions.Resolve),
         ];
     }
 
     /// <summary>The start or end offsets of the partitions whose leaders are available.</summary>
-    private async Task<Dictionary<TopicPartition, long>> BoundsAsync(
+    private async Task<Dictionary<TopicPartition, ListedOffset>> BoundsAsync(
         IEnumerable<GroupPartition> partitions, Position position, CancellationToken cancellation)
     {
         TopicPartition[][] existing = await Task.WhenAll(partitions
@@ -148,7 +149,7 @@ internal sealed partial class GroupsCalls(BrokerCalls calls, MetadataCache metad
             .Select(t => ExistingAsync(t.Key, [.. t.Distinct()], cancellation))).ConfigureAwait(false);
         IReadOnlyList<ListedOffset?> listed = await new OffsetLookup(calls, metadata).ListKnownAsync(
             [.. existing.SelectMany(static t => t).Select(p => (p, position))], cancellation).ConfigureAwait(false);
-        return listed.OfType<ListedOffset>().ToDictionary(static o => new TopicPartition(o.Topic, o.Partition), static o => o.Offset);
+        return listed.OfType<ListedOffset>().ToDictionary(static o => new TopicPartition(o.Topic, o.Partition));
     }
 
     private async Task<TopicPartition[]> ExistingAsync(string topic, TopicPartition[] partitions, CancellationToken cancellation)

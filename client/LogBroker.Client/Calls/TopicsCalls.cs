@@ -1,6 +1,7 @@
 using System.Runtime.CompilerServices;
 using LogBroker.Protocol.V1;
 using LogBroker.Rpc;
+using OffsetGap = LogBroker.Protocol.OffsetGap;
 
 namespace LogBroker.Client;
 
@@ -49,9 +50,15 @@ internal sealed partial class TopicsCalls(BrokerCalls calls, MetadataCache metad
         IReadOnlyDictionary<string, string> set,
         IReadOnlyCollection<string> unset,
         bool validateOnly,
-        CancellationToken cancellation)
+        CancellationToken cancellation,
+        IReadOnlyDictionary<int, OffsetGap>? gaps = null)
     {
         var request = new UpdateTopicRequest { Name = name, ValidateOnly = validateOnly };
+        foreach ((int partition, OffsetGap gap) in gaps ?? new Dictionary<int, OffsetGap>())
+        {
+            request.Gaps.Add(partition, new SkippedOffsets { FromOffset = gap.From, UntilOffset = gap.Until });
+        }
+
         foreach ((string key, string value) in set)
         {
             request.Set.Add(key, value);
@@ -107,6 +114,7 @@ internal sealed partial class TopicsCalls(BrokerCalls calls, MetadataCache metad
         p.Detail)
     {
         ArchivedBytes = p.ArchivedBytes,
+        Gaps = OffsetLookup.GapsOf(p.Gaps),
         LocalStartOffset = p.LocalStartOffset,
     };
 

@@ -91,6 +91,9 @@ internal sealed class OffsetLookup(BrokerCalls calls, MetadataCache metadata)
         await Task.Delay(wait, calls.Options.TimeProvider, cancellation).ConfigureAwait(false);
     }
 
+    public static IReadOnlyList<OffsetGap> GapsOf(RepeatedField<SkippedOffsets> gaps) =>
+        gaps.Count == 0 ? [] : [.. gaps.Select(static gap => new OffsetGap(gap.FromOffset, gap.UntilOffset))];
+
     /// <exception cref="LogBrokerException">The topic has no such partition.</exception>
     public static void CheckPartition(TopicMetadata topic, int partition)
     {
@@ -197,6 +200,7 @@ internal sealed class OffsetLookup(BrokerCalls calls, MetadataCache metadata)
             {
                 Age = response.HasAgeMs ? TimeSpan.FromMilliseconds(response.AgeMs) : null,
                 OnlyMarkersFollow = response.OnlyMarkersFollow,
+                Gaps = GapsOf(response.Gaps),
             };
         }
 

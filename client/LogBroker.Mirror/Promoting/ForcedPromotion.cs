@@ -51,7 +51,7 @@ internal sealed class ForcedPromotion(LogBrokerClient target, MirrorOptions opti
         await MirrorClusters.ForEachAsync(
             partitions, async (p, token) => results[p] = await AppendGapAsync(importer, p, sourceIds[p.Topic], token), ct);
         await SchemaIdGap.SkipAsync(target, sourceHighestId: 0, options.Notify, ct);
-        await WritableTopics.OpenAsync(target, topics, options.Notify, ct);
+        await WritableTopics.OpenAsync(target, topics, results.Values, options.Notify, ct);
         await queuePromotion.FinishAsync(queues, ct);
         return [.. partitions.Select(p => results[p])];
     }

@@ -14,11 +14,19 @@ internal sealed record PromotedPartition(TopicPartition Partition, long CopiedEn
 internal static class WritableTopics
 {
     /// <summary>Removes <c>mirror.source</c>, which admits producers and fences every mirror.</summary>
-    public static async Task OpenAsync(LogBrokerClient target, string[] topics, Action<string> notify, CancellationToken ct)
+    /// <param name="target">The cluster.</param>
+    /// <param name="topics">Its mirror topics.</param>
+    /// <param name="forced">The partitions of a forced promotion, whose gaps are recorded.</param>
+    /// <param name="notify">Gets warnings.</param>
+    /// <param name="ct">Cancels the calls.</param>
+    public static async Task OpenAsync(
+        LogBrokerClient target, string[] topics, IEnumerable<PromotedPartition> forced, Action<string> notify, CancellationToken ct)
     {
-        var unchanged = new Dictionary<string, string>();
+        ILookup<string, PromotedPartition> skipped = forced.Where(p => p.NextOffset > p.CopiedEnd).ToLookup(p => p.Partition.Topic);
+        Dictionary<int, OffsetGap> GapsOf(string topic) =>
+            skipped[topic].ToDictionary(p => p.Partition.Partition, p => new OffsetGap(p.CopiedEnd, p.NextOffset));
         await MirrorClusters.ForEachAsync(
-            topics, async (topic, token) => await target.Topics.UpdateAsync(topic, unchanged, [MirrorsAdmin.SourceKey], false, token), ct);
+            topics, async (topic, token) => await target.Topics.PromoteAsync(topic, GapsOf(topic), token), ct);
         try
         {
             // Operators stop the source's producers with such an ACL, and --access copies it.

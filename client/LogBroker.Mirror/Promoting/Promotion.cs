@@ -51,7 +51,7 @@ internal sealed class Promotion(MirrorClusters clusters)
         await CopySchemasAsync(ct);
         var queuePromotion = new QueuePromotion(clusters.Target, clusters.Options.Notify);
         await queuePromotion.CreateAsync(queues, ct);
-        await WritableTopics.OpenAsync(clusters.Target, names, clusters.Options.Notify, ct);
+        await WritableTopics.OpenAsync(clusters.Target, names, forced: [], clusters.Options.Notify, ct);
         await queuePromotion.FinishAsync(queues, ct);
         await CheckNoLateWritesAsync(topics, partitions, ct);
         return [.. partitions.Select(p => new PromotedPartition(p, _logs[p].End, _logs[p].End, _logs[p].LastBatch?.TimestampMs))];

@@ -59,6 +59,18 @@ public sealed class MetadataRecordTests
     }
 
     [Fact]
+    public void TheStoredFormOfGapsStaysAsItIs()
+    {
+        string file = Path.Combine(RepositoryRoot.Path, "tests", "golden", "gaps-record.hex");
+        byte[] stored = Convert.FromHexString(string.Concat(File.ReadLines(file).Select(line => line.Split('#')[0].Replace(" ", ""))));
+        var record = (MetadataRecord.GapsAdded)MetadataRecord.Read(stored).Value;
+
+        Assert.Equal([(0, new OffsetGap(3, 1_000_000_003)), (2, new OffsetGap(0, 1_000_000_000))], record.Gaps);
+        Assert.Equal(stored, record.Write());
+        Assert.Equal(ErrorCode.CorruptBatch, MetadataRecord.Read(stored.AsSpan(..^1)).Error!.Code);
+    }
+
+    [Fact]
     public void RecordsAddUpToTopics()
     {
         var state = new MetadataState(

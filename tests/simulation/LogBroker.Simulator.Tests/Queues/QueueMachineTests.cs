@@ -215,7 +215,7 @@ public sealed class QueueMachineTests
         {
             long start = random.Between(0, _machine.State.Head.Cursor);
             _log.RemoveAll(record => record.Scanned.Offset < start);
-            _machine.Cursor.TrimBefore(start);
+            _machine.Cursor.TrimBefore(start, gaps: []);
         }
 
         private QueueHead Write()
