@@ -150,8 +150,29 @@ public sealed class RecoveryFromStoreTests
         s.Until(() => s.Status(T) is { ArchivedEndOffset: 15, LocalStartOffset: 0, Problem: "" });
     }
 
+    /// <summary>Uploads failed once all objects were deleted (redpanda#8945), and a restart moved the start (KAFKA-15351).</summary>
+    [Theory]
+    [InlineData(20)]
+    [InlineData(30)]
+    public void A21_TheStoresStartHoldsAndUploadsContinueEvenIfAllObjectsWereDeleted(long start)
+    {
+        using ArchiveScript s = LoseMajority(last: lost =>
+        {
+            Assert.Null(lost.Call(T, b => b.DeleteRecords(T, new Offset(start), false, default)).Error);
+            lost.Script.Run(1_000);
+        });
+        Request(s);
+        s.Script.Node(1).Start();
+        Assert.Equal(new Offset(30), s.TryWrite(T, null, "new").BaseOffset);
+        s.CrashLeader(T);
+
+        s.Until(() => s.Status(T) is { ArchivedEndOffset: 31, Problem: "" });
+        Assert.Equal(new Offset(start), s.Find(LogQueryKind.AfterStart).Value.Offset);
+        Assert.Equal(Range(start, 31 - (int)start), s.Offsets(T, start));
+    }
+
     /// <summary>The survivors have 10 of 30 records of "t", 5 of 15 keys of "table", no topic "later", and an old offset of "g".</summary>
-    private static ArchiveScript LoseMajority(int nodes = 3, int survivors = 1)
+    private static ArchiveScript LoseMajority(int nodes = 3, int survivors = 1, Action<ArchiveScript>? last = null)
     {
         var s = new ArchiveScript(nodes, objects: new(StringComparer.Ordinal));
         void Create(TopicPartition partition, string config) => s.Script.Ask(b => b.CreateTopic(
@@ -190,6 +211,7 @@ public sealed class RecoveryFromStoreTests
 
         s.Script.Run(1_000);
         s.UntilUploaded();
+        last?.Invoke(s);
         KillAll(s, survivors);
         return s;
     }
