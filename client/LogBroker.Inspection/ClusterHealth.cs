@@ -17,7 +17,11 @@ internal enum Severity
 }
 
 /// <summary>A health finding: its severity, its message, and a command that shows details.</summary>
-internal sealed record ClusterFinding(Severity Severity, string Sentence, string Command);
+internal sealed record ClusterFinding(Severity Severity, string Sentence, string Command)
+{
+    /// <summary>True for a finding that is expected until a rolling restart has reached the last node.</summary>
+    internal bool AllowsRollingRestart { get; init; }
+}
 
 /// <summary>The health of a cluster: one sentence, and the findings it is based on. Immutable.</summary>
 /// <param name="Findings">Most severe first.</param>
@@ -29,6 +33,9 @@ internal sealed record ClusterHealth(IReadOnlyList<ClusterFinding> Findings, str
 
     /// <summary>True when nothing needs attention.</summary>
     public bool IsHealthy => Worst == Severity.Note;
+
+    /// <summary>True when the next node of a rolling restart need not wait for anything.</summary>
+    public bool AllowsRollingRestart => Findings.All(f => f.Severity == Severity.Note || f.AllowsRollingRestart);
 
     /// <summary>The severity of the worst finding.</summary>
     public Severity Worst => Findings.Count == 0 ? Severity.Note : Findings.Max(f => f.Severity);
@@ -47,7 +54,7 @@ internal sealed record ClusterHealth(IReadOnlyList<ClusterFinding> Findings, str
         ClusterFinding[] findings =
         [
             .. ForeignNodes(view).Concat(view.IsFormed ? FormedFindings(view) : NotFormed(view)).Concat(Disks(view)).Concat(Drains(view))
-                .Concat(Removals(view)).Concat(EvenReplicas(view)).OrderByDescending(f => f.Severity),
+                .Concat(Removals(view)).Concat(EvenReplicas(view)).Concat(DifferingSettings(view)).OrderByDescending(f => f.Severity),
         ];
         return new ClusterHealth(findings, SummaryOf(view, findings));
     }
@@ -202,6 +209,16 @@ internal sealed record ClusterHealth(IReadOnlyList<ClusterFinding> Findings, str
             p.IsCritical ? Severity.Critical : Severity.Warning,
             view.Nodes.Count == 1 ? p.Sentence : $"node {n.NodeId}: {p.Sentence}",
             p.Command)));
+
+    /// <summary>Takes the controller's comparison if it has responded, because the metadata of other nodes may be older.</summary>
+    private static IEnumerable<ClusterFinding> DifferingSettings(ClusterView view)
+    {
+        NodeView? source = view.Nodes.Where(n => n.Status is not null).MaxBy(n => n.NodeId == view.ControllerNodeId);
+        foreach (string sentence in source?.Status!.DifferingSettings ?? [])
+        {
+            yield return new ClusterFinding(Severity.Warning, sentence, "logbroker config list") { AllowsRollingRestart = true };
+        }
+    }
 
     /// <summary>One finding for each even number of replicas among the partitions of user topics.</summary>
     private static IEnumerable<ClusterFinding> EvenReplicas(ClusterView view) => view.Partitions

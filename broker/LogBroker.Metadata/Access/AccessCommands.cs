@@ -14,7 +14,8 @@ internal sealed class AccessCommands(ClusterView cluster, Controller controller,
     public AccessState State => cluster.MetadataIfBootstrapped?.State.Access ?? AccessState.Empty;
 
     /// <inheritdoc/>
-    public bool PeersProveSecretOverTls => features.Supports(ClusterFeature.PeerSecretOverTls);
+    public bool HasMemberWithoutSecretOverTls => cluster.Nodes.Any(registered =>
+        !registered.Supports(ClusterFeature.PeerSecretOverTls) && cluster.Members.Any(member => member.Node == registered.Node));
 
     /// <inheritdoc/>
     public bool IsKnown

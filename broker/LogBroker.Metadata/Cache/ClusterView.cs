@@ -35,7 +35,12 @@ internal sealed class ClusterView
     }
 
     /// <summary>True while this node leads the metadata log and serves it.</summary>
-    public bool IsController => _metadata?.Replica.View.Serves == true;
+    public bool IsController => _metadata?.Replica.AdvertisedView.Serves == true;
+
+    /// <summary>
+    /// The leader of the metadata log, or none. The only source for it: the replica's own view is stale while this node's disk hangs.
+    /// </summary>
+    public NodeId Controller => _metadata?.Replica.AdvertisedView.Leader ?? NodeId.None;
 
     /// <summary>The topics, each with this node's state of its partitions.</summary>
     public HostedTopics Hosted
@@ -106,7 +111,7 @@ internal sealed class ClusterView
                 return new BrokerError(ErrorCode.NotLeader, "the cluster is not formed yet: all its nodes must be started once");
             }
 
-            ReplicaView view = metadata.Replica.View;
+            ReplicaView view = metadata.Replica.AdvertisedView;
             if (!_wasCaughtUp && metadata.Replica.Lag.FirstCommittedEnd is { } end && AppliedOffset >= end)
             {
                 _wasCaughtUp = true;

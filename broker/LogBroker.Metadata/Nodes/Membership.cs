@@ -80,12 +80,12 @@ internal sealed class Membership(
     {
         _ticks++;
         _discovery.Tick();
-        if (cluster.MetadataIfBootstrapped is { } log)
+        if (cluster.MetadataIfBootstrapped is not null)
         {
             _memberListSync.Tick();
             if (_ticks % RegisterTicks == 1)
             {
-                SendRegistration(log.Replica.View.Leader);
+                SendRegistration(cluster.Controller);
             }
         }
         else if (Nodes.CurrentMembers is null)
@@ -140,6 +140,7 @@ internal sealed class Membership(
             settings.Rack,
             NodeRecord.Describe(settings.Version, self.Settings.KafkaAddress(), settings.SupportedFeatures)
                 + self.Settings.Listeners().Words);
+        record = record.WithSettingDigests(settings.SettingDigests);
 
         // New partitions name their voters by the registered id, so it must follow when the directory proves to be an old copy. That is a
         // second step, because a controller of version 0.2.0 accepts only the id of the handshake.

@@ -46,6 +46,9 @@ public sealed record ClusterSettings
     /// <summary>Version of the program, for display.</summary>
     public string Version { get; init; } = "";
 
+    /// <summary>See <see cref="NodeRecord.SettingDigests"/>.</summary>
+    public IReadOnlyList<string> SettingDigests { get; init; } = [];
+
     /// <summary>The features this node supports and advertises; a subset only to simulate an older version.</summary>
     public IReadOnlyList<ClusterFeature> SupportedFeatures { get; init; } = ClusterFeatureName.All;
 

@@ -11,13 +11,18 @@ namespace LogBroker.Replication;
 /// <param name="About">
 /// Space-separated: the software version, <c>kafka=</c> with the HOST:PORT advertised to Kafka clients, and <c>reads=</c> with the
 /// comma-separated features that the node supports. Version 0.1.0 sends only the version. Every node preserves the text of other nodes
-/// unchanged, including fields it does not know. The <see cref="ListenerAddresses"/> come last.
+/// unchanged, including fields it does not know. The <see cref="ListenerAddresses"/> follow, and then
+/// <c>same=</c> with the <see cref="SettingDigests"/>.
 /// </param>
 public sealed record NodeRecord(
     NodeId Node, DirectoryId Directory, string ClientAddress, string PeerAddress, string Rack, string About)
 {
     private const string KafkaWord = "kafka=";
     private const string ReadsWord = "reads=";
+    private const string SameWord = "same=";
+
+    /// <summary>All versions refuse a registration with a longer text.</summary>
+    private const int AboutCharsMax = 512;
 
     /// <summary>Its software version.</summary>
     public string Version => About.Split(' ')[0];
@@ -27,6 +32,16 @@ public sealed record NodeRecord(
 
     /// <summary>The advertised addresses of its named listeners.</summary>
     public ListenerAddresses Listeners => new(About);
+
+    /// <summary>Digests of its settings that must be the same on every node; empty for older versions.</summary>
+    public IReadOnlyList<string> SettingDigests => Find(SameWord).Split(',', StringSplitOptions.RemoveEmptyEntries);
+
+    /// <summary>Adds the digests, unless the addresses of many listeners leave no space for them.</summary>
+    public NodeRecord WithSettingDigests(IReadOnlyList<string> digests)
+    {
+        string about = $"{About} {SameWord}{string.Join(',', digests)}";
+        return digests.Count == 0 || about.Length > AboutCharsMax ? this : this with { About = about };
+    }
 
     /// <summary>True if the node can read a feature's data.</summary>
     public bool Supports(ClusterFeature feature) => Find(ReadsWord).Split(',').Contains(ClusterFeatureName.Of(feature));

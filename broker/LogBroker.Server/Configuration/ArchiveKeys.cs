@@ -25,7 +25,7 @@ internal static class ArchiveKeys
 
     public static readonly ConfigKey Backups = new("Archive:Backups", ConfigType.Flag, "",
         "Also stores the metadata, committed offsets, the state of queues and compacted topics, which a restore of the cluster needs. "
-        + "The metadata includes users' password hashes. Empty: true if Archive:Url is set.")
+        + "The metadata includes users' password hashes. Use the same value on every node. Empty: true if Archive:Url is set.")
     { AllowsEmpty = true };
 
     public static readonly ConfigKey UploadInterval = new("Archive:UploadInterval", ConfigType.Duration, "5m",

@@ -43,13 +43,15 @@ internal sealed class ArchiveOptions
         return options;
     }
 
+    public bool StoresBackups => FlagOr(ArchiveKeys.Backups, whenSet: ArchiveKeys.Url);
+
     /// <summary>The broker's settings.</summary>
     /// <param name="dataDisk">The disk of the data directory, which is in memory for a test server.</param>
     public ArchiveSettings SettingsOf(IDisk dataDisk) => new()
     {
         Url = Url,
         OpenStore = Url.Length == 0 ? null : () => IsS3 ? OpenS3() : OpenDirectory(dataDisk),
-        StoresBackups = FlagOr(ArchiveKeys.Backups, whenSet: ArchiveKeys.Url),
+        StoresBackups = StoresBackups,
         UploadIntervalMs = _config.Number(ArchiveKeys.UploadInterval),
         ObjectBytesMax = (int)Math.Min(_config.Number(ArchiveKeys.ObjectBytes), _config.Number(ArchiveKeys.UploadMemory)),
         UploadBytesMax = _config.Number(ArchiveKeys.UploadMemory),

@@ -204,12 +204,23 @@ internal sealed class PeerHandshake(
         settings.Features.Contains(feature) && features.Contains(ClusterFeatureName.Of(feature));
 
     /// <summary>The shared secret for this handshake's MACs, or null. Older versions neither send nor accept a MAC over TLS.</summary>
-    private PeerSecret? SecretFor(NodeId node, IReadOnlyCollection<string> features, bool hasTls) =>
-        !hasTls || BothSupport(ClusterFeature.PeerSecretOverTls, features) ? settings.Secret?.Newest()
-        : settings is { Secret: not null, Tls: { Mode: PeerTlsMode.Require } tls } && tls.AllMembersProveSecretOverTls()
-            ? throw PeerRefusals.Unauthenticated(
-            $"node {node} is too old to prove the peer secret over TLS: upgrade it, or start node {self.Node} with --peer-tls prefer")
-        : null;
+    private PeerSecret? SecretFor(NodeId node, IReadOnlyCollection<string> features, bool hasTls)
+    {
+        if (!hasTls || BothSupport(ClusterFeature.PeerSecretOverTls, features))
+        {
+            return settings.Secret?.Newest();
+        }
+
+        bool requiresProof = settings.Secret is not null && settings.Features.Contains(ClusterFeature.PeerSecretOverTls);
+        if (requiresProof && settings.Tls is { Mode: PeerTlsMode.Require } tls && !tls.HasMemberWithoutSecretOverTls())
+        {
+            throw PeerRefusals.Unauthenticated(
+                $"node {node} is too old to prove the peer secret over TLS, and node {self.Node} knows of no such member: "
+                + $"upgrade it, or start node {self.Node} with --peer-tls prefer");
+        }
+
+        return null;
+    }
 
     private void CheckCluster(PeerInfo remote, PeerInfo local)
     {

@@ -35,6 +35,7 @@ internal static class PeerWiring
             ClientAddress = clientAddress,
             Rack = options.Config.Text(ConfigTable.NodeRack),
             Version = ServerVersion.Text,
+            SettingDigests = SharedSettings.DigestsOf(options),
         };
 
     /// <summary>Creates the transport and binds its port, or returns the bind error. Both are null for a single node.</summary>
@@ -59,7 +60,7 @@ internal static class PeerWiring
                 EndPoints = cluster.EndPoints,
                 Secret = cluster.Secret,
                 Tls = cluster.Tls is { } mode
-                    ? new PeerTls(auth.PeerCertificates!, mode) { AllMembersProveSecretOverTls = () => auth.PeersProveSecretOverTls }
+                    ? new PeerTls(auth.PeerCertificates!, mode) { HasMemberWithoutSecretOverTls = () => auth.HasMemberWithoutSecretOverTls }
                     : null,
                 IsLoopbackOnly = cluster.IsLoopbackOnly,
                 EntryBytesMax = settings.PeerBytesMax,

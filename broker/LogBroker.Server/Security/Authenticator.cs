@@ -45,8 +45,8 @@ internal sealed class Authenticator : IDisposable
     /// <summary>A problem with certificates that an operator must attend to, or null.</summary>
     public string? CertificateProblem => Certificates?.Problem ?? PeerCertificates?.Problem ?? _revocations?.Problem;
 
-    /// <summary>True when every member runs a version that proves the peer secret over TLS too.</summary>
-    public bool PeersProveSecretOverTls => _access is { PeersProveSecretOverTls: true };
+    /// <summary>True when the metadata shows a member whose version cannot prove the peer secret over TLS.</summary>
+    public bool HasMemberWithoutSecretOverTls => _access is { HasMemberWithoutSecretOverTls: true };
 
     public PrincipalChecks Principals { get; }
 

@@ -134,6 +134,7 @@ internal sealed class ClusterService(IBroker broker, LocalNodeInfo facts)
         response.Nodes.Add(KnownNodes(cluster, context.Addresses));
         response.Problems.Add(problems);
         response.OpenPorts.Add(facts.InsecurePorts);
+        response.DifferingSettings.Add(SharedSettings.Differences([.. cluster.Nodes.Select(node => node.Registered).OfType<NodeRecord>()]));
         return Task.FromResult(response);
     }
 

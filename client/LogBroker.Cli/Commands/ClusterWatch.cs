@@ -42,8 +42,9 @@ internal sealed class ClusterWatch
         }
 
         (ClusterView healthy, ClusterHealth health) =
-            await UntilAsync(context, "is not healthy", (_, h) => h.IsHealthy, (_, h) => h.Summary, ct);
-        return show(healthy, health, null);
+            await UntilAsync(context, "is not healthy", (_, h) => h.AllowsRollingRestart, (_, h) => h.Summary, ct);
+        show(healthy, health, null);
+        return ExitCode.Ok;
     }
 
     /// <summary>Polls until a condition holds, at most for <c>--timeout</c>. Keeps waiting while no node responds.</summary>

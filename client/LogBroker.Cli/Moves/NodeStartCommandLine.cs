@@ -20,9 +20,10 @@ internal static class NodeStartCommandLine
         ["Listeners:Grpc"] = "--grpc-listeners",
         ["Listeners:Kafka"] = "--kafka-listeners",
         ["Listeners:Security"] = "--listener-security",
+        ["Archive:Url"] = "--archive",
     };
 
-    /// <summary>Builds the command from the cluster's reachable members and its security settings.</summary>
+    /// <summary>Builds the command from the cluster's reachable members and the settings of one of them.</summary>
     public static async Task<string> OfAsync(CommandContext context, LogBrokerClient client, int node, string peer, CancellationToken ct)
     {
         ClusterNodes cluster = await client.Cluster.ListNodesAsync(server: null, ct);
@@ -33,7 +34,7 @@ internal static class NodeStartCommandLine
         IReadOnlyList<NodeConfigEntry> config = await ConfigAsync(client, ct);
         if (config.Count == 0)
         {
-            context.Info("warning: you may not read the configuration; add the Tls and Auth settings of the other nodes to the command");
+            context.Info("warning: you may not read the configuration; add the other nodes' Tls, Auth and Archive settings to the command");
         }
 
         if (config.Any(entry => entry is { Key: "Listeners:Grpc" or "Listeners:Kafka", Value.Length: > 0 }))
@@ -41,12 +42,17 @@ internal static class NodeStartCommandLine
             context.Info("warning: the listeners are those of a member; check their addresses, and add the advertised ones");
         }
 
+        if (config.Any(entry => entry.Key == "Archive:Url" && entry.Value.Length > 0))
+        {
+            context.Info("the new node needs access to the archive: the same credentials or mount as the other nodes");
+        }
+
         return string.Join(' ', words.Concat(FlagsOf(config, node, peer)).Select(ShellCommandLine.Quoted));
     }
 
     /// <summary>
-    /// Converts an existing node's security settings to flags for the new node. Paths get the new node's id, and <c>--host</c> is added if
-    /// the existing node sets one.
+    /// Converts the settings that an existing node shares with its cluster to flags for the new node. Paths get the new node's id, and
+    /// <c>--host</c> is added if the existing node sets one.
     /// </summary>
     public static IEnumerable<string> FlagsOf(IReadOnlyList<NodeConfigEntry> config, int node, string peer)
     {
@@ -58,7 +64,7 @@ internal static class NodeStartCommandLine
                 yield return "--host";
                 yield return Regex.Replace(peer, ":[0-9]+$", "").Trim('[', ']');
             }
-            else if (ShortFlags.ContainsKey(key) || (key.Split(':')[0] is "Tls" or "Auth" && key != "Auth:AuditFile"))
+            else if (IsShared(key))
             {
                 bool isPath = key.EndsWith("File", StringComparison.Ordinal) || key.EndsWith("Directory", StringComparison.Ordinal);
                 yield return ShortFlags.GetValueOrDefault(key) ?? "--" + key.ToLowerInvariant();
@@ -66,6 +72,15 @@ internal static class NodeStartCommandLine
             }
         }
     }
+
+    /// <summary>True for a setting that describes the cluster, and not the machine of one node.</summary>
+    private static bool IsShared(string key) => key switch
+    {
+        "Auth:AuditFile" or "Archive:UploadMemory" or "Archive:CacheMemory" or "Queues:MemoryMax" => false,
+        "Cluster:MetadataVoters" or "Cluster:AutoBalance" or "Console:SampleInterval" => true,
+        _ => ShortFlags.ContainsKey(key)
+            || key.Split(':')[0] is "Tls" or "Auth" or "Archive" or "TopicDefaults" or "Groups" or "Transactions" or "Queues",
+    };
 
     private static async Task<IReadOnlyList<NodeConfigEntry>> ConfigAsync(LogBrokerClient client, CancellationToken ct)
     {

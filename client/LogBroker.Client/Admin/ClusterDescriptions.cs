@@ -108,6 +108,9 @@ public sealed record ClusterStatus
 
     /// <summary>The node's ports that other machines reach without encryption or authentication, each in a sentence.</summary>
     public IReadOnlyList<string> OpenPorts { get; init; } = [];
+
+    /// <summary>The settings that must be the same on every node and are not, each in a sentence.</summary>
+    public IReadOnlyList<string> DifferingSettings { get; init; } = [];
 }
 
 /// <summary>Something that needs attention.</summary>

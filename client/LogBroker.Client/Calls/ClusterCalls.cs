@@ -64,6 +64,7 @@ internal sealed partial class ClusterCalls(BrokerCalls calls)
         NodeIdsUnheard = [.. status.NodeIdsUnheard],
         Nodes = [.. status.Nodes.Select(Describe)],
         OpenPorts = [.. status.OpenPorts],
+        DifferingSettings = [.. status.DifferingSettings],
         Problems =
         [
             .. status.Problems.Select(p => new ClusterProblem(p.Sentence, p.Command)

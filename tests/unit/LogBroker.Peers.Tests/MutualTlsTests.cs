@@ -83,12 +83,12 @@ public sealed class MutualTlsTests : IDisposable
 
     /// <summary>Node 1 requires TLS and has a secret. Both certificates are good.</summary>
     [Theory]
-    [InlineData("ours", false, true, null)]
-    [InlineData("theirs", false, false, "has another peer secret")]
-    [InlineData(null, false, false, "uses no peer secret")]
-    [InlineData("ours", true, false, null)]
-    [InlineData(null, true, true, "is too old to prove the peer secret")]
-    public async Task The_secret_is_checked_over_TLS(string? secret, bool isOld, bool areAllUpgraded, string? refusal)
+    [InlineData("ours", false, false, null)]
+    [InlineData("theirs", false, true, "has another peer secret")]
+    [InlineData(null, false, true, "uses no peer secret")]
+    [InlineData("ours", true, true, null)]
+    [InlineData(null, true, false, "is too old to prove the peer secret")]
+    public async Task The_secret_is_checked_over_TLS(string? secret, bool isOld, bool hasOldMember, string? refusal)
     {
         await using TestNode two = await StartAsync(2, _authority.Issue("two", Here, node: 2), change: settings => settings with
         {
@@ -98,7 +98,7 @@ public sealed class MutualTlsTests : IDisposable
         await using TestNode one = await StartAsync(1, _authority.Issue("one", Here, node: 1), change: settings => settings with
         {
             Secret = PeerSecret.Of("ours"u8),
-            Tls = settings.Tls! with { AllMembersProveSecretOverTls = () => areAllUpgraded },
+            Tls = hasOldMember ? settings.Tls! with { HasMemberWithoutSecretOverTls = () => true } : settings.Tls,
         });
         if (refusal is null)
         {

@@ -35,7 +35,7 @@ public sealed class MoveCommandTests(FourNodes cluster)
         await cluster.NewTopicAsync("stuck");
         await cluster.WithUnstartedNodeAsync(async added =>
         {
-            Assert.Matches(@"^logbrokerd --node-id 9 --join 127\.0\.0\.1:\d+(,127\.0\.0\.1:\d+)*\n$", added.Output);
+            Assert.Matches(@"^logbrokerd --node-id 9 --join 127\.0\.0\.1:\d+(,127\.0\.0\.1:\d+)*( --\S+ \S+)*\n$", added.Output);
             await Wait.UntilAsync(async () => (await cluster.RunAsync("health")).Output.Contains("node 9 was admitted and has never"));
             Assert.Equal("admitted", (await cluster.JsonAsync("status")).GetProperty("nodes")[4].GetProperty("state").GetString());
 
