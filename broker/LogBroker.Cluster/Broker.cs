@@ -302,7 +302,7 @@ public sealed class Broker : IBroker, IAsyncDisposable
     public int ReplicationFactorDefault => ReplicationFactors.Default(_cluster.NodeCount);
 
     /// <inheritdoc/>
-    public NodeId Controller => _cluster.MetadataIfBootstrapped?.Replica.AdvertisedView.Leader ?? NodeId.None;
+    public NodeId Controller => _cluster.Controller;
 
     /// <inheritdoc/>
     public bool Supports(ClusterFeature feature) => _features.Supports(feature);

@@ -33,7 +33,7 @@ internal sealed class ArchivedRecords(ArchiveNode node, Controller controller)
             }
         }
 
-        NodeId to = node.Self.IsStandalone ? node.Self.Id : node.Cluster.MetadataIfBootstrapped?.Replica.View.Leader ?? NodeId.None;
+        NodeId to = node.Self.IsStandalone ? node.Self.Id : node.Cluster.Controller;
         if (request is not null && to == node.Self.Id)
         {
             Receive(request);

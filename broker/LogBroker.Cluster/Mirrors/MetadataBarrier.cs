@@ -134,7 +134,7 @@ internal sealed class MetadataBarrier(LocalNode self, PeerRouter peers, ClusterV
 
     private void SendOrFail(Query query)
     {
-        NodeId controller = cluster.MetadataIfBootstrapped?.Replica.View.Leader ?? NodeId.None;
+        NodeId controller = cluster.Controller;
         if (_isStopped || self.MonotonicMs >= query.DeadlineMs)
         {
             Complete(query, NotConfirmed);

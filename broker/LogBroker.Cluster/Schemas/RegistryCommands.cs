@@ -21,7 +21,7 @@ internal sealed class RegistryCommands(
     private readonly ConcurrentDictionary<ByteString, TaskCompletionSource<RegistryFrame>> _pending = [];
     private int _inFlight;
 
-    private NodeId Leader => self.IsStandalone ? self.Id : cluster.MetadataIfBootstrapped?.Replica.AdvertisedView.Leader ?? NodeId.None;
+    private NodeId Leader => self.IsStandalone ? self.Id : cluster.Controller;
 
     /// <summary>Implements <see cref="ISchemas.Change"/>. Only a deletion is not repeated after a lost response.</summary>
     public async Task<Result<RegistryOutcome>> Send(RegistryCommand command, CancellationToken cancellation)

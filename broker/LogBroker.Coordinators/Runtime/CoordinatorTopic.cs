@@ -106,7 +106,7 @@ internal sealed class CoordinatorTopic(
     {
         for (int attempt = 0; attempt < AttemptsMax && Hosted is null; attempt++)
         {
-            NodeId leader = cluster.Metadata.Replica.View.Leader;
+            NodeId leader = cluster.Controller;
             if (leader == self.Id || self.IsStandalone)
             {
                 if (await Create(cancellation) is { } error)

@@ -99,7 +99,7 @@ internal sealed class ClusterFeatures(LocalNode self, PeerRouter peers, ClusterV
                 return refusal;
             }
 
-            NodeId leader = self.IsStandalone ? self.Id : cluster.MetadataIfBootstrapped?.Replica.View.Leader ?? NodeId.None;
+            NodeId leader = self.IsStandalone ? self.Id : cluster.Controller;
             if (refusal is null && leader == self.Id)
             {
                 refusal = await Commit(feature, cancellation);

@@ -37,7 +37,7 @@ internal sealed class MoveCompletionReporter(
         }
 
         FindMoving();
-        if (_moving.Length > 0 && cluster.Metadata.Replica.View.Leader is { Value: > 0 } controller)
+        if (_moving.Length > 0 && cluster.Controller is { Value: > 0 } controller)
         {
             Report(controller);
         }

@@ -42,8 +42,8 @@ internal sealed class MoveReports(LocalNode self, PeerRouter peers, ClusterView 
             return cluster.NotReady ?? new BrokerError(ErrorCode.Busy, "the metadata of the cluster is being read; try again");
         }
 
-        bool IsFollower() => self.IsStandalone || cluster.Metadata.Replica.View.Leader != self.Id;
-        bool serves = await watches.Until(() => IsFollower() || cluster.Metadata.Replica.View.Serves, ViewWaitMs).WaitAsync(cancellation);
+        bool IsFollower() => self.IsStandalone || cluster.Controller != self.Id;
+        bool serves = await watches.Until(() => IsFollower() || cluster.IsController, ViewWaitMs).WaitAsync(cancellation);
         Offset committed = cluster.Metadata.Replica.Log.Bounds.HighWatermark;
         return serves
             && await watches.Until(() => IsFollower() || cluster.AppliedOffset >= committed, ViewWaitMs).WaitAsync(cancellation)

@@ -86,7 +86,7 @@ internal sealed class ClusterDescriber(LocalNode self, LogEnvironment logs, Peer
         return new ClusterDescription(
             metadata is null ? null : directory.Meta.ClusterId,
             self.Id,
-            metadata?.Replica.AdvertisedView.Leader ?? NodeId.None,
+            cluster.Controller,
             nodes,
             partitions)
         {

@@ -57,7 +57,7 @@ internal sealed class ClusterDiscovery
             LogOutdatedAddresses(members);
         }
 
-        NodeId controller = _cluster.MetadataIfBootstrapped?.Replica.View.Leader ?? NodeId.None;
+        NodeId controller = _cluster.Controller;
         if (controller != NodeId.None && _peers.IsReachable(controller))
         {
             _ticksWithoutController = 0;

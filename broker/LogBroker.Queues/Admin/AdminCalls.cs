@@ -35,7 +35,7 @@ internal sealed class AdminCalls(QueueNode node, TickWatches watches, ClusterFea
     }
 
     public Task<Result<QueuePeerResponse>> ToController(QueuePeerRequest request, int timeoutMs = QueueCalls.AdminTimeoutMs) =>
-        Call(() => node.Cluster.Metadata.Replica.AdvertisedView.Leader, request, timeoutMs);
+        Call(() => node.Cluster.Controller, request, timeoutMs);
 
     public async Task<Result<QueuePeerResponse>> ToLeader(string queue, TopicPartition partition, Action<QueuePeerRequest> setCall)
     {

@@ -54,6 +54,22 @@ public sealed class SickNodeTests
         _script.RunUntil(() => PlaceAt(_follower).Leader == _leader.Id);
     }
 
+    /// <summary>Its replica of the metadata log does not run, so it still believes that it leads.</summary>
+    [Fact]
+    public void AHangingControllerSendsItsRequestsToItsSuccessor()
+    {
+        SimNode former = _script.Cluster.Node(_leader.Broker!.Controller);
+        Broker other = _script.Cluster.Nodes.First(node => node != former).Broker!;
+        former.LoopsHang = true;
+        _script.KeepWriting(Orders);
+        _script.RunUntil(() => other.Controller != former.Id && other.Controller != NodeId.None);
+        _script.RunUntil(() => former.Broker!.Controller == other.Controller);
+        Assert.False(former.Broker!.Cluster.IsController);
+
+        former.Call(broker => broker.Groups.FindCoordinator("group", default).AsTask());
+        _script.RunUntil(() => other.Topics.Find(OffsetsTopic.Name) is not null);
+    }
+
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
