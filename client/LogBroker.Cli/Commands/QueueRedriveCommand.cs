@@ -27,7 +27,8 @@ internal sealed class QueueRedriveCommand
                 ("queue redrive mail -p 0 --offset 47 --yes", "one record of those that queue peek --dead shows"),
                 ("queue redrive mail --copy", "also records that retention has deleted"),
             ],
-            Details = "Other queues and groups on the topic see nothing. A second redrive skips the dead letters of the first.",
+            Details = "Other queues and groups on the topic see nothing. A second redrive skips the dead letters of the first.\n"
+                + "--copy writes nothing to a compacted topic, where an old value would become the current one.",
             Run = it.RunAsync,
         };
     }
@@ -80,7 +81,20 @@ internal sealed class QueueRedriveCommand
         return result.Gone == 0 ? ExitCode.Ok : throw new CliException(
             result.Gone < count ? ExitCode.Partial : ExitCode.NotFound,
             $"the log no longer has the original of {HumanSize.Counted(result.Gone, "dead letter")}",
-            copies ? "a dead letter without the record's value cannot be copied" : "--copy produces the dead letters to the topic instead");
+            HintForGone(result, copies));
+    }
+
+    private static string HintForGone(RedriveResult result, bool copies)
+    {
+        if (result.GoneFromCompactedTopics > 0 && (copies || result.GoneFromCompactedTopics == result.Gone))
+        {
+            return "nothing is copied to a compacted topic, where it could replace a newer value or a deletion; "
+                + "read the letters with queue peek --dead, and produce those that are still wanted";
+        }
+
+        return copies
+            ? "a dead letter without the record's value cannot be copied"
+            : "--copy produces the dead letters to the topic instead";
     }
 
     private static OutputRecord RecordOf(long count, RedriveResult result) => new()

@@ -4,8 +4,8 @@ namespace LogBroker.Cli;
 
 /// <summary>
 /// Writes to stderr, once per outage, what a command is waiting for. It observes the SDK's log, where every retry event has the fields
-/// <c>WaitMs</c> and <c>Message</c>. It also reports why a group member gets no records, records that a queue may repeat, and quota
-/// throttling. Thread-safe.
+/// <c>WaitMs</c> and <c>Message</c>. It also reports why a group member or worker gets no records, records that a queue may repeat, and
+/// quota throttling. Thread-safe.
 /// </summary>
 internal sealed class OutageNotice(CommandContext context) : ILogger
 {
@@ -18,6 +18,8 @@ internal sealed class OutageNotice(CommandContext context) : ILogger
     private const int MemberWaitsEvent = 412;
     private const int LocksLostEvent = 703;
     private const int NotSettledEvent = 705;
+    private const int TopicDeletedEvent = 709;
+    private const int NoTopicEvent = 710;
 
     private readonly Lock _lock = new();
     private long _outageStartedAt;
@@ -36,7 +38,7 @@ internal sealed class OutageNotice(CommandContext context) : ILogger
     public void Log<TState>(
         LogLevel logLevel, EventId eventId, TState state, Exception? exception, Func<TState, Exception?, string> formatter)
     {
-        if (eventId.Id is MemberWaitsEvent or LocksLostEvent or NotSettledEvent)
+        if (eventId.Id is MemberWaitsEvent or LocksLostEvent or NotSettledEvent or TopicDeletedEvent or NoTopicEvent)
         {
             context.Info(formatter(state, exception));
             return;

@@ -185,4 +185,11 @@ internal static partial class LogEvents
 
     [LoggerMessage(708, LogLevel.Trace, "queue {Queue}: the broker has committed the accept of offsets {First} to {Last} of {Partition}")]
     public static partial void QueueAccepted(ILogger log, string queue, TopicPartition partition, long first, long last);
+
+    [LoggerMessage(709, LogLevel.Warning, "queue {Queue}: its topic {Topic} was deleted; the worker continues if it is created again")]
+    public static partial void QueueTopicDeleted(ILogger log, string queue, string topic);
+
+    [LoggerMessage(710, LogLevel.Warning,
+        "queue {Queue}: it reads no topic that this user may describe; add one with: logbroker queue alter --add-topic")]
+    public static partial void QueueHasNoTopic(ILogger log, string queue);
 }

@@ -17,7 +17,7 @@ export function redrive(queue, letter, changed) {
         title: origin ? `Redrive ${origin.topic}/${origin.partition} at ${origin.offset}?` : `Redrive all dead letters of ${queue}?`,
         content: [
             h('p', `A redriven record is delivered again, with no failed attempts, by the queue ${queue} only.`),
-            check('If the original is gone, write a copy that every group and queue of its topic gets', { name: 'copy' }),
+            check('If the original is gone, write a copy that every group and queue of its topic gets (not if it is compacted)', { name: 'copy' }),
         ],
         verb: 'Redrive',
         async act(values) {

@@ -101,8 +101,9 @@ internal sealed class QueueRedrive(LogBrokerClient client, QueueDefinition queue
 
         ILookup<RedriveStatus, QueueDeadLetter> by = letters.ToLookup(l => statuses.GetValueOrDefault(l.Letter.Offset, RedriveStatus.Gone));
         done.UnionWith(by[RedriveStatus.Redriven].Select(static l => l.Record.Offset));
-        QueueDeadLetter[] copies =
-            options.Copy && topic is not null ? [.. by[RedriveStatus.Gone].Where(static l => l.Letter.HasRecord)] : [];
+        QueueDeadLetter[] gone = [.. by[RedriveStatus.Gone]];
+        bool isCompacted = gone.Length > 0 && topic is not null && await IsCompactedAsync(topic.Name).ConfigureAwait(false);
+        QueueDeadLetter[] copies = options.Copy && topic is not null && !isCompacted ? [.. gone.Where(static l => l.Letter.HasRecord)] : [];
         if (copies.Length > 0)
         {
             await CopyAsync(copies, exists ? origin.Partition : null, done).ConfigureAwait(false);
@@ -112,7 +113,31 @@ internal sealed class QueueRedrive(LogBrokerClient client, QueueDefinition queue
             _result.Redriven + by[RedriveStatus.Redriven].Count(),
             _result.Copied + copies.Length,
             _result.NotFinished + by[RedriveStatus.NotFinished].Count(),
-            _result.Gone + by[RedriveStatus.Gone].Count() - copies.Length);
+            _result.Gone + gone.Length - copies.Length)
+        {
+            GoneFromCompactedTopics = _result.GoneFromCompactedTopics + (isCompacted ? gone.Length : 0),
+        };
+    }
+
+    /// <summary>A caller who may not see the topic's configuration finds out by a read: only a compacted topic is a table.</summary>
+    private async Task<bool> IsCompactedAsync(string topic)
+    {
+        TopicDescription description = await client.Topics.GetAsync(topic, cancellation).ConfigureAwait(false);
+        if (description.Config.FirstOrDefault(static entry => entry.Key == "cleanup.policy") is { } policy)
+        {
+            return policy.Value.Contains("compact", StringComparison.Ordinal);
+        }
+
+        try
+        {
+            await using Table<byte[], byte[]> table = client.OpenTable<byte[], byte[]>(topic);
+            await table.GetAsync([0], options: null, cancellation).ConfigureAwait(false);
+            return true;
+        }
+        catch (LogBrokerException e) when (e.Reason == ErrorCode.NotATable)
+        {
+            return false;
+        }
     }
 
     private async Task WaitUntilFinishedAsync(DeadLetter origin, long[] offsets)

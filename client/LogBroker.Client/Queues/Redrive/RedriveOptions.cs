@@ -13,7 +13,8 @@ public sealed record RedriveOptions
 
     /// <summary>
     /// True writes a dead letter back to its topic as a new record if the original is no longer in the log. Every reader of the topic sees
-    /// that copy. Default false: the dead letter is counted in <see cref="RedriveResult.Gone"/>.
+    /// that copy. Nothing is copied to a compacted topic, where it could replace a newer value or a deletion.
+    /// Default false: the dead letter is counted in <see cref="RedriveResult.Gone"/>.
     /// </summary>
     public bool Copy { get; init; }
 }
@@ -23,7 +24,11 @@ public sealed record RedriveOptions
 /// <param name="Copied">Dead letters that were written back to their topic.</param>
 /// <param name="NotFinished">Records that the queue is working on anyway, for example after a reset.</param>
 /// <param name="Gone">Records that are no longer in the queue's topics, and were not copied.</param>
-public sealed record RedriveResult(long Redriven, long Copied, long NotFinished, long Gone);
+public sealed record RedriveResult(long Redriven, long Copied, long NotFinished, long Gone)
+{
+    /// <summary>The part of <see cref="Gone"/> that <see cref="RedriveOptions.Copy"/> skips, because its topic is compacted.</summary>
+    public long GoneFromCompactedTopics { get; init; }
+}
 
 /// <summary>The result of redriving one record. The numeric values are those of the gRPC API.</summary>
 public enum RedriveStatus

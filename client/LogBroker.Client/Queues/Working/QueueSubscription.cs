@@ -15,6 +15,7 @@ internal sealed class QueueSubscription(LogBrokerClient client, string? topic, s
 
     /// <summary>The id that the topic had when the queue was set up. A topic that was created again must be added again.</summary>
     private string? _topicId;
+    private RecreatedTopics? _recreated;
     private int _misses;
 
     public string Queue => queue;
@@ -71,7 +72,9 @@ internal sealed class QueueSubscription(LogBrokerClient client, string? topic, s
         if (own is null)
         {
             var lookups = definition.Topics.Select(name => client.Metadata.RefreshAsync(name, cancellation));
-            return [.. await Task.WhenAll(lookups).ConfigureAwait(false)];
+            TopicMetadata[] topics = await Task.WhenAll(lookups).ConfigureAwait(false);
+            _recreated ??= new RecreatedTopics(client, queue);
+            return await _recreated.AddAgainAsync(topics, cancellation).ConfigureAwait(false);
         }
 
         return definition.Topics.Contains(own.Name) ? [own] : throw new LogBrokerException(

@@ -35,6 +35,32 @@ public sealed class QueueSecurityTests(SecuredServer secured)
             change => Assert.Contains(change, audit, StringComparison.Ordinal));
     }
 
+    [Theory]
+    [InlineData("delete", 1)]
+    [InlineData("compact,delete", 0)]
+    public async Task A_redrive_recognizes_a_compacted_topic_without_seeing_its_configuration(string policy, int copied)
+    {
+        string user = $"copier-{copied}";
+        await secured.Admin.Topics.CreateAsync(user, topic => topic.Config["cleanup.policy"] = policy);
+        await secured.UserAsync(user);
+        var all = new AccessRule("User:" + user, AccessOperation.All, AccessResource.Topic, user) { Pattern = AccessPattern.Prefixed };
+        await secured.Admin.Access.CreateRulesAsync(
+            [all, all with { Operation = AccessOperation.DescribeConfigs, Permission = AccessPermission.Deny }]);
+        await using LogBrokerClient client = secured.Client(Credentials.Password(user, SecuredServer.Password));
+        await using var producer = client.CreateProducer<string, string>(user);
+        await producer.ProduceAsync("ada", "Old Street");
+        await client.Queues.CreateAsync(user, [user]);
+        using var stop = new CancellationTokenSource();
+        Task worker = client.HandleQueueAsync<string, string>(
+            user, (_, _) => throw new InvalidDataException("refused"), new() { IsRetriable = _ => false }, cancellationToken: stop.Token);
+        await Wait.UntilAsync(async () => (await Admin.DescribeAsync(user)).Total is { Dead: 1, Unfinished: 0 });
+        await stop.CancelAsync();
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => worker);
+        await client.Topics.DeleteRecordsAsync(user, new Dictionary<int, long> { [0] = 1 });
+
+        Assert.Equal(copied, (await client.Queues.RedriveAsync(user, new() { Copy = true })).Copied);
+    }
+
     [Fact]
     public async Task A_quota_delays_deliveries_but_not_accepts_and_a_revoked_permission_ends_the_worker()
     {

@@ -44,11 +44,14 @@ internal sealed class RunningHandler : IAsyncDisposable, ILoggerFactory, ILogger
         string topic,
         Func<string, CancellationToken, Task> handle,
         HandlerOptions? options = null,
-        TimeProvider? clock = null)
+        TimeProvider? clock = null,
+        bool readsAllTopics = false)
     {
         _client = new LogBrokerClient(
             new LogBrokerClientOptions { Servers = server.Servers, LoggerFactory = this, TimeProvider = clock ?? TimeProvider.System });
-        Running = _client.HandleQueueAsync<string, string>(topic, topic, HandleAsync, options ?? Quick, cancellationToken: _stop.Token);
+        Running = readsAllTopics
+            ? _client.HandleQueueAsync<string, string>(topic, HandleAsync, options ?? Quick, cancellationToken: _stop.Token)
+            : _client.HandleQueueAsync<string, string>(topic, topic, HandleAsync, options ?? Quick, cancellationToken: _stop.Token);
 
         async Task HandleAsync(Record<string, string> record, CancellationToken cancellation)
         {

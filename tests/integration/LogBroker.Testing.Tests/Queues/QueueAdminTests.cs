@@ -89,6 +89,30 @@ public sealed class QueueAdminTests(HandlerBroker broker)
         Assert.Empty(copy.Headers);
     }
 
+    [Theory]
+    [InlineData("compact")]
+    [InlineData("compact,delete")]
+    public async Task A_dead_letter_is_not_copied_to_a_compacted_topic(string policy)
+    {
+        string queue = $"addresses-{policy.Length}";
+        await broker.Client.Topics.CreateAsync(queue, topic =>
+        {
+            topic.Partitions = 1;
+            topic.Config["cleanup.policy"] = policy;
+        });
+        await using var producer = broker.Client.CreateProducer<string, string>(queue);
+        await producer.ProduceAsync("ada", "Old Street");
+        await RejectAsync(await broker.Client.QueueAsync(queue), 1);
+        await broker.Client.Topics.DeleteAsync(queue);
+        await broker.Client.Topics.CreateAsync(queue, topic => topic.Config["cleanup.policy"] = policy);
+        await Queues.UpdateAsync(queue, new() { AddTopics = [queue] });
+
+        var skipped = new RedriveResult(0, 0, 0, 1) { GoneFromCompactedTopics = 1 };
+        Assert.Equal(skipped, await Queues.RedriveAsync(queue, new() { Copy = true }));
+        Assert.Empty(await broker.ReadAsync(queue));
+        Assert.Single(await PendingAsync(queue));
+    }
+
     [Fact]
     public async Task A_redrive_does_not_take_a_record_of_a_recreated_topic_for_the_original()
     {
