@@ -13,6 +13,11 @@ internal sealed class QueuePlanner(QueueNode node, AdminCalls calls)
     /// <summary>Returns the current definition itself if the change has no effect.</summary>
     public async Task<Result<QueueInfo>> Plan(QueueInfo current, QueueChange change)
     {
+        if (change.Authorize?.Invoke(current) is { } denied)
+        {
+            return denied;
+        }
+
         Dictionary<string, string> overrides = OverridesAfter(current, change);
         Result<QueueConfig> config = CheckRequest(current, change) ?? QueueConfigKeys.Resolve(overrides);
         if (!config.IsOk)

@@ -35,6 +35,12 @@ public sealed record QueueChange(string Queue, QueueChangeMode Mode)
 
     /// <summary>True to return the resulting definition without storing it.</summary>
     public bool ValidateOnly { get; init; }
+
+    /// <summary>
+    /// Checks the permissions that depend on the present definition, and returns the denial or null. The change is stored only if that
+    /// definition is still the present one.
+    /// </summary>
+    public Func<QueueInfo, BrokerError?>? Authorize { get; init; }
 }
 
 /// <summary>Restarts a partition at a position, forgetting its locks and attempts. An offset outside the log is OffsetOutOfRange.</summary>

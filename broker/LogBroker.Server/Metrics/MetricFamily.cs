@@ -102,7 +102,11 @@ internal sealed class MetricFamily(Instrument instrument, MetricType type, bool 
             return _series.GetOrAdd(TagValues.Overflow, new MetricSeries("overflow=\"true\"", Bounds()));
         }
 
-        var series = new MetricSeries(PrometheusText.Labels(tags), Bounds()) { Topic = Find(tags, "topic"), Group = Find(tags, "group") };
+        var series = new MetricSeries(PrometheusText.Labels(tags), Bounds())
+        {
+            Topic = Find(tags, "topic"),
+            Group = Find(tags, "group") ?? Find(tags, "queue"),
+        };
         return _series.GetOrAdd(key, series);
     }
 
@@ -133,7 +137,7 @@ internal sealed class MetricSeries(string labels, double[] bounds)
     /// <summary>The topic that it is about, or null.</summary>
     public string? Topic { get; init; }
 
-    /// <summary>The group that it is about, or null.</summary>
+    /// <summary>The group or queue that it is about, or null. To ACLs, a queue is the group of its name.</summary>
     public string? Group { get; init; }
 
     /// <summary>The number, or the sum of a histogram.</summary>

@@ -57,7 +57,7 @@ internal readonly struct AuditedChanges(IBroker broker, Caller caller, Cancellat
     public async Task<BrokerError?> DeleteGroup(string group, bool validateOnly) =>
         Audit(await broker.Groups.Delete(group, validateOnly, cancellation), validateOnly, $"deleted group {group}");
 
-    /// <summary>Also checks the permissions for a dead-letter topic that the change names.</summary>
+    /// <summary>Also checks the permissions for the queue's dead-letter topic.</summary>
     public async Task<Result<QueueInfo>> ChangeQueue(QueueChange change)
     {
         IEnumerable<string> parts =
@@ -67,8 +67,8 @@ internal readonly struct AuditedChanges(IBroker broker, Caller caller, Cancellat
             .. change.Settings.Select(set => set.Value is null ? $"unset {set.Key}" : $"{set.Key}={set.Value}"),
             .. change.Resets.Select(reset => $"reset {reset.Partition} to {reset.Kind} {reset.Value}"),
         ];
-        return caller.CheckDeadLetterTopic(broker, change) ?? Audit(
-            await broker.Queues.Change(change, cancellation),
+        return Audit(
+            await broker.Queues.Change(change.WithPermissionsOf(caller, broker), cancellation),
             change.ValidateOnly,
             $"{(change.Mode == QueueChangeMode.Create ? "created" : "changed")} queue {change.Queue}: {string.Join(", ", parts)}");
     }

@@ -115,6 +115,11 @@ internal sealed class Caller(ClientConnection connection, Identity identity)
             ? null
             : Deny(AccessOperation.Read, AccessResource.Topic, AccessRule.Any, $"all topics of queue {ShownValue.Of(queue)}");
 
+    /// <summary>Requires Write on a queue's dead-letter topic. The denial names it only if the caller may describe it.</summary>
+    public BrokerError? CheckWriteDeadLetters(string queue, string topic) => MayDescribeTopic(topic)
+        ? CheckTopic(AccessOperation.Write, topic)
+        : Deny(AccessOperation.Write, AccessResource.Topic, AccessRule.Any, $"the dead-letter topic of queue {ShownValue.Of(queue)}");
+
     /// <summary>Requires the Create permission on the cluster or on the topic.</summary>
     public BrokerError? CheckCreateTopic(string topic) =>
         May(AccessOperation.Create, AccessResource.Cluster, AccessRule.ClusterName) ? null : CheckTopic(AccessOperation.Create, topic);

@@ -8,30 +8,62 @@ namespace LogBroker.Server;
 /// <summary>The permissions of queue changes that depend on the queue's present definition.</summary>
 internal static class QueuePermissions
 {
-    /// <summary>
-    /// Checks a change that names a dead-letter topic. The broker will copy records there for the caller, who therefore needs Write on
-    /// it, Create while it is missing, and Read on the queue's topics. Returns the denial, or null.
-    /// </summary>
-    public static BrokerError? CheckDeadLetterTopic(this Caller caller, IBroker broker, QueueChange change)
-    {
-        const string Key = QueueConfigKeys.DeadLetterTopic;
-        QueueInfo? queue = broker.Queues.Find(change.Queue);
-        string? topic = change.Settings.GetValueOrDefault(Key);
-        if (change is { Mode: QueueChangeMode.Create, AddTopics: [var first, ..] })
-        {
-            topic ??= queue?.Overrides.GetValueOrDefault(Key) ?? QueueConfigKeys.AtCreation(first)[Key];
-        }
-        else if (!change.Settings.ContainsKey(Key) && change.Settings.ContainsKey("errors.deadletterqueue.copy.record.enable"))
-        {
-            topic = QueueConfig.Of(queue).DeadLetterTopic;
-        }
+    /// <summary>Makes a change fail unless the caller may have the queue's records copied to its dead-letter topic.</summary>
+    public static QueueChange WithPermissionsOf(this QueueChange change, Caller caller, IBroker broker) =>
+        change with { Authorize = queue => CheckDeadLetterTopic(caller, broker.Topics, queue, change) };
 
-        return string.IsNullOrEmpty(topic) ? null : caller.CheckTopic(AccessOperation.Write, topic)
-            ?? (broker.Topics.Find(topic) is null ? caller.CheckCreateTopic(topic) : null)
-            ?? caller.CheckQueueTopics(change.Queue, TopicsOf(queue, broker.Topics).Concat(change.AddTopics));
+    /// <summary>False if the queue has a dead-letter topic that the caller may not describe.</summary>
+    public static bool SeesDeadLetterTopic(this Caller caller, QueueInfo? queue)
+    {
+        string topic = QueueConfig.Of(queue).DeadLetterTopic;
+        return topic.Length == 0 || caller.MayDescribeTopic(topic);
     }
+
+    /// <summary>All keys of settings, except one that would name a hidden topic.</summary>
+    public static IEnumerable<QueueConfigKey> VisibleSettings(this Caller caller, QueueInfo? queue) =>
+        QueueConfigKeys.All.Where(key => key.Name != QueueConfigKeys.DeadLetterTopic || caller.SeesDeadLetterTopic(queue));
 
     /// <summary>The names of the topics that a queue reads.</summary>
     public static IEnumerable<string> TopicsOf(QueueInfo? queue, TopicCatalog catalog) =>
         queue?.Topics.Select(topic => catalog.Find(topic.Id)?.Name).OfType<string>() ?? [];
+
+    /// <summary>
+    /// Checks a change after which the broker copies further records to a dead-letter topic. A caller who chooses that topic needs Write
+    /// on it, Create while it is missing, and Read on the queue's topics. A caller who adds a topic needs Write on it. Returns the
+    /// denial, or null.
+    /// </summary>
+    private static BrokerError? CheckDeadLetterTopic(Caller caller, TopicCatalog topics, QueueInfo queue, QueueChange change)
+    {
+        string target = DeadLetterTopicAfter(queue, change);
+        if (target.Length == 0)
+        {
+            return null;
+        }
+
+        string[] present = [.. TopicsOf(queue, topics)];
+        bool namesTarget = change.Settings.ContainsKey(QueueConfigKeys.DeadLetterTopic);
+        bool choosesTarget = namesTarget || change.Mode == QueueChangeMode.Create
+            || change.Settings.ContainsKey("errors.deadletterqueue.copy.record.enable");
+        if (choosesTarget)
+        {
+            bool isStored = !namesTarget && target == QueueConfig.Of(queue).DeadLetterTopic; // its name may be hidden from the caller
+            return (isStored ? caller.CheckWriteDeadLetters(change.Queue, target) : caller.CheckTopic(AccessOperation.Write, target))
+                ?? (topics.Find(target) is null ? caller.CheckCreateTopic(target) : null)
+                ?? caller.CheckQueueTopics(change.Queue, present.Concat(change.AddTopics));
+        }
+
+        return change.AddTopics.Except(present).Any() ? caller.CheckWriteDeadLetters(change.Queue, target) : null;
+    }
+
+    private static string DeadLetterTopicAfter(QueueInfo queue, QueueChange change)
+    {
+        const string Key = QueueConfigKeys.DeadLetterTopic;
+        string? topic = change.Settings.TryGetValue(Key, out string? set) ? set : queue.Overrides.GetValueOrDefault(Key);
+        if (change is { Mode: QueueChangeMode.Create, AddTopics: [var first, ..] })
+        {
+            topic ??= QueueConfigKeys.AtCreation(first)[Key];
+        }
+
+        return topic?.Trim() ?? "";
+    }
 }

@@ -21,7 +21,7 @@ internal sealed class DescribeConfigsHandler(KafkaCluster cluster, KafkaTopicCon
         IEnumerable<KafkaConfigEntry> entries = [];
         AdminError error = Permissions.CheckConfig(caller, resource.ResourceType, resource.ResourceName) is { } denied
             ? AdminErrors.Of(denied)
-            : Find(resource, out entries);
+            : Find(resource, caller, out entries);
         HashSet<string>? keys = resource.ConfigurationKeys is { Length: > 0 } requested ? [.. requested] : null;
         return new DescribeConfigsResponse.DescribeConfigsResult
         {
@@ -33,7 +33,8 @@ internal sealed class DescribeConfigsHandler(KafkaCluster cluster, KafkaTopicCon
         };
     }
 
-    private AdminError Find(DescribeConfigsRequest.DescribeConfigsResource resource, out IEnumerable<KafkaConfigEntry> entries)
+    private AdminError Find(
+        DescribeConfigsRequest.DescribeConfigsResource resource, Caller caller, out IEnumerable<KafkaConfigEntry> entries)
     {
         entries = [];
         string name = resource.ResourceName;
@@ -62,7 +63,7 @@ internal sealed class DescribeConfigsHandler(KafkaCluster cluster, KafkaTopicCon
                     $"this is node {cluster.Broker.NodeId}: ask node {ShownValue.Of(name)} for its configuration");
             case KafkaResource.Group:
                 AdminError badName = ShareGroupConfigs.CheckName(name);
-                entries = badName.IsError ? [] : ShareGroupConfigs.Of(cluster.Broker.Queues.Find(name));
+                entries = badName.IsError ? [] : ShareGroupConfigs.Of(cluster.Broker.Queues.Find(name), caller);
                 return badName;
             case KafkaResource.BrokerLogger or KafkaResource.ClientMetrics:
                 return AdminError.None; // they have none

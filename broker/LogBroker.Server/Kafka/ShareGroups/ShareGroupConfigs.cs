@@ -19,15 +19,18 @@ internal static class ShareGroupConfigs
     public static AdminError CheckName(string group) =>
         GroupChecks.GroupId(group) is { } error ? AdminErrors.Create(KafkaError.InvalidRequest, error.Message) : AdminError.None;
 
-    /// <summary>Every key with its value and source.</summary>
-    public static IEnumerable<KafkaConfigEntry> Of(QueueInfo? queue) => QueueConfigKeys.All.Select(key =>
+    /// <summary>Every key with its value and source, except a dead-letter topic that the caller may not describe.</summary>
+    public static IEnumerable<KafkaConfigEntry> Of(QueueInfo? queue, Caller caller)
     {
-        var byDefault = new KafkaConfigSynonym(key.Name, key.Default, KafkaConfigSource.Default);
-        KafkaConfigSynonym[] values = queue?.Overrides.GetValueOrDefault(key.Name) is { } value
-            ? [new(key.Name, value, KafkaConfigSource.Group), byDefault]
-            : [byDefault];
-        return new KafkaConfigEntry(key.Name, TypeOf(key), $"Allowed: {key.Allowed}.", IsReadOnly: false, values);
-    });
+        foreach (QueueConfigKey key in caller.VisibleSettings(queue))
+        {
+            var byDefault = new KafkaConfigSynonym(key.Name, key.Default, KafkaConfigSource.Default);
+            KafkaConfigSynonym[] values = queue?.Overrides.GetValueOrDefault(key.Name) is { } value
+                ? [new(key.Name, value, KafkaConfigSource.Group), byDefault]
+                : [byDefault];
+            yield return new KafkaConfigEntry(key.Name, TypeOf(key), $"Allowed: {key.Allowed}.", IsReadOnly: false, values);
+        }
+    }
 
     /// <summary>Returns the settings that a request changes. Deleting a key that is not set is no error.</summary>
     /// <param name="queue">The group's current definition, or null.</param>

@@ -14,7 +14,7 @@ internal static class QueueMessages
         Topics = { QueuePermissions.TopicsOf(queue, topics).Where(caller.MayDescribeTopic) },
         Settings =
         {
-            QueueConfigKeys.All.Where(key => key.Name != QueueConfigKeys.DeadLetterTopic || SeesDeadLetterTopic(queue, caller))
+            caller.VisibleSettings(queue)
                 .Select(key => new Wire.QueueMetadata.Types.Setting
                 {
                     Key = key.Name,
@@ -35,7 +35,7 @@ internal static class QueueMessages
                 Partition_ = p.Partition.Partition,
                 LeaderNodeId = p.Leader.Value,
                 Blocker = (Described.Blocker)p.Blocker,
-                Detail = p.Blocker != QueueBlocker.DeadLetterTopic || SeesDeadLetterTopic(status.Queue, caller)
+                Detail = p.Blocker != QueueBlocker.DeadLetterTopic || caller.SeesDeadLetterTopic(status.Queue)
                     ? p.Detail
                     : "dead letters cannot be written; the cause is shown to users who may describe the dead-letter topic",
                 Counts = p.Counts is null ? null : ToMessage(p.Counts),
@@ -52,9 +52,6 @@ internal static class QueueMessages
         DueMs = entry.DueMs,
         WorkerId = entry.Worker,
     };
-
-    private static bool SeesDeadLetterTopic(QueueInfo queue, Caller caller) =>
-        QueueConfig.Of(queue).DeadLetterTopic is var topic && (topic.Length == 0 || caller.MayDescribeTopic(topic));
 
     private static Described.Worker ToMessage(WorkerStatus status) => new()
     {

@@ -1,8 +1,7 @@
-using Google.Protobuf.Reflection;
 using LogBroker.Kafka;
 using LogBroker.KafkaWire;
 using LogBroker.Protocol;
-using LogBroker.Server;
+using static LogBroker.EndToEnd.Tests.Call;
 
 namespace LogBroker.EndToEnd.Tests;
 
@@ -17,18 +16,11 @@ public sealed class PermissionsTests(SecuredServer secured)
         .SelectMany(cells => cells[1].Split(", ").Select(call => (call, cells[2].Split(", "))))
         .ToDictionary();
 
-    private static readonly MethodDescriptor[] Methods =
-    [
-        .. ServiceTable.Descriptors()
-            .Concat([Grpc.Health.V1.Health.Descriptor, Grpc.Reflection.V1.ServerReflection.Descriptor])
-            .SelectMany(service => service.Methods),
-    ];
-
     private static readonly string[] Everything = ["All topic", "All group", "All cluster", "All transactionalid"];
 
     [Fact]
     public async Task Every_call_has_a_row_and_every_row_a_call() =>
-        Assert.Equal(Table.Keys.Order(), (await CallsAsync()).Select(call => call.Name).Distinct().Order());
+        Assert.Equal(Table.Keys.Order(), (await AllAsync(secured)).Select(call => call.Name).Distinct().Order());
 
     /// <summary>The roles: nobody, a user without rights, one with the rights of each row, and one with all but each right.</summary>
     [Fact]
@@ -44,7 +36,7 @@ public sealed class PermissionsTests(SecuredServer secured)
         ];
         await secured.Admin.Access.CreateRulesAsync(roles.SelectMany(role => role.Rules));
         SampleRequests samples = await CreateAsync("walked");
-        Call[] calls = await CallsAsync();
+        Call[] calls = await AllAsync(secured);
         await using var admin = new AnyCaller(secured, "admin");
         var wrong = new List<string>();
         foreach (Role role in roles)
@@ -85,7 +77,8 @@ public sealed class PermissionsTests(SecuredServer secured)
         await admin.AskAsync(KafkaApi.OffsetCommit, (hidden with { Group = "walked-both" }).Of(KafkaApi.OffsetCommit), 8);
         await using var caller = new AnyCaller(secured, "role-outside");
 
-        foreach (Call call in (await CallsAsync()).Where(call => Table[call.Name].Any(need => need.Split(' ') is [_, "topic" or "group"])))
+        Call[] calls = await AllAsync(secured);
+        foreach (Call call in calls.Where(call => Table[call.Name].Any(need => need.Split(' ') is [_, "topic" or "group"])))
         {
             CallOutcome missing = await call.Make(caller, new SampleRequests("absent", "absent", hidden.TopicId));
             CallOutcome there = await call.Make(caller, hidden);
@@ -149,8 +142,8 @@ public sealed class PermissionsTests(SecuredServer secured)
         await secured.Admin.Access.CreateRulesAsync(new Role("role-plain", Everything, ["Write transactionalid"]).Rules);
         SampleRequests samples = await CreateAsync("walked-in-a-transaction") with { IsTransactional = true };
         await using var caller = new AnyCaller(secured, "role-plain");
-        Call[] writes =
-            [.. (await CallsAsync()).Where(c => c.Name is "Produce" or "InitProducerId" or "Producer/Produce" or "Groups/CommitOffsets")];
+        Call[] calls = await AllAsync(secured);
+        Call[] writes = [.. calls.Where(c => c.Name is "Produce" or "InitProducerId" or "Producer/Produce" or "Groups/CommitOffsets")];
         await Assert.AllAsync(
             writes, async call => Assert.Equal((call.Name, true), (call.Name, (await call.Make(caller, samples)).IsRefused)));
     }
@@ -174,8 +167,6 @@ public sealed class PermissionsTests(SecuredServer secured)
         Assert.True((await admin.AskAsync(KafkaApi.Fetch, samples.Of(KafkaApi.Fetch), 12)).IsRefused);
     }
 
-    private static MethodDescriptor MethodOf(string name) => Methods.Single(method => method.Name == name);
-
     /// <summary>A topic, and a group that has committed for it.</summary>
     private async Task<SampleRequests> CreateAsync(string name)
     {
@@ -187,28 +178,6 @@ public sealed class PermissionsTests(SecuredServer secured)
             (await kafka.AskAsync<OffsetCommitResponse>(samples.Of(KafkaApi.OffsetCommit), 8)).Topics[0].Partitions[0].ErrorCode == 0);
         return samples;
     }
-
-    /// <summary>What the broker offers; Kafka's APIs in their oldest and newest version.</summary>
-    private async Task<Call[]> CallsAsync()
-    {
-        await using KafkaConnection kafka = await secured.KafkaAsync();
-        await using var admin = new AnyCaller(secured, "admin");
-        string[] pages = ["/", .. (await admin.GetAsync("/")).Text.Split('\n').Where(line => line.StartsWith('/'))];
-        return
-        [
-            .. Methods.Select(m => new Call($"{m.Service.Name}/{m.Name}", (caller, samples) => caller.CallAsync(m, [.. samples.Of(m)]))),
-            .. pages.Select(page => new Call(page, (caller, _) => caller.GetAsync(page))),
-            .. from served in (await kafka.AskAsync<ApiVersionsResponse>(new ApiVersionsRequest(), 0)).ApiKeys
-               let api = (KafkaApi)served.ApiKey
-
-               // Older versions of the first are not served, and those of the second have no place for the error.
-               let oldest = api is KafkaApi.Produce or KafkaApi.DescribeLogDirs ? (short)3 : served.MinVersion
-               from version in new[] { oldest, served.MaxVersion }.Distinct()
-               select new Call(api.ToString(), (caller, samples) => caller.AskAsync(api, samples.Of(api), version)),
-        ];
-    }
-
-    private sealed record Call(string Name, Func<AnyCaller, SampleRequests, Task<CallOutcome>> Make);
 
     /// <summary>Rights in the words of the table, on the cluster and on names that begin with "walked".</summary>
     private sealed record Role(string? User, string[] Allowed, string[] Denied)

@@ -42,12 +42,26 @@ public sealed class SecuredServer : IAsyncLifetime
     {
         await Provider.StartAsync();
         Authority.Write(NodeDirectory, Authority.Issue("node", ["127.0.0.1"]));
-        Server = await ServerProcess.StartAsync(arguments:
+        await StartAsync([]);
+    }
+
+    /// <summary>Kills the broker, and starts it with its data on other ports. Not for the broker that tests share.</summary>
+    public async Task RestartAsync(params string[] flags)
+    {
+        await Admin.DisposeAsync();
+        await Server.KillAsync();
+        await Server.DisposeAsync();
+        await StartAsync(flags);
+    }
+
+    private async Task StartAsync(string[] flags)
+    {
+        Server = await ServerProcess.StartAsync(_directory.File("data"), arguments:
         [
             "--tls-dir", NodeDirectory, "--super-user", "admin", "--auth:tokenissuer", Provider.Issuer, "--logging:level", "Debug",
             "--groups:offsetspartitions", "1", "--groups:initialrebalancedelay", "0", "--topicdefaults:partitions", "1",
             "--grpc-listeners", Listeners, "--kafka-listeners", Listeners, "--listener-security", "mesh:SASL_PLAINTEXT",
-            "--registry", "127.0.0.1:0",
+            "--registry", "127.0.0.1:0", "--queues:partitions", "1", "--transactions:partitions", "1", .. flags,
         ]);
         string admin = Authority.Write(_directory.File("admin"), Authority.Issue("admin"));
         Admin = new LogBrokerClient(new LogBrokerClientOptions { Servers = Server.GrpcAddress, Tls = TlsOptions.FromDirectory(admin) });
