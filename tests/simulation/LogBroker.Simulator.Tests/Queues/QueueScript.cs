@@ -193,6 +193,14 @@ internal sealed class ScriptedWorker(QueueScript script, SimNode node, IQueueWor
     public void Settle(SettleAction action, params long[] offsets) =>
         Assert.DoesNotContain(TrySettle([.. offsets.Select(at => new Settlement(at, at, action))]).Value, o => o != SettleOutcome.Done);
 
+    /// <summary>Settles a record of another topic than the jobs.</summary>
+    public void Settle(TopicPartition partition, SettleAction action, long offset)
+    {
+        WorkerResponse response = default;
+        node.Enter(() => response = session.Send([new(partition, Generation, [new(offset, offset, action)])], null, default));
+        Assert.Equal([SettleOutcome.Done], script.Await(response.Settled).Single().Value);
+    }
+
     /// <summary>Accepts all that is available, and returns the offsets in the order of their delivery.</summary>
     public List<long> Drain(int records = 1_000)
     {

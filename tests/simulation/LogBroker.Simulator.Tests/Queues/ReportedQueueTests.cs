@@ -433,6 +433,48 @@ public sealed class ReportedQueueTests
         Assert.Equal((1, 0), (script.Counts.Expired, script.Counts.Unfinished));
     }
 
+    /// <summary>rabbitmq-server#11159: a record that two queues rejected to each other was dropped.</summary>
+    [Fact]
+    public void ARecordSurvivesACycleOfDeadLetterTopics()
+    {
+        using var script = new QueueScript(ToDead);
+        script.Produce(1);
+        Assert.True(script.Change(new QueueChange("back", QueueChangeMode.Create)
+        {
+            AddTopics = [Dead.Topic],
+            Settings = Pairs($"errors.deadletterqueue.topic.name={Jobs.Topic}"),
+        }).IsOk);
+        ScriptedWorker forth = script.Worker("a");
+        ScriptedWorker back = script.Worker("b", queue: "back");
+        for (long round = 0; round < 3; round++)
+        {
+            Assert.Equal([round], forth.Fetch(waitMs: 5_000));
+            Assert.Equal("0"u8, forth.Records[^1].Value!.Value.Span);
+            forth.Settle(Reject, round);
+            WorkerResponse fetched = back.Send(null, new QueueFetch([Dead], 1, 1 << 20, 5_000));
+            Assert.Equal([round], back.Receive(fetched));
+            back.Settle(Dead, Reject, round);
+        }
+    }
+
+    /// <summary>MassTransit#4867: after its dead-letter queue was deleted, a rejected record was delivered in a loop.</summary>
+    [Fact]
+    public void ARejectedRecordWaitsForADeletedDeadLetterTopic()
+    {
+        using var script = new QueueScript(ToDead);
+        script.Produce(2);
+        script.Script.Ask(b => b.DeleteTopic(Dead.Topic, null, validateOnly: false, default));
+        ScriptedWorker worker = script.Worker("a");
+        worker.Settle(Reject, worker.Fetch(1));
+        Assert.Equal([1], worker.Drain());
+        Assert.Empty(worker.Fetch(waitMs: 20_000));
+        Assert.Contains("it does not exist; create it", script.Status.Detail);
+
+        script.Script.Create(Dead.Topic, 1);
+        script.Until(() => script.Counts.Dead == 1);
+        Assert.Single(script.Letters);
+    }
+
     /// <summary>Three nodes: the first leads the jobs, and the second coordinates.</summary>
     private static QueueScript Spread(string settings)
     {
