@@ -85,11 +85,17 @@ internal sealed class MirrorArguments
     }
 
     /// <summary>Connects to both clusters for the duration of <paramref name="work"/>.</summary>
-    public async Task<T> ConnectAsync<T>(CommandContext context, MirrorOptions options, Func<MirrorClusters, Task<T>> work)
+    public async Task<T> ConnectAsync<T>(
+        CommandContext context, MirrorOptions options, Func<MirrorClusters, Task<T>> work, CancellationToken ct)
     {
         string servers = context.Arguments.GetValue(Source)
             ?? throw CliException.Usage("name the source's servers, or add --force if the source is lost");
         using RegistryApiReader? registry = OpenRegistry(context);
+        if (registry is not null)
+        {
+            await registry.ReadAsync(_ => false, ct); // a wrong address fails here, before a topic is created
+        }
+
         await using ISourceCluster source = KafkaSource.Open(servers, context.Arguments.GetValue(Config));
         await using LogBrokerClient target = CreateTarget(context);
         MirrorOptions withRegistry = options with { Registry = registry is null ? null : new RestRegistry(registry) };

@@ -29,7 +29,7 @@ internal static class MirrorCommands
             ("mirror plan kafka1:9093 --command-config source.properties --access", "a secured source, with ACLs"),
         ],
         Run = MirrorArguments.WithExitCodes(async (context, ct) =>
-            Show(context, await shared.ConnectAsync(context, shared.Read(context), clusters => MirrorPlan.MakeAsync(clusters, ct)))),
+            Show(context, await shared.ConnectAsync(context, shared.Read(context), clusters => MirrorPlan.MakeAsync(clusters, ct), ct))),
     };
 
     private static CliCommand Verify(MirrorArguments shared) => new("verify", "Compare the source and the target, record by record.")
@@ -39,7 +39,7 @@ internal static class MirrorCommands
         Examples = [("mirror verify kafka1:9092", "all topics"), ("mirror verify kafka1:9092 --topics 'orders.*'", "some of them")],
         Details = "Producers and the mirror may keep running. Exit code 9 means a difference, and 8 a copy that is equal but behind.",
         Run = MirrorArguments.WithExitCodes(async (context, ct) => Show(
-            context, await shared.ConnectAsync(context, shared.Read(context), clusters => VerifyAsync(context, new(clusters), ct)))),
+            context, await shared.ConnectAsync(context, shared.Read(context), clusters => VerifyAsync(context, new(clusters), ct), ct))),
     };
 
     private static async Task<VerifiedPartition[]> VerifyAsync(CommandContext context, MirrorVerification run, CancellationToken ct)

@@ -75,7 +75,7 @@ internal sealed class MirrorPromoteCommand
         if (!isForced)
         {
             Options.RejectIfGiven(given, [_gap], "needs --force");
-            return await _shared.ConnectAsync(context, options, clusters => new Promotion(clusters).RunAsync(ConfirmAsync, ct));
+            return await _shared.ConnectAsync(context, options, clusters => new Promotion(clusters).RunAsync(ConfirmAsync, ct), ct);
         }
 
         // The source is ignored here. A topic's name in its place would promote all topics.

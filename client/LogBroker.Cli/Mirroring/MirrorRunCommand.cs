@@ -127,6 +127,6 @@ internal sealed class MirrorRunCommand
 
             Report(context, run.Status, isInterrupted: false);
             return CheckComplete(run.Status);
-        });
+        }, ct);
     }
 }

@@ -75,6 +75,16 @@ public sealed class StandbySchemaTests : StandbyScenario
     }
 
     [Fact]
+    public async Task A_wrong_address_of_the_registry_changes_nothing()
+    {
+        await WritePaymentAsync();
+        CliRun run = await West.TryAsync($"mirror run {East.Server.KafkaServers} --source-registry {East.Server.RegistryUrls}/wrong");
+        Assert.Equal(2, run.ExitCode);
+        Assert.Contains("is not a schema registry", run.Error);
+        Assert.Empty(await West.Client.Topics.ListAsync().ToListAsync());
+    }
+
+    [Fact]
     public async Task An_id_that_the_target_knows_as_another_schema_stops_only_its_records()
     {
         await WritePaymentAsync();
