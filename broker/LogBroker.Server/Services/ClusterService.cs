@@ -72,6 +72,7 @@ internal sealed class ClusterService(IBroker broker, LocalNodeInfo facts)
             MessageBytesMax = (int)Math.Min(topic.Config.AppendBytesMax, facts.BatchBytesMax),
             OriginIds = { topic.Config.MirrorOrigins.Split(',', StringSplitOptions.RemoveEmptyEntries) },
         };
+        TopicInfo? info = broker.Topics.Find(topic.Id);
         foreach (var partition in topic.Partitions)
         {
             var metadata = new PartitionMetadata
@@ -83,6 +84,11 @@ internal sealed class ClusterService(IBroker broker, LocalNodeInfo facts)
             if (partition.State == Metadata.PartitionState.Quarantined)
             {
                 metadata.Error = ErrorMap.ToStatus(Quarantined(topic.Name, partition));
+            }
+
+            foreach ((LogPosition position, long atMs) in info?.RecoveredEnds.GetValueOrDefault(partition.Partition) ?? [])
+            {
+                metadata.Recoveries.Add(new PartitionMetadata.Types.Recovery { Offset = position.Offset.Value, TimeMs = atMs });
             }
 
             metadata.ReplicaNodeIds.Add(_recent.Replicas(new TopicPartition(topic.Name, partition.Partition)).Select(node => node.Value));

@@ -44,6 +44,12 @@ public sealed record PartitionMetadata(int Partition, int LeaderNodeId, int Lead
 {
     /// <summary>The error that a node reports for a replica that needs an operator's repair; or null.</summary>
     internal Google.Rpc.Status? ReplicaError { get; init; }
+
+    internal IReadOnlyList<Protocol.V1.PartitionMetadata.Types.Recovery> Recoveries { get; init; } = [];
+
+    /// <summary>The first offset that a recovery has given to another record since a time; the greatest number if none has.</summary>
+    internal long ReusedSince(DateTimeOffset time) => Recoveries.Where(recovery => recovery.TimeMs >= time.ToUnixTimeMilliseconds())
+        .Select(static recovery => recovery.Offset).DefaultIfEmpty(long.MaxValue).Min();
 }
 
 /// <summary>The health of a cluster, as the responding node sees it.</summary>

@@ -84,8 +84,11 @@ internal sealed partial class ClusterCalls(BrokerCalls calls)
         topic.Name,
         topic.TopicId,
         [.. topic.Partitions.OrderBy(p => p.Partition)
-            .Select(p => new PartitionMetadata(
-                p.Partition, p.LeaderNodeId, p.LeaderEpoch, [.. p.ReplicaNodeIds]) { ReplicaError = p.Error })],
+            .Select(p => new PartitionMetadata(p.Partition, p.LeaderNodeId, p.LeaderEpoch, [.. p.ReplicaNodeIds])
+            {
+                ReplicaError = p.Error,
+                Recoveries = p.Recoveries.Count == 0 ? Array.Empty<Protocol.V1.PartitionMetadata.Types.Recovery>() : p.Recoveries,
+            })],
         topic.MessageBytesMax)
     {
         OriginIds = topic.OriginIds.Count == 0 ? Array.Empty<string>() : topic.OriginIds,

@@ -7,13 +7,13 @@ internal sealed class CheckpointTopic(LogBrokerClient client, string deadLetterT
 {
     public string Name { get; } = deadLetterTopic + ".replays";
 
-    /// <summary>Reads all keys and values, oldest first.</summary>
-    public async Task<List<(string Key, string? Value)>> ReadAsync(CancellationToken cancellation)
+    /// <summary>Reads all keys and values with the times at which they were saved, oldest first.</summary>
+    public async Task<List<(string Key, string? Value, DateTimeOffset SavedAt)>> ReadAsync(CancellationToken cancellation)
     {
         try
         {
             return await client.ReadAsync<string?, string?>(Name, Position.Start, Position.End, cancellationToken: cancellation)
-                .Select(static saved => (saved.Key ?? "", saved.Value)).ToListAsync(cancellation).ConfigureAwait(false);
+                .Select(static saved => (saved.Key ?? "", saved.Value, saved.Timestamp)).ToListAsync(cancellation).ConfigureAwait(false);
         }
         catch (LogBrokerException e) when (e.Reason == ErrorCode.UnknownTopicOrPartition)
         {

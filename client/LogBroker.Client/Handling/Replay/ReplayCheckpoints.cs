@@ -16,11 +16,12 @@ internal sealed class ReplayCheckpoints(LogBrokerClient client, string deadLette
         long[] from = [.. range.From];
         Dictionary<string, int> partitions = topic.AllIds.Distinct()
             .SelectMany(id => range.Partitions, (id, partition) => (KeyOf(id, partition), partition)).ToDictionary();
-        foreach ((string key, string? value) in await _topic.ReadAsync(cancellation).ConfigureAwait(false))
+        foreach ((string key, string? value, DateTimeOffset savedAt) in await _topic.ReadAsync(cancellation).ConfigureAwait(false))
         {
             if (partitions.TryGetValue(key, out int partition) && long.TryParse(value, CultureInfo.InvariantCulture, out long offset))
             {
-                from[partition] = Math.Max(from[partition], offset);
+                long reused = topic.Partitions.ElementAtOrDefault(partition)?.ReusedSince(savedAt) ?? long.MaxValue;
+                from[partition] = Math.Max(from[partition], Math.Min(offset, reused));
             }
         }
 

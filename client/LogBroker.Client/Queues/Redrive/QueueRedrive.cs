@@ -90,7 +90,11 @@ internal sealed class QueueRedrive(LogBrokerClient client, QueueDefinition queue
         bool exists = topic is not null && topic.AllIds.Contains(origin.TopicId ?? topic.TopicId)
             && (uint)origin.Partition < topic.Partitions.Count;
         Dictionary<long, RedriveStatus> statuses = [];
-        long[] offsets = exists ? [.. letters.Select(static l => l.Letter.Offset).Where(static o => o >= 0).Distinct().Order()] : [];
+
+        // After a recovery, another record may have the offset that a letter names.
+        bool HasOriginal(QueueDeadLetter l) =>
+            exists && l.Letter.Offset >= 0 && l.Letter.Offset < topic!.Partitions[origin.Partition].ReusedSince(l.Record.Timestamp);
+        long[] offsets = [.. letters.Where(HasOriginal).Select(static l => l.Letter.Offset).Distinct().Order()];
         if (offsets.Length > 0)
         {
             await WaitUntilFinishedAsync(origin, offsets).ConfigureAwait(false);
@@ -99,7 +103,8 @@ internal sealed class QueueRedrive(LogBrokerClient client, QueueDefinition queue
             statuses = offsets.Zip(results).ToDictionary();
         }
 
-        ILookup<RedriveStatus, QueueDeadLetter> by = letters.ToLookup(l => statuses.GetValueOrDefault(l.Letter.Offset, RedriveStatus.Gone));
+        ILookup<RedriveStatus, QueueDeadLetter> by =
+            letters.ToLookup(l => HasOriginal(l) ? statuses[l.Letter.Offset] : RedriveStatus.Gone);
         done.UnionWith(by[RedriveStatus.Redriven].Select(static l => l.Record.Offset));
         QueueDeadLetter[] gone = [.. by[RedriveStatus.Gone]];
         bool isCompacted = gone.Length > 0 && topic is not null && await IsCompactedAsync(topic.Name).ConfigureAwait(false);

@@ -15,9 +15,10 @@ internal sealed class RedriveProgress
 
     /// <summary>
     /// The key has the topic's id, so that a dead-letter topic that was created again starts without progress. Ranges that were stored in
-    /// the clusters that it was mirrored from count too.
+    /// the clusters that it was mirrored from count too. A range ends where a later recovery has given its offsets to new letters.
     /// </summary>
-    public RedriveProgress(string queue, TopicMetadata topic, int partition, IEnumerable<(string Key, string? Value)> saved)
+    public RedriveProgress(
+        string queue, TopicMetadata topic, int partition, IEnumerable<(string Key, string? Value, DateTimeOffset SavedAt)> saved)
     {
         string PrefixOf(string topicId) => $"{queue}:redrive/{topicId}/{partition}/";
 
@@ -25,14 +26,15 @@ internal sealed class RedriveProgress
         _keyPrefix = PrefixOf(topic.TopicId);
         string[] prefixes = [.. topic.AllIds.Select(PrefixOf)];
         List<(long From, long Until)> ranges = [];
-        foreach ((string key, string? value) in saved)
+        foreach ((string key, string? value, DateTimeOffset savedAt) in saved)
         {
             string? prefix = Array.Find(prefixes, known => key.StartsWith(known, StringComparison.Ordinal));
             if (prefix is not null
                 && long.TryParse(key.AsSpan(prefix.Length), CultureInfo.InvariantCulture, out long from)
                 && long.TryParse(value, CultureInfo.InvariantCulture, out long until))
             {
-                ranges.Add((from, until));
+                long reused = topic.Partitions.ElementAtOrDefault(partition)?.ReusedSince(savedAt) ?? long.MaxValue;
+                ranges.Add((Math.Min(from, reused), Math.Min(until, reused)));
             }
         }
 
