@@ -1,5 +1,3 @@
-using LogBroker.Protocol;
-
 namespace LogBroker.Client;
 
 /// <summary>
@@ -86,18 +84,6 @@ public sealed partial class TopicsAdmin
         Check.Topic(name);
         ArgumentNullException.ThrowIfNull(set);
         return _calls.UpdateAsync(name, set, unset ?? [], validateOnly, cancellationToken);
-    }
-
-    /// <summary>Ends the mirroring of a topic, which admits producers and fences every mirror. Safe to repeat.</summary>
-    /// <param name="name">The topic.</param>
-    /// <param name="gaps">By partition, the offsets that were imported without records, which counts then leave out.</param>
-    /// <param name="cancellationToken">Ends the wait; the change may still be made.</param>
-    public Task<TopicDescription> PromoteAsync(
-        string name, IReadOnlyDictionary<int, OffsetGap>? gaps = null, CancellationToken cancellationToken = default)
-    {
-        Check.Topic(name);
-        var unchanged = new Dictionary<string, string>();
-        return _calls.UpdateAsync(name, unchanged, [MirrorsAdmin.SourceKey], validateOnly: false, cancellationToken, gaps);
     }
 
     /// <summary>Increases the partition count to <paramref name="partitions"/>. Keys may then map to other partitions.</summary>

@@ -28,6 +28,18 @@ public sealed class MirrorsAdmin
     /// <summary>Creates an importer of batches for any number of topics. One per program is enough.</summary>
     public MirrorImporter CreateImporter() => new(_calls, _metadata);
 
+    /// <summary>Ends the mirroring of a topic, which admits producers and fences every mirror. Safe to repeat.</summary>
+    /// <param name="topic">The topic.</param>
+    /// <param name="gaps">By partition, the offsets that were imported without records, which counts then leave out.</param>
+    /// <param name="cancellationToken">Ends the wait; the change may still be made.</param>
+    public Task<TopicDescription> PromoteAsync(
+        string topic, IReadOnlyDictionary<int, OffsetGap>? gaps = null, CancellationToken cancellationToken = default)
+    {
+        Check.Topic(topic);
+        var unchanged = new Dictionary<string, string>();
+        return new TopicsCalls(_calls, _metadata).UpdateAsync(topic, unchanged, [SourceKey], validateOnly: false, cancellationToken, gaps);
+    }
+
     /// <summary>Advances the log start of partitions, if the topic is still a mirror of the source. It may be compacted.</summary>
     public Task DeleteBeforeAsync(
         string topic, string source, IReadOnlyDictionary<int, long> beforeOffsets, CancellationToken cancellationToken = default)

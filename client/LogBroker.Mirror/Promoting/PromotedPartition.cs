@@ -26,7 +26,7 @@ internal static class WritableTopics
         Dictionary<int, OffsetGap> GapsOf(string topic) =>
             skipped[topic].ToDictionary(p => p.Partition.Partition, p => new OffsetGap(p.CopiedEnd, p.NextOffset));
         await MirrorClusters.ForEachAsync(
-            topics, async (topic, token) => await target.Topics.PromoteAsync(topic, GapsOf(topic), token), ct);
+            topics, async (topic, token) => await target.Mirrors.PromoteAsync(topic, GapsOf(topic), token), ct);
         try
         {
             // Operators stop the source's producers with such an ACL, and --access copies it.

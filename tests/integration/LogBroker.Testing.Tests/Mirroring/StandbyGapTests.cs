@@ -30,7 +30,7 @@ public sealed class StandbyGapTests : StandbyScenario
         await CopyAsync();
         var gaps = new Dictionary<int, OffsetGap> { [partition] = new(from, until) };
 
-        var refusal = await Assert.ThrowsAsync<LogBrokerException>(() => West.Client.Topics.PromoteAsync("t", gaps));
+        var refusal = await Assert.ThrowsAsync<LogBrokerException>(() => West.Client.Mirrors.PromoteAsync("t", gaps));
         Assert.Equal(ErrorCode.InvalidArgument, refusal.Reason);
         Assert.NotNull((await West.Client.Topics.GetAsync("t")).Mirror);
     }
