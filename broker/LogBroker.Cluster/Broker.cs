@@ -326,7 +326,8 @@ public sealed class Broker : IBroker, IAsyncDisposable
 
     /// <summary>
     /// Rejects new work, completes in-flight requests, trims and closes the logs, and releases the data directory. If
-    /// <paramref name="cancellation"/> fires, it stops waiting, and the requests still in flight have an unknown outcome.
+    /// <paramref name="cancellation"/> fires, or after five seconds in a cluster, it stops waiting, and the requests still in flight have
+    /// an unknown outcome.
     /// </summary>
     public async Task StopAsync(CancellationToken cancellation)
     {
@@ -340,9 +341,11 @@ public sealed class Broker : IBroker, IAsyncDisposable
         BrokerLog.Stopping(_env.Self.Log, replicas.Length);
         try
         {
-            await Threads.UntilAll([.. replicas.Select(r => r.Drain())]).WaitAsync(cancellation);
+            // Requests no longer expire, and one whose followers have stopped too would wait for its majority forever.
+            TimeSpan limit = _env.Self.IsStandalone ? Timeout.InfiniteTimeSpan : TimeSpan.FromSeconds(5);
+            await Threads.UntilAll([.. replicas.Select(r => r.Drain())]).WaitAsync(limit, _env.Self.Time, cancellation);
         }
-        catch (OperationCanceledException)
+        catch (Exception e) when (e is OperationCanceledException or TimeoutException)
         {
             BrokerLog.NotDrained(_env.Self.Log);
         }

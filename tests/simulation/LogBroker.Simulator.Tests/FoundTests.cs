@@ -15,6 +15,28 @@ public sealed class FoundTests
         Assert.Equal(3, script.Create("early").ReplicationFactor);
     }
 
+    /// <summary>When all nodes were stopped at once, the last leader waited forever for the majority of a write.</summary>
+    [Fact]
+    public void ALeaderStopsThoughItsWriteHasNoMajority()
+    {
+        Script script = Script.Start(3);
+        script.Create("t");
+        script.Converge();
+        var partition = new TopicPartition("t", 0);
+        SimPartition model = script.Cluster.Checks.Find(partition)!;
+        SimNode leader = script.Cluster.Nodes.Single(node => script.Cluster.Checks.Find(node.Id, model.Id)!.Serves);
+        foreach (SimNode follower in script.Cluster.Nodes.Where(node => node != leader))
+        {
+            follower.Kill(LossMode.KeepAll);
+        }
+
+        script.Clients.Produce(new ClientLink(3), leader.Id, partition, script.Batch(1), static (_, _) => { });
+        script.RunUntil(() => script.Cluster.Checks.Find(leader.Id, model.Id)!.Position.Offset > Offset.Zero);
+        Task? stopped = null;
+        leader.Call(broker => stopped = broker.StopAsync(CancellationToken.None));
+        Assert.True(script.Cluster.RunUntil(() => stopped is { IsCompletedSuccessfully: true }, SimScheduler.Ms(60_000)));
+    }
+
     /// <summary>Trimmed records took with them what they said of their producer: a resent batch was refused after a restart.</summary>
     [Fact]
     public void ATrimForgetsNoProducer()
