@@ -42,6 +42,17 @@ internal sealed partial class SimPartition
     /// <summary>The committed records by key, for each branch. A node that was down serves an old branch until it catches up.</summary>
     public IEnumerable<SimFold> Folds => _lost.Select(l => l.Fold).Append(_line.Fold);
 
+    /// <summary>Like <see cref="FirstOpen"/>, in the branch that a replica has up to its high watermark.</summary>
+    public Offset? FirstOpenIn(SimLogModel? log, Offset highWatermark)
+    {
+        if (log is null || _line.IsOf(log, highWatermark))
+        {
+            return FirstOpen;
+        }
+
+        return (_lost.Find(lost => lost.IsOf(log, highWatermark)) ?? _line).Transactions.FirstOpen;
+    }
+
     /// <summary>A power cut left committed records on a minority. Lowers the required prefix to what a majority still has.</summary>
     /// <param name="lists">The logs of each voter set, with null for an exempt voter.</param>
     public void Risk(IEnumerable<IReadOnlyList<SimLogModel?>> lists)

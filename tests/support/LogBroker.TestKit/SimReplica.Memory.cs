@@ -46,7 +46,8 @@ internal sealed partial class SimReplica
     private void ForgetLostThatIsBack() => _lostWithPower.RemoveAll(l => Has(_log, (l.Position, l.Chain)));
 
     /// <summary>
-    /// A log may be abandoned only if others lost its records. A replica that keeps nothing cannot vote until readmitted.
+    /// A log may be abandoned only if others lost its records, or if it counts for nothing since its state store was lost: it then cannot
+    /// know what its compaction relied on. A replica that keeps nothing cannot vote until readmitted.
     /// </summary>
     private void NoteGivenUp(LogDamage? damage)
     {
@@ -55,7 +56,8 @@ internal sealed partial class SimReplica
             return;
         }
 
-        if (!partition.MayHaveLost && !partition.HasLostInMemory)
+        bool countsForNothing = IsExcused && !Live!.Core.HasVotingRights && !partition.IsDurable;
+        if (!partition.MayHaveLost && !partition.HasLostInMemory && !countsForNothing)
         {
             throw new SimViolation(
                 "CommittedIsKept", $"{partition.Name}: node {node.Id} gives up {Position}, and no power cut took anything");

@@ -136,11 +136,12 @@ internal sealed class TransactionChecks
         {
             (LogBounds bounds, StableLog stable) = (replica.Live!.Log.Bounds, replica.Live.Context.Stable);
             (Offset last, Offset readable) = (stable.LastStableOffset(bounds), stable.ReadableEnd(bounds));
-            if (last > readable || readable > bounds.HighWatermark || last > partition.FirstOpen)
+            Offset? firstOpen = partition.FirstOpenIn(replica.Log, bounds.HighWatermark);
+            if (last > readable || readable > bounds.HighWatermark || last > firstOpen)
             {
                 throw new SimViolation(
                     "StableIsOrdered",
-                    $"{partition.Name}: node {replica.Node} is stable to {last}, readable to {readable}, open at {partition.FirstOpen}");
+                    $"{partition.Name}: node {replica.Node} is stable to {last}, readable to {readable}, open at {firstOpen}");
             }
 
             (Epoch epoch, Offset listed) = _listed.GetValueOrDefault(partition.Id);
