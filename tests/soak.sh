@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Random searches for as many hours as one likes: soak.sh HOURS [NAME]. Each round takes new seeds: simulated clusters in every mixture,
+# Random searches for as many hours as one likes: soak.sh HOURS [NAME]. Each round takes new seeds: simulated clusters with all features,
 # real brokers under faults and under changes of their nodes, a consumer group in a storm of rebalances, and one whose members are of the SDK
 # and of Confluent.Kafka. The heavy tests of the bench run too. With NAME only that search runs: `soak.sh 0.05 membership` is one run of five
 # minutes, for a search that has begun is not cut short. Failures are kept in artifacts/soak and do not end it; it exits 1 for them.
@@ -21,6 +21,7 @@ mkdir -p "$kept"
 end=$((SECONDS + $(awk -v h="$hours" 'BEGIN { print int(h * 3600) }')))
 failures=0
 seed=$(date +%s)
+seeds_per_round=3000
 
 search() {
   local name=$1 log
@@ -37,18 +38,15 @@ search() {
 }
 
 while [ "$SECONDS" -lt "$end" ]; do
-  for mixture in '' --groups --tables --compaction --memory --elections --wipes --membership --recovery --sick-node --transactions \
-    --queues --archive; do
-    search "simulator ${mixture#--}" dotnet run -c Release --no-build --project tests/simulation/LogBroker.Simulator -- \
-      --from "$seed" --seeds 500 --quiet ${mixture:+"$mixture"}
-  done
+  search "simulator" dotnet run -c Release --no-build --project tests/simulation/LogBroker.Simulator -- \
+    --from "$seed" --seeds "$seeds_per_round" --quiet
   search "chaos" env NO_BUILD=1 bash tests/integration/chaos/run.sh --seconds 300 --seed "$seed" --report "$kept/chaos.md"
   search "membership" env NO_BUILD=1 bash tests/integration/chaos/run.sh --membership --clients mixed --seconds 300 --seed "$seed" \
     --report "$kept/membership.md"
   search "storm" env NO_BUILD=1 bash tests/integration/chaos/run.sh --storm --nodes 3 --seconds 300 --seed "$seed" --report "$kept/storm.md"
   search "mixed group" env NO_BUILD=1 bash tests/integration/chaos/run.sh --storm --clients mixed --seconds 300 --seed "$seed" --report "$kept/mixed.md"
   search "bench" env LOGBROKER_TEST_EFFORT=2 dotnet test tests/unit/LogBroker.Bench.Tests -c Release --no-build
-  seed=$((seed + 500))
+  seed=$((seed + seeds_per_round))
 done
 echo "$failures failed"
 [ "$failures" -eq 0 ]

@@ -13,7 +13,7 @@ public sealed class SeedTests
     [MemberData(nameof(FirstSeeds))]
     public void NothingIsBroken(ulong first)
     {
-        SimulationResult[] results = RunAll(first, seed => Swarm.OfBasics(seed));
+        SimulationResult[] results = RunAll(first, DefaultMix.Of);
 
         // A run in which nothing happened would prove nothing.
         Assert.InRange(results.Sum(r => r.Acknowledged), 40 * SeedsPerCase, int.MaxValue);
@@ -112,12 +112,13 @@ public sealed class SeedTests
     [InlineData(44UL, 1)]
     public void TheSameSeedTwiceGivesTheSameTrace(ulong seed, int nodes)
     {
-        SimulationResult first = Simulation.Run(seed, Swarm.OfBasics(seed, nodes));
-        SimulationResult second = Simulation.Run(seed, Swarm.OfBasics(seed, nodes), keptLines: 5);
+        var narrowing = new Narrowing { Nodes = nodes, With = new HashSet<Factor> { Factor.Index, Factor.RecreatedTopics } };
+        SimulationResult first = Simulation.Run(seed, DefaultMix.Of(seed, narrowing));
+        SimulationResult second = Simulation.Run(seed, DefaultMix.Of(seed, narrowing), keptLines: 5);
         Assert.Null(first.Violation);
         Assert.Equal(first.TraceHash, second.TraceHash);
         Assert.Equal(first.Steps, second.Steps);
-        Assert.NotEqual(first.TraceHash, Simulation.Run(seed + 1, Swarm.OfBasics(seed + 1, nodes)).TraceHash);
+        Assert.NotEqual(first.TraceHash, Simulation.Run(seed + 1, DefaultMix.Of(seed + 1, narrowing)).TraceHash);
     }
 
     [Theory]
@@ -137,7 +138,7 @@ public sealed class SeedTests
     [Fact]
     public void EachKindOfFaultComesUp()
     {
-        Swarm[] swarms = [.. Enumerable.Range(1, 200).Select(s => Swarm.OfBasics((ulong)s))];
+        Swarm[] swarms = [.. Enumerable.Range(1, 200).Select(s => DefaultMix.Of((ulong)s))];
         Assert.All(
             new Func<Swarm, double>[]
             {
@@ -146,11 +147,11 @@ public sealed class SeedTests
                 s => s.ClockJumpsPerSecond, s => s.SlowDisksPerSecond, s => s.FailedSyncsPerSecond, s => s.FullDisksPerSecond,
                 s => s.Wipes, s => s.Restores, s => s.Flips, s => s.Network.Loss, s => s.Network.Duplication, s => s.Network.Reordering,
                 s => s.ClientLoss, s => s.ChangesPerSecond, s => s.Members, s => s.TableReaders, s => s.Conditionals,
-                s => s.IsInMemory ? 1 : 0,
+                s => s.IsInMemory ? 1 : 0, s => s.OldVersions, s => s.SurvivorDownSeconds,
             },
             rate => Assert.InRange(swarms.Count(s => rate(s) > 0), 10, 190));
         Assert.Contains(swarms, s => s.Losses.Contains(LossMode.Torn) && s.Losses.Contains(LossMode.Reordered));
-        Assert.Equal([1, 3, 5], swarms.Select(s => s.Nodes).Distinct().Order());
+        Assert.Equal([1, 2, 3, 4, 5], swarms.Select(s => s.Nodes).Distinct().Order());
     }
 
     private static SimulationResult[] RunAll(ulong first, Func<ulong, Swarm> mixture, int? seeds = null)
