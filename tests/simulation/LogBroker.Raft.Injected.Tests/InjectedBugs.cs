@@ -20,12 +20,16 @@ namespace LogBroker.Raft.Injected.Tests;
 /// Of transactions, 200 plus the number of the rule in docs/internals/transactions.md: 202 a response leaves before its record is
 /// committed; 203 an appended marker is done; 205 a transaction opens before the markers of the last one; 206 a new producer does not wait
 /// for them; 208 connections are not ordered; 209 an admission outlives its marker; 210 a batch is acknowledged before it is enlisted;
-/// 211 epochs mix; 212 a marker below the floor is appended; 213 a partition that asks gets no response.
+/// 211 epochs mix, and T27, which mostly prevents that too, is off; 212 a marker below the floor is appended;
+/// 213 a partition that asks gets no response.
 /// Of queues, 300 plus the number of the rule in docs/internals/queues.md: 301 records are delivered before their commit; 303 a leader
 /// overwrites state that it has not read; 304 a write without a response counts as committed; 310 a new leader frees all locks;
 /// 316 a scheduled record overtakes the parked ones of its key; 317 a new leader plans its dead letters again.
 /// Of the archive, 400 plus the number of the rule in docs/internals/archive.md: 402 open transactions are uploaded; 405 local retention
 /// does not wait for uploads; 409 a leader without a listing takes its local start for the start; 414 the start is not stored.
+/// Where features meet: 501 a start marker of another history is obeyed; 502 a recovery ignores archived records; 503 it ignores backups,
+/// and new ones replace them; 504 a transaction opens, and cannot be aborted, while a marker of the last one is overdue; 505 dead letters
+/// may not use the disk's headroom.
 /// </summary>
 public static class InjectedBugs
 {

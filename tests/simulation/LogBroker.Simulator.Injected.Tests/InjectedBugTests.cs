@@ -65,8 +65,8 @@ public sealed class InjectedBugTests
         { 164, "recovery", 19, 200 },
         { 202, "transactions", 1, 200 },
         { 203, "transactions", 1, 200 },
-        { 205, "transactions", 23, 200 },
-        { 206, "transactions", 1, 200 },
+        { 205, "transactions", 6, 200 },
+        { 206, "transactions", 2, 200 },
         { 208, "transactions", 25, 200 },
         { 209, "transactions", 1, 200 },
         { 210, "transactions", 1, 200 },
@@ -87,29 +87,53 @@ public sealed class InjectedBugTests
 
     [Theory]
     [MemberData(nameof(Bugs))]
-    public void ItIsFound(int script, string mixture, int first, int seedsMax)
+    public void ItIsFound(int script, string mixture, int first, int seedsMax) =>
+        AssertIsFound(script, seed => SwarmOf(mixture, seed), first, Enumerable.Range(1, seedsMax), name => name != "SimulatorWorks");
+
+    /// <summary>These need several features or events at once, and must break the invariant that speaks of their harm.</summary>
+    [Theory]
+    [InlineData(501, 91, "AckedIsKept")]
+    [InlineData(502, 186, "StoredStaysReadable")]
+    [InlineData(503, 37, "StoredStaysReadable")]
+    [InlineData(504, 21, "EndsByTimeout")]
+    [InlineData(505, 1, "FullDiskGetsRoom")]
+    public void ADefaultSeedFindsIt(int script, int first, string invariant)
     {
-        SimulationResult? found = null;
+        IEnumerable<int> seeds = Enumerable.Range(1, 1_000).Where(seed => MayFind(script, DefaultMix.Of((ulong)seed)));
+        AssertIsFound(script, DefaultMix.Of, first, seeds, name => name == invariant);
+    }
+
+    /// <summary>Saves the time of the seeds that have not drawn what a bug needs.</summary>
+    private static bool MayFind(int script, Swarm swarm) => script switch
+    {
+        501 => swarm is { ArchivesTopics: true, RestoresAllNodes: true },
+        502 => swarm is { ArchivesTopics: true, LosesMajority: true },
+        503 => swarm is { Archive: not null, LosesMajority: true } && (swarm.Compacts || swarm.TableReaders > 0),
+        504 => swarm is { Transactions: not null, HasOfflinePartition: true },
+        _ => swarm is { Queues: not null, FillsDisksWithBacklog: true },
+    };
+
+    private static void AssertIsFound(
+        int script, Func<ulong, Swarm> mixture, int first, IEnumerable<int> seeds, Func<string, bool> isExpected)
+    {
+        SimulationResult? found;
         InjectedBugs.Present = script;
         try
         {
-            found = Simulation.Run((ulong)first, SwarmOf(mixture, (ulong)first));
-            for (ulong seed = 1; found.Violation is null && seed <= (ulong)seedsMax; seed++)
-            {
-                found = Simulation.Run(seed, SwarmOf(mixture, seed));
-            }
+            found = seeds.Prepend(first)
+                .Select(seed => Simulation.Run((ulong)seed, mixture((ulong)seed)))
+                .FirstOrDefault(result => result.Violation is { } violation && isExpected(violation.Name));
         }
         finally
         {
             InjectedBugs.Present = 0;
         }
 
-        Assert.True(found?.Violation is not null, $"S{script} was not found in {seedsMax} seeds");
-        TestContext.Current.TestOutputHelper?.WriteLine($"S{script}: seed {found.Seed}, {found.Violation.Name}");
-        Assert.NotEqual("SimulatorWorks", found.Violation.Name);
+        Assert.True(found is not null, $"S{script} was not found in {seeds.Count()} seeds");
+        TestContext.Current.TestOutputHelper?.WriteLine($"S{script}: seed {found.Seed}, {found.Violation!.Name}");
 
         // The rule is what made the difference.
-        Assert.Null(Simulation.Run(found.Seed, SwarmOf(mixture, found.Seed)).Violation);
+        Assert.Null(Simulation.Run(found.Seed, mixture(found.Seed)).Violation);
     }
 
     private static Swarm SwarmOf(string mixture, ulong seed) => mixture switch

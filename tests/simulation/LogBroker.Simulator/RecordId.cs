@@ -37,7 +37,7 @@ internal readonly record struct RecordId(Offset Offset, string? Key, ulong? Valu
     {
         Span<byte> first = stackalloc byte[HashedBytes];
         value[..Math.Min(value.Length, HashedBytes)].CopyTo(first);
-        ulong hash = (ulong)value.Length;
+        ulong hash = (ulong)value.Length * 0x9E3779B97F4A7C15;
         for (int at = 0; at < HashedBytes; at += sizeof(ulong))
         {
             hash = BitOperations.RotateLeft((hash ^ BinaryPrimitives.ReadUInt64LittleEndian(first[at..])) * 0x9FB21C651E98DF25, 29);

@@ -1,5 +1,4 @@
 using LogBroker.Protocol;
-using LogBroker.Queues;
 using LogBroker.TestKit;
 using static LogBroker.Simulator.Tests.ArchiveScript;
 

@@ -33,6 +33,9 @@ internal sealed class ArchiveChecks
         Probe();
     }
 
+    /// <summary>The prefixes of histories that were set aside. The model of the log does not describe their objects.</summary>
+    public required IReadOnlyList<string> KeptIds { get; init; }
+
     public int Uploads { get; private set; }
 
     /// <summary>The clients' partitions of which the store was sent records.</summary>
@@ -70,9 +73,10 @@ internal sealed class ArchiveChecks
         }
     }
 
-    private SimPartition? PartitionOf(string key) => key.Split('/') is [not "clusters", var topic, _, var index, ..]
-        ? _cluster.Checks.Find(new PartitionId(new TopicId(Guid.ParseExact(topic, "N")), int.Parse(index)))
-        : null;
+    private SimPartition? PartitionOf(string key) =>
+        key.Split('/') is [not "clusters" and var cluster, var topic, _, var index, ..] && !KeptIds.Contains(cluster)
+            ? _cluster.Checks.Find(new PartitionId(new TopicId(Guid.ParseExact(topic, "N")), int.Parse(index)))
+            : null;
 
     private (ObjectLayout Layout, ReadOnlyMemory<byte> Batches) Open(SimPartition partition, string key, byte[] content)
     {

@@ -15,6 +15,7 @@ internal sealed class ArchiveWorkload
     private readonly SimRandom _random;
     private readonly SimObjectStore _store;
     private readonly ClientLink _link;
+    private readonly ArchiveOperator _operator;
     private bool _isDown;
     private bool _isOver;
 
@@ -25,7 +26,9 @@ internal sealed class ArchiveWorkload
         _link = new ClientLink(Cluster.Nodes.Count);
         _store = new SimObjectStore(Cluster.Scheduler, _random.Fork()) { CanBeUnmounted = _mix.IsDirectory, Refuses = (_, _) => _isDown };
         Cluster.Settings = Cluster.Settings with { Archive = _mix.Settings with { Url = _store.Url, OpenStore = () => _store } };
-        Checks = new ArchiveChecks(Cluster, _store, topics, clients.Swarm.DamagesAtRest || clients.Swarm.Membership is not null);
+        _operator = new ArchiveOperator(clients);
+        bool mayMissTombstones = clients.Swarm.DamagesAtRest || clients.Swarm.Membership is not null;
+        Checks = new ArchiveChecks(Cluster, _store, topics, mayMissTombstones) { KeptIds = _operator.KeptIds };
     }
 
     public ArchiveChecks Checks { get; }
@@ -71,6 +74,7 @@ internal sealed class ArchiveWorkload
     /// <summary>After the healing the store must get all records and lose its garbage, and the leaders must serve them.</summary>
     public void Converge()
     {
+        _clients.RunToEnd(_operator.AwaitUploads(mayHaveOtherHistory: name => Cluster.Checks.Find(name)!.HasLostInMemory));
         for (int ms = 0; WhyNotConverged() is { } why; ms += 200)
         {
             _ = ms < ConvergeMsMax ? 0 : throw new SimViolation("ArchiveConverges", $"long after all was healed, {why}");
@@ -92,9 +96,8 @@ internal sealed class ArchiveWorkload
 
     private string? WhyNotConverged()
     {
-        PartitionArchive[] all = [.. Cluster.InService.Select(node => node.Broker?.Archive.Status()).SelectMany(s => s?.Partitions ?? [])];
-        if (all.FirstOrDefault(p => p.Problem.Length > 0 || !p.IsListed || Math.Max(p.ArchivedEndOffset, p.StartOffset) < p.HighWatermark)
-            is { } behind)
+        PartitionArchive[] all = [.. _operator.Status];
+        if (all.FirstOrDefault(ArchiveOperator.IsBehind) is { } behind)
         {
             return behind.ToString();
         }

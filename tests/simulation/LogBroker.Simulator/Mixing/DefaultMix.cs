@@ -1,4 +1,3 @@
-using LogBroker.Storage;
 using LogBroker.TestKit;
 
 namespace LogBroker.Simulator;

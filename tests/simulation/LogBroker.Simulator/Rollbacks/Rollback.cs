@@ -92,13 +92,13 @@ internal sealed class Rollback
         var workload = new RollbackWorkload(_clients, topics, _records, _store);
         if (survivors is not null)
         {
-            _clients.RunToEnd(workload.GoOnAndCheck());
+            _clients.RunToEnd(workload.GoOnAndCheck(isRestored: false));
         }
 
         if (_swarm.RestoresAllNodes)
         {
             RestoreOldCopies(workload);
-            _clients.RunToEnd(workload.GoOnAndCheck());
+            _clients.RunToEnd(workload.GoOnAndCheck(isRestored: true));
             happened.Add(Factor.OldCopiesOfAll);
         }
 

@@ -83,7 +83,7 @@ internal sealed class RollbackWorkload
     }
 
     /// <summary>After a rollback: gives the lost offsets to new records, waits for whatever might delete them, and checks all.</summary>
-    public async Task GoOnAndCheck()
+    public async Task GoOnAndCheck(bool isRestored)
     {
         await RequireGroupsSkipNothing(await Write(batchesMax: 3));
         await _clients.Sleep(Random.Next(2) * Random.UpTo(2_000));
@@ -96,6 +96,12 @@ internal sealed class RollbackWorkload
 
         await Drain();
         await RequireKept();
+        if (_store is not null)
+        {
+            // A recovery continues the store's history, unless a power cut had already left another one there.
+            await new ArchiveOperator(_clients).AwaitUploads(mayHaveOtherHistory: _ => isRestored || Swarm.IsInMemory);
+            await RequireKept();
+        }
     }
 
     private bool IsInMetadata(TopicPartition partition) =>
@@ -208,10 +214,11 @@ internal sealed class RollbackWorkload
 
     private async Task RequireKept()
     {
+        HashSet<RecordId> stored = new StoredRecords(_store).All();
         foreach (TopicPartition partition in _partitions)
         {
             List<RecordId> read = await _client.ReadAll(partition);
-            _records.RequireKept(partition, read, _store is null ? [] : new StoredRecords(_store).All());
+            _records.RequireKept(partition, read, stored);
             if (_topics.IsCompacted(partition))
             {
                 await RequireTableIsFold(partition, read);
