@@ -1,4 +1,5 @@
 using LogBroker.Client;
+using LogBroker.Protocol;
 
 namespace LogBroker.Cli;
 
@@ -107,5 +108,8 @@ internal static class TopicRecords
         { "detail", partition.Detail },
         { "localStartOffset", partition.LocalStartOffset, null, isArchived },
         { "archivedBytes", partition.ArchivedBytes, HumanSize.Bytes(partition.ArchivedBytes), isArchived },
+        { "gaps", partition.Gaps.Select(Gap).ToArray(), null, false },
     };
+
+    private static OutputRecord Gap(OffsetGap gap) => new() { { "fromOffset", gap.From }, { "untilOffset", gap.Until } };
 }

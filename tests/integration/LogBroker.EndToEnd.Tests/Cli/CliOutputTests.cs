@@ -86,7 +86,7 @@ public sealed class CliOutputTests
         var topic = new TopicDescription(
             "orders",
             "00",
-            [new PartitionDescription(0, 1, 2, [1], 3, 4, 5, PartitionState.Online, "")],
+            [new PartitionDescription(0, 1, 2, [1], 3, 4, 5, PartitionState.Online, "") { Gaps = [new(1, 2)] }],
             [new TopicConfigEntry("k", "v", ConfigOrigin.Topic, "d")],
             false,
             1);
