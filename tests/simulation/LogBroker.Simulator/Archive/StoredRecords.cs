@@ -18,14 +18,16 @@ internal sealed class StoredRecords(SimObjectStore? store)
         .SelectMany(stored => RecordsOf(stored.Key))
         .Distinct();
 
-    /// <summary>The newest record of each key in a partition's newest complete backup.</summary>
+    /// <summary>The newest record of each key in a partition's newest complete backup, with the parts that follow it (A21).</summary>
     public IEnumerable<RecordId> BackedUp(PartitionId partition)
     {
         ObjectChain? newest = Objects
             .Where(stored => stored.Key.Split('/') is [_, var topic, "backup", var index, _, _] && Names(partition, topic, index))
             .GroupBy(stored => stored.Key[..(stored.Key.LastIndexOf('/') + 1)], stored => new StoredObject(stored.Key, stored.Value.Length))
-            .Select(backup => Backup.Of(partition, 1, backup.Key, [.. backup]).Complete)
-            .LastOrDefault(chain => chain is not null);
+            .Select(backup => Backup.Of(partition, 1, backup.Key, [.. backup]))
+            .Where(backup => backup.Complete is not null)
+            .Select(backup => backup.Chain.UpTo(backup.Chain.FirstMissing(backup.Chain.Start)))
+            .LastOrDefault();
         return (newest?.Ranges ?? [])
             .SelectMany(range => RecordsOf(range.Object.Key).Where(record => record.Offset >= range.From))
             .GroupBy(record => record.Key, (_, records) => records.MaxBy(record => record.Offset.Value));

@@ -60,10 +60,21 @@ internal sealed class CommittedQueuePartition(QueueMix mix, SimPartition log, Fu
                 _entries[offset] = after;
             }
 
-            if (IsChecked && (before.Entry.State != 0 || after.Entry.State != 0))
+            if (before.Entry.State == 0 && after.Entry.State == 0)
+            {
+                continue;
+            }
+
+            if (IsChecked)
             {
                 Require(Jobs.ContainsKey(offset), "NeverEarly", $"offset {offset} has an entry, and is no committed record");
-                CheckChange(Jobs[offset], before.Entry, after.Entry, after.Holder);
+                CheckChange(Jobs[offset], before.Entry, after.Entry);
+            }
+
+            // The risk of a loss may pass, and the checks then resume.
+            if (Jobs.TryGetValue(offset, out Job? job))
+            {
+                RecordChange(job, before.Entry, after.Entry, after.Holder);
             }
         }
     }
@@ -109,12 +120,27 @@ internal sealed class CommittedQueuePartition(QueueMix mix, SimPartition log, Fu
         (offset, entry.State == QueueEntryState.DeadLettering, entry.Failures, entry.Key, entry.IsSuspect,
             holder.IsKafka ? default : holder);
 
-    private void CheckChange(Job job, QueueEntry before, QueueEntry after, Holder holder)
+    private static void RecordChange(Job job, QueueEntry before, QueueEntry after, Holder holder)
+    {
+        if (after.State == 0)
+        {
+            job.WasRemoved = true;
+            return;
+        }
+
+        if (after.State == QueueEntryState.DeadLettering && before.State != after.State)
+        {
+            job.Deaths++;
+        }
+
+        job.Locks.Add((holder, after.Failures + 1));
+    }
+
+    private void CheckChange(Job job, QueueEntry before, QueueEntry after)
     {
         if (after.State == 0)
         {
             Require(MayBeFinished(job), "NothingIsLost", $"the entry of {job} was removed in state {before.State}");
-            job.WasRemoved = true;
             return;
         }
 
@@ -125,7 +151,5 @@ internal sealed class CommittedQueuePartition(QueueMix mix, SimPartition log, Fu
         bool isWithinLimit = mix.Config.AttemptsMax < 0 || after.Failures < mix.Config.AttemptsMax + (isDying ? 1 : 0);
         Require(isCounted && isWithinLimit, "AttemptsAreCounted", $"{job}: {before.Failures} failures, then {after.Failures}");
         Require(!job.WasRemoved || job.MayBeRedriven, "FinishedStaysFinished", $"{job} has an entry again");
-        job.Deaths += isDying && before.State != after.State ? 1 : 0;
-        job.Locks.Add((holder, after.Failures + 1));
     }
 }
