@@ -396,7 +396,15 @@ public sealed class Broker : IBroker, IAsyncDisposable
             replica.Scheduler.PollIfClosed(); // completes requests that arrived during the close; later ones run on their caller
         }
 
-        _directory.MarkCleanShutdown();
+        try
+        {
+            _directory.MarkCleanShutdown();
+        }
+        catch (DiskFailedException e)
+        {
+            _env.Logs.Fatal.Fail("marker of a clean shutdown", e);
+            throw;
+        }
     }
 
     /// <summary>Safe even if the disk is gone. Meters go first: an undisposed one keeps the broker alive through its gauges.</summary>

@@ -322,6 +322,7 @@ public sealed class FoundTests
     [InlineData("memory", 346UL)]
     [InlineData("memory", 568UL)]
     [InlineData("memory", 1753UL)]
+    [InlineData("default", 306UL)]
     public void SeedsThatBrokeSomethingBefore(string mixture, ulong seed)
     {
         Swarm swarm = mixture switch
@@ -331,6 +332,7 @@ public sealed class FoundTests
             "groups" => Swarm.OfGroups(seed),
             "tables" => Swarm.OfTables(seed),
             "memory" => Swarm.OfMemory(seed),
+            "default" => DefaultMix.Of(seed),
             _ => Swarm.OfLog(seed),
         };
         Assert.Null(Simulation.Run(seed, swarm).Violation);
