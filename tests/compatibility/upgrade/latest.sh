@@ -35,7 +35,7 @@ check_features() {
     [ "$got" = "$(seq "$rounds" | awk '{ print; print }' | tail -n "$rounds" | sed 's/.*/{"n":&}/' | paste -sd ' ')" ] \
       || fail "the $version command line read \"$got\" from the archived topic on $nodes"
   done
-  "$logbroker" archive verify --read-records -q || fail "the archive is damaged on $nodes"
+  "$logbroker" archive verify history stock --read-records -q || fail "the archive is damaged on $nodes"
   pass "transactions, the queue, schemas and the archive work on $nodes"
 }
 
