@@ -4,6 +4,7 @@ using LogBroker.Bench.Queues;
 using LogBroker.Bench.Report;
 using LogBroker.Bench.Results;
 using LogBroker.Bench.Run;
+using LogBroker.Bench.Systems;
 using LogBroker.Bench.Systems.Kafka;
 using LogBroker.Bench.Systems.LogBroker;
 using LogBroker.Bench.Systems.Nats;
@@ -31,13 +32,7 @@ var host = new BenchHost
     Out = Console.Out,
     Error = Console.Error,
     Progress = ConsoleProgress.ForStandardOutput(),
-    Systems = options =>
-    [
-        new LogBrokerSystem(options.LogBrokerServer, kafkaHome: options.KafkaHome, kgoBenchFile: options.KgoBench),
-        new KafkaSystem(options.KafkaHome, options.KgoBench),
-        new NatsSystem(options.NatsServer, options.Nats),
-        new RedisSystem(),
-    ],
+    Systems = options => [.. SystemsOf(options)],
     Instruments = new MachineInstruments(),
     ReadResults = ResultFileJson.Read,
     WriteResults = ResultFileJson.Write,
@@ -49,3 +44,19 @@ var host = new BenchHost
     ],
 };
 return await BenchApp.RunAsync(args, host, interrupted.Token);
+
+static IEnumerable<IBenchedSystem> SystemsOf(RunOptions options)
+{
+    LogBrokerSystem Build(string? server) => new(server, kafkaHome: options.KafkaHome, kgoBenchFile: options.KgoBench);
+
+    yield return Build(options.LogBrokerServer);
+    yield return LogBrokerVariant.Memory(Build(options.LogBrokerServer));
+    if (options.EarlierServer is not null)
+    {
+        yield return LogBrokerVariant.Earlier(Build(options.EarlierServer));
+    }
+
+    yield return new KafkaSystem(options.KafkaHome, options.KgoBench);
+    yield return new NatsSystem(options.NatsServer, options.Nats);
+    yield return new RedisSystem();
+}

@@ -26,10 +26,12 @@ public static partial class MachineReader
     internal static long MemoryBytes(string memInfo) =>
         long.Parse(MemTotal().Match(memInfo).Groups[1].Value, CultureInfo.InvariantCulture) * 1024;
 
-    /// <summary>Type of the file system with the longest mount point above <paramref name="path"/>, of several there the last.</summary>
-    internal static string? FileSystem(string mountInfo, string path)
+    internal static string? FileSystem(string mountInfo, string path) => MountOf(mountInfo, path)?.Type;
+
+    /// <summary>The file system with the longest mount point above <paramref name="path"/>, of several there the last.</summary>
+    internal static (string Type, string Device)? MountOf(string mountInfo, string path)
     {
-        (string Type, int Length) best = ("", -1);
+        (string Type, string Device, int Length) best = ("", "", -1);
         foreach (string line in mountInfo.Split('\n', StringSplitOptions.RemoveEmptyEntries))
         {
             string[] fields = line.Split(' ');
@@ -43,11 +45,11 @@ public static partial class MachineReader
             bool isAbove = mount == "/" || path == mount || path.StartsWith(mount + "/", StringComparison.Ordinal);
             if (isAbove && mount.Length >= best.Length)
             {
-                best = (fields[separator + 1], mount.Length);
+                best = (fields[separator + 1], fields[2], mount.Length);
             }
         }
 
-        return best.Length < 0 ? null : best.Type;
+        return best.Length < 0 ? null : (best.Type, best.Device);
     }
 
     [GeneratedRegex(@"^MemTotal:\s+(\d+) kB", RegexOptions.Multiline)]

@@ -1,6 +1,6 @@
 namespace LogBroker.Bench.Plan;
 
-/// <summary>What an acknowledgement means. The two classes are never compared with each other.</summary>
+/// <summary>What an acknowledgement means. Scenarios of different classes are never compared with each other.</summary>
 public enum DurabilityClass
 {
     /// <summary>Acknowledged = in the page cache (Kafka's default; our topics with <c>durability=memory</c>).</summary>
@@ -8,6 +8,9 @@ public enum DurabilityClass
 
     /// <summary>Acknowledged = fsynced (Kafka's <c>flush.messages=1</c>; our default).</summary>
     B,
+
+    /// <summary>Each broker at its defaults: ours fsyncs, and Kafka does not.</summary>
+    Defaults,
 }
 
 /// <summary>The shape of a load.</summary>
@@ -160,6 +163,12 @@ public sealed record Scenario
 
     /// <summary>The part before it, which is run the same way and not counted.</summary>
     public TimeSpan Warmup { get; init; } = TimeSpan.FromSeconds(5);
+
+    /// <summary>The limit of a warm-up on other topics, which comes first and ends when the broker's rate is steady.</summary>
+    public TimeSpan SteadyWarmupMax { get; init; }
+
+    /// <summary>The bytes that a partition retains, and the size of its segments; 0 leaves both at their defaults.</summary>
+    public int RetentionBytes { get; init; }
 
     /// <summary>The maximum bytes written per run, warm-up included, so that no system meets the kernel's dirty throttling.</summary>
     public long BytesWrittenMax { get; init; } = 3_000_000_000;

@@ -81,6 +81,17 @@ public static class WorkloadCatalogue
             "Kafka's own tools, franz-go and Confluent.Kafka against LogBroker and Kafka in turn: what is left is the difference of the "
                 + "brokers. Needs --kafka-home and --kgo-bench.",
             SameClientScenarios.All),
+        new(DefaultsScenarios.FsyncWorkload, "What does fsync cost with many partitions?",
+            "LogBroker against itself with durability=memory, and against the build of --earlier-server: latency and disk writes. Needs "
+                + "--kgo-bench; the next three need --kafka-home too.",
+            DefaultsScenarios.Fsync),
+        new("KEYED", "What do keyed records over many partitions get from both brokers at their defaults?",
+            "LogBroker fsyncs and Kafka does not. Latency at a rate that Kafka holds, and the most that gets through (max).",
+            DefaultsScenarios.Keyed),
+        new("RETENTION", "How long does a record take while retention deletes?",
+            "Small segments, and a retention check every second; otherwise both brokers have their defaults.", DefaultsScenarios.Retention),
+        new("BACKLOG", "How long does a record take while a consumer drains a backlog from the disk?",
+            "Both brokers at their defaults. The backlog is not in the page cache, and is read at 150 MB/s.", DefaultsScenarios.Backlog),
         new("START", "How soon does a broker with data serve again?",
             "A stop in the ordinary way, and a kill, with 100 partitions; the start with an empty directory is in every run.",
             [Start(RestartKind.Clean), Start(RestartKind.Kill)]),

@@ -11,7 +11,8 @@ internal static partial class Circumstances
     {
         MachineInfo machine = runs.Files[0].Machine;
         string[] days = [.. runs.All.Select(r => r.Run.Started).Order().Select(t => t.ToString("yyyy-MM-dd")).Distinct()];
-        IEnumerable<string> versions = runs.All.Where(r => !r.Contender.IsOurs && r.Run.Version is not null)
+        IEnumerable<string> versions = runs.All.Where(r => !r.Run.System.StartsWith(Contender.Ours, StringComparison.Ordinal))
+            .Where(r => r.Run.Version is not null)
             .Select(r => $"{r.Run.System} {r.Run.Version}").Distinct();
         IEnumerable<string> commands = runs.Files.Select(f => $"- commit `{f.Commit}`: `run {Paths().Replace(f.Arguments, "")}`\n");
         return $"{machine.Cpu}, {machine.Cores} cores, {Quantity.Text(machine.MemoryBytes, Unit.Bytes)} of memory, {machine.FileSystem}, "
@@ -37,6 +38,6 @@ internal static partial class Circumstances
     private static IEnumerable<string> Ends(string[] days) => days.Length > 1 ? [days[0], days[^1]] : days;
 
     /// <summary>Matches the paths of other systems' programs, which mean nothing on another machine.</summary>
-    [GeneratedRegex(@" --(kafka-home|kgo-bench|nats-server|nats) \S+")]
+    [GeneratedRegex(@" --(kafka-home|kgo-bench|nats-server|nats|earlier-server) \S+")]
     private static partial Regex Paths();
 }

@@ -29,6 +29,11 @@ public static class ConsoleSummary
             }
         }
 
+        if (DefaultsTables.AreFor(runs))
+        {
+            console.Profile.Out.Writer.Write(DefaultsTables.Of(runs));
+        }
+
         foreach (string line in runs.All.Select(r => Circumstances.WhatWentWrong(r.Run)).OfType<string>())
         {
             console.MarkupLine($"[red]{Markup.Escape(line.Replace("**", ""))}[/]");

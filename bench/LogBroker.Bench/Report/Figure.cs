@@ -41,6 +41,8 @@ internal static class Figures
         new("CPU of the busiest node, one core", Unit.PercentOfCore, false, r => r.Broker?.CpuPercentOfBusiest);
 
     public static readonly Figure RssAnon = new("peak RssAnon", Unit.Bytes, false, r => r.Broker?.RssAnonBytesPeak);
+    public static readonly Figure DiskWrites = new("disk writes", Unit.Count, false, r => r.Broker?.DiskWrites?.Count);
+    public static readonly Figure DiskBytes = new("written to the disk", Unit.Bytes, false, r => r.Broker?.DiskWrites?.Bytes);
     public static readonly Figure Restart = new("restart", Unit.Seconds, false, r => r.RestartSeconds);
 
     public static readonly Figure Unavailable = new(

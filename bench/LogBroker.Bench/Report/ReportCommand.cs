@@ -14,30 +14,31 @@ public static class ReportCommand
     public static Command Create()
     {
         var files = new Argument<string[]>("FILE") { Description = "Result files of run.", Arity = ArgumentArity.OneOrMore };
-        var page = new Option<string?>("--page")
+        var page = new Option<string[]>("--page")
         {
             Description = "A Markdown page to bring up to date: its parts between <!-- results --> and <!-- /results --> and between"
                 + " <!-- machine --> and <!-- /machine -->, and the charts that it shows, such as (charts/W1-A.svg)."
-                + " Without it the tables are printed.",
+                + " May be repeated. Without it the tables are printed.",
             HelpName = "FILE.md",
         };
         var command = new Command("report", "Render results as Markdown.") { files, page };
         command.SetAction(parsed => Run(
-            parsed.GetValue(files) ?? [], parsed.GetValue(page),
+            parsed.GetValue(files) ?? [], parsed.GetValue(page) ?? [],
             parsed.InvocationConfiguration.Output, parsed.InvocationConfiguration.Error));
         return command;
     }
 
-    private static int Run(IReadOnlyList<string> files, string? page, TextWriter output, TextWriter errors)
+    private static int Run(IReadOnlyList<string> files, string[] pages, TextWriter output, TextWriter errors)
     {
         try
         {
             var runs = new RunSet([.. files.Select(ResultFileJson.Read)]);
-            if (page is null)
+            if (pages.Length == 0)
             {
                 output.Write($"{Circumstances.Of(runs)}\n{ResultTables.Of(runs)}");
             }
-            else
+
+            foreach (string page in pages)
             {
                 Update(page, runs);
                 output.WriteLine($"{page} is up to date");
@@ -55,7 +56,7 @@ public static class ReportCommand
     private static void Update(string page, RunSet runs)
     {
         string text = ReportPage.Fill(File.ReadAllText(page), page, runs);
-        foreach ((string path, string name) in ReportPage.ChartsOf(text))
+        foreach ((string path, string name) in DefaultsTables.AreFor(runs) ? [] : ReportPage.ChartsOf(text))
         {
             string chart = runs.Scenarios.Where(s => s.Name == name).Select(s => ScenarioChart.Draw(runs, s)).FirstOrDefault()
                 ?? throw new BenchException($"{page} shows {path}, but the results have no numbers of a scenario {name}");

@@ -5,7 +5,8 @@ namespace LogBroker.Bench.Report;
 
 /// <summary>
 /// A page that is written by hand and has generated parts: the text between <c>&lt;!-- NAME --&gt;</c> and <c>&lt;!-- /NAME --&gt;</c>
-/// is replaced, and the charts that the page shows are drawn.
+/// is replaced, and the charts that the page shows are drawn. The parts <c>defaults</c> and <c>summary</c> come from a run with
+/// the brokers at their defaults, and the others from other runs; each kind of run leaves the parts of the other kind as they are.
 /// </summary>
 internal static partial class ReportPage
 {
@@ -19,14 +20,22 @@ internal static partial class ReportPage
         int filled = 0;
         string text = Part().Replace(page.ReplaceLineEndings("\n"), part =>
         {
-            filled++;
             string heading = part.Groups[1].Value;
+            if ((heading is "defaults" or "summary") != DefaultsTables.AreFor(runs))
+            {
+                return part.Value;
+            }
+
+            filled++;
             string content = heading switch
             {
                 "results" => ResultTables.Of(runs),
                 "goals" => GoalTable.Of(runs),
                 "machine" => Circumstances.Of(runs),
-                _ => throw new BenchException($"{name}: there is no part '{heading}', only results, goals and machine"),
+                "defaults" => $"{ResultTables.OfDefaults(runs)}\n{Circumstances.Of(runs)}",
+                "summary" => DefaultsTables.Summary(runs),
+                _ => throw new BenchException(
+                    $"{name}: there is no part '{heading}', only results, goals, machine, defaults and summary"),
             };
             return $"<!-- {heading} -->\n\n{content}\n<!-- /{heading} -->";
         });

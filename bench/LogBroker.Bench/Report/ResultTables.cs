@@ -22,23 +22,34 @@ internal static class ResultTables
             Append(text, Title(group.Key), Systems, runs, [.. group]);
         }
 
-        Scenario[] same = [.. runs.Scenarios.Where(s => s.IsSameClient)];
+        Scenario[] same = [.. runs.Scenarios.Where(s => s.IsSameClient && s.Class != DurabilityClass.Defaults)];
         if (same.Length > 0)
         {
             Append(text, "The same client, both brokers", Systems[..2], runs, same);
         }
 
-        string[] broken = [.. runs.All.Select(r => Circumstances.WhatWentWrong(r.Run)).OfType<string>().Select(l => $"- {l}\n")];
-        return text.Append(string.Concat(broken)).ToString().TrimEnd('\n') + "\n";
+        if (DefaultsTables.AreFor(runs))
+        {
+            text.Append($"**{Title(DurabilityClass.Defaults)}**\n\n{DefaultsTables.Of(runs)}\n");
+        }
+
+        return text.Append(Broken(runs)).ToString().TrimEnd('\n') + "\n";
     }
+
+    /// <summary>The table of the brokers at their defaults, with the same list below it.</summary>
+    public static string OfDefaults(RunSet runs) => $"{DefaultsTables.Of(runs)}\n{Broken(runs)}".TrimEnd('\n') + "\n";
 
     /// <summary>What an acknowledgement means, as the title of a table.</summary>
     public static string Title(DurabilityClass durability) => durability switch
     {
         DurabilityClass.A => "Acknowledged in the page cache (class A)",
         DurabilityClass.B => "Acknowledged after fsync (class B)",
+        DurabilityClass.Defaults => "Each broker at its defaults",
         _ => throw new ArgumentOutOfRangeException(nameof(durability), durability, "unknown class"),
     };
+
+    private static string Broken(RunSet runs) =>
+        string.Concat(runs.All.Select(r => Circumstances.WhatWentWrong(r.Run)).OfType<string>().Select(l => $"- {l}\n"));
 
     private static void Append(
         StringBuilder text, string title, (string System, string Title)[] systems, RunSet runs, Scenario[] scenarios)

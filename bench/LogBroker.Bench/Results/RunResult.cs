@@ -76,7 +76,16 @@ public sealed record BrokerUsage
     /// itself.
     /// </summary>
     public long? Syncs { get; init; }
+
+    /// <summary>What the data's device wrote, for any process; only in the class <see cref="DurabilityClass.Defaults"/>.</summary>
+    public DiskWrites? DiskWrites { get; init; }
     public required double Seconds { get; init; }
+}
+
+/// <summary>The write requests that a block device completed, and their bytes.</summary>
+public sealed record DiskWrites(long Count, long Bytes)
+{
+    public DiskWrites Since(DiskWrites before) => new(Count - before.Count, Bytes - before.Bytes);
 }
 
 /// <summary>Two seconds of 4 KiB append + fdatasync on the data disk, microseconds.</summary>

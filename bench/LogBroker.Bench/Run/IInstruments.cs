@@ -15,6 +15,9 @@ internal interface IInstruments
     /// <summary>Measures the raw write and read throughput of the disk. Takes a few seconds.</summary>
     Task<DiskProbeResult> ProbeDiskAsync(string directory, CancellationToken cancellationToken);
 
+    /// <summary>Writes all dirty pages back, and returns the writes of the directory's device so far; null if it has no device.</summary>
+    DiskWrites? ReadDiskWrites(string directory);
+
     /// <summary>Starts sampling the resource usage of processes.</summary>
     IUsageSpan WatchUsage(IReadOnlyList<int> processIds);
 

@@ -29,6 +29,7 @@ internal static class ListCommand
         }
 
         writer.WriteLine("A: acknowledged = in the page cache. B: acknowledged = fsynced. The two are never compared.");
+        writer.WriteLine("Defaults: LogBroker fsyncs, and Kafka does not.");
         return 0;
     }
 }

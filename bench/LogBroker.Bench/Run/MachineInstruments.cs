@@ -20,6 +20,8 @@ internal sealed class MachineInstruments : IInstruments
     public Task<DiskProbeResult> ProbeDiskAsync(string directory, CancellationToken cancellationToken) =>
         Task.Run(() => DiskProbe.Run(directory, DiskProbeBytesMax, DiskProbeDuration), cancellationToken);
 
+    public DiskWrites? ReadDiskWrites(string directory) => DiskCounters.Read(directory);
+
     public IUsageSpan WatchUsage(IReadOnlyList<int> processIds) => new UsageSpan(new ProcessUsageSampler(processIds, UsageInterval));
 
     public async Task<ISyncCount> CountSyncsAsync(

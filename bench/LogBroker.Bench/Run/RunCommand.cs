@@ -131,13 +131,14 @@ internal static class RunCommand
             progress.Warn(line.Contains("left out", StringComparison.Ordinal) ? line : "left out: " + line);
         }
 
-        if (work.IsInMemory && plan.Scenarios.Any(s => s.Class == DurabilityClass.B))
+        if (work.IsInMemory && plan.Scenarios.Any(s => s.Class != DurabilityClass.A))
         {
             progress.Warn($"{work.FullName} is in memory: an fsync costs nothing there, numbers of class B mean nothing; use --data-dir");
         }
 
         PlannedRun[] missing = [.. plan.Runs.Where(r => !log.Has(r))];
         TimeSpan expected = TimeSpan.FromSeconds(missing.Sum(r => (r.Scenario.Warmup + r.Scenario.Duration).TotalSeconds
+            + (r.Scenario.SteadyWarmupMax.TotalSeconds / 2)
             + (r.Scenario.PreloadBytes / PreloadBytesPerSecond) + SecondsAroundARun + SecondsOfCluster(r) + SecondsOfRepeats(r)));
         string already = missing.Length == plan.Runs.Count ? "" : $", {plan.Runs.Count - missing.Length} are there already";
         progress.Note(FormattableString.Invariant(

@@ -10,7 +10,7 @@ internal sealed class RunCommandOptions
     private const int RoundsMax = 100;
     private const int SecondsMax = 3600;
 
-    private readonly Option<string?> _workloads = Text("--workloads", "W1,W3", "Default: all but W10, W11, MOVE and KAFKA.");
+    private readonly Option<string?> _workloads = Text("--workloads", "W1,W3", "Default: those on one node with the SDK.");
     private readonly Option<string?> _scenarios = Text("--scenarios", "NAME,…", "Single scenarios; 'list' names them.");
     private readonly Option<string?> _systems = Text("--systems", "NAME,…", "logbroker, kafka, nats, redis; all when not given.");
     private readonly Option<string?> _classes = Text("--classes", "A,B", "A: acknowledged = in the page cache; B: = fsynced.");
@@ -22,6 +22,7 @@ internal sealed class RunCommandOptions
     private readonly Option<string?> _natsServer = Text("--nats-server", "FILE", "The NATS server.");
     private readonly Option<string?> _nats = Text("--nats", "FILE", "The NATS command line.");
     private readonly Option<string?> _logBrokerServer = Text("--logbroker-server", "FILE", "Another build of LogBroker's server.");
+    private readonly Option<string?> _earlierServer = Text("--earlier-server", "FILE", "An earlier build, as a rival in FSYNC.");
     private readonly Option<string?> _dataDirectory =
         Text("--data-dir", "DIR", "Where the data goes, below a directory of its own (default: the system's place for temporary files).");
 
@@ -30,6 +31,9 @@ internal sealed class RunCommandOptions
     private readonly Option<bool> _quick =
         Switch("--quick", "W1, W5, W6, a join and look-ups, LogBroker and Kafka, one short round: under four minutes.");
 
+    private readonly Option<bool> _goals =
+        Switch("--goals", "Only the scenarios and systems of the goals for the defaults, in two rounds; narrowed by --scenarios.");
+
     private readonly Option<bool> _countSyncs = Switch("--count-syncs", "Counts fsyncs by strace where a system does not; slows it down.");
     private readonly Option<bool> _keepData = Switch("--keep-data", "Leaves the data directories where they are.");
 
@@ -37,7 +41,7 @@ internal sealed class RunCommandOptions
     public IEnumerable<Option> All =>
     [
         _workloads, _scenarios, _systems, _classes, _rounds, _seconds, _warmupSeconds, _quick, _kafkaHome, _kgoBench, _natsServer, _nats,
-        _logBrokerServer, _out, _resume, _countSyncs, _dataDirectory, _keepData,
+        _goals, _logBrokerServer, _earlierServer, _out, _resume, _countSyncs, _dataDirectory, _keepData,
     ];
 
     /// <summary>Reads them.</summary>
@@ -52,6 +56,7 @@ internal sealed class RunCommandOptions
         Seconds = Number(parsed, _seconds, 1, SecondsMax),
         WarmupSeconds = Number(parsed, _warmupSeconds, 0, SecondsMax),
         Quick = parsed.GetValue(_quick),
+        Goals = parsed.GetValue(_goals),
         CountSyncs = parsed.GetValue(_countSyncs),
         KeepData = parsed.GetValue(_keepData),
         KafkaHome = Existing(parsed, _kafkaHome, Directory.Exists, "directory"),
@@ -59,6 +64,7 @@ internal sealed class RunCommandOptions
         NatsServer = Existing(parsed, _natsServer, File.Exists, "file"),
         Nats = Existing(parsed, _nats, File.Exists, "file"),
         LogBrokerServer = Existing(parsed, _logBrokerServer, File.Exists, "file"),
+        EarlierServer = Existing(parsed, _earlierServer, File.Exists, "file"),
         DataDirectory = Existing(parsed, _dataDirectory, Directory.Exists, "directory"),
         Out = parsed.GetValue(_out),
         Resume = Existing(parsed, _resume, File.Exists, "file"),
@@ -68,7 +74,7 @@ internal sealed class RunCommandOptions
     public RunOptions ReadStored(string arguments)
     {
         var command = new Command("run");
-        Option[] paths = [_kafkaHome, _kgoBench, _natsServer, _nats, _logBrokerServer];
+        Option[] paths = [_kafkaHome, _kgoBench, _natsServer, _nats, _logBrokerServer, _earlierServer];
         foreach (Option option in All)
         {
             command.Options.Add(option);

@@ -34,6 +34,7 @@ internal static class RunLine
             AddLatency(parts, "end to end", load?.EndToEnd);
         }
 
+        AddThroughput(parts, "backlog", load?.Drained, scenario);
         AddNodes(parts, result);
         AddGroupsAndTables(parts, result);
         if (result.Broker is { } broker)
@@ -44,9 +45,19 @@ internal static class RunLine
             parts.Add(Text($"{broker.RssAnonBytesPeak / 1e6:0} MB"));
         }
 
+        if (result.Broker?.DiskWrites is { } writes)
+        {
+            parts.Add(Text($"{writes.Count:N0} disk writes of {writes.Bytes / 1e6:N0} MB"));
+        }
+
         if (result.RestartSeconds is { } restart)
         {
             parts.Add(Text($"again there after {restart:0.00} s"));
+        }
+
+        if (load?.IsWarmupSteady == false)
+        {
+            parts.Add("warm-up not steady");
         }
 
         if (result.Verify is null)

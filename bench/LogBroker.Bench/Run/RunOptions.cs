@@ -23,6 +23,8 @@ internal sealed record RunOptions
 
     public bool Quick { get; init; }
 
+    public bool Goals { get; init; }
+
     public bool CountSyncs { get; init; }
 
     public bool KeepData { get; init; }
@@ -36,6 +38,8 @@ internal sealed record RunOptions
     public string? Nats { get; init; }
 
     public string? LogBrokerServer { get; init; }
+
+    public string? EarlierServer { get; init; }
 
     public string? DataDirectory { get; init; }
 
@@ -54,6 +58,7 @@ internal sealed record RunOptions
         Seconds = Seconds ?? earlier.Seconds,
         WarmupSeconds = WarmupSeconds ?? earlier.WarmupSeconds,
         Quick = Quick || earlier.Quick,
+        Goals = Goals || earlier.Goals,
         CountSyncs = CountSyncs || earlier.CountSyncs,
     };
 
@@ -69,12 +74,14 @@ internal sealed record RunOptions
         Add("--seconds", Number(Seconds));
         Add("--warmup-seconds", Number(WarmupSeconds));
         Add("--quick", Quick ? "" : null);
+        Add("--goals", Goals ? "" : null);
         Add("--count-syncs", CountSyncs ? "" : null);
         Add("--kafka-home", KafkaHome is null ? null : "DIR");
         Add("--kgo-bench", KgoBench is null ? null : "FILE");
         Add("--nats-server", NatsServer is null ? null : "FILE");
         Add("--nats", Nats is null ? null : "FILE");
         Add("--logbroker-server", LogBrokerServer is null ? null : "FILE");
+        Add("--earlier-server", EarlierServer is null ? null : "FILE");
         return string.Join(' ', words);
 
         void Add(string name, string? value)

@@ -1,4 +1,5 @@
 using LogBroker.Bench.Plan;
+using LogBroker.Bench.Report;
 using LogBroker.Bench.Systems;
 
 namespace LogBroker.Bench.Run;
@@ -20,6 +21,7 @@ internal sealed record RunPlan(IReadOnlyList<Scenario> Scenarios, IReadOnlyList<
     // Of several load programs the one that is known to get most out of its system; otherwise the first.
     private const string QuickClient = "franz-go";
 
+    private const int GoalRounds = 2;
     private const int QuickRepeats = 2;
     private static readonly TimeSpan QuickDuration = TimeSpan.FromSeconds(3);
     private static readonly TimeSpan QuickWarmup = TimeSpan.FromSeconds(2);
@@ -49,12 +51,20 @@ internal sealed record RunPlan(IReadOnlyList<Scenario> Scenarios, IReadOnlyList<
             throw new UsageException("no system can be run: " + string.Join("; ", leftOut));
         }
 
-        int rounds = options.Rounds ?? (options.Quick ? 1 : DefaultRounds);
-        PlannedRun[] runs = [.. scenarios.SelectMany(s => RunsOf(s, rounds, present, options.Quick))];
+        int rounds = options.Rounds ?? options switch
+        {
+            { Quick: true } => 1,
+            { Goals: true } => GoalRounds,
+            _ => DefaultRounds,
+        };
+        PlannedRun[] runs = [.. scenarios.SelectMany(s => RunsOf(s, rounds, SystemsFor(s, present, options), options.Quick))];
         return runs.Length == 0
             ? throw new UsageException("none of the systems has a load program for these scenarios")
             : new RunPlan([.. runs.Select(r => r.Scenario).Distinct()], runs, leftOut);
     }
+
+    private static List<IBenchedSystem> SystemsFor(Scenario scenario, List<IBenchedSystem> systems, RunOptions options) =>
+        options.Goals ? [.. systems.Where(s => DefaultsTables.GoalRuns.Contains((scenario.Name, s.Name)))] : systems;
 
     private static IEnumerable<PlannedRun> RunsOf(Scenario scenario, int rounds, IReadOnlyList<IBenchedSystem> systems, bool isQuick)
     {
@@ -85,7 +95,7 @@ internal sealed record RunPlan(IReadOnlyList<Scenario> Scenarios, IReadOnlyList<
         IReadOnlyList<string>? names = options.Quick ? QuickScenarios : options.Scenarios;
 
         // Three-node and same-client scenarios are slow, so they run only when named.
-        bool isNamed = (options.Workloads ?? options.Scenarios) is not null;
+        bool isNamed = options.Goals || (options.Workloads ?? options.Scenarios) is not null;
         Scenario[] chosen =
         [
             .. all.Where(s => options.Workloads?.Contains(s.Workload, StringComparer.OrdinalIgnoreCase) ?? true)
@@ -131,10 +141,11 @@ internal sealed record RunPlan(IReadOnlyList<Scenario> Scenarios, IReadOnlyList<
             } : scenario;
         }
 
+        bool isShort = options.Quick || (options.Goals && scenario.Class != DurabilityClass.Defaults);
         return scenario with
         {
-            Duration = Chosen(options.Seconds, options.Quick ? QuickDuration : scenario.Duration),
-            Warmup = Chosen(options.WarmupSeconds, options.Quick ? QuickWarmup : scenario.Warmup),
+            Duration = Chosen(options.Seconds, isShort ? QuickDuration : scenario.Duration),
+            Warmup = Chosen(options.WarmupSeconds, isShort ? QuickWarmup : scenario.Warmup),
         };
 
         static TimeSpan Chosen(int? seconds, TimeSpan otherwise) => seconds is { } s ? TimeSpan.FromSeconds(s) : otherwise;

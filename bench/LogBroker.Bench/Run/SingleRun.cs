@@ -40,7 +40,7 @@ internal sealed class SingleRun(PlannedRun run, bool countsSyncs, IProcessStarte
         double seconds = TimeLimitOfLoad(scenario).TotalSeconds;
         long rateBound = (long)(scenario.RecordsPerSecond * (double)scenario.ValueBytes * seconds);
         long bytes = rateBound > 0 ? Math.Min(rateBound, scenario.BytesWrittenMax) : scenario.BytesWrittenMax;
-        return bytes * scenario.Nodes * 5 / 4;
+        return (bytes + (scenario.IsPreloaded ? scenario.PreloadBytes : 0)) * scenario.Nodes * 5 / 4;
 
         static TimeSpan TimeLimitOfLoad(Scenario scenario) => scenario.Kind == LoadKind.Failover
             ? PerNodeEnd * Math.Max(scenario.NodeEnds, scenario.NodeEndsOfRivals)
@@ -148,13 +148,15 @@ internal sealed class SingleRun(PlannedRun run, bool countsSyncs, IProcessStarte
         await using ISyncCount? counter = countsSyncs && syncsBefore is null
             ? await instruments.CountSyncsAsync(system.ProcessIds, directory, processes, cancellationToken)
             : null;
+        DiskWrites? writesBefore = run.Scenario.Class == DurabilityClass.Defaults ? instruments.ReadDiskWrites(directory) : null;
         using IUsageSpan span = instruments.WatchUsage(system.ProcessIds);
         ClientResult load = await system.RunAsync(run.Client, run.Scenario, cancellationToken);
         BrokerUsage usage = span.Stop(BytesMoved(run.Scenario, load));
         long? syncs = counter is null
             ? await system.SyncsAsync(cancellationToken) - syncsBefore
             : await counter.StopAsync();
-        return (load, usage with { Syncs = syncs });
+        DiskWrites? writes = writesBefore is null ? null : instruments.ReadDiskWrites(directory)?.Since(writesBefore);
+        return (load, usage with { Syncs = syncs, DiskWrites = writes });
     }
 
     private static string Incomplete(VerifyResult verify) => verify.RecordsFound < verify.RecordsExpected

@@ -17,10 +17,10 @@ public sealed class WorkloadCatalogueTests
     }
 
     [Fact]
-    public void Latency_is_measured_without_linger_but_for_fan_out() =>
+    public void Latency_is_measured_without_linger_but_for_fan_out_and_keyed_records() =>
         Assert.All(
             WorkloadCatalogue.All.SelectMany(w => w.Scenarios).Where(s => s.Kind is LoadKind.FixedRate or LoadKind.Singles),
-            s => Assert.Equal(s.Workload == "W9" ? TimeSpan.FromMilliseconds(1) : TimeSpan.Zero, s.Linger));
+            s => Assert.Equal(s.Workload == "W9" || s.Class == DurabilityClass.Defaults ? 1 : 0, s.Linger.TotalMilliseconds));
 
     [Fact]
     public void Groups_have_even_shares() =>

@@ -116,17 +116,17 @@ internal sealed class KafkaBroker : IAsyncDisposable, INodes, IMovingNodes
         _watchedTopic = topic;
     }
 
-    /// <summary>Records in all topics but Kafka's own.</summary>
-    public async Task<long> CountRecordsAsync(CancellationToken cancellationToken)
-    {
-        IReadOnlyList<KafkaPartition> partitions = await PartitionsAsync(cancellationToken);
-        IReadOnlyList<KafkaOffset> ends = await OffsetsAsync(partitions, KafkaRequests.LatestOffset, cancellationToken);
-        IReadOnlyList<KafkaOffset> starts = await OffsetsAsync(partitions, KafkaRequests.EarliestOffset, cancellationToken);
-        return ends.Sum(Known) - starts.Sum(Known);
+    /// <summary>Records ever written to all topics but Kafka's own.</summary>
+    public Task<long> CountWrittenRecordsAsync(CancellationToken cancellationToken) =>
+        SumOffsetsAsync(KafkaRequests.LatestOffset, cancellationToken);
 
-        static long Known(KafkaOffset offset) =>
-            offset.Offset ?? throw new BenchException($"Partition {offset.Topic}/{offset.Index} does not answer");
-    }
+    /// <summary>Records that those topics no longer have.</summary>
+    public Task<long> CountDeletedRecordsAsync(CancellationToken cancellationToken) =>
+        SumOffsetsAsync(KafkaRequests.EarliestOffset, cancellationToken);
+
+    /// <summary>The address of the leader of a topic's first partition.</summary>
+    public async Task<string> LeaderAddressAsync(string topic, CancellationToken cancellationToken) =>
+        _nodes[(await PartitionsAsync(cancellationToken)).First(p => p.Topic == topic && p.Index == 0).Leader - 1].Address;
 
     /// <summary>The records of each partition of a topic.</summary>
     public async Task<IReadOnlyList<long>> RecordsOfAsync(string topic, CancellationToken cancellationToken)
@@ -212,6 +212,12 @@ internal sealed class KafkaBroker : IAsyncDisposable, INodes, IMovingNodes
 
     private async Task<IReadOnlyList<KafkaPartition>> PartitionsAsync(CancellationToken cancellationToken) =>
         (await AnyNode.MetadataAsync(cancellationToken)).Partitions;
+
+    private async Task<long> SumOffsetsAsync(long which, CancellationToken cancellationToken)
+    {
+        IReadOnlyList<KafkaOffset> offsets = await OffsetsAsync(await PartitionsAsync(cancellationToken), which, cancellationToken);
+        return offsets.Sum(o => o.Offset ?? throw new BenchException($"Partition {o.Topic}/{o.Index} does not answer"));
+    }
 
     /// <summary>Only the leader of a partition reports its offsets.</summary>
     private async Task<IReadOnlyList<KafkaOffset>> OffsetsAsync(

@@ -14,6 +14,12 @@ internal sealed class KafkaClients(string? kafkaHome, string? kgoBenchFile)
     /// <summary>Those that can run a scenario.</summary>
     public IReadOnlyList<string> For(Scenario scenario)
     {
+        if (scenario.Class == DurabilityClass.Defaults)
+        {
+            // Kafka's own producer writes the backlog.
+            return kgoBenchFile == null || (scenario.IsPreloaded && kafkaHome == null) ? [] : [KgoLoads.Client];
+        }
+
         if (JavaGroups.IsFor(scenario))
         {
             return JavaGroups.ClientsFor(scenario);
@@ -51,6 +57,9 @@ internal sealed class KafkaClients(string? kafkaHome, string? kgoBenchFile)
         KgoLoads? kgo = kgoBenchFile == null ? null : new KgoLoads(broker, KgoLoads.Client, [Path.GetFullPath(kgoBenchFile)], processes);
         var confluent = new KgoLoads(broker, ConfluentLoad.ClientName, ConfluentLoad.Program, processes);
         var groups = new JavaGroups(home, broker, dataDirectory, processes);
-        return new RunningKafka(version, configuration, broker, tools, kgo, confluent, groups, processes);
+        return new RunningKafka(version, configuration, broker, tools, kgo, confluent, groups, processes)
+        {
+            Defaults = kgo == null ? null : new DefaultsLoads(broker, kgo, tools, dataDirectory),
+        };
     }
 }

@@ -80,7 +80,7 @@ internal static class KafkaProperties
         return config;
     }
 
-    /// <summary>Scenario-specific settings: the session timeout if members die, and a cleaner without backoff.</summary>
+    /// <summary>Scenario-specific settings: the session timeout if members die, and a cleaner or retention that does not wait.</summary>
     private static IEnumerable<string> Own(Scenario scenario)
     {
         string session = GroupScenarios.SessionTimeout.TotalMilliseconds.ToString(CultureInfo.InvariantCulture);
@@ -89,6 +89,8 @@ internal static class KafkaProperties
             { Step: GroupStep.Death } =>
                 [$"group.consumer.min.session.timeout.ms={session}", $"group.consumer.session.timeout.ms={session}"],
             { Kind: LoadKind.Compaction } => ["log.cleaner.backoff.ms=500"],
+            { RetentionBytes: > 0 } =>
+                ["log.retention.check.interval.ms=1000", "log.initial.task.delay.ms=1000", "log.segment.delete.delay.ms=0"],
             _ => [],
         };
     }

@@ -33,7 +33,8 @@ public sealed class KafkaSystem(string? kafkaHome, string? kgoBenchFile) : IBenc
         return HasJava() ? null : "Kafka needs Java, and there is none in JAVA_HOME or PATH";
     }
 
-    public IReadOnlyList<string> ClientsFor(Scenario scenario) => _clients.For(scenario);
+    public IReadOnlyList<string> ClientsFor(Scenario scenario) =>
+        scenario.Workload == DefaultsScenarios.FsyncWorkload ? [] : _clients.For(scenario);
 
     public async Task<IRunningSystem> StartAsync(
         string dataDirectory, Scenario scenario, IProcessStarter processes, CancellationToken cancellationToken)
@@ -52,7 +53,8 @@ public sealed class KafkaSystem(string? kafkaHome, string? kgoBenchFile) : IBenc
             : $"{scenario.Nodes} combined nodes, heap {KafkaBroker.HeapMegabytes(scenario)} MiB each, "
                 + $"replication factor {scenario.Replicas}, min.insync.replicas {(scenario.Replicas / 2) + 1}";
         string configuration = $"KRaft, {nodes}, {durability}, acks=all, no compression, one partition of committed offsets"
-            + (scenario.Kind == LoadKind.Compaction ? ", log.cleaner.backoff.ms=500" : "");
+            + (scenario.Kind == LoadKind.Compaction ? ", log.cleaner.backoff.ms=500" : "")
+            + (scenario.RetentionBytes > 0 ? ", a retention check every second" : "");
         return _clients.Attach(broker, VersionIn(home), configuration, data, processes);
     }
 

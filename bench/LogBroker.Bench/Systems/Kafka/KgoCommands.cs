@@ -9,6 +9,11 @@ internal static class KgoCommands
     /// <summary>What its topics' names start with.</summary>
     public const string TopicPrefix = "bench";
 
+    private const int RoundRobinRate = 2_000_000;
+
+    /// <summary>A millisecond's worth, the unit of the duration.</summary>
+    private const int RoundRobinRecordsMin = RoundRobinRate / 1_000;
+
     /// <summary>Produce this many records as fast as it can, then read them.</summary>
     public static IReadOnlyList<string> Throughput(
         string address, IReadOnlyDictionary<string, string> topicConfig, Scenario scenario, long records) =>
@@ -30,6 +35,21 @@ internal static class KgoCommands
         "-warmup", Milliseconds(scenario.Warmup),
     ];
 
+    /// <summary>
+    /// So many records as fast as it can, each to the next partition, with a consumer at the tail. Only the open loop has that
+    /// partitioner, so this is an open loop at a rate that no broker reaches.
+    /// </summary>
+    public static IReadOnlyList<string> RoundRobin(
+        string address, IReadOnlyDictionary<string, string> topicConfig, Scenario scenario, long records) =>
+    [
+        .. Common(address, topicConfig, scenario),
+        "-rate", Text(RoundRobinRate),
+        "-min-rate-share", "0",
+        "-duration", Milliseconds(TimeSpan.FromSeconds((double)Math.Max(records, RoundRobinRecordsMin) / RoundRobinRate)),
+        "-producers", Text(scenario.Producers),
+        "-buffered", Text(RecordsBuffered(scenario)),
+    ];
+
     /// <summary>franz-go bounds records, not bytes.</summary>
     public static long RecordsBuffered(Scenario scenario) => scenario.Kind == LoadKind.Singles
         ? scenario.RecordsInFlight
@@ -37,7 +57,10 @@ internal static class KgoCommands
 
     private static IEnumerable<string> Common(string address, IReadOnlyDictionary<string, string> topicConfig, Scenario scenario)
     {
-        string config = string.Join(',', topicConfig.Select(c => $"{c.Key}={c.Value}"));
+        string[] retention = scenario.RetentionBytes == 0
+            ? []
+            : [$"retention.bytes={Text(scenario.RetentionBytes)}", $"segment.bytes={Text(scenario.RetentionBytes)}"];
+        string config = string.Join(',', topicConfig.Select(c => $"{c.Key}={c.Value}").Concat(retention));
         return
         [
             "-brokers", address,

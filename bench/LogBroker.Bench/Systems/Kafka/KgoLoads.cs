@@ -78,6 +78,19 @@ internal sealed class KgoLoads(KafkaBroker broker, string client, IReadOnlyList<
         FixedRateAsync(
             scenario, [.. KgoCommands.FixedRate(broker.Address, broker.TopicConfig, scenario), "-min-rate-share", "0"], cancellationToken);
 
+    /// <summary>Writes about so many records as fast as it can, each to the next partition, with a consumer at the tail.</summary>
+    public async Task<ClientResult> RoundRobinAsync(Scenario scenario, long records, CancellationToken cancellationToken)
+    {
+        IReadOnlyList<string> arguments = KgoCommands.RoundRobin(broker.Address, broker.TopicConfig, scenario, records);
+        return await FixedRateAsync(scenario, arguments, cancellationToken) with
+        {
+            PublishDelay = null,
+            Ack = null,
+            EndToEnd = null,
+            Remark = "the time ends when the last record is handed to its producer",
+        };
+    }
+
     private async Task<ClientResult> FixedRateAsync(
         Scenario scenario, IReadOnlyList<string> arguments, CancellationToken cancellationToken)
     {

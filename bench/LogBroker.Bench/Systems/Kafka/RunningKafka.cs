@@ -23,6 +23,9 @@ internal sealed class RunningKafka(
     private IReadOnlyList<IRunningProcess> _attached = [];
     private string _topic = JavaTopic;
 
+    /// <summary>Null without kgo-bench.</summary>
+    public DefaultsLoads? Defaults { get; init; }
+
     public IReadOnlyList<int> ProcessIds => broker.ProcessIds;
 
     public TimeSpan StartTime => broker.StartTime;
@@ -33,6 +36,11 @@ internal sealed class RunningKafka(
 
     public async Task<ClientResult?> PrepareAsync(string client, Scenario scenario, CancellationToken cancellationToken)
     {
+        if (scenario.Class == DurabilityClass.Defaults)
+        {
+            return await Defaults!.PrepareAsync(scenario, cancellationToken);
+        }
+
         if (client is KgoLoads.Client or ConfluentLoad.ClientName)
         {
             return null; // they make a topic of their own in each run
@@ -77,6 +85,11 @@ internal sealed class RunningKafka(
 
     public async Task<ClientResult> RunAsync(string client, Scenario scenario, CancellationToken cancellationToken)
     {
+        if (scenario.Class == DurabilityClass.Defaults)
+        {
+            return await Defaults!.RunAsync(scenario, cancellationToken);
+        }
+
         if (scenario.ColdCache)
         {
             await PageCache.DropAsync(cancellationToken);
@@ -124,11 +137,26 @@ internal sealed class RunningKafka(
     }
 
     public async Task<VerifyResult?> VerifyAsync(
-        string client, Scenario scenario, ClientResult written, CancellationToken cancellationToken) =>
-        scenario.Kind == LoadKind.Compaction ? await groups.VerifyAsync(_topic, scenario, written, cancellationToken)
-        : written.RecordsAcknowledged is { } expected
-            ? new VerifyResult(expected, await broker.CountRecordsAsync(cancellationToken), null)
-            : null;
+        string client, Scenario scenario, ClientResult written, CancellationToken cancellationToken)
+    {
+        if (scenario.Kind == LoadKind.Compaction)
+        {
+            return await groups.VerifyAsync(_topic, scenario, written, cancellationToken);
+        }
+
+        if (written.RecordsAcknowledged is not { } expected)
+        {
+            return null;
+        }
+
+        long found = await broker.CountWrittenRecordsAsync(cancellationToken);
+        if (scenario.RetentionBytes == 0)
+        {
+            found -= await broker.CountDeletedRecordsAsync(cancellationToken);
+        }
+
+        return new VerifyResult(expected, found, null);
+    }
 
     public Task<TimeSpan> RestartAsync(bool isKilled, Scenario scenario, CancellationToken cancellationToken) =>
         scenario.Nodes == 1

@@ -19,14 +19,15 @@ internal static class KafkaListenerNodes
         IReadOnlyList<IReadOnlyList<string>> arguments = scenario.Nodes == 1
             ? [["--grpc", "127.0.0.1:0", "--http", "127.0.0.1:0"]]
             : LogBrokerNodes.ClusterArguments(scenario.Nodes, ports[scenario.Nodes..], LogBrokerNodes.SecretFile(dataDirectory));
+        string[] retention = scenario.RetentionBytes > 0 ? ["--storage:retentioncheckinterval", "1s"] : [];
         KafkaNode[] nodes =
         [
             .. arguments.Select((own, i) =>
             {
                 string address = string.Create(CultureInfo.InvariantCulture, $"127.0.0.1:{ports[i]}");
                 string data = Path.Combine(dataDirectory, $"node{i + 1}");
-                return new KafkaNode(
-                    new NodeProgram(serverFile, ["--data-dir", data, "--kafka", address, .. own], NoEnvironment), ports[i], processes);
+                var program = new NodeProgram(serverFile, ["--data-dir", data, "--kafka", address, .. own, .. retention], NoEnvironment);
+                return new KafkaNode(program, ports[i], processes);
             }),
         ];
         IReadOnlyDictionary<string, string> config = LoadTarget.TopicConfig(scenario);

@@ -28,7 +28,7 @@ public sealed class NatsSystem(string? natsServerFile, string? natsFile) : IBenc
     public IReadOnlyList<string> ClientsFor(Scenario scenario) => scenario.Kind switch
     {
         LoadKind.Rebalance or LoadKind.Compaction or LoadKind.TableGet or LoadKind.Idempotence or LoadKind.Move => [],
-        _ when scenario.Groups > 0 => [],
+        _ when scenario.Groups > 0 || scenario.Class == DurabilityClass.Defaults => [],
         LoadKind.Ingest when scenario is { Partitions: 1, Nodes: 1 } => [CliClient, FastClient],
         LoadKind.FixedRate when scenario.Nodes == 1 => [],
         LoadKind.FixedRate or LoadKind.Failover or LoadKind.Rejoin => [HarnessClient],

@@ -46,6 +46,17 @@ public sealed class ReportPageTests
             System.IO.File.Exists(Path.Combine(RepositoryRoot.Path, "docs", "reference", c.Path)), c.Path));
     }
 
+    [Theory]
+    [InlineData("README.md")]
+    [InlineData("docs/reference/benchmarks.md")]
+    public void The_tables_of_the_defaults_are_made_of_their_baseline(string name)
+    {
+        string baseline = Path.Combine(RepositoryRoot.Path, "bench", "baselines", "defaults.json");
+        Assert.SkipUnless(System.IO.File.Exists(baseline), "there is no baseline of the defaults");
+        string page = System.IO.File.ReadAllText(Path.Combine(RepositoryRoot.Path, name));
+        Assert.Equal(page, ReportPage.Fill(page, name, new RunSet([ResultFileJson.Read(baseline)])));
+    }
+
     [Fact]
     public void The_figures_of_the_README_stand_on_the_page()
     {

@@ -25,6 +25,8 @@ internal sealed class FakeInstruments : IInstruments
         return Task.FromResult(new DiskProbeResult(300, 900));
     }
 
+    public DiskWrites? ReadDiskWrites(string directory) => null;
+
     public IUsageSpan WatchUsage(IReadOnlyList<int> processIds) => new Span();
 
     public Task<ISyncCount> CountSyncsAsync(
