@@ -10,16 +10,17 @@ internal static class Placement
 {
     /// <summary>
     /// Chooses the voters of <paramref name="count"/> new partitions, the preferred leader first. Draining nodes lead only as a last
-    /// resort; unreachable nodes get replicas only if there are not enough others.
+    /// resort; unavailable nodes get replicas only if there are not enough others.
     /// </summary>
     /// <param name="state">Nodes and topics as committed.</param>
-    /// <param name="isReachable">Whether a node is currently reachable.</param>
+    /// <param name="presenceOf">What is known of a node now.</param>
     /// <param name="count">New partitions.</param>
     /// <param name="replicas">Replicas of each; at most <see cref="MetadataState.EligibleNodes"/>.</param>
-    public static IReadOnlyList<PartitionPlacement> Choose(MetadataState state, Func<NodeId, bool> isReachable, int count, int replicas)
+    public static IReadOnlyList<PartitionPlacement> Choose(
+        MetadataState state, Func<NodeId, NodePresence> presenceOf, int count, int replicas)
     {
         NodeCandidate[] candidates =
-            [.. state.EligibleNodes.Select(n => new NodeCandidate(n, isReachable(n.Node), state.Draining.Contains(n.Node)))];
+            [.. state.EligibleNodes.Select(n => new NodeCandidate(n, presenceOf(n.Node), state.Draining.Contains(n.Node)))];
         Invariant.Require(replicas > 0 && replicas <= candidates.Length);
         Dictionary<NodeId, NodeCandidate> candidateOf = candidates.ToDictionary(s => s.Node.Node);
         foreach (IReadOnlyList<NodeId> nodes in state.Catalog.Topics.SelectMany(PartitionInfo.AllOf).Select(p => p.FinalNodes))
@@ -45,13 +46,14 @@ internal static class Placement
     }
 
     /// <summary>Builds placements from an explicit assignment of registered nodes, the preferred leader first.</summary>
-    public static IReadOnlyList<PartitionPlacement> Given(MetadataState state, IReadOnlyList<IReadOnlyList<NodeId>> replicas) =>
-        [.. replicas.Select(r => new PartitionPlacement([.. r.Select(n => new FormedVoter(n, state.Node(n)!.Directory))]))];
+    public static IReadOnlyList<PartitionPlacement> Given(
+        MetadataState state, Func<NodeId, NodePresence> presenceOf, IReadOnlyList<IReadOnlyList<NodeId>> replicas) =>
+        [.. replicas.Select(nodes => new PartitionPlacement([.. nodes.Select(node => presenceOf(node).AsVoter(state.Node(node)!))]))];
 
     private static PartitionPlacement ChooseOne(NodeCandidate[] candidates, int replicas)
     {
         var chosen = new List<NodeCandidate>(replicas);
-        NodeCandidate leader = candidates.OrderBy(s => s.IsReachable ? 0 : 1).ThenBy(s => s.IsDraining ? 1 : 0)
+        NodeCandidate leader = candidates.OrderBy(s => s.Presence.IsAvailable ? 0 : 1).ThenBy(s => s.IsDraining ? 1 : 0)
             .ThenBy(s => s.Leaders).ThenBy(s => s.Replicas).ThenBy(s => s.Node.Node.Value).First();
         leader.Leaders++;
         chosen.Add(leader);
@@ -60,7 +62,7 @@ internal static class Placement
             // The second replica takes over when the leader fails, so spread those too.
             bool isSecond = chosen.Count == 1;
             chosen.Add(candidates.Except(chosen)
-                .OrderBy(s => s.IsReachable ? 0 : 1)
+                .OrderBy(s => s.Presence.IsAvailable ? 0 : 1)
                 .ThenBy(s => chosen.Count(c => c.Node.Rack == s.Node.Rack && s.Node.Rack.Length > 0))
                 .ThenBy(s => isSecond ? s.SecondReplicas : 0)
                 .ThenBy(s => s.Replicas).ThenBy(s => s.Leaders).ThenBy(s => s.Node.Node.Value).First());
@@ -76,14 +78,14 @@ internal static class Placement
             candidate.Replicas++;
         }
 
-        return new PartitionPlacement([.. chosen.Select(c => new FormedVoter(c.Node.Node, c.Node.Directory))]);
+        return new PartitionPlacement([.. chosen.Select(c => c.Presence.AsVoter(c.Node))]);
     }
 
-    private sealed class NodeCandidate(NodeRecord node, bool isReachable, bool isDraining)
+    private sealed class NodeCandidate(NodeRecord node, NodePresence presence, bool isDraining)
     {
         public NodeRecord Node => node;
 
-        public bool IsReachable => isReachable;
+        public NodePresence Presence => presence;
 
         public bool IsDraining => isDraining;
 

@@ -78,7 +78,7 @@ internal sealed class TopicCommands(
     private PartitionDescription[] PlannedPartitions(TopicInfo topic, IReadOnlyList<IReadOnlyList<NodeId>>? replicas)
     {
         bool hasNodes = !self.IsStandalone && topic.ReplicationFactor <= cluster.Metadata.State.EligibleNodes.Count;
-        IReadOnlyList<PartitionPlacement> placed = hasNodes ? Place(topic, topic.PartitionCount, replicas) : [];
+        IReadOnlyList<PartitionPlacement> placed = hasNodes ? Place(topic, topic.PartitionCount, replicas, Presences()) : [];
         return
         [
             .. Enumerable.Range(0, topic.PartitionCount).Select(i =>
@@ -112,8 +112,13 @@ internal sealed class TopicCommands(
         topic = topic.Id == default ? topic with { Id = NewTopicId(topic.Name) } : topic;
         var record = new MetadataRecord.TopicCreated(
             topic.Id, topic.Name, topic.PartitionCount, topic.ReplicationFactor, topic.Overrides, topic.RequestId);
-        MetadataRecord[] records = [record, .. PlacementRecord(topic, 0, topic.PartitionCount, replicas), .. RecompressionRecords(topic)];
-        if (await controller.CommitAndHost([.. records, .. more]) is { } error)
+        Result<MetadataRecord[]> placed = PlacementRecords(topic, 0, topic.PartitionCount, replicas);
+        if (!placed.IsOk)
+        {
+            return placed.Error;
+        }
+
+        if (await controller.CommitAndHost([record, .. placed.Value, .. RecompressionRecords(topic), .. more]) is { } error)
         {
             return error;
         }
@@ -140,15 +145,37 @@ internal sealed class TopicCommands(
         topic.IsRecompressionEnabled ? [new MetadataRecord.RecompressionEnabled(topic.Id)] : [];
 
     /// <summary>The record that places new partitions; none in a single-node cluster.</summary>
-    private IEnumerable<MetadataRecord> PlacementRecord(
-        TopicInfo topic, int first, int count, IReadOnlyList<IReadOnlyList<NodeId>>? replicas) => self.IsStandalone
-        ? []
-        : [new MetadataRecord.PartitionsPlaced(topic.Id, first, Place(topic, count, replicas))];
+    private Result<MetadataRecord[]> PlacementRecords(TopicInfo topic, int first, int count, IReadOnlyList<IReadOnlyList<NodeId>>? replicas)
+    {
+        if (self.IsStandalone)
+        {
+            return Array.Empty<MetadataRecord>();
+        }
 
-    private IReadOnlyList<PartitionPlacement> Place(TopicInfo topic, int count, IReadOnlyList<IReadOnlyList<NodeId>>? replicas) =>
+        Dictionary<NodeId, NodePresence> presences = Presences();
+        IReadOnlyList<PartitionPlacement> placements = Place(topic, count, replicas, presences);
+        foreach (PartitionPlacement placement in placements)
+        {
+            // Only a leader restores voting rights (R24), so a partition without a majority that has them would never elect one.
+            NodeId[] stale = [.. placement.Nodes.Where(node => presences[node].IsStale)];
+            if (2 * stale.Length >= placement.Nodes.Count)
+            {
+                return new BrokerError(
+                    ErrorCode.NotLeader, $"node {stale[0]} is assigned a replica but has not renewed its stale data directory yet");
+            }
+        }
+
+        return new MetadataRecord[] { new MetadataRecord.PartitionsPlaced(topic.Id, first, placements) };
+    }
+
+    private Dictionary<NodeId, NodePresence> Presences() =>
+        cluster.Metadata.State.Nodes.ToDictionary(node => node.Node, node => NodePresence.Of(node.Node, self, peers));
+
+    private IReadOnlyList<PartitionPlacement> Place(
+        TopicInfo topic, int count, IReadOnlyList<IReadOnlyList<NodeId>>? replicas, Dictionary<NodeId, NodePresence> presences) =>
         replicas is null
-            ? Placement.Choose(cluster.Metadata.State, peers.IsReachable, count, topic.ReplicationFactor)
-            : Placement.Given(cluster.Metadata.State, replicas);
+            ? Placement.Choose(cluster.Metadata.State, node => presences[node], count, topic.ReplicationFactor)
+            : Placement.Given(cluster.Metadata.State, node => presences[node], replicas);
 
     /// <summary>Implements <c>IBroker.AlterTopic</c>.</summary>
     public async ValueTask<Result<TopicDescription>> Alter(AlterTopicCommand command, CancellationToken cancellation) =>
@@ -224,8 +251,13 @@ internal sealed class TopicCommands(
                 return found.Value.Describe();
             }
 
-            var added = new MetadataRecord.PartitionsAdded(info.Id, partitions);
-            if (await controller.CommitAndHost([added, .. PlacementRecord(info, info.PartitionCount, more, command.Replicas)]) is { } error)
+            Result<MetadataRecord[]> placed = PlacementRecords(info, info.PartitionCount, more, command.Replicas);
+            if (!placed.IsOk)
+            {
+                return placed.Error;
+            }
+
+            if (await controller.CommitAndHost([new MetadataRecord.PartitionsAdded(info.Id, partitions), .. placed.Value]) is { } error)
             {
                 return error;
             }

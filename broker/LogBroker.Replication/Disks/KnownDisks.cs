@@ -88,6 +88,17 @@ internal sealed class KnownDisks
         }
     }
 
+    /// <summary>True if a peer reported this directory last, and it is a stale copy. The peer is about to give it a new id.</summary>
+    public bool IsReportedStale(NodeId peer, DirectoryId directory)
+    {
+        lock (_lock)
+        {
+            return _lastReported.TryGetValue(peer, out (BootId Boot, DirectoryId Disk, bool IsStale) last)
+                && last.Disk == directory
+                && last.IsStale;
+        }
+    }
+
     /// <summary>A node has one data directory at a time, so any earlier one is stale if it comes back.</summary>
     private void MarkOthersReplaced(NodeId node)
     {

@@ -134,6 +134,7 @@ internal sealed class NodeLiveness
             peer.IsGone = false;
             peer.IsLeaving = heartbeat is { IsLeaving: true, Condition: NodeCondition.Healthy };
             peer.Condition = heartbeat.Condition;
+            peer.Disk = heartbeat.Disk;
             peer.ReceivedSequence = Math.Max(peer.ReceivedSequence, heartbeat.Sequence);
             peer.ReceivedTick = _tick;
             bool isEcho = heartbeat.EchoBoot == self
@@ -243,6 +244,20 @@ internal sealed class NodeLiveness
         lock (_lock)
         {
             return node == _self ? _isLeaving : _peers.TryGetValue(node.Value, out Peer? peer) && peer.IsLeaving;
+        }
+    }
+
+    /// <summary>The data directory that a peer's heartbeats name; null if it is silent, or if its version names none.</summary>
+    public DirectoryId? DirectoryOf(NodeId node)
+    {
+        lock (_lock)
+        {
+            if (!_peers.TryGetValue(node.Value, out Peer? peer) || _tick - peer.ReceivedTick > _settings.SilenceTicks)
+            {
+                return null;
+            }
+
+            return peer.Disk.Generation > 0 ? peer.Disk.Directory : null;
         }
     }
 
@@ -380,6 +395,8 @@ internal sealed class NodeLiveness
         public bool IsLeaving { get; set; }
 
         public NodeCondition Condition { get; set; }
+
+        public DiskGeneration Disk { get; set; }
 
         public long? ReachableSinceTick { get; set; }
 

@@ -98,7 +98,7 @@ internal sealed class MetadataScript
     public void Create(string topic, params int[][] partitions)
     {
         var id = new TopicId(new Guid((int)_offset, 2, 2, new byte[8]));
-        PartitionPlacement[] placed = [.. Placement.Given(State, [.. partitions.Select(p => Nodes(p))])];
+        PartitionPlacement[] placed = [.. Placement.Given(State, _ => default, [.. partitions.Select(p => Nodes(p))])];
         Apply(
             new MetadataRecord.TopicCreated(id, topic, partitions.Length, partitions[0].Length, new Dictionary<string, string>(), ""),
             new MetadataRecord.PartitionsPlaced(id, 0, placed));

@@ -83,7 +83,7 @@ public sealed class MoveRecordTests
         script.Join(2);
         script.Apply(
             new MetadataRecord.PartitionsAdded(id, 3),
-            new MetadataRecord.PartitionsPlaced(id, 2, Placement.Given(script.State, [Nodes(2)])));
+            new MetadataRecord.PartitionsPlaced(id, 2, Placement.Given(script.State, _ => default, [Nodes(2)])));
         TopicInfo topic = script.Partition("t").Topic;
         Assert.Equal(["1", "1", "2"], PartitionInfo.AllOf(topic).Select(p => Text(p.Nodes)));
         Assert.Equal(DirectoryOf(1), Assert.Single(topic.VotersOf(1)).Directory);
@@ -114,7 +114,7 @@ public sealed class MoveRecordTests
         var script = new MetadataScript(3);
         script.Create("t", [3], [1]);
         script.Commit(script.Replace(3, 2));
-        IReadOnlyList<PartitionPlacement> placed = Placement.Choose(script.State, _ => true, 4, 1);
+        IReadOnlyList<PartitionPlacement> placed = Placement.Choose(script.State, _ => new(IsAvailable: true), 4, 1);
         Assert.Equal("1,2,1,2", Text(placed.Select(p => p.Nodes[0])));
     }
 }

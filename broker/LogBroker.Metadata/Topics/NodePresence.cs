@@ -1,0 +1,24 @@
+using LogBroker.Protocol;
+
+namespace LogBroker.Metadata;
+
+/// <summary>What the controller knows of a node beyond the metadata, for new partitions (R27 in docs/internals/replication.md).</summary>
+/// <param name="IsAvailable">True if the node can serve a new replica now.</param>
+/// <param name="Directory">The node's data directory, which may be newer than the registered one; null if the node is silent.</param>
+/// <param name="IsStale">True if that directory is a stale copy. The node has yet to choose the id that it will vote with.</param>
+internal readonly record struct NodePresence(bool IsAvailable, DirectoryId? Directory = null, bool IsStale = false)
+{
+    public static NodePresence Of(NodeId node, LocalNode self, PeerRouter peers)
+    {
+        NodeLiveness liveness = peers.Liveness!;
+        bool isSelf = node == self.Id;
+        DirectoryId? directory = isSelf ? self.ReplicaDirectory : liveness.DirectoryOf(node);
+        bool isStale = directory is not null && peers.Disks!.Others.IsReportedStale(node, directory.Value);
+        NodeCondition condition = isSelf ? liveness.Condition : liveness.ConditionOf(node);
+        bool isAvailable = liveness.IsReachable(node) && !liveness.IsLeaving(node) && condition != NodeCondition.Unhealthy && !isStale;
+        return new NodePresence(isAvailable, directory, isStale);
+    }
+
+    /// <summary>The node as a voter of a new partition.</summary>
+    public FormedVoter AsVoter(NodeRecord registered) => new(registered.Node, Directory ?? registered.Directory);
+}
