@@ -33,6 +33,9 @@ internal sealed class WorkFetches(
     /// </summary>
     private bool _hasSpareCredit;
 
+    /// <summary>True if the credit is gone, but a fetch may still deliver. Such a fetch was interrupted, so it ends soon.</summary>
+    public bool HasLastDeliveries => _credit.Records <= 0 && _fetches.Count > 0;
+
     public void AddCredit(int records, int bytes)
     {
         _credit = (Math.Min(_credit.Records + records, CreditRecordsMax), Math.Min(_credit.Bytes + bytes, int.MaxValue));

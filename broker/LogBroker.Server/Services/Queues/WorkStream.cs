@@ -162,11 +162,7 @@ internal sealed class WorkStream
             await responses.WriteAsync(new WorkOut(new WorkResponse()), WriteHint.Buffer);
         }
 
-        for (; _settling.TryPeek(out var oldest) && oldest.Results.IsCompleted; hasWritten = true)
-        {
-            await responses.WriteAsync(ResponseOf(_settling.Dequeue().Sent, await oldest.Results), WriteHint.Buffer);
-        }
-
+        hasWritten |= await WriteSettledAsync(responses, mayDeliver);
         while (mayDeliver && _fetches.TakeEnded() is var (deliveries, endedAt))
         {
             int begun = 0;
@@ -189,7 +185,27 @@ internal sealed class WorkStream
             }
         }
 
+        hasWritten |= await WriteSettledAsync(responses, mayDeliver); // those that have waited for the deliveries
         await (hasWritten ? responses.FlushAsync() : default);
+    }
+
+    /// <summary>Writes the outcomes that are due, in the order of their requests. Returns false if there was none.</summary>
+    private async ValueTask<bool> WriteSettledAsync(BufferedResponses<WorkOut> responses, bool mayDeliver)
+    {
+        bool hasWritten = false;
+        while (_settling.TryPeek(out var oldest) && oldest.Results.IsCompleted)
+        {
+            // A worker that stops closes its stream after this response, so it would never give back a later delivery (Q10).
+            if (mayDeliver && _fetches.HasLastDeliveries && Array.Exists(oldest.Sent, static sent => sent.GivesBackOthers))
+            {
+                break;
+            }
+
+            await responses.WriteAsync(ResponseOf(_settling.Dequeue().Sent, await oldest.Results), WriteHint.Buffer);
+            hasWritten = true;
+        }
+
+        return hasWritten;
     }
 
     private WorkOut ResponseOf(PartitionSettlements[] sent, Result<SettleOutcome[]>[] results)

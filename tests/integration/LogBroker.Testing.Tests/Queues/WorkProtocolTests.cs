@@ -44,6 +44,30 @@ public sealed class WorkProtocolTests(HandlerBroker broker)
         Assert.Equal(new WorkResponse(), await worker.ReadAsync());
     }
 
+    /// <summary>A worker that stops closes its stream after that response, so a later delivery would stay locked (Q10).</summary>
+    [Fact]
+    public async Task No_delivery_follows_the_response_to_a_worker_that_takes_back_its_credit_and_gives_back_all()
+    {
+        const string GiveBackAll = "'settle':[{'topic':'TOPIC','giveBackOthers':true}]";
+        using RawWorker worker = Worker(await broker.QueueAsync("a"));
+        await worker.OpenAsync(credit: 1);
+        await worker.ReadAsync();
+        for (int round = 0; round < 500; round++)
+        {
+            await worker.SendAsync("{" + GiveBackAll + "}");
+            Assert.Null((await worker.ReadAsync()).Delivery);
+
+            await worker.SendAsync("{'creditRecords':1}");
+            await worker.SendAsync("{'creditRecords':-1," + GiveBackAll + "}");
+            if ((await worker.ReadAsync()).Delivery is not null)
+            {
+                Assert.NotEmpty((await worker.ReadAsync()).Settled);
+                await worker.SendAsync("{'creditRecords':1," + GiveBackAll + "}"); // the delivery has left the credit at -1
+                Assert.Null((await worker.ReadAsync()).Delivery);
+            }
+        }
+    }
+
     [Fact]
     public async Task Many_settlements_are_answered_in_order_before_the_stream_ends()
     {
