@@ -28,7 +28,13 @@ internal sealed class EntryRequests(QueueNode node, QueueWorkers workers)
         string queue = request.Queue;
         QueueConfig config = QueueConfig.Of(node.Cluster.Queues.Find(queue));
         long[] offsets = [.. request.Redrive.Offsets];
-        SliceReads.Run(replica, isSlow: true, () => Find(replica, config, offsets), read => ReplicaQueues.Post(replica, queue, found =>
+        replica.Context.Env.Threads.Start(async () =>
+        {
+            Result<Dictionary<long, ScannedRecord>> read = await Find(replica, config, offsets);
+            ReplicaQueues.Post(replica, queue, found => Submit(found, read));
+        });
+
+        void Submit(Result<QueuePartition> found, Result<Dictionary<long, ScannedRecord>> read)
         {
             if ((found.Error ?? read.Error) is { } error)
             {
@@ -40,7 +46,7 @@ internal sealed class EntryRequests(QueueNode node, QueueWorkers workers)
             found.Value.Submit(
                 machine => TryRedrive(machine, offsets, read.Value, response),
                 failure => respond(failure is null ? response : QueueCalls.ResponseOf(failure with { Code = ErrorCode.OutcomeUnknown })));
-        }), offsets);
+        }
     }
 
     private static bool TryRedrive(
@@ -64,7 +70,7 @@ internal sealed class EntryRequests(QueueNode node, QueueWorkers workers)
         return response.Outcomes.Count == offsets.Length;
     }
 
-    private Result<Dictionary<long, ScannedRecord>> Find(PartitionReplica replica, QueueConfig config, long[] offsets)
+    private async Task<Result<Dictionary<long, ScannedRecord>>> Find(PartitionReplica replica, QueueConfig config, long[] offsets)
     {
         if (config.ReadsCommitted && offsets.Any(offset => offset >= replica.Context.Stable.UnindexedFrom.Value
             && offset < replica.Log.Bounds.HighWatermark.Value))
@@ -72,9 +78,14 @@ internal sealed class EntryRequests(QueueNode node, QueueWorkers workers)
             return PartitionErrors.NotYetServing(replica.Name); // it is not known yet which of the records are aborted
         }
 
-        (var wanted, var found) = (new SortedSet<long>(offsets), new Dictionary<long, ScannedRecord>());
-        (long next, long end) = (0, RecordScan.EndOf(replica, config));
-        foreach (long offset in wanted.Where(offset => offset >= next && offset < end))
+        var wanted = new SortedSet<long>(offsets);
+        var found = new Dictionary<long, ScannedRecord>();
+        long end = RecordScan.EndOf(replica, config);
+        long next = 0;
+        BrokerError? failure = await SliceReads.RunEach(replica, wanted, isNeeded: offset => offset >= next && offset < end, Scan);
+        return failure is null ? found : failure;
+
+        BrokerError? Scan(long offset)
         {
             using RecordScan scan = new RecordScan(config, offset, node.Settings.ScanRecordsMax).Run(replica, end, bytesMax: 1);
             if (scan.Error is { Code: not ErrorCode.OffsetOutOfRange } error)
@@ -87,9 +98,9 @@ internal sealed class EntryRequests(QueueNode node, QueueWorkers workers)
             {
                 found[record.Offset] = record;
             }
-        }
 
-        return found;
+            return null;
+        }
     }
 
     private QueuePeerResponse.Types.Entry EntryOf(QueueState state, long offset, Dictionary<Holder, string> workerIds)

@@ -30,18 +30,24 @@ internal sealed class DeadLetterBatch(PartitionReplica replica, string queue, bo
     }
 
     /// <summary>Returns a batch of the first letters, and their number. It omits values only to reach the minimum number.</summary>
-    public Result<(ByteString Batch, int Letters)> Build(DeadRecord[] records, int lettersMin, DeadLetterPlan plan)
+    public async Task<Result<(ByteString Batch, int Letters)>> Build(DeadRecord[] records, int lettersMin, DeadLetterPlan plan)
     {
-        Result<List<LogRecord?>> originals = ReadOriginals(records, lettersMin);
+        Result<List<LogRecord?>> originals = await ReadOriginals(records, lettersMin);
         if (!originals.IsOk)
         {
             return originals.Error;
         }
 
-        foreach (Content[] contents in Candidates(originals.Value, lettersMin))
+        return await SliceReads.RunCold(replica, () => Encode(records, originals.Value, lettersMin, plan));
+    }
+
+    private Result<(ByteString Batch, int Letters)> Encode(
+        DeadRecord[] records, List<LogRecord?> originals, int lettersMin, DeadLetterPlan plan)
+    {
+        foreach (Content[] contents in Candidates(originals, lettersMin))
         {
             using var builder = new BatchBuilder(Math.Max(_bytesMax, 2 * BatchHeader.Bytes)); // a topic's limit may be below the builder's
-            int letters = contents.TakeWhile((content, i) => TryAppend(builder, records[i], originals.Value[i], content)).Count();
+            int letters = contents.TakeWhile((content, i) => TryAppend(builder, records[i], originals[i], content)).Count();
             if (letters >= lettersMin)
             {
                 return (ByteString.CopyFrom(builder.Finish(new ProducerId(plan.ProducerId), (short)plan.ProducerEpoch, 0).Span), letters);
@@ -73,26 +79,22 @@ internal sealed class DeadLetterBatch(PartitionReplica replica, string queue, bo
         header.Key.StartsWith(Prefix, StringComparison.Ordinal) || header.Key.StartsWith(KafkaPrefix, StringComparison.Ordinal);
 
     /// <summary>Reads records until they fill a batch. Null stands for one that is deleted or unreadable.</summary>
-    private Result<List<LogRecord?>> ReadOriginals(DeadRecord[] records, int lettersMin)
+    private async Task<Result<List<LogRecord?>>> ReadOriginals(DeadRecord[] records, int lettersMin)
     {
         var originals = new List<LogRecord?>();
         using var memory = new RecordMemory();
         long bytes = 0;
-        while (originals.Count < records.Length && (bytes < _bytesMax || originals.Count < lettersMin))
+        BrokerError? failure = await SliceReads.RunEach(replica, records.Select(record => record.Offset), IsNeeded, Read);
+        return failure is null ? originals : failure;
+
+        bool IsNeeded(long offset) => originals.Count < records.Length
+            && offset >= records[originals.Count].Offset
+            && (bytes < _bytesMax || originals.Count < lettersMin);
+
+        BrokerError? Read(long offset)
         {
             int before = originals.Count;
-            BrokerError? error = SliceReads.Use(replica, records[before].Offset, bytesMax: 1, (_, batch) =>
-            {
-                bool isReadable = RecordReader.TryOpen(batch, InflationBounds.BytesMax, memory, out RecordReader reader) is null;
-                while (isReadable && originals.Count < records.Length && reader.MoveNext())
-                {
-                    if (reader.CurrentOffset.Value == records[originals.Count].Offset)
-                    {
-                        originals.Add(reader.Current.Copy());
-                        bytes += BatchBuilder.BytesOfSingle(reader.Current.Key, reader.Current.Value, [.. reader.Current.Headers]);
-                    }
-                }
-            });
+            BrokerError? error = SliceReads.Use(replica, offset, bytesMax: 1, (_, batch) => CopyFrom(batch));
             if (error is { Code: not ErrorCode.OffsetOutOfRange })
             {
                 return error;
@@ -102,9 +104,22 @@ internal sealed class DeadLetterBatch(PartitionReplica replica, string queue, bo
             {
                 originals.Add(null);
             }
+
+            return null;
         }
 
-        return originals;
+        void CopyFrom(ReadOnlyMemory<byte> batch)
+        {
+            bool isReadable = RecordReader.TryOpen(batch, InflationBounds.BytesMax, memory, out RecordReader reader) is null;
+            while (isReadable && originals.Count < records.Length && reader.MoveNext())
+            {
+                if (reader.CurrentOffset.Value == records[originals.Count].Offset)
+                {
+                    originals.Add(reader.Current.Copy());
+                    bytes += BatchBuilder.BytesOfSingle(reader.Current.Key, reader.Current.Value, [.. reader.Current.Headers]);
+                }
+            }
+        }
     }
 
     private bool TryAppend(BatchBuilder builder, DeadRecord dead, LogRecord? original, Content content)

@@ -97,8 +97,13 @@ internal sealed class DeadLetterSender(
         DeadRecord[] records = [.. offsets.Select(at => new DeadRecord(at, State.Entries[at].Failures, State.DeadLettering[at]))];
         var letters = new DeadLetterBatch(replica, queue, machine.Config.CopiesDeadRecords, target);
         int lettersMin = committed is null ? 1 : records.Length;
-        long[] originals = Array.ConvertAll(records, static record => record.Offset);
-        SliceReads.Run(replica, isSlow: true, () => letters.Build(records, lettersMin, plan), built => post(() =>
+        replica.Context.Env.Threads.Start(async () =>
+        {
+            Result<(ByteString Batch, int Letters)> built = await letters.Build(records, lettersMin, plan);
+            post(() => OnBuilt(built));
+        });
+
+        void OnBuilt(Result<(ByteString Batch, int Letters)> built)
         {
             if (!built.IsOk)
             {
@@ -114,7 +119,7 @@ internal sealed class DeadLetterSender(
                 State.Head.Plan = plan;
                 afterCommit(() => Append(target, plan, built.Value.Batch));
             }
-        }), originals);
+        }
     }
 
     private void Append(TopicInfo target, DeadLetterPlan plan, ByteString batch)

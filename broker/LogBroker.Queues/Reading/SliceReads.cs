@@ -49,56 +49,73 @@ internal static class SliceReads
 
     /// <summary>
     /// Runs a read for the partition's loop. A slow one runs on a thread for cold reads, and its result is posted to the loop. Any other
-    /// runs at once, which saves two thread hops. If the archive has any of the <paramref name="offsets"/>, it waits for them first.
+    /// runs at once, which saves two thread hops. If the archive has the offset <paramref name="from"/>, it waits for it first.
     /// </summary>
-    public static void Run<T>(PartitionReplica replica, bool isSlow, Func<T> read, Action<T> done, params ReadOnlySpan<long> offsets)
+    public static void Run<T>(PartitionReplica replica, bool isSlow, Func<T> read, Action<T> done, long? from = null)
     {
-        IBrokerThreads threads = replica.Context.Env.Threads;
-        List<Offset>? archived = null;
-        foreach (long offset in offsets)
-        {
-            if (replica.Reads.MayBeArchived(new Offset(offset)))
-            {
-                (archived ??= []).Add(new Offset(offset));
-            }
-        }
-
-        if (!isSlow && archived is null)
+        bool isArchived = from is not null && replica.Reads.MayBeArchived(new Offset(from.Value));
+        if (!isSlow && !isArchived)
         {
             done(read());
             return;
         }
 
-        threads.Start(async () =>
+        replica.Context.Env.Threads.Start(async () =>
         {
-            if (archived is not null)
+            if (isArchived)
             {
-                await Download(replica, archived);
+                await Download(replica, from!.Value); // the read meets a failure itself
             }
 
-            T result = threads.Cold is { } cold ? await cold.Run(read) : read();
+            T result = await RunCold(replica, read);
             replica.Post(() => done(result));
         });
     }
 
-    /// <summary>Stops at the first failure, which the read then meets itself.</summary>
-    private static async Task Download(PartitionReplica replica, List<Offset> offsets)
+    /// <summary>
+    /// Runs a read for each offset that is still needed when its turn comes, and stops at the first error. An archived batch is read
+    /// directly after its download, because the cache may be too small for all of them (Q18 in docs/internals/queues.md).
+    /// </summary>
+    public static async Task<BrokerError?> RunEach(
+        PartitionReplica replica, IEnumerable<long> offsets, Func<long, bool> isNeeded, Func<long, BrokerError?> read)
     {
-        foreach (Offset[] some in offsets.Chunk(ParallelDownloads))
+        foreach (long[] some in offsets.Chunk(ParallelDownloads))
         {
-            if ((await Waiting.All([.. some.Select(TryDownload)])).Contains(false))
+            BrokerError?[] failures = await Waiting.All([.. some.Where(isNeeded).Select(offset => Download(replica, offset))]);
+            if (failures.Length > 0 && !failures.Contains(null))
             {
-                return;
+                return failures[0];
+            }
+
+            foreach (long offset in some.Where(isNeeded))
+            {
+                BrokerError? error = await Download(replica, offset) ?? await RunCold(replica, () => read(offset));
+                if (error is not null)
+                {
+                    return error;
+                }
             }
         }
 
-        async Task<bool> TryDownload(Offset offset)
+        return null;
+    }
+
+    /// <summary>Runs work on a thread for cold reads, if the node has any.</summary>
+    public static async Task<T> RunCold<T>(PartitionReplica replica, Func<T> work) =>
+        replica.Context.Env.Threads.Cold is { } cold ? await cold.Run(work) : work();
+
+    /// <summary>Waits until the batch of an archived offset is in the cache. A local or deleted offset needs nothing.</summary>
+    private static async Task<BrokerError?> Download(PartitionReplica replica, long offset)
+    {
+        if (!replica.Reads.MayBeArchived(new Offset(offset)))
         {
-            Result<LogSlice> read = await ArchiveRead.Await(
-                replica.Self, replica.Name,
-                () => replica.Context.Archive!.Read(offset, StableLog.Unlimited, bytesMax: 0, skipsAborted: false));
-            using LogSlice? slice = read.IsOk ? read.Value : null;
-            return read.IsOk;
+            return null;
         }
+
+        Result<LogSlice> read = await ArchiveRead.Await(
+            replica.Self, replica.Name,
+            () => replica.Context.Archive!.Read(new Offset(offset), StableLog.Unlimited, bytesMax: 0, skipsAborted: false));
+        using LogSlice? slice = read.IsOk ? read.Value : null;
+        return read.Error?.Code == ErrorCode.OffsetOutOfRange ? null : read.Error;
     }
 }

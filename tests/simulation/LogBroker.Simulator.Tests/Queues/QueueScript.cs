@@ -20,7 +20,8 @@ internal sealed class QueueScript : IDisposable
     private long _values;
 
     public QueueScript(
-        string settings = "", int nodes = 1, string topic = "", QueueSettings? limits = null, long headroomBytes = 0, bool hasStore = false)
+        string settings = "", int nodes = 1, string topic = "", QueueSettings? limits = null, long headroomBytes = 0, bool hasStore = false,
+        long cacheBytes = 256 << 20)
     {
         Script = Script.Start(nodes, prepare: cluster =>
         {
@@ -33,7 +34,7 @@ internal sealed class QueueScript : IDisposable
             {
                 Store = new SimObjectStore(cluster.Scheduler, new SimRandom(1)) { CanBeUnmounted = true };
                 var archive = new Archive.ArchiveSettings { Url = Store.Url, OpenStore = () => Store, UploadIntervalMs = 500 };
-                cluster.Settings = cluster.Settings with { Archive = archive, RetentionCheckMs = 500 };
+                cluster.Settings = cluster.Settings with { Archive = archive with { CacheBytesMax = cacheBytes }, RetentionCheckMs = 500 };
             }
         });
         Script.Create(Jobs.Topic, 1, Pairs("segment.bytes=1048576 " + topic)!);

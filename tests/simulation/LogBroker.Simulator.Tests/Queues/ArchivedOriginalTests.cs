@@ -1,0 +1,45 @@
+namespace LogBroker.Simulator.Tests;
+
+/// <summary>Dead letters and redrives of archived records that do not fit into the archive's cache together (Q18).</summary>
+public sealed class ArchivedOriginalTests : IDisposable
+{
+    private const int Records = 3;
+    private const int RecordBytes = 100_000;
+
+    private static readonly long[] Offsets = QueueScript.Range(0, Records);
+
+    private readonly QueueScript _script = new(QueueScript.ToDead, topic: ArchiveScript.Tiered, hasStore: true, cacheBytes: RecordBytes);
+    private readonly ScriptedWorker _worker;
+
+    public ArchivedOriginalTests()
+    {
+        for (int i = 0; i < Records; i++)
+        {
+            _script.Produce(1, bytes: RecordBytes);
+        }
+
+        _worker = _script.Worker("w");
+        Assert.Equal(Offsets, _worker.Fetch());
+        _script.Until(() => _script.LeaderOf(QueueScript.Jobs).Broker!.Archive.Status().Partitions is [{ LocalStartOffset: Records }]);
+    }
+
+    public void Dispose() => _script.Dispose();
+
+    [Fact]
+    public void Q18_TheirDeadLettersAreWritten()
+    {
+        var largeSegments = new AlterTopicCommand(QueueScript.Dead.Topic, QueueScript.Pairs("segment.bytes=1048576")!, [], false);
+        _script.Call(broker => broker.AlterTopic(largeSegments, default));
+        _worker.Settle(SettleAction.Reject, Offsets);
+        _script.Until(() => _script.Counts.Dead == Records);
+        Assert.Equal(Enumerable.Repeat<int?>(RecordBytes, Records), _script.Letters.Select(letter => letter.Value?.Length));
+    }
+
+    [Fact]
+    public void Q19_TheyAreRedriven()
+    {
+        _worker.Settle(SettleAction.Accept, Offsets);
+        _script.Redrive(Offsets);
+        Assert.Equal(Records, _script.Counts.Ready);
+    }
+}
