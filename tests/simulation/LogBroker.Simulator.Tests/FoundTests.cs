@@ -323,6 +323,10 @@ public sealed class FoundTests
     [InlineData("memory", 568UL)]
     [InlineData("memory", 1753UL)]
     [InlineData("default", 306UL)]
+    [InlineData("default", 1309UL)]
+    [InlineData("default", 1624UL)]
+    [InlineData("default", 1857UL)]
+    [InlineData("default", 1919UL)]
     public void SeedsThatBrokeSomethingBefore(string mixture, ulong seed)
     {
         Swarm swarm = mixture switch

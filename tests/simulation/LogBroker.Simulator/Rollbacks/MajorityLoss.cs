@@ -21,6 +21,7 @@ internal sealed class MajorityLoss : IProduceCallback
     private readonly SimCluster _cluster;
     private readonly SimNode[] _survivors;
     private readonly RecoveredRecords _records;
+    private readonly List<SimNode> _rejoined = [];
     private int _crashesLeft;
     private long _batches;
 
@@ -35,7 +36,11 @@ internal sealed class MajorityLoss : IProduceCallback
 
     private SimRandom Random => _cluster.Random;
 
-    private MetadataState Metadata => _survivors[0].Broker!.Cluster.Metadata.State;
+    /// <summary>The newest metadata in the recovered cluster. Any survivor may be gone, because it stops once it is removed.</summary>
+    private MetadataState Metadata => _survivors.Concat(_rejoined)
+        .Select(node => node.Broker?.Cluster.MetadataIfBootstrapped)
+        .OfType<MetadataLog>()
+        .MaxBy(log => log.Applied)!.State;
 
     /// <summary>Three to six machines, in half of the seeds with moves and changes of nodes under way.</summary>
     public static Swarm SwarmOf(ulong seed)
@@ -201,6 +206,7 @@ internal sealed class MajorityLoss : IProduceCallback
             bool keepsFlags = _cluster.Founders.Contains(lost.Id) && _survivors.Any(node => _cluster.Founders.Contains(node.Id));
             lost.Joinings = keepsFlags ? 0 : 1;
             lost.Start();
+            _rejoined.Add(lost);
         }
 
         Until("ReplicasReturn", WhyNotReplicated);
