@@ -382,6 +382,7 @@ public sealed class Broker : IBroker, IAsyncDisposable
             Threads.Flushes.Dispose();
         }
 
+        WriteOrFail("closing of the journal", () => _env.Logs.Journal?.Close(threads: Threads.ParallelOpens - 1));
         if (Threads.ParallelOpens == 1)
         {
             Array.ForEach(replicas, r => r.Close());
@@ -396,13 +397,18 @@ public sealed class Broker : IBroker, IAsyncDisposable
             replica.Scheduler.PollIfClosed(); // completes requests that arrived during the close; later ones run on their caller
         }
 
+        WriteOrFail("marker of a clean shutdown", _directory.MarkCleanShutdown);
+    }
+
+    private void WriteOrFail(string what, Action write)
+    {
         try
         {
-            _directory.MarkCleanShutdown();
+            write();
         }
         catch (DiskFailedException e)
         {
-            _env.Logs.Fatal.Fail("marker of a clean shutdown", e);
+            _env.Logs.Fatal.Fail(what, e);
             throw;
         }
     }
@@ -413,6 +419,7 @@ public sealed class Broker : IBroker, IAsyncDisposable
         _env.Metrics.Dispose();
         _env.Logs.Metrics.Dispose();
         Plugins.ForEach(plugin => (plugin as IDisposable)?.Dispose());
+        _env.Logs.Journal?.Dispose();
         _ownedState?.Dispose();
         _directory.Dispose();
     }

@@ -18,6 +18,9 @@ public sealed record BrokerSettings : NodeSettings
     /// <summary>Free disk space in bytes that producers may not use; null for the default of <see cref="DiskSpaceGuard"/>.</summary>
     public long? DiskHeadroomBytes { get; init; }
 
+    /// <summary>The journal that lets a group commit of many logs sync one file; null to sync each log.</summary>
+    public JournalSettings? Journal { get; init; }
+
     /// <summary>Maximum number of open segment files; others are opened on demand. Trades file descriptors against reopening.</summary>
     public int OpenFilesMax { get; init; } = LogEnvironment.OpenFilesMaxDefault;
 

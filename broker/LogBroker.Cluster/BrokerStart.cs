@@ -120,15 +120,10 @@ internal sealed class BrokerStart
 
         StorageMetrics storageMetrics = Own(new StorageMetrics());
         ClusterMetrics metrics = Own(new ClusterMetrics());
-        var logs = new LogEnvironment(
-            deps.Disk,
-            state,
-            deps.Fatal,
-            new DiskSpaceGuard(deps.Disk, directory.Path, settings.DiskHeadroomBytes),
-            storageMetrics,
-            deps.Time,
-            settings.OpenFilesMax)
+        var space = new DiskSpaceGuard(deps.Disk, directory.Path, settings.DiskHeadroomBytes);
+        var logs = new LogEnvironment(deps.Disk, state, deps.Fatal, space, storageMetrics, deps.Time, settings.OpenFilesMax)
         {
+            Journal = settings.Journal is null ? null : Own(directory.CreateJournal(settings.Journal, space, storageMetrics, deps.Time)),
             Log = deps.Loggers.CreateLogger("LogBroker.Storage"),
             RaiseFormat = directory.RaiseFormat,
             DeletedSegments = { SliceAgeMsMax = settings.StalledReadMsMax },
@@ -172,12 +167,15 @@ internal sealed class BrokerStart
         }
     }
 
-    /// <summary>Binds the state store to the directory, and loads the known nodes. Fails if this node was removed or fenced.</summary>
+    /// <summary>
+    /// Binds the state store to the directory, replays the journal, and loads the known nodes. Fails if this node was removed or fenced.
+    /// </summary>
     private static BrokerError? Attach(
         BrokerDependencies deps, DataDirectory directory, IStateStore state, ILogger log, out bool isNewDisk, out KnownNodes? nodes)
     {
         StateCondition condition = directory.Attach(state);
-        isNewDisk = condition != StateCondition.Intact;
+        bool hasLostVotes = directory.RecoverJournal(state, deps.Loggers.CreateLogger("LogBroker.Storage"));
+        isNewDisk = condition != StateCondition.Intact || hasLostVotes;
         nodes = null;
         if (condition == StateCondition.Lost)
         {

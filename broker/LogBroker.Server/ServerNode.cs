@@ -277,6 +277,7 @@ internal static class ServerNode
         MappingsMax = options.Config.Text(ConfigTable.Reads) == "copied" ? 0 : (int)options.Config.Number(ConfigTable.MaxMappings),
         StalledReadMsMax = (int)options.Config.Number(ConfigTable.StalledReadTimeout),
         DiskHeadroomBytes = options.Config.Number(ConfigTable.DiskHeadroom) is > 0 and var bytes ? bytes : null,
+        Journal = disk is OsDisk ? new JournalSettings { BytesMax = options.Config.Number(ConfigTable.JournalSize) } : null,
         ProduceBytesMax = options.Config.Number(ConfigTable.MaxBytesInFlightTotal),
         FetchWaitersMax = (int)options.Config.Number(ConfigTable.MaxFetchWaiters),
         Transactions = TransactionKeys.SettingsOf(options.Config.Number),

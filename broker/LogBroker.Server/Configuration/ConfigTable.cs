@@ -122,6 +122,11 @@ internal static class ConfigTable
         "The maximum bytes per second that compaction reads and writes. 0: no limit.")
     { Min = 0 };
 
+    public static readonly ConfigKey JournalSize = new("Storage:JournalSize", ConfigType.Bytes, "256MiB",
+        "The most disk space for the journal, with which one fsync makes small writes to many partitions durable. It grows in steps of "
+        + "8MiB, to at most a thirty-second of the disk. Below 16MiB, and on the portable disk, there is none: each partition is synced.")
+    { Min = 0, Max = 1L << 30 };
+
     public static readonly ConfigKey DiskHeadroom = new("Storage:DiskHeadroom", ConfigType.Bytes, "0",
         "Disk space that is kept free. When only this much is left, producers get DISK_FULL while reads and retention continue; "
         + "writes resume automatically. 0: a sixteenth of the disk, at most 1GiB.")
@@ -306,7 +311,7 @@ internal static class ConfigTable
         .. SecurityKeys.Sections,
         ConsoleKeys.Enabled, ConsoleKeys.AllowedHosts, ConsoleKeys.SampleInterval,
         DataDirectory, Disk, Reads, MaxMappings, StalledReadTimeout,
-        SegmentBytes, SegmentAge, IndexIntervalBytes, DiskHeadroom, DiskLowWatermark, FailureBackoff,
+        SegmentBytes, SegmentAge, IndexIntervalBytes, JournalSize, DiskHeadroom, DiskLowWatermark, FailureBackoff,
         RetentionCheckInterval, ClockJumpHold, CleanerInterval, CleanerMemory, CleanerRate, PartitionLoops,
         .. ArchiveKeys.All,
         TopicPartitions, TopicRetentionTime, TopicRetentionBytes, TopicCleanupPolicy, TopicDeleteRetention, TopicMinDirtyRatio,

@@ -187,6 +187,7 @@ internal sealed class LogCompaction(
         {
             foreach (Segment old in replacement.Old)
             {
+                log.ReleaseFromJournal(old);
                 old.PrepareUnlink();
             }
 

@@ -12,10 +12,11 @@ namespace LogBroker.Storage;
 /// </code>
 /// A cluster member has <c>"loneVoter": false</c> and, once the cluster is formed, <c>"formedWith": [{ "nodeId", "directoryId" }, …]</c>;
 /// until then its cluster id is all zeros. The last field is <c>"checksum": "8 hex"</c>, the CRC-32C of the other fields as this program
-/// formats them, so reformatting the file does not invalidate it. Older directories have none. R-numbers refer to
+/// formats them, so reformatting the file does not invalidate it. Older directories have none. While there is a journal, the file has
+/// <c>"formatVersion": 5</c> and <c>"journal": { "id": "32 hex", "formatVersionWithout": 1 }</c>. R-numbers refer to
 /// docs/internals/replication.md.
 /// </summary>
-/// <param name="FormatVersion">Version of the formats in the directory.</param>
+/// <param name="FormatVersion">Version of the formats in the directory, apart from the journal. It never decreases.</param>
 /// <param name="ClusterId">The cluster.</param>
 /// <param name="NodeId">The node.</param>
 /// <param name="DirectoryId">The id of this directory; a wiped node gets a new one.</param>
@@ -24,6 +25,9 @@ public sealed record MetaFile(int FormatVersion, ClusterId ClusterId, NodeId Nod
 {
     /// <summary>The voters and their directory ids at cluster bootstrap (R27), ordered by id; empty for a standalone node.</summary>
     public IReadOnlyList<FormedVoter> FormedWith { get; init; } = [];
+
+    /// <summary>The id of the journal that the next start must replay, or null.</summary>
+    public Guid? Journal { get; init; }
 
     /// <summary>False when the file was read without a checksum and must be rewritten.</summary>
     public bool HasChecksum { get; init; } = true;
@@ -43,8 +47,11 @@ public sealed record MetaFile(int FormatVersion, ClusterId ClusterId, NodeId Nod
     /// <summary>The format version of a directory that may hold transactions (T25 in docs/internals/transactions.md).</summary>
     public const int TransactionsFormatVersion = 4;
 
+    /// <summary>The format version in the file for as long as the directory has a journal (J7 in docs/internals/storage.md).</summary>
+    public const int JournalFormatVersion = 5;
+
     /// <summary>The newest format version that this program reads and writes.</summary>
-    public const int CurrentFormatVersion = TransactionsFormatVersion;
+    public const int CurrentFormatVersion = JournalFormatVersion;
 
     /// <summary>Name of the file.</summary>
     public const string FileName = "meta.json";
@@ -65,7 +72,7 @@ public sealed record MetaFile(int FormatVersion, ClusterId ClusterId, NodeId Nod
         using (var json = new Utf8JsonWriter(stream, new JsonWriterOptions { Indented = true }))
         {
             json.WriteStartObject();
-            json.WriteNumber("formatVersion", FormatVersion);
+            json.WriteNumber("formatVersion", Journal is null ? FormatVersion : JournalFormatVersion);
             json.WriteString("clusterId", ClusterId.ToString());
             json.WriteNumber("nodeId", NodeId.Value);
             json.WriteString("directoryId", DirectoryId.ToString());
@@ -73,6 +80,14 @@ public sealed record MetaFile(int FormatVersion, ClusterId ClusterId, NodeId Nod
             if (FormedWith.Count > 0)
             {
                 WriteVoters(json);
+            }
+
+            if (Journal is { } journal)
+            {
+                json.WriteStartObject("journal");
+                json.WriteString("id", journal.ToString("N"));
+                json.WriteNumber("formatVersionWithout", FormatVersion);
+                json.WriteEndObject();
             }
 
             if (checksum is not null)
@@ -113,6 +128,16 @@ public sealed record MetaFile(int FormatVersion, ClusterId ClusterId, NodeId Nod
                 FormedWith = root.TryGetProperty("formedWith", out JsonElement voters) ? ReadVoters(voters) : [],
                 HasChecksum = root.TryGetProperty("checksum", out JsonElement checksum),
             };
+            if (version == JournalFormatVersion)
+            {
+                JsonElement journal = root.GetProperty("journal");
+                meta = meta with
+                {
+                    FormatVersion = journal.GetProperty("formatVersionWithout").GetInt32(),
+                    Journal = Guid.ParseExact(journal.GetProperty("id").GetString()!, "N"),
+                };
+            }
+
             if (!meta.HasChecksum && root.EnumerateObject().Select(p => p.Name).FirstOrDefault(n => !Fields.Contains(n)) is { } unknown)
             {
                 return Damaged(path, $"unknown field {ShownValue.Of(unknown)}");

@@ -14,13 +14,19 @@ internal sealed class SegmentFile : IDiskFile
     private readonly OpenFiles _files;
     private readonly Lock _gate = new(); // held while it is opened or closed
 
+    // Held during a sync, and taken before _gate. The kernel reports a failed write-back to only one of two concurrent syncs.
+    private readonly Lock _syncGate = new();
+
     // The number of calls in flight, or NotOpen. _file does not change during a call or while the gate is held.
     private int _callsInFlight;
     private IDiskFile? _file;
 
     private volatile bool _wasUsed = true;
     private volatile bool _isUnsynced;
+    private volatile bool _isLengthUnsynced;
+    private volatile DiskFailedException? _syncFailure;
     private bool _isPinned; // guarded by _gate
+    private long _journalSequence;
 
     internal SegmentFile(OpenFiles files, string path, IDiskFile file)
     {
@@ -53,6 +59,16 @@ internal sealed class SegmentFile : IDiskFile
 
     /// <summary>True when something was written since the last sync.</summary>
     public bool IsUnsynced => _isUnsynced;
+
+    /// <summary>True when its length was set since the last sync.</summary>
+    public bool IsLengthUnsynced => _isLengthUnsynced;
+
+    /// <summary>The last commit of the journal that has bytes of this file, or 0. Set under the journal's lock.</summary>
+    internal long JournalSequence
+    {
+        get => Volatile.Read(ref _journalSequence);
+        set => Volatile.Write(ref _journalSequence, value);
+    }
 
     /// <summary>Its index in the list of <see cref="OpenFiles"/>, guarded by that class's lock.</summary>
     internal int Slot { get; set; }
@@ -131,6 +147,7 @@ internal sealed class SegmentFile : IDiskFile
         }
         finally
         {
+            _isLengthUnsynced = true;
             ExitWritten();
         }
     }
@@ -138,6 +155,18 @@ internal sealed class SegmentFile : IDiskFile
     public void SyncData() => Sync(static file => file.SyncData());
 
     public void Sync() => Sync(static file => file.Sync());
+
+    /// <summary>Makes all earlier writes durable. Opens nothing: a closed file is synced. May run concurrently with Dispose.</summary>
+    public void SyncIfWritten()
+    {
+        lock (_syncGate)
+        {
+            if (_isUnsynced)
+            {
+                SyncData();
+            }
+        }
+    }
 
     public long FindData(long from)
     {
@@ -215,12 +244,15 @@ internal sealed class SegmentFile : IDiskFile
     public void Dispose()
     {
         IDiskFile? open;
-        lock (_gate)
+        lock (_syncGate)
         {
-            Invariant.Require(_callsInFlight <= 0);
-            _isPinned = true;
-            (open, _file) = (_file, null);
-            Volatile.Write(ref _callsInFlight, NotOpen);
+            lock (_gate)
+            {
+                Invariant.Require(_callsInFlight <= 0);
+                _isPinned = true;
+                (open, _file) = (_file, null);
+                Volatile.Write(ref _callsInFlight, NotOpen);
+            }
         }
 
         if (open is not null)
@@ -263,7 +295,7 @@ internal sealed class SegmentFile : IDiskFile
 
                 try
                 {
-                    _file!.Sync();
+                    SyncUnlessFailed(_file!, static file => file.Sync());
                 }
                 catch
                 {
@@ -346,29 +378,52 @@ internal sealed class SegmentFile : IDiskFile
 
     private void Sync(Action<IDiskFile> sync)
     {
-        IDiskFile file;
-        try
+        lock (_syncGate)
         {
-            file = Enter(toChange: true);
+            IDiskFile file;
+            try
+            {
+                file = Enter(toChange: true);
+            }
+            catch (DiskReadException) when (_syncFailure is null)
+            {
+                return; // it was synced when it was closed, and deleted since
+            }
+
+            try
+            {
+                _isUnsynced = false; // later writes set the flag again
+                SyncUnlessFailed(file, sync);
+            }
+            catch
+            {
+                _isUnsynced = true;
+                throw;
+            }
+            finally
+            {
+                Exit();
+            }
         }
-        catch (DiskReadException)
+    }
+
+    /// <summary>Repeats an earlier failure, because a second sync would succeed without writing the lost bytes.</summary>
+    private void SyncUnlessFailed(IDiskFile file, Action<IDiskFile> sync)
+    {
+        if (_syncFailure is { } failure)
         {
-            return; // it was synced when it was closed, and deleted since
+            throw failure;
         }
 
         try
         {
-            _isUnsynced = false; // later writes set the flag again
+            _isLengthUnsynced = false;
             sync(file);
         }
-        catch
+        catch (DiskFailedException e)
         {
-            _isUnsynced = true;
+            _syncFailure = e;
             throw;
-        }
-        finally
-        {
-            Exit();
         }
     }
 }

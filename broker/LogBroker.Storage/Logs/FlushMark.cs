@@ -15,3 +15,6 @@ public interface IFlushListener
     /// <summary>Everything up to the mark is durable. The log's writer must now call <see cref="PartitionLog.CompleteFlush"/>.</summary>
     void Flushed(PartitionLog log, FlushMark mark);
 }
+
+/// <summary>The bytes at the end of a log that are not durable yet, perhaps none, and the mark that the log reaches with them.</summary>
+internal readonly record struct UnsyncedRange(SegmentFile File, int Position, int Length, FlushMark Mark);

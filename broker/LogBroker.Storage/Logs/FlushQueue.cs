@@ -1,13 +1,14 @@
 namespace LogBroker.Storage;
 
 /// <summary>
-/// Runs group commits. Each one syncs every log that requested a flush since the previous one, stores their checkpoints, and notifies their
-/// listeners. Requests that arrive meanwhile form the next one. A disk runs one at a time.
+/// Runs group commits. Each one makes every log durable that requested a flush since the previous one, through the journal or by syncing
+/// its files. It then stores their checkpoints and notifies their listeners. Requests that arrive meanwhile form the next one. A disk runs
+/// one at a time.
 /// </summary>
 /// <remarks>
 /// Any thread may call <see cref="Request"/>. Group commits run on the queue's thread or, without one (simulation), on the caller of
-/// <see cref="RunFlush"/>. Failure policy: a failed sync or state write ends the process and is never retried. No listener is notified of
-/// that group commit or a later one.
+/// <see cref="RunFlush"/>, which then also does a step of the journal's background work. Failure policy: a failed sync or state write ends
+/// the process and is never retried. No listener is notified of that group commit or a later one.
 /// </remarks>
 public sealed class FlushQueue : IWorker, IDisposable
 {
@@ -26,6 +27,8 @@ public sealed class FlushQueue : IWorker, IDisposable
     private readonly ManualResetEvent _pause = new(false);
     private readonly Thread? _thread;
     private readonly FsyncPool _pool;
+    private readonly JournalFlush? _journalFlush;
+    private readonly JournalThread? _journalThread;
 
     // Guarded by _gate.
     private List<PartitionLog> _requested = [];
@@ -33,6 +36,7 @@ public sealed class FlushQueue : IWorker, IDisposable
 
     // State of the current group commit.
     private readonly List<PartitionLog> _group = [];
+    private readonly List<int> _direct = []; // the logs of the group that the journal does not take
     private readonly Action<int> _syncOne;
     private FlushMark?[] _marks = [];
     private readonly StateBatch _checkpoints = new();
@@ -67,6 +71,12 @@ public sealed class FlushQueue : IWorker, IDisposable
         _checkpointSyncedAt = env.Time.GetTimestamp();
         _syncOne = SyncOne;
         _pool = new FsyncPool(withThread ? SyncThreads : 0);
+        if (env.Journal is { } journal)
+        {
+            _journalFlush = new JournalFlush(journal);
+            _journalThread = withThread ? new JournalThread(journal, env.Fatal) : null;
+        }
+
         if (withThread)
         {
             _thread = new Thread(Serve) { IsBackground = true, Name = "flush" };
@@ -117,6 +127,10 @@ public sealed class FlushQueue : IWorker, IDisposable
         try
         {
             SyncAll();
+            if (_thread is null)
+            {
+                _ = _env.Journal?.Maintain();
+            }
         }
         catch (DiskException e)
         {
@@ -155,7 +169,7 @@ public sealed class FlushQueue : IWorker, IDisposable
         return flushedCount;
     }
 
-    /// <summary>Serves pending requests, then ends the thread.</summary>
+    /// <summary>Serves pending requests, then ends the threads.</summary>
     public void Dispose()
     {
         lock (_gate)
@@ -169,6 +183,7 @@ public sealed class FlushQueue : IWorker, IDisposable
             _thread.Join();
         }
 
+        _journalThread?.Dispose();
         _pool.Dispose();
         _wake.Dispose();
         _pause.Dispose();
@@ -198,7 +213,9 @@ public sealed class FlushQueue : IWorker, IDisposable
                 _marks = new FlushMark?[_group.Count * 2];
             }
 
-            _pool.Run(_group.Count, _syncOne);
+            Array.Clear(_marks, 0, _group.Count);
+            _journalFlush?.Run(_group, _marks);
+            SyncDirectly();
             for (int i = 0; i < _group.Count; i++)
             {
                 int before = _checkpoints.Count;
@@ -221,9 +238,25 @@ public sealed class FlushQueue : IWorker, IDisposable
         }
     }
 
-    /// <summary>Syncs one log. At a system limit, such as open files, the log gets no flush mark and is retried later.</summary>
-    private void SyncOne(int at)
+    /// <summary>Syncs the files of the logs that have no flush mark yet.</summary>
+    private void SyncDirectly()
     {
+        _direct.Clear();
+        for (int i = 0; i < _group.Count; i++)
+        {
+            if (_marks[i] is null)
+            {
+                _direct.Add(i);
+            }
+        }
+
+        _pool.Run(_direct.Count, _syncOne);
+    }
+
+    /// <summary>Syncs one log. At a system limit, such as open files, the log gets no flush mark and is retried later.</summary>
+    private void SyncOne(int number)
+    {
+        int at = _direct[number];
         try
         {
             _marks[at] = _group[at].Flush.SyncFiles();

@@ -66,6 +66,9 @@ public sealed class LogEnvironment
     /// </summary>
     public Action? RaiseFormat { get; init; }
 
+    /// <summary>The node's journal; null if group commits always sync segments directly.</summary>
+    public Journal? Journal { get; init; }
+
     /// <summary>Where recovery and damage are reported.</summary>
     public ILogger Log { get; init; } = NullLogger.Instance;
 

@@ -10,6 +10,7 @@ internal sealed class LogFlush(PublishedLog log)
 {
     private int _isRequested;
     private int _truncations; // changed by the writer; read by the flush thread under the gate
+    private FlushMark? _flushed; // the last group commit's mark; guarded by the gate
 
     /// <summary>The durable position as known to the writer, with its file position.</summary>
     public FlushMark LastMark { get; private set; } =
@@ -60,8 +61,43 @@ internal sealed class LogFlush(PublishedLog log)
             }
         }
 
+        _flushed = mark;
         return mark;
     }
+
+    /// <summary>
+    /// Returns the appends since the last group commit if copying them makes the log durable: they lie in the segment of that commit, and
+    /// no name, length or other file needs a sync (J1 in docs/internals/storage.md). Else null. Call under the flush gate.
+    /// </summary>
+    public UnsyncedRange? FindUnsyncedRange()
+    {
+        LogBounds bounds = log.Bounds;
+        SegmentMap map = log.Map;
+        if (_flushed is not { } flushed || flushed.Truncations != _truncations || flushed.TailBase != bounds.TailBase)
+        {
+            return null;
+        }
+
+        if (map.Tail is not { IsClosed: false, IsDirectoryUnsynced: false, File.IsLengthUnsynced: false } tail
+            || tail.Base != bounds.TailBase)
+        {
+            return null;
+        }
+
+        foreach (Segment segment in map.Segments)
+        {
+            if (segment != tail && segment.IsDirty)
+            {
+                return null;
+            }
+        }
+
+        var mark = new FlushMark(bounds.Appended, _truncations, bounds.TailBase, bounds.TailBytes);
+        return new UnsyncedRange(tail.File, (int)flushed.TailBytes, (int)(bounds.TailBytes - flushed.TailBytes), mark);
+    }
+
+    /// <summary>Notes that a range is durable in the journal. Its segment stays dirty. Call under the flush gate.</summary>
+    public void OnJournaled(UnsyncedRange range) => _flushed = range.Mark;
 
     /// <summary>Publishes the new durable position. Returns false and changes nothing if the log was truncated meanwhile.</summary>
     public bool Complete(FlushMark mark)

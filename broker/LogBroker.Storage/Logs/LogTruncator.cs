@@ -189,6 +189,7 @@ internal sealed class LogTruncator(
     /// </summary>
     private Segment TruncateFile(Segment old, long position)
     {
+        log.ReleaseFromJournal(old);
         string path = old.Path;
         bool isHeld = old.TryHold();
         Invariant.Require(isHeld);

@@ -365,7 +365,7 @@ public sealed class PartitionLog : IDisposable
         Dispose();
     }
 
-    /// <summary>Closes all files as they are, as a crash would. Slices stay valid.</summary>
+    /// <summary>Closes all files without trimming them or storing a checkpoint. Slices stay valid.</summary>
     public void Dispose()
     {
         lock (_log.FlushGate)

@@ -130,9 +130,13 @@ internal sealed class PublishedLog(LogEnvironment env, PartitionId id, string di
         _ = Interlocked.CompareExchange(ref _damage, reason, null);
     }
 
+    /// <summary>Ends a segment's need for the journal. Call it before the file is shortened, replaced, deleted or closed.</summary>
+    public void ReleaseFromJournal(Segment segment) => Env.Journal?.Release(segment.File);
+
     /// <summary>Deletes a segment's files. Their space is freed when the last slice is disposed.</summary>
     public void Delete(Segment segment)
     {
+        ReleaseFromJournal(segment);
         bool isHeld = !segment.Retire(); // before the deletion, so that current readers keep the file open
         segment.DeleteFiles();
         if (isHeld)
@@ -152,7 +156,7 @@ internal sealed class PublishedLog(LogEnvironment env, PartitionId id, string di
         }
     }
 
-    /// <summary>Closes all files as they are. Under the flush gate.</summary>
+    /// <summary>Closes all files. They may be changed or deleted next, so the journal gives them up. Under the flush gate.</summary>
     public void Close()
     {
         if (_isClosed)
@@ -163,6 +167,11 @@ internal sealed class PublishedLog(LogEnvironment env, PartitionId id, string di
         _isClosed = true;
         foreach (Segment segment in _map.Segments)
         {
+            if (!_hasFailed)
+            {
+                RunOrExit("close", () => ReleaseFromJournal(segment));
+            }
+
             Release(segment);
         }
     }

@@ -104,6 +104,7 @@ internal sealed class SegmentRoller(PublishedLog log, TailWriter tailWriter, Log
 
             try
             {
+                log.RunOrExit("roll after epoch markers", () => log.ReleaseFromJournal(previous));
                 Offset next = previous.NextOffset;
                 EpochRow[] markers = [.. log.Epochs.Markers.Where(r => r.Start == next)];
                 Segment created = CreateAtomically(next, [log.Epochs.RepeatedMarkerAt(next), .. markers]);

@@ -92,7 +92,10 @@ internal sealed class Segment
     public bool IsClosed { get; private set; }
 
     /// <summary>True while written bytes or directory entries need a sync.</summary>
-    public bool IsDirty => Volatile.Read(ref _dirty) != 0 || Volatile.Read(ref _nameUnsynced) != 0;
+    public bool IsDirty => Volatile.Read(ref _dirty) != 0 || IsDirectoryUnsynced;
+
+    /// <summary>True while directory entries need a sync.</summary>
+    public bool IsDirectoryUnsynced => Volatile.Read(ref _nameUnsynced) != 0;
 
     /// <summary>Publishes that bytes were appended.</summary>
     public void OnAppended(long bytes, Offset next)

@@ -34,6 +34,16 @@ internal static partial class StorageLog
     [LoggerMessage(2006, LogLevel.Warning, "The disk of {Directory} is full: appends are refused until space is freed")]
     public static partial void DiskFull(ILogger logger, string directory);
 
+    [LoggerMessage(2007, LogLevel.Information, "Replayed {Bytes} bytes from the journal into {Segments} segments")]
+    public static partial void JournalReplayed(ILogger logger, long bytes, int segments);
+
+    [LoggerMessage(
+        2008,
+        LogLevel.Error,
+        "The journal is damaged, so records that this node acknowledged in the last seconds before it stopped may be missing: {Reason}. "
+        + "In a cluster its replicas do not vote until they have caught up. The journal is kept in {Directory}")]
+    public static partial void JournalDamaged(ILogger logger, string reason, string directory);
+
     [LoggerMessage(2020, LogLevel.Information, "Reads are mapped, at most {Count} segments at once: {Reason}")]
     public static partial void ReadsMapped(ILogger logger, int count, string reason);
 

@@ -20,6 +20,7 @@ public sealed class StorageMetrics : IDisposable
         GroupCommitSeconds = Seconds("logbroker_flush_turn_duration_seconds", "One flush of all dirty files.", SecondsBuckets.Latency);
         AppendSeconds = Seconds("logbroker_append_duration_seconds", "One group written to the page cache.", SecondsBuckets.Latency);
         AppendedBytes = _meter.CreateCounter<long>("logbroker_append_bytes_total", "By", "Bytes appended to logs.");
+        JournalBytes = _meter.CreateCounter<long>("logbroker_journal_bytes_total", "By", "Bytes written to the journal.");
         CorruptBatches = _meter.CreateCounter<long>("logbroker_corrupt_batches_total", null, "Damaged places found in logs.");
         TornTails = _meter.CreateCounter<long>("logbroker_torn_tails_total", null, "Torn tails truncated at recovery.");
         RecoverySeconds = Seconds("logbroker_recovery_duration_seconds", "Recovery of one partition.", SecondsBuckets.LatencyToHours);
@@ -54,6 +55,9 @@ public sealed class StorageMetrics : IDisposable
 
     /// <summary>Bytes appended.</summary>
     public Counter<long> AppendedBytes { get; }
+
+    /// <summary>Bytes of the journal's commits, with their padding.</summary>
+    public Counter<long> JournalBytes { get; }
 
     /// <summary>Damaged places found, at recovery or read.</summary>
     public Counter<long> CorruptBatches { get; }

@@ -3,7 +3,7 @@ using LogBroker.Storage;
 namespace LogBroker.Cli;
 
 /// <summary>Checks the segments of partitions one after the other, with a progress line. Not thread-safe.</summary>
-internal sealed class SegmentVerifier(CommandContext context)
+internal sealed class SegmentVerifier(CommandContext context, IDisk disk)
 {
     private long _bytesDone;
 
@@ -19,7 +19,6 @@ internal sealed class SegmentVerifier(CommandContext context)
     /// <summary>Yields each segment after it has been checked.</summary>
     public IEnumerable<(StoredPartition Place, SegmentReport Segment)> Verify(StoredPartition[] partitions, CancellationToken ct)
     {
-        IDisk disk = HostSystem.Disk;
         long totalBytes = partitions.Sum(p => new DirectoryInfo(p.Directory).EnumerateFiles("*.log").Sum(f => f.Length));
         using ProgressLine? progress = ProgressLine.Start(
             context,

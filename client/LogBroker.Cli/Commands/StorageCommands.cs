@@ -33,16 +33,19 @@ internal static class StorageCommands
             Details = "Every batch is read and checked, as in storage verify.",
             Run = (context, ct) =>
             {
-                StoredPartition[] partitions = filter.Find(context, context.Arguments.GetRequiredValue(directory));
+                string path = context.Arguments.GetRequiredValue(directory);
+                StoredPartition[] partitions = filter.Find(context, path);
+                using ReplayedDisk disk = StoredPartition.OpenDisk(path);
                 OutputWriter output = context.Output;
                 output.BeginList("segments");
-                var walk = new SegmentVerifier(context);
+                var walk = new SegmentVerifier(context, disk);
                 foreach ((StoredPartition partition, SegmentReport segment) in walk.Verify(partitions, ct))
                 {
                     output.Item(ToRecord(partition, segment));
                 }
 
                 output.EndList();
+                StoredPartition.WarnOfDamage(context, disk);
                 return Task.FromResult(ExitCode.Ok);
             },
         };
@@ -65,15 +68,17 @@ internal static class StorageCommands
             Details =
                 "Checks the header and checksum of every batch, contiguous offsets, the order of epochs, and the entries of both indexes.\n"
                 + "A note is not damage: the broker repairs it at its next start, such as a torn tail. If the broker is\n"
-                + "running, data that it appends during the check may show as a note.",
-            Run = (context, ct) =>
-                Task.FromResult(RunVerify(context, filter.Find(context, context.Arguments.GetRequiredValue(directory)), ct)),
+                + "running, data that it appends during the check may show as a note.\n"
+                + "After a crash it checks the journal too, and reads the segments with the records that only the journal holds.",
+            Run = (context, ct) => Task.FromResult(RunVerify(context, filter, context.Arguments.GetRequiredValue(directory), ct)),
         };
     }
 
-    private static ExitCode RunVerify(CommandContext context, StoredPartition[] partitions, CancellationToken ct)
+    private static ExitCode RunVerify(CommandContext context, StorageFilter filter, string path, CancellationToken ct)
     {
-        var walk = new SegmentVerifier(context);
+        StoredPartition[] partitions = filter.Find(context, path);
+        using ReplayedDisk disk = StoredPartition.OpenDisk(path);
+        var walk = new SegmentVerifier(context, disk);
         var findings = new List<OutputRecord>();
         bool isDamaged = false;
         bool isDocument = context.Format == OutputFormat.Json;
@@ -83,18 +88,25 @@ internal static class StorageCommands
             output.BeginList("findings");
         }
 
-        foreach ((StoredPartition _, SegmentReport segment) in walk.Verify(partitions, ct))
+        void Report(VerifyFinding finding)
         {
-            foreach (VerifyFinding finding in segment.Findings)
+            isDamaged |= finding.Severity == VerifySeverity.Damage;
+            OutputRecord record = ToRecord(finding);
+            findings.Add(record);
+            if (!isDocument)
             {
-                isDamaged |= finding.Severity == VerifySeverity.Damage;
-                OutputRecord record = ToRecord(finding);
-                findings.Add(record);
-                if (!isDocument)
-                {
-                    output.Item(record);
-                }
+                output.Item(record);
             }
+        }
+
+        foreach (VerifyFinding finding in walk.Verify(partitions, ct).SelectMany(verified => verified.Segment.Findings))
+        {
+            Report(finding);
+        }
+
+        if (disk.JournalDamage is { } damage)
+        {
+            Report(new VerifyFinding(VerifySeverity.Damage, "journal", 0, damage));
         }
 
         if (isDocument)

@@ -38,16 +38,19 @@ internal static class StorageDumpCommand
                     context.Arguments.GetValue(from) ?? 0,
                     context.Arguments.GetValue(until) ?? long.MaxValue,
                     context.Arguments.GetValue(count) ?? long.MaxValue);
-                IEnumerable<(StoredPartition Place, string File)> files =
-                    Files(context, filter, context.Arguments.GetRequiredValue(directory));
+                string path = context.Arguments.GetRequiredValue(directory);
+                IEnumerable<(StoredPartition Place, string File)> files = Files(context, filter, path);
                 if (formatText is not null && context.HasOutputFormat)
                 {
                     throw CliException.Usage("-f and -o exclude each other");
                 }
 
-                return Task.FromResult(context.Arguments.GetValue(records) || formatText is not null
-                    ? DumpRecords(context, files, range, RecordSinkFor(context, formatText), ct)
-                    : DumpBatches(context, files, range, ct));
+                using ReplayedDisk disk = StoredPartition.OpenDisk(path);
+                ExitCode code = context.Arguments.GetValue(records) || formatText is not null
+                    ? DumpRecords(context, disk, files, range, RecordSinkFor(context, formatText), ct)
+                    : DumpBatches(context, disk, files, range, ct);
+                StoredPartition.WarnOfDamage(context, disk);
+                return Task.FromResult(code);
             },
         };
     }
@@ -69,14 +72,14 @@ internal static class StorageDumpCommand
     }
 
     private static ExitCode DumpBatches(
-        CommandContext context, IEnumerable<(StoredPartition Place, string File)> files, DumpRange range, CancellationToken ct)
+        CommandContext context, IDisk disk, IEnumerable<(StoredPartition Place, string File)> files, DumpRange range, CancellationToken ct)
     {
         OutputWriter output = context.Output;
         output.BeginList("batches");
         long count = 0;
         foreach ((StoredPartition partition, string file) in files)
         {
-            foreach (DumpedBatch dumped in LogVerifier.Dump(HostSystem.Disk, file))
+            foreach (DumpedBatch dumped in LogVerifier.Dump(disk, file))
             {
                 ct.ThrowIfCancellationRequested();
                 if (range.Overlaps(dumped.Batch) && count < range.CountMax)
@@ -92,12 +95,12 @@ internal static class StorageDumpCommand
     }
 
     private static ExitCode DumpRecords(
-        CommandContext context, IEnumerable<(StoredPartition Place, string File)> files, DumpRange range, RecordSink sink,
+        CommandContext context, IDisk disk, IEnumerable<(StoredPartition Place, string File)> files, DumpRange range, RecordSink sink,
             CancellationToken ct)
     {
         foreach ((StoredPartition partition, string file) in files)
         {
-            foreach (DumpedBatch dumped in LogVerifier.Dump(HostSystem.Disk, file))
+            foreach (DumpedBatch dumped in LogVerifier.Dump(disk, file))
             {
                 ct.ThrowIfCancellationRequested();
                 if (!range.Overlaps(dumped.Batch) || dumped.Batch.IsControl || sink.Count >= range.CountMax)

@@ -129,7 +129,9 @@ internal sealed class StorageRecoverCommand
             throw CliException.Usage("--archive and --without-archive contradict each other", "give one of them");
         }
 
-        var recovery = new OfflineRecovery(HostSystem.Disk, Path.TrimEndingDirectorySeparator(given.GetRequiredValue(_directory)));
+        string directory = Path.TrimEndingDirectorySeparator(given.GetRequiredValue(_directory));
+        using var disk = new ReplayedDisk(HostSystem.Disk, directory);
+        var recovery = new OfflineRecovery(disk, directory);
         RecoveryPreview plan = Require(recovery.Preview(lost, NodesOf(given, _survivors), ct));
         StoreUse use = withoutArchive ? StoreUse.Ignored : StoreUse.NotRead;
         if (store is not null)
@@ -145,6 +147,7 @@ internal sealed class StorageRecoverCommand
         }
 
         Show(context, plan, use);
+        StoredPartition.WarnOfDamage(context, disk);
         string others = string.Join(',', plan.Survivors.Where(node => node != plan.Node));
         context.Info(!applies ? "nothing was changed; add --apply to recover"
             : $"node {plan.Node} recovers at its next start."

@@ -14,6 +14,32 @@ internal sealed record StoredPartition(string Topic, int Partition, string Direc
     /// <summary>The DIR argument.</summary>
     public static Argument<string> Argument(string description) => new("dir") { HelpName = "DIR", Description = description };
 
+    /// <summary>Returns the disk from which to read a data directory, or anything in it down to a segment, as its broker would.</summary>
+    public static ReplayedDisk OpenDisk(string path)
+    {
+        string? directory = Path.TrimEndingDirectorySeparator(Path.GetFullPath(path));
+        for (int levels = 0; levels <= 4 && directory is not null; levels++) // topics/NAME~ID/PARTITION/SEGMENT
+        {
+            if (File.Exists(Path.Combine(directory, MetaFile.FileName)))
+            {
+                return new ReplayedDisk(HostSystem.Disk, directory);
+            }
+
+            directory = Path.GetDirectoryName(directory);
+        }
+
+        return new ReplayedDisk(HostSystem.Disk, dataDirectory: null);
+    }
+
+    /// <summary>Says that the records just shown may be incomplete, if the journal is damaged.</summary>
+    public static void WarnOfDamage(CommandContext context, ReplayedDisk disk)
+    {
+        if (disk.JournalDamage is { } damage)
+        {
+            context.Info($"warning: the journal is damaged, so the newest records may be missing: {damage}");
+        }
+    }
+
     /// <summary>The partition of a directory <c>topics/NAME~ID/PARTITION</c>.</summary>
     public static StoredPartition Of(string directory)
     {

@@ -35,7 +35,7 @@ internal sealed class FsyncPool : IDisposable
     {
         if (count == 0)
         {
-            return; // all logs may have been closed since they requested the flush
+            return;
         }
 
         int helpers = Math.Min(_threads.Length, count - 1);

@@ -1,0 +1,26 @@
+namespace LogBroker.Storage;
+
+/// <summary>The size of a node's <see cref="Journal"/>, and when a group commit uses it. Immutable.</summary>
+public sealed record JournalSettings
+{
+    /// <summary>The default of <see cref="BytesMax"/>.</summary>
+    public const long BytesMaxDefault = 256L << 20;
+
+    /// <summary>The most that all its files may take. It also takes at most a thirty-second of the disk, and needs two files.</summary>
+    public long BytesMax { get; init; } = BytesMaxDefault;
+
+    /// <summary>The length of each file, a multiple of 4 KiB. One commit must fit into one file.</summary>
+    public int FileBytes { get; init; } = 8 << 20;
+
+    /// <summary>A log with more unsynced bytes is synced directly, so that bulk writes are not written twice.</summary>
+    public int EntryBytesMax { get; init; } = 64 << 10;
+
+    /// <summary>A group commit of fewer logs syncs them directly.</summary>
+    public int LogsPerCommitMin { get; init; } = 1;
+
+    /// <summary>The journal is created after it could have saved this many syncs, so a quiet node has none.</summary>
+    public int SyncsBeforeStart { get; init; } = 1_000;
+
+    /// <summary>How long an entry waits for the journal checkpoint that syncs its segment, unless the journal fills up.</summary>
+    public TimeSpan CheckpointInterval { get; init; } = TimeSpan.FromSeconds(5);
+}

@@ -1,0 +1,60 @@
+namespace LogBroker.Storage;
+
+/// <summary>
+/// The part of a group commit that goes through the journal: it copies the logs' small appends into one commit, and syncs that (J1 in
+/// docs/internals/storage.md). Used only by the flush thread, while it holds the logs' flush gates.
+/// </summary>
+internal sealed class JournalFlush(Journal journal)
+{
+    private readonly JournalCommit _commit = new();
+    private readonly List<(int Log, UnsyncedRange Range)> _small = [];
+    private readonly List<(int Log, UnsyncedRange Range)> _copied = [];
+
+    /// <summary>Sets the mark of each log that is durable afterwards. The others must be synced directly.</summary>
+    public void Run(List<PartitionLog> logs, FlushMark?[] marks)
+    {
+        FindSmallRanges(logs, marks);
+        int room = _small.Count > 0 ? journal.RoomFor(_small.Count) : 0;
+        _commit.Clear();
+        _copied.Clear();
+        foreach ((int log, UnsyncedRange range) in _small)
+        {
+            if (_commit.TryAdd(range.File, range.Position, range.Length, room))
+            {
+                _copied.Add((log, range));
+            }
+        }
+
+        if (_copied.Count == 0 || !journal.TryCommit(_commit))
+        {
+            return;
+        }
+
+        foreach ((int log, UnsyncedRange range) in _copied)
+        {
+            logs[log].Flush.OnJournaled(range);
+            marks[log] = range.Mark;
+        }
+    }
+
+    private void FindSmallRanges(List<PartitionLog> logs, FlushMark?[] marks)
+    {
+        _small.Clear();
+        for (int i = 0; i < logs.Count; i++)
+        {
+            if (logs[i].Flush.FindUnsyncedRange() is not { } range)
+            {
+                continue;
+            }
+
+            if (range.Length == 0)
+            {
+                marks[i] = range.Mark;
+            }
+            else if (range.Length <= journal.EntryBytesMax)
+            {
+                _small.Add((i, range));
+            }
+        }
+    }
+}
