@@ -70,7 +70,7 @@ public sealed class Journal : IDisposable
     /// <summary>True when a checkpoint should not pause, because group commits may soon find no room.</summary>
     internal bool IsNearlyFull => _writer.FreeFiles == 0;
 
-    private bool IsWanted => Volatile.Read(ref _syncsSavable) >= _settings.SyncsBeforeStart;
+    private bool IsWanted => _filesMax >= FilesMin && Volatile.Read(ref _syncsSavable) >= _settings.SyncsBeforeStart;
 
     /// <summary>How long a commit with the appends of this many logs may be; 0 if they must be synced directly.</summary>
     internal int RoomFor(int logs)
@@ -173,7 +173,7 @@ public sealed class Journal : IDisposable
     /// <param name="threads">Additional threads that sync segments.</param>
     public void Close(int threads)
     {
-        if (!IsWanted)
+        if (_files == 0)
         {
             return;
         }

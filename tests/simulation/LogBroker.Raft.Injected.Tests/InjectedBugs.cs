@@ -30,6 +30,8 @@ namespace LogBroker.Raft.Injected.Tests;
 /// Where features meet: 501 a start marker of another history is obeyed; 502 a recovery ignores archived records; 503 it ignores backups,
 /// and new ones replace them; 504 a transaction opens, and cannot be aborted, while a marker of the last one is overdue; 505 dead letters
 /// may not use the disk's headroom.
+/// Of the journal, 600 plus the number of the rule in docs/internals/storage.md: 601 a commit is acknowledged before the journal's sync;
+/// 602 a truncation leaves the entries of its segment; 603 the journal is freed before its segments are synced.
 /// </summary>
 public static class InjectedBugs
 {

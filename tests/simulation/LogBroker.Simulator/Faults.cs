@@ -384,6 +384,12 @@ internal sealed class Faults(SimCluster cluster, Swarm swarm, SimRandom random)
         {
             Count("flip", node, Flip);
         }
+
+        if (swarm.Wipes > 0 && node.Disk.PeekNames("/data/journal") is [_, ..] journalFiles && random.Chance(0.3))
+        {
+            Count("lost journal file", node, n => n.LoseFile("/data/journal/" + random.Pick([.. journalFiles])));
+            cluster.Checks.Excuse(node.Id);
+        }
     }
 
     private void Wipe(SimNode node)
@@ -413,10 +419,10 @@ internal sealed class Faults(SimCluster cluster, Swarm swarm, SimRandom random)
         }
     }
 
-    /// <summary>Flips a bit in a segment.</summary>
+    /// <summary>Flips a bit in a segment or in the journal.</summary>
     private void Flip(SimNode node)
     {
-        string[] files = [.. node.Disk.AllFiles.Where(f => f.EndsWith(".log", StringComparison.Ordinal))];
+        string[] files = [.. node.Disk.AllFiles.Where(f => Path.GetExtension(f) is ".log" or ".journal")];
         if (files.Length == 0)
         {
             return;

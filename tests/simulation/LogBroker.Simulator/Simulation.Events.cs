@@ -70,6 +70,7 @@ internal sealed partial class Simulation
             (Factor.Archive, uploaded.Any(partition => partition.Compaction is null)),
             (Factor.Backups, uploaded.Any(partition => partition.Compaction is not null)),
             (Factor.Memory, _swarm.IsInMemory && _clients.Acknowledged > 0),
+            (Factor.Journal, _cluster.Nodes.Any(node => node.HadJournal)),
             (Factor.Crashes, HadFault("crash", "crash of all")),
             (Factor.Cuts, HadFault("partition", "one-way partition", "partial partition", "swizzle")),
             (Factor.Wipes, HadFault("wipe")),

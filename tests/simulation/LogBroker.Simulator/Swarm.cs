@@ -204,6 +204,9 @@ internal sealed record Swarm
     /// <summary>Segment files that a node has open at once.</summary>
     public int OpenFilesMax { get; init; } = LogEnvironment.OpenFilesMaxDefault;
 
+    /// <summary>The nodes' journals; null if they sync each log.</summary>
+    public JournalSettings? Journal { get; init; }
+
     /// <summary>Segments that a node maps at once; with 0 it copies.</summary>
     public int MappingsMax { get; init; } = MappingCache.CountMaxDefault;
 

@@ -116,6 +116,13 @@ internal sealed class SimNode
     /// <summary>The format version recorded in its data directory.</summary>
     public int FormatVersion => MetaFile.Decode(Disk.ReadAll("/data/" + MetaFile.FileName), MetaFile.FileName).Value.FormatVersion;
 
+    /// <summary>True if it has a journal, or had one when a process ended.</summary>
+    public bool HadJournal
+    {
+        get => field || Disk.PeekHasDirectory("/data/journal");
+        private set;
+    }
+
     /// <summary>Called when the process has ended, for whatever reason.</summary>
     public Action? Ended { get; set; }
 
@@ -213,6 +220,16 @@ internal sealed class SimNode
         {
             Store.Wipe();
         }
+    }
+
+    /// <summary>Loses one file, and with it perhaps acknowledged data; only while it is down.</summary>
+    public void LoseFile(string path)
+    {
+        Invariant.Require(State == SimNodeState.Down);
+        _cluster.Trace.Note("lose", Id.Value, text: path);
+        Wipes++;
+        Disk.Fault = null;
+        Disk.DeleteFile(path);
     }
 
     /// <summary>Takes a snapshot of its disks, whether it is running or not.</summary>
@@ -330,6 +347,7 @@ internal sealed class SimNode
     private void Died(LossMode mode, bool isInStep = false)
     {
         State = SimNodeState.Down;
+        HadJournal |= Disk.PeekHasDirectory("/data/journal");
         LastLoss = Refusal is null || mode != LossMode.KeepAll ? mode : LastLoss; // a refused start keeps the previous loss mode
         _isStopped = false;
         _isWorking = false;

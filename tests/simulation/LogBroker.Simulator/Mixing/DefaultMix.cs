@@ -1,3 +1,4 @@
+using LogBroker.Storage;
 using LogBroker.TestKit;
 
 namespace LogBroker.Simulator;
@@ -12,13 +13,15 @@ internal sealed class DefaultMix
 
     private readonly ulong _seed;
     private readonly SimRandom _random;
+    private readonly SimRandom _journalRandom; // separate, so that a seed without the journal has the same faults as with it
     private readonly HashSet<Factor> _factors;
 
     private DefaultMix(ulong seed, Narrowing narrowing)
     {
         _seed = seed;
         _random = new SimRandom(seed ^ 0xDEFA_0000_DEFA_0000);
-        _factors = [.. Factors.All.Where(factor => _random.Chance(ChanceOf(factor)))];
+        _journalRandom = new SimRandom(seed ^ 0x10A1_0000_10A1_0000);
+        _factors = [.. Factors.All.Where(factor => (factor == Factor.Journal ? _journalRandom : _random).Chance(ChanceOf(factor)))];
         _factors.UnionWith(narrowing.With);
         _factors.ExceptWith(narrowing.Without);
         foreach ((Factor one, Factor other, _) in Factors.Refused.Where(pair => Has(pair.One) && Has(pair.Other)))
@@ -55,12 +58,27 @@ internal sealed class DefaultMix
     /// <summary>Factors that take long, or that take other faults away, are rarer.</summary>
     private static double ChanceOf(Factor factor) => factor switch
     {
-        Factor.Crashes or Factor.Cuts => 0.7,
+        Factor.Crashes or Factor.Cuts or Factor.Journal => 0.7,
         Factor.Archive or Factor.Trims or Factor.StoreOutages => 0.5,
         Factor.Memory or Factor.Recovery or Factor.OldCopiesOfAll or Factor.Upgrades or Factor.OfflinePartition => 0.2,
         Factor.SickNode => 0.12,
         _ => 0.33,
     };
+
+    /// <summary>A journal of a few small files, which is often full, and often has entries when a log is truncated or deleted.</summary>
+    private static JournalSettings DrawJournal(SimRandom random)
+    {
+        int fileBytes = random.Pick([8, 16, 64]) * 1024;
+        return new JournalSettings
+        {
+            FileBytes = fileBytes,
+            BytesMax = fileBytes * random.Between(2, 5),
+            EntryBytesMax = random.Pick([512, 64 * 1024, 64 * 1024]),
+            LogsPerCommitMin = random.Pick([1, 1, 1, 2]),
+            SyncsBeforeStart = random.Pick([0, 0, 20]),
+            CheckpointInterval = TimeSpan.FromMilliseconds(random.Pick([50, 5_000])),
+        };
+    }
 
     private bool Has(Factor factor) => _factors.Contains(factor);
 
@@ -116,6 +134,11 @@ internal sealed class DefaultMix
     private Swarm WithFeatures(Swarm swarm)
     {
         swarm = swarm with { IsInMemory = Has(Factor.Memory), IsIndexed = Has(Factor.Index) };
+        if (Has(Factor.Journal))
+        {
+            swarm = swarm with { Journal = DrawJournal(_journalRandom) };
+        }
+
         if (Has(Factor.Groups))
         {
             swarm = Swarm.WithGroups(swarm, _random);

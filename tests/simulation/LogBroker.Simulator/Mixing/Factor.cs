@@ -14,6 +14,7 @@ internal enum Factor
     Archive,
     Backups,
     Memory,
+    Journal,
     Crashes,
     Cuts,
     Wipes,

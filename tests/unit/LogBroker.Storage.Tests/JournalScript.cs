@@ -1,0 +1,93 @@
+using LogBroker.TestKit;
+
+namespace LogBroker.Storage.Tests;
+
+/// <summary>
+/// The life of a node with a journal, stopped at any operation. Each change of a file comes right after commits that put bytes of that file
+/// into the journal, and other bytes then take their place.
+/// </summary>
+internal static class JournalScript
+{
+    /// <summary>Checkpoints begin only when the journal fills up.</summary>
+    public const string Lazy = "lazy";
+
+    /// <summary>A checkpoint is always running.</summary>
+    public const string Eager = "eager";
+
+    /// <summary>Two files of two blocks are full at once, and segments are closed all the time.</summary>
+    public const string Tight = "tight";
+
+    public static JournalNode NodeOf(string kind)
+    {
+        JournalSettings lazy = JournalNode.Small with { CheckpointInterval = TimeSpan.MaxValue };
+        return kind switch
+        {
+            Lazy => new() { Settings = lazy with { FileBytes = 32 * 1024, BytesMax = 128 * 1024 } },
+            Eager => new() { Settings = lazy with { CheckpointInterval = TimeSpan.Zero } },
+            _ => new() { Settings = lazy with { FileBytes = 8 * 1024, BytesMax = 16 * 1024 }, OpenFilesMax = 2 },
+        };
+    }
+
+    public static long CountOperations(string kind)
+    {
+        JournalNode node = NodeOf(kind);
+        Run(node);
+        return node.Machine.Operations;
+    }
+
+    /// <summary>Runs the script up to an operation, and cuts the power there.</summary>
+    public static JournalNode CrashAt(string kind, long operation, LossMode mode)
+    {
+        JournalNode node = NodeOf(kind);
+        node.Machine.CrashAt = operation;
+        Assert.Throws<SimulatedCrashException>(() => Run(node));
+        node.Crash(mode, (int)operation);
+        return node;
+    }
+
+    /// <summary>Checks the start after a crash at an operation, that its result is durable, and that the node works again.</summary>
+    public static void CheckCrashAt(string kind, long operation, LossMode mode)
+    {
+        string when = $"{kind}, {mode}, operation {operation}";
+        JournalNode node = CrashAt(kind, operation, mode);
+        node.Open();
+        node.Check(when);
+        node.Crash(LossMode.LoseUnsynced);
+        node.Start().AppendToAll(times: 2);
+        node.Crash(mode, (int)operation);
+        node.Open();
+        node.Check(when + ", after two more crashes");
+    }
+
+    private static void Run(JournalNode node)
+    {
+        node.Start().AppendToAll(times: 3);
+
+        // Truncations: one that leaves the log shorter, and one after which other records lie where the journal has the old ones.
+        node.Truncate(0, records: 2);
+        node.Truncate(1, records: 2);
+        node.BeginEpoch(1);
+        node.Append(1, valueBytes: 200);
+        node.Flush();
+        node.BeginEpoch(0);
+
+        // Rolls, and a compaction of segments that still have entries.
+        node.AppendToAll(times: 9);
+        node.Compact(2);
+        node.AppendToAll(times: 2);
+
+        // A roll that moves an epoch marker out of the journal's segment, and the deletion of that segment.
+        node.BeginEpoch(0);
+        node.Flush();
+        node.DeleteRecords(0);
+        node.AppendToAll(times: 2);
+
+        node.Recreate(1);
+        node.AppendToAll(times: 3);
+        node.Recreate(1);
+        node.AppendToAll(times: 2);
+
+        node.Stop();
+        node.Start().AppendToAll(times: 2);
+    }
+}
