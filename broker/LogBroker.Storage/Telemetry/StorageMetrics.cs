@@ -16,7 +16,7 @@ public sealed class StorageMetrics : IDisposable
     /// <summary>Creates the instruments.</summary>
     public StorageMetrics()
     {
-        FsyncSeconds = Seconds("logbroker_fsync_duration_seconds", "One fdatasync of a data file.", SecondsBuckets.Latency);
+        FsyncSeconds = Seconds("logbroker_fsync_duration_seconds", "One fdatasync of a segment or the journal.", SecondsBuckets.Latency);
         GroupCommitSeconds = Seconds("logbroker_flush_turn_duration_seconds", "One flush of all dirty files.", SecondsBuckets.Latency);
         AppendSeconds = Seconds("logbroker_append_duration_seconds", "One group written to the page cache.", SecondsBuckets.Latency);
         AppendedBytes = _meter.CreateCounter<long>("logbroker_append_bytes_total", "By", "Bytes appended to logs.");
@@ -44,7 +44,7 @@ public sealed class StorageMetrics : IDisposable
             "logbroker_read_zero_copy_bytes_total", "By", "Bytes of both paths that were sent without a copy in user space.");
     }
 
-    /// <summary>Duration of single syncs of data files; its count is the number of syncs.</summary>
+    /// <summary>Duration of the single syncs of group commits; its count is the number of syncs.</summary>
     public Histogram<double> FsyncSeconds { get; }
 
     /// <summary>Duration of group commits.</summary>

@@ -39,6 +39,26 @@ check_features() {
   pass "transactions, the queue, schemas and the archive work on $nodes"
 }
 
+has_journal() { grep -q '"formatVersion": *5' "$cluster/node-$1/meta.json"; }
+
+# The released version refuses a node that crashed with a journal, and takes it after a start and a clean stop of the new one.
+check_journal() {
+  local status=0 deadline=$((SECONDS + 120))
+  "$logbroker" topic create wide --partitions 24
+  : > wide.sent
+  until has_journal 1 && has_journal 2 && has_journal 3; do
+    [ "$SECONDS" -lt "$deadline" ] || fail "not all nodes have a journal"
+    seq -f "%.0f:$SECONDS" 1000 | tee -a wide.sent | "$logbroker" produce wide -K : --rate 1k/s -q
+  done
+  "$logbroker" dev kill 1 --dir "$cluster" > dev.out 2>&1 || fail "node 1 was not killed: $(cat dev.out)"
+  timeout 60 "$RELEASED_SERVER" --data-dir "$cluster/node-1" --grpc 127.0.0.1:0 --http 127.0.0.1:0 > refusal.out 2>&1 || status=$?
+  if [ "$status" -ne 78 ] || ! grep -q 'format version 5, this program reads up to 4' refusal.out; then
+    fail "the released version ended with $status on a directory with a journal: $(cat refusal.out)"
+  fi
+  replace_nodes "$logbrokerd" 1
+  pass "the released version refuses a directory whose journal must be replayed"
+}
+
 check() {
   check_clients "$1"
   check_features "$1"
@@ -63,7 +83,9 @@ replace_nodes "$logbrokerd" 1 2
 check "nodes of both versions"
 replace_nodes "$logbrokerd" 3
 check "upgraded nodes"
+check_journal
 replace_nodes "$RELEASED_SERVER" 3 2 1
+[ "$("$RELEASED_CLI" consume wide -q | wc -l)" -eq "$(wc -l < wide.sent)" ] || fail "the downgraded nodes lack records of the journals"
 check "downgraded nodes"
 stop_clients
 

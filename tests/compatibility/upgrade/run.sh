@@ -114,7 +114,7 @@ return_is_refused 2 'metadata record of unknown kind 9'
 pass "what the released version cannot read is taken after the upgrade, and that version is refused"
 
 # Node 1 gives its replica up, and node 3 copies a new one.
-! grep -q '"formatVersion": *2' "$cluster"/node-?/meta.json || fail "a directory has format 2 before the first move"
+! grep -Eq '"formatVersion(Without)?": *2' "$cluster"/node-?/meta.json || fail "a directory has format 2 before the first move"
 move 1,2
 move 3,2
 "$RELEASED_CLI" consume orders -s "${LOGBROKER_SERVERS%%,*}" > consumed || fail "the released command line cannot read what has moved"

@@ -6,7 +6,8 @@ namespace LogBroker.Chaos;
 /// </summary>
 internal sealed class ImageDisks : NodeDisks
 {
-    private const string ImageBytes = "512M";
+    /// <summary>Large enough for the node to have a journal. The image is sparse.</summary>
+    private const string ImageBytes = "1G";
 
     private readonly string _directory;
     private readonly Dictionary<int, int> _generations = [];

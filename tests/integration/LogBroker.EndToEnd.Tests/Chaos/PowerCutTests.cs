@@ -1,3 +1,4 @@
+using System.Text.RegularExpressions;
 using LogBroker.Chaos;
 using LogBroker.TestKit;
 
@@ -15,6 +16,27 @@ public sealed class PowerCutTests
                 await scenario.FireAsync(DiskFaults.CutPower(scenario, 4, 1, 2, 3), () => Task.CompletedTask);
                 await scenario.ProgressAsync(100);
             }
+        });
+
+    [HeavyFact]
+    public Task Fault4_records_that_only_the_journals_hold_survive_a_power_cut_of_all_nodes() =>
+        ScenarioTest.RunAsync(ScenarioTest.Small with { HasImages = true, Partitions = 8 }, faults: 2, leaderChanges: 1, async scenario =>
+        {
+            ChaosCluster cluster = scenario.Cluster;
+            bool HasJournal(ChaosNode node) =>
+                File.ReadAllText(cluster.Disks.DataDirectory(node.Id) + "/meta.json").Contains("journal", StringComparison.Ordinal);
+
+            for (int i = 0; i < 2; i++)
+            {
+                await Wait.UntilAsync(() => cluster.Nodes.All(HasJournal), TimeSpan.FromMinutes(3), () => "each node has a journal");
+                await scenario.ProgressAsync(200);
+                await scenario.FireAsync(DiskFaults.CutPower(scenario, 4, 1, 2, 3), () => Task.CompletedTask);
+                await scenario.ProgressAsync(100);
+            }
+
+            IEnumerable<string> logs = cluster.Nodes.Select(node => File.ReadAllText(cluster.LogPath(node.Id)));
+            Assert.Contains(logs, log => Regex.IsMatch(log, "Replayed [1-9][0-9]* bytes from the journal"));
+            Assert.DoesNotContain(logs, log => log.Contains("The journal is damaged", StringComparison.Ordinal));
         });
 
     [HeavyFact]

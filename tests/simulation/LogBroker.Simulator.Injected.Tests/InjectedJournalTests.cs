@@ -1,0 +1,34 @@
+using LogBroker.Storage.Tests;
+using LogBroker.TestKit;
+using Xunit.Sdk;
+
+namespace LogBroker.Simulator.Injected.Tests;
+
+/// <summary>A crash at every operation finds each rule of the journal that is broken on purpose.</summary>
+public sealed class InjectedJournalTests
+{
+    [Theory]
+    [InlineData(601, JournalScript.Lazy, "records were acknowledged|is damaged")]
+    [InlineData(602, JournalScript.Lazy, "but had only|another record|is damaged")]
+    [InlineData(603, JournalScript.Eager, "records were acknowledged|is damaged|journal")]
+    public void ACrashShowsIt(int bug, string kind, string harm)
+    {
+        InjectedBugs.Present = bug;
+        try
+        {
+            XunitException found = Assert.ThrowsAny<XunitException>(() =>
+            {
+                long operations = JournalScript.CountOperations(kind);
+                for (long at = 1; at <= operations; at++)
+                {
+                    JournalScript.CheckCrashAt(kind, at, LossMode.LoseUnsynced);
+                }
+            });
+            Assert.Matches(harm, found.Message);
+        }
+        finally
+        {
+            InjectedBugs.Present = 0;
+        }
+    }
+}
