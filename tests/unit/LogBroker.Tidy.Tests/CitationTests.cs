@@ -5,8 +5,8 @@ namespace LogBroker.Tidy.Tests;
 /// <summary>
 /// Whoever reads a number in a comment, in a document or in the name of a test finds its text: R, C and S in docs/internals/replication.md,
 /// T and X in docs/internals/transactions.md, Q in docs/internals/queues.md, G in docs/internals/registry.md,
-/// I in docs/internals/search.md, A in docs/internals/archive.md, faults and inputs in docs/internals/faults.md, W in the catalogue of
-/// workloads.
+/// I in docs/internals/search.md, A in docs/internals/archive.md, J in docs/internals/storage.md, faults and inputs in
+/// docs/internals/faults.md, W in the catalogue of workloads.
 /// </summary>
 public sealed partial class CitationTests
 {
@@ -27,6 +27,7 @@ public sealed partial class CitationTests
             .. Rule().Matches(Repository.Read(QueuesPage)).Select(m => m.Groups[1].Value),
             .. Rule().Matches(Repository.Read(RegistryPage)).Select(m => m.Groups[1].Value),
             .. Rule().Matches(Repository.Read("docs/internals/archive.md")).Select(m => m.Groups[1].Value),
+            .. Rule().Matches(Repository.Read("docs/internals/storage.md")).Select(m => m.Groups[1].Value),
             .. SearchRule().Matches(Repository.Read("docs/internals/search.md")).Select(m => m.Groups[1].Value),
             .. ScriptRow().Matches(page).Select(m => m.Groups[1].Value),
             .. ScriptRow().Matches(Repository.Read(TransactionsPage)).Select(m => m.Groups[1].Value),
@@ -84,7 +85,7 @@ public sealed partial class CitationTests
         }
     }
 
-    [GeneratedRegex(@"^\*\*([RCTQGA]\d+)[. ]", RegexOptions.Multiline)]
+    [GeneratedRegex(@"^\*\*([RCTQGAJ]\d+)[. ]", RegexOptions.Multiline)]
     private static partial Regex Rule();
 
     [GeneratedRegex(@"^\| `([SX]\d+)(_\w+)` \|", RegexOptions.Multiline)]

@@ -47,8 +47,8 @@ public sealed class DataDirectoryV5Tests
         Assert.DoesNotContain("journaled", await File.ReadAllTextAsync(segment), StringComparison.Ordinal);
 
         Assert.EndsWith("no damage\n", (await CliRun.Of("storage", "verify", data)).MustSucceed().Error);
-        Assert.Equal(Journaled, LinesOf(await CliRun.Of("storage", "dump", data, "-t", "orders", "-p", "1", "-f", "%s\\n"))[^10..]);
-        Assert.Equal(Journaled, LinesOf(await CliRun.Of("storage", "dump", segment, "-f", "%s\\n"))[^10..]);
+        Assert.Equal(Journaled, LinesOf(await CliRun.Of("storage", "dump", data, "-t", "orders", "-p", "1", "-f", "%v\\n"))[^10..]);
+        Assert.Equal(Journaled, LinesOf(await CliRun.Of("storage", "dump", segment, "-f", "%v\\n"))[^10..]);
         Assert.DoesNotContain("journaled", await File.ReadAllTextAsync(segment), StringComparison.Ordinal);
     }
 
