@@ -22,7 +22,11 @@ public sealed class OsDisk : IDisk
             DiskAccess.ReadWrite => Posix.OpenReadWrite,
             _ => Posix.OpenReadWrite | Posix.OpenCreate | Posix.OpenExclusive,
         };
-        return new OsDiskFile(path, OpenHandle(path, flags, "open"));
+        int handle = OpenHandle(path, flags, "open");
+
+        // Otherwise each read after an append changes the inode, also with relatime. It is refused unless we own the file.
+        _ = Posix.FControl(handle, Posix.SetStatusFlags, Posix.OpenNoAccessTime);
+        return new OsDiskFile(path, handle);
     }
 
     /// <inheritdoc/>

@@ -14,7 +14,9 @@ internal static unsafe partial class Posix
     public const int OpenReadWrite = 2;
     public const int OpenCreate = 0x40;
     public const int OpenExclusive = 0x80;
+    public const int OpenNoAccessTime = 0x40000;
     public const int OpenCloseOnExec = 0x80000;
+    public const int SetStatusFlags = 4;
 
     public const int SeekEnd = 2;
     public const int SeekData = 3;

@@ -218,13 +218,10 @@ public sealed class FlushQueue : IWorker, IDisposable
             SyncDirectly();
             for (int i = 0; i < _group.Count; i++)
             {
-                int before = _checkpoints.Count;
                 if (_marks[i] is { } mark)
                 {
-                    _group[i].Checkpoint.Add(_checkpoints, mark);
+                    rolled |= _group[i].Checkpoint.Add(_checkpoints, mark);
                 }
-
-                rolled |= _checkpoints.Count - before > 1;
             }
 
             StoreCheckpoints(rolled);

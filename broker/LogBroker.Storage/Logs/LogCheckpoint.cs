@@ -17,14 +17,16 @@ internal sealed class LogCheckpoint(PublishedLog log, AppendTimes appendTimes)
     public void OnSegmentsChanged() => _segmentsVersion++;
 
     /// <summary>Adds the checkpoint of a flush, and other state of the log that has changed.</summary>
-    public void Add(StateBatch batch, FlushMark mark)
+    /// <returns>True if its epoch markers or segments have changed, which is worth a sync of the state store.</returns>
+    public bool Add(StateBatch batch, FlushMark mark)
     {
         if (mark.TailBase == Offset.None)
         {
-            return;
+            return false;
         }
 
         AddMark(batch, mark);
+        int countWithMark = batch.Count;
         _storedMark = mark.Position;
         LogEpochs epochs = log.Epochs.TruncateTo(mark.Position);
         if (epochs != _storedEpochs && _storedEpochs?.Markers.SequenceEqual(epochs.Markers) != true)
@@ -40,7 +42,9 @@ internal sealed class LogCheckpoint(PublishedLog log, AppendTimes appendTimes)
             _storedSegmentsVersion = version;
         }
 
+        bool hasChanged = batch.Count > countWithMark;
         appendTimes.Store(batch, log.Id, log.Bounds.End, isLast: false);
+        return hasChanged;
     }
 
     /// <summary>Adds only the flushed position. Does not need the gate.</summary>

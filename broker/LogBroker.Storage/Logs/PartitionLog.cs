@@ -393,7 +393,7 @@ public sealed class PartitionLog : IDisposable
 
         FlushMark mark = Flush.SyncFiles();
         var batch = new StateBatch();
-        Checkpoint.Add(batch, mark);
+        _ = Checkpoint.Add(batch, mark);
         _appendTimes.Store(batch, Id, Bounds.End, isLast: true);
         Env.State.Write(batch, syncState);
         _ = Flush.Complete(mark);

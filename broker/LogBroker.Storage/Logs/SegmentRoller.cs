@@ -144,7 +144,7 @@ internal sealed class SegmentRoller(PublishedLog log, TailWriter tailWriter, Log
         log.PublishAppended(created, created.Base);
         flush.MarkTruncated(log.Bounds.Appended, created.Base, created.Bytes);
         var batch = new StateBatch();
-        checkpoint.Add(batch, flush.LastMark);
+        _ = checkpoint.Add(batch, flush.LastMark);
         log.Env.State.Write(batch, sync: false);
         previous.Close();
         log.Env.Metrics.SegmentsRolled.Add(1);
