@@ -151,6 +151,36 @@ public sealed class JournalTests
         RestartAndCheck(node);
     }
 
+    /// <summary>yugabyte-db#3490: entries of a new segment were durable before the end of the old one, which left a gap.</summary>
+    [Fact]
+    public void J1_a_new_segment_is_journaled_only_after_the_old_one_is_synced()
+    {
+        JournalNode node = new JournalNode(logs: 1) { Settings = Roomy }.Start();
+        while (node.Logs[0].SegmentCount == 1)
+        {
+            node.Append(0);
+        }
+
+        node.Flush();
+        Assert.Equal(1, SyncsOf(node, () => node.AppendToAll(times: 1)));
+        node.State.Wipe();
+        RestartAndCheck(node);
+    }
+
+    /// <summary>rabbitmq/ra#165 and #170: a power cut left an empty newest file, and the node did not start.</summary>
+    [Theory]
+    [InlineData(0)]
+    [InlineData(5_000)]
+    public void J4_an_unfinished_new_file_is_no_damage(int bytes)
+    {
+        JournalNode node = Start(isInCluster: true);
+        node.AppendToAll(times: 2);
+        SmallFile.Replace(node.Disk, JournalNode.JournalPath, "0002.journal", new byte[bytes]);
+        RestartAndCheck(node);
+        Assert.False(node.LostVotes);
+    }
+
+    /// <summary>rabbitmq/ra#283: a torn last write into a preallocated file was taken for damage.</summary>
     [Fact]
     public void J6_a_hole_in_the_last_commit_is_a_torn_end()
     {
@@ -168,6 +198,7 @@ public sealed class JournalTests
         Assert.Equal(durable, node.Logs[0].Bounds.End.Value);
     }
 
+    /// <summary>rabbitmq-server#4251, bookkeeper#3949: a node with a damaged journal did not start until its disk was wiped.</summary>
     [Theory]
     [InlineData("a commit before the last", true)]
     [InlineData("a commit before the last", false)]
