@@ -17,21 +17,20 @@ public sealed partial class DataDirectory
     public bool RecoverJournal(IStateStore state, ILogger log)
     {
         var journal = new JournalDirectory(_disk, Path);
-        bool losesVotes = false;
-        if (Meta.Journal is { } id)
+        string? damage = Meta.Journal is { } id ? Replay(journal, id, log) : FindUnnamedEntries(journal);
+        bool losesVotes = damage is not null && !Meta.IsSingleNode && !IsRestored;
+        if (losesVotes)
         {
-            string? damage = Replay(journal, id, log);
-            if (damage is not null)
-            {
-                losesVotes = !Meta.IsSingleNode && !IsRestored;
-                if (losesVotes)
-                {
-                    ReplaceDirectoryId(state);
-                }
+            ReplaceDirectoryId(state);
+        }
 
-                StorageLog.JournalDamaged(log, damage, journal.MoveAside() ?? "no directory");
-            }
+        if (damage is not null)
+        {
+            StorageLog.JournalDamaged(log, damage, journal.MoveAside() ?? "no directory");
+        }
 
+        if (Meta.Journal is not null)
+        {
             RecordJournal(null);
         }
 
@@ -49,7 +48,27 @@ public sealed partial class DataDirectory
         using var contents = new JournalContents(_disk, journal, id);
         long bytes = contents.Replay(TopicsPath);
         StorageLog.JournalReplayed(log, bytes, contents.Segments.Count);
+        if (contents.Damage is null)
+        {
+            journal.MarkDone();
+        }
+
         return contents.Damage;
+    }
+
+    /// <summary>
+    /// Finds entries in a journal that <c>meta.json</c> does not name, as after that file was restored from a backup. They are not safe to
+    /// replay, because an older version may have changed the segments since.
+    /// </summary>
+    private string? FindUnnamedEntries(JournalDirectory journal)
+    {
+        if (journal.IsMarkedDone || journal.FindId() is not { } id)
+        {
+            return null;
+        }
+
+        using var contents = new JournalContents(_disk, journal, id);
+        return contents.Segments.Count > 0 ? $"{journal.Path} has entries, but {MetaFile.FileName} is from another time" : null;
     }
 
     private void RecordJournal(Guid? id) => ChangeMeta(meta => meta with { Journal = id });

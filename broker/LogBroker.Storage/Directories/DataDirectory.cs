@@ -121,6 +121,9 @@ public sealed partial class DataDirectory : IDisposable
     /// <summary>Takes the lock of a data directory; null while another process has it.</summary>
     public static IDisposable? TryLock(IDisk disk, string path) => disk.TryLock(path + "/" + LockName);
 
+    /// <summary>True while a process has the lock of a data directory.</summary>
+    public static bool IsInUse(IDisk disk, string path) => disk.IsLocked(path + "/" + LockName);
+
     /// <summary>Locks and checks a directory, or begins a new one where there is none.</summary>
     /// <returns>The directory, or an error that says file, reason and remedy.</returns>
     public static Result<DataDirectory> Open(IDisk disk, string path, DataDirectoryOptions options)

@@ -74,6 +74,18 @@ public interface IDisk
     /// The lock ends with the process, or when it is disposed of.
     /// </summary>
     IDisposable? TryLock(string path);
+
+    /// <summary>True while someone holds the lock of <see cref="TryLock"/>. Creates no file.</summary>
+    bool IsLocked(string path)
+    {
+        if (!FileExists(path))
+        {
+            return false;
+        }
+
+        using IDisposable? fileLock = TryLock(path);
+        return fileLock is null;
+    }
 }
 
 /// <summary>

@@ -22,6 +22,8 @@ internal sealed class OpenFiles(IDisk disk, IFatalFailure fatal, int filesMax)
     private readonly List<SegmentFile> _open = [];
     private int _clockHand;
 
+    public int CountMax => filesMax;
+
     public int Count
     {
         get

@@ -131,6 +131,20 @@ public sealed class OsDisk : IDisk
         return errno == LinuxErrno.Eagain ? null : throw Failure("flock", path, errno);
     }
 
+    /// <summary>Needs only the permission to read the file, so it also works on a read-only mount.</summary>
+    public bool IsLocked(string path)
+    {
+        if (!FileExists(path))
+        {
+            return false;
+        }
+
+        int handle = OpenHandle(path, Posix.OpenReadOnly, "open");
+        bool isLocked = Posix.FLock(handle, Posix.LockSharedNonBlocking) != 0 && Marshal.GetLastPInvokeError() == LinuxErrno.Eagain;
+        _ = Posix.Close(handle);
+        return isLocked;
+    }
+
     /// <summary>Maps the errno of a failed change to an exception.</summary>
     internal static DiskException Failure(string operation, string path, int errno) => errno switch
     {

@@ -30,6 +30,7 @@ internal static unsafe partial class Posix
     /// <summary>For <see cref="FControl"/>: duplicates a descriptor, with close-on-exec (F_DUPFD_CLOEXEC).</summary>
     public const int DuplicateClosedOnExec = 1030;
 
+    public const int LockSharedNonBlocking = 1 | 4;
     public const int LockExclusiveNonBlocking = 6;
 
     public const int AtWorkingDirectory = -100;

@@ -23,7 +23,7 @@ internal sealed class SegmentFile : IDiskFile
 
     private volatile bool _wasUsed = true;
     private volatile bool _isUnsynced;
-    private volatile bool _isLengthUnsynced;
+    private volatile bool _needsOwnSync;
     private volatile DiskFailedException? _syncFailure;
     private bool _isPinned; // guarded by _gate
     private long _journalSequence;
@@ -60,8 +60,11 @@ internal sealed class SegmentFile : IDiskFile
     /// <summary>True when something was written since the last sync.</summary>
     public bool IsUnsynced => _isUnsynced;
 
-    /// <summary>True when its length was set since the last sync.</summary>
-    public bool IsLengthUnsynced => _isLengthUnsynced;
+    /// <summary>
+    /// True when a copy of its new bytes cannot stand for a sync: its length was set, or bytes were written uncached. The kernel drops
+    /// those even if it failed to write them, and only a sync reports that.
+    /// </summary>
+    public bool NeedsOwnSync => _needsOwnSync;
 
     /// <summary>The last commit of the journal that has bytes of this file, or 0. Set under the journal's lock.</summary>
     internal long JournalSequence
@@ -134,6 +137,11 @@ internal sealed class SegmentFile : IDiskFile
         }
         finally
         {
+            if (isUncached)
+            {
+                _needsOwnSync = true;
+            }
+
             ExitWritten();
         }
     }
@@ -147,7 +155,7 @@ internal sealed class SegmentFile : IDiskFile
         }
         finally
         {
-            _isLengthUnsynced = true;
+            _needsOwnSync = true;
             ExitWritten();
         }
     }
@@ -417,7 +425,7 @@ internal sealed class SegmentFile : IDiskFile
 
         try
         {
-            _isLengthUnsynced = false;
+            _needsOwnSync = false;
             sync(file);
         }
         catch (DiskFailedException e)

@@ -34,6 +34,8 @@ public sealed class Journal : IDisposable
     // Written by the flush thread.
     private long _syncsSavable;
 
+    private volatile bool _isClosed;
+
     // Written by Maintain.
     private volatile bool _isStarted;
     private int _files;
@@ -70,7 +72,13 @@ public sealed class Journal : IDisposable
     /// <summary>True when a checkpoint should not pause, because group commits may soon find no room.</summary>
     internal bool IsNearlyFull => _writer.FreeFiles == 0;
 
+    /// <summary>The number of segments that wait for the next checkpoint.</summary>
+    internal int UnsyncedSegments => _writer.UnsyncedSegments;
+
     private bool IsWanted => _filesMax >= FilesMin && Volatile.Read(ref _syncsSavable) >= _settings.SyncsBeforeStart;
+
+    /// <summary>True if a segment is one of the <see cref="UnsyncedSegments"/>.</summary>
+    internal bool IsUnsynced(SegmentFile segment) => _writer.IsUnsynced(segment);
 
     /// <summary>How long a commit with the appends of this many logs may be; 0 if they must be synced directly.</summary>
     internal int RoomFor(int logs)
@@ -119,6 +127,11 @@ public sealed class Journal : IDisposable
         }
 
         segment.SyncIfWritten();
+        if (_isClosed)
+        {
+            return; // the disk was too full to remove the journal, and no file changes before the replay
+        }
+
         _space.RetryWhileFull(() =>
         {
             while (!_writer.TryMakeObsolete(segment))
@@ -173,6 +186,7 @@ public sealed class Journal : IDisposable
     /// <param name="threads">Additional threads that sync segments.</param>
     public void Close(int threads)
     {
+        _isClosed = true;
         if (_files == 0)
         {
             return;
@@ -186,13 +200,14 @@ public sealed class Journal : IDisposable
                 _checkpoint.RunWhole(pool);
             }
 
+            _directory.MarkDone();
             _recordId(null);
             Dispose();
             _directory.Delete();
         }
         catch (DiskException e) when (e is DiskFullException or DiskBusyException)
         {
-            // The next start finds nothing to replay.
+            // The next start replays bytes that the segments have already.
         }
     }
 
@@ -237,7 +252,7 @@ public sealed class Journal : IDisposable
         bool isFilling = _writer.FilledFiles > 0 && (IsNearlyFull || 2 * _writer.FilledFiles >= _filesMax);
         if (!_checkpoint.IsRunning && !isFilling)
         {
-            if (!_writer.HasUnsynced)
+            if (UnsyncedSegments == 0)
             {
                 return Timeout.InfiniteTimeSpan;
             }

@@ -69,12 +69,14 @@ internal sealed class JournalCommit
 
     public static int PaddedLength(int length) => (length + BlockBytes - 1) / BlockBytes * BlockBytes;
 
+    public static Guid IdOf(ReadOnlySpan<byte> commit) => new(commit.Slice(8, 16), bigEndian: true);
+
     /// <summary>Reads the commit at the start of some bytes. False if there is none of this journal, or its checksum is wrong.</summary>
     public static bool TryRead(ReadOnlySpan<byte> bytes, Guid journal, out JournalHeader header, out int length)
     {
         header = default;
         length = 0;
-        if (bytes.Length < HeaderBytes || new Guid(bytes.Slice(8, 16), bigEndian: true) != journal)
+        if (bytes.Length < HeaderBytes || IdOf(bytes) != journal)
         {
             return false;
         }

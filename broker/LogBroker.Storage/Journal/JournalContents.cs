@@ -50,13 +50,12 @@ internal sealed class JournalContents : IDisposable
         long bytes = 0;
         foreach (string name in Segments)
         {
-            string path = topicsDirectory + "/" + name;
-            if (!_disk.FileExists(path))
+            using IDiskFile? segment = OpenUnlessRemoved(topicsDirectory + "/" + name);
+            if (segment is null)
             {
-                continue; // an operator removed it
+                continue;
             }
 
-            using IDiskFile segment = _disk.Open(path, DiskAccess.ReadWrite);
             foreach (SegmentPiece piece in PiecesOf(name, segment))
             {
                 segment.Write(piece.Position, piece.Bytes);
@@ -97,6 +96,19 @@ internal sealed class JournalContents : IDisposable
         foreach (IDiskFile file in _files.Values)
         {
             file.Dispose();
+        }
+    }
+
+    /// <summary>Null if an operator has removed the segment. Any other failure is thrown, so that the journal stays.</summary>
+    private IDiskFile? OpenUnlessRemoved(string path)
+    {
+        try
+        {
+            return _disk.Open(path, DiskAccess.ReadWrite);
+        }
+        catch (DiskException e) when (e.Errno == LinuxErrno.Enoent)
+        {
+            return null;
         }
     }
 

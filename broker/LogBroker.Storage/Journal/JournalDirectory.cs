@@ -10,6 +10,11 @@ internal sealed class JournalDirectory(IDisk disk, string dataDirectory)
 
     public string Path { get; } = dataDirectory + "/journal";
 
+    /// <summary>True when the segments have all that the files hold. <c>meta.json</c> gives up the journal only after that.</summary>
+    public bool IsMarkedDone => disk.FileExists(DonePath);
+
+    private string DonePath => Path + "/done";
+
     public string PathOf(int number) => string.Create(CultureInfo.InvariantCulture, $"{Path}/{number:D4}.journal");
 
     /// <summary>The numbers of the files that exist.</summary>
@@ -67,6 +72,31 @@ internal sealed class JournalDirectory(IDisk disk, string dataDirectory)
         }
     }
 
+    /// <summary>The id in the first commit of the first file, unchecked; null without that file.</summary>
+    public Guid? FindId()
+    {
+        if (!disk.FileExists(PathOf(0)))
+        {
+            return null;
+        }
+
+        using IDiskFile file = disk.Open(PathOf(0), DiskAccess.ReadOnly);
+        var block = new byte[JournalCommit.BlockBytes];
+        _ = file.Read(0, block);
+        return JournalCommit.IdOf(block);
+    }
+
+    /// <summary>See <see cref="IsMarkedDone"/>. Durable when it returns.</summary>
+    public void MarkDone()
+    {
+        if (!IsMarkedDone)
+        {
+            disk.Open(DonePath, DiskAccess.CreateNew).Dispose();
+        }
+
+        disk.SyncDirectory(Path);
+    }
+
     /// <summary>Renames a damaged journal, which may still hold records. Returns its new path, or null if there is none.</summary>
     public string? MoveAside()
     {
@@ -81,12 +111,20 @@ internal sealed class JournalDirectory(IDisk disk, string dataDirectory)
         return movedTo;
     }
 
-    /// <summary>Deletes the files of a journal that <c>meta.json</c> does not name.</summary>
+    /// <summary>Deletes a journal that <c>meta.json</c> does not name. The mark that it is done goes last.</summary>
     public void Delete()
     {
-        if (disk.DirectoryExists(Path))
+        if (!disk.DirectoryExists(Path))
         {
-            DirectoryTree.Delete(disk, Path);
+            return;
         }
+
+        foreach (int number in ListFiles())
+        {
+            disk.DeleteFile(PathOf(number));
+        }
+
+        disk.SyncDirectory(Path);
+        DirectoryTree.Delete(disk, Path);
     }
 }

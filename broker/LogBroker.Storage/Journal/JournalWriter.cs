@@ -32,20 +32,25 @@ internal sealed class JournalWriter(Guid id, int fileBytes, StorageMetrics metri
     private volatile int _room;
     private volatile int _freeFiles;
     private volatile int _filledFiles;
-    private volatile bool _hasUnsynced;
+    private volatile int _unsyncedSegments;
 
     public Guid Id => id;
 
-    /// <summary>The length of the longest commit that fits now.</summary>
-    public int Room => _room;
+    /// <summary>
+    /// The length of the longest commit with bytes that fits now. A quarter of the last file is left for commits that make entries
+    /// obsolete, because without room a truncation has to wait for a whole checkpoint.
+    /// </summary>
+    public int Room => Math.Max(0, _room - (fileBytes / JournalCommit.BlockBytes / 4 * JournalCommit.BlockBytes));
 
     public int FreeFiles => _freeFiles;
 
     /// <summary>The number of files that a checkpoint would free.</summary>
     public int FilledFiles => _filledFiles;
 
-    /// <summary>True when entries were written after the last checkpoint began.</summary>
-    public bool HasUnsynced => _hasUnsynced;
+    /// <summary>The number of segments that got entries after the last checkpoint began.</summary>
+    public int UnsyncedSegments => _unsyncedSegments;
+
+    public bool IsUnsynced(SegmentFile segment) => segment.JournalSequence >= Volatile.Read(ref _checkpointEnd);
 
     /// <summary>Takes a new, durable file into use.</summary>
     public void AddFile(IDiskFile file)
@@ -70,7 +75,7 @@ internal sealed class JournalWriter(Guid id, int fileBytes, StorageMetrics metri
     {
         lock (_gate)
         {
-            if (commit.PaddedBytes > _room)
+            if (commit.PaddedBytes > Room)
             {
                 return false;
             }
@@ -78,7 +83,7 @@ internal sealed class JournalWriter(Guid id, int fileBytes, StorageMetrics metri
             // Noted before the write, because one that fails may still leave a valid commit.
             foreach (SegmentFile segment in commit.Segments)
             {
-                if (segment.JournalSequence < _checkpointEnd)
+                if (!IsUnsynced(segment))
                 {
                     _unsynced.Add(segment);
                 }
@@ -126,7 +131,7 @@ internal sealed class JournalWriter(Guid id, int fileBytes, StorageMetrics metri
         {
             List<SegmentFile> unsynced = _unsynced;
             _unsynced = [];
-            _checkpointEnd = _sequence;
+            Volatile.Write(ref _checkpointEnd, _sequence);
             Publish();
             return unsynced;
         }
@@ -205,11 +210,11 @@ internal sealed class JournalWriter(Guid id, int fileBytes, StorageMetrics metri
 
     private void Publish()
     {
-        bool hasNewWork = _filled.Count > _filledFiles || (_unsynced.Count > 0 && !_hasUnsynced);
+        bool hasNewWork = _filled.Count > _filledFiles || (_unsynced.Count > 0 && _unsyncedSegments == 0);
         _room = Math.Max(0, (_free.Count > 0 ? fileBytes : fileBytes - _position) - JournalCommit.BlockBytes);
         _freeFiles = _free.Count;
         _filledFiles = _filled.Count;
-        _hasUnsynced = _unsynced.Count > 0;
+        _unsyncedSegments = _unsynced.Count;
         if (hasNewWork)
         {
             needsMaintenance();

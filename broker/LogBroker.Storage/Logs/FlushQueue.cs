@@ -73,7 +73,7 @@ public sealed class FlushQueue : IWorker, IDisposable
         _pool = new FsyncPool(withThread ? SyncThreads : 0);
         if (env.Journal is { } journal)
         {
-            _journalFlush = new JournalFlush(journal);
+            _journalFlush = new JournalFlush(journal, env.Files.CountMax);
             _journalThread = withThread ? new JournalThread(journal, env.Fatal) : null;
         }
 

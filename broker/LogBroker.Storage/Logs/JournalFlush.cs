@@ -4,7 +4,12 @@ namespace LogBroker.Storage;
 /// The part of a group commit that goes through the journal: it copies the logs' small appends into one commit, and syncs that (J1 in
 /// docs/internals/storage.md). Used only by the flush thread, while it holds the logs' flush gates.
 /// </summary>
-internal sealed class JournalFlush(Journal journal)
+/// <param name="journal">The node's journal.</param>
+/// <param name="openFilesMax">
+/// A segment with entries stays open until a journal checkpoint, or must be synced by whoever needs its descriptor. So those of the running
+/// checkpoint and those of the next one may each take only a third of the open files.
+/// </param>
+internal sealed class JournalFlush(Journal journal, int openFilesMax)
 {
     private readonly JournalCommit _commit = new();
     private readonly List<(int Log, UnsyncedRange Range)> _small = [];
@@ -40,6 +45,7 @@ internal sealed class JournalFlush(Journal journal)
     private void FindSmallRanges(List<PartitionLog> logs, FlushMark?[] marks)
     {
         _small.Clear();
+        int newSegmentsMax = Math.Max(2, openFilesMax / 3) - journal.UnsyncedSegments;
         for (int i = 0; i < logs.Count; i++)
         {
             if (logs[i].Flush.FindUnsyncedRange() is not { } range)
@@ -51,7 +57,7 @@ internal sealed class JournalFlush(Journal journal)
             {
                 marks[i] = range.Mark;
             }
-            else if (range.Length <= journal.EntryBytesMax)
+            else if (range.Length <= journal.EntryBytesMax && (journal.IsUnsynced(range.File) || newSegmentsMax-- > 0))
             {
                 _small.Add((i, range));
             }

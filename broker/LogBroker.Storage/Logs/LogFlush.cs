@@ -78,7 +78,7 @@ internal sealed class LogFlush(PublishedLog log)
             return null;
         }
 
-        if (map.Tail is not { IsClosed: false, IsDirectoryUnsynced: false, File.IsLengthUnsynced: false } tail
+        if (map.Tail is not { IsClosed: false, IsDirectoryUnsynced: false, File.NeedsOwnSync: false } tail
             || tail.Base != bounds.TailBase)
         {
             return null;

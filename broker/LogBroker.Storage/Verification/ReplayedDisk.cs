@@ -16,7 +16,7 @@ public sealed class ReplayedDisk : IDisk, IDisposable
     {
         _disk = disk;
         if (dataDirectory is not null && MetaFile.TryRead(disk, dataDirectory) is { IsOk: true, Value.Journal: { } id }
-            && !IsInUse(disk, dataDirectory))
+            && !DataDirectory.IsInUse(disk, dataDirectory))
         {
             _journal = new JournalContents(disk, new JournalDirectory(disk, dataDirectory), id);
         }
@@ -71,19 +71,6 @@ public sealed class ReplayedDisk : IDisk, IDisposable
 
     /// <summary>Closes the journal's files.</summary>
     public void Dispose() => _journal?.Dispose();
-
-    private static bool IsInUse(IDisk disk, string dataDirectory)
-    {
-        try
-        {
-            using IDisposable? fileLock = DataDirectory.TryLock(disk, dataDirectory);
-            return fileLock is null;
-        }
-        catch (DiskException)
-        {
-            return false; // a read-only snapshot, for example
-        }
-    }
 
     private sealed class ReplayedFile(IDiskFile file, SegmentPiece[] pieces) : IDiskFile
     {

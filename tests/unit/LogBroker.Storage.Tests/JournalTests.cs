@@ -141,13 +141,17 @@ public sealed class JournalTests
     [Fact]
     public void J2_a_truncation_needs_no_room_in_the_journal()
     {
-        // With so many logs, commits fill the journal before a checkpoint is through.
+        // With so many logs, commits fill the journal before a checkpoint is through. The truncations use up what is left.
         JournalNode node = new JournalNode(logs: 12) { Config = OneSegment }.Start();
         while (SyncsOf(node, () => node.AppendToAll(times: 1)) < 12)
         {
         }
 
-        node.Truncate(0, records: 3);
+        for (int log = 0; log < 12; log++)
+        {
+            node.Truncate(log, records: 3);
+        }
+
         RestartAndCheck(node);
     }
 
@@ -297,6 +301,54 @@ public sealed class JournalTests
             node.Open();
             Assert.NotEqual(before, node.Directory.Meta.DirectoryId);
         }
+    }
+
+    [Fact]
+    public void J6_a_meta_file_from_a_backup_does_not_hide_the_journal()
+    {
+        JournalNode node = Start(isInCluster: true);
+        node.AppendToAll(times: 2);
+        node.Crash(LossMode.LoseUnsynced);
+        (node.Directory.Meta with { Journal = null }).Write(node.Disk, "/data");
+
+        node.Open();
+        Assert.True(node.LostVotes);
+        Assert.True(node.Disk.DirectoryExists(JournalNode.JournalPath + ".damaged-1"));
+    }
+
+    [Fact]
+    public void J5_a_segment_that_cannot_be_opened_fails_the_start_and_the_journal_stays()
+    {
+        JournalNode node = Start();
+        node.AppendToAll(times: 2);
+        node.Crash(LossMode.LoseUnsynced);
+        string segment = node.TailOf(1);
+        node.Disk.Fault = (call, path) => path == segment ? new DiskFailedException(call, path, 13, "permission denied") : null;
+        Assert.Throws<DiskFailedException>(node.Open);
+
+        node.Disk.Fault = null;
+        RestartAndCheck(node);
+    }
+
+    [Fact]
+    public void J7_a_stop_does_not_wait_for_space_that_the_journal_needs()
+    {
+        JournalNode node = Start();
+        node.AppendToAll(times: 2);
+        node.Disk.Fault = (call, path) => call == "pwrite" && path == FirstFile ? new DiskFullException(call, path, 28) : null;
+        node.Stop();
+        Assert.NotNull(node.Directory.Meta.Journal);
+
+        node.Disk.Fault = null;
+        RestartAndCheck(node);
+    }
+
+    [Fact]
+    public void J1_segments_with_entries_take_a_third_of_the_open_files()
+    {
+        JournalNode node = new JournalNode(logs: 10) { Settings = Roomy, Config = OneSegment, OpenFilesMax = 12 }.Start();
+        Assert.Equal(1 + (10 - 4), SyncsOf(node, () => node.AppendToAll(times: 1)));
+        RestartAndCheck(node);
     }
 
     [Fact]
