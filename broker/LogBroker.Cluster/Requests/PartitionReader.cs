@@ -15,6 +15,10 @@ internal sealed class PartitionReader(LocalNode self, PeerRouter peers, IBrokerT
     /// <summary>Fetches that wait for data.</summary>
     public int FetchesParked => Volatile.Read(ref _fetchesParked);
 
+    private bool IsUnhealthy => peers.Liveness?.Condition == NodeCondition.Unhealthy;
+
+    private bool MayMissLeaders => cluster.Health.Outdated is not null || cluster.UnreachableLeaders.Length > 0;
+
     /// <summary>See <see cref="IBroker.Fetch"/>.</summary>
     public async ValueTask<Result<FetchedSlices>> Fetch(FetchCommand command, CancellationToken cancellation)
     {
@@ -24,6 +28,7 @@ internal sealed class PartitionReader(LocalNode self, PeerRouter peers, IBrokerT
         }
 
         command = Clamp(command);
+        command.Idle?.Begin(command);
         FetchAttempt attempt = await ReadOnce(command);
 
         // A reader that does not wait for new records would take an empty response for the end of the partition.
@@ -182,12 +187,34 @@ internal sealed class PartitionReader(LocalNode self, PeerRouter peers, IBrokerT
         }
 
         int bytesMax = Math.Min(command.BytesMax, Limits.FetchBytesMax);
-        return command with { BytesMax = bytesMax, BytesMin = (int)Math.Min(command.BytesMin, Math.Min(bytesMax, sum)) };
+        return command with
+        {
+            BytesMax = bytesMax,
+            BytesMin = (int)Math.Min(command.BytesMin, Math.Min(bytesMax, sum)),
+            Idle = command.WaitMsMax == 0 ? null : command.Idle,
+        };
     }
 
     /// <summary>Reads once, on the caller's thread unless that would block on the disk.</summary>
     private ValueTask<FetchAttempt> ReadOnce(FetchCommand command) =>
         IsProbablyCold(command) ? new ValueTask<FetchAttempt>(ReadCold(command)) : ValueTask.FromResult(FetchNow(command));
+
+    /// <summary>The fetch's idle partitions, without those that may be outdated.</summary>
+    private IdlePartitions? IdleOf(FetchCommand command, HostedTopics hosted)
+    {
+        if (command.Idle is not { } idle)
+        {
+            return null;
+        }
+
+        idle.Expire(hosted.Catalog, self.MonotonicMs);
+        if (IsUnhealthy || MayMissLeaders)
+        {
+            idle.Clear(); // an idle partition may have to redirect
+        }
+
+        return idle;
+    }
 
     /// <summary>A separate method, so that only a cold read allocates the closure.</summary>
     private Task<FetchAttempt> ReadCold(FetchCommand command) => threads.Cold!.Run(() => FetchNow(command));
@@ -200,8 +227,15 @@ internal sealed class PartitionReader(LocalNode self, PeerRouter peers, IBrokerT
         }
 
         HostedTopics hosted = cluster.Hosted;
-        foreach (FetchItem item in command.Items)
+        IdlePartitions? idle = IdleOf(command, hosted);
+        for (int i = 0; i < command.Items.Count; i++)
         {
+            if (idle?.IsIdle(i) == true)
+            {
+                continue;
+            }
+
+            FetchItem item = command.Items[i];
             if (hosted.Find(item.Partition, out HostedPartition partition) is null
                 && partition.Replica!.Log.IsProbablyCold(item.Offset, item.BytesMax))
             {
@@ -220,6 +254,7 @@ internal sealed class PartitionReader(LocalNode self, PeerRouter peers, IBrokerT
     private FetchAttempt FetchNow(FetchCommand command, bool isConfirmed = false)
     {
         HostedTopics hosted = cluster.Hosted;
+        IdlePartitions? idle = IdleOf(command, hosted);
         var items = new FetchedItem[command.Items.Count];
         long bytes = 0;
         (bool isFinal, bool isDownloading) = (false, false);
@@ -228,9 +263,18 @@ internal sealed class PartitionReader(LocalNode self, PeerRouter peers, IBrokerT
         {
             for (int i = 0; i < items.Length; i++)
             {
-                items[index] = FetchOne(hosted, command, index, command.BytesMax - bytes, isFirst: bytes == 0, isConfirmed, ref isFinal);
-                bytes += items[index].Slice.Length;
-                isDownloading |= items[index].IsDownloading;
+                if (idle?.IsIdle(index) == true)
+                {
+                    items[index] = idle.ResultOf(index);
+                }
+                else
+                {
+                    long bytesLeft = command.BytesMax - bytes;
+                    items[index] = FetchOne(hosted, command, index, bytesLeft, isFirst: bytes == 0, isConfirmed, ref isFinal);
+                    bytes += items[index].Slice.Length;
+                    isDownloading |= items[index].IsDownloading;
+                }
+
                 index = index + 1 < items.Length ? index + 1 : 0;
             }
         }
@@ -254,7 +298,10 @@ internal sealed class PartitionReader(LocalNode self, PeerRouter peers, IBrokerT
             return new FetchedItem(error, LogSlice.Empty(request.Offset), Offset.None, Offset.None, Epoch.None);
         }
 
-        FetchedItem item = partition.Replica!.Reads.Fetch(request, (int)Math.Min(request.BytesMax, bytesLeft), command, isConfirmed);
+        ReplicaReads reads = partition.Replica!.Reads;
+        long changesBefore = reads.Waiters.Changes;
+        FetchedItem item = reads.Fetch(request, (int)Math.Min(request.BytesMax, bytesLeft), command, isConfirmed);
+        command.Idle?.OnRead(index, item, reads.Waiters, changesBefore);
         isFinal |= item.Error is not null || (item.Slice.Length > 0 && item.Slice.NextOffset < item.End);
         if (!isFirst && item.Slice.Length > bytesLeft)
         {
@@ -271,12 +318,20 @@ internal sealed class PartitionReader(LocalNode self, PeerRouter peers, IBrokerT
     {
         HostedTopics hosted = cluster.Hosted;
         using var waiter = new FetchWaiter(TimeSpan.FromMilliseconds(waitMs), self.Time, cancellation);
-        var parkedAt = new List<PartitionReplica>(command.Items.Count);
+        IdlePartitions? idle = IdleOf(command, hosted);
+        var parkedAt = new List<FetchWaiters>(command.Items.Count);
         try
         {
-            foreach (FetchItem item in command.Items)
+            for (int i = 0; i < command.Items.Count; i++)
             {
-                if (hosted.Find(item.Partition, out HostedPartition partition) is not null)
+                if (idle?.IsIdle(i) == true)
+                {
+                    idle.WaitersOf(i).Add(waiter);
+                    parkedAt.Add(idle.WaitersOf(i));
+                    continue;
+                }
+
+                if (hosted.Find(command.Items[i].Partition, out HostedPartition partition) is not null)
                 {
                     waiter.Wake();
                     continue;
@@ -284,30 +339,41 @@ internal sealed class PartitionReader(LocalNode self, PeerRouter peers, IBrokerT
 
                 PartitionReplica replica = partition.Replica!;
                 replica.Reads.Waiters.Add(waiter);
-                parkedAt.Add(replica);
+                parkedAt.Add(replica.Reads.Waiters);
                 if (!replica.View.Serves && !command.AllowsFollower && replica.View.Leader != self.Id)
                 {
                     waiter.Wake();
                 }
             }
 
-            FetchAttempt attempt = FetchNow(command);
-            attempt.Response.Dispose();
-            for (int i = 0; attempt.IsDownloading && i < command.Items.Count; i++)
-            {
-                _ = attempt.Response.Items[i].Download is { } download ? waiter.WakeAfter(download) : null;
-            }
-
-            waiter.Expect(attempt.IsFinal || changes.IsStopping ? 0 : command.BytesMin - attempt.Bytes);
+            bool isUnchanged = IdleOf(command, cluster.Hosted)?.AreAllIdle() == true;
+            long missingBytes = isUnchanged ? command.BytesMin : MissingBytes(command, waiter);
+            waiter.Expect(changes.IsStopping ? 0 : missingBytes);
             await waiter.Done;
         }
         finally
         {
-            foreach (PartitionReplica replica in parkedAt)
+            foreach (FetchWaiters waiters in parkedAt)
             {
-                replica.Reads.Waiters.Remove(waiter);
+                waiters.Remove(waiter);
             }
         }
+    }
+
+    /// <summary>Reads once, to find the bytes that a waiter still needs. A download from the archive wakes it too.</summary>
+    private long MissingBytes(FetchCommand command, FetchWaiter waiter)
+    {
+        FetchAttempt attempt = FetchNow(command);
+        attempt.Response.Dispose();
+        for (int i = 0; attempt.IsDownloading && i < command.Items.Count; i++)
+        {
+            if (attempt.Response.Items[i].Download is { } download)
+            {
+                _ = waiter.WakeAfter(download);
+            }
+        }
+
+        return attempt.IsFinal ? 0 : command.BytesMin - attempt.Bytes;
     }
 
     private void RecordMetrics(FetchCommand command, FetchedSlices response)
@@ -315,10 +381,9 @@ internal sealed class PartitionReader(LocalNode self, PeerRouter peers, IBrokerT
         HostedTopics hosted = cluster.Hosted;
         for (int i = 0; i < command.Items.Count; i++)
         {
-            FetchItem request = command.Items[i];
-            if (response.Items[i].Slice.Length > 0 && hosted.Find(request.Partition, out HostedPartition partition) is null)
+            if (response.Items[i].Slice.Length > 0 && hosted.Find(command.Items[i].Partition, out HostedPartition partition) is null)
             {
-                partition.Replica!.Reads.OnFetched(response.Items[i], request.Offset);
+                partition.Replica!.Reads.OnFetched(response.Items[i], command.Items[i].Offset);
             }
         }
     }
@@ -332,8 +397,7 @@ internal sealed class PartitionReader(LocalNode self, PeerRouter peers, IBrokerT
     /// <summary>An unhealthy or isolated follower gets no more records, so it serves what it has, then redirects to the leader.</summary>
     private BrokerError? RedirectAtEnd(PartitionReplica replica, in FetchItem request)
     {
-        bool getsNoRecords = peers.Liveness?.Condition == NodeCondition.Unhealthy
-            || ((cluster.Health.Outdated is not null || cluster.UnreachableLeaders.Length > 0) && !replica.HasLeader);
+        bool getsNoRecords = IsUnhealthy || (MayMissLeaders && !replica.HasLeader);
         return getsNoRecords && replica.View is var view && view.Leader != self.Id && request.Offset >= replica.Log.Bounds.HighWatermark
             ? PartitionErrors.NotLeader(request.Partition, view, cluster.ClientAddressOf(view.Leader))
             : null;

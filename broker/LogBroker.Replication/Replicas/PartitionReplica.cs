@@ -117,7 +117,15 @@ internal sealed class PartitionReplica
     public ReplicaView View => _replica.View;
 
     /// <summary>Set while the node is stalled and <see cref="View"/> is out of date. Any thread.</summary>
-    public ReplicaView? CorrectedView { get => _replica.CorrectedView; set => _replica.CorrectedView = value; }
+    public ReplicaView? CorrectedView
+    {
+        get => _replica.CorrectedView;
+        set
+        {
+            _replica.CorrectedView = value;
+            Reads.Waiters.OnChanged();
+        }
+    }
 
     /// <summary>The leader state that is reported to clients and peers. Any thread.</summary>
     public ReplicaView AdvertisedView => CorrectedView ?? View;
@@ -364,6 +372,7 @@ internal sealed class PartitionReplica
             _needsTick = Core.NeedsTick || _leadership.NeedsTick || _move.NeedsTick;
         }
 
+        Reads.Waiters.OnChanged(); // before the acknowledgements, so that a fetch that follows one sees its records
         _checks.CompleteReady();
         _acks.CompleteReady();
         if (_replica.Lifecycle == ReplicaLifecycle.Stopping && _acks.Count == 0)

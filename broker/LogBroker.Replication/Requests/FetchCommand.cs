@@ -31,6 +31,9 @@ public sealed record FetchCommand(IReadOnlyList<FetchItem> Items, int BytesMin, 
 
     /// <summary>The item that is served first, so that the same ones are not always starved when the response is full.</summary>
     public int FirstItem { get; init; }
+
+    /// <summary>The state of a consumer that repeats its fetch, or null. It is ignored by a fetch that does not wait.</summary>
+    public IdlePartitions? Idle { get; init; }
 }
 
 /// <summary>One partition's result. The slice is empty when there is an error or nothing new.</summary>

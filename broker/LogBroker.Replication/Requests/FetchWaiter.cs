@@ -64,6 +64,15 @@ internal sealed class FetchWaiters
 {
     private readonly Lock _lock = new();
     private readonly List<FetchWaiter> _parked = [];
+    private long _changes;
+
+    /// <summary>
+    /// Grows after each change that a fetch could see, and before a parked fetch is woken for it; see <see cref="IdlePartitions"/>.
+    /// </summary>
+    public long Changes => Volatile.Read(ref _changes);
+
+    /// <summary>Counts a change that need not wake a fetch.</summary>
+    public void OnChanged() => Interlocked.Increment(ref _changes);
 
     public void Add(FetchWaiter waiter)
     {
@@ -84,6 +93,7 @@ internal sealed class FetchWaiters
     /// <summary>Counts bytes that the high watermark has passed.</summary>
     public void Arrived(long bytes)
     {
+        OnChanged();
         lock (_lock)
         {
             foreach (FetchWaiter waiter in _parked)
@@ -96,6 +106,7 @@ internal sealed class FetchWaiters
     /// <summary>Retries all parked fetches, because the partition's state has changed.</summary>
     public void WakeAll()
     {
+        OnChanged();
         lock (_lock)
         {
             foreach (FetchWaiter waiter in _parked)

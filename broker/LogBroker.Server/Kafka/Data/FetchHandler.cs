@@ -96,6 +96,7 @@ internal sealed class FetchHandler(KafkaCluster cluster, FetchSessions sessions)
         SkipsEmptied = true,
         ReadsUncommitted = request.IsolationLevel == 0,
         FirstItem = session.FirstItem,
+        Idle = request.SessionEpoch > 0 ? session.Idle : null,
     };
 
     /// <summary>Fetches from the broker. When shutdown begins, stops waiting and returns what is available.</summary>

@@ -49,6 +49,9 @@ internal sealed class FetchSession
     /// <summary>The items to fetch from the broker. Valid until the next change.</summary>
     public IReadOnlyList<FetchItem> Items => _items;
 
+    /// <summary>The partitions that had nothing to read in the session's last fetch.</summary>
+    public IdlePartitions Idle { get; } = new();
+
     /// <summary>The partition that is read first: it rotates, so that full responses starve no partition.</summary>
     public int FirstItem => _firstItem < _items.Count ? _firstItem : 0;
 

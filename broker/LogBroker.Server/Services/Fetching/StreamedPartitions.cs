@@ -22,6 +22,7 @@ internal sealed class StreamedPartitions(StreamFetchOptions options)
 
     /// <summary>The items of the current fetch: those of the first partitions.</summary>
     private readonly List<FetchItem> _items = [];
+    private readonly IdlePartitions _idle = new();
 
     /// <summary>True when a change may have interrupted a long poll. Waiting in full again would delay the heartbeat.</summary>
     private bool _isResponseDue;
@@ -79,6 +80,7 @@ internal sealed class StreamedPartitions(StreamFetchOptions options)
         {
             AllowsFollower = options.AllowFollower,
             ReadsUncommitted = options.Isolation == Isolation.Uncommitted,
+            Idle = _idle,
         };
     }
 
