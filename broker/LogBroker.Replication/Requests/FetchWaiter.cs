@@ -66,6 +66,9 @@ internal sealed class FetchWaiters
     private readonly List<FetchWaiter> _parked = [];
     private long _changes;
 
+    /// <summary>One fetch parks here without the lock and the list: in a thousand partitions, their cache misses add up.</summary>
+    private FetchWaiter? _first;
+
     /// <summary>
     /// Grows after each change that a fetch could see, and before a parked fetch is woken for it; see <see cref="IdlePartitions"/>.
     /// </summary>
@@ -76,6 +79,11 @@ internal sealed class FetchWaiters
 
     public void Add(FetchWaiter waiter)
     {
+        if (Interlocked.CompareExchange(ref _first, waiter, null) is null)
+        {
+            return;
+        }
+
         lock (_lock)
         {
             _parked.Add(waiter);
@@ -84,6 +92,11 @@ internal sealed class FetchWaiters
 
     public void Remove(FetchWaiter waiter)
     {
+        if (Interlocked.CompareExchange(ref _first, null, waiter) == waiter)
+        {
+            return;
+        }
+
         lock (_lock)
         {
             _parked.Remove(waiter);
@@ -93,7 +106,8 @@ internal sealed class FetchWaiters
     /// <summary>Counts bytes that the high watermark has passed.</summary>
     public void Arrived(long bytes)
     {
-        OnChanged();
+        OnChanged(); // a full fence: a fetch that parks now either is found, or reads the new bytes
+        Volatile.Read(ref _first)?.Arrived(bytes);
         lock (_lock)
         {
             foreach (FetchWaiter waiter in _parked)
@@ -107,6 +121,7 @@ internal sealed class FetchWaiters
     public void WakeAll()
     {
         OnChanged();
+        Volatile.Read(ref _first)?.Wake();
         lock (_lock)
         {
             foreach (FetchWaiter waiter in _parked)
