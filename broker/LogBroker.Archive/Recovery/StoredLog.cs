@@ -7,6 +7,8 @@ namespace LogBroker.Archive;
 /// <param name="BackupId">The backup that they form; 0 for an archived partition.</param>
 internal sealed record StoredLog(ObjectChain Chain, long BackupId)
 {
+    private const int ParallelListings = 32;
+
     /// <summary>The epoch of the last batch, and the offset after it. The epoch is 0 if all records were deleted.</summary>
     public LogPosition End => new(Chain.Ranges is [.., var last] ? last.Object.Name.LastEpoch : Epoch.None, Chain.End);
 
@@ -33,6 +35,23 @@ internal sealed record StoredLog(ObjectChain Chain, long BackupId)
         // Parts after the backup's last whole object count too: they have newer records, which no other copy may have.
         Backup? backup = (await Backup.List(store, keys, partition.Id)).FindLast(backup => backup.Complete is not null);
         return backup is null ? null : new StoredLog(backup.Chain.UpTo(backup.Chain.FirstMissing(backup.Chain.Start)), backup.Id);
+    }
+
+    /// <summary>Lists many partitions, a few at a time, and passes on each that the store has something of.</summary>
+    public static async Task FindEach(
+        IEnumerable<PartitionInfo> partitions, Func<PartitionInfo, Task<StoredLog?>> find, Func<PartitionInfo, StoredLog, Task> onFound)
+    {
+        foreach (PartitionInfo[] some in partitions.Chunk(ParallelListings))
+        {
+            StoredLog?[] found = await Waiting.All([.. some.Select(find)]);
+            foreach ((PartitionInfo partition, StoredLog? stored) in some.Zip(found))
+            {
+                if (stored is not null)
+                {
+                    await onFound(partition, stored);
+                }
+            }
+        }
     }
 
     /// <summary>True if a store with this end has records that a replica with that end lacks.</summary>

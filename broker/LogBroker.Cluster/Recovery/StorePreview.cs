@@ -6,8 +6,6 @@ namespace LogBroker.Cluster;
 /// <summary>Looks up what the archive's store has of a stopped node's partitions, for the plan of a recovery. Only lists.</summary>
 internal sealed class StorePreview(IObjectStore store, ClusterId cluster, CancellationToken cancellation) : IObjectListing
 {
-    private const int ParallelListings = 32;
-
     private readonly ArchiveKeys _keys = new(cluster);
 
     public Task<IReadOnlyList<StoredObject>> List(string prefix) => store.List(prefix, cancellation);
@@ -26,18 +24,14 @@ internal sealed class StorePreview(IObjectStore store, ClusterId cluster, Cancel
                     + "Archive:Url, and mount it");
             }
 
-            foreach (PartitionInfo[] some in metadata.Partitions.Chunk(ParallelListings))
-            {
-                StoredLog?[] found = await Waiting.All(
-                    [.. some.Select(partition => StoredLog.Find(this, _keys, metadata.Archive, partition, hasBackups: true))]);
-                foreach ((PartitionInfo partition, StoredLog? stored) in some.Zip(found))
+            await StoredLog.FindEach(
+                metadata.Partitions,
+                partition => StoredLog.Find(this, _keys, metadata.Archive, partition, hasBackups: true),
+                (partition, stored) =>
                 {
-                    if (stored is not null)
-                    {
-                        ends[partition.Name] = stored.End;
-                    }
-                }
-            }
+                    ends[partition.Name] = stored.End;
+                    return Task.CompletedTask;
+                });
         }
         catch (ObjectStoreException e)
         {

@@ -11,8 +11,6 @@ namespace LogBroker.Cluster;
 /// </summary>
 internal sealed class StoreSurvey(RecoveryStore store, SurvivingLogs surviving)
 {
-    private const int ParallelListings = 32;
-
     /// <summary>Adds the store to the report of the survivor's own logs.</summary>
     public async Task AddTo(RecoveryReport report)
     {
@@ -37,17 +35,10 @@ internal sealed class StoreSurvey(RecoveryStore store, SurvivingLogs surviving)
             }
         }
 
-        foreach (PartitionInfo[] some in metadata.Partitions.Skip(1).Where(store.MayHave).Chunk(ParallelListings))
-        {
-            StoredLog?[] found = await Waiting.All([.. some.Select(partition => store.Find(metadata.Archive, partition))]);
-            foreach ((PartitionInfo partition, StoredLog? stored) in some.Zip(found))
-            {
-                if (stored is not null)
-                {
-                    await Add(report, entries[partition.Id], stored);
-                }
-            }
-        }
+        await StoredLog.FindEach(
+            metadata.Partitions.Skip(1).Where(store.MayHave),
+            partition => store.Find(metadata.Archive, partition),
+            (partition, stored) => Add(report, entries[partition.Id], stored));
     }
 
     private async Task Add(RecoveryReport report, RecoveryReport.Types.Partition entry, StoredLog stored)
