@@ -69,6 +69,9 @@ public sealed class Journal : IDisposable
     /// <summary>See <see cref="JournalSettings.EntryBytesMax"/>.</summary>
     internal int EntryBytesMax => _settings.EntryBytesMax;
 
+    /// <summary>See <see cref="JournalSettings.RecoveryCheckpointDelay"/>.</summary>
+    internal TimeSpan RecoveryCheckpointDelay => _settings.RecoveryCheckpointDelay;
+
     /// <summary>True when a checkpoint should not pause, because group commits may soon find no room.</summary>
     internal bool IsNearlyFull => _writer.FreeFiles == 0;
 

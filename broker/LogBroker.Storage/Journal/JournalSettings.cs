@@ -23,4 +23,7 @@ public sealed record JournalSettings
 
     /// <summary>How long an entry waits for the journal checkpoint that syncs its segment, unless the journal fills up.</summary>
     public TimeSpan CheckpointInterval { get; init; } = TimeSpan.FromSeconds(5);
+
+    /// <summary>How long a log's recovery checkpoint may lag behind the appends that the journal has; zero to store it at once.</summary>
+    public TimeSpan RecoveryCheckpointDelay { get; init; } = TimeSpan.FromSeconds(1);
 }

@@ -29,6 +29,7 @@ public sealed class FlushQueue : IWorker, IDisposable
     private readonly FsyncPool _pool;
     private readonly JournalFlush? _journalFlush;
     private readonly JournalThread? _journalThread;
+    private readonly DeferredCheckpoints _deferred;
 
     // Guarded by _gate.
     private List<PartitionLog> _requested = [];
@@ -37,7 +38,9 @@ public sealed class FlushQueue : IWorker, IDisposable
     // State of the current group commit.
     private readonly List<PartitionLog> _group = [];
     private readonly List<int> _direct = []; // the logs of the group that the journal does not take
+    private readonly List<int> _toCheckpoint = [];
     private readonly Action<int> _syncOne;
+    private readonly Action<bool> _storeCheckpoints;
     private FlushMark?[] _marks = [];
     private readonly StateBatch _checkpoints = new();
     private List<PartitionLog> _flushing = [];
@@ -70,6 +73,8 @@ public sealed class FlushQueue : IWorker, IDisposable
         _env = env;
         _checkpointSyncedAt = env.Time.GetTimestamp();
         _syncOne = SyncOne;
+        _storeCheckpoints = StoreCheckpoints;
+        _deferred = new DeferredCheckpoints(env, env.Journal?.RecoveryCheckpointDelay ?? TimeSpan.Zero);
         _pool = new FsyncPool(withThread ? SyncThreads : 0);
         if (env.Journal is { } journal)
         {
@@ -129,6 +134,7 @@ public sealed class FlushQueue : IWorker, IDisposable
             SyncAll();
             if (_thread is null)
             {
+                StoreDeferredCheckpoints();
                 _ = _env.Journal?.Maintain();
             }
         }
@@ -215,8 +221,9 @@ public sealed class FlushQueue : IWorker, IDisposable
 
             Array.Clear(_marks, 0, _group.Count);
             _journalFlush?.Run(_group, _marks);
-            SyncDirectly();
-            for (int i = 0; i < _group.Count; i++)
+            FindLogsToSync();
+            _pool.Run(_direct.Count, _syncOne);
+            foreach (int i in _toCheckpoint)
             {
                 if (_marks[i] is { } mark)
                 {
@@ -235,19 +242,23 @@ public sealed class FlushQueue : IWorker, IDisposable
         }
     }
 
-    /// <summary>Syncs the files of the logs that have no flush mark yet.</summary>
-    private void SyncDirectly()
+    /// <summary>Logs without a flush mark are synced directly. The checkpoints of most others can wait.</summary>
+    private void FindLogsToSync()
     {
         _direct.Clear();
+        _toCheckpoint.Clear();
         for (int i = 0; i < _group.Count; i++)
         {
             if (_marks[i] is null)
             {
                 _direct.Add(i);
             }
-        }
 
-        _pool.Run(_direct.Count, _syncOne);
+            if (_marks[i] is null || !_deferred.TryDefer(_group[i]))
+            {
+                _toCheckpoint.Add(i);
+            }
+        }
     }
 
     /// <summary>Syncs one log. At a system limit, such as open files, the log gets no flush mark and is retried later.</summary>
@@ -263,6 +274,12 @@ public sealed class FlushQueue : IWorker, IDisposable
         {
             _marks[at] = null;
         }
+    }
+
+    private void StoreDeferredCheckpoints()
+    {
+        _checkpoints.Clear();
+        _deferred.StoreDue(_checkpoints, _storeCheckpoints);
     }
 
     private void StoreCheckpoints(bool rolled)
@@ -284,7 +301,7 @@ public sealed class FlushQueue : IWorker, IDisposable
     {
         while (true)
         {
-            _wake.WaitOne();
+            _ = _wake.WaitOne((int)Math.Ceiling(_deferred.TimeLeft.TotalMilliseconds));
             bool stopping;
             lock (_gate)
             {
@@ -293,9 +310,11 @@ public sealed class FlushQueue : IWorker, IDisposable
 
             try
             {
-                while (RunFlush() > 0)
+                do
                 {
+                    StoreDeferredCheckpoints();
                 }
+                while (RunFlush() > 0);
             }
             catch (Exception e)
             {

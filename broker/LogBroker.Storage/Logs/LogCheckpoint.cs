@@ -13,6 +13,12 @@ internal sealed class LogCheckpoint(PublishedLog log, AppendTimes appendTimes)
     private int _segmentsVersion = 1;
     private int _storedSegmentsVersion;
 
+    /// <summary>True if the stored epoch markers and segments are those of the log.</summary>
+    public bool LacksOnlyPosition => log.Epochs == _storedEpochs && Volatile.Read(ref _segmentsVersion) == _storedSegmentsVersion;
+
+    /// <summary>True while the log waits in <see cref="DeferredCheckpoints"/>. Flush thread only; does not need the gate.</summary>
+    public bool IsDeferred { get; set; }
+
     /// <summary>Marks the segment list as changed, so the next flush stores it. Writer only; does not need the gate.</summary>
     public void OnSegmentsChanged() => _segmentsVersion++;
 

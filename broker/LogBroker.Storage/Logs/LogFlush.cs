@@ -33,6 +33,23 @@ internal sealed class LogFlush(PublishedLog log)
         return false;
     }
 
+    /// <summary>
+    /// As <see cref="TryEnter"/>, but only to store the last group commit's mark. False when the log is closed, or has been truncated or
+    /// has got other segments since: the next group commit then stores a checkpoint.
+    /// </summary>
+    public bool TryEnterFlushed(out FlushMark mark)
+    {
+        log.FlushGate.Enter();
+        mark = _flushed.GetValueOrDefault();
+        if (!log.IsClosedOrFailed && mark.Truncations == _truncations && mark.TailBase == log.Map.Tail?.Base)
+        {
+            return true;
+        }
+
+        log.FlushGate.Exit();
+        return false;
+    }
+
     public void Exit() => log.FlushGate.Exit();
 
     /// <summary>Syncs all appends: first the directory, then the files in offset order (R9 e). Call under the flush gate.</summary>

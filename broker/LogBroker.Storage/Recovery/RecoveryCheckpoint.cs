@@ -5,8 +5,8 @@ namespace LogBroker.Storage;
 
 /// <summary>
 /// A past flush of one log. Everything up to it was durable, so corruption below it is damage, not a torn tail. It includes a copy of the
-/// epoch markers and segment metadata. Written unsynced at every group commit, synced at rolls and periodically, lowered and synced before
-/// a truncation. Stored in one batch with <see cref="StoredEpochs"/>; numbers are big-endian:
+/// epoch markers and segment metadata. Written unsynced at group commits (<see cref="DeferredCheckpoints"/>), synced at rolls and
+/// periodically, lowered and synced before a truncation. Stored in one batch with <see cref="StoredEpochs"/>; big-endian:
 /// <code>
 ///   c  int8 version 1, int32 epoch and int64 offset of the position, int64 base of the file, int64 byte in it
 ///   s  int8 version 1, then per segment int64 base, bytes, largest timestamp, first and last append time (ms, -1 unknown)

@@ -1,6 +1,7 @@
 using LogBroker.Protocol;
 using LogBroker.TestKit;
 using Microsoft.Extensions.Logging.Abstractions;
+using Microsoft.Extensions.Time.Testing;
 
 namespace LogBroker.Storage.Tests;
 
@@ -40,6 +41,9 @@ internal sealed class JournalNode : IFlushListener
 
     public int OpenFilesMax { get; init; } = LogEnvironment.OpenFilesMaxDefault;
 
+    /// <summary>Stands still unless a test moves it.</summary>
+    public FakeTimeProvider Time { get; } = new();
+
     public bool IsInCluster { get; init; }
 
     public DataDirectory Directory { get; private set; } = null!;
@@ -69,9 +73,9 @@ internal sealed class JournalNode : IFlushListener
         var space = new DiskSpaceGuard(Disk, "/data", 0);
         var metrics = new StorageMetrics();
         Failure = new RecordedFailure();
-        Env = new LogEnvironment(Disk, State, Failure, space, metrics, TimeProvider.System, OpenFilesMax)
+        Env = new LogEnvironment(Disk, State, Failure, space, metrics, Time, OpenFilesMax)
         {
-            Journal = Directory.CreateJournal(Settings, space, metrics, TimeProvider.System),
+            Journal = Directory.CreateJournal(Settings, space, metrics, Time),
         };
         _flushes = new FlushQueue(Env, withThread: false);
         for (int log = 0; log < Logs.Length; log++)

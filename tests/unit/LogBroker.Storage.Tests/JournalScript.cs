@@ -23,7 +23,7 @@ internal static class JournalScript
         return kind switch
         {
             Lazy => new() { Settings = lazy with { FileBytes = 32 * 1024, BytesMax = 128 * 1024 } },
-            Eager => new() { Settings = lazy with { CheckpointInterval = TimeSpan.Zero } },
+            Eager => new() { Settings = lazy with { CheckpointInterval = TimeSpan.Zero, RecoveryCheckpointDelay = TimeSpan.Zero } },
             _ => new() { Settings = lazy with { FileBytes = 8 * 1024, BytesMax = 16 * 1024 }, OpenFilesMax = 2 },
         };
     }
@@ -66,6 +66,9 @@ internal static class JournalScript
         // Truncations: one that leaves the log shorter, and one after which other records lie where the journal has the old ones.
         node.Truncate(0, records: 2);
         node.Truncate(1, records: 2);
+        node.Time.Advance(TimeSpan.FromSeconds(2)); // recovery checkpoints from before the truncations are due
+        node.Append(2);
+        node.Flush();
         node.BeginEpoch(1);
         node.Append(1, valueBytes: 200);
         node.Flush();

@@ -25,6 +25,20 @@ public sealed class JournalTests
     }
 
     [Fact]
+    public void Recovery_checkpoints_follow_the_journal_within_a_second_also_for_logs_that_became_idle()
+    {
+        JournalNode node = Start();
+        node.AppendToAll(times: 5);
+        long Stored() => RecoveryCheckpoint.Load(node.State, node.Logs[0].Id)!.Position.Offset.Value;
+        Assert.True(Stored() < node.Durable(0));
+
+        node.Time.Advance(Roomy.RecoveryCheckpointDelay * 1.1);
+        node.Append(1);
+        node.Flush();
+        Assert.Equal(node.Durable(0), Stored());
+    }
+
+    [Fact]
     public void A_large_append_is_not_written_twice()
     {
         JournalNode node = Start();

@@ -66,7 +66,7 @@ internal sealed class DefaultMix
     };
 
     /// <summary>A journal of a few small files, which is often full, and often has entries when a log is truncated or deleted.</summary>
-    private static JournalSettings DrawJournal(SimRandom random)
+    private static JournalSettings DrawJournal(SimRandom random, bool hasFlips)
     {
         int fileBytes = random.Pick([8, 16, 64]) * 1024;
         return new JournalSettings
@@ -77,6 +77,9 @@ internal sealed class DefaultMix
             LogsPerCommitMin = random.Pick([1, 1, 1, 2]),
             SyncsBeforeStart = random.Pick([0, 0, 20]),
             CheckpointInterval = TimeSpan.FromMilliseconds(random.Pick([50, 5_000])),
+
+            // This journal may be freed before a delayed checkpoint is stored, and damage above that looks like a torn write (R21).
+            RecoveryCheckpointDelay = TimeSpan.FromMilliseconds(hasFlips ? 0 : random.Pick([20, 1_000])),
         };
     }
 
@@ -136,7 +139,7 @@ internal sealed class DefaultMix
         swarm = swarm with { IsInMemory = Has(Factor.Memory), IsIndexed = Has(Factor.Index) };
         if (Has(Factor.Journal))
         {
-            swarm = swarm with { Journal = DrawJournal(_journalRandom) };
+            swarm = swarm with { Journal = DrawJournal(_journalRandom, hasFlips: swarm.Flips > 0) };
         }
 
         if (Has(Factor.Groups))
