@@ -6,7 +6,7 @@ namespace LogBroker.Storage;
 internal sealed class JournalDirectory(IDisk disk, string dataDirectory)
 {
     /// <summary>A new file is written and synced in pieces, so that a group commit never waits behind all of it.</summary>
-    private const int PieceBytes = 1 << 20;
+    private const int PieceBytes = 256 * 1024;
 
     public string Path { get; } = dataDirectory + "/journal";
 
