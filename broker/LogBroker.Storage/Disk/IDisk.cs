@@ -133,6 +133,11 @@ public interface IDiskFile : IDisposable
     /// <summary>Truncates the file, or extends it sparsely with zeros. The extension may be gone after reopening.</summary>
     void SetLength(long length);
 
+    /// <summary>Hints that a sync follows, so that the system starts to write. Does not wait, and leaves failures to that sync.</summary>
+    void StartWriteBack()
+    {
+    }
+
     /// <summary>Makes bytes and length durable (fdatasync). A failure means that they may be lost permanently: never retry.</summary>
     void SyncData();
 

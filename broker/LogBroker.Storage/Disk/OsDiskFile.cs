@@ -154,6 +154,8 @@ internal sealed unsafe class OsDiskFile(string path, int handle) : IDiskFile
         }
     }
 
+    public void StartWriteBack() => _ = Posix.SyncFileRange(_handle, 0, 0, Posix.SyncRangeWrite);
+
     public void SyncData()
     {
         if (Posix.FDataSync(_handle) != 0)

@@ -30,7 +30,8 @@ internal static unsafe partial class Posix
     /// <summary>For <see cref="FControl"/>: duplicates a descriptor, with close-on-exec (F_DUPFD_CLOEXEC).</summary>
     public const int DuplicateClosedOnExec = 1030;
 
-    public const int LockSharedNonBlocking = 1 | 4;
+    public const uint SyncRangeWrite = 2;
+    public const int LockSharedNonBlocking = 5;
     public const int LockExclusiveNonBlocking = 6;
 
     public const int AtWorkingDirectory = -100;
@@ -161,6 +162,9 @@ internal static unsafe partial class Posix
 
     [LibraryImport(LibC, EntryPoint = "lseek", SetLastError = true)]
     public static partial long LSeek(int file, long at, int whence);
+
+    [LibraryImport(LibC, EntryPoint = "sync_file_range", SetLastError = true)]
+    public static partial int SyncFileRange(int file, long at, long bytes, uint flags);
 
     [LibraryImport(LibC, EntryPoint = "flock", SetLastError = true)]
     public static partial int FLock(int file, int operation);

@@ -160,6 +160,15 @@ internal sealed class SegmentFile : IDiskFile
         }
     }
 
+    /// <summary>Opens nothing: a closed file is synced. May run concurrently with Dispose.</summary>
+    public void StartWriteBack()
+    {
+        lock (_gate)
+        {
+            _file?.StartWriteBack();
+        }
+    }
+
     public void SyncData() => Sync(static file => file.SyncData());
 
     public void Sync() => Sync(static file => file.Sync());

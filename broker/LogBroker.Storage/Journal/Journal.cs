@@ -253,7 +253,7 @@ public sealed class Journal : IDisposable
     private TimeSpan Checkpoint()
     {
         bool isFilling = _writer.FilledFiles > 0 && (IsNearlyFull || 2 * _writer.FilledFiles >= _filesMax);
-        if (!_checkpoint.IsRunning && !isFilling)
+        if (!_checkpoint.IsRunning && !isFilling && !_writer.HasMuchUnsynced)
         {
             if (UnsyncedSegments == 0)
             {

@@ -52,6 +52,8 @@ internal sealed class JournalCommit
     /// <summary>The segments that have entries with bytes.</summary>
     public List<SegmentFile> Segments { get; } = [];
 
+    public int Length => _length;
+
     /// <summary>The length on disk.</summary>
     public int PaddedBytes => PaddedLength(_length);
 

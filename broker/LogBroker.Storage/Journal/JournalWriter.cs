@@ -12,6 +12,9 @@ namespace LogBroker.Storage;
 internal sealed class JournalWriter(Guid id, int fileBytes, StorageMetrics metrics, TimeProvider time, Action needsMaintenance)
     : IDisposable
 {
+    /// <summary>A roll syncs its segment within a group commit, which all other logs wait for. So little may be left to write.</summary>
+    private const long UnsyncedBytesPerSegmentMax = 512 * 1024;
+
     private readonly Lock _gate = new();
 
     // Guarded by _gate.
@@ -20,6 +23,7 @@ internal sealed class JournalWriter(Guid id, int fileBytes, StorageMetrics metri
     private readonly Queue<(IDiskFile File, long LastSequence)> _filled = new();
     private readonly JournalCommit _withoutBytes = new();
     private List<SegmentFile> _unsynced = []; // the segments with entries from _checkpointEnd on
+    private long _unsyncedBytes;
     private IDiskFile? _current;
     private int _position;
     private long _sequence = 1; // of the next commit
@@ -33,6 +37,7 @@ internal sealed class JournalWriter(Guid id, int fileBytes, StorageMetrics metri
     private volatile int _freeFiles;
     private volatile int _filledFiles;
     private volatile int _unsyncedSegments;
+    private volatile bool _hasMuchUnsynced;
 
     public Guid Id => id;
 
@@ -49,6 +54,9 @@ internal sealed class JournalWriter(Guid id, int fileBytes, StorageMetrics metri
 
     /// <summary>The number of segments that got entries after the last checkpoint began.</summary>
     public int UnsyncedSegments => _unsyncedSegments;
+
+    /// <summary>True when those segments have so many unsynced bytes, on average, that a checkpoint should begin now.</summary>
+    public bool HasMuchUnsynced => _hasMuchUnsynced;
 
     public bool IsUnsynced(SegmentFile segment) => segment.JournalSequence >= Volatile.Read(ref _checkpointEnd);
 
@@ -91,6 +99,7 @@ internal sealed class JournalWriter(Guid id, int fileBytes, StorageMetrics metri
                 segment.JournalSequence = _sequence;
             }
 
+            _unsyncedBytes += commit.Length;
             Write(commit, _firstNeeded, _files.Count);
             return true;
         }
@@ -131,6 +140,7 @@ internal sealed class JournalWriter(Guid id, int fileBytes, StorageMetrics metri
         {
             List<SegmentFile> unsynced = _unsynced;
             _unsynced = [];
+            _unsyncedBytes = 0;
             Volatile.Write(ref _checkpointEnd, _sequence);
             Publish();
             return unsynced;
@@ -210,7 +220,11 @@ internal sealed class JournalWriter(Guid id, int fileBytes, StorageMetrics metri
 
     private void Publish()
     {
-        bool hasNewWork = _filled.Count > _filledFiles || (_unsynced.Count > 0 && _unsyncedSegments == 0);
+        bool hasMuchUnsynced = _unsyncedBytes > _unsynced.Count * UnsyncedBytesPerSegmentMax;
+        bool hasNewWork = _filled.Count > _filledFiles
+            || (_unsynced.Count > 0 && _unsyncedSegments == 0)
+            || (hasMuchUnsynced && !_hasMuchUnsynced);
+        _hasMuchUnsynced = hasMuchUnsynced;
         _room = Math.Max(0, (_free.Count > 0 ? fileBytes : fileBytes - _position) - JournalCommit.BlockBytes);
         _freeFiles = _free.Count;
         _filledFiles = _filled.Count;

@@ -222,7 +222,7 @@ public sealed class FlushQueue : IWorker, IDisposable
             Array.Clear(_marks, 0, _group.Count);
             _journalFlush?.Run(_group, _marks);
             FindLogsToSync();
-            _pool.Run(_direct.Count, _syncOne);
+            SyncDirectly();
             foreach (int i in _toCheckpoint)
             {
                 if (_marks[i] is { } mark)
@@ -259,6 +259,20 @@ public sealed class FlushQueue : IWorker, IDisposable
                 _toCheckpoint.Add(i);
             }
         }
+    }
+
+    private void SyncDirectly()
+    {
+        if (_direct.Count > 2 * (SyncThreads + 1))
+        {
+            // The disk then writes all files at once, and the first syncs commit the metadata of the others too.
+            foreach (int i in _direct)
+            {
+                _group[i].Flush.StartWriteBack();
+            }
+        }
+
+        _pool.Run(_direct.Count, _syncOne);
     }
 
     /// <summary>Syncs one log. At a system limit, such as open files, the log gets no flush mark and is retried later.</summary>

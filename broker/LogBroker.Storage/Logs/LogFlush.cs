@@ -52,6 +52,9 @@ internal sealed class LogFlush(PublishedLog log)
 
     public void Exit() => log.FlushGate.Exit();
 
+    /// <summary>Starts writing the active segment to the disk, before <see cref="SyncFiles"/>.</summary>
+    public void StartWriteBack() => log.Map.Tail?.File.StartWriteBack();
+
     /// <summary>Syncs all appends: first the directory, then the files in offset order (R9 e). Call under the flush gate.</summary>
     public FlushMark SyncFiles()
     {
