@@ -84,7 +84,7 @@ internal static class DefaultsScenarios
         Consumers = 1,
         RecordsPerSecond = RateThatKafkaHolds(nodes, partitions),
         Linger = TimeSpan.FromMilliseconds(1),
-        SteadyWarmupMax = TimeSpan.FromSeconds(nodes == 1 ? 15 : 25),
+        SteadyWarmupMax = TimeSpan.FromSeconds(nodes == 1 ? 30 : 45),
         Warmup = TimeSpan.FromSeconds(2),
         Duration = TimeSpan.FromSeconds(4),
     };
@@ -93,8 +93,9 @@ internal static class DefaultsScenarios
     private static int RateThatKafkaHolds(int nodes, int partitions) => (nodes, partitions) switch
     {
         (1, <= 100) => 10_000,
-        (1, _) or (_, <= 100) => 2_000,
-        _ => 500,
+        (1, _) => 2_000,
+        (_, <= 100) => 500,
+        _ => 200,
     };
 
     private static string Text(FormattableString text) => text.ToString(CultureInfo.InvariantCulture);
