@@ -9,9 +9,9 @@ namespace LogBroker.Replication;
 internal static class ReplicaRecovery
 {
     /// <summary>
-    /// R40: a sole voter that lost its state store has no leader to restore its voting rights, so it durably restores them itself. The log
-    /// alone does not prove that it is still the sole voter, because a partly copied log may end in an old epoch. So the rights are
-    /// restored only if the metadata has no newer assignment.
+    /// R40: a sole voter that lost its state store or its journal has no leader to restore its voting rights, so it durably restores them
+    /// itself. The log alone does not prove that it is still the sole voter, because a partly copied log may end in an old epoch. So the
+    /// rights are restored only if the metadata has no newer assignment.
     /// </summary>
     public static ReplicaIdentity RestoreSoleVoterRights(
         ReplicaEnvironment env, PartitionLog log, ReplicaIdentity identity, IReadOnlyList<NodeId> voters, TopicInfo topic)
@@ -23,8 +23,9 @@ internal static class ReplicaRecovery
         }
 
         IStateStore state = env.Logs.State;
-        bool isStateLost = HardStateStore.Load(state, log.Id) is null && state.Get(StateKey.Of(log.Id, StateKind.ReplicaIdentity)) is null;
-        if (!isStateLost || (topic.Id != MetadataPartition.TopicId && topic.AssignmentOf(log.Id.Index).ReassignmentId > lists.Change))
+        bool mayRestore = state.Get(StateKey.Of(log.Id, StateKind.ReplicaIdentity)) is null
+            && (HardStateStore.Load(state, log.Id) is null || DataDirectory.HasLostJournal(state, identity.Directory));
+        if (!mayRestore || (topic.Id != MetadataPartition.TopicId && topic.AssignmentOf(log.Id.Index).ReassignmentId > lists.Change))
         {
             return identity;
         }

@@ -1,3 +1,4 @@
+using LogBroker.Protocol;
 using Microsoft.Extensions.Logging;
 
 namespace LogBroker.Storage;
@@ -5,6 +6,12 @@ namespace LogBroker.Storage;
 /// <content>Replays and creates the node's journal. J-numbers refer to docs/internals/storage.md.</content>
 public sealed partial class DataDirectory
 {
+    private static readonly byte[] JournalLostKey = StateKey.OfNode("journal-lost"u8);
+
+    /// <summary>True if the directory got this id because its journal was damaged (J6).</summary>
+    public static bool HasLostJournal(IStateStore state, DirectoryId id) =>
+        state.Get(JournalLostKey) is { Length: 16 } stored && new Guid(stored, bigEndian: true) == id.Value;
+
     /// <summary>
     /// Replays the journal that a crash left, and removes it (J5). Call it after <see cref="Attach"/> and before any log is opened. A crash
     /// in between repeats it.
@@ -22,6 +29,7 @@ public sealed partial class DataDirectory
         if (losesVotes)
         {
             ReplaceDirectoryId(state);
+            state.Write(new StateBatch().Put(JournalLostKey, Meta.DirectoryId.Value.ToByteArray(bigEndian: true)), sync: true);
         }
 
         if (damage is not null)

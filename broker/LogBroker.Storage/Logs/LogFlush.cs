@@ -98,6 +98,11 @@ internal sealed class LogFlush(PublishedLog log)
             return null;
         }
 
+        if (bounds.Appended.Epoch != flushed.Position.Epoch && log.Epochs.LastVoters is not null)
+        {
+            return null; // a former sole voter must know its voters also if the journal is damaged (J6)
+        }
+
         if (map.Tail is not { IsClosed: false, IsDirectoryUnsynced: false, File.NeedsOwnSync: false } tail
             || tail.Base != bounds.TailBase)
         {

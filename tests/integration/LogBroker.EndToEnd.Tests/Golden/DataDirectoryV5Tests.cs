@@ -68,6 +68,19 @@ public sealed class DataDirectoryV5Tests
         Assert.Contains(server.ErrorLines, line => line.Contains("The journal is damaged", StringComparison.Ordinal));
     }
 
+    [Fact]
+    public async Task A_cluster_of_one_goes_on_without_its_journal_although_no_leader_can_restore_its_vote()
+    {
+        using TestDirectory directory = Unpack();
+        string data = directory.File("data");
+        Directory.Delete(Path.Combine(data, "journal"), recursive: true);
+
+        using var ports = new HeldPorts(1);
+        await using var server = await ServerProcess.StartAsync(data, ["--cluster", $"1@127.0.0.1:{ports.Numbers[0]}"]);
+        CliRun consumed = await CliRun.Of("consume", "orders", "-p", "0", "-n", "1", "--timeout", "2m", "-s", server.GrpcAddress);
+        Assert.Equal(["synced"], LinesOf(consumed));
+    }
+
     /// <summary>Writes the directory; run it by name only when a new format version gets a directory of its own.</summary>
     [Fact(Explicit = true)]
     public async Task Write_the_directory()
