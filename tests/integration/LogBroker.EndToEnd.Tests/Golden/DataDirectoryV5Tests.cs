@@ -1,6 +1,7 @@
 using System.IO.Compression;
 using LogBroker.EndToEnd.Tests.Cli;
 using LogBroker.Storage;
+using LogBroker.Testing;
 
 namespace LogBroker.EndToEnd.Tests;
 
