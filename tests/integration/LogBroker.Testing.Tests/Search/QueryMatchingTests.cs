@@ -118,10 +118,17 @@ public sealed class QueryMatchingTests
 
         ReadOnlySpan<byte> batch = builder.Finish().Span;
         var sieve = new Sieve(query: "timeout or value.a:\"müller of\" or not müll*");
-        sieve.Look(batch).Dispose();
-        long before = GC.GetAllocatedBytesForCurrentThread();
-        using BatchFilter filter = sieve.Look(batch);
-        Assert.InRange(GC.GetAllocatedBytesForCurrentThread() - before, 0, 1_000);
-        Assert.Equal((5_000, true), (filter.Records, filter.Kept.IsEmpty));
+
+        // What a record allocates shows in every pass. What the runtime and the shared pools allocate once does not.
+        long fewestBytes = long.MaxValue;
+        for (int pass = 0; pass < 4; pass++)
+        {
+            long before = GC.GetAllocatedBytesForCurrentThread();
+            using BatchFilter filter = sieve.Look(batch);
+            fewestBytes = Math.Min(fewestBytes, GC.GetAllocatedBytesForCurrentThread() - before);
+            Assert.Equal((5_000, true), (filter.Records, filter.Kept.IsEmpty));
+        }
+
+        Assert.InRange(fewestBytes, 0, 1_000);
     }
 }
