@@ -52,7 +52,6 @@ public sealed class ReportPageTests
     public void The_tables_of_the_defaults_are_made_of_their_baseline(string name)
     {
         string baseline = Path.Combine(RepositoryRoot.Path, "bench", "baselines", "defaults.json");
-        Assert.SkipUnless(System.IO.File.Exists(baseline), "there is no baseline of the defaults");
         string page = System.IO.File.ReadAllText(Path.Combine(RepositoryRoot.Path, name));
         Assert.Equal(page, ReportPage.Fill(page, name, new RunSet([ResultFileJson.Read(baseline)])));
     }
