@@ -236,6 +236,10 @@ public sealed class Broker : IBroker, IAsyncDisposable
         _writer.Produce(command, batch, callback);
 
     /// <inheritdoc/>
+    public void RecordRefusal(TopicPartition partition, ReadOnlySpan<byte> header, IProduceCallback callback) =>
+        _writer.RecordRefusal(partition, header, callback);
+
+    /// <inheritdoc/>
     public ValueTask<Result<ProducerIdentity>> InitProducer(ProducerIdentity? current, CancellationToken cancellation) =>
         _producerIds.Init(current, cancellation);
 

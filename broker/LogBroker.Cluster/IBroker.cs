@@ -37,6 +37,12 @@ public interface IBroker
     /// queue; it never carries a failure.</returns>
     ValueTask Produce(in ProduceCommand command, BatchBuffer batch, IProduceCallback callback);
 
+    /// <summary>Records that a listener refused a batch itself, so that the producer's next batch does not overtake its retry.</summary>
+    /// <param name="partition">The partition. A topic id that this node does not know takes the place of the name.</param>
+    /// <param name="header">The batch's header, which need not be valid.</param>
+    /// <param name="callback">The callback of the connection's other batches. It is not called.</param>
+    void RecordRefusal(TopicPartition partition, ReadOnlySpan<byte> header, IProduceCallback callback);
+
     /// <summary>Allocates a producer id durably, or the next epoch of a given one.</summary>
     ValueTask<Result<ProducerIdentity>> InitProducer(ProducerIdentity? current, CancellationToken cancellation);
 

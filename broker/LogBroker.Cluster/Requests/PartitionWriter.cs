@@ -132,7 +132,7 @@ internal sealed class PartitionWriter(
     /// Records a rejection made before queueing, because the partition may already accept the producer's next batch. Invalid topic names
     /// are not recorded.
     /// </summary>
-    private void RecordRefusal(TopicPartition partition, ReadOnlySpan<byte> batch, IProduceCallback callback)
+    public void RecordRefusal(TopicPartition partition, ReadOnlySpan<byte> batch, IProduceCallback callback)
     {
         if (changes.IsStopping || TopicName.Check(partition.Topic) is not null)
         {

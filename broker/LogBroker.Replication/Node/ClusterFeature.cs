@@ -61,6 +61,12 @@ public enum ClusterFeature
 
     /// <summary>The offsets that a forced promotion has skipped: metadata records of kind 22.</summary>
     Gaps,
+
+    /// <summary>
+    /// A Kafka producer without state may start at any sequence. An older leader would acknowledge a batch before that start as a
+    /// duplicate. Stores nothing that older nodes cannot read, so it is never marked as in use.
+    /// </summary>
+    AnyFirstSequence,
 }
 
 /// <summary>The feature names used in the metadata log and on the wire. They never change.</summary>
@@ -69,7 +75,7 @@ public static class ClusterFeatureName
     private static readonly string[] Names =
     [
         "codecs", "classic-groups", "access", "membership", "topic-settings", "recovery", "peer-secret-tls", "transactions", "queues",
-        "mirror", "schemas", "archive", "mirror-origins", "gaps",
+        "mirror", "schemas", "archive", "mirror-origins", "gaps", "any-first-sequence",
     ];
 
     /// <summary>The features that this version supports.</summary>

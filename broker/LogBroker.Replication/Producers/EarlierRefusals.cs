@@ -6,12 +6,19 @@ namespace LogBroker.Replication;
 /// <summary>
 /// Tracks the range of a producer's batches that were rejected, per stream and partition. Later batches are out of order because of the
 /// rejection and may be resent (<see cref="ErrorCode.EarlierBatchFailed"/>), whereas a gap without a rejection is fatal to the producer.
-/// Sequences enforce the order; this class only tells the two cases apart. There is one per broker, because a batch may be rejected before
-/// its partition is hosted. Thread-safe. State is dropped with its stream, and is bounded per stream by evicting the oldest rejection.
+/// Sequences enforce the order, except for a Kafka producer without state, which may start anywhere (<see cref="MayOvertake"/>).
+/// There is one per broker, because a batch may be rejected before its partition is hosted. Thread-safe. State is dropped with its stream,
+/// and is bounded per stream by evicting the oldest rejection.
 /// </summary>
-internal sealed class EarlierRefusals
+internal sealed class EarlierRefusals(LocalNode self)
 {
     internal const int RefusalsPerStreamMax = 1024;
+
+    /// <summary>
+    /// After this time a producer has resent a rejected batch, perhaps to another leader, or has given it up. It is twice librdkafka's
+    /// default delivery timeout, and five times Java's.
+    /// </summary>
+    internal const long SettledAfterMs = 600_000;
 
     private readonly ConditionalWeakTable<IProduceCallback, StreamRefusals> _streams = new();
     private volatile bool _isUsed;
@@ -23,24 +30,31 @@ internal sealed class EarlierRefusals
     public void Add(IProduceCallback callback, TopicPartition partition, in ProducerBatch batch)
     {
         StreamRefusals stream = _streams.GetOrCreateValue(callback);
+        long nowMs = self.MonotonicMs;
         lock (stream.Lock)
         {
             var key = new Key(partition, batch.Id.Value);
             int first = batch.BaseSequence;
             int last = first;
+            var earliest = new UnsettledBatch(first, nowMs + SettledAfterMs);
             if (stream.Refused.TryGetValue(key, out Refusals known) && known.Epoch == batch.Epoch)
             {
                 bool isSentAgain = !IsBefore(known.Newest, first);
                 first = isSentAgain || IsBefore(first, known.First) ? first : known.First;
                 last = IsBefore(known.Last, last) ? last : known.Last;
+                if (known.Earliest.Precedes(batch, nowMs))
+                {
+                    earliest = known.Earliest;
+                }
             }
 
             if (!stream.Refused.Remove(key) && stream.Refused.Count == RefusalsPerStreamMax)
             {
+                stream.EvictedUntilMs = Math.Max(stream.EvictedUntilMs, stream.Refused.GetAt(0).Value.Earliest.UntilMs);
                 stream.Refused.RemoveAt(0);
             }
 
-            stream.Refused.Add(key, new Refusals(batch.Epoch, first, last, batch.BaseSequence));
+            stream.Refused.Add(key, new Refusals(batch.Epoch, first, last, batch.BaseSequence, earliest));
         }
 
         _isUsed = true;
@@ -66,6 +80,26 @@ internal sealed class EarlierRefusals
 
             sequence = known.First;
             return true;
+        }
+    }
+
+    /// <summary>
+    /// True if the producer may still resend an earlier batch that was rejected on the stream, under the topic's name or its id. Also true
+    /// while that is unknown, because a recent rejection was evicted.
+    /// </summary>
+    public bool MayOvertake(IProduceCallback callback, TopicPartition partition, TopicId topic, in ProducerBatch batch)
+    {
+        if (!_isUsed || !_streams.TryGetValue(callback, out StreamRefusals? stream))
+        {
+            return false;
+        }
+
+        long nowMs = self.MonotonicMs;
+        lock (stream.Lock)
+        {
+            return nowMs < stream.EvictedUntilMs
+                || stream.HasUnsettledBefore(partition, batch, nowMs)
+                || stream.HasUnsettledBefore(new TopicPartition(topic.ToString(), partition.Partition), batch, nowMs);
         }
     }
 
@@ -104,12 +138,26 @@ internal sealed class EarlierRefusals
 
     private readonly record struct Key(TopicPartition Partition, long ProducerId);
 
-    private readonly record struct Refusals(short Epoch, int First, int Last, int Newest);
+    private readonly record struct Refusals(short Epoch, int First, int Last, int Newest, UnsettledBatch Earliest);
+
+    /// <summary>A rejected batch, and the monotonic time until which its producer may resend it.</summary>
+    private readonly record struct UnsettledBatch(int Sequence, long UntilMs)
+    {
+        public bool Precedes(in ProducerBatch batch, long nowMs) => nowMs < UntilMs && IsBefore(Sequence, batch.BaseSequence);
+    }
 
     private sealed class StreamRefusals
     {
         public Lock Lock { get; } = new();
 
         public OrderedDictionary<Key, Refusals> Refused { get; } = [];
+
+        /// <summary>The monotonic time until which a batch may be resent whose rejection was evicted.</summary>
+        public long EvictedUntilMs { get; set; } = long.MinValue;
+
+        public bool HasUnsettledBefore(TopicPartition partition, in ProducerBatch batch, long nowMs) =>
+            Refused.TryGetValue(new Key(partition, batch.Id.Value), out Refusals known)
+            && known.Epoch == batch.Epoch
+            && known.Earliest.Precedes(batch, nowMs);
     }
 }

@@ -45,6 +45,12 @@ internal sealed class ProducerState(ProducerId id)
     /// <summary>The sequence that the next batch must begin with; only with <see cref="Count"/> above 0.</summary>
     public int ExpectedSequence => (int)((this[Count - 1].LastSequence + 1L) & int.MaxValue);
 
+    /// <summary>
+    /// How many sequences before <see cref="ExpectedSequence"/> are known to be written without a gap. A lower bound: a snapshot has only
+    /// the remembered batches, and compaction removes older ones from the log.
+    /// </summary>
+    public long WrittenSequences { get; private set; }
+
     /// <summary>Where the next batch goes in the ring.</summary>
     public int Next { get; private set; }
 
@@ -64,25 +70,25 @@ internal sealed class ProducerState(ProducerId id)
             Count = 0;
         }
 
+        if (Count == 0 || slot.BaseSequence != ExpectedSequence)
+        {
+            WrittenSequences = 0;
+        }
+
+        WrittenSequences += ((slot.LastSequence - slot.BaseSequence) & int.MaxValue) + 1L;
         _slots[Next] = slot;
         Next = (Next + 1) % Limits.ProducerWindowBatches;
         Count = Math.Min(Count + 1, Limits.ProducerWindowBatches);
     }
 
     /// <summary>Undoes the last <see cref="Push"/>.</summary>
-    public void Restore(short epoch, int next, int count, in ProducerSlot overwritten)
+    public void Restore(short epoch, int next, int count, long writtenSequences, in ProducerSlot overwritten)
     {
         Epoch = epoch;
         Next = next;
         Count = count;
+        WrittenSequences = writtenSequences;
         _slots[next] = overwritten;
-    }
-
-    /// <summary>Forgets the newest remembered batch.</summary>
-    public void DropNewest()
-    {
-        Next = (Next - 1 + Limits.ProducerWindowBatches) % Limits.ProducerWindowBatches;
-        Count--;
     }
 
     [InlineArray(Limits.ProducerWindowBatches)]

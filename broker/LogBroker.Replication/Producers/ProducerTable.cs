@@ -5,8 +5,8 @@ namespace LogBroker.Replication;
 
 /// <summary>
 /// The idempotent producer state of one partition: each producer's epoch and last five batches, used to acknowledge a resent batch with its
-/// original offset and to reject gaps. The rules are Kafka's, except that a producer without state must start at sequence 0, and that
-/// two cases have their own errors: a duplicate older than those five batches, and a different batch that reuses a sequence number.
+/// original offset and to reject gaps. The rules are Kafka's, except that three cases have their own errors: a producer without state
+/// that does not start at sequence 0, a duplicate older than those five batches, and a different batch that reuses a sequence number.
 /// Rebuilt from a snapshot and the batches after it. Expiry uses monotonic time since the last append, so a clock jump expires no producer.
 /// Beyond <c>producersMax</c>, the longest-idle producer is evicted.
 /// Ownership: one partition, one thread at a time. Allocates only for a producer's first batch and for refusals.
@@ -39,7 +39,12 @@ public sealed class ProducerTable(int producersMax, long expiryMs)
     }
 
     /// <summary>Validates a batch's sequence without changing any state.</summary>
-    public SequenceVerdict Check(in ProducerBatch batch)
+    /// <param name="batch">The batch.</param>
+    /// <param name="mayHaveSkipped">
+    /// True if the producer may have been allowed to start after sequence 0. An old batch is then a duplicate only if it is known to be
+    /// written, because clients take that error for an acknowledgement.
+    /// </param>
+    public SequenceVerdict Check(in ProducerBatch batch, bool mayHaveSkipped = false)
     {
         if (!_producers.TryGetValue(batch.Id.Value, out ProducerState? state) || state.Count == 0)
         {
@@ -57,7 +62,7 @@ public sealed class ProducerTable(int producersMax, long expiryMs)
         }
 
         int expected = state.ExpectedSequence;
-        return batch.BaseSequence == expected ? default : CheckWindow(batch, state, expected);
+        return batch.BaseSequence == expected ? default : CheckWindow(batch, state, expected, mayHaveSkipped);
     }
 
     /// <summary>Remembers a batch that is appended. <see cref="Commit"/> must follow.</summary>
@@ -75,7 +80,7 @@ public sealed class ProducerTable(int producersMax, long expiryMs)
             Unlink(state!);
         }
 
-        _undo.Add(new Undo(state!, isNew, state!.Epoch, state.Next, state.Count, state.Overwritten));
+        _undo.Add(new Undo(state!, isNew, state!.Epoch, state.Next, state.Count, state.WrittenSequences, state.Overwritten));
         var slot = new ProducerSlot
         {
             BaseSequence = batch.BaseSequence,
@@ -105,7 +110,7 @@ public sealed class ProducerTable(int producersMax, long expiryMs)
             }
             else
             {
-                undo.State.Restore(undo.Epoch, undo.Next, undo.Count, undo.Overwritten);
+                undo.State.Restore(undo.Epoch, undo.Next, undo.Count, undo.WrittenSequences, undo.Overwritten);
             }
         }
 
@@ -160,7 +165,7 @@ public sealed class ProducerTable(int producersMax, long expiryMs)
         LinkNewest(state);
     }
 
-    private static SequenceVerdict CheckWindow(in ProducerBatch batch, ProducerState state, int expected)
+    private static SequenceVerdict CheckWindow(in ProducerBatch batch, ProducerState state, int expected, bool mayHaveSkipped)
     {
         long first = DistanceFromExpected(batch.BaseSequence, expected);
         long last = DistanceFromExpected(batch.LastSequence, expected);
@@ -182,7 +187,8 @@ public sealed class ProducerTable(int producersMax, long expiryMs)
             }
         }
 
-        return Refuse(first < 0 ? SequenceErrors.OldDuplicate(batch, expected) : SequenceErrors.OutOfOrder(batch, expected));
+        bool isWritten = first < 0 && (!mayHaveSkipped || -first <= state.WrittenSequences);
+        return Refuse(isWritten ? SequenceErrors.OldDuplicate(batch, expected) : SequenceErrors.OutOfOrder(batch, expected));
     }
 
     /// <summary>Distance from the expected sequence, below 0 for the past; sequences wrap at 2^31.</summary>
@@ -262,5 +268,6 @@ public sealed class ProducerTable(int producersMax, long expiryMs)
         state.Newer = null;
     }
 
-    private readonly record struct Undo(ProducerState State, bool IsNew, short Epoch, int Next, int Count, ProducerSlot Overwritten);
+    private readonly record struct Undo(
+        ProducerState State, bool IsNew, short Epoch, int Next, int Count, long WrittenSequences, ProducerSlot Overwritten);
 }

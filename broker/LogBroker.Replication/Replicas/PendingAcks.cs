@@ -73,6 +73,12 @@ internal sealed class PendingAcks(ReplicaContext replica)
             replica.Env.Metrics.ProduceRefusals.Add(1, new KeyValuePair<string, object?>("reason", ack.Error.Code));
         }
 
+        if (ack is { Error: not null, KafkaProducer: { } producer })
+        {
+            // The batch may be truncated, and its producer's state with it.
+            replica.Env.Refusals.Add(ack.Callback, replica.Name, producer);
+        }
+
         bool hasOffset = ack.Error is null && reached != ReachedDurability.None;
         var outcome = new ProduceOutcome(
             ack.Error,

@@ -52,6 +52,7 @@ internal sealed class ReplicaAppends(ReplicaContext replica, ReplicaProducers pr
             batch.Return();
         }
 
+        entry.IsFromKafkaClient = command.IsFromKafka && !entry.Producer.Id.IsForDeadLetters;
         _queue.Put(entry);
         if (command.IsOnlyInFlight && entry.Buffer.Length <= InlineBytesMax)
         {
@@ -115,6 +116,7 @@ internal sealed class ReplicaAppends(ReplicaContext replica, ReplicaProducers pr
         ExpectedKeyVersion = command.ExpectedKeyVersion,
         DeadlineMs = replica.Self.MonotonicMs + command.TimeoutMs,
         Producer = ProducerBatch.None,
+        MayStartAtAnySequence = command.MayStartAtAnySequence,
         Transactional = command.Transactional,
         Import = command.Import,
     };
@@ -309,6 +311,7 @@ internal sealed class ReplicaAppends(ReplicaContext replica, ReplicaProducers pr
         {
             producers.Table.Append(entry.Producer, ack.BaseOffset, ack.NextOffset, ack.LeaderEpoch, ack.AppendTimeMs, nowMs);
             replica.Env.Refusals.Clear(entry.Callback, replica.Name, entry.Producer);
+            ack.KafkaProducer = entry.IsFromKafkaClient ? entry.Producer : null;
         }
 
         return ack;
@@ -344,7 +347,12 @@ internal sealed class ReplicaAppends(ReplicaContext replica, ReplicaProducers pr
 
     private void CheckSequence(in ProduceEntry entry, ref PendingAck ack)
     {
-        SequenceVerdict verdict = producers.Table.Check(entry.Producer);
+        SequenceVerdict verdict = producers.Table.Check(entry.Producer, mayHaveSkipped: entry.IsFromKafkaClient);
+        if (verdict.Error?.Code == ErrorCode.UnknownProducer && MayStartWith(entry))
+        {
+            return;
+        }
+
         if (verdict.Error is not null
             && producers.Table.Check(entry.Producer.BySequenceOnly()) is { IsDuplicate: true } stored
             && Recompression.ExplainsMismatch(replica, entry.Buffer, stored))
@@ -373,6 +381,10 @@ internal sealed class ReplicaAppends(ReplicaContext replica, ReplicaProducers pr
             RequireLeadershipCheck(ref ack);
         }
     }
+
+    /// <summary>Whether a producer without state may start with this batch: not if it would overtake one that is to be resent.</summary>
+    private bool MayStartWith(in ProduceEntry entry) => entry.MayStartAtAnySequence
+        && !replica.Env.Refusals.MayOvertake(entry.Callback, replica.Name, replica.Topic.Id, entry.Producer);
 
     /// <summary>
     /// Handles a batch with records that the topic rejects. An earlier attempt may have been written under another topic configuration or

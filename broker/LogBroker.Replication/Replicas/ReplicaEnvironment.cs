@@ -22,5 +22,5 @@ internal sealed record ReplicaEnvironment(
     public ProduceBudget Budget { get; } = new(Self.Settings.ProduceBytesMax);
 
     /// <summary>Batches rejected on each stream, before or after queueing.</summary>
-    public EarlierRefusals Refusals { get; } = new();
+    public EarlierRefusals Refusals { get; } = new(Self);
 }

@@ -67,6 +67,9 @@ public readonly record struct ProduceCommand(
     /// <summary>True for a Kafka client, whose batch <see cref="BatchMender"/> validates and normalizes.</summary>
     public bool IsFromKafka { get; init; }
 
+    /// <summary>True if a producer without state in the partition need not start at sequence 0, as in Kafka.</summary>
+    public bool MayStartAtAnySequence { get; init; }
+
     /// <summary>True if the caller has no other batch in flight and holds no lock, so the batch may be written on its thread.</summary>
     public bool IsOnlyInFlight { get; init; }
 

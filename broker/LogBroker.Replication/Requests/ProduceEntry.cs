@@ -32,6 +32,12 @@ internal struct ProduceEntry
     /// <summary>The batch's producer fields; the id is none if it has no producer.</summary>
     public ProducerBatch Producer;
 
+    /// <summary>True if a Kafka client sent it, whose producer may have started at any sequence.</summary>
+    public bool IsFromKafkaClient;
+
+    /// <summary>See <see cref="ProduceCommand.MayStartAtAnySequence"/>.</summary>
+    public bool MayStartAtAnySequence;
+
     /// <summary>Null unless the batch is transactional.</summary>
     public TransactionalSender? Transactional;
 
@@ -55,6 +61,9 @@ internal struct PendingAck
     public Epoch LeaderEpoch;
     public long AppendTimeMs;
     public bool IsDuplicate;
+
+    /// <summary>The producer fields of an appended batch of a Kafka client; null for all others.</summary>
+    public ProducerBatch? KafkaProducer;
 
     /// <summary>The log end, including earlier batches of the group, on which the rejection was based; zero if irrelevant.</summary>
     public Offset ValidatedAt;

@@ -60,8 +60,7 @@ internal static class KnownDifferences
         new(@"^bad-batches .*what was taken: .*-1000 to -1 \| .*-1000 to -998$", "Kafka takes -1 for the largest of timestamps below 0"),
         new(@"^(idempotent-producer|transactions) .*LogAppendTimeMs: t\+1 \| -$",
             "a batch that comes again has no time of the broker either"),
-        new(@"^idempotent-producer .*(an unknown producer does not begin at 0|what was taken)",
-            "records may be missing before the first one that arrives: the producer is told, and begins a new epoch"),
+
         // Transactions.
         new(@"^transactional-ids .*(a new producer aborts it|after that): .*ProducerEpoch: ",
             "one record aborts and begins the new epoch (T6)"),

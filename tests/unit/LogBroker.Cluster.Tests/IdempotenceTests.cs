@@ -222,9 +222,11 @@ public sealed class IdempotenceTests
     }
 
     [Fact]
-    public void RefusalsOfOtherEpochsAreForgottenAndTheOldestMakesRoom()
+    public async Task RefusalsOfOtherEpochsAreForgottenAndTheOldestMakesRoom()
     {
-        var refusals = new EarlierRefusals();
+        await using TestBroker broker = await TestBroker.Open();
+        await broker.Create("a");
+        var refusals = new EarlierRefusals(broker.Broker.Hosted.Find("a")!.Partitions[0].Replica!.Self);
         var stream = new Outcomes();
         var partition = new TopicPartition("a", 0);
         ProducerBatch Batch(long id, int epoch, int sequence) => new(new ProducerId(id), (short)epoch, sequence, sequence, 100, null);

@@ -1,3 +1,4 @@
+using System.Buffers;
 using System.Runtime.CompilerServices;
 using LogBroker.Cluster;
 using LogBroker.Kafka;
@@ -60,6 +61,10 @@ internal sealed class ProduceHandler(KafkaCluster cluster)
             call.Client.PendingProduces.Remove(requestNumber);
             CountTraffic(request, outcomes, submittedAt, call);
         }
+        else
+        {
+            RecordRefusals(request, call);
+        }
 
         return request.Acks == 0 ? NoResponse(outcomes, refusal) : Respond(request, outcomes, refusal, call, delay);
     }
@@ -95,6 +100,8 @@ internal sealed class ProduceHandler(KafkaCluster cluster)
     private async ValueTask SubmitAsync(
         ProduceRequest request, TransactionalSender? sender, ProduceOutcomes outcomes, int requestNumber, KafkaCall call)
     {
+        // In version 2 of the transaction protocol, each transaction has a new epoch, and Kafka too requires it to start at sequence 0.
+        bool mayStartAtAnySequence = sender is not { AddsPartitions: true } && _broker.Supports(ClusterFeature.AnyFirstSequence);
         int at = 0;
         foreach (ProduceRequest.TopicProduceData topic in request.TopicData)
         {
@@ -107,6 +114,7 @@ internal sealed class ProduceHandler(KafkaCluster cluster)
                     : Permissions.CheckTopic(call.Caller, name) ?? ProduceChecks.Validate(partition.Records, call.Version);
                 if (error is not null)
                 {
+                    RecordRefusal(topic, partition, call);
                     outcomes.Refuse(batch, error);
                     continue;
                 }
@@ -119,10 +127,34 @@ internal sealed class ProduceHandler(KafkaCluster cluster)
                     request.Acks switch { 0 => RequiredAcks.None, 1 => RequiredAcks.Leader, _ => RequiredAcks.Quorum },
                     TimeoutMsOf(request),
                     Epoch.None)
-                { IsFromKafka = true, Transactional = sender };
+                { IsFromKafka = true, MayStartAtAnySequence = mayStartAtAnySequence, Transactional = sender };
                 await _broker.Produce(command, call.BatchOf(partition.Records), call.Client.PendingProduces);
             }
         }
+    }
+
+    private void RecordRefusals(ProduceRequest request, KafkaCall call)
+    {
+        foreach (ProduceRequest.TopicProduceData topic in request.TopicData)
+        {
+            foreach (ProduceRequest.PartitionProduceData partition in topic.PartitionData)
+            {
+                RecordRefusal(topic, partition, call);
+            }
+        }
+    }
+
+    private void RecordRefusal(ProduceRequest.TopicProduceData topic, ProduceRequest.PartitionProduceData partition, KafkaCall call)
+    {
+        if (partition.Records.Length < BatchHeader.Bytes)
+        {
+            return;
+        }
+
+        Span<byte> header = stackalloc byte[BatchHeader.Bytes];
+        partition.Records.Bytes.Slice(0, BatchHeader.Bytes).CopyTo(header);
+        string name = NameOf(topic.Name, topic.TopicId, call.Version) ?? new TopicId(topic.TopicId).ToString();
+        _broker.RecordRefusal(new TopicPartition(name, partition.Index), header, call.Client.PendingProduces);
     }
 
     /// <summary>As in Kafka, the timeout never prevents the append: it only limits the wait for followers.</summary>

@@ -5,7 +5,7 @@ namespace LogBroker.Server;
 
 /// <summary>
 /// The pending Produce requests of one connection. All batches share this callback, so the broker sees them as one stream: a batch after a
-/// rejected one is then out of order, rather than from an unknown producer. Thread-safe.
+/// rejected one is then out of order, and cannot be a producer's first. Thread-safe.
 /// </summary>
 internal sealed class ProduceRequests : IProduceCallback
 {

@@ -93,6 +93,9 @@ internal sealed class StubBroker(int nodeId) : IBroker
 
     public ValueTask Produce(in ProduceCommand command, BatchBuffer batch, IProduceCallback sink) => throw new NotSupportedException();
 
+    public void RecordRefusal(TopicPartition partition, ReadOnlySpan<byte> header, IProduceCallback callback) =>
+        throw new NotSupportedException();
+
     public ValueTask<Result<ProducerIdentity>> InitProducer(ProducerIdentity? current, CancellationToken cancellation) =>
         throw new NotSupportedException();
 

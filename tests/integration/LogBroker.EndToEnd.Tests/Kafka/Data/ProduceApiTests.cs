@@ -142,7 +142,6 @@ public sealed class ProduceApiTests
         await node.CreateAsync("orders");
         (string Case, int Code, int Offset, byte[] Batch)[] rows =
         [
-            ("unknown producer in the middle", 59, -1, Produced(9, 0, 5)),
             ("first", 0, 0, Produced(7, 1, 0)),
             ("next", 0, 1, Produced(7, 1, 1)),
             ("the same again", 0, 0, Produced(7, 1, 0)),
@@ -150,6 +149,8 @@ public sealed class ProduceApiTests
             ("new epoch from the beginning", 0, 2, Produced(7, 2, 0)),
             ("old epoch", 47, -1, Produced(7, 1, 2)),
             ("new epoch in the middle", 45, -1, Produced(7, 3, 4)),
+            ("unknown producer in the middle", 0, 3, Produced(9, 0, 5)),
+            ("its batch before that", 45, -1, Produced(9, 0, 4)),
         ];
         foreach ((string @case, int code, int offset, byte[] batch) in rows)
         {
@@ -170,6 +171,21 @@ public sealed class ProduceApiTests
         await node.Kafka.SendAsync(Requests.Produce("orders", Produced(7, 0, 1)), version: 9);
         Assert.Equal(10, (await node.Kafka.ReceiveAsync<ProduceResponse>()).Responses[0].PartitionResponses[0].ErrorCode);
         Assert.Equal(45, (await node.Kafka.ReceiveAsync<ProduceResponse>()).Responses[0].PartitionResponses[0].ErrorCode);
+    }
+
+    /// <summary>KAFKA-15591: the second batch was written, and the retry of the first never could be.</summary>
+    [Theory]
+    [InlineData(-1, 76)]
+    [InlineData(2, 21)]
+    public async Task A_batch_that_the_listener_refused_is_not_overtaken(short acks, int code)
+    {
+        await using KafkaNode node = await KafkaNode.StartAsync();
+        await node.CreateAsync("orders");
+        byte[] zstd = With(Produced(7, 0, 5), b => b[BatchHeader.AttributesAt + 1] |= 4);
+        Assert.Equal(code, (await node.ProduceAsync("orders", zstd, acks: acks, version: 6)).ErrorCode);
+        Assert.Equal(45, (await node.ProduceAsync("orders", Produced(7, 0, 6))).ErrorCode);
+        Assert.Equal(0, await node.ProduceOkAsync("orders", Produced(7, 0, 5)));
+        Assert.Equal(1, await node.ProduceOkAsync("orders", Produced(7, 0, 6)));
     }
 
     [Fact]
