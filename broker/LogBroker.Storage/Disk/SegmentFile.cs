@@ -23,10 +23,13 @@ internal sealed class SegmentFile : IDiskFile
 
     private volatile bool _wasUsed = true;
     private volatile bool _isUnsynced;
-    private volatile bool _needsOwnSync;
     private volatile DiskFailedException? _syncFailure;
     private bool _isPinned; // guarded by _gate
     private long _journalSequence;
+
+    // Counts of the changes that need a sync of this file: all of them, and those that a completed sync covers.
+    private int _changesToSync;
+    private volatile int _changesSynced;
 
     internal SegmentFile(OpenFiles files, string path, IDiskFile file)
     {
@@ -64,7 +67,7 @@ internal sealed class SegmentFile : IDiskFile
     /// True when a copy of its new bytes cannot stand for a sync: its length was set, or bytes were written uncached. The kernel drops
     /// those even if it failed to write them, and only a sync reports that.
     /// </summary>
-    public bool NeedsOwnSync => _needsOwnSync;
+    public bool NeedsOwnSync => _changesSynced != Volatile.Read(ref _changesToSync);
 
     /// <summary>The last commit of the journal that has bytes of this file, or 0. Set under the journal's lock.</summary>
     internal long JournalSequence
@@ -139,7 +142,7 @@ internal sealed class SegmentFile : IDiskFile
         {
             if (isUncached)
             {
-                _needsOwnSync = true;
+                Interlocked.Increment(ref _changesToSync);
             }
 
             ExitWritten();
@@ -155,7 +158,7 @@ internal sealed class SegmentFile : IDiskFile
         }
         finally
         {
-            _needsOwnSync = true;
+            Interlocked.Increment(ref _changesToSync);
             ExitWritten();
         }
     }
@@ -434,8 +437,9 @@ internal sealed class SegmentFile : IDiskFile
 
         try
         {
-            _needsOwnSync = false;
+            int changes = Volatile.Read(ref _changesToSync);
             sync(file);
+            _changesSynced = changes;
         }
         catch (DiskFailedException e)
         {

@@ -86,7 +86,7 @@ public sealed class Journal : IDisposable
     /// <summary>How long a commit with the appends of this many logs may be; 0 if they must be synced directly.</summary>
     internal int RoomFor(int logs)
     {
-        if (logs < _settings.LogsPerCommitMin || _filesMax < FilesMin)
+        if (_filesMax < FilesMin)
         {
             return 0;
         }
@@ -139,8 +139,7 @@ public sealed class Journal : IDisposable
         {
             while (!_writer.TryMakeObsolete(segment))
             {
-                using var pool = new FsyncPool(threads: 0);
-                _checkpoint.RunWhole(pool);
+                _checkpoint.RunWhole(threads: 0);
             }
         });
     }
@@ -199,8 +198,7 @@ public sealed class Journal : IDisposable
         {
             if (_isStarted)
             {
-                using var pool = new FsyncPool(threads);
-                _checkpoint.RunWhole(pool);
+                _checkpoint.RunWhole(threads);
             }
 
             _directory.MarkDone();

@@ -37,9 +37,10 @@ internal sealed class JournalCheckpoint(JournalWriter writer)
         }
     }
 
-    /// <summary>Frees all commits so far, without a pause.</summary>
-    public void RunWhole(FsyncPool pool)
+    /// <summary>Frees all commits so far, without a pause, with a number of additional threads.</summary>
+    public void RunWhole(int threads)
     {
+        using var pool = new FsyncPool(threads);
         lock (_gate)
         {
             Begin();

@@ -15,9 +15,6 @@ public sealed record JournalSettings
     /// <summary>A log with more unsynced bytes is synced directly, so that bulk writes are not written twice.</summary>
     public int EntryBytesMax { get; init; } = 64 << 10;
 
-    /// <summary>A group commit of fewer logs syncs them directly.</summary>
-    public int LogsPerCommitMin { get; init; } = 1;
-
     /// <summary>The journal is created after it could have saved this many syncs, so a quiet node has none.</summary>
     public int SyncsBeforeStart { get; init; } = 1_000;
 

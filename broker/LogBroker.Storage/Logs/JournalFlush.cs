@@ -6,7 +6,7 @@ namespace LogBroker.Storage;
 /// </summary>
 /// <param name="journal">The node's journal.</param>
 /// <param name="openFilesMax">
-/// A segment with entries stays open until a journal checkpoint, or must be synced by whoever needs its descriptor. So those of the running
+/// A segment with entries stays open until a journal checkpoint, or is synced when its descriptor is needed. So those of the running
 /// checkpoint and those of the next one may each take only a third of the open files.
 /// </param>
 internal sealed class JournalFlush(Journal journal, int openFilesMax)

@@ -60,6 +60,25 @@ public sealed class OpenFilesTests
         Assert.NotNull(world.Failure.Cause);
     }
 
+    /// <summary>Otherwise a group commit could acknowledge such bytes through the journal while their sync is about to fail.</summary>
+    [Fact]
+    public void An_uncached_write_needs_its_own_sync_until_one_has_succeeded()
+    {
+        var world = new LogWorld(openFilesMax: FilesMax);
+        using SegmentFile file = world.Env.Files.Open(LogWorld.Directory + "/a", DiskAccess.CreateNew);
+        file.Write(0, [new byte[10]], isUncached: true);
+        bool neededDuringSync = false;
+        world.Disk.Fault = (_, _) =>
+        {
+            neededDuringSync = file.NeedsOwnSync;
+            return null;
+        };
+
+        file.SyncData();
+        Assert.True(neededDuringSync);
+        Assert.False(file.NeedsOwnSync);
+    }
+
     [Fact]
     public void A_lease_outlives_its_file_by_retention_compaction_and_cuts_though_nothing_stays_open()
     {

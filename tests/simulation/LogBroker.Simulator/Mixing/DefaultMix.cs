@@ -74,7 +74,6 @@ internal sealed class DefaultMix
             FileBytes = fileBytes,
             BytesMax = fileBytes * random.Between(2, 5),
             EntryBytesMax = random.Pick([512, 64 * 1024, 64 * 1024]),
-            LogsPerCommitMin = random.Pick([1, 1, 1, 2]),
             SyncsBeforeStart = random.Pick([0, 0, 20]),
             CheckpointInterval = TimeSpan.FromMilliseconds(random.Pick([50, 5_000])),
 
