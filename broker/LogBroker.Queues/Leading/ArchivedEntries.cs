@@ -15,6 +15,7 @@ internal sealed class ArchivedEntries(PartitionReplica replica, DeliveryOrder or
 
     private int _downloads;
     private long _retryAtMs;
+    private bool _isWaiting;
 
     /// <summary>Why the last download failed; null if no record waits for one.</summary>
     public string? Problem { get; private set; }
@@ -61,11 +62,7 @@ internal sealed class ArchivedEntries(PartitionReplica replica, DeliveryOrder or
         _downloads++;
         if (read.Pending is { } pending)
         {
-            replica.Context.Env.Threads.Start(async () =>
-            {
-                await pending;
-                post(() => _retryAtMs = 0);
-            });
+            RetryAfter(pending);
         }
         else
         {
@@ -73,5 +70,25 @@ internal sealed class ArchivedEntries(PartitionReplica replica, DeliveryOrder or
         }
 
         return false;
+    }
+
+    /// <summary>One wait at a time: if each retry waited for all, and each caused a retry, the waits would multiply.</summary>
+    private void RetryAfter(Task download)
+    {
+        if (_isWaiting)
+        {
+            return;
+        }
+
+        _isWaiting = true;
+        replica.Context.Env.Threads.Start(async () =>
+        {
+            await download;
+            post(() =>
+            {
+                _isWaiting = false;
+                _retryAtMs = 0;
+            });
+        });
     }
 }

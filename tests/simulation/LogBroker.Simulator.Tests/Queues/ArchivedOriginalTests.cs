@@ -1,6 +1,8 @@
+using LogBroker.TestKit;
+
 namespace LogBroker.Simulator.Tests;
 
-/// <summary>Dead letters and redrives of archived records that do not fit into the archive's cache together (Q18).</summary>
+/// <summary>Deliveries, dead letters and redrives of archived records that do not fit into the archive's cache together (Q18).</summary>
 public sealed class ArchivedOriginalTests : IDisposable
 {
     private const int Records = 3;
@@ -33,6 +35,17 @@ public sealed class ArchivedOriginalTests : IDisposable
         _worker.Settle(SettleAction.Reject, Offsets);
         _script.Until(() => _script.Counts.Dead == Records);
         Assert.Equal(Enumerable.Repeat<int?>(RecordBytes, Records), _script.Letters.Select(letter => letter.Value?.Length));
+    }
+
+    /// <summary>The waits for room in the cache multiplied, until the partition's loop had no time for anything else.</summary>
+    [Fact]
+    public void Q12_WaitingForThemTakesLittleWork()
+    {
+        _script.Store!.Faults = new SimStoreFaults { DelayMsMin = 1_000, DelayMsMax = 1_000 };
+        _worker.Settle(SettleAction.Release, Offsets);
+        long steps = _script.Cluster.Scheduler.Steps;
+        Assert.NotEmpty(_worker.Fetch(waitMs: 10_000));
+        Assert.InRange(_script.Cluster.Scheduler.Steps - steps, 0, 400); // about 200, and 900 with the fault
     }
 
     [Fact]
