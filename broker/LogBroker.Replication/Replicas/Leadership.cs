@@ -5,9 +5,10 @@ namespace LogBroker.Replication;
 
 /// <summary>
 /// Runs a replica's leadership from election to step-down. It appends the epoch marker (Raft's no-op entry) and starts serving once a
-/// majority has it, because only then is the high watermark known. After a step-down another leader may truncate its appends, so dependent
-/// state is dropped and pending requests are completed. A leader that renews its epoch (is re-elected in the next one, to change the
-/// voters) keeps serving; only new batches wait until the next marker is in the log (R33). Used only from the partition's loop.
+/// majority has it, because only then are the high watermark and the log start known. After a step-down another leader may truncate its
+/// appends, so dependent state is dropped and pending requests are completed. A leader that renews its epoch (is re-elected in the next
+/// one, to change the voters) keeps serving; only new batches wait until the next marker is in the log (R33). Used only from the
+/// partition's loop.
 /// Rule numbers refer to docs/internals/replication.md.
 /// </summary>
 internal sealed class Leadership(
@@ -32,6 +33,9 @@ internal sealed class Leadership(
 
     public bool NeedsTick => Transfer.HasDeadline || _mustAdvanceLogStart;
 
+    /// <summary>A new leader may know the high watermark at once, but knows the others' log starts only from their fetches (R26).</summary>
+    private bool MayStartServing => replica.Core.KnowsHighWatermark && (replica.HasServed || replica.Core.IsMarkerCommitted);
+
     /// <summary>True while batches must wait in the queue, for a successor or for this leader's next epoch.</summary>
     public bool IsHolding() => Transfer.IsHolding()
         || (!replica.Core.MayServe && replica.Core.HoldsLeadership && replica.View.Serves && replica.Lifecycle == ReplicaLifecycle.Running);
@@ -39,7 +43,7 @@ internal sealed class Leadership(
     /// <summary>Called when the core has won an election, with the marker that starts its epoch.</summary>
     public void Begin(EpochRow marker) => _pendingMarker = marker;
 
-    /// <summary>Appends the pending epoch marker, and starts serving once the high watermark is known.</summary>
+    /// <summary>Appends the pending epoch marker, and starts serving once it is committed.</summary>
     public void Advance()
     {
         if (_pendingMarker is { } marker)
@@ -47,7 +51,7 @@ internal sealed class Leadership(
             AppendMarker(marker);
         }
 
-        if (!replica.View.Serves && replica.Core.KnowsHighWatermark && !Transfer.IsInProgress)
+        if (!replica.View.Serves && MayStartServing && !Transfer.IsInProgress)
         {
             StartServing();
         }
@@ -62,7 +66,7 @@ internal sealed class Leadership(
     public void AdvanceTransfer(Action applyReady)
     {
         bool hasEnded = Transfer.TryComplete(applyReady);
-        if (hasEnded && replica.Core.IsLeader && replica.Core.KnowsHighWatermark && replica.Lifecycle == ReplicaLifecycle.Running)
+        if (hasEnded && MayStartServing && replica.Lifecycle == ReplicaLifecycle.Running)
         {
             StartServing();
         }

@@ -2,7 +2,8 @@ namespace LogBroker.Replication;
 
 /// <summary>
 /// Leadership checks (Raft's ReadIndex). Each check has a number, its round, and starts after the request. Once a majority has echoed that
-/// number, no other leader had been elected by then (R22). Requests may come from any thread; the rest runs on the partition's loop.
+/// number, no other leader had been elected by then (R22). A new leader fails them until it knows the high watermark (R29), so that a
+/// confirmed leader has everything that was committed. Requests may come from any thread; the rest runs on the partition's loop.
 /// Rule numbers refer to docs/internals/replication.md.
 /// </summary>
 internal sealed class LeadershipChecks(ReplicaContext replica)
@@ -23,7 +24,7 @@ internal sealed class LeadershipChecks(ReplicaContext replica)
     /// <summary>Starts a check and reports its result to a callback, which may be called immediately. Partition loop only.</summary>
     public void Request(Action<bool> done)
     {
-        bool leads = replica.Core.MayServe || (replica.Core.HoldsLeadership && replica.HasServed); // R33: also between epochs
+        bool leads = replica.Core.KnowsHighWatermark || (replica.Core.HoldsLeadership && replica.HasServed); // R33: also between epochs
         if (replica.Lifecycle == ReplicaLifecycle.Stopped || !leads)
         {
             done(false);

@@ -75,10 +75,9 @@ internal sealed class ReplicaTable(PartitionReplica replica, TableHost host) : I
             return replica.Context.NotLeader(replica.View with { Detail = "its leader could not confirm its leadership" });
         }
 
-        bool knowsAll = replica.View.Serves;
-        if (!knowsAll)
+        if (!replica.View.Serves)
         {
-            return PartitionErrors.NotYetServing(replica.Name); // it does not know yet what earlier leaders committed (R29)
+            return PartitionErrors.NotYetServing(replica.Name);
         }
 
         Task<bool> reached = View.Reached(replica.Log.Bounds.HighWatermark);

@@ -33,6 +33,32 @@ public sealed class DeletionTests
         }
     }
 
+    /// <summary>A new leader that knew the high watermark already served before any follower had told it the log start.</summary>
+    [Fact]
+    public void WhatAMajorityDeletedIsNotServedByALeaderThatMissedOnlyTheDeletion()
+    {
+        int electedCount = 0;
+        for (ulong seed = 1; seed <= 8; seed++)
+        {
+            Script script = Script.Start(3, seed);
+            script.Create("t");
+            script.Ask(b => b.TransferLeader(Topic, new NodeId(1), CancellationToken.None));
+            script.Send(Topic, script.Batch(100));
+            script.Converge();
+            script.Cluster.Network.Cut(new NodeId(1), new NodeId(3), resets: false);
+            Assert.True(script.AskOnce(1, b => b.DeleteRecords(Topic, new Offset(100), false, CancellationToken.None))?.IsOk);
+            script.Node(1).Kill(LossMode.KeepAll);
+
+            PartitionId id = script.Cluster.Checks.Find(Topic)!.Id;
+            SimReplica[] others = [script.Cluster.Checks.Find(new NodeId(2), id)!, script.Cluster.Checks.Find(new NodeId(3), id)!];
+            script.RunUntil(() => others.Any(replica => replica.Serves));
+            Assert.Equal((seed, new Offset(100)), (seed, others.First(replica => replica.Serves).LogStart));
+            electedCount += others[1].Serves ? 1 : 0;
+        }
+
+        Assert.NotEqual(0, electedCount);
+    }
+
     /// <summary>A deletion that the followers could not store was waited for for ever, and a thousand of them refused all others.</summary>
     [Fact]
     public void ADeletionThatNoMajorityStoresHasAnUnknownOutcomeInTheEnd()

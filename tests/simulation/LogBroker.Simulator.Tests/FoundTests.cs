@@ -1,4 +1,5 @@
 using LogBroker.Protocol;
+using LogBroker.Replication;
 using LogBroker.Storage;
 using LogBroker.TestKit;
 
@@ -238,27 +239,30 @@ public sealed class FoundTests
     [Fact]
     public void ALeaderAnswersForItsTableOnceItKnowsWhatIsCommitted()
     {
-        Script script = Script.Start(3);
-        script.Create("t", config: new Dictionary<string, string> { ["cleanup.policy"] = "compact" });
         var partition = new TopicPartition("t", 0);
-        script.Send(partition, script.Batch(1, key: "k"));
-        script.Converge();
-        var slow = new SimPace { DiskTicksMin = SimScheduler.Ms(400), DiskTicksMax = SimScheduler.Ms(500) };
-        foreach (SimNode node in script.Cluster.Nodes)
-        {
-            node.Kill(LossMode.LoseUnsynced);
-            node.Pace = slow;
-            node.Start();
-        }
-
-        PartitionId id = script.Cluster.Checks.Find(partition)!.Id;
-        bool Waits(SimNode node) => script.Cluster.Checks.Find(node.Id, id)!.IsLeaderInWaiting;
-        script.RunUntil(() => script.Cluster.Nodes.Any(Waits));
-        int leader = script.Cluster.Nodes.First(Waits).Id.Value;
+        (Script script, SimReplica waiting) = RestartUntilALeaderWaits(partition);
         var ask = new TableGet(partition, ["k"u8.ToArray()]) { Linearizable = true };
-        Result<TableGetResult>? response = script.AskOnce(leader, b => b.GetTable(ask, CancellationToken.None));
+        Result<TableGetResult>? response = script.AskOnce(waiting.Node.Value, b => b.GetTable(ask, CancellationToken.None));
         Assert.True(response is not { IsOk: true } || response.Value.Value.Entries[0].IsFound, "it shows a table from before the restart");
         Assert.True(script.Ask(b => b.GetTable(ask, CancellationToken.None)).Entries[0].IsFound);
+    }
+
+    /// <summary>
+    /// Such a leader of the metadata told a node that it had all metadata. That node did not know that its partition was archived, and
+    /// stored its local start as the start, which deletes the archived records.
+    /// </summary>
+    [Fact]
+    public void ALeaderIsNotConfirmedBeforeItKnowsWhatIsCommitted()
+    {
+        (Script script, SimReplica waiting) = RestartUntilALeaderWaits(new TopicPartition("t", 0));
+        PartitionReplica leader = waiting.Live!;
+        script.RunUntil(() => leader.Core.MayServe);
+        Assert.False(leader.Core.KnowsHighWatermark);
+        bool? isConfirmedTooEarly = null;
+        script.Cluster.Node(waiting.Node).Enter(() => leader.Post(() =>
+            leader.ConfirmLeadership(isLeader => isConfirmedTooEarly = isLeader && !leader.Core.KnowsHighWatermark)));
+        script.RunUntil(() => isConfirmedTooEarly is not null);
+        Assert.False(isConfirmedTooEarly);
     }
 
     /// <summary>
@@ -340,6 +344,27 @@ public sealed class FoundTests
             _ => Swarm.OfLog(seed),
         };
         Assert.Null(Simulation.Run(seed, swarm).Violation);
+    }
+
+    /// <summary>A compacted topic with the key "k", on slow disks, and its leader, which has not committed its epoch marker yet.</summary>
+    private static (Script Script, SimReplica Leader) RestartUntilALeaderWaits(TopicPartition partition)
+    {
+        Script script = Script.Start(3);
+        script.Create(partition.Topic, config: new Dictionary<string, string> { ["cleanup.policy"] = "compact" });
+        script.Send(partition, script.Batch(1, key: "k"));
+        script.Converge();
+        var slow = new SimPace { DiskTicksMin = SimScheduler.Ms(400), DiskTicksMax = SimScheduler.Ms(500) };
+        foreach (SimNode node in script.Cluster.Nodes)
+        {
+            node.Kill(LossMode.LoseUnsynced);
+            node.Pace = slow;
+            node.Start();
+        }
+
+        PartitionId id = script.Cluster.Checks.Find(partition)!.Id;
+        bool Waits(SimNode node) => script.Cluster.Checks.Find(node.Id, id)!.IsLeaderInWaiting;
+        script.RunUntil(() => script.Cluster.Nodes.Any(Waits));
+        return (script, script.Cluster.Checks.Find(script.Cluster.Nodes.First(Waits).Id, id)!);
     }
 
     private static Offset LogStartOfThird(Script script, TopicPartition partition) =>
