@@ -46,17 +46,21 @@ internal sealed class LoadedSchema
     public string? Decode(in SchemaFrame frame, IBufferWriter<byte> json) =>
         _parsed.TryDecode(frame, json, out string? reason) ? null : reason;
 
+    /// <summary>Returns what the JSON of a decoded frame does not say.</summary>
+    public TypeNames TypesOf(in SchemaFrame frame, ReadOnlySpan<byte> json) =>
+        new(_parsed.MessageOf(frame), _parsed.BranchesOf(frame, json));
+
     /// <summary>Returns null if records can be written as this Protobuf message, or else the reason.</summary>
     public string? CheckMessageName(string? messageName) => Try(() => _parsed.CheckMessageName(messageName));
 
     /// <summary>
     /// Replaces the content of <paramref name="framed"/> with the id and the payload. Returns null, or why it does not fit.
     /// </summary>
-    public string? Encode(ReadOnlyMemory<byte> json, string? messageName, ArrayBufferWriter<byte> framed) => Try(() =>
+    public string? Encode(ReadOnlyMemory<byte> json, TypeNames types, ArrayBufferWriter<byte> framed) => Try(() =>
     {
         framed.ResetWrittenCount();
         SchemaFrame.WriteId(Id, framed);
-        _parsed.Encode(json.Span, messageName, framed);
+        _parsed.Encode(json.Span, types.Message, framed, types.Branches);
     });
 
     private static string? Try(Action action)

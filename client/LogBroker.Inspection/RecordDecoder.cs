@@ -57,16 +57,25 @@ internal sealed class RecordDecoder(TimeProvider time)
             entry = await FetchAsync(client, id, ct).ConfigureAwait(false);
         }
 
-        return entry.Schema is { } schema ? Decode(schema, bytes, header.Span) : new Decoding(id, bytes, null, entry.Failure);
+        return entry.Schema is { } schema ? Decode(schema, bytes, header) : new Decoding(id, bytes, null, entry.Failure);
     }
 
-    private static Decoding Decode(LoadedSchema schema, ReadOnlyMemory<byte> bytes, ReadOnlySpan<byte> header)
+    private static Decoding Decode(LoadedSchema schema, ReadOnlyMemory<byte> bytes, ReadOnlyMemory<byte> header)
     {
-        Invariant.Require(SchemaFrame.TryRead(bytes.Span, header, out SchemaFrame frame));
         var json = new ArrayBufferWriter<byte>();
-        return schema.Decode(frame, json) is { } reason
-            ? new Decoding(schema.Id, bytes, null, $"not a record of schema {schema.Id}: {reason}")
-            : new Decoding(schema.Id, bytes, json.WrittenSpan.ToArray(), null);
+        if (schema.Decode(FrameOf(bytes, header), json) is { } reason)
+        {
+            return new Decoding(schema.Id, bytes, null, $"not a record of schema {schema.Id}: {reason}");
+        }
+
+        byte[] decoded = json.WrittenSpan.ToArray();
+        return new Decoding(schema.Id, bytes, decoded, null) { FindTypes = () => schema.TypesOf(FrameOf(bytes, header), decoded) };
+    }
+
+    private static SchemaFrame FrameOf(ReadOnlyMemory<byte> bytes, ReadOnlyMemory<byte> header)
+    {
+        Invariant.Require(SchemaFrame.TryRead(bytes.Span, header.Span, out SchemaFrame frame));
+        return frame;
     }
 
     private async Task<Entry> FetchAsync(LogBrokerClient client, SchemaId id, CancellationToken ct)

@@ -10,6 +10,7 @@ namespace LogBroker.Inspection;
 /// timestampMs key value headers</c>. Bytes that are UTF-8 are a string, others go in <c>keyBase64</c> or <c>valueBase64</c>
 /// instead; null stays null, which is not the same as empty; headers are a list, because keys may repeat.
 /// A decoded value is JSON itself, and follows <c>valueSchemaId</c>; one that failed follows <c>valueError</c>. So does a key.
+/// <c>valueMessage</c> and <c>valueBranches</c> hold its <see cref="TypeNames"/>.
 /// </summary>
 internal static class RecordJson
 {
@@ -30,11 +31,13 @@ internal static class RecordJson
             WriteBytes(json, "key"u8, "keyBase64"u8, record.Key);
         }
 
+        WriteTypes(json, "keyMessage"u8, "keyBranches"u8, record.KeyDecoding);
         if (!TryWriteDecoded(json, "value"u8, "valueSchemaId"u8, "valueError"u8, record.ValueDecoding))
         {
             WriteBytes(json, "value"u8, "valueBase64"u8, record.Value);
         }
 
+        WriteTypes(json, "valueMessage"u8, "valueBranches"u8, record.ValueDecoding);
         if (record.Headers.Count > 0)
         {
             json.WriteStartArray("headers"u8);
@@ -87,6 +90,26 @@ internal static class RecordJson
         }
 
         return decoding?.Json is not null;
+    }
+
+    private static void WriteTypes(Utf8JsonWriter json, ReadOnlySpan<byte> messageName, ReadOnlySpan<byte> branchesName, Decoding? decoding)
+    {
+        TypeNames types = decoding?.FindTypes?.Invoke() ?? default;
+        if (types.Message is not null)
+        {
+            json.WriteString(messageName, types.Message);
+        }
+
+        if (types.Branches is not null)
+        {
+            json.WriteStartObject(branchesName);
+            foreach ((string path, string branch) in types.Branches)
+            {
+                json.WriteString(path, branch);
+            }
+
+            json.WriteEndObject();
+        }
     }
 
     private static void WriteBytes(Utf8JsonWriter json, ReadOnlySpan<byte> name, ReadOnlySpan<byte> base64Name, ReadOnlyMemory<byte>? bytes)

@@ -77,15 +77,25 @@ public abstract class ParsedSchema
     /// <param name="messageName">The Protobuf message; null for the first one, and for the other languages.</param>
     /// <param name="payload">Receives the bytes after the id, including Protobuf's message indexes; nothing if the value is
     /// refused.</param>
+    /// <param name="branches">What <see cref="BranchesOf"/> returned for the value.</param>
     /// <exception cref="SchemaMismatchException">The text is not JSON, or does not fit the schema.</exception>
-    public void Encode(ReadOnlySpan<byte> json, string? messageName, IBufferWriter<byte> payload)
+    public void Encode(
+        ReadOnlySpan<byte> json, string? messageName, IBufferWriter<byte> payload, IReadOnlyDictionary<string, string>? branches = null)
     {
         CheckMessageName(messageName);
         using JsonDocument document = JsonInput.Parse(json);
         var bytes = new ArrayBufferWriter<byte>(Math.Max(json.Length, 16));
-        Encode(document.RootElement, messageName, bytes);
+        Encode(document.RootElement, messageName, branches, bytes);
         payload.Write(bytes.WrittenSpan);
     }
+
+    /// <summary>The Protobuf message of a record; null if the schema has only one, and for the other languages.</summary>
+    public virtual string? MessageOf(in SchemaFrame frame) => null;
+
+    /// <summary>The branches of Avro's unions that a record's JSON would not choose, by JSON Pointer; null if there is none.</summary>
+    /// <param name="frame">A frame that was decoded.</param>
+    /// <param name="json">What it was decoded to.</param>
+    public virtual IReadOnlyDictionary<string, string>? BranchesOf(in SchemaFrame frame, ReadOnlySpan<byte> json) => null;
 
     /// <summary>Checks the message name that will be passed to <c>Encode</c>.</summary>
     /// <exception cref="SchemaMismatchException">The schema has no such message.</exception>
@@ -119,7 +129,8 @@ public abstract class ParsedSchema
     /// <summary>Returns null, or the reason for the failure.</summary>
     private protected abstract string? Decode(ReadOnlySpan<byte> payload, ReadOnlySpan<byte> indexes, bool isInHeader, ref JsonOutput json);
 
-    private protected abstract void Encode(JsonElement value, string? messageName, ArrayBufferWriter<byte> payload);
+    private protected abstract void Encode(
+        JsonElement value, string? messageName, IReadOnlyDictionary<string, string>? branches, ArrayBufferWriter<byte> payload);
 
     private bool TryDecode(
         ReadOnlySpan<byte> payload, ReadOnlySpan<byte> indexes, bool isInHeader, IBufferWriter<byte> json,

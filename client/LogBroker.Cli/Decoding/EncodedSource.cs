@@ -31,14 +31,14 @@ internal sealed class EncodedSource(IRecordSource source, SchemaEncoder? keys, S
     {
         if (keys is not null && record.Key is { } key)
         {
-            record = keys.EncodeKey(key) is { } problem
+            record = keys.EncodeKey(key, source.KeyTypes) is { } problem
                 ? throw CliException.BadRecord($"the key of record {_number} {problem}")
                 : record with { Key = keys.Bytes };
         }
 
         if (values is not null && record.Value is { } value)
         {
-            record = values.Encode(value) is { } problem
+            record = values.Encode(value, source.ValueTypes) is { } problem
                 ? throw CliException.BadRecord($"record {_number} {problem}")
                 : record with { Value = values.Bytes };
         }

@@ -12,13 +12,15 @@ internal sealed class SchemaEncoder(LoadedSchema schema, SchemaVersion version, 
 
     public ReadOnlyMemory<byte> Bytes => _framed.WrittenMemory;
 
+    public int Version => version.Version;
+
     /// <exception cref="CliException">There is no such subject or message.</exception>
     public static async Task<SchemaEncoder> FetchAsync(
-        LogBrokerClient client, string subject, int version, string? messageName, CancellationToken ct)
+        LogBrokerClient client, string subject, int version, string? messageName, CancellationToken ct, bool includesDeleted = false)
     {
         try
         {
-            SchemaVersionDescription found = await client.Schemas.GetVersionAsync(subject, version, cancellationToken: ct);
+            SchemaVersionDescription found = await client.Schemas.GetVersionAsync(subject, version, includesDeleted, ct);
             var schema = new LoadedSchema(found.Resolved);
             return schema.CheckMessageName(messageName) is { } problem
                 ? throw CliException.Usage($"{ShownValue.Of(subject)}: {OutputText.EscapeControlChars(problem)}")
@@ -39,20 +41,21 @@ internal sealed class SchemaEncoder(LoadedSchema schema, SchemaVersion version, 
         }
     }
 
-    /// <summary>Sets <see cref="Bytes"/> and returns null, or returns why the JSON does not fit.</summary>
-    public string? Encode(ReadOnlyMemory<byte> json) => schema.Encode(json, messageName, _framed) is { } problem
-        ? $"does not fit version {version.Version} of {ShownValue.Of(version.Subject)}: {OutputText.EscapeControlChars(problem)}"
-        : null;
+    /// <summary>Sets <see cref="Bytes"/> and returns null, or returns why the JSON does not fit. The option's message wins.</summary>
+    public string? Encode(ReadOnlyMemory<byte> json, TypeNames types) =>
+        schema.Encode(json, types with { Message = messageName ?? types.Message }, _framed) is { } problem
+            ? $"does not fit version {version.Version} of {ShownValue.Of(version.Subject)}: {OutputText.EscapeControlChars(problem)}"
+            : null;
 
     /// <summary>As <see cref="Encode"/>, but a key that is a string needs no quotes.</summary>
-    public string? EncodeKey(ReadOnlyMemory<byte> key)
+    public string? EncodeKey(ReadOnlyMemory<byte> key, TypeNames types = default)
     {
-        if (Encode(key) is not { } problem)
+        if (Encode(key, types) is not { } problem)
         {
             return null;
         }
 
         byte[]? quoted = RecordJson.IsText(key.Span) ? [(byte)'"', .. JsonEncodedText.Encode(key.Span).EncodedUtf8Bytes, (byte)'"'] : null;
-        return quoted is not null && Encode(quoted) is null ? null : problem;
+        return quoted is not null && Encode(quoted, types) is null ? null : problem;
     }
 }

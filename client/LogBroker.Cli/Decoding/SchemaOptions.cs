@@ -11,17 +11,17 @@ internal sealed class SchemaOptions
         Options.Number("--schema-version", null, "N", "With --schema: the subject's version. Default: the latest.", 1, int.MaxValue);
 
     private readonly Option<string?> _message =
-        Options.Text("--message", null, "NAME", "With a Protobuf --schema: the message to write. Default: the first.");
+        Options.Text("--message", null, "NAME", "With a Protobuf --schema: the message. Default: that of an export, or the first.");
 
     public Option<string?> Values { get; } =
         Options.Text("--schema", null, "SUBJECT", "Values are JSON; write them with this subject's Avro, Protobuf or JSON Schema.");
 
-    public Option<string?> Keys { get; } = KeyOption();
+    public Option<string?> Keys { get; } = KeyOption("encode them with this subject's latest schema.");
 
     public Option[] All => [Values, _version, _message, Keys];
 
-    public static Option<string?> KeyOption() =>
-        Options.Text("--key-schema", null, "SUBJECT", "Keys are JSON or plain strings; encode them with this subject's latest schema.");
+    public static Option<string?> KeyOption(string use) =>
+        Options.Text("--key-schema", null, "SUBJECT", "Keys are JSON or plain strings; " + use);
 
     /// <summary>Fetches the schemas, and returns what wraps a source to encode its records.</summary>
     public async Task<Func<IRecordSource, IRecordSource>> ReadAsync(CommandContext context, CancellationToken ct)

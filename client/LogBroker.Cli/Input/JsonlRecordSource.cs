@@ -34,6 +34,12 @@ internal sealed class JsonlRecordSource(ChunkReader chunks, RecordTemplate templ
     public long BytesRead => chunks.BytesRead;
 
     /// <inheritdoc/>
+    public TypeNames KeyTypes { get; private set; }
+
+    /// <inheritdoc/>
+    public TypeNames ValueTypes { get; private set; }
+
+    /// <inheritdoc/>
     public async ValueTask<ProducerRecord?> ReadAsync(CancellationToken ct)
     {
         while (await chunks.ReadAsync(ct).ConfigureAwait(false) is { } read)
@@ -109,6 +115,7 @@ internal sealed class JsonlRecordSource(ChunkReader chunks, RecordTemplate templ
         int? partition = template.Partition;
         long? timestampMs = null;
         (bool isKeyDecoded, bool isValueDecoded) = (false, false);
+        KeyTypes = ValueTypes = default;
         List<RecordHeader>? headers = template.Headers is { } fixedHeaders ? [.. fixedHeaders] : null;
         while (json.Read() && json.TokenType == JsonTokenType.PropertyName)
         {
@@ -130,6 +137,18 @@ internal sealed class JsonlRecordSource(ChunkReader chunks, RecordTemplate templ
                     break;
                 case "valueSchemaId":
                     Expect(isValueDecoded = EncodesValues, "its value was decoded; add --schema SUBJECT, or consume without --decode");
+                    break;
+                case "keyMessage":
+                    KeyTypes = KeyTypes with { Message = json.GetString() };
+                    break;
+                case "valueMessage":
+                    ValueTypes = ValueTypes with { Message = json.GetString() };
+                    break;
+                case "keyBranches":
+                    KeyTypes = KeyTypes with { Branches = Branches(ref json, name) };
+                    break;
+                case "valueBranches":
+                    ValueTypes = ValueTypes with { Branches = Branches(ref json, name) };
                     break;
                 case "key" or "keyBase64":
                     key = isKeyDecoded ? RawJson(ref json, line) : Bytes(ref json, line, name == "keyBase64");
@@ -158,6 +177,21 @@ internal sealed class JsonlRecordSource(ChunkReader chunks, RecordTemplate templ
             TimestampMs = timestampMs,
             Headers = headers,
         };
+    }
+
+    private static Dictionary<string, string> Branches(ref Utf8JsonReader json, string field)
+    {
+        string expected = $"{field}: expected paths with the names of their branches, as in {{\"/event\":\"Withdrawal\"}}";
+        Expect(json.TokenType == JsonTokenType.StartObject, expected);
+        Dictionary<string, string> branches = [];
+        while (json.Read() && json.TokenType == JsonTokenType.PropertyName)
+        {
+            string path = json.GetString()!;
+            Expect(path is "" or ['/', ..] && json.Read() && json.TokenType == JsonTokenType.String, expected);
+            branches[path] = json.GetString()!;
+        }
+
+        return branches;
     }
 
     private static List<RecordHeader> Headers(ref Utf8JsonReader json, ReadOnlySpan<byte> line)

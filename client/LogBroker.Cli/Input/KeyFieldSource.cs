@@ -17,6 +17,9 @@ internal sealed class KeyFieldSource(IRecordSource source, string path, bool isT
     public long BytesRead => source.BytesRead;
 
     /// <inheritdoc/>
+    public TypeNames ValueTypes => source.ValueTypes;
+
+    /// <inheritdoc/>
     public async ValueTask<ProducerRecord?> ReadAsync(CancellationToken ct)
     {
         while (await source.ReadAsync(ct).ConfigureAwait(false) is { } record)

@@ -1,9 +1,10 @@
+using System.Buffers;
 using System.Buffers.Binary;
 
 namespace LogBroker.Schemas;
 
 /// <summary>Writes Avro's binary encoding as JSON. Each method returns null, or the reason for a failure (G17, G18).</summary>
-internal ref struct AvroDecoder(ReadOnlySpan<byte> payload)
+internal ref struct AvroDecoder(ReadOnlySpan<byte> payload, Queue<int>? branches = null)
 {
     private readonly ReadOnlySpan<byte> _payload = payload;
     private int _at;
@@ -19,6 +20,15 @@ internal ref struct AvroDecoder(ReadOnlySpan<byte> payload)
 
         var decoder = new AvroDecoder(payload);
         return decoder.Value(root, 0, ref json) ?? (decoder._at == payload.Length ? null : "bytes remain after the end of the record");
+    }
+
+    /// <summary>Returns the index of each union's branch in a payload that can be decoded.</summary>
+    public static Queue<int> BranchesOf(AvroType root, ReadOnlySpan<byte> payload)
+    {
+        Queue<int> branches = [];
+        var json = new JsonOutput(new ArrayBufferWriter<byte>(), payload.Length);
+        json.Finish(new AvroDecoder(payload, branches).Value(root, 0, ref json));
+        return branches;
     }
 
     private string? Value(AvroType type, int depth, ref JsonOutput json)
@@ -42,6 +52,7 @@ internal ref struct AvroDecoder(ReadOnlySpan<byte> payload)
                     return WireBytes.Truncated;
                 }
 
+                branches?.Enqueue((int)branch);
                 return (ulong)branch < (ulong)type.Branches.Length
                     ? Value(type.Branches[branch], depth, ref json)
                     : "a union's index is not one of its branches";

@@ -6,24 +6,48 @@ using System.Text.Json;
 namespace LogBroker.Schemas;
 
 /// <summary>Writes JSON in Avro's binary encoding. It reads what <see cref="AvroDecoder"/> writes, and unions with a wrapper too.</summary>
-internal sealed class AvroEncoder(ArrayBufferWriter<byte> output, long steps)
+/// <param name="output">Receives the payload.</param>
+/// <param name="steps">The limit of its work.</param>
+/// <param name="named">The branches to take, as <see cref="AvroBranches"/> finds them. Other unions take the first that fits.</param>
+internal sealed class AvroEncoder(ArrayBufferWriter<byte> output, long steps, IReadOnlyDictionary<string, string>? named = null)
 {
     private long _stepsLeft = steps;
+
+    /// <summary>The JSON Pointer of the current value; null if no branch is named.</summary>
+    private string? _path = named is null ? null : "";
 
     /// <summary>True within a field's default, where bytes are Latin-1 text and logical types have their underlying form.</summary>
     private bool _isInDefault;
 
-    public static void Encode(AvroType root, JsonElement value, ArrayBufferWriter<byte> payload)
+    public static void Encode(AvroType root, JsonElement value, IReadOnlyDictionary<string, string>? named, ArrayBufferWriter<byte> payload)
     {
         if (root is { Kind: AvroKind.Bytes, Logical: AvroLogicalType.None })
         {
             payload.Write(JsonScalars.GetBase64(value) ?? throw Expected(root, value).ToException());
         }
-        else if (new AvroEncoder(payload, 1_000_000 + (50L * JsonMarshal.GetRawUtf8Value(value).Length)).Value(root, value, 0) is { } bad)
+        else if (new AvroEncoder(payload, StepsFor(value), named).Value(root, value, 0) is { } bad)
         {
             throw bad.ToException();
         }
     }
+
+    /// <summary>The index of the branch that a value takes unless one is named; null if none is found.</summary>
+    public static long? BranchFor(AvroType union, JsonElement value)
+    {
+        var payload = new ArrayBufferWriter<byte>();
+        int at = 0;
+        try
+        {
+            bool fits = new AvroEncoder(payload, StepsFor(value)).Value(union, value, 0) is null;
+            return fits && WireBytes.TryReadZigZag(payload.WrittenSpan, ref at, out long index) ? index : null;
+        }
+        catch (SchemaMismatchException)
+        {
+            return null;
+        }
+    }
+
+    private static long StepsFor(JsonElement value) => 1_000_000 + (50L * JsonMarshal.GetRawUtf8Value(value).Length);
 
     private static Mismatch Expected(AvroType type, JsonElement value) => Mismatch.Expected(
         AvroLogicalTypes.Describe(type) ?? type.Kind switch
@@ -127,6 +151,11 @@ internal sealed class AvroEncoder(ArrayBufferWriter<byte> output, long steps)
     private Mismatch? Union(AvroType union, JsonElement value, int depth)
     {
         int start = output.WrittenCount;
+        if (!_isInDefault && named?.GetValueOrDefault(_path!) is { } name)
+        {
+            return NamedBranch(union, name, value, depth);
+        }
+
         Mismatch? closest = null;
         foreach ((int index, AvroType branch) in union.Branches.Index().OrderBy(b => _isInDefault ? 0 : Preference(b.Item)))
         {
@@ -152,6 +181,29 @@ internal sealed class AvroEncoder(ArrayBufferWriter<byte> output, long steps)
         return closest ?? Expected(union, value);
     }
 
+    private Mismatch? NamedBranch(AvroType union, string name, JsonElement value, int depth)
+    {
+        int index = Array.FindIndex(union.Branches, branch => branch.FullName == name);
+        Mismatch? mismatch = index >= 0
+            ? Branch(index, union.Branches[index], value, depth, output.WrittenCount)
+            : new Mismatch($"the union {union} has no such branch");
+        return mismatch is { Path.Length: 0 }
+            ? new Mismatch($"{mismatch.Problem}; the line names the branch {MessageText.Short(name)} for it: change or remove that name")
+            : mismatch;
+    }
+
+    private Mismatch? Member(AvroType type, JsonElement value, int depth, string name) =>
+        ValueAt(_path is null ? null : AvroBranches.PathOf(_path, name), type, value, depth);
+
+    private Mismatch? ValueAt(string? path, AvroType type, JsonElement value, int depth)
+    {
+        string? parent = _path;
+        _path = path;
+        Mismatch? mismatch = Value(type, value, depth);
+        _path = parent;
+        return mismatch;
+    }
+
     private Mismatch? Branch(int index, AvroType branch, JsonElement value, int depth, int start)
     {
         // Drops what an earlier branch wrote; the bytes before it stay in the buffer.
@@ -168,7 +220,7 @@ internal sealed class AvroEncoder(ArrayBufferWriter<byte> output, long steps)
         foreach (AvroField field in type.Fields)
         {
             Mismatch? mismatch = given.Remove(field.Name, out JsonElement member)
-                ? Value(field.Type, member, depth)
+                ? Member(field.Type, member, depth, field.Name)
                 : Default(field, depth);
             if (mismatch is not null)
             {
@@ -204,7 +256,7 @@ internal sealed class AvroEncoder(ArrayBufferWriter<byte> output, long steps)
 
         foreach ((int index, JsonElement item) in value.EnumerateArray().Index())
         {
-            if (Value(type.Element, item, depth) is { } mismatch)
+            if (ValueAt(_path is null ? null : AvroBranches.PathOf(_path, index), type.Element, item, depth) is { } mismatch)
             {
                 return mismatch.At(index);
             }
@@ -224,7 +276,7 @@ internal sealed class AvroEncoder(ArrayBufferWriter<byte> output, long steps)
         foreach (JsonProperty entry in value.EnumerateObject())
         {
             WriteSized(Encoding.UTF8.GetBytes(entry.Name));
-            if (Value(type.Element, entry.Value, depth) is { } mismatch)
+            if (Member(type.Element, entry.Value, depth, entry.Name) is { } mismatch)
             {
                 return mismatch.In(entry.Name);
             }

@@ -1,6 +1,7 @@
 using System.Buffers;
 using System.Security.Cryptography;
 using System.Text.Json;
+using LogBroker.Protocol;
 
 namespace LogBroker.Schemas;
 
@@ -8,6 +9,7 @@ namespace LogBroker.Schemas;
 internal sealed class AvroSchema : ParsedSchema
 {
     private readonly byte[] _canonical;
+    private readonly bool _mayBeAmbiguous;
     private Dictionary<string, AvroType> _defined = null!;
     private AvroType _root = null!;
 
@@ -24,11 +26,15 @@ internal sealed class AvroSchema : ParsedSchema
             _defined = parser.Defined;
         }));
         Text = JsonInput.StoredText(json);
+        _mayBeAmbiguous = AvroBranches.MayBeAmbiguous(_root);
     }
 
     public override SchemaType Type => SchemaType.Avro;
 
     public override string Text { get; }
+
+    public override IReadOnlyDictionary<string, string>? BranchesOf(in SchemaFrame frame, ReadOnlySpan<byte> json) =>
+        _mayBeAmbiguous && AvroBranches.Find(_root, frame.Payload, json) is { Count: > 0 } found ? found : null;
 
     private protected override byte[] CanonicalForm(bool normalize) => _canonical;
 
@@ -39,6 +45,7 @@ internal sealed class AvroSchema : ParsedSchema
         ReadOnlySpan<byte> payload, ReadOnlySpan<byte> indexes, bool isInHeader, ref JsonOutput json) =>
         AvroDecoder.Decode(_root, payload, ref json);
 
-    private protected override void Encode(JsonElement value, string? messageName, ArrayBufferWriter<byte> payload) =>
-        AvroEncoder.Encode(_root, value, payload);
+    private protected override void Encode(
+        JsonElement value, string? messageName, IReadOnlyDictionary<string, string>? branches, ArrayBufferWriter<byte> payload) =>
+        AvroEncoder.Encode(_root, value, branches, payload);
 }

@@ -58,7 +58,8 @@ internal sealed class JsonSchema : ParsedSchema
         return null;
     }
 
-    private protected override void Encode(JsonElement value, string? messageName, ArrayBufferWriter<byte> payload)
+    private protected override void Encode(
+        JsonElement value, string? messageName, IReadOnlyDictionary<string, string>? branches, ArrayBufferWriter<byte> payload)
     {
         ReadOnlySpan<byte> json = JsonMarshal.GetRawUtf8Value(value);
         _encoderRules ??= JsonRulesParser.Parse(_file);

@@ -4,6 +4,7 @@ using System.Text;
 using System.Text.Json;
 using Google.Protobuf;
 using Google.Protobuf.Reflection;
+using LogBroker.Protocol;
 
 namespace LogBroker.Schemas;
 
@@ -34,6 +35,12 @@ internal sealed class ProtobufSchema : ParsedSchema
 
     public override void CheckMessageName(string? messageName) => Find(messageName);
 
+    public override string? MessageOf(in SchemaFrame frame)
+    {
+        ProtoMessage? message = ReadIndexes(frame.Payload, frame.HeaderIndexes, frame.IsInHeader, out _);
+        return _types.Messages is [var only] && message == only ? null : message?.FullName;
+    }
+
     private protected override byte[] CanonicalForm(bool normalize) => _canonical;
 
     private protected override void FindConflicts(ParsedSchema writer, Conflicts conflicts) =>
@@ -41,13 +48,13 @@ internal sealed class ProtobufSchema : ParsedSchema
 
     private protected override string? Decode(ReadOnlySpan<byte> payload, ReadOnlySpan<byte> indexes, bool isInHeader, ref JsonOutput json)
     {
-        int at = 0;
-        return ReadIndexes(isInHeader ? (indexes.IsEmpty ? [0] : indexes) : payload, ref at) is { } message
+        return ReadIndexes(payload, indexes, isInHeader, out int at) is { } message
             ? ProtoDecoder.Decode(message, isInHeader ? payload : payload[at..], ref json)
             : "the message indexes name no message of the schema";
     }
 
-    private protected override void Encode(JsonElement value, string? messageName, ArrayBufferWriter<byte> payload)
+    private protected override void Encode(
+        JsonElement value, string? messageName, IReadOnlyDictionary<string, string>? branches, ArrayBufferWriter<byte> payload)
     {
         ProtoMessage message = Find(messageName);
         int[] indexes = message.Indexes is [0] ? [] : message.Indexes;
@@ -63,8 +70,10 @@ internal sealed class ProtobufSchema : ParsedSchema
         }
     }
 
-    private ProtoMessage? ReadIndexes(scoped ReadOnlySpan<byte> bytes, ref int at)
+    private ProtoMessage? ReadIndexes(ReadOnlySpan<byte> payload, ReadOnlySpan<byte> headerIndexes, bool isInHeader, out int at)
     {
+        ReadOnlySpan<byte> bytes = isInHeader ? (headerIndexes.IsEmpty ? [0] : headerIndexes) : payload;
+        at = 0;
         if (!WireBytes.TryReadZigZag(bytes, ref at, out long count) || count < 0 || _types.Messages.Length == 0)
         {
             return null;
@@ -87,7 +96,8 @@ internal sealed class ProtobufSchema : ParsedSchema
     private ProtoMessage Find(string? name)
     {
         IEnumerable<ProtoMessage> messages = _types.AllMessages.Where(m => !m.IsMapEntry);
-        return messages.FirstOrDefault(m => name is null ? m.Indexes is [0] : m.FullName == name.TrimStart('.') || m.LocalName == name)
+        return messages.FirstOrDefault(m => name is null ? m.Indexes is [0] : m.FullName == name.TrimStart('.'))
+            ?? messages.FirstOrDefault(m => m.LocalName == name)
             ?? throw new SchemaMismatchException(
                 $"the schema has no message {MessageText.Short(name ?? "at all")}; "
                 + $"it has {MessageText.List(messages.Select(m => m.FullName))}");

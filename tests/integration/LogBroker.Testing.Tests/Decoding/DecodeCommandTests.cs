@@ -90,6 +90,47 @@ public sealed class DecodeCommandTests(DecodingBroker broker) : IClassFixture<De
     }
 
     [Fact]
+    public async Task A_table_finds_the_keys_of_every_version_of_their_schema()
+    {
+        const string Id = """{"name":"id","type":"long"}""";
+        Task RegisterAsync(string fields) => broker.Client.Schemas.RegisterAsync(
+            "users-key", new SchemaDefinition(SchemaFormat.Avro, $$"""{"type":"record","name":"K","fields":[{{fields}}]}"""));
+        Task WriteAsync(int id, string value, int timestampMs) => broker.RunAsync(
+            "produce users --key-schema users-key -i jsonl",
+            $$"""{"key":{"id":{{id}}},"value":"{{value}}","timestampMs":{{timestampMs}}}""");
+        await broker.RunAsync("topic create users --partitions 3 --config cleanup.policy=compact");
+        await RegisterAsync(Id);
+        await WriteAsync(1, "old", 1);
+        await WriteAsync(2, "replaced", 2);
+        await RegisterAsync(Id + """,{"name":"site","type":"int","default":0}""");
+        await WriteAsync(2, "new", 3);
+        await broker.Client.Schemas.DeleteAsync("users-key", version: 1);
+
+        CliRun run = await broker.RunAsync(
+            """table get users {"id":1} {"id":2} {"id":3} --key-schema users-key -l --decode""", exitCode: 3);
+        Assert.Equal(["old", "new"], run.Output.TrimEnd().Split('\n').Select(line => line.Split('\t')[1]));
+        Assert.Contains("key 1 is stored with version 1 of its schema, and the latest is 2", run.Error);
+        Assert.Contains("key 2 is stored with version 2 and 1 ", run.Error);
+    }
+
+    [Theory]
+    [InlineData(SchemaFormat.Avro, """["int","long"]""", "", """{"long":1}""", """1,"valueBranches":{"":"long"}}""")]
+    [InlineData(SchemaFormat.Protobuf, "message A {} message B {}", " --message B", "{}", """{},"valueMessage":"B"}""")]
+    public async Task G17_an_export_keeps_its_types(SchemaFormat format, string schema, string option, string value, string end)
+    {
+        string topic = $"kinds{format}";
+        await CreateAsync(topic, schema, format);
+        await broker.RunAsync($"produce {topic} --schema {topic}-value{option}", value);
+        string export = (await broker.RunAsync($"consume {topic} --decode -o jsonl")).Output;
+        Assert.EndsWith($"\"value\":{end}\n", export);
+
+        string asKey = export.Replace("\"key\":null,", "").Replace("\"value", "\"key");
+        await broker.RunAsync($"produce {topic} -i jsonl --schema {topic}-value --key-schema {topic}-value", export + asKey);
+        string[] stored = (await broker.RunAsync($"consume {topic} -f %k{{hex}}%v{{hex}}")).Output.TrimEnd().Split('\n');
+        Assert.Equal([stored[0], stored[0], stored[0]], stored);
+    }
+
+    [Fact]
     public async Task A_version_a_message_and_references_select_the_schema()
     {
         const string Head = "syntax = \"proto3\"; import \"city.proto\"; message A {} ";
