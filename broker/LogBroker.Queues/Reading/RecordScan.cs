@@ -1,5 +1,4 @@
 using System.Buffers;
-using System.Globalization;
 using System.IO.Hashing;
 using LogBroker.Protocol;
 using LogBroker.Storage;
@@ -14,9 +13,6 @@ internal sealed class RecordScan(QueueConfig config, long from, int recordsMax) 
 {
     private const ulong PartitionKey = 1;
     private const int DecompressedBytesMax = 2 * 1024 * 1024;
-
-    /// <summary>The end of the year 9999.</summary>
-    private const long DueMsMax = 253_402_300_799_999;
 
     private readonly ScannedRecord[] _records = ArrayPool<ScannedRecord>.Shared.Rent(recordsMax);
     private int _count;
@@ -80,8 +76,8 @@ internal sealed class RecordScan(QueueConfig config, long from, int recordsMax) 
     public void Dispose() => ArrayPool<ScannedRecord>.Shared.Return(_records);
 
     private static long DueMsOf(in LogRecord record) =>
-        !record.Headers.TryGet("deliver-at"u8, out ReadOnlyMemory<byte>? text) ? 0
-        : long.TryParse(text.GetValueOrDefault().Span, CultureInfo.InvariantCulture, out long ms) && ms is >= 0 and <= DueMsMax ? ms
+        !record.Headers.TryGet(DeliverAtHeader.KeyUtf8, out ReadOnlyMemory<byte>? text) ? 0
+        : DeliverAtHeader.TryParse(text.GetValueOrDefault().Span, out long ms) ? ms
         : ScannedRecord.InvalidSchedule;
 
     private void AddBatch(ReadOnlyMemory<byte> bytes, RecordMemory memory)

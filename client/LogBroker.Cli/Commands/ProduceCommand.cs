@@ -133,8 +133,8 @@ internal sealed class ProduceCommand
         CheckCombinations(arguments, template);
         CheckAtomic(arguments);
         string topic = arguments.GetRequiredValue(_topic);
-        Func<IRecordSource, IRecordSource> schedule = _schedule.Read(context);
         Func<Stream, IRecordSource> unscheduled = Reader(context, template);
+        Func<IRecordSource, IRecordSource> schedule = await _schedule.ReadAsync(context, topic, ct);
         Func<IRecordSource, IRecordSource> encode = await _schemas.ReadAsync(context, ct);
         Func<Stream, IRecordSource> read = input => schedule(encode(unscheduled(input)));
         if (_follow.Plan(arguments, topic, arguments.GetValue(_file), arguments.GetValue(_skip)) is { } plan)

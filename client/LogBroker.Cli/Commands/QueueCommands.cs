@@ -83,10 +83,11 @@ internal static class QueueCommands
         var args = new QueueArguments();
         Option<bool> dead = Options.Switch("--dead", null, "Show the dead letters that are not redriven yet, and why they failed.");
         Option<long?> count = Options.Number("--count", "-n", "N", "Show at most this many. Default: 20.", 1, 10_000);
+        Option<bool> decode = DecodeOption.Create();
         return new CliCommand("peek", "Show unfinished records or dead letters, without taking them.")
         {
             Arguments = { args.Queue },
-            Options = { dead, count, args.Topic, args.Partitions },
+            Options = { dead, count, args.Topic, args.Partitions, decode },
             Examples =
             [
                 ("queue peek mail", "the oldest unfinished records, with state, failures and due time"),
@@ -98,9 +99,9 @@ internal static class QueueCommands
                 QueueDescription queue = await client.Queues.DescribeAsync(args.NameIn(context), ct);
                 (bool isDead, int max) = (context.Arguments.GetValue(dead), (int)(context.Arguments.GetValue(count) ?? 20));
                 QueuePartitionDescription[] chosen = isDead ? [] : args.Choose(context, queue);
-                var peek = new QueuePeek(client, queue.Definition, context.Host.Time);
+                var peek = new QueuePeek(client, queue.Definition, context.Host.Time, DecodeOption.Read(context, decode));
                 IAsyncEnumerable<OutputRecord> all = isDead
-                    ? client.Queues.ReadDeadLettersAsync(queue.Name, ct).Where(args.ChooseDeadLetters(context, queue)).Select(QueuePeek.Of)
+                    ? client.Queues.ReadDeadLettersAsync(queue.Name, ct).Where(args.ChooseDeadLetters(context, queue)).Select(peek.OfAsync)
                     : chosen.Where(p => p.Counts?.Unfinished > 0).ToAsyncEnumerable().SelectMany(p => peek.ReadAsync(p, max, ct));
                 OutputRecord[] shown = await all.Take(max).ToArrayAsync(ct);
                 context.List(isDead ? "deadLetters" : "entries", shown, $"found no {(isDead ? "dead letters" : "unfinished records")}");

@@ -30,6 +30,9 @@ internal sealed class QueueWorkCommand
     private readonly Option<string?> _drainTimeout =
         Options.Text("--drain-timeout", null, "DURATION", "How long running commands may continue after a stop. Default: 10s.");
 
+    private readonly Option<bool> _decode =
+        Options.Switch("--decode", null, "Pass keys and values that have a schema in the registry as JSON.");
+
     public static CliCommand Create()
     {
         var it = new QueueWorkCommand();
@@ -37,7 +40,7 @@ internal sealed class QueueWorkCommand
         {
             Arguments = { it._args.Queue, it._command },
             Trailing = it._command,
-            Options = { it._concurrency, it._count, it._input, it._attemptTimeout, it._drainTimeout },
+            Options = { it._concurrency, it._count, it._input, it._attemptTimeout, it._drainTimeout, it._decode },
             Examples =
             [
                 ("queue work mail -- ./send-mail.sh", "one job at a time, until Ctrl-C"),
@@ -80,6 +83,7 @@ internal sealed class QueueWorkCommand
         {
             RunsMax = runsMax,
             PassesJson = arguments.GetValue(_input) == "jsonl",
+            Decoder = arguments.GetValue(_decode) ? new RecordDecoder(context.Host.Time) : null,
         };
         return await run.RunAsync(client);
     }

@@ -87,7 +87,8 @@ internal static class TopicAlterCommands
                 ("topic add-partitions orders +2 --yes", "two more, without a prompt"),
             ],
             Details = "Records stay where they are, but their keys may map to other partitions from now on:\n"
-                + "order per key holds only among records written before, and among those written after.",
+                + "order per key holds only among records written before, and among those written after.\n"
+                + "That is true of queues too: a key's next job can run before its unfinished ones.",
             Run = async (context, ct) =>
             {
                 string topic = context.Arguments.GetRequiredValue(name);
@@ -103,6 +104,7 @@ internal static class TopicAlterCommands
                 TopicDescription planned = await client.Topics.AddPartitionsAsync(topic, partitions, validateOnly: true, ct);
                 ChangeConfirmation.DiffLine(context, '-', $"partitions={before.Partitions.Count}");
                 ChangeConfirmation.DiffLine(context, '+', $"partitions={partitions}");
+                await TopicQueues.WarnOfNewPartitionsAsync(context, client, topic, ct);
                 if (context.Arguments.GetValue(change.DryRun))
                 {
                     context.ReportResult(TopicRecords.Details(planned), "nothing was changed (dry run)");

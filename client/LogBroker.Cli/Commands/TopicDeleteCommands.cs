@@ -113,6 +113,7 @@ internal static class TopicDeleteCommands
                     ChangeConfirmation.DiffLine(context, '-', Contents(topic));
                 }
 
+                await TopicQueues.WarnOfDeletionAsync(context, client, found.Select(topic => topic.Name), ct);
                 if (!isDry && found.Count > 0)
                 {
                     string what = found.Count == 1 ? $"topic {found[0].Name}" : $"{found.Count} topics";

@@ -46,11 +46,12 @@ internal sealed class OutputRecord : IEnumerable<OutputField>
     }
 
     /// <summary>Adds a key or value that may have been decoded, with the fields that <see cref="RecordJson"/> gives it.</summary>
-    public void AddDecoded(string name, ReadOnlyMemory<byte>? content, Decoding? decoding)
+    public void AddDecoded(string name, ReadOnlyMemory<byte>? content, Decoding? decoding, int shownCharsMax = int.MaxValue)
     {
         if (decoding?.Json is { } json)
         {
-            Add(name, Encoding.UTF8.GetString(json), inJson: false);
+            string text = Encoding.UTF8.GetString(json);
+            Add(name, text, text.Length > shownCharsMax ? text[..shownCharsMax] + "…" : null, inJson: false);
             Add(name + "SchemaId", decoding.Id.Number, inTable: false);
             Add(name, decoding, inTable: false);
             return;
@@ -61,7 +62,7 @@ internal sealed class OutputRecord : IEnumerable<OutputField>
             Add(name + "Error", decoding.Failure, inTable: false);
         }
 
-        AddBytes(name, content);
+        AddBytes(name, content, shownCharsMax);
     }
 
     /// <summary>The fields that are not records or lists of records.</summary>

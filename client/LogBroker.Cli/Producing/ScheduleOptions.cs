@@ -16,13 +16,14 @@ internal sealed class ScheduleOptions
 
     /// <summary>Returns a function that makes a source schedule its records; without these options it returns the same source.</summary>
     /// <exception cref="CliException">A value is malformed, or both options are given.</exception>
-    public Func<IRecordSource, IRecordSource> Read(CommandContext context)
+    public async Task<Func<IRecordSource, IRecordSource>> ReadAsync(CommandContext context, string topic, CancellationToken ct)
     {
         TimeProvider time = context.Host.Time;
         if (context.Arguments.GetValue(_delay) is { } delayText)
         {
             Options.RejectIfGiven(context.Arguments, [_deliverAt], "excludes --delay");
             TimeSpan delay = DurationText.Parse(delayText, _delay.Name);
+            await QueueRetention.WarnOfDelayAsync(context, topic, delay, ct);
             return source => new ScheduledSource(source, () => time.GetUtcNow() + delay);
         }
 
@@ -44,6 +45,10 @@ internal sealed class ScheduleOptions
         if (at < time.GetUtcNow())
         {
             context.Info($"warning: --deliver-at {TimestampText.Of(position.Value)} has passed, so queues deliver the records at once");
+        }
+        else
+        {
+            await QueueRetention.WarnOfDelayAsync(context, topic, at - time.GetUtcNow(), ct);
         }
 
         return source => new ScheduledSource(source, () => at);

@@ -5,7 +5,7 @@ using LogBroker.Protocol;
 namespace LogBroker.Cli;
 
 /// <summary>Joins the state of a queue's unfinished records with their content in the log. It acquires nothing.</summary>
-internal sealed class QueuePeek(LogBrokerClient client, QueueDefinition queue, TimeProvider time)
+internal sealed class QueuePeek(LogBrokerClient client, QueueDefinition queue, TimeProvider time, DecodeOption? decode)
 {
     /// <summary>Records this close together are fetched in one read.</summary>
     private const int ReadSpanMax = 1_000;
@@ -16,7 +16,7 @@ internal sealed class QueuePeek(LogBrokerClient client, QueueDefinition queue, T
     };
 
     /// <summary>A line for a dead letter, with the position of the original record.</summary>
-    public static OutputRecord Of(QueueDeadLetter dead) => WithContent(
+    public ValueTask<OutputRecord> OfAsync(QueueDeadLetter dead, CancellationToken ct) => WithContentAsync(
         new OutputRecord
         {
             { "topic", dead.Letter.Topic },
@@ -28,7 +28,8 @@ internal sealed class QueuePeek(LogBrokerClient client, QueueDefinition queue, T
             { "reason", dead.Letter.Reason },
             { "details", dead.Letter.Details, null, false },
         },
-        dead.Record);
+        dead.Record,
+        ct);
 
     /// <summary>Reads a partition's unfinished records in order of offset. The caller takes at most <paramref name="count"/>.</summary>
     public async IAsyncEnumerable<OutputRecord> ReadAsync(
@@ -43,7 +44,7 @@ internal sealed class QueuePeek(LogBrokerClient client, QueueDefinition queue, T
             {
                 if (byOffset.TryGetValue(record.Offset, out QueueEntry? entry))
                 {
-                    yield return Of(record, entry);
+                    yield return await OfAsync(record, entry, ct);
                 }
             }
         }
@@ -56,7 +57,7 @@ internal sealed class QueuePeek(LogBrokerClient client, QueueDefinition queue, T
             {
                 DateTimeOffset? due = DueAt(record);
                 QueueRecordState state = due is null ? QueueRecordState.Ready : QueueRecordState.Scheduled;
-                yield return Of(record, new QueueEntry(record.Offset, state, 0, due, ""));
+                yield return await OfAsync(record, new QueueEntry(record.Offset, state, 0, due, ""), ct);
             }
         }
 
@@ -67,14 +68,15 @@ internal sealed class QueuePeek(LogBrokerClient client, QueueDefinition queue, T
     /// <summary>The record's scheduled time, if the queue obeys it and it lies ahead.</summary>
     private DateTimeOffset? DueAt(in ConsumedRecord record)
     {
-        RecordHeader header = record.Headers.LastOrDefault(h => h.Key == "deliver-at");
+        RecordHeader header = record.Headers.LastOrDefault(h => h.Key == DeliverAtHeader.Key);
         return bool.TryParse(queue.ValueOf("queue.schedule"), out bool schedules) && schedules
-            && long.TryParse(header.Value.GetValueOrDefault().Span, out long ms) && ms > time.GetUtcNow().ToUnixTimeMilliseconds()
-                ? DateTimeOffset.FromUnixTimeMilliseconds(Math.Min(ms, DateTimeOffset.MaxValue.ToUnixTimeMilliseconds()))
+            && DeliverAtHeader.TryParse(header.Value.GetValueOrDefault().Span, out long ms)
+            && ms > time.GetUtcNow().ToUnixTimeMilliseconds()
+                ? DateTimeOffset.FromUnixTimeMilliseconds(ms)
                 : null;
     }
 
-    private OutputRecord Of(in ConsumedRecord record, QueueEntry entry) => WithContent(
+    private ValueTask<OutputRecord> OfAsync(in ConsumedRecord record, QueueEntry entry, CancellationToken ct) => WithContentAsync(
         new OutputRecord
         {
             { "topic", record.Topic },
@@ -85,15 +87,17 @@ internal sealed class QueuePeek(LogBrokerClient client, QueueDefinition queue, T
             { "dueMs", entry.DueAt?.ToUnixTimeMilliseconds(), TimeUntil(entry.DueAt) },
             { "workerId", entry.WorkerId, null, false },
         },
-        record.Copy());
+        record.Copy(),
+        ct);
 
     private string TimeUntil(DateTimeOffset? due) =>
         due - time.GetUtcNow() is not { } left ? "-" : left > TimeSpan.Zero ? $"in {HumanSize.Duration(left)}" : "now";
 
-    private static OutputRecord WithContent(OutputRecord line, in ConsumedRecord record)
+    private async ValueTask<OutputRecord> WithContentAsync(OutputRecord line, ConsumedRecord record, CancellationToken ct)
     {
-        line.AddBytes("key", record.Key, shownCharsMax: 24);
-        line.AddBytes("value", record.Value, shownCharsMax: 40);
+        ShownRecord shown = decode is null ? ShownRecord.Of(record) : await decode.DecodeAsync(client, ShownRecord.Of(record), ct);
+        line.AddDecoded("key", shown.Key, shown.KeyDecoding, shownCharsMax: 24);
+        line.AddDecoded("value", shown.Value, shown.ValueDecoding, shownCharsMax: 40);
         return line;
     }
 }

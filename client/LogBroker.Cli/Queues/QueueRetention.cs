@@ -28,6 +28,30 @@ internal static class QueueRetention
         }
     }
 
+    /// <summary>Warns if a topic can delete a record before it is due. Says nothing if its settings cannot be read.</summary>
+    public static async Task WarnOfDelayAsync(CommandContext context, string topic, TimeSpan delay, CancellationToken ct)
+    {
+        Dictionary<string, string> config;
+        try
+        {
+            await using LogBrokerClient client = context.CreateQuickClient();
+            config = (await client.Topics.GetAsync(topic, ct)).Config.ToDictionary(entry => entry.Key, entry => entry.Value);
+        }
+        catch (LogBrokerException)
+        {
+            return;
+        }
+
+        bool deletes = config.GetValueOrDefault("cleanup.policy", "").Contains("delete", StringComparison.Ordinal);
+        if (deletes && config.GetValueOrDefault(Key) != Wait
+            && HumanUnits.TryParseMilliseconds(config.GetValueOrDefault("retention.ms"), out long retentionMs)
+            && retentionMs >= 0 && retentionMs <= delay.TotalMilliseconds)
+        {
+            context.Info($"warning: topic {topic} keeps records for {HumanSize.Duration(TimeSpan.FromMilliseconds(retentionMs))}, "
+                + $"so it can delete these before they are due; prevent that with: logbroker topic alter {topic} --set {Key}={Wait}");
+        }
+    }
+
     /// <summary>Describes a topic; null if it does not exist.</summary>
     public static async Task<TopicDescription?> FindAsync(LogBrokerClient client, string topic, CancellationToken ct)
     {

@@ -20,7 +20,7 @@ internal sealed class WorkRun(CommandContext context, string queue, JobProgram p
 
     /// <summary>Cancelled after the SDK has seen the stop. Only from then on does a cancelled call give its record back.</summary>
     private readonly TaskCompletionSource _givingBack = new(TaskCreationOptions.RunContinuationsAsynchronously);
-    private CliException? _startFailure;
+    private Exception? _startFailure;
     private long _started;
     private long _ended;
     private long _failed;
@@ -30,6 +30,9 @@ internal sealed class WorkRun(CommandContext context, string queue, JobProgram p
 
     /// <summary>True to pass the whole record as JSON instead of its value.</summary>
     public bool PassesJson { get; init; }
+
+    /// <summary>Null without <c>--decode</c>.</summary>
+    public RecordDecoder? Decoder { get; init; }
 
     public async Task<ExitCode> RunAsync(LogBrokerClient client)
     {
@@ -43,7 +46,8 @@ internal sealed class WorkRun(CommandContext context, string queue, JobProgram p
         try
         {
             HandlerOptions settling = options with { IsRetriable = e => e is not JobFailedException { IsRejection: true } };
-            await client.HandleQueueAsync<byte[]?, byte[]?>(queue, HandleAsync, settling, cancellationToken: stopWorker.Token);
+            await client.HandleQueueAsync<byte[]?, byte[]?>(
+                queue, (record, attempt) => HandleAsync(client, record, attempt), settling, cancellationToken: stopWorker.Token);
         }
         catch (OperationCanceledException) when (_stop.IsCancellationRequested)
         {
@@ -65,14 +69,14 @@ internal sealed class WorkRun(CommandContext context, string queue, JobProgram p
 
     public void Dispose() => _stop.Dispose();
 
-    private async Task HandleAsync(Record<byte[]?, byte[]?> record, CancellationToken attempt)
+    private async Task HandleAsync(LogBrokerClient client, Record<byte[]?, byte[]?> record, CancellationToken attempt)
     {
         if (Interlocked.Increment(ref _started) > RunsMax)
         {
             await _givingBack.Task;
         }
 
-        JobFailedException? failure = await RunProgramAsync(record, attempt);
+        JobFailedException? failure = await RunProgramAsync(client, record, attempt);
         if (failure is not null)
         {
             Interlocked.Increment(ref _failed);
@@ -92,7 +96,7 @@ internal sealed class WorkRun(CommandContext context, string queue, JobProgram p
 
     /// <summary>Returns null on success.</summary>
     /// <exception cref="OperationCanceledException">The run is stopping, and the record is to be given back.</exception>
-    private async Task<JobFailedException?> RunProgramAsync(Record<byte[]?, byte[]?> record, CancellationToken attempt)
+    private async Task<JobFailedException?> RunProgramAsync(LogBrokerClient client, Record<byte[]?, byte[]?> record, CancellationToken attempt)
     {
         long start = context.Host.Time.GetTimestamp();
         (int Code, string Errors) exit = (-1, "");
@@ -100,12 +104,22 @@ internal sealed class WorkRun(CommandContext context, string queue, JobProgram p
         {
             await using CancellationTokenRegistration notice = ct.Register(() => context.Info(
                 $"stopping: the command for offset {record.Offset} has {HumanSize.Duration(options.DrainTimeout)} to finish"));
-            ReadOnlyMemory<byte> input = PassesJson ? JobInput.JsonLine(record) : record.Value;
-            exit = await program.RunAsync(input, JobInput.Variables(queue, record), attempt);
+            ShownRecord job = Decoder is null ? JobInput.Of(record) : await Decoder.DecodeAsync(client, JobInput.Of(record), attempt);
+            if (job.ValueDecoding?.Failure is { } reason)
+            {
+                return new JobFailedException($"the value cannot be decoded: {OutputText.EscapeControlChars(reason)}", errorTail: "");
+            }
+
+            ReadOnlyMemory<byte> input = PassesJson ? JobInput.JsonLine(job) : job.Value.GetValueOrDefault();
+            exit = await program.RunAsync(input, JobInput.Variables(queue, job, record.Attempt), attempt);
         }
-        catch (CliException e)
+        catch (Exception e) when (e is CliException or LogBrokerException)
         {
             _startFailure = e;
+        }
+        catch (OperationCanceledException) when (attempt.IsCancellationRequested)
+        {
+            // The attempt ended while the schema was fetched.
         }
 
         if (exit.Code is 0 or RejectExitCode)

@@ -6,13 +6,21 @@ namespace LogBroker.Cli;
 internal static class DurationText
 {
     private const long MsMax = 1_000_000_000_000;
+    private const long WholeDaysMax = MsMax / TimeSpan.MillisecondsPerDay;
 
     /// <summary>Reads the argument of an option.</summary>
-    /// <exception cref="CliException">It is not a positive duration.</exception>
-    public static TimeSpan Parse(string text, string option) =>
-        HumanUnits.TryParseMilliseconds(text, 1_000, out long ms) && ms is > 0 and < MsMax
-            ? TimeSpan.FromMilliseconds(ms)
-            : throw CliException.Usage(
+    /// <exception cref="CliException">It is not a positive duration, or too long.</exception>
+    public static TimeSpan Parse(string text, string option)
+    {
+        if (!HumanUnits.TryParseMilliseconds(text, 1_000, out long ms) || ms <= 0)
+        {
+            throw CliException.Usage(
                 $"{option}: '{text}' is not a duration above zero",
                 $"a number of seconds, or with a unit ({HumanUnits.DurationUnitNames}): 500ms, 10s, 5m, 1h 30m");
+        }
+
+        return ms < MsMax
+            ? TimeSpan.FromMilliseconds(ms)
+            : throw CliException.Usage($"{option}: '{text}' is too long", $"a duration may be at most {WholeDaysMax}d, about 31 years");
+    }
 }

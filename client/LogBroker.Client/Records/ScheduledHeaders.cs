@@ -1,5 +1,4 @@
 using System.Collections.ObjectModel;
-using System.Globalization;
 using System.Text;
 using LogBroker.Protocol;
 
@@ -11,16 +10,11 @@ namespace LogBroker.Client;
 internal sealed class ScheduledHeaders(IReadOnlyList<RecordHeader>? others, DateTimeOffset at)
     : ReadOnlyCollection<RecordHeader>([.. Unscheduled(others), HeaderOf(at)])
 {
-    private const string Key = "deliver-at";
-
     public DateTimeOffset At { get; } = at;
 
-    public static RecordHeader[] Unscheduled(IReadOnlyList<RecordHeader>? headers) => [.. headers?.Where(static h => h.Key != Key) ?? []];
+    public static RecordHeader[] Unscheduled(IReadOnlyList<RecordHeader>? headers) =>
+        [.. headers?.Where(static h => h.Key != DeliverAtHeader.Key) ?? []];
 
-    /// <summary>Rounds up to a millisecond, so that the record is never early.</summary>
-    private static RecordHeader HeaderOf(DateTimeOffset time)
-    {
-        long ms = time.ToUnixTimeMilliseconds() + (time.UtcTicks % TimeSpan.TicksPerMillisecond == 0 ? 0 : 1);
-        return new RecordHeader(Key, Encoding.ASCII.GetBytes(Math.Max(ms, 0).ToString(CultureInfo.InvariantCulture)));
-    }
+    private static RecordHeader HeaderOf(DateTimeOffset time) =>
+        new(DeliverAtHeader.Key, Encoding.ASCII.GetBytes(DeliverAtHeader.Format(time)));
 }

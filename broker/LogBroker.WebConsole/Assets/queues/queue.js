@@ -80,7 +80,7 @@ function summary({ partitions, total, isComplete }, lag) {
                 h('small', 'With the topic setting retention.queues=wait, retention waits for the queue.')),
             total.invalidSchedules > 0 && notice('warn',
                 h('strong', `${counted(total.invalidSchedules, 'record')} with an unreadable deliver-at header`),
-                h('small', 'Such a record is due at once. The header must hold milliseconds since 1970, as text.'))),
+                h('small', 'Such a record is due at once. The header must hold milliseconds or seconds since 1970, as text.'))),
         stats(['Unfinished', sum(total.unfinished)], ['Oldest ready', duration(total.oldestReadyAge)],
             ['Accepted', sum(total.accepted)], ['Dead', sum(total.dead)]),
     ];

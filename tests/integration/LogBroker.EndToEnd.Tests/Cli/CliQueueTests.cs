@@ -61,7 +61,77 @@ public sealed class CliQueueTests(CliBroker broker) : IClassFixture<CliBroker>
         Assert.Equal(4_102_444_800_000, (await queue.Json("peek")).GetProperty("entries")[0].GetProperty("dueMs").GetInt64());
     }
 
+    [Fact]
+    public async Task A_due_time_may_have_a_fraction_or_be_in_seconds_and_a_delay_is_counted_as_invalid()
+    {
+        CliQueue queue = await CliQueue.With(broker, "");
+        foreach (string due in new[] { "4102444799999.25", "4102444800", "4.1024448E12", "60000" })
+        {
+            await queue.Produce(due, "-H", $"deliver-at:{due}");
+        }
+
+        await queue.Until("unfinished", 4);
+        string[] scheduled = ["4102444799999.25 scheduled 0", "4102444800 scheduled 0", "4.1024448E12 scheduled 0"];
+        Assert.Equal([.. scheduled, "60000 ready 0"], await queue.Peek());
+        (await queue.Run("work", "-n", "1", "--", "grep", "-qx", "60000")).MustSucceed();
+        await queue.Until("invalidSchedules", 1);
+        Assert.Equal(scheduled, await queue.Peek());
+        Assert.All(
+            (await queue.Json("peek")).GetProperty("entries").EnumerateArray(),
+            entry => Assert.Equal(4_102_444_800_000, entry.GetProperty("dueMs").GetInt64()));
+    }
+
+    [Fact]
+    public async Task A_delay_beyond_the_retention_warns_unless_retention_waits()
+    {
+        string topic = await broker.NewTopic();
+        async Task<string> Produce(params string[] options) =>
+            (await broker.RunWith("a", ["produce", topic, .. options])).MustSucceed().Error;
+        Assert.DoesNotContain("warning", await Produce("--delay", "6d"));
+        Assert.Contains($"topic alter {topic} --set retention.queues=wait", await Produce("--delay", "8d"));
+        Assert.Contains("before they are due", await Produce("--deliver-at", "2100-01-01T00:00Z"));
+        (await broker.Run("topic", "alter", topic, "--set", "retention.queues=wait", "--yes")).MustSucceed();
+        Assert.DoesNotContain("warning", await Produce("--delay", "11574d"));
+    }
+
+    [Fact]
+    public async Task Changes_of_a_topic_name_the_queues_that_they_affect()
+    {
+        CliQueue queue = await CliQueue.With(broker, "");
+        CliQueue unordered = CliQueue.Unused(broker);
+        (await unordered.Run("create", "--topic", queue.Name, "--order", "none")).MustSucceed();
+        string adding = (await broker.Run("topic", "add-partitions", queue.Name, "+1", "--dry-run")).MustSucceed().Error;
+        Assert.Contains($"queue {queue.Name} keeps the order only within a partition", adding);
+        Assert.DoesNotContain(unordered.Name, adding);
+
+        string deleting = (await broker.Run("topic", "delete", queue.Name, queue.Name + ".dead", "--dry-run")).MustSucceed().Error;
+        Assert.Contains($"queue {queue.Name} reads topic {queue.Name},", deleting);
+        Assert.Contains($"queue {unordered.Name} reads topic {queue.Name},", deleting);
+        Assert.Contains($"queue {queue.Name} keeps its dead letters in topic {queue.Name}.dead", deleting);
+    }
+
+    [Fact]
+    public async Task Peek_and_work_decode_and_a_value_that_cannot_be_decoded_fails_its_attempt()
+    {
+        CliQueue queue = await CliQueue.With(broker, "", "--attempts", "1");
+        const string Schema = """{"type":"record","name":"Mail","fields":[{"name":"to","type":"string"}]}""";
+        (await broker.RunWith(Schema, "schema", "register", queue.Name, "-", "--type", "avro")).MustSucceed();
+        await queue.Produce("{\"to\":\"ada\"}\n{\"to\":\"bob\"}\n", "--schema", queue.Name);
+        await queue.Produce("\0\0\u0001\u0002\u0003x", "-i", "bytes");
+        await queue.Until("ready", 3);
+        JsonElement first = (await queue.Json("peek", "--decode")).GetProperty("entries")[0];
+        Assert.Equal("ada", first.GetProperty("value").GetProperty("to").GetString());
+
+        CliRun run = await queue.Run("work", "--decode", "-n", "3", "--", "grep", "-qxF", """{"to":"ada"}""");
+        Assert.Contains("offset 2, attempt 1: the value cannot be decoded: the registry has no schema", run.Error);
+        Assert.Contains("1 succeeded, 2 failed", run.Error);
+        await queue.Until("unfinished", 0);
+        JsonElement dead = (await queue.Json("peek", "--dead", "--decode")).GetProperty("deadLetters")[0];
+        Assert.Equal("bob", dead.GetProperty("value").GetProperty("to").GetString());
+    }
+
     [Theory]
+    [InlineData("produce mail --delay 20000d", "at most 11574d")]
     [InlineData("produce mail --delay 1h --deliver-at 2100-01-01", "excludes --delay")]
     [InlineData("produce mail --deliver-at 10", "for a duration use --delay")]
     [InlineData("queue work mail cat", "then --")]

@@ -85,12 +85,12 @@ public sealed class QueueDeliveryTests
     {
         using var script = new QueueScript("queue.schedule=true");
         long dueMs = script.NowMs + 2_345;
-        object[] headers = [dueMs, "tomorrow", "", -5, "1e12", dueMs * 1_000_000, $" {dueMs}\n"];
+        object[] headers = [dueMs, "tomorrow", "", -5, 60_000, dueMs * 1_000_000, $" {dueMs}\n", $"{dueMs - 1}.5", $"{dueMs}e-3"];
         script.Produce(headers.Length, deliverAt: i => headers[i]);
         ScriptedWorker worker = script.Worker("a");
         Assert.Equal(Range(1, 5), worker.Drain());
-        Assert.Equal((5, 2), (script.Counts.InvalidSchedules, script.Counts.Waiting));
-        Assert.Equal([0, 6], worker.Fetch(waitMs: 10_000));
+        Assert.Equal((5, 4), (script.Counts.InvalidSchedules, script.Counts.Waiting));
+        Assert.Equal([0, 6, 7, 8], worker.Fetch(waitMs: 10_000));
         Assert.InRange(script.NowMs - dueMs, 0, 20);
     }
 

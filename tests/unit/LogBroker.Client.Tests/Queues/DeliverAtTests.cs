@@ -8,15 +8,19 @@ public sealed class DeliverAtTests
     [Fact]
     public void It_is_one_header_rounded_up_in_any_order_of_initializers()
     {
-        DateTimeOffset at = DateTimeOffset.FromUnixTimeMilliseconds(1_000).AddTicks(1);
+        DateTimeOffset at = DateTimeOffset.FromUnixTimeMilliseconds(1_800_000_000_000).AddTicks(1);
         RecordHeader[] own = [new("deliver-at", "5"u8.ToArray()), new("a", "b"u8.ToArray())];
         var record = new ProducerRecord { DeliverAt = at, Headers = own };
         Assert.All(
             [record, record.Copy(), new ProducerRecord { Headers = own, DeliverAt = at }],
-            r => Assert.Equal((at, "a=b deliver-at=1001"), (r.DeliverAt, TextOf(r))));
+            r => Assert.Equal((at, "a=b deliver-at=1800000000001"), (r.DeliverAt, TextOf(r))));
         Assert.Equal("a=b", TextOf(record with { DeliverAt = null }));
         Assert.Same(own, new ProducerRecord { Headers = own, DeliverAt = null }.Headers);
     }
+
+    [Fact]
+    public void A_time_of_1972_is_not_sent_as_a_number_that_counts_as_seconds() =>
+        Assert.Equal("deliver-at=0", TextOf(new ProducerRecord { DeliverAt = DateTimeOffset.UnixEpoch.AddYears(2) }));
 
     private static string TextOf(ProducerRecord record) =>
         string.Join(' ', record.Headers!.Select(h => $"{h.Key}={Encoding.UTF8.GetString(h.Value!.Value.Span)}"));

@@ -1,0 +1,46 @@
+using System.Globalization;
+
+namespace LogBroker.Protocol;
+
+/// <summary>Converts the header that schedules a record in a queue (Q14 in docs/internals/queues.md). Pure.</summary>
+public static class DeliverAtHeader
+{
+    /// <summary>The key of the header.</summary>
+    public const string Key = "deliver-at";
+
+    /// <summary>September 2001 in seconds. A smaller number is more likely a delay than a time.</summary>
+    private const long SecondsMin = 1_000_000_000;
+
+    /// <summary>March 1973 in milliseconds, and the year 5138 in seconds.</summary>
+    private const long MsMin = 100_000_000_000;
+
+    /// <summary>The end of the year 9999.</summary>
+    private const long MsMax = 253_402_300_799_999;
+
+    /// <summary>The key as UTF-8.</summary>
+    public static ReadOnlySpan<byte> KeyUtf8 => "deliver-at"u8;
+
+    /// <summary>
+    /// Reads milliseconds or seconds since 1970, which may have a fraction or an exponent; 0 means at once. Rounds up to a millisecond, so
+    /// that the record is never early.
+    /// </summary>
+    public static bool TryParse(ReadOnlySpan<byte> text, out long dueMs)
+    {
+        if (!decimal.TryParse(text, NumberStyles.Float, CultureInfo.InvariantCulture, out decimal number)
+            || number is not (0 or (>= SecondsMin and <= MsMax)))
+        {
+            dueMs = 0;
+            return false;
+        }
+
+        dueMs = (long)Math.Ceiling(number < MsMin ? number * 1_000 : number);
+        return true;
+    }
+
+    /// <summary>The text for a time, rounded up to a millisecond. A time so early that it would not be read as milliseconds is 0.</summary>
+    public static string Format(DateTimeOffset time)
+    {
+        long ms = time.ToUnixTimeMilliseconds() + (time.UtcTicks % TimeSpan.TicksPerMillisecond == 0 ? 0 : 1);
+        return (ms < MsMin ? 0 : Math.Min(ms, MsMax)).ToString(CultureInfo.InvariantCulture);
+    }
+}
