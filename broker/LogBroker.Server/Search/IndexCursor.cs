@@ -14,6 +14,8 @@ internal sealed class IndexCursor(IBroker broker, TopicPartition partition, Sear
     /// <summary>A topic without an index is reported only where an index would be noticed.</summary>
     private const long BytesReportedWithoutIndex = 256 * 1024 * 1024;
 
+    private const string NotIndexed = "some records are not indexed yet, or were archived without an index of this version";
+
     private readonly HashSet<string> _reported = [];
     private IReadOnlyList<IndexRun> _runs = [];
     private bool _isIndexed;
@@ -60,7 +62,7 @@ internal sealed class IndexCursor(IBroker broker, TopicPartition partition, Sear
             _ when plan.Words is null => null,
             IndexRunKind.Incomplete => "the index does not have all words of some batches",
             IndexRunKind.Decoded => "records with a schema are indexed as JSON, and only a query or decoding searches them as JSON",
-            _ when _isIndexed => _unindexedBytes > UnindexedBytesReported ? "some records are not indexed yet" : null,
+            _ when _isIndexed => _unindexedBytes > UnindexedBytesReported ? NotIndexed : null,
             _ => _unindexedBytes > BytesReportedWithoutIndex ? "the topic has no index; the setting search.index=true builds one" : null,
         };
         response.ScanReasons.Add((_isIndexed ? plan.ScanReasons : []).Append(reason).OfType<string>().Where(_reported.Add));

@@ -12,6 +12,12 @@ namespace LogBroker.Server;
 /// <param name="Decodes">True if records with a schema are searched as JSON.</param>
 internal sealed record SearchPlan(IRecordMatcher Matcher, WordFilter? Words, IReadOnlyList<string> ScanReasons, bool Decodes)
 {
+    /// <summary>The conditions and the fields before a colon; <c>in</c> is replaced by its alternatives.</summary>
+    public IReadOnlyList<SearchCondition> Fields { get; private init; } = [];
+
+    /// <summary>Says why records with a schema may not have matched; null if they are searched as their author expects.</summary>
+    public string? SchemaNote { get; private init; }
+
     /// <summary>Prepares a request, or returns the error in its query, text or conditions.</summary>
     public static Result<SearchPlan> Of(SearchRequest request)
     {
@@ -29,7 +35,9 @@ internal sealed record SearchPlan(IRecordMatcher Matcher, WordFilter? Words, IRe
             {
                 IReadOnlyList<SearchCondition> parsed = SearchCondition.Parse(where);
                 conditions.AddRange(parsed.Select((c, i) => (c, (parsed.Count > 1 ? $"part {i + 1} of " : "") + ShownValue.Of(where))));
-                if (ErrorMap.TooMany(field, conditions.Count, Limits.SearchConditionsMax) is { } error)
+                int alternatives = conditions.Sum(static c => c.Condition.Alternatives.Count);
+                if ((ErrorMap.TooMany(field, conditions.Count, Limits.SearchConditionsMax)
+                    ?? ErrorMap.TooMany("where (operands of 'in')", alternatives, Limits.SearchTermsMax)) is { } error)
                 {
                     return error;
                 }
@@ -48,7 +56,7 @@ internal sealed record SearchPlan(IRecordMatcher Matcher, WordFilter? Words, IRe
         SearchRequest request, List<(SearchCondition Condition, string Source)> conditions, SearchExpression? query)
     {
         var required = new RequiredWords();
-        List<IRecordMatcher> matchers = [.. conditions.Select(c => new ConditionMatcher(c.Condition, request.IgnoreCase))];
+        List<IRecordMatcher> matchers = [.. conditions.Select(c => MatcherOf(c.Condition, request.IgnoreCase))];
         List<WordFilter?> filters = [.. conditions.Select(c => required.Of(c.Condition, c.Source))];
         if (request.Text.Length > 0)
         {
@@ -62,18 +70,49 @@ internal sealed record SearchPlan(IRecordMatcher Matcher, WordFilter? Words, IRe
             filters.Add(required.Of(query));
         }
 
+        SearchCondition[] fields =
+        [
+            .. conditions.Select(static c => c.Condition).Concat(query?.Conditions ?? [])
+                .SelectMany(static c => c.Operator == SearchOperator.In ? c.Alternatives : [c]),
+        ];
+
+        // A JSON field exists only in decoded records, but hex: asks for the stored bytes.
+        bool needsJson = fields.Any(static c => c.Path.Count > 0);
+        bool needsBytes = fields.Any(static c => c is { IsBinary: true, Part: not SearchPart.Header });
+        bool decodes = matchers.Count > 0 && (request.Decode || query is not null || (needsJson && !needsBytes));
         return new SearchPlan(
             matchers is [var only] ? only : new GroupMatcher([.. matchers], needsAll: true),
             WordFilter.All(filters),
             required.ScanReasons,
-            Decodes: matchers.Count > 0 && (request.Decode || query is not null));
+            decodes)
+        {
+            Fields = fields,
+            SchemaNote = (decodes, needsBytes) switch
+            {
+                (true, true) => "a key or value with a schema is searched as JSON; only --where with hex: compares its stored bytes",
+                (false, _) when needsJson || (matchers.Count > 0 && !needsBytes) =>
+                    "records that have a schema were searched as they are stored; --decode or a query searches them as JSON",
+                _ => null,
+            },
+        };
+    }
+
+    private static IRecordMatcher MatcherOf(SearchCondition condition, bool ignoresCase)
+    {
+        if (condition.Operator != SearchOperator.In)
+        {
+            return new ConditionMatcher(condition, ignoresCase);
+        }
+
+        var any = new GroupMatcher([.. condition.Alternatives.Select(c => new ConditionMatcher(c, ignoresCase))], needsAll: false);
+        return condition.IsNegated ? new NotMatcher(any) : any;
     }
 
     private static IRecordMatcher MatcherOf(SearchExpression expression, bool ignoresCase) => expression switch
     {
         SearchGroup group => new GroupMatcher([.. group.Parts.Select(part => MatcherOf(part, ignoresCase))], group.NeedsAll),
         SearchNegation negation => new NotMatcher(MatcherOf(negation.Negated, ignoresCase)),
-        SearchComparison comparison => new ConditionMatcher(comparison.Condition, ignoresCase),
+        SearchComparison comparison => MatcherOf(comparison.Condition, ignoresCase),
         SearchTerm { Kind: SearchTermKind.Substring } term => TextMatcher(term.Text, ignoresCase),
         _ => WordsMatcher((SearchTerm)expression),
     };

@@ -20,6 +20,7 @@ internal sealed class SearchStream : IDisposable
     private readonly SearchLimiter _limiter;
     private readonly TimeProvider _time;
     private readonly SearchPlan _plan;
+    private readonly FieldWatch _fields;
     private readonly SchemaDecoders _schemas;
     private readonly IServerStreamWriter<SearchResponse> _responses;
     private readonly Throttle _throttle;
@@ -32,6 +33,7 @@ internal sealed class SearchStream : IDisposable
         _waiting = new(request.Partitions.Select(
             part => new PartitionSearch(node.Broker, request, plan, part, context.Addresses) { SentAt = node.Time.GetTimestamp() }));
         (_limiter, _time, _schemas, _plan) = (node.Limiter, node.Time, node.Schemas, plan);
+        _fields = new FieldWatch(plan.Matcher, plan.Fields);
         _responses = responses;
         _throttle = AuthorizedCall.Of(context).Throttle;
         _abort = CancellationTokenSource.CreateLinkedTokenSource(context.CancellationToken, context.Stopping);
@@ -166,8 +168,15 @@ internal sealed class SearchStream : IDisposable
     private BatchFilter Scan(PartitionSearch partition, LogSlice slice)
     {
         using Throttle.RequestTimer timed = _throttle.TimeRequest();
-        using DecodingMatcher? decoding = _plan.Decodes && !_schemas.IsEmpty ? new DecodingMatcher(_plan.Matcher, _schemas) : null;
-        BatchFilter filter = partition.Scan(slice, decoding ?? _plan.Matcher, () => Interlocked.Decrement(ref _matchesLeft) >= 0);
+        using DecodingMatcher? decoding = _plan.Decodes && !_schemas.IsEmpty ? new DecodingMatcher(_fields, _schemas) : null;
+        IRecordMatcher matcher = (IRecordMatcher?)decoding ?? _fields;
+        SchemaWatch? watch = _plan.SchemaNote is null || _schemas.IsEmpty ? null : new SchemaWatch(matcher, _schemas);
+        BatchFilter filter = partition.Scan(slice, watch ?? matcher, () => Interlocked.Decrement(ref _matchesLeft) >= 0);
+        if (watch?.HasSchemas == true)
+        {
+            partition.Pending.SchemaNote = _plan.SchemaNote;
+        }
+
         _throttle.Charge(QuotaKeys.ConsumerByteRate, filter.Bytes);
         return filter;
     }
@@ -177,7 +186,10 @@ internal sealed class SearchStream : IDisposable
         await _sending.WaitAsync(_abort.Token);
         try
         {
-            await _responses.WriteAsync(partition.TakePending());
+            SearchResponse response = partition.TakePending();
+            response.AbsentFields.Add(_fields.Absences);
+            response.SupportsInAndBetween = true;
+            await _responses.WriteAsync(response);
             partition.SentAt = _time.GetTimestamp();
         }
         finally

@@ -6,16 +6,6 @@ namespace LogBroker.WebConsole;
 /// <summary>Reads a search query for what a list should show, and adapts it to binary keys. Pure.</summary>
 internal static class QueryParts
 {
-    /// <summary>The fields and headers that a query tests.</summary>
-    public static IEnumerable<SearchCondition> FieldsOf(SearchExpression? query) => query switch
-    {
-        SearchGroup group => group.Parts.SelectMany(FieldsOf),
-        SearchNegation negation => FieldsOf(negation.Negated),
-        SearchComparison comparison => [comparison.Condition],
-        SearchTerm { Field: { } field } => [field],
-        _ => [],
-    };
-
     /// <summary>The first word or phrase that a match can have, or null.</summary>
     public static string? FirstTermOf(SearchExpression? query) => query switch
     {
@@ -40,15 +30,22 @@ internal static class QueryParts
                     group.NeedsAll ? " and " : " or ", parts.Select((one, i) => $"({one ?? group.Parts[i].Source})"));
             case SearchNegation negation:
                 return Rewritten(negation.Negated, type) is { } negated ? $"not ({negated})" : null;
-            case SearchComparison { Condition: { Part: SearchPart.Key, Path: [], Operator: SearchOperator.Equal, IsBinary: false } key }:
-                string text = Encoding.UTF8.GetString(key.Operand.Span);
-                (KeyType Type, byte[] Bytes)[] keys = TypedKeys.Parse(text, type);
-                string any = string.Join(" or ", keys.Select(one => one.Type == KeyType.Text
-                    ? "key = " + SearchCondition.Quote(text)
-                    : "key = hex:" + Convert.ToHexStringLower(one.Bytes)));
-                return keys is [(KeyType.Text, _)] ? null : key.IsNegated ? $"not ({any})" : any;
+            case SearchComparison { Condition: { Part: SearchPart.Key, Path: [] } key }
+                when key.Operator is SearchOperator.Equal or SearchOperator.In:
+                IReadOnlyList<SearchCondition> equalities = key.Operator == SearchOperator.In ? key.Alternatives : [key];
+                (KeyType Type, byte[] Bytes)[] keys = [.. equalities.Where(one => !one.IsBinary).SelectMany(one => KeysOf(one, type))];
+                string any = string.Join(" or ", keys
+                    .Select(one => one.Type == KeyType.Text ? SearchCondition.Quote(Encoding.UTF8.GetString(one.Bytes)) : Hex(one.Bytes))
+                    .Concat(equalities.Where(one => one.IsBinary).Select(one => Hex(one.Operand.Span)))
+                    .Select(operand => "key = " + operand));
+                return Array.TrueForAll(keys, one => one.Type == KeyType.Text) ? null : key.IsNegated ? $"not ({any})" : any;
             default:
                 return null;
         }
     }
+
+    private static (KeyType Type, byte[] Bytes)[] KeysOf(SearchCondition equality, KeyType type) =>
+        TypedKeys.Parse(Encoding.UTF8.GetString(equality.Operand.Span), type);
+
+    private static string Hex(ReadOnlySpan<byte> bytes) => "hex:" + Convert.ToHexStringLower(bytes);
 }

@@ -24,7 +24,7 @@ internal sealed partial record RecordColumn(string Name, SearchCondition Field, 
         }
 
         RecordColumn[] own = [.. names.Select(Parse).DistinctBy(column => column.Name)];
-        IEnumerable<RecordColumn> searched = QueryParts.FieldsOf(query).Where(IsField).Select(field => Of(field, isSearched: true));
+        IEnumerable<RecordColumn> searched = (query?.Conditions ?? []).Where(IsField).Select(field => Of(field, isSearched: true));
         return [.. searched.ExceptBy(own.Select(column => column.Name), column => column.Name).Take(SearchedMax), .. own];
     }
 

@@ -17,7 +17,8 @@ internal static class SearchCommand
           a or b, not a, (a or b) c, FIELD:word, FIELD:"a phrase", and any condition.
 
         Conditions (--where); 'and' joins several:
-          FIELD = X, FIELD != X, FIELD contains X, FIELD !contains X, FIELD < N (also <=, >, >=), FIELD exists, FIELD missing
+          FIELD = X, FIELD != X, FIELD contains X, FIELD !contains X, FIELD exists, FIELD missing, FIELD in (X, Y),
+          FIELD < N (also <=, >, >=), FIELD between N and M. N is a number, or a time such as 2026-01-15T08:30Z.
           FIELD is key, value, header.NAME, or a JSON field: value.customer.name, value.items[0].sku, key.id, value."a name".
           An array matches if any of its elements does. X is a word, "text in quotes", or bytes such as hex:00ff.
 

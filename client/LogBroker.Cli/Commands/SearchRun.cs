@@ -158,9 +158,9 @@ internal sealed class SearchRun(CommandContext context, string topic, SearchQuer
             + (progress.RecordsSkipped == 0 ? ""
                 : $"; the index skipped {HumanSize.Counted(progress.RecordsSkipped, "record")} ({HumanSize.Bytes(progress.BytesSkipped)})")
             + (progress.IsLimitReached ? "; --count is reached, and there may be more" : ""));
-        foreach (string reason in progress.ScanReason?.Split('\n') ?? [])
+        foreach (string note in $"{progress.ScanReason}\n{progress.NoMatchNote}".Split('\n', StringSplitOptions.RemoveEmptyEntries))
         {
-            context.Info("note: " + OutputText.EscapeControlChars(reason));
+            context.Info("note: " + OutputText.EscapeControlChars(note));
         }
 
         if (progress.Matches == 0 && IsCondition(query.Text))

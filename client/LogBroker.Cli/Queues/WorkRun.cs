@@ -96,7 +96,8 @@ internal sealed class WorkRun(CommandContext context, string queue, JobProgram p
 
     /// <summary>Returns null on success.</summary>
     /// <exception cref="OperationCanceledException">The run is stopping, and the record is to be given back.</exception>
-    private async Task<JobFailedException?> RunProgramAsync(LogBrokerClient client, Record<byte[]?, byte[]?> record, CancellationToken attempt)
+    private async Task<JobFailedException?> RunProgramAsync(
+        LogBrokerClient client, Record<byte[]?, byte[]?> record, CancellationToken attempt)
     {
         long start = context.Host.Time.GetTimestamp();
         (int Code, string Errors) exit = (-1, "");

@@ -26,6 +26,7 @@ internal sealed class SearchCalls
     /// <summary>The request without its partitions.</summary>
     private readonly SearchRequest _template;
     private readonly ConcurrentDictionary<int, SearchPartition> _unfinished;
+    private readonly bool _needsInAndBetween;
     private volatile bool _hasProgressed;
 
     private SearchCalls(BrokerCalls calls, MetadataCache metadata, SearchRequest request)
@@ -35,6 +36,8 @@ internal sealed class SearchCalls
         _template = request.Clone();
         _unfinished = new(_template.Partitions.ToDictionary(static p => p.Partition));
         _template.Partitions.Clear();
+        _needsInAndBetween = (SearchExpression.Parse(request.Query)?.Conditions ?? [])
+            .Any(static condition => condition.Operator is SearchOperator.In or SearchOperator.Between);
     }
 
     /// <summary>True if the request has a field that an older broker would ignore in a Search call.</summary>
@@ -114,6 +117,11 @@ internal sealed class SearchCalls
                 IsQuery ? Query : Search, request, new CallOptions(cancellationToken: cancellation));
             while (await call.ResponseStream.MoveNext(cancellation).ConfigureAwait(false))
             {
+                if (_needsInAndBetween && !call.ResponseStream.Current.SupportsInAndBetween)
+                {
+                    return OnFailure(TooOld(server, "for 'in' and 'between'; upgrade it, or write the query with 'or', >= and <=", null));
+                }
+
                 failure = await HandleResponseAsync(call.ResponseStream.Current, callInfo, cancellation).ConfigureAwait(false) ?? failure;
             }
 
@@ -122,7 +130,10 @@ internal sealed class SearchCalls
         catch (RpcException e)
         {
             cancellation.ThrowIfCancellationRequested();
-            failure = e.StatusCode == StatusCode.Unimplemented ? TooOld(server, e) : CallErrors.ToException(e, callInfo);
+            string lack = IsQuery
+                ? "for queries, decoding, newest first and counts; upgrade it, or search by text and conditions"
+                : "to search; upgrade it, or read the topic and filter it";
+            failure = e.StatusCode == StatusCode.Unimplemented ? TooOld(server, lack, e) : CallErrors.ToException(e, callInfo);
             if (failure is ServerUnreachableException)
             {
                 _calls.Servers.MarkUnreachable(server);
@@ -173,12 +184,8 @@ internal sealed class SearchCalls
         return failure;
     }
 
-    private LogBrokerException TooOld(string server, RpcException cause) => new(
-        ErrorCode.UnsupportedVersion,
-        $"the broker at {server} is too old " + (IsQuery
-            ? "for queries, decoding, newest first and counts; upgrade it, or search by text and conditions"
-            : "to search; upgrade it, or read the topic and filter it"),
-        cause)
+    private LogBrokerException TooOld(string server, string lack, RpcException? cause) => new(
+        ErrorCode.UnsupportedVersion, $"the broker at {server} is too old {lack}", cause)
     {
         Topic = _template.Topic,
         Endpoint = server,

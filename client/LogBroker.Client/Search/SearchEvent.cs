@@ -40,6 +40,11 @@ public readonly record struct SearchProgress
     /// <summary>Why the brokers scanned bytes that an index could have ruled out, for people, a reason per line; or null.</summary>
     public string? ScanReason { get; init; }
 
+    /// <summary>
+    /// Possible reasons why a finished search has no match, for people, one per line; or null. For example, no record had a field.
+    /// </summary>
+    public string? NoMatchNote { get; init; }
+
     /// <summary>Records that were deleted after the search began and before it got to them.</summary>
     public long RecordsDeleted { get; init; }
 

@@ -30,8 +30,8 @@ public sealed record SearchQuery
     public bool IgnoreCase { get; init; }
 
     /// <summary>
-    /// True searches keys and values that have a schema in the registry as JSON, as a <see cref="Query"/> always does. Matches are returned
-    /// as they are stored.
+    /// True searches keys and values that have a schema in the registry as JSON, as a <see cref="Query"/> or a condition on a JSON field
+    /// does anyway. Matches are returned as they are stored.
     /// </summary>
     public bool Decode { get; init; }
 

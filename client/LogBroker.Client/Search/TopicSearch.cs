@@ -42,7 +42,7 @@ internal sealed class TopicSearch(BrokerCalls calls, MetadataCache metadata, str
             }
         }
 
-        yield return Update(tally.Progress with { IsFinished = true });
+        yield return Update(tally.Finish());
     }
 
     public async IAsyncEnumerable<SearchCounts> CountAsync(long intervalMs, [EnumeratorCancellation] CancellationToken cancellation)
@@ -81,7 +81,7 @@ internal sealed class TopicSearch(BrokerCalls calls, MetadataCache metadata, str
             }
         }
 
-        yield return Snapshot(tally.Progress with { IsFinished = true });
+        yield return Snapshot(tally.Finish());
     }
 
     private async IAsyncEnumerable<SearchAdvance> InOrderOfArrivalAsync(

@@ -8,15 +8,19 @@ namespace LogBroker.Protocol;
 /// The one parser of conditions. Used once.
 /// <code>
 ///   conditions = condition { "and" condition }
-///   condition  = field ( "exists" | "missing" | operator operand )
+///   condition  = field ( "exists" | "missing" | operator operand | [ "not" ] ( in | between ) )
+///   in         = "in" "(" operand { "," operand } ")"
+///   between    = "between" operand "and" operand
 ///   field      = ( "key" | "value" ) { "." name | "[" index "]" | "[*]" } | "header." name
 ///   operand    = word | "text with JSON's escapes" | 'text as it is' | hex:00ff
 /// </code>
 /// </summary>
 internal class ConditionParser(string text, bool isQuery = false) : SearchScanner(text, isQuery ? "query" : "condition")
 {
-    private const string Operators = "=, !=, contains, !contains, <, <=, >, >=, exists or missing";
+    private const string Operators = "=, !=, contains, !contains, <, <=, >, >=, in, between, exists or missing";
     private const string HexPrefix = "hex:";
+
+    private int _terms;
 
     /// <summary>In a query a colon also ends a field, and so does a parenthesis.</summary>
     private string HeaderDelimiters => isQuery ? "=!<>~\"':()" : "=!<>~\"'";
@@ -63,7 +67,22 @@ internal class ConditionParser(string text, bool isQuery = false) : SearchScanne
         }
     }
 
+    protected void CountTerms(int count, int start)
+    {
+        if ((_terms += count) > Limits.SearchTermsMax)
+        {
+            throw SyntaxError(start, $"a search may have at most {Limits.SearchTermsMax} words, conditions and operands of 'in'; split it");
+        }
+    }
+
     protected SearchCondition ReadField()
+    {
+        int start = At;
+        SearchCondition field = ReadPartAndPath();
+        return field with { FieldSource = Text[start..At] };
+    }
+
+    private SearchCondition ReadPartAndPath()
     {
         int start = At;
         switch (ReadWord(NameDelimiters).ToUpperInvariant())
@@ -122,13 +141,8 @@ internal class ConditionParser(string text, bool isQuery = false) : SearchScanne
     {
         SkipSpace();
         int start = At;
-        bool isWord = char.IsAsciiLetter(Next) || (TryConsume('!') && char.IsAsciiLetter(Next));
-        while (isWord ? char.IsAsciiLetter(Next) : Next is '=' or '<' or '>' or '~')
-        {
-            At++;
-        }
-
-        (SearchOperator requested, bool isNegated) = Text[start..At].ToUpperInvariant() switch
+        string name = ReadOperator();
+        (SearchOperator requested, bool isNegated) = name switch
         {
             "EXISTS" => (SearchOperator.Exists, false),
             "MISSING" or "!EXISTS" => (SearchOperator.Exists, true),
@@ -140,13 +154,81 @@ internal class ConditionParser(string text, bool isQuery = false) : SearchScanne
             "<=" => (SearchOperator.LessOrEqual, false),
             ">" => (SearchOperator.Greater, false),
             ">=" => (SearchOperator.GreaterOrEqual, false),
-            _ => throw SyntaxError(start, "expected " + Operators),
+            "IN" => (SearchOperator.In, false),
+            "NOT IN" or "!IN" => (SearchOperator.In, true),
+            "BETWEEN" => (SearchOperator.Between, false),
+            "NOT BETWEEN" or "!BETWEEN" => (SearchOperator.Between, true),
+            _ => throw SyntaxError(start, $"expected {Operators}{(ForeignSyntax.AdviceForOperator(name) is { } ours ? "; " + ours : "")}"),
         };
         SearchCondition condition = field with { Operator = requested, IsNegated = isNegated };
-        return requested == SearchOperator.Exists ? condition : ReadOperand(condition);
+        return requested switch
+        {
+            SearchOperator.Exists => condition,
+            SearchOperator.In => condition with { Alternatives = ReadList(field with { Operator = SearchOperator.Equal }) },
+            SearchOperator.Between => ReadRange(condition),
+            _ => ReadOperand(condition),
+        };
     }
 
-    private SearchCondition ReadOperand(SearchCondition condition)
+    /// <summary>Reads a run of letters or of signs, after <c>not</c> if that stands before it. Returns it in upper case.</summary>
+    protected string ReadOperator()
+    {
+        string name = ReadLettersOrSigns();
+        return name == "NOT" && SkipSpace() ? "NOT " + ReadLettersOrSigns() : name;
+    }
+
+    private string ReadLettersOrSigns()
+    {
+        int start = At;
+        bool isWord = char.IsAsciiLetter(Next) || (TryConsume('!') && char.IsAsciiLetter(Next));
+        while (isWord ? char.IsAsciiLetter(Next) : Next is '=' or '<' or '>' or '~')
+        {
+            At++;
+        }
+
+        return Text[start..At].ToUpperInvariant();
+    }
+
+    private List<SearchCondition> ReadList(SearchCondition equality)
+    {
+        SkipSpace();
+        char closing = TryConsume('(') ? ')'
+            : TryConsume('[') ? ']'
+            : throw SyntaxError(At, "expected a list in parentheses, as in value.level in (error, warn)");
+        var alternatives = new List<SearchCondition>();
+        do
+        {
+            CountTerms(1, At);
+            alternatives.Add(ReadOperand(equality, $",{closing}"));
+        }
+        while (SkipSpace() && TryConsume(','));
+
+        return TryConsume(closing) ? alternatives : throw SyntaxError(At, $"expected a comma or {closing}; put text with spaces in quotes");
+    }
+
+    private SearchCondition ReadRange(SearchCondition condition)
+    {
+        SearchCondition lower = ReadOperand(condition);
+        SkipSpace();
+        int start = At;
+        if (!ReadWord("").Equals("and", StringComparison.OrdinalIgnoreCase))
+        {
+            throw SyntaxError(start, "expected 'and', as in value.total between 100 and 200");
+        }
+
+        SkipSpace();
+        start = At;
+        ReadOnlyMemory<byte> upper = ReadOperand(condition).Operand;
+        bool isAscending = NumberText.TryParse(lower.Operand.Span, out NumberText from)
+            && NumberText.TryParse(upper.Span, out NumberText to)
+            ? from.Compare(to) <= 0
+            : SearchTime.Parse(lower.Operand.Span) <= SearchTime.Parse(upper.Span);
+        return isAscending
+            ? lower with { UpperOperand = upper }
+            : throw SyntaxError(start, "the ends of a range are two numbers or two times, and the lower one comes first");
+    }
+
+    private SearchCondition ReadOperand(SearchCondition condition, string? delimiters = null)
     {
         if (!SkipSpace())
         {
@@ -156,17 +238,29 @@ internal class ConditionParser(string text, bool isQuery = false) : SearchScanne
         int start = At;
         RejectTypographicQuote();
         bool isQuoted = Next is '"' or '\'';
-        string operand = isQuoted ? ReadQuoted() : ReadWord(isQuery ? ")" : "");
+        string operand = isQuoted ? ReadQuoted() : ReadWord(delimiters ?? (isQuery ? ")" : ""));
         if (At == start)
         {
             throw SyntaxError(start, "expected something to compare with; put text with a parenthesis in quotes");
         }
 
+        if (isQuery && !isQuoted && ForeignSyntax.AdviceForOperand(operand) is { } advice)
+        {
+            throw SyntaxError(start, advice);
+        }
+
         bool isBinary = !isQuoted && operand.StartsWith(HexPrefix, StringComparison.Ordinal);
         byte[] bytes = isBinary ? BytesOf(operand, start) : Encoding.UTF8.GetBytes(operand);
-        if (condition.Operator is not (SearchOperator.Equal or SearchOperator.Contains) && (isBinary || !NumberText.TryParse(bytes, out _)))
+        bool isTime = SearchTime.Parse(bytes) is not null;
+        bool isOrdered = !isBinary && (isTime || NumberText.TryParse(bytes, out _));
+        if (condition.Operator is not (SearchOperator.Equal or SearchOperator.Contains) && !isOrdered)
         {
-            throw SyntaxError(start, "expected a number such as 100, -0.5 or 1e6: <, <=, > and >= compare numbers only");
+            throw SyntaxError(start, "expected a number such as 100, -0.5 or 1e6, or a time such as 2026-01-15 or 2026-01-15T08:30Z");
+        }
+
+        if (isTime && !isQuoted && Text.AsSpan(At) is [' ', >= '0' and <= '9', >= '0' and <= '9', ':', ..])
+        {
+            throw SyntaxError(At, "write a T between the date and the time, or put both in quotes");
         }
 
         return condition with { Operand = bytes, IsBinary = isBinary };

@@ -17,7 +17,6 @@ internal sealed class QueryParser(string text) : ConditionParser(text, isQuery: 
     private const string Parentheses = "()";
 
     private int _depth;
-    private int _terms;
 
     public SearchExpression? ReadAll()
     {
@@ -47,14 +46,6 @@ internal sealed class QueryParser(string text) : ConditionParser(text, isQuery: 
         }
 
         return words;
-    }
-
-    private void CountTerms(int count, int start)
-    {
-        if ((_terms += count) > Limits.SearchTermsMax)
-        {
-            throw SyntaxError(start, $"a query may have at most {Limits.SearchTermsMax} words and conditions; split it");
-        }
     }
 
     private SearchExpression ReadAlternatives()
@@ -134,10 +125,17 @@ internal sealed class QueryParser(string text) : ConditionParser(text, isQuery: 
             SearchCondition field = ReadField();
             if (TryConsume(':'))
             {
-                return ReadTerm(start, field);
+                string? advice = ForeignSyntax.AdviceAfterColon(Text.AsSpan(At));
+                return advice is null ? ReadTerm(start, field) : throw SyntaxError(At, advice);
             }
 
-            if (IsAtSignOperator() || PeekWord() is "EXISTS" or "MISSING" or "CONTAINS")
+            bool isPlainWord = field is { Part: not SearchPart.Header, Path: [] };
+            if (Next == '(' && !isPlainWord)
+            {
+                throw SyntaxError(At, ForeignSyntax.Function);
+            }
+
+            if (IsAtSignOperator() || IsAtOtherOperator(isPlainWord))
             {
                 SearchCondition condition = ReadComparison(field);
                 return new SearchComparison(SourceFrom(start), condition);
@@ -175,6 +173,11 @@ internal sealed class QueryParser(string text) : ConditionParser(text, isQuery: 
                     SourceFrom(start), field with { Operator = SearchOperator.Contains, Operand = Encoding.UTF8.GetBytes(term) });
         }
 
+        if (term.Contains('\e', StringComparison.Ordinal))
+        {
+            throw SyntaxError(termStart, "colour codes are no part of words; leave them out, or put the text between stars");
+        }
+
         int words = CountWords(term);
         CountTerms(words - 1, start);
         return words > 0
@@ -203,6 +206,26 @@ internal sealed class QueryParser(string text) : ConditionParser(text, isQuery: 
     {
         SkipSpace();
         return Next is '=' or '<' or '>' || Text.AsSpan(At).StartsWith("!=") || PeekWord() is "!CONTAINS" or "!EXISTS";
+    }
+
+    /// <summary>True before an operator of this or another language. Reads nothing.</summary>
+    /// <param name="isPlainWord">True after a bare <c>key</c> or <c>value</c>, which may begin a sentence such as "key in use".</param>
+    private bool IsAtOtherOperator(bool isPlainWord)
+    {
+        int start = At;
+        string name = ReadOperator();
+        bool isWhole = name.EndsWith('~') || Next is '\0' or '(' or ')' or '[' or '"' or '\'' || char.IsWhiteSpace(Next);
+        SkipSpace();
+        bool isOperator = name switch
+        {
+            "EXISTS" or "MISSING" or "CONTAINS" or "BETWEEN" or "NOT BETWEEN" or "!BETWEEN" => true,
+            "IN" or "NOT IN" or "!IN" => !isPlainWord || Next is '(' or '[',
+            "IS" => !isPlainWord || ReadOperator() is "NULL" or "NOT NULL",
+            "HAS" => !isPlainWord,
+            _ => ForeignSyntax.AdviceForOperator(name) is not null,
+        };
+        At = start;
+        return isWhole && isOperator;
     }
 
     /// <summary>Skips spaces, and returns the next word in upper case without reading it.</summary>

@@ -27,17 +27,23 @@ public enum SearchOperator
     /// <summary><c>contains</c>; negated, <c>!contains</c>.</summary>
     Contains,
 
-    /// <summary><c>&lt;</c>, of numbers.</summary>
+    /// <summary><c>&lt;</c>, of numbers or times.</summary>
     Less,
 
-    /// <summary><c>&lt;=</c>, of numbers.</summary>
+    /// <summary><c>&lt;=</c>, of numbers or times.</summary>
     LessOrEqual,
 
-    /// <summary><c>&gt;</c>, of numbers.</summary>
+    /// <summary><c>&gt;</c>, of numbers or times.</summary>
     Greater,
 
-    /// <summary><c>&gt;=</c>, of numbers.</summary>
+    /// <summary><c>&gt;=</c>, of numbers or times.</summary>
     GreaterOrEqual,
+
+    /// <summary><c>in</c>; negated, <c>not in</c>.</summary>
+    In,
+
+    /// <summary><c>between</c>, of numbers or times and including both ends; negated, <c>not between</c>.</summary>
+    Between,
 }
 
 /// <summary>One step of the path to a JSON field.</summary>
@@ -64,6 +70,9 @@ public sealed record SearchCondition
     /// <summary>The path to a field of the part's JSON; empty for the whole part.</summary>
     public IReadOnlyList<SearchStep> Path { get; internal init; } = [];
 
+    /// <summary>The field as it was written.</summary>
+    public string FieldSource { get; internal init; } = "";
+
     /// <summary>The comparison.</summary>
     public SearchOperator Operator { get; internal init; }
 
@@ -72,6 +81,12 @@ public sealed record SearchCondition
 
     /// <summary>The value to compare with: text as UTF-8, or the bytes after <c>hex:</c>.</summary>
     public ReadOnlyMemory<byte> Operand { get; internal init; }
+
+    /// <summary>The upper end of <c>between</c>; <see cref="Operand"/> is the lower one.</summary>
+    public ReadOnlyMemory<byte> UpperOperand { get; internal init; }
+
+    /// <summary>For <c>in</c>, a condition with <c>=</c> for each operand.</summary>
+    public IReadOnlyList<SearchCondition> Alternatives { get; internal init; } = [];
 
     /// <summary>True when the operand was written as <c>hex:</c>.</summary>
     public bool IsBinary { get; internal init; }

@@ -8,6 +8,18 @@ public abstract class SearchExpression
     /// <summary>This part as it was written.</summary>
     public string Source { get; }
 
+    /// <summary>The terms and comparisons in this part, in the order in which they were written.</summary>
+    public IEnumerable<SearchExpression> Leaves => this switch
+    {
+        SearchGroup group => group.Parts.SelectMany(static part => part.Leaves),
+        SearchNegation negation => negation.Negated.Leaves,
+        _ => [this],
+    };
+
+    /// <summary>The conditions in this part. A field before a colon is the condition that it exists.</summary>
+    public IEnumerable<SearchCondition> Conditions =>
+        Leaves.Select(static leaf => (leaf as SearchComparison)?.Condition ?? (leaf as SearchTerm)?.Field).OfType<SearchCondition>();
+
     /// <summary>Parses a query. Returns null for blank text.</summary>
     /// <exception cref="SearchSyntaxException">The text is invalid, too long or too deeply nested.</exception>
     public static SearchExpression? Parse(string text)

@@ -85,6 +85,9 @@ internal sealed partial class FakeBroker : IAsyncDisposable
     /// <summary>True to serve Search, without matches, as a broker that does not know Query.</summary>
     public bool HasSearch { get; set; }
 
+    /// <summary>True to serve Query, without matches, as a broker that takes "in" and "between" for words.</summary>
+    public bool HasQuery { get; set; }
+
     public string Address => $"127.0.0.1:{_port.Numbers[0]}";
 
     public static async Task<FakeBroker> StartAsync(params (string Topic, int Partitions)[] topics)
@@ -161,6 +164,11 @@ internal sealed partial class FakeBroker : IAsyncDisposable
             (_, responses, _) => HasSearch
                 ? responses.WriteAsync(new SearchResponse { Done = true })
                 : throw new RpcException(new Status(StatusCode.Unimplemented, "no search")));
+        services.ServerStreaming(
+            Method.Create(ConsumerReflection.Descriptor.Services[0], "Query", SearchRequest.Parser, SearchResponse.Parser),
+            (_, responses, _) => HasQuery
+                ? responses.WriteAsync(new SearchResponse { Done = true })
+                : throw new RpcException(new Status(StatusCode.Unimplemented, "no query")));
         Access.AddTo(services, this);
         FakeAdmin.Add(services, this);
         FakeGroups.Add(services, this);

@@ -40,4 +40,21 @@ public sealed class OlderBrokerSearchTests
             Assert.Contains($"{broker.Address} is too old for queries", error.Message);
         }
     }
+
+    [Theory]
+    [InlineData("a or not value.level in (error, warn)")]
+    [InlineData("value.total between 1 and 2")]
+    public async Task A_broker_that_would_take_an_operator_for_a_word_is_refused(string query)
+    {
+        await using FakeBroker broker = await FakeBroker.StartAsync(("orders", 1));
+        broker.HasQuery = true;
+        await using LogBrokerClient client = Clients.Of(broker);
+        await ConsumerRun.ProduceAsync(client, 0, 1, topic: "orders");
+        Assert.Empty(await client.SearchAsync("orders", new() { Query = "logged in" }).ToListAsync());
+
+        var error = await Assert.ThrowsAsync<LogBrokerException>(
+            () => client.SearchAsync("orders", new() { Query = query }).ToListAsync().AsTask());
+        Assert.Equal(ErrorCode.UnsupportedVersion, error.Reason);
+        Assert.Contains("too old for 'in' and 'between'", error.Message);
+    }
 }

@@ -30,7 +30,9 @@ internal sealed class DecodingMatcher : IRecordMatcher, IDisposable
     public bool HasDecoded { get; private set; }
 
     /// <summary>Never rules out a record with a schema: its numbers, enums and field names are not in its bytes as text.</summary>
-    public bool MayMatch(ReadOnlySpan<byte> records) => RecordParts.Any(records, _hasSchema) || _matcher.MayMatch(records);
+    public bool MayMatch(ReadOnlySpan<byte> records) => AnyHasSchema(records) || _matcher.MayMatch(records);
+
+    public bool AnyHasSchema(ReadOnlySpan<byte> records) => RecordParts.Any(records, _hasSchema);
 
     public bool Matches(in RecordParts record) => _matcher.Matches(record.With(
         Decode(record.Key, HeaderOf(record, "__key_schema_id"u8), _key),

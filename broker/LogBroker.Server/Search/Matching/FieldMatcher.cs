@@ -5,10 +5,12 @@ using LogBroker.Protocol;
 namespace LogBroker.Server;
 
 /// <summary>Selects the key, the value or headers of a record, for a test of them or of their JSON fields. Immutable.</summary>
-internal abstract class FieldMatcher(SearchCondition field) : IRecordMatcher
+internal abstract class FieldMatcher(SearchCondition field, bool isNegated = false) : IRecordMatcher
 {
+    /// <summary>Enough for the longest time with its signs escaped.</summary>
+    private const int TimeBytesMax = 96;
+
     private readonly SearchPart _part = field.Part;
-    private readonly bool _isNegated = field.IsNegated;
     private readonly byte[] _headerName = Encoding.UTF8.GetBytes(field.HeaderName);
 
     /// <summary>Empty for the whole key, value or header.</summary>
@@ -18,7 +20,7 @@ internal abstract class FieldMatcher(SearchCondition field) : IRecordMatcher
 
     public abstract bool MayMatch(ReadOnlySpan<byte> records);
 
-    public bool Matches(in RecordParts record) => _isNegated != _part switch
+    public bool Matches(in RecordParts record) => isNegated != _part switch
     {
         SearchPart.Key => !record.Key.IsNull && MatchesPart(record.Key.Span),
         SearchPart.Value => !record.Value.IsNull && MatchesPart(record.Value.Span),
@@ -33,6 +35,25 @@ internal abstract class FieldMatcher(SearchCondition field) : IRecordMatcher
 
     /// <summary>The result for a header that has the name and a null value.</summary>
     protected virtual bool MatchesNullHeader() => false;
+
+    protected static bool IsString(ReadOnlySpan<byte> bytes) => bytes is [(byte)'"', .., (byte)'"'];
+
+    /// <summary>Reads a number, quoted or not.</summary>
+    protected static bool TryReadNumber(ReadOnlySpan<byte> bytes, out NumberText number) =>
+        NumberText.TryParse(Unquoted(bytes), out number);
+
+    /// <summary>Reads a time, quoted or not.</summary>
+    protected static Int128? TimeIn(ReadOnlySpan<byte> bytes)
+    {
+        ReadOnlySpan<byte> text = Unquoted(bytes);
+        return text.Length <= TimeBytesMax ? SearchTime.Parse(JsonEscapes.Unescape(text, stackalloc byte[TimeBytesMax])) : null;
+    }
+
+    private static ReadOnlySpan<byte> Unquoted(ReadOnlySpan<byte> bytes)
+    {
+        bytes = bytes[Ascii.Trim(bytes)];
+        return IsString(bytes) ? bytes[1..^1] : bytes;
+    }
 
     private bool MatchesHeaders(HeaderCursor headers)
     {

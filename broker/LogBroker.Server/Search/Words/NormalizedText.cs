@@ -7,13 +7,27 @@ internal readonly ref struct NormalizedText
 {
     private readonly byte[] _buffer;
 
-    public NormalizedText(ReadOnlySpan<byte> bytes)
+    /// <param name="bytes">The text.</param>
+    /// <param name="asDisplayed">True to blank terminal codes and compose accents, as for words. Text and <c>=</c> are literal.</param>
+    public NormalizedText(ReadOnlySpan<byte> bytes, bool asDisplayed)
     {
         int upperBytes = UpperCase.BytesMax(bytes.Length);
-        bool hasEscapes = bytes.Contains((byte)'\\');
-        _buffer = ArrayPool<byte>.Shared.Rent(upperBytes + (hasEscapes ? bytes.Length : 0));
-        Bytes = UpperCase.Of(hasEscapes ? JsonEscapes.Unescape(bytes, _buffer.AsSpan(upperBytes)) : bytes, _buffer.AsSpan(0, upperBytes));
+        _buffer = ArrayPool<byte>.Shared.Rent(upperBytes + bytes.Length);
+        Span<byte> scratch = _buffer.AsSpan(upperBytes);
+        ReadOnlySpan<byte> text = bytes.Contains((byte)'\\') ? JsonEscapes.Unescape(bytes, scratch) : bytes;
+        IsLiteral = !asDisplayed || (!text.Contains(TerminalCodes.Escape) && Composition.IndexOfMark(text) < 0);
+        if (!IsLiteral)
+        {
+            text.CopyTo(scratch);
+            TerminalCodes.Blank(scratch[..text.Length]);
+            text = Composition.Apply(scratch[..text.Length]);
+        }
+
+        Bytes = UpperCase.Of(text, _buffer.AsSpan(0, upperBytes));
     }
+
+    /// <summary>False if terminal codes or accents may have been changed.</summary>
+    public bool IsLiteral { get; }
 
     /// <summary>Valid until disposal.</summary>
     public ReadOnlySpan<byte> Bytes { get; }

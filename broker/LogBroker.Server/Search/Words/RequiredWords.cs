@@ -38,14 +38,24 @@ internal sealed class RequiredWords
             return OfSubstring(operand, source);
         }
 
+        if (condition is { IsNegated: false, Operator: SearchOperator.In })
+        {
+            return WordFilter.Any([.. condition.Alternatives.Select(alternative => Of(alternative, source))]);
+        }
+
         if (condition is not { IsNegated: false, Operator: SearchOperator.Equal })
         {
-            return None(source, "which serves only words, = and contains");
+            return None(source, "which serves only words, =, in and contains");
         }
 
         if (condition.Path.Count > 0 && NumberText.TryParse(operand, out _))
         {
             return None(source, "because JSON can write a number in many ways; write FIELD:NUMBER in a query to find it as a word");
+        }
+
+        if (ConditionMatcher.TimeOf(condition) is not null)
+        {
+            return None(source, "because a time can be written in many ways");
         }
 
         if (HasBackslash(operand, source))
@@ -54,7 +64,7 @@ internal sealed class RequiredWords
         }
 
         var hashes = new List<uint>();
-        WordHashes.AddAll(operand, hashes.Add);
+        WordHashes.AddLiteral(operand, hashes.Add);
         return All(hashes) ?? None(source, "which has words only");
     }
 
@@ -66,7 +76,7 @@ internal sealed class RequiredWords
             return null;
         }
 
-        using var normalized = new NormalizedText(text);
+        using var normalized = new NormalizedText(text, asDisplayed: false);
         var hashes = new List<uint>();
         for (var words = new WordCursor(normalized.Bytes); words.MoveNext();)
         {

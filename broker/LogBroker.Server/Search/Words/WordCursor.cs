@@ -13,7 +13,7 @@ internal ref struct WordCursor(ReadOnlySpan<byte> text, int at = 0)
 
     public int End { get; private set; } = at;
 
-    /// <summary>True if the word is a Chinese or Japanese character, which no neighbour can extend.</summary>
+    /// <summary>True if the word is a character of a script without spaces, which no neighbour can extend.</summary>
     public bool IsCharacter { get; private set; }
 
     public readonly ReadOnlySpan<byte> Current => _text[Start..End];

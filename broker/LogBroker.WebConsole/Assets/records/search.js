@@ -4,7 +4,7 @@ import { fill, h, update } from '../shared/dom.js';
 import { count, counted, size } from '../shared/format.js';
 import { matchCounts } from './match-counts.js';
 import { offlineNotice, recordList } from './record-list.js';
-import { empty, failure, meter } from '../shared/widgets.js';
+import { empty, failure, meter, notice } from '../shared/widgets.js';
 
 export function search({ topic, asked, signal }) {
     const list = recordList(topic, signal);
@@ -28,6 +28,8 @@ export function search({ topic, asked, signal }) {
         fill(status, matches(), isFirst ? searched : 'That is all.',
             progress.bytesSkipped > 0 && ` The index ruled out ${size(progress.bytesSkipped)}.`,
             progress.recordsDeleted > 0 && ` ${count(progress.recordsDeleted)} were deleted before the search got to them.`);
+        const reasons = list.length ? [] : progress.noMatchNote?.split('\n') ?? [];
+        if (reasons.length) return fill(foot, h('div.stack', reasons.map(reason => notice('warn', reason))));
         fill(foot, !list.length && empty('Nothing matches', 'A word matches whole words; ', h('code', '*4711*'),
             ' matches anywhere. Queries look like ', h('code', 'timeout or "connection reset"'), ' and ',
             h('code', 'value.total > 100 and berlin'), '.'));

@@ -24,6 +24,8 @@ public sealed class CliSearchTests(CliBroker broker)
         CliRun none = await Search("value.n = 1", "-o", "json");
         Assert.Equal(0, JsonDocument.Parse(none.Output).RootElement.GetProperty("records").GetArrayLength());
         Assert.Contains("--where 'value.n = 1'", none.Error);
+        Assert.Contains("note: no record that was read has the field \"value.m\"", (await Search("-w", "value.m = x")).Error);
+        Assert.Contains("note: \"a*\" was compared literally", (await Search("-w", "key = a*")).Error);
     }
 
     [Fact]

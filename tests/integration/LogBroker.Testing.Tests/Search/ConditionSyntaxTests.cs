@@ -17,6 +17,7 @@ public sealed class ConditionSyntaxTests
     [InlineData("headers.\"a b\" !contains \"\\u00e9\\n\\\"\"", "Header(a b) not Contains é\n\"")]
     [InlineData("key = hex:4142 && key = 'hex:41' AND value missing", "Key Equal AB; Key Equal hex:41; Value not Exists ")]
     [InlineData("value.größe exists and value = and", "Value/größe Exists ; Value Equal and")]
+    [InlineData("key = a|b* and value.a not between 1 and 2 and key in (a)", "Key Equal a|b*; Value/a not Between 1; Key In ")]
     [InlineData(" ", "")]
     public void Conditions_are_parsed(string text, string expected) =>
         Assert.Equal(expected, string.Join("; ", SearchCondition.Parse(text).Select(c =>
@@ -44,7 +45,15 @@ public sealed class ConditionSyntaxTests
     [InlineData("value.a[^-1] = a", "index from 0")]
     [InlineData("value.a[1^ = a", "expected ]")]
     [InlineData("value.a > ^1,5", "expected a number")]
-    [InlineData("value.a > ^2026-02-14", "numbers only")]
+    [InlineData("value.a > ^2026-02-30", "or a time")]
+    [InlineData("value.a > 2026-02-14^ 08:30", "write a T")]
+    [InlineData("value.a in ^1, 2", "a list in parentheses")]
+    [InlineData("value.a in (1 ^2)", "expected a comma")]
+    [InlineData("value.a in (^)", "something to compare with")]
+    [InlineData("value.a between 1 ^to 2", "expected 'and'")]
+    [InlineData("value.a between 2 and ^1", "the lower one comes first")]
+    [InlineData("value.a between 1 and ^2026-01-01", "two numbers or two times")]
+    [InlineData("value.a ^is null", "FIELD missing")]
     public void An_error_points_at_the_fault(string marked, string problem)
     {
         var error = Assert.Throws<SearchSyntaxException>(() => SearchCondition.Parse(marked.Replace("^", "")));

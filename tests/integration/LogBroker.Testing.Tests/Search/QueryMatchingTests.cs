@@ -32,6 +32,32 @@ public sealed class QueryMatchingTests
     [InlineData("台市", "台北市", false)]
     [InlineData("101", "台北101", true)]
     [InlineData("cafe", "cafe\u0301", false)]
+    [InlineData("café", "CAFE\u0301", true)]
+    [InlineData("cafe\u0301", "café", true)]
+    [InlineData("café", """ "cafe\u0301" """, true)]
+    [InlineData("việt", "vie\u0302\u0323t", true)]
+    [InlineData("istanbul", "I\u0307stanbul", true)]
+    [InlineData("한글", "\u1112\u1161\u11ab\u1100\u1173\u11af.txt", true)]
+    [InlineData("ガス", "カ\u3099ス", true)]
+    [InlineData("ล้มเหลว", "การชำระเงินล้มเหลวกรุณาลองใหม่", true)]
+    [InlineData("ลมเหลว", "การชำระเงินล้มเหลว", false)]
+    [InlineData("\"error no\"", "\e[1;31mERROR\e(B\e[m no disk", true)]
+    [InlineData("value.log:error", """{"log": "\u001b[38;5;196mERROR\u001b[0m"}""", true)]
+    [InlineData("0m", "ERROR\e[0m", false)]
+    [InlineData("*[0m*", "ERROR\e[0m", true)]
+    [InlineData("value.a in (x, 'y z', 4.2e1)", """{"a": 42}""", true)]
+    [InlineData("value.a in [x,y]", """{"a": "xy"}""", false)]
+    [InlineData("value.a not in (x, y)", """{"a": "y"}""", false)]
+    [InlineData("value.a not in (x, y)", "{}", true)]
+    [InlineData("value.a between 100 and 200", """{"a": 200}""", true)]
+    [InlineData("value.a between 100 and 200", """{"a": [50, 300]}""", false)]
+    [InlineData("value.a not between 100 and 200", """{"a": 99.9}""", true)]
+    [InlineData("value.a > 2026-01-15", """{"a": "2026-01-15T00:00:00.000000001Z"}""", true)]
+    [InlineData("value.a > 2026-01-15", """{"a": "2026-01-15T00:30:00\u002B01:00"}""", false)]
+    [InlineData("value.a < 2026-01-15T08:30-0130", """{"a": "2026-01-15 09:59:59,5"}""", true)]
+    [InlineData("value.a < 2026-01-15", """{"a": 5}""", false)]
+    [InlineData("value.a = 2026-01-15T09:30+01", """{"a": "2026-01-15T08:30:00.000Z"}""", true)]
+    [InlineData("value.a between 2026-01-01 and '2026-01-15 00:00'", """{"a": "2026-01-15"}""", true)]
     [InlineData("ok", "\u2714\ufe0fok", true)]
     [InlineData("value.a:x", """{"a": {"b": ["y x"]}}""", true)]
     [InlineData("value.a:x", """{"a": "y", "b": "x"}""", false)]
@@ -80,6 +106,7 @@ public sealed class QueryMatchingTests
         byte[][] pieces =
         [
             .. """ |"|\|\n|\u0041|\u53f0|\"|{|}|[|,|:|-|.|a|b|ı|é|台|1|e|n""".Split('|').Select(Encoding.UTF8.GetBytes),
+            .. "\e[1m|\e|\\u001b[0;3m|m|\u0301|\\u0307|I|ล|\u0e49|\u1112|\u1161|か|\u3099".Split('|').Select(Encoding.UTF8.GetBytes),
             [0xC3], [0x80], [0],
         ];
         var random = new Random(5);
@@ -107,17 +134,27 @@ public sealed class QueryMatchingTests
         Assert.InRange(checkedMatches, 3_000, int.MaxValue);
     }
 
+    /// <summary>Users have files with this version of the words. If the entries change, raise the version.</summary>
+    [Fact]
+    public void I2_The_entries_of_a_text_change_only_with_the_version()
+    {
+        var hashes = new List<uint>();
+        WordHashes.AddAll("\e[31mError\e[0m 10.3.87.26 re\u0301sume\u0301 ล้ม 台北 a\\nb İ 1.5"u8, hashes.Add);
+        uint checksum = Crc32C.Compute(Encoding.ASCII.GetBytes(string.Join(' ', hashes.Order())));
+        Assert.Equal((2, 3_512_812_310u), (WordHashes.Version / 1000, checksum));
+    }
+
     [Fact]
     public void Matching_words_allocates_nothing_per_record()
     {
         using var builder = new BatchBuilder(Limits.BatchBytesMax);
         for (int i = 0; i < 5_000; i++)
         {
-            Assert.True(builder.TryAppend(0, Bytes("key"), Bytes("""{"a": "timeouts\nof müller"}"""), []));
+            Assert.True(builder.TryAppend(0, Bytes("key"), Bytes("""{"a": "timeouts\nof mu\u0308ller\u001b[0m"}"""), []));
         }
 
         ReadOnlySpan<byte> batch = builder.Finish().Span;
-        var sieve = new Sieve(query: "timeout or value.a:\"müller of\" or not müll*");
+        var sieve = new Sieve(query: "timeout or value.a:\"müller of\" or not müll* or value.a > 2026-01-15");
 
         // What a record allocates shows in every pass. What the runtime and the shared pools allocate once does not.
         long fewestBytes = long.MaxValue;

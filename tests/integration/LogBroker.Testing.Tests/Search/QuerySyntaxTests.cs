@@ -21,6 +21,10 @@ public sealed class QuerySyntaxTests
     [InlineData("value.a:*x*", "Value Contains x")]
     [InlineData("(value.total>100 or key = a)b", "and(or(Value Greater 100, Key Equal a), b)")]
     [InlineData("(value.a exists) key !contains \")\" key = a:b", "and(Value Exists , Key not Contains ), Key Equal a:b)")]
+    [InlineData("logged in key in use value is wrong key not found", "and(logged, in, key, in, use, value, is, wrong, key, not(found))")]
+    [InlineData("value.a in-flight a|b", "and(value.a, in-flight, a|b)")]
+    [InlineData("key = 'a|b*' value.a:\"1..2\"", "and(Key Equal a|b*, Value/1:1..2)")]
+    [InlineData("value.a between 1 and 2 and b", "and(Value Between 1, b)")]
     [InlineData(" \t", "")]
     public void Queries_are_parsed(string text, string expected) => Assert.Equal(expected, Show(SearchExpression.Parse(text)));
 
@@ -43,6 +47,26 @@ public sealed class QuerySyntaxTests
     [InlineData("a ^$$", "between stars")]
     [InlineData("a ^-b", "write 'not'")]
     [InlineData("^“a b”", "typographic")]
+    [InlineData("^\"\\u001b[31m\"", "colour codes")]
+    [InlineData("value.a ^like 'err%'", "FIELD:prefix*")]
+    [InlineData("value.a ^NOT LIKE 'err%'", "!contains")]
+    [InlineData("value.a ^~ err", "no patterns")]
+    [InlineData("value.a ^is not null", "FIELD exists")]
+    [InlineData("key ^is null", "FIELD missing")]
+    [InlineData("value.a ^not contains err", "write FIELD !contains")]
+    [InlineData("value.a ^not exists", "write FIELD missing")]
+    [InlineData("header.a ^gt 5", "as a sign")]
+    [InlineData("value.a in ^error", "a list in parentheses")]
+    [InlineData("value.a.contains^(\"x\")", "no functions")]
+    [InlineData("value.a = ^err*", "FIELD:prefix*")]
+    [InlineData("value.a = ^a|b", "FIELD in (a, b)")]
+    [InlineData("value.a:^a|b", "FIELD in (a, b)")]
+    [InlineData("value.a:^(a or b)", "FIELD in (a, b)")]
+    [InlineData("value.a:^[100 TO 200]", "between")]
+    [InlineData("value.a:^{100 to *}", "between")]
+    [InlineData("value.a:^100..200", "between")]
+    [InlineData("value.a = ^100..200", "between")]
+    [InlineData("value.a:^>100", "FIELD >= 100")]
     public void An_error_points_at_the_fault(string marked, string problem)
     {
         var error = Assert.Throws<SearchSyntaxException>(() => SearchExpression.Parse(marked.Replace("^", "")));
@@ -60,6 +84,7 @@ public sealed class QuerySyntaxTests
         Assert.Contains("at most 32", ErrorOf(new string('(', 16_000)));
         Assert.Contains("at most 1024", ErrorOf(Repeat("a ", 1_025)));
         Assert.Contains("at most 1024", ErrorOf(Repeat("a-", 1_025)));
+        Assert.Contains("at most 1024", ErrorOf($"key in ({Repeat("a,", 1_024)}a)"));
         Assert.Equal("a", Show(SearchExpression.Parse(Repeat("(", 32) + "a" + Repeat(")", 32))));
         Assert.Equal("a", Show(SearchExpression.Parse(Repeat("not ", 4_000) + "a")));
         Assert.True(new Sieve(query: string.Join(" or ", Enumerable.Range(1, 1_024).Select(i => $"id{i}"))).Matches("id1024"));
@@ -72,6 +97,7 @@ public sealed class QuerySyntaxTests
         [
             "key", "value", "header", ".", "[", "]", "\"", "'", "\\", "u", " ", " ", " and ", " or ", "not ", "=", "!", ">", "1",
             "hex:", "\0", "é", "(", ")", "*", ":", "-", "台", "\ud800", "\u0301", " exists", " contains ", "a", "ß",
+            " in ", ",", " between ", "..", "|", "\e", "2026-01-15",
         ];
         var random = new Random(41);
         int parsed = 0;

@@ -23,8 +23,11 @@ internal sealed record PlainRecord(string Key, string Message, int Total, string
 internal sealed partial class RandomSearch(Random random, int rareWords)
 {
     private static readonly string[] Common =
-        ["time", "Timeout", "timeouts", "müller", "MÜLLER", "ПРИВЕТ", "привет", "台", "北", "n", "7", "47"];
-    private static readonly string[] Signs = [" ", " ", "-", ".", ":", "\n", "\"", "/", "_", ", ", "€", ""];
+    [
+        "time", "Timeout", "timeouts", "müller", "MÜLLER", "mu\u0308ller", "ПРИВЕТ", "привет", "台", "北", "n", "7", "47", "ล้ม", "เหลว",
+    ];
+
+    private static readonly string[] Signs = [" ", " ", "-", ".", ":", "\n", "\"", "/", "_", ", ", "€", "", "\e[0m", "\e[1;31m"];
 
     public PlainRecord NextRecord() => new(Text(2).Replace("\"", ""), Text(6), random.Next(100), Text(1), random.Next(2) == 0);
 
@@ -43,12 +46,16 @@ internal sealed partial class RandomSearch(Random random, int rareWords)
             : ($"({a} and not {b})", r => first(r) && !second(r));
     }
 
-    private static string[] WordsOf(string text) => [.. Word().Matches(text).Select(m => m.Value.ToUpperInvariant())];
+    private static string[] WordsOf(string text) =>
+    [
+        .. Word().Matches(text.Replace("\e[0m", " ").Replace("\e[1;31m", " ").Replace("u\u0308", "ü"))
+            .Select(m => m.Value.ToUpperInvariant()),
+    ];
 
     private static bool HasPhrase(string text, string[] phrase, bool isPrefix) =>
         $" {string.Join(' ', WordsOf(text))} ".Contains($" {string.Join(' ', phrase)}{(isPrefix ? "" : " ")}", StringComparison.Ordinal);
 
-    [GeneratedRegex(@"[台北]|[\p{L}\p{N}-[台北]]+")]
+    [GeneratedRegex(@"[台北\p{IsThai}]|[\p{L}\p{N}-[台北\p{IsThai}]]+")]
     private static partial Regex Word();
 
     private (string Query, Func<PlainRecord, bool> Matches) NextLeaf(PlainRecord sample)
@@ -59,7 +66,7 @@ internal sealed partial class RandomSearch(Random random, int rareWords)
         string[] phrase = [.. words.Skip(random.Next(words.Length)).Take(1 + random.Next(2))];
         string quoted = SearchCondition.Quote(string.Join(' ', phrase).ToLowerInvariant());
         string[] prefix = [.. phrase[..^1], phrase[^1][..(1 + random.Next(phrase[^1].Length))]];
-        return random.Next(9) switch
+        return random.Next(11) switch
         {
             0 => ($"value.m:{quoted}", r => HasPhrase(r.Message, phrase, false)),
             1 => ($"\"{string.Join('-', prefix)}\"*", r => r.Texts.Any(text => HasPhrase(text, prefix, true))),
@@ -68,6 +75,8 @@ internal sealed partial class RandomSearch(Random random, int rareWords)
             4 => ($"key = {SearchCondition.Quote(sample.Key)}", r => r.Key == sample.Key),
             5 => ($"value.m = {SearchCondition.Quote(sample.Message)}", r => r.Message == sample.Message),
             6 => ($"header.source:{quoted}", r => HasPhrase(r.Source, phrase, false)),
+            7 => ($"key in (w1, {SearchCondition.Quote(sample.Key)})", r => r.Key == "w1" || r.Key == sample.Key),
+            8 => ($"value.t between {sample.Total} and {sample.Total + 9}", r => r.Total >= sample.Total && r.Total <= sample.Total + 9),
             _ => (quoted, r => r.Texts.Any(text => HasPhrase(text, phrase, false))),
         };
     }

@@ -46,13 +46,34 @@ public sealed class SchemaSearchTests(SearchedBroker broker) : IClassFixture<Sea
         ConsumedRecord paid = await Client.SearchAsync(topic, new() { Query = "paid value.id:47110700", NewestFirst = true }).SingleAsync();
         Assert.Equal(orders[700].Value!.Value.ToArray(), paid.Value!.Value.ToArray());
 
-        // A released search sees the stored bytes, also where the index has the decoded words.
-        Assert.Equal([(0, 3_000)], (await Client.FindAsync(topic, new SearchQuery { Where = ["value.city = Berlin"] })).Matches);
-        Assert.Empty((await Client.FindAsync(topic, new SearchQuery { Text = "PAID" })).Matches);
+        var byField = await Client.FindAsync(topic, new SearchQuery { Where = ["value.city = Berlin"] });
+        Assert.Equal([(0, 50), (0, 700), (0, 3_000)], byField.Matches);
+
+        // Text sees the stored bytes, also where the index has the decoded words.
+        var byText = await Client.FindAsync(topic, new SearchQuery { Text = "PAID" });
+        Assert.Empty(byText.Matches);
+        Assert.Contains("--decode", byText.Progress.NoMatchNote);
         Assert.Equal([(0, 700)], (await Client.FindAsync(topic, new SearchQuery { Text = "PAID", Decode = true })).Matches);
         var stored = await Client.FindAsync(
             topic, new SearchQuery { Where = [$"value = hex:{Convert.ToHexString(orders[700].Value!.Value.Span)}"] });
         Assert.Equal([(0, 700)], stored.Matches);
+        Assert.Contains("stored bytes", (await Client.FindAsync(topic, "value = hex:00")).Progress.NoMatchNote);
+    }
+
+    [Fact]
+    public async Task A_timestamp_is_compared_with_a_time_and_a_number_gets_a_note()
+    {
+        const string Text =
+            """{"type":"record","name":"Due","fields":[{"name":"due","type":{"type":"long","logicalType":"timestamp-millis"}}]}""";
+        string topic = await Client.CreateAsync("due", 1);
+        int id = (await Client.Schemas.RegisterAsync("due-value", new SchemaDefinition(SchemaFormat.Avro, Text))).Version.Id;
+
+        // Avro writes 1 as 2, and 63 as 126.
+        await Client.WriteAsync(topic, [new((byte[])[0, 0, 0, 0, (byte)id, 2]), new((byte[])[0, 0, 0, 0, (byte)id, 126])]);
+        Assert.Equal([(0, 1)], (await Client.FindAsync(topic, "value.due > 1970-01-01T00:00:00.001Z")).Matches);
+        Assert.Equal([(0, 0)], (await Client.FindAsync(topic, "value.due = 1970-01-01T01:00:00.001+01:00")).Matches);
+        Assert.Contains("if it holds a time", (await Client.FindAsync(topic, "value.due > 1")).Progress.NoMatchNote);
+        Assert.Contains("if it holds a time", (await Client.FindAsync(topic, "value.due = 63")).Progress.NoMatchNote);
     }
 
     [Fact]
