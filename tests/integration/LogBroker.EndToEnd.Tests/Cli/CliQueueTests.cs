@@ -72,7 +72,8 @@ public sealed class CliQueueTests(CliBroker broker) : IClassFixture<CliBroker>
 
         await queue.Until("unfinished", 4);
         string[] scheduled = ["4102444799999.25 scheduled 0", "4102444800 scheduled 0", "4.1024448E12 scheduled 0"];
-        Assert.Equal([.. scheduled, "60000 ready 0"], await queue.Peek());
+        string[] all = await queue.Peek();
+        Assert.Equal([.. scheduled, "60000 ready 0"], all);
         (await queue.Run("work", "-n", "1", "--", "grep", "-qx", "60000")).MustSucceed();
         await queue.Until("invalidSchedules", 1);
         Assert.Equal(scheduled, await queue.Peek());
