@@ -43,6 +43,12 @@ internal sealed class PartitionOpener(
         ReplicaIdentity identity = _identities.Of(partition);
         LogOpening opening = OpenLog(topic.Config, id, path, name, damage, ref identity);
         scannedBytes = opening.Report.ScannedBytes;
+        if (!identity.HasVotingRights && !env.Self.IsStandalone && MayStartInsideBatch(opening.Log))
+        {
+            opening.Log!.Dispose();
+            opening = PartitionLog.OpenEmptied(env.Logs, id, path, topic.Config, OptionsOf(id));
+        }
+
         if (opening.Damage is { IsTransient: true } full)
         {
             ControlLog.NotHosted(env.Self.Log, name.ToString(), full.ToString());
@@ -232,6 +238,12 @@ internal sealed class PartitionOpener(
         LogTruncation(name, opening);
         return opening;
     }
+
+    /// <summary>
+    /// A log start may lie inside a batch. A log that has lost all its segments would fetch from there, and the leader would take the
+    /// batch that begins earlier for damage of its own (R21).
+    /// </summary>
+    private static bool MayStartInsideBatch(PartitionLog? log) => log is { SegmentCount: 0 } && log.Bounds.LogStart > Offset.Zero;
 
     private void GiveUpVotingRights(PartitionId id, ref ReplicaIdentity identity)
     {

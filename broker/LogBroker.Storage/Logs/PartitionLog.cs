@@ -145,6 +145,12 @@ public sealed class PartitionLog : IDisposable
             return opening;
         }
 
+        return OpenEmptied(env, id, directory, config, options);
+    }
+
+    /// <summary>Removes a closed log, and opens an empty one that begins at 0. The replica must have no voting rights.</summary>
+    public static LogOpening OpenEmptied(LogEnvironment env, PartitionId id, string directory, TopicConfig config, LogOpenOptions options)
+    {
         LogRecovery.RemoveAll(env, id, directory);
         return Open(env, id, directory, config, options);
     }

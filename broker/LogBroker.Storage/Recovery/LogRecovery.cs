@@ -62,7 +62,7 @@ internal sealed class LogRecovery
         }
     }
 
-    /// <summary>Removes every file and the state of the log. The log that opens next is empty and begins at 0.</summary>
+    /// <summary>Removes the files and the state of the log, except saved cuts. The log that opens next is empty and begins at 0.</summary>
     public static void RemoveAll(LogEnvironment env, PartitionId id, string directory)
     {
         var batch = new StateBatch();
@@ -71,7 +71,11 @@ internal sealed class LogRecovery
         batch.Delete(StateKey.Of(id, StateKind.SupersededUpto));
         batch.Delete(StateKey.Of(id, StateKind.ProducerSnapshot));
         batch.Delete(StateKey.Of(id, StateKind.HighWatermark));
-        string[] names = [.. env.Disk.List(directory).Where(e => !e.IsDirectory && !VolumeEntry.IsKnown(e.Name)).Select(e => e.Name)];
+        string[] names =
+        [
+            .. env.Disk.List(directory).Where(e => !e.IsDirectory).Select(e => e.Name)
+                .Where(name => !VolumeEntry.IsKnown(name) && !name.EndsWith(SegmentName.Cut, StringComparison.Ordinal)),
+        ];
         string? first = Array.Find(names, name => SegmentName.TryParse(name, SegmentName.Log) is not null);
         foreach (string name in names.Where(n => n != first).Reverse())
         {

@@ -59,6 +59,35 @@ public sealed class DeletionTests
         Assert.NotEqual(0, electedCount);
     }
 
+    /// <summary>The damaged follower fetched from inside the batch, and the leader took its own log for damaged.</summary>
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void DamageInTheBatchOfTheLogStartStaysWithItsReplica(bool losesStateStore)
+    {
+        Script script = Script.Start(3);
+        script.Create("t");
+        script.Ask(b => b.TransferLeader(Topic, new NodeId(1), CancellationToken.None));
+        script.Send(Topic, script.Batch(100));
+        script.Ask(b => b.DeleteRecords(Topic, new Offset(50), false, CancellationToken.None));
+        script.Converge();
+        PartitionId id = script.Cluster.Checks.Find(Topic)!.Id;
+        SimReplica leader = script.Cluster.Checks.Find(new NodeId(1), id)!;
+        SimReplica damaged = script.Cluster.Checks.Find(new NodeId(3), id)!;
+        string segment = damaged.Live!.Log.Directory + "/00000000000000000000.log";
+        script.Node(3).Kill(LossMode.KeepAll);
+        script.Node(3).Wipe(disk: false, store: losesStateStore);
+        script.Node(3).Disk.Corrupt(segment, bytes => bytes[500] ^= 1);
+        damaged.IsExcused = true;
+
+        script.Node(3).Start();
+        script.RunUntil(() => leader.IsDamaged || damaged is { WaitsForVote: true });
+        script.RunUntil(() => leader.IsDamaged || damaged is { WaitsForVote: false });
+        Assert.False(leader.IsDamaged);
+        script.Converge();
+        Assert.Equal(new Offset(50), damaged.LogStart);
+    }
+
     /// <summary>A deletion that the followers could not store was waited for for ever, and a thousand of them refused all others.</summary>
     [Fact]
     public void ADeletionThatNoMajorityStoresHasAnUnknownOutcomeInTheEnd()
