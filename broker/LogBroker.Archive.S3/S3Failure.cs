@@ -60,7 +60,12 @@ internal readonly record struct S3Failure(S3Settings Settings, string? Server, S
             $"{At} expects another region ({DetailOf(e)}); set Archive:Region to that of the bucket {Settings.Bucket}",
         "RequestTimeTooSkewed" => $"the clocks of this machine and of {At} differ too much; synchronize them",
         "InvalidObjectState" => $"{Call}: it is in a storage class that must be restored first; restore it, and remove the lifecycle rule",
-        "AccessDenied" => $"{Call}: {DetailOf(e)}; allow {Operation.Action} for the broker's credentials",
+        "AccessDenied" when e.Message.Contains("kms:", StringComparison.Ordinal) =>
+            $"{Call}: {DetailOf(e)}; allow kms:GenerateDataKey and kms:Decrypt on the key for the broker's credentials",
+        "AccessDenied" => $"{Call}: {DetailOf(e)}; allow {Operation.Action} for the broker's credentials"
+            + (Operation == S3Operation.Put ? ", and set Archive:Encryption and Archive:KmsKey as the bucket's policy demands" : ""),
+        { } code when code.StartsWith("KMS.", StringComparison.Ordinal) && code != "KMS.ThrottlingException" =>
+            $"{Call}: {At} cannot use the KMS key ({DetailOf(e)}); check Archive:KmsKey, and that the key is enabled",
         _ when e.StatusCode is HttpStatusCode.ServiceUnavailable or HttpStatusCode.TooManyRequests =>
             $"{Call}: {At} is throttling requests or is unavailable (HTTP {(int)e.StatusCode}: {DetailOf(e)})",
         _ => $"{Call}: {At} returned HTTP {(int)e.StatusCode} ({DetailOf(e)})"
@@ -75,7 +80,7 @@ internal readonly record struct S3Failure(S3Settings Settings, string? Server, S
             $"the AWS SDK has no credentials ({DetailOf(e)}); {SetCredentials}",
         _ when IsCausedBy<AuthenticationException>(e) =>
             $"TLS with {At} failed ({DetailOf(e.GetBaseException())}); check the scheme of Archive:Endpoint, "
-            + "or name the server's CA certificate in SSL_CERT_FILE",
+            + "or name the server's CA certificate in AWS_CA_BUNDLE, which overrides SSL_CERT_FILE",
         _ when e.GetBaseException() is SocketException { SocketErrorCode: not (SocketError.ConnectionReset or SocketError.Shutdown) } s =>
             $"cannot reach {At} ({DetailOf(s)}); check that the server runs, and "
             + (Settings.Endpoint.Length > 0 ? "Archive:Endpoint" : "Archive:Region"),

@@ -57,6 +57,13 @@ public sealed class S3ObjectStore : IObjectStore
                 DisablePayloadSigning = s3.UsesTls,
                 DisableDefaultChecksumValidation = true, // it would compute the MD5 again
                 UseChunkEncoding = false, // some servers refuse aws-chunked
+                ServerSideEncryptionMethod = _settings.Encryption switch
+                {
+                    S3Encryption.S3 => ServerSideEncryptionMethod.AES256,
+                    S3Encryption.Kms => ServerSideEncryptionMethod.AWSKMS,
+                    _ => null,
+                },
+                ServerSideEncryptionKeyManagementServiceKeyId = _settings.KmsKey.Length > 0 ? _settings.KmsKey : null,
             };
             if (hashes.Sha256 is not null)
             {

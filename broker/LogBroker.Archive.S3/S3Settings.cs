@@ -1,5 +1,18 @@
 namespace LogBroker.Archive.S3;
 
+/// <summary>The kinds of server-side encryption.</summary>
+public enum S3Encryption
+{
+    /// <summary>None is requested, so the bucket's default applies.</summary>
+    Bucket,
+
+    /// <summary>SSE-S3.</summary>
+    S3,
+
+    /// <summary>SSE-KMS.</summary>
+    Kms,
+}
+
 /// <summary>The settings of an <see cref="S3ObjectStore"/>. Immutable.</summary>
 /// <param name="Bucket">The bucket's name.</param>
 /// <param name="Prefix">The path below the bucket, without slashes at its ends; may be empty.</param>
@@ -13,6 +26,12 @@ public sealed record S3Settings(string Bucket, string Prefix)
 
     /// <summary>True puts the bucket into a request's path instead of its host name.</summary>
     public bool UsesPathStyle { get; init; }
+
+    /// <summary>The server-side encryption that uploads request.</summary>
+    public S3Encryption Encryption { get; init; }
+
+    /// <summary>The key for <see cref="S3Encryption.Kms"/>; empty for the one that AWS manages.</summary>
+    public string KmsKey { get; init; } = "";
 
     /// <summary>How long a call may make no progress. The AWS SDK itself would wait for 24 days.</summary>
     public TimeSpan StallTimeout { get; init; } = TimeSpan.FromSeconds(30);

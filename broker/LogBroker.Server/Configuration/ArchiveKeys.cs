@@ -23,6 +23,14 @@ internal static class ArchiveKeys
         "Puts the bucket into the path of requests instead of their host name. Empty: true if Archive:Endpoint is set.")
     { AllowsEmpty = true };
 
+    public static readonly ConfigKey Encryption = new("Archive:Encryption", ConfigType.Choice, "bucket",
+        "The server-side encryption that uploads request, as a bucket's policy may demand. bucket: none, so the bucket's default applies.")
+    { Choices = ["bucket", "sse-s3", "sse-kms"] };
+
+    public static readonly ConfigKey KmsKey = new("Archive:KmsKey", ConfigType.Text, "",
+        "The ARN, id or alias of the key for sse-kms. Empty: the key that AWS manages for S3.")
+    { AllowsEmpty = true, Max = 2048, HelpName = "KEY" };
+
     public static readonly ConfigKey Backups = new("Archive:Backups", ConfigType.Flag, "",
         "Also stores the metadata, committed offsets, the state of queues and compacted topics, which a restore of the cluster needs. "
         + "The metadata includes users' password hashes. Use the same value on every node. Empty: true if Archive:Url is set.")
@@ -45,5 +53,6 @@ internal static class ArchiveKeys
         "Memory for downloaded records, shared by all readers. The default shrinks in a container with less than 2GiB.")
     { Min = 16 * MiB };
 
-    public static ConfigKey[] All => [Url, Endpoint, Region, PathStyle, Backups, UploadInterval, ObjectBytes, UploadMemory, CacheMemory];
+    public static ConfigKey[] All =>
+        [Url, Endpoint, Region, PathStyle, Encryption, KmsKey, Backups, UploadInterval, ObjectBytes, UploadMemory, CacheMemory];
 }

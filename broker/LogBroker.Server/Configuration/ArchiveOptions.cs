@@ -10,6 +10,7 @@ internal sealed class ArchiveOptions
 {
     private const string S3Scheme = "s3://";
     private const string DefaultDirectory = "archive";
+    private const string BucketRemedy = "set Archive:Url to s3://BUCKET/PREFIX, or remove this key";
     private const string UrlRemedy = "give s3://BUCKET/PREFIX or a directory; Archive:Endpoint takes the address of a server";
 
     private readonly EffectiveConfig _config;
@@ -39,7 +40,8 @@ internal sealed class ArchiveOptions
     public static ArchiveOptions From(EffectiveConfig config, bool isCluster, List<ConfigError> errors)
     {
         var options = new ArchiveOptions(config, isCluster);
-        errors.AddRange(new[] { options.CheckUrl(isCluster), options.CheckServer(), options.CheckLimits() }.OfType<ConfigError>());
+        ConfigError?[] found = [options.CheckUrl(isCluster), options.CheckServer(), options.CheckEncryption(), options.CheckLimits()];
+        errors.AddRange(found.OfType<ConfigError>());
         return options;
     }
 
@@ -96,7 +98,7 @@ internal sealed class ArchiveOptions
         if (!IsS3)
         {
             return Array.Find([ArchiveKeys.Endpoint, ArchiveKeys.Region, ArchiveKeys.PathStyle], IsSet) is { } unused
-                ? _config.Error(unused, "applies only to a bucket", "set Archive:Url to s3://BUCKET/PREFIX, or remove this key")
+                ? _config.Error(unused, "applies only to a bucket", BucketRemedy)
                 : null;
         }
 
@@ -112,6 +114,24 @@ internal sealed class ArchiveOptions
         return IsSet(ArchiveKeys.Region) && !IsName(_config.Text(ArchiveKeys.Region))
             ? _config.Error(ArchiveKeys.Region, "is not the name of a region", "give one such as eu-central-1")
             : null;
+    }
+
+    private ConfigError? CheckEncryption()
+    {
+        string encryption = _config.Text(ArchiveKeys.Encryption);
+        if (!IsS3 && encryption != "bucket")
+        {
+            return _config.Error(ArchiveKeys.Encryption, "applies only to a bucket", BucketRemedy);
+        }
+
+        if (IsSet(ArchiveKeys.KmsKey) && encryption != "sse-kms")
+        {
+            return _config.Error(ArchiveKeys.KmsKey, "applies only to SSE-KMS", "set Archive:Encryption to sse-kms, or remove this key");
+        }
+
+        return _config.Text(ArchiveKeys.KmsKey).All(c => c is > ' ' and <= '~')
+            ? null
+            : _config.Error(ArchiveKeys.KmsKey, "is not the name of a key", "give its ARN, its id, or alias/NAME");
     }
 
     private ConfigError? CheckLimits() => Url.Length == 0 && _config.Number(ArchiveKeys.Backups) != 0
@@ -140,5 +160,12 @@ internal sealed class ArchiveOptions
         Endpoint = _config.Text(ArchiveKeys.Endpoint),
         Region = _config.Text(ArchiveKeys.Region),
         UsesPathStyle = FlagOr(ArchiveKeys.PathStyle, whenSet: ArchiveKeys.Endpoint),
+        Encryption = _config.Text(ArchiveKeys.Encryption) switch
+        {
+            "sse-s3" => S3Encryption.S3,
+            "sse-kms" => S3Encryption.Kms,
+            _ => S3Encryption.Bucket,
+        },
+        KmsKey = _config.Text(ArchiveKeys.KmsKey),
     });
 }

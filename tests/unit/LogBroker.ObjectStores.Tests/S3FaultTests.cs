@@ -1,3 +1,4 @@
+using System.Security.Authentication;
 using System.Security.Cryptography;
 using Amazon.Runtime;
 using LogBroker.Archive.S3;
@@ -49,6 +50,7 @@ public sealed class S3FaultTests
     [InlineData(400, "AuthorizationHeaderMalformed", "expects another region (its own words); set Archive:Region")]
     [InlineData(301, "PermanentRedirect", "set Archive:Region")]
     [InlineData(403, "AccessDenied", "allow s3:GetObject and s3:ListBucket")]
+    [InlineData(400, "KMS.DisabledException", "check Archive:KmsKey")]
     [InlineData(404, "NoSuchBucket", "the bucket bucket does not exist")]
     public async Task A_refusal_names_the_way_out(int status, string code, string expected)
     {
@@ -56,6 +58,53 @@ public sealed class S3FaultTests
         using S3ObjectStore store = Open(mock);
 
         await AssertFailsAsync(store.Read("c/a", 0, new byte[1], Cancellation), expected);
+    }
+
+    [Theory]
+    [InlineData(S3Encryption.Bucket, "", null)]
+    [InlineData(S3Encryption.S3, "", "AES256")]
+    [InlineData(S3Encryption.Kms, "", "aws:kms")]
+    [InlineData(S3Encryption.Kms, "alias/logs", "aws:kms")]
+    public async Task Only_uploads_request_the_encryption(S3Encryption encryption, string key, string? header)
+    {
+        using var mock = new MockS3(async request =>
+        {
+            await request.ReadBodyAsync();
+            await request.RespondAsync(200);
+        });
+        using var store = new S3ObjectStore(mock.Settings with { Encryption = encryption, KmsKey = key }, credentials: null, _time);
+
+        await store.Put("c/a", new byte[1], Cancellation);
+        await store.Read("c/a", 0, new byte[1], Cancellation);
+
+        MockRequest put = mock.Requests.First();
+        Assert.Equal(header, put.Header("x-amz-server-side-encryption"));
+        Assert.Equal(key.Length > 0 ? key : null, put.Header("x-amz-server-side-encryption-aws-kms-key-id"));
+        Assert.DoesNotContain("encryption", mock.Requests.Last().Head, StringComparison.OrdinalIgnoreCase);
+    }
+
+    [Theory]
+    [InlineData("explicit deny in a resource-based policy", "set Archive:Encryption")]
+    [InlineData("not authorized to perform: kms:GenerateDataKey", "allow kms:GenerateDataKey and kms:Decrypt")]
+    public async Task A_denied_upload_names_the_encryption(string message, string expected)
+    {
+        using var mock = new MockS3(async request =>
+        {
+            await request.ReadBodyAsync();
+            await request.RefuseAsync(403, "AccessDenied", message);
+        });
+        using S3ObjectStore store = Open(mock);
+
+        await AssertFailsAsync(store.Put("c/a", new byte[1], Cancellation), expected);
+    }
+
+    [Fact]
+    public void An_untrusted_server_names_both_variables_for_a_CA()
+    {
+        var failure = new S3Failure(new S3Settings("bucket", ""), "the server", S3Operation.List, "c/");
+        ObjectStoreException described = failure.Describe(new AuthenticationException("untrusted root"), hasStalled: false);
+
+        Assert.Contains("AWS_CA_BUNDLE, which overrides SSL_CERT_FILE", described.Message, StringComparison.Ordinal);
     }
 
     [Fact]

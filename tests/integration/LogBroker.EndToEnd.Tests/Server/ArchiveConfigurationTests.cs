@@ -39,6 +39,8 @@ public sealed class ArchiveConfigurationTests
     [InlineData(Cluster + " Archive:Url=/srv/data/archive", "is inside the data directory")]
     [InlineData(Cluster + " Archive:Backups=true", "needs a store")]
     [InlineData("Archive:Region=eu-central-1", "applies only to a bucket")]
+    [InlineData("Archive:Encryption=sse-s3", "applies only to a bucket")]
+    [InlineData("Archive:KmsKey=alias/logs", "set Archive:Encryption to sse-kms")]
     [InlineData("Archive:Url=s3://logs Archive:Endpoint=minio:9000", "is not an absolute http or https address")]
     [InlineData("Archive:Url=s3://logs Archive:Endpoint=http://key:secret@minio", "Archive:Endpoint: has credentials")]
     [InlineData("Archive:ObjectBytes=200MiB Archive:UploadMemory=100MiB", "is more than Archive:UploadMemory (100MiB)")]
