@@ -49,7 +49,7 @@ internal sealed class CopyCursor(CopyPipeline pipeline, SourceLeader leader, str
     public Task Accept(in FetchedPartition fetched, long brokerRunningSince)
     {
         // A broker that has restarted from an old copy of its data has other records, possibly in the same leader epoch.
-        if (brokerRunningSince > ComparedAt)
+        if (brokerRunningSince > ComparedAt || StartsAnotherEpoch(fetched))
         {
             _closed.TrySetResult();
             return Task.CompletedTask;
@@ -94,6 +94,19 @@ internal sealed class CopyCursor(CopyPipeline pipeline, SourceLeader leader, str
         }
 
         return import;
+    }
+
+    /// <summary>Without a leader epoch to fence the fetches, an election shows only in the new leader's batches.</summary>
+    private bool StartsAnotherEpoch(in FetchedPartition fetched)
+    {
+        if (leader.Epoch >= 0 || fetched.Batches.Length < BatchHeader.Bytes)
+        {
+            return false;
+        }
+
+        Epoch? before = Progress.FetchedEpoch;
+        Progress.FetchedEpoch = new RecordBatch(fetched.Batches.Span).LeaderEpoch;
+        return Progress.FetchedEpoch != before;
     }
 
     private Task ImportAsync(CommittedBatches batches)

@@ -55,6 +55,9 @@ internal sealed class PartitionProgress(TopicPartition partition, TimeProvider t
     private long _completeAt = time.GetTimestamp();
     private (long Offset, long At)? _pendingEnd;
 
+    /// <summary>The leader epoch of the first batch in the last fetch, if the metadata has none. For one cursor at a time.</summary>
+    public Epoch? FetchedEpoch { get; set; }
+
     public PartitionStatus Status
     {
         get

@@ -1,3 +1,4 @@
+using System.Globalization;
 using LogBroker.Client;
 using LogBroker.Mirror.Access;
 using LogBroker.Mirror.Groups;
@@ -48,6 +49,7 @@ internal sealed record MirrorPlan(
         ];
         SchemaPlan schemas = await SchemaPlan.MakeAsync(clusters, copied, ends, ct);
         AccessPlan? access = clusters.Options.CopiesAccess ? await AccessPlan.ReadAsync(clusters, ct) : null;
+        MirrorNote[] timeouts = await CompareTransactionTimeoutsAsync(clusters, ct) is { } warning ? [new("transactions", warning)] : [];
         return new MirrorPlan(
             [.. topics.Select(t => (t, t.Pair.Partitions.Where(partitions.Contains).Sum(p => Math.Max(0, ends[p] - firsts[p]))))],
             [.. groups.Where(g => g.Note is null).Select(g => (g.Group.Id, g.Offsets.Length)).OrderBy(g => g.Id, StringComparer.Ordinal)],
@@ -58,7 +60,36 @@ internal sealed record MirrorPlan(
                 .. listing.Notes, .. topics.SelectMany(t => t.Notes), .. groups.Select(g => g.Note).OfType<MirrorNote>(),
                 .. schemas.Notes, .. queues.Select(queue => NoteOn(queue, clusters.Options)).OfType<MirrorNote>(),
                 .. access?.Notes ?? [new MirrorNote("ACLs and quotas", "they are copied only with --access")], .. GeneralNotes(copied),
+                .. timeouts,
             ]);
+    }
+
+    /// <summary>Returns a warning unless the target is known to accept every transaction timeout that the source accepts.</summary>
+    private static async Task<string?> CompareTransactionTimeoutsAsync(MirrorClusters clusters, CancellationToken ct)
+    {
+        const string SourceKey = "transaction.max.timeout.ms";
+        const string TargetKey = "Transactions:MaxTimeout";
+        string? source = await clusters.Source.GetBrokerSettingAsync(SourceKey, ct);
+        string? target;
+        try
+        {
+            target = (await clusters.Target.Cluster.ListConfigAsync(ct)).FirstOrDefault(entry => entry.Key == TargetKey)?.Value;
+        }
+        catch (LogBrokerException e) when (e.Reason == ErrorCode.NotAuthorized)
+        {
+            target = null;
+        }
+
+        if (!long.TryParse(source, CultureInfo.InvariantCulture, out long sourceMs)
+            || !HumanUnits.TryParseMilliseconds(target, out long targetMs))
+        {
+            return $"check that the target's {TargetKey} is at least the source's {SourceKey}; "
+                + "to compare them, the mirror needs DescribeConfigs on both clusters";
+        }
+
+        return sourceMs <= targetMs ? null
+            : $"the source's {SourceKey} is {HumanUnits.OfMilliseconds(sourceMs)}, but the target refuses producers with a "
+                + $"transaction timeout above {HumanUnits.OfMilliseconds(targetMs)}; raise {TargetKey} on its nodes";
     }
 
     private static MirrorNote? NoteOn(SourceQueue queue, MirrorOptions options)

@@ -40,6 +40,9 @@ internal interface ISourceCluster : IAsyncDisposable
     /// <summary>Returns all settings of each topic, defaults included.</summary>
     Task<IReadOnlyList<SourceTopicConfig>> GetTopicConfigsAsync(IReadOnlyCollection<string> topics, CancellationToken cancellation);
 
+    /// <summary>Returns a setting of one of the brokers, or null if it is unknown or the user may not read it.</summary>
+    Task<string?> GetBrokerSettingAsync(string name, CancellationToken cancellation);
+
     /// <summary>Returns all ACLs, or null if the source has no authorizer.</summary>
     Task<IReadOnlyList<SourceAcl>?> GetAclsAsync(CancellationToken cancellation);
 

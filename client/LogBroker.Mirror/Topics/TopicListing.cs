@@ -10,6 +10,9 @@ namespace LogBroker.Mirror.Topics;
 /// <param name="Notes">Names the mirror topics that the source no longer has.</param>
 internal sealed record TopicListing(string TargetClusterId, IReadOnlyList<TopicPair> Pairs, IReadOnlyList<MirrorNote> Notes)
 {
+    /// <summary>Kafka's index of its tiered storage, which it does not mark as internal.</summary>
+    private const string RemoteLogMetadata = "__remote_log_metadata";
+
     public static async Task<TopicListing> ReadAsync(MirrorClusters clusters, CancellationToken ct)
     {
         SourceMetadata source = await clusters.GetSourceMetadataAsync(ct);
@@ -23,7 +26,7 @@ internal sealed record TopicListing(string TargetClusterId, IReadOnlyList<TopicP
             .Where(t => clusters.Options.IncludesTopic(t.Name)).ToDictionaryAsync(t => t.Name, cancellationToken: ct);
         TopicPair[] pairs =
         [
-            .. source.Topics.Where(t => !t.IsInternal && !TopicName.IsInternal(t.Name) && clusters.Options.IncludesTopic(t.Name))
+            .. source.Topics.Where(t => !IsInternal(t) && clusters.Options.IncludesTopic(t.Name))
                 .OrderBy(t => t.Name, StringComparer.Ordinal)
                 .Select(t => new TopicPair(source.ClusterId, t, targets.GetValueOrDefault(t.Name))),
         ];
@@ -39,4 +42,7 @@ internal sealed record TopicListing(string TargetClusterId, IReadOnlyList<TopicP
         ExitCode.NotFound,
         "no topic of the source is selected",
         "--topics is a regular expression for the whole name, such as 'orders.*'; the source lists only topics that its user may describe");
+
+    private static bool IsInternal(SourceTopic topic) =>
+        topic.IsInternal || TopicName.IsInternal(topic.Name) || topic.Name == RemoteLogMetadata;
 }

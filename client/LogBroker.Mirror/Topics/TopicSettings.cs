@@ -10,6 +10,11 @@ internal static class TopicSettings
     /// <summary>As many ids as fit into the value of <c>mirror.origins</c>.</summary>
     private const int OriginsMax = 30;
 
+    private const string DifferenceKey = "message.timestamp.difference.max.ms";
+    private const string AfterKey = "message.timestamp.after.max.ms";
+    private const string BeforeKey = "message.timestamp.before.max.ms";
+    private const string NoLimit = "9223372036854775807";
+
     /// <summary>Settings that refer to the source's own brokers, message formats or remote storage.</summary>
     private static readonly string[] NeverCopied =
     [
@@ -33,6 +38,23 @@ internal static class TopicSettings
         IEnumerable<string> ids = $"{pair.Source.Id:N},{earlier}".Split(',', StringSplitOptions.RemoveEmptyEntries).Distinct();
         var origins = new SourceSetting(MirrorsAdmin.OriginsKey, string.Join(',', ids.Take(OriginsMax)), SettingSource.Topic);
         return [.. settings.Where(s => s.Name != MirrorsAdmin.OriginsKey), origins];
+    }
+
+    /// <summary>
+    /// Replaces the one limit on timestamps of Kafka before 4.0 with the two newer keys. Kafka 3.6 to 3.9 has all three, and applies the
+    /// old one wherever a newer one sets no limit.
+    /// </summary>
+    public static IReadOnlyList<SourceSetting> WithNewerKeys(IReadOnlyList<SourceSetting> settings)
+    {
+        SourceSetting difference = settings.FirstOrDefault(s => s.Name == DifferenceKey);
+        if (difference.Value is null)
+        {
+            return settings;
+        }
+
+        SourceSetting Effective(string key) =>
+            settings.FirstOrDefault(s => s.Name == key) is { Value: not (null or NoLimit) } own ? own : difference with { Name = key };
+        return [.. settings.Where(s => s.Name is not (DifferenceKey or AfterKey or BeforeKey)), Effective(AfterKey), Effective(BeforeKey)];
     }
 
     /// <summary>Returns what must be set so that the target's topic behaves like the source's.</summary>

@@ -38,9 +38,10 @@ internal sealed class TopicSync(MirrorClusters clusters, bool validateOnly = fal
         {
             try
             {
+                IReadOnlyList<SourceSetting> settings = TopicSettings.WithNewerKeys(configs[pair.Name].Settings);
                 results[pair.Name] = FindObstacle(pair, configs[pair.Name], listing.TargetClusterId) is { } obstacle
                     ? Failed(pair, obstacle)
-                    : await SyncAsync(pair, TopicSettings.WithOrigin(configs[pair.Name].Settings, pair), token);
+                    : await SyncAsync(pair, TopicSettings.WithOrigin(settings, pair), token);
             }
             catch (MirrorException e)
             {

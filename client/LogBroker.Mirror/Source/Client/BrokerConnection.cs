@@ -40,7 +40,8 @@ internal sealed class BrokerConnection(Stream stream, BrokerAddress address, Sou
 
     public short VersionOf(KafkaApi api) => SourceVersions.Choose(api, _offered) ?? throw new SourceException(
         SourceFailure.Protocol,
-        $"the source at {address} offers no usable version of {api}; it must be a broker, not a controller, of Kafka 2.1 or later");
+        $"the source at {address} offers no usable version of {api}; it must be a broker, not a controller, of Kafka 2.1 or later. "
+            + "Services that offer only older versions, such as Azure Event Hubs, cannot be mirrored");
 
     /// <summary>Sends a request whose response has no records, in the highest common version.</summary>
     public async Task<T> CallAsync<T>(KafkaApi api, IKafkaMessage request, CancellationToken cancellation)

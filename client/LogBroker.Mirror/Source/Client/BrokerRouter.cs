@@ -16,11 +16,12 @@ internal sealed class BrokerRouter(BrokerAddress[] bootstrap, ConnectionPool con
         {
             var request = new MetadataRequest { Topics = null, AllowAutoTopicCreation = false };
             var response = await connection.CallAsync<MetadataResponse>(KafkaApi.Metadata, request, token);
+            bool hasEpochs = connection.VersionOf(KafkaApi.Metadata) >= SourceVersions.MetadataWithReliableEpochsMin;
             return response.Brokers.Length > 0
                 ? new SourceMetadata(
                     response.ClusterId ?? "",
                     [.. response.Brokers.Select(broker => new SourceBroker(broker.NodeId, broker.Host, broker.Port))],
-                    [.. response.Topics.Select(TopicOf)])
+                    [.. response.Topics.Select(topic => TopicOf(topic, hasEpochs))])
                 : throw new SourceException(SourceFailure.Unavailable, $"the source at {connection.Address} is still starting");
         },
         cancellation);
@@ -75,13 +76,13 @@ internal sealed class BrokerRouter(BrokerAddress[] bootstrap, ConnectionPool con
         return await RaceAsync(call, cancellation);
     }
 
-    private static SourceTopic TopicOf(MetadataResponse.MetadataResponseTopic topic) => new(
+    private static SourceTopic TopicOf(MetadataResponse.MetadataResponseTopic topic, bool hasEpochs) => new(
         topic.Name ?? "",
         topic.TopicId,
         topic.IsInternal,
         [
             .. topic.Partitions.OrderBy(p => p.PartitionIndex)
-                .Select(p => new SourcePartitionState(p.PartitionIndex, p.LeaderId, p.LeaderEpoch, p.ReplicaNodes.Length)),
+                .Select(p => new SourcePartitionState(p.PartitionIndex, p.LeaderId, hasEpochs ? p.LeaderEpoch : -1, p.ReplicaNodes.Length)),
         ],
         (KafkaError)topic.ErrorCode);
 

@@ -1,3 +1,4 @@
+using System.Globalization;
 using LogBroker.Kafka;
 using LogBroker.Mirror.Source.Configuration;
 using LogBroker.Mirror.Source.Registry;
@@ -9,6 +10,7 @@ internal sealed class KafkaSource : ISourceCluster
 {
     private const int TopicsPerConfigRequest = 200;
     private const sbyte TopicResource = 2;
+    private const sbyte BrokerResource = 4;
     private const sbyte Any = 1;
     private const sbyte PrefixedPattern = 4;
     private const sbyte Allow = 3;
@@ -83,6 +85,18 @@ internal sealed class KafkaSource : ISourceCluster
         }
 
         return configs;
+    }
+
+    public async Task<string?> GetBrokerSettingAsync(string name, CancellationToken cancellation)
+    {
+        int broker = (await _brokers.GetCachedMetadataAsync(cancellation)).Brokers[0].Id;
+        string id = broker.ToString(CultureInfo.InvariantCulture);
+        var request = new DescribeConfigsRequest
+        {
+            Resources = [new() { ResourceType = BrokerResource, ResourceName = id, ConfigurationKeys = [name] }],
+        };
+        var response = await _brokers.CallAsync<DescribeConfigsResponse>(broker, KafkaApi.DescribeConfigs, request, cancellation);
+        return response.Results.SelectMany(result => result.Configs).FirstOrDefault(config => config.Name == name)?.Value;
     }
 
     public async Task<IReadOnlyList<SourceAcl>?> GetAclsAsync(CancellationToken cancellation)

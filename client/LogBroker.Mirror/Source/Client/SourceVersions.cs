@@ -8,6 +8,12 @@ internal static class SourceVersions
     /// <summary>Later versions of Fetch name topics by id.</summary>
     public const short FetchByNameMax = 12;
 
+    /// <summary>
+    /// Brokers without this version of Metadata, Kafka 2.1 to 2.3, report stale leader epochs during a reassignment, and then refuse every
+    /// fetch that names one (KAFKA-9212).
+    /// </summary>
+    public const short MetadataWithReliableEpochsMin = 9;
+
     /// <summary>Returns the highest common version, or null.</summary>
     public static short? Choose(KafkaApi api, ApiVersionsResponse.ApiVersion[] offered)
     {

@@ -13,15 +13,26 @@ namespace LogBroker.Mirror.Source.Configuration;
 /// </summary>
 internal static partial class CertificateStores
 {
-    private const string TrustedText = "ssl.truststore.certificates";
     private const string KeyText = "ssl.keystore.key";
     private const string ChainText = "ssl.keystore.certificate.chain";
     private const string KeyFile = "ssl.keystore.location";
 
+    private static readonly string[] LibrdkafkaIdentityKeys =
+        ["ssl.certificate.location", "ssl.certificate.pem", "ssl.key.location", "ssl.key.pem"];
+
     /// <summary>Returns the trusted certificates, or null for those of the system.</summary>
-    public static X509Certificate2Collection? ReadTrustStore(JavaProperties properties) => properties[TrustedText] is { Length: > 0 } pem
-        ? ParseCertificates(properties, TrustedText, pem)
-        : ReadFile(properties, "ssl.truststore", (key, text) => ParseCertificates(properties, key, text));
+    public static X509Certificate2Collection? ReadTrustStore(JavaProperties properties)
+    {
+        string textKey = properties.FirstSet("ssl.truststore.certificates", "ssl.ca.pem");
+        if (properties[textKey] is { Length: > 0 } pem)
+        {
+            return ParseCertificates(properties, textKey, pem);
+        }
+
+        string store = properties.FirstSet("ssl.truststore.location", "ssl.ca.location")[..^".location".Length];
+        bool probesSystem = store == "ssl.ca" && properties["ssl.ca.location"] == "probe";
+        return probesSystem ? null : ReadFile(properties, store, (key, text) => ParseCertificates(properties, key, text));
+    }
 
     /// <summary>Returns the client's certificate with its key and chain, or null.</summary>
     public static SslStreamCertificateContext? ReadKeyStore(JavaProperties properties)
@@ -31,7 +42,9 @@ internal static partial class CertificateStores
             : ReadFile(properties, "ssl.keystore", (key, text) => AddKey(properties, key, text, ParseCertificates(properties, key, text)));
         if (chain is null)
         {
-            return null;
+            return Array.Find(LibrdkafkaIdentityKeys, key => properties[key] is { Length: > 0 }) is { } unread
+                ? throw properties.Invalid(unread, $"is not supported; name one PEM file with the key and its certificates in {KeyFile}")
+                : null;
         }
 
         X509Certificate2 own = chain.FirstOrDefault(certificate => certificate.HasPrivateKey)

@@ -45,6 +45,10 @@ internal sealed partial class JavaProperties
             ? throw Invalid(key, "uses a config provider, which is not supported; write the value into the file")
             : entry.Value;
 
+    /// <summary>Java's key, unless only librdkafka's key for the same setting is in the file.</summary>
+    public string FirstSet(string javaKey, string librdkafkaKey) =>
+        !_entries.ContainsKey(javaKey) && _entries.ContainsKey(librdkafkaKey) ? librdkafkaKey : javaKey;
+
     /// <summary>The key's value for a message. A missing line break may have put a secret into it, so such a value is hidden.</summary>
     public string Show(string key) => this[key] is { } value && !SecretMarker().IsMatch(value)
         ? $"\"{string.Concat(value.Select(c => char.IsControl(c) ? '?' : c))}\""

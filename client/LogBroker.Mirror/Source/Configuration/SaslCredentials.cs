@@ -2,22 +2,31 @@ using System.Text.RegularExpressions;
 
 namespace LogBroker.Mirror.Source.Configuration;
 
-/// <summary>The values of <c>sasl.mechanism</c> and <c>sasl.jaas.config</c>. Not a record, which would print the password.</summary>
+/// <summary>The <c>sasl.*</c> settings, in Java's or librdkafka's spelling. Not a record, which would print the password.</summary>
 internal sealed partial class SaslCredentials
 {
-    private const string MechanismKey = "sasl.mechanism";
+    private const string UserKey = "sasl.username";
+    private const string PasswordKey = "sasl.password";
     private const string JaasKey = "sasl.jaas.config";
     private const string Alternatives = "use PLAIN, SCRAM-SHA-256 or SCRAM-SHA-512, or a client certificate with security.protocol=SSL";
 
     public SaslCredentials(JavaProperties properties)
     {
-        Mechanism = properties[MechanismKey]?.ToUpperInvariant() switch
+        string mechanismKey = properties.FirstSet("sasl.mechanism", "sasl.mechanisms");
+        Mechanism = properties[mechanismKey]?.ToUpperInvariant() switch
         {
             ("PLAIN" or "SCRAM-SHA-256" or "SCRAM-SHA-512") and var supported => supported,
-            null => throw properties.Invalid(MechanismKey, $"is not set, and its default, Kerberos, is not supported; {Alternatives}"),
-            "GSSAPI" => throw properties.Invalid(MechanismKey, $"is GSSAPI, but Kerberos is not supported; {Alternatives}"),
-            _ => throw properties.Invalid(MechanismKey, $"is {properties.Show(MechanismKey)}, which is not supported; {Alternatives}"),
+            null => throw properties.Invalid(mechanismKey, $"is not set, and its default, Kerberos, is not supported; {Alternatives}"),
+            "GSSAPI" => throw properties.Invalid(mechanismKey, $"is GSSAPI, but Kerberos is not supported; {Alternatives}"),
+            _ => throw properties.Invalid(mechanismKey, $"is {properties.Show(mechanismKey)}, which is not supported; {Alternatives}"),
         };
+
+        if (properties[JaasKey] is null && (properties[UserKey] ?? properties[PasswordKey]) is not null)
+        {
+            User = properties[UserKey] is { Length: > 0 } name ? name : throw properties.Invalid(UserKey, "is not set");
+            Password = properties[PasswordKey] is { Length: > 0 } secret ? secret : throw properties.Invalid(PasswordKey, "is not set");
+            return;
+        }
 
         string module = Mechanism == "PLAIN" ? "plain.PlainLoginModule" : "scram.ScramLoginModule";
         SourceException Invalid(string problem) => properties.Invalid(

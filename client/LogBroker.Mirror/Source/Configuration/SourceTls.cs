@@ -9,7 +9,7 @@ internal sealed class SourceTls(JavaProperties properties)
 {
     private readonly X509Certificate2Collection? _trusted = CertificateStores.ReadTrustStore(properties);
     private readonly SslStreamCertificateContext? _identity = CertificateStores.ReadKeyStore(properties);
-    private readonly bool _checksHostName = properties["ssl.endpoint.identification.algorithm"] is not "";
+    private readonly bool _checksHostName = properties["ssl.endpoint.identification.algorithm"]?.ToUpperInvariant() is not ("" or "NONE");
 
     /// <summary>The options of a handshake, which throws <see cref="SourceException"/> for an untrusted certificate.</summary>
     public SslClientAuthenticationOptions For(string host) => new()

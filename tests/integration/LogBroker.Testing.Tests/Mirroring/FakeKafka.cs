@@ -25,6 +25,11 @@ internal sealed class FakeKafka : ISourceCluster
 
     public List<SourceQuota> Quotas { get; } = [];
 
+    /// <summary>False leaves the leader epochs out of the metadata, as for Kafka before 2.4.</summary>
+    public bool HasEpochs { get; set; } = true;
+
+    public string? TransactionTimeoutMsMax { get; set; } = "900000";
+
     public bool IsDown { get; set; }
 
     /// <summary>Runs before each call, with the method's name.</summary>
@@ -44,7 +49,10 @@ internal sealed class FakeKafka : ISourceCluster
         [],
         [
             .. Topics.Select(t => new SourceTopic(
-                t.Key, t.Value.Id, false, [.. t.Value.Logs.Select((log, i) => new SourcePartitionState(i, i % 2, log.LeaderEpoch, 3))])),
+                t.Key,
+                t.Value.Id,
+                false,
+                [.. t.Value.Logs.Select((log, i) => new SourcePartitionState(i, i % 2, HasEpochs ? log.LeaderEpoch : -1, 3))])),
         ]));
 
     public async Task<IReadOnlyDictionary<SourcePartition, SourceOffset>> ListOffsetsAsync(
@@ -82,6 +90,8 @@ internal sealed class FakeKafka : ISourceCluster
         Respond<IReadOnlyList<SourceQueue>>(() => [.. Queues.Values.Where(queue => includes(queue.Name))]);
 
     public ISourceRegistry OpenRegistry() => new NoRegistry();
+
+    public Task<string?> GetBrokerSettingAsync(string name, CancellationToken cancellation) => Respond(() => TransactionTimeoutMsMax);
 
     public async Task<IReadOnlyList<SourceTopicConfig>> GetTopicConfigsAsync(
         IReadOnlyCollection<string> topics, CancellationToken cancellation) =>

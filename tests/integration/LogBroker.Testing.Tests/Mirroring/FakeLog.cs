@@ -134,7 +134,7 @@ internal sealed class FakeLog
     {
         lock (_lock)
         {
-            KafkaError error = position.LeaderEpoch != LeaderEpoch ? KafkaError.FencedLeaderEpoch
+            KafkaError error = position.LeaderEpoch >= 0 && position.LeaderEpoch != LeaderEpoch ? KafkaError.FencedLeaderEpoch
                 : position.Offset < Start || position.Offset > End ? KafkaError.OffsetOutOfRange
                 : KafkaError.None;
             long stable = Stable;

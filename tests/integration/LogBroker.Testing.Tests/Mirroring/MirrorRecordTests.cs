@@ -66,6 +66,20 @@ public sealed class MirrorRecordTests : MirrorScenario
         Assert.Equal(FakeLog.Filled(0, 30), Consume());
     }
 
+    [Fact]
+    public async Task Without_epochs_in_the_metadata_elections_are_seen_in_the_batches()
+    {
+        Source.HasEpochs = false;
+        FakeLog log = Source.Create().Fill(10);
+        await using RunningMirror mirror = Start();
+        await mirror.UntilEndAsync(10);
+        log.ElectUncleanly(10, l => l.Fill(20)); // nothing is lost
+        await mirror.UntilEndAsync(30);
+        log.ElectUncleanly(20, l => Enumerable.Range(0, 15).ToList().ForEach(_ => l.Append("other=v")));
+        await UntilMessageAsync("orders/0 stopped at offset 30: the logs have diverged");
+        Assert.Equal(FakeLog.Filled(0, 30), Consume());
+    }
+
     [Theory]
     [InlineData(BatchHeader.Bytes + 3, "is damaged: its checksum")]
     [InlineData(BatchHeader.MagicAt, "has message format 1")]

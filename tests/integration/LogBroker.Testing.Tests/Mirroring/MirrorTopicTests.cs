@@ -8,12 +8,15 @@ namespace LogBroker.Testing.Tests.Mirroring;
 /// <summary>Topics, settings, ACLs and quotas follow the source.</summary>
 public sealed class MirrorTopicTests : MirrorScenario
 {
+    private const string NoLimit = "9223372036854775807";
+
     [Fact]
     public async Task The_plan_changes_nothing_and_names_what_does_not_carry_over()
     {
         Source.Create("orders", 2, "retention.ms=5000", "remote.storage.enable=true", "vendor.tier=on", "max.message.bytes=99000000")
             .Fill(9);
         Source.Create("__consumer_offsets");
+        Source.Create("__remote_log_metadata");
         Source.Create("_schemas");
         Source.Groups["billing"] = 1;
         Options = Options with { CopiesAccess = true };
@@ -28,6 +31,37 @@ public sealed class MirrorTopicTests : MirrorScenario
         Assert.Empty((await CopyAsync()).Errors);
         Assert.Equal("5000", await SettingAsync("retention.ms"));
         Assert.All((await MirrorPlan.MakeAsync(Clusters, Deadline)).Topics, t => Assert.Equal((0, 0L), (t.Topic.Settings.Count, t.Lag)));
+    }
+
+    [Theory]
+    [InlineData(NoLimit, null, NoLimit, NoLimit)] // the defaults before Kafka 3.6
+    [InlineData("5000", null, "5000", "5000")]
+    [InlineData("5000", NoLimit, "5000", "5000")]
+    [InlineData("5000", "7000", "7000", "5000")]
+    public async Task An_old_Kafka_s_limit_on_timestamps_becomes_the_two_newer_keys(
+        string difference, string? after, string expectedAfter, string expectedBefore)
+    {
+        Source.Create();
+        SourceSetting old = new("message.timestamp.difference.max.ms", difference, SettingSource.Default);
+        Source.Topics["orders"] = Source.Topics["orders"] with
+        {
+            Settings = after is null ? [old] : [old, new("message.timestamp.after.max.ms", after, SettingSource.Default)],
+        };
+        Assert.Empty((await CopyAsync()).Errors);
+        Assert.Equal(expectedAfter, await SettingAsync("message.timestamp.after.max.ms"));
+        Assert.Equal(expectedBefore, await SettingAsync("message.timestamp.before.max.ms"));
+    }
+
+    [Theory]
+    [InlineData("900000", null)]
+    [InlineData("3600000", "is 1h, but the target refuses producers with a transaction timeout above 15m")]
+    [InlineData(null, "needs DescribeConfigs on both clusters")]
+    public async Task The_plan_compares_the_longest_transaction_timeouts(string? source, string? expected)
+    {
+        Source.Create();
+        Source.TransactionTimeoutMsMax = source;
+        string notes = string.Join('\n', (await MirrorPlan.MakeAsync(Clusters, Deadline)).Notes);
+        Assert.Equal(expected is not null, notes.Contains(expected ?? "Transactions:MaxTimeout", StringComparison.Ordinal));
     }
 
     /// <summary>KAFKA-9981: MirrorMaker stops copying when partitions are added.</summary>

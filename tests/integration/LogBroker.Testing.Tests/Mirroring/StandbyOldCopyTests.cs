@@ -101,6 +101,9 @@ public sealed class StandbyOldCopyTests : StandbyScenario
         public Task<IReadOnlyList<SourceTopicConfig>> GetTopicConfigsAsync(
             IReadOnlyCollection<string> topics, CancellationToken cancellation) => inner.GetTopicConfigsAsync(topics, cancellation);
 
+        public Task<string?> GetBrokerSettingAsync(string name, CancellationToken cancellation) =>
+            inner.GetBrokerSettingAsync(name, cancellation);
+
         public Task<IReadOnlyList<SourceAcl>?> GetAclsAsync(CancellationToken cancellation) => inner.GetAclsAsync(cancellation);
 
         public Task<IReadOnlyList<SourceQuota>?> GetQuotasAsync(CancellationToken cancellation) => inner.GetQuotasAsync(cancellation);

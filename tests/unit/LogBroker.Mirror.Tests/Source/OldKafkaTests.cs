@@ -16,10 +16,13 @@ public sealed class OldKafkaTests : IAsyncDisposable
     public OldKafkaTests() => _source = _broker.Open();
 
     [Fact]
-    public async Task Metadata_has_epochs_but_no_topic_ids()
+    public async Task Metadata_has_no_topic_ids_and_its_epochs_count_only_from_Kafka_2_4()
     {
         SourceTopic topic = Assert.Single((await _source.GetMetadataAsync(default)).Topics);
-        Assert.Equal(("orders", Guid.Empty, new SourcePartitionState(0, 1, 57, 2)), (topic.Name, topic.Id, topic.Partitions.Single()));
+        Assert.Equal(("orders", Guid.Empty, new SourcePartitionState(0, 1, -1, 2)), (topic.Name, topic.Id, topic.Partitions.Single()));
+        _broker.Versions[KafkaApi.Metadata] = 9;
+        await using ISourceCluster newer = _broker.Open();
+        Assert.Equal(57, (await newer.GetMetadataAsync(default)).Topics[0].Partitions[0].LeaderEpoch);
     }
 
     [Theory]
@@ -142,6 +145,14 @@ public sealed class OldKafkaTests : IAsyncDisposable
     {
         _broker.Versions[KafkaApi.Metadata] = 6;
         await SourceAssert.CannotConnectAsync(SourceFailure.Protocol, "Kafka 2.1 or later", _source);
+    }
+
+    [Fact]
+    public async Task The_versions_of_Event_Hubs_are_refused_with_its_name()
+    {
+        _broker.Versions[KafkaApi.Metadata] = 5;
+        _broker.Versions[KafkaApi.Fetch] = 6;
+        await SourceAssert.CannotConnectAsync(SourceFailure.Protocol, "Azure Event Hubs, cannot be mirrored", _source);
     }
 
     public ValueTask DisposeAsync()

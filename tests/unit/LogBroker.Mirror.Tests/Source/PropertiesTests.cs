@@ -58,10 +58,22 @@ public sealed class PropertiesTests
     [InlineData(Plain + "sasl.jaas.config=M required username=u password=\"hunter2;", "invalid syntax")]
     [InlineData(Plain + "sasl.jaas.config=M required username=u password=\u201chunter2\u201d;", "straight quotes")]
     [InlineData(Plain + "config.providers=env\nsasl.jaas.config=${env:JAAS}", "config provider")]
+    [InlineData("security.protocol=SASL_SSL\nsasl.mechanisms=GSSAPI", "line 2: sasl.mechanisms is GSSAPI")]
+    [InlineData(Plain + "sasl.password=hunter2", "sasl.username is not set")]
+    [InlineData("security.protocol=SSL\nssl.ca.location=none.pem", "ssl.ca.location \"none.pem\" does not exist")]
+    [InlineData("security.protocol=SSL\nssl.key.location=a.key", "ssl.key.location is not supported; name one PEM file")]
     [InlineData(@"ssl.key.password=\uhunter2", @"line 1: \u needs four")]
     [InlineData("request.timeout.ms=5s", "is \"5s\"; use a number")]
     [InlineData("ab\0\0", "not a text file")]
     public void Names_the_mistake(string text, string cause) => SourceAssert.IsRefused(cause, () => ScriptedBroker.OptionsOf(text));
+
+    [Fact]
+    public void Reads_the_spelling_of_librdkafka()
+    {
+        SaslCredentials sasl = ScriptedBroker.OptionsOf(
+            "security.protocol=sasl_ssl", "sasl.mechanisms=PLAIN", "sasl.username=u", "sasl.password=p=1", "ssl.ca.location=probe").Sasl!;
+        Assert.Equal(("PLAIN", "u", "p=1"), (sasl.Mechanism, sasl.User, sasl.Password));
+    }
 
     [Fact]
     public void Names_an_unreadable_file()

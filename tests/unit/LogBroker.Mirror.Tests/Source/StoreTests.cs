@@ -50,6 +50,8 @@ public sealed class StoreTests : IDisposable
         using ScriptedBroker broker = BrokerWith(Authority.Issue("kafka", ["kafka1"]));
         await SourceAssert.CannotConnectAsync(SourceFailure.Authentication, "is for other hosts: kafka1", broker.Open(Ssl, Trust));
         await SourceAssert.ConnectsAsync(broker.Open(Ssl, Trust, "ssl.endpoint.identification.algorithm="));
+        string ca = Store("ca", Encoding.UTF8.GetBytes(Authority.Certificate.ExportCertificatePem())); // as librdkafka spells both
+        await SourceAssert.ConnectsAsync(broker.Open(Ssl, ca, "ssl.endpoint.identification.algorithm=none"));
     }
 
     [Fact]
