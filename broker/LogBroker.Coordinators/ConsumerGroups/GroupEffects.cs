@@ -47,6 +47,9 @@ public abstract record MemberMessage(string MemberId, long Stream)
         string MemberId, long Stream, int Number, int Epoch, IReadOnlyList<GroupTopicPartitions> Topics, int HeartbeatIntervalMs)
         : MemberMessage(MemberId, Stream)
     {
+        /// <summary>True if the interval is shortened, because the member waits for partitions.</summary>
+        public bool PollsFast { get; init; }
+
         /// <summary>The partitions as a set.</summary>
         public GroupPartitionSet Partitions =>
             GroupPartitionSet.Of(Topics.SelectMany(t => t.Partitions.Select(p => new PartitionId(t.Id, p))));

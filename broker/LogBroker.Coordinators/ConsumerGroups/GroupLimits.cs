@@ -60,4 +60,7 @@ public sealed record GroupLimits
     /// heartbeats, so all sessions restart, as after a failover.
     /// </summary>
     public int StallMs { get; init; } = 1_000;
+
+    /// <summary>The default heartbeat interval for a session timeout, in milliseconds.</summary>
+    public int HeartbeatMsFor(int sessionTimeoutMs) => Math.Min(HeartbeatMsMax, sessionTimeoutMs / 3);
 }

@@ -241,10 +241,13 @@ public sealed partial class GroupMachine
         member.HasRequest = false;
         // A polling member learns of partitions only from heartbeat responses, so it polls faster while it waits for some.
         bool pollsFast = member.Metadata.Protocol == MemberProtocol.Consumer && !IsAtTarget(member);
-        int heartbeatMs = Math.Min(_limits.HeartbeatMsMax, member.Metadata.SessionTimeoutMs / 3);
+        int heartbeatMs = _limits.HeartbeatMsFor(member.Metadata.SessionTimeoutMs);
         heartbeatMs = pollsFast ? Math.Min(heartbeatMs, _limits.HeartbeatMsWaiting + _members.Count) : heartbeatMs;
         _effects.Send.Add(new MemberMessage.Assigned(
-            member.Id, member.Stream, member.AssignmentNumber, member.Epoch, WithNames(member.Assigned), heartbeatMs));
+            member.Id, member.Stream, member.AssignmentNumber, member.Epoch, WithNames(member.Assigned), heartbeatMs)
+        {
+            PollsFast = pollsFast,
+        });
     }
 
     private GroupTopicPartitions[] WithNames(GroupPartitionSet partitions) =>

@@ -22,17 +22,29 @@ internal sealed class GroupHeartbeats(CoordinatorRuntime runtime, ServedGroups g
         }
 
         MemberStream? stream = member is null ? null : group!.Streams.GetValueOrDefault(member.Stream);
-        if (request.MemberEpoch > 0 && !request.HasMemberMetadata && stream?.Sink is HeartbeatSink open)
+        ConsumerGroupConfig config = WithinLimits(request.Config);
+        bool isUnchanged = !request.HasMemberMetadata && member?.Metadata.SessionTimeoutMs == config.SessionTimeoutMs;
+        if (request.MemberEpoch > 0 && isUnchanged && stream?.Sink is HeartbeatSink open)
         {
-            open.Await(response, request.IsFull);
+            open.Await(response, request.IsFull, config.HeartbeatIntervalMs);
             members.OnHeartbeat(stream, request.MemberEpoch, member!.AssignmentNumber, request.Held);
             return;
         }
 
         var sink = new HeartbeatSink();
-        sink.Await(response, request.IsFull);
-        members.Open(new MemberStream(runtime.Replica, members, request.Group, request.Member, sink), ToOpenRequest(request, member));
+        sink.Await(response, request.IsFull, config.HeartbeatIntervalMs);
+        members.Open(
+            new MemberStream(runtime.Replica, members, request.Group, request.Member, sink),
+            ToOpenRequest(request, member) with { SessionTimeoutMs = config.SessionTimeoutMs!.Value });
     });
+
+    /// <summary>Fills in the session timeout. The settings were validated when they were set, but perhaps against other limits.</summary>
+    private ConsumerGroupConfig WithinLimits(ConsumerGroupConfig config)
+    {
+        GroupLimits limits = groups.Limits;
+        int sessionMs = Math.Clamp(config.SessionTimeoutMs ?? limits.SessionTimeoutMsDefault, limits.TimeoutMsMin, limits.TimeoutMsMax);
+        return new ConsumerGroupConfig(sessionMs, config.HeartbeatIntervalMs < sessionMs ? config.HeartbeatIntervalMs : null);
+    }
 
     /// <summary>
     /// Validates the epoch as Kafka does, which is stricter than <see cref="GroupMachine"/>: a member may lag by one epoch (after a lost
@@ -85,12 +97,14 @@ internal sealed class GroupHeartbeats(CoordinatorRuntime runtime, ServedGroups g
         private bool _isAssignmentUnsent;
         private Action<Result<MemberHeartbeatResult>>? _respond;
         private bool _wantsFullAssignment;
+        private int? _groupIntervalMs;
 
         /// <summary>Makes the next message respond to this request. An earlier pending request was abandoned by its client.</summary>
-        public void Await(Action<Result<MemberHeartbeatResult>> response, bool isFull)
+        public void Await(Action<Result<MemberHeartbeatResult>> response, bool isFull, int? groupIntervalMs)
         {
             _respond?.Invoke(new BrokerError(ErrorCode.Timeout, "this heartbeat was superseded by a later one from the same member"));
             (_respond, _wantsFullAssignment) = (response, isFull);
+            _groupIntervalMs = groupIntervalMs;
         }
 
         public void Assigned(MemberMessage.Assigned assignment)
@@ -104,8 +118,14 @@ internal sealed class GroupHeartbeats(CoordinatorRuntime runtime, ServedGroups g
             if (_respond is { } response && _assignment is { } assignment)
             {
                 _respond = null;
+                int intervalMs = _groupIntervalMs ?? assignment.HeartbeatIntervalMs;
+                if (assignment.PollsFast)
+                {
+                    intervalMs = Math.Min(intervalMs, assignment.HeartbeatIntervalMs);
+                }
+
                 response(new MemberHeartbeatResult(
-                    memberEpoch, assignment.HeartbeatIntervalMs, _isAssignmentUnsent || _wantsFullAssignment ? assignment.Topics : null));
+                    memberEpoch, intervalMs, _isAssignmentUnsent || _wantsFullAssignment ? assignment.Topics : null));
                 _isAssignmentUnsent = false;
             }
         }

@@ -33,6 +33,9 @@ public sealed record MemberHeartbeat(string Group, string Member, int MemberEpoc
     /// <summary>How long it may take to revoke partitions, in milliseconds.</summary>
     public int? RebalanceTimeoutMs { get; init; }
 
+    /// <summary>The group's current settings.</summary>
+    public ConsumerGroupConfig Config { get; init; }
+
     /// <summary>All partitions that the member owns.</summary>
     public IReadOnlyList<HeldPartitions>? Held { get; init; }
 

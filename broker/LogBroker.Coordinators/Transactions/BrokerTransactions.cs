@@ -88,7 +88,7 @@ internal sealed class BrokerTransactions(
         Offset? first = null;
         for (int attempt = 0; attempt < AbortAttemptsMax; attempt++)
         {
-            Result<ProducerDescription[]> producers = await DescribeProducers(partition, cancellation);
+            Result<ProducerDescription[]> producers = await DescribeProducers(partition, allowsFollower: false, cancellation);
             ProducerDescription? open = producers.IsOk ? Array.Find(producers.Value, p => p.Producer.Id == producer.Id) : null;
             if (first is null && producer.Epoch < open?.Producer.Epoch)
             {
@@ -110,7 +110,11 @@ internal sealed class BrokerTransactions(
     }
 
     /// <inheritdoc/>
-    public async ValueTask<Result<ProducerDescription[]>> DescribeProducers(TopicPartition partition, CancellationToken cancellation)
+    public ValueTask<Result<ProducerDescription[]>> DescribeProducers(TopicPartition partition, CancellationToken cancellation) =>
+        DescribeProducers(partition, allowsFollower: true, cancellation);
+
+    private async ValueTask<Result<ProducerDescription[]>> DescribeProducers(
+        TopicPartition partition, bool allowsFollower, CancellationToken cancellation)
     {
         if (cluster.Find(partition, out HostedPartition hosted) is { } error)
         {
@@ -119,12 +123,15 @@ internal sealed class BrokerTransactions(
 
         PartitionReplica replica = hosted.Replica!;
         await Waiting.InTime(replica.Context.Stable.MarkersCommitted, LeadershipChecks.TimeMax, self.Time);
-        return await host.Call<Result<ProducerDescription[]>>(response => replica.Post(() => response(ProducersOf(replica))), cancellation);
+        return await host.Call<Result<ProducerDescription[]>>(
+            response => replica.Post(() => response(ProducersOf(replica, allowsFollower))), cancellation);
     }
 
-    private Result<ProducerDescription[]> ProducersOf(PartitionReplica replica)
+    private Result<ProducerDescription[]> ProducersOf(PartitionReplica replica, bool allowsFollower)
     {
-        if (replica.Context.CheckServesAsLeader(replica.View, Epoch.None) is { } error)
+        BrokerError? error = replica.Context.CheckServesAsLeader(replica.View, Epoch.None);
+        bool isFollower = error?.Code == ErrorCode.NotLeader && !replica.IsStopped;
+        if (error is not null && !(allowsFollower && isFollower && replica.Producers.TryRecover()))
         {
             return error;
         }

@@ -39,7 +39,7 @@ public interface ITransactions
     /// <summary>The ids that this node coordinates, in order.</summary>
     ValueTask<Result<TransactionDescription[]>> List(CancellationToken cancellation);
 
-    /// <summary>The idempotent and transactional producers of a partition that this node leads.</summary>
+    /// <summary>The idempotent and transactional producers of a partition. A follower knows those of the committed records.</summary>
     ValueTask<Result<ProducerDescription[]>> DescribeProducers(TopicPartition partition, CancellationToken cancellation);
 }
 

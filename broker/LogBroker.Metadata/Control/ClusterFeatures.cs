@@ -211,6 +211,7 @@ internal sealed class ClusterFeatures(LocalNode self, PeerRouter peers, ClusterV
         ClusterFeature.Schemas => "schemas",
         ClusterFeature.Archive => "archived topics",
         ClusterFeature.Gaps => "recorded gaps",
+        ClusterFeature.ConsumerGroupSettings => "settings of consumer groups",
         _ => $"requests that use {ClusterFeatureName.Of(feature)}",
     };
 

@@ -26,7 +26,7 @@ internal sealed class QueueCommands(
     {
         Result<QueueInfo> Plan(QueueInfo current) => !current.Exists ? QueueErrors.Unknown(queue)
             : keepsSettings ? Absent(queue) with { Overrides = current.Overrides }
-            : Absent(queue);
+            : Absent(queue) with { Overrides = current.Overrides.Where(o => ConsumerGroupConfig.HasKey(o.Key)).ToDictionary() };
         return (await Run(queue, current => Task.FromResult(Plan(current)), validateOnly: false, createsDeadLetterTopic: false)).Error;
     }
 
@@ -98,6 +98,12 @@ internal sealed class QueueCommands(
             if (!planned.IsOk || validateOnly || (ReferenceEquals(planned.Value, current) && !lacksTopic))
             {
                 return planned;
+            }
+
+            if (planned.Value.Overrides.Keys.Any(ConsumerGroupConfig.HasKey)
+                && await features.Use(ClusterFeature.ConsumerGroupSettings, CancellationToken.None) is { } unsupported)
+            {
+                return unsupported;
             }
 
             StoredQueue wanted = QueueInfoCodec.ToWire(planned.Value);

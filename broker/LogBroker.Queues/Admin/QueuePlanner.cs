@@ -19,7 +19,8 @@ internal sealed class QueuePlanner(QueueNode node, AdminCalls calls)
         }
 
         Dictionary<string, string> overrides = OverridesAfter(current, change);
-        Result<QueueConfig> config = CheckRequest(current, change) ?? QueueConfigKeys.Resolve(overrides);
+        Dictionary<string, string> ofQueue = overrides.Where(o => !ConsumerGroupConfig.HasKey(o.Key)).ToDictionary();
+        Result<QueueConfig> config = CheckRequest(current, change) ?? QueueConfigKeys.Resolve(ofQueue);
         if (!config.IsOk)
         {
             return config.Error;
@@ -72,6 +73,10 @@ internal sealed class QueuePlanner(QueueNode node, AdminCalls calls)
         return overrides;
     }
 
+    /// <summary>The settings of a consumer group come only from Kafka's listener, which has validated them.</summary>
+    private static bool IsKnown(string key, QueueChangeMode mode) =>
+        QueueConfigKeys.Find(key) is not null || (mode == QueueChangeMode.Configure && ConsumerGroupConfig.HasKey(key));
+
     private BrokerError? CheckRequest(QueueInfo current, QueueChange change)
     {
         string queue = current.Name;
@@ -80,7 +85,7 @@ internal sealed class QueuePlanner(QueueNode node, AdminCalls calls)
             (QueueChangeMode.Create, true, _) => QueueErrors.About(ErrorCode.QueueAlreadyExists, queue, "exists already"),
             (QueueChangeMode.Create, _, 0) => QueueErrors.About(ErrorCode.InvalidArgument, queue, "needs at least one topic"),
             (QueueChangeMode.Update, false, _) or (QueueChangeMode.Configure, false, > 0) => QueueErrors.Unknown(queue),
-            _ => change.Settings.Keys.Where(key => QueueConfigKeys.Find(key) is null).Select(QueueConfigKeys.Unknown)
+            _ => change.Settings.Keys.Where(key => !IsKnown(key, change.Mode)).Select(QueueConfigKeys.Unknown)
                 .Concat(change.AddTopics.Select(n => TopicName.IsInternal(n) ? PartitionErrors.Internal(n) : TopicName.Check(n)))
                 .Concat(change.RemoveTopics.Where(name => IndexOf(current.Topics, name) < 0).Select(n => QueueErrors.DoesNotRead(queue, n)))
                 .FirstOrDefault(error => error is not null),

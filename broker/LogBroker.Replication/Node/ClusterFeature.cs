@@ -67,6 +67,9 @@ public enum ClusterFeature
     /// duplicate. Stores nothing that older nodes cannot read, so it is never marked as in use.
     /// </summary>
     AnyFirstSequence,
+
+    /// <summary>A consumer group's own timeouts. An older node would ignore them, and refuse to change the group's settings.</summary>
+    ConsumerGroupSettings,
 }
 
 /// <summary>The feature names used in the metadata log and on the wire. They never change.</summary>
@@ -75,7 +78,7 @@ public static class ClusterFeatureName
     private static readonly string[] Names =
     [
         "codecs", "classic-groups", "access", "membership", "topic-settings", "recovery", "peer-secret-tls", "transactions", "queues",
-        "mirror", "schemas", "archive", "mirror-origins", "gaps", "any-first-sequence",
+        "mirror", "schemas", "archive", "mirror-origins", "gaps", "any-first-sequence", "consumer-group-settings",
     ];
 
     /// <summary>The features that this version supports.</summary>

@@ -50,6 +50,7 @@ internal readonly record struct KafkaPermissions(
         KafkaApi.DescribeAcls or KafkaApi.DescribeUserScramCredentials => new(Cluster: Describe),
         KafkaApi.ListConfigResources or KafkaApi.DescribeClientQuotas => new(Cluster: DescribeConfigs),
         KafkaApi.ElectLeaders or KafkaApi.AlterPartitionReassignments => new(Cluster: Alter, Topic: Describe),
+        KafkaApi.AlterReplicaLogDirs => new(Cluster: Alter, Topic: Describe),
         KafkaApi.CreateAcls or KafkaApi.DeleteAcls or KafkaApi.AlterUserScramCredentials => new(Cluster: Alter),
         KafkaApi.AlterClientQuotas => new(Cluster: AlterConfigs),
         // None: ListGroups omits the groups that the caller may not describe, and every client needs the list of nodes.

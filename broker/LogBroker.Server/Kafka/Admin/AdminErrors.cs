@@ -12,10 +12,17 @@ internal static class AdminErrors
         : KafkaErrors.CodeOf(error);
 
     /// <summary>An error that a handler found itself.</summary>
-    public static AdminError Create(KafkaError error, string message) => new((short)error, message);
+    public static AdminError Create(KafkaError error, string message) => new((short)error, WithKafkasText(error, message));
 
     /// <summary>An error of the broker, or none.</summary>
-    public static AdminError Of(BrokerError? error) => new(CodeOf(error), error?.Message);
+    public static AdminError Of(BrokerError? error) => error is null ? AdminError.None : Create((KafkaError)CodeOf(error), error.Message);
+
+    /// <summary>The error for a topic that exists. Wolverine, CAP and MassTransit recognize it by the end of Kafka's text.</summary>
+    public static AdminError TopicExists(string topic) => Create(KafkaError.TopicAlreadyExists, $"Topic '{topic}' already exists.");
+
+    /// <summary>Applications that delete a topic recognize a missing one by the text that Java's client has for the code.</summary>
+    private static string WithKafkasText(KafkaError error, string message) =>
+        error == KafkaError.UnknownTopicOrPartition ? $"{message}. This server does not host this topic-partition." : message;
 }
 
 /// <summary>The result for one item of a request.</summary>

@@ -7,10 +7,10 @@ using LogBroker.Replication;
 namespace LogBroker.Server;
 
 /// <summary>Replaces the configuration of a topic or group: omitted keys are reset. Some clients support only this API.</summary>
-internal sealed class AlterConfigsHandler(IBroker broker)
+internal sealed class AlterConfigsHandler(IBroker broker, ConsumerGroupConfigs consumerGroups)
     : ControllerHandler<AlterConfigsRequest, AlterConfigsResponse>(KafkaApi.AlterConfigs, 0, 2, broker)
 {
-    private readonly ConfigChanges _changes = new(broker, KafkaApi.AlterConfigs);
+    private readonly ConfigChanges _changes = new(broker, consumerGroups, KafkaApi.AlterConfigs);
 
     /// <inheritdoc/>
     protected override async ValueTask<AlterConfigsResponse> ExecuteAsync(

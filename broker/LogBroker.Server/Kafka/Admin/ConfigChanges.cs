@@ -8,7 +8,7 @@ using LogBroker.Replication;
 namespace LogBroker.Server;
 
 /// <summary>Implements AlterConfigs and IncrementalAlterConfigs. Only topics, groups and the reassignment throttle can change.</summary>
-internal sealed class ConfigChanges(IBroker broker, KafkaApi api)
+internal sealed class ConfigChanges(IBroker broker, ConsumerGroupConfigs consumerGroups, KafkaApi api)
 {
     /// <summary>Changes one resource that is not a group.</summary>
     /// <param name="caller">The caller.</param>
@@ -74,10 +74,16 @@ internal sealed class ConfigChanges(IBroker broker, KafkaApi api)
             return badName;
         }
 
-        var settings = ShareGroupConfigs.Plan(broker.Queues.Find(group), changes, replacesAll: api == KafkaApi.AlterConfigs);
+        QueueInfo? stored = broker.Queues.Find(group);
+        var settings = ShareGroupConfigs.Plan(stored, changes, replacesAll: api == KafkaApi.AlterConfigs);
         if (!settings.IsOk || settings.Value.Count == 0)
         {
             return AdminErrors.Of(settings.Error);
+        }
+
+        if (consumerGroups.Check(stored, settings.Value) is { } invalid)
+        {
+            return AdminErrors.Of(invalid);
         }
 
         var change = new QueueChange(group, QueueChangeMode.Configure) { Settings = settings.Value, ValidateOnly = validateOnly };

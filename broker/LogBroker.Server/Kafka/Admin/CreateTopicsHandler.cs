@@ -52,6 +52,11 @@ internal sealed class CreateTopicsHandler(IBroker broker, KafkaTopicConfigs conf
                 : null,
         };
         Result<TopicDescription> created = await new AuditedChanges(Broker, caller, cancellation).CreateTopic(command);
+        if (created.Error?.Code == ErrorCode.TopicAlreadyExists)
+        {
+            return Refused(topic.Name, AdminErrors.TopicExists(topic.Name));
+        }
+
         return !created.IsOk ? Refused(topic.Name, ReplicaLists.ErrorOf(created.Error, isAssigned))
             : KafkaPermissions.Of(KafkaApi.DescribeConfigs).AllowsTopic(caller, topic.Name) ? Created(created.Value, validateOnly)
             : new() { Name = topic.Name, TopicConfigErrorCode = (short)KafkaError.TopicAuthorizationFailed, Configs = [] };
@@ -68,7 +73,7 @@ internal sealed class CreateTopicsHandler(IBroker broker, KafkaTopicConfigs conf
 
         if (Broker.Topics.Find(topic.Name) is { IsInternal: true })
         {
-            return AdminErrors.Create(KafkaError.TopicAlreadyExists, $"topic {name} exists already");
+            return AdminErrors.TopicExists(topic.Name);
         }
 
         if (topic.Configs.FirstOrDefault(c => c.Value is null) is { } valueless)

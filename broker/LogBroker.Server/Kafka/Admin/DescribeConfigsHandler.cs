@@ -1,11 +1,13 @@
 using System.Globalization;
 using LogBroker.Kafka;
+using LogBroker.Metadata;
 using LogBroker.Protocol;
 
 namespace LogBroker.Server;
 
 /// <summary>Describes the configuration of topics, groups and this node, each value with its source.</summary>
-internal sealed class DescribeConfigsHandler(KafkaCluster cluster, KafkaTopicConfigs topics, KafkaNodeConfigs node)
+internal sealed class DescribeConfigsHandler(
+    KafkaCluster cluster, KafkaTopicConfigs topics, KafkaNodeConfigs node, ConsumerGroupConfigs consumerGroups)
     : KafkaHandler<DescribeConfigsRequest, DescribeConfigsResponse>(KafkaApi.DescribeConfigs, 1, 4)
 {
     /// <inheritdoc/>
@@ -63,7 +65,8 @@ internal sealed class DescribeConfigsHandler(KafkaCluster cluster, KafkaTopicCon
                     $"this is node {cluster.Broker.NodeId}: ask node {ShownValue.Of(name)} for its configuration");
             case KafkaResource.Group:
                 AdminError badName = ShareGroupConfigs.CheckName(name);
-                entries = badName.IsError ? [] : ShareGroupConfigs.Of(cluster.Broker.Queues.Find(name), caller);
+                QueueInfo? stored = cluster.Broker.Queues.Find(name);
+                entries = badName.IsError ? [] : consumerGroups.Describe(stored).Concat(ShareGroupConfigs.Of(stored, caller));
                 return badName;
             case KafkaResource.BrokerLogger or KafkaResource.ClientMetrics:
                 return AdminError.None; // they have none

@@ -7,10 +7,10 @@ using LogBroker.Replication;
 namespace LogBroker.Server;
 
 /// <summary>Changes individual keys of topics and groups, and the reassignment throttle.</summary>
-internal sealed class IncrementalAlterConfigsHandler(IBroker broker)
+internal sealed class IncrementalAlterConfigsHandler(IBroker broker, ConsumerGroupConfigs consumerGroups)
     : ControllerHandler<IncrementalAlterConfigsRequest, IncrementalAlterConfigsResponse>(KafkaApi.IncrementalAlterConfigs, 0, 1, broker)
 {
-    private readonly ConfigChanges _changes = new(broker, KafkaApi.IncrementalAlterConfigs);
+    private readonly ConfigChanges _changes = new(broker, consumerGroups, KafkaApi.IncrementalAlterConfigs);
 
     /// <summary>The operation on a key; numbers as in Kafka's protocol.</summary>
     private enum Operation : sbyte

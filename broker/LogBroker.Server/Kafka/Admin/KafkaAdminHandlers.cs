@@ -9,6 +9,8 @@ internal static class KafkaAdminHandlers
         var cluster = new KafkaCluster(settings.Broker, settings.ListenerName);
         var topics = new KafkaTopicConfigs(settings.Config);
         var node = new KafkaNodeConfigs(settings.Broker, settings.Config, topics, settings.Authenticator.Options);
+        var consumerGroups = new ConsumerGroupConfigs(settings.Config);
+        string directory = Path.GetFullPath(settings.Config.Text(ConfigTable.DataDirectory));
         var creation = new CreateTopicsHandler(settings.Broker, topics);
         IKafkaHandler[] handlers =
         [
@@ -18,11 +20,12 @@ internal static class KafkaAdminHandlers
             creation,
             new DeleteTopicsHandler(settings.Broker),
             new CreatePartitionsHandler(settings.Broker),
-            new DescribeConfigsHandler(cluster, topics, node),
-            new IncrementalAlterConfigsHandler(settings.Broker),
-            new AlterConfigsHandler(settings.Broker),
+            new DescribeConfigsHandler(cluster, topics, node, consumerGroups),
+            new IncrementalAlterConfigsHandler(settings.Broker, consumerGroups),
+            new AlterConfigsHandler(settings.Broker, consumerGroups),
             new ListConfigResourcesHandler(cluster),
-            new DescribeLogDirsHandler(cluster, Path.GetFullPath(settings.Config.Text(ConfigTable.DataDirectory))),
+            new DescribeLogDirsHandler(cluster, directory),
+            new AlterReplicaLogDirsHandler(cluster, directory),
             new DescribeQuorumHandler(cluster, settings.Time),
             new ElectLeadersHandler(cluster),
             new AlterPartitionReassignmentsHandler(cluster),

@@ -27,7 +27,7 @@ internal sealed class MetadataReadyGuard(IKafkaHandler inner, IBroker broker) : 
     public static IKafkaHandler Guard(IKafkaHandler handler, IBroker broker) => handler.Api
         is KafkaApi.Metadata or KafkaApi.DescribeCluster or KafkaApi.DescribeTopicPartitions or KafkaApi.DescribeConfigs
         or KafkaApi.ListConfigResources or KafkaApi.DescribeLogDirs or KafkaApi.ListGroups or KafkaApi.DescribeAcls
-        or KafkaApi.DescribeClientQuotas or KafkaApi.DescribeUserScramCredentials
+        or KafkaApi.DescribeClientQuotas or KafkaApi.DescribeUserScramCredentials or KafkaApi.AlterReplicaLogDirs
         ? new MetadataReadyGuard(handler, broker)
         : handler;
 

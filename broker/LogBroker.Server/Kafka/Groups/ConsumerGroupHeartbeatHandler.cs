@@ -73,6 +73,7 @@ internal sealed class ConsumerGroupHeartbeatHandler(IBroker broker)
             TopicRegex = regex,
             Assignor = request.ServerAssignor,
             RebalanceTimeoutMs = request.RebalanceTimeoutMs < 0 ? null : request.RebalanceTimeoutMs,
+            Config = ConsumerGroupConfig.Of(broker.Queues.Find(request.GroupId)?.Overrides),
             Held = request.TopicPartitions is null
                 ? null
                 : [.. request.TopicPartitions.Select(t => new HeldPartitions("", new TopicId(t.TopicId), t.Partitions))],

@@ -16,6 +16,21 @@ public sealed class ClusterApiTests : IAsyncLifetime
 
     public ValueTask DisposeAsync() => _listener.DisposeAsync();
 
+    [Theory]
+    [InlineData("/data", "t", 1, KafkaError.None)]
+    [InlineData("/data/", "t", 0, KafkaError.None)]
+    [InlineData("/other", "t", 0, KafkaError.LogDirNotFound)]
+    [InlineData("/data", "t", 2, KafkaError.UnknownTopicOrPartition)]
+    [InlineData("/data", "nowhere", 0, KafkaError.UnknownTopicOrPartition)]
+    public async Task A_replica_can_be_placed_only_in_the_data_directory(string path, string topic, int partition, KafkaError expected)
+    {
+        AlterReplicaLogDirsResponse response = await _listener.AskAsync<AlterReplicaLogDirsResponse>(
+            KafkaApi.AlterReplicaLogDirs,
+            2,
+            new AlterReplicaLogDirsRequest { Dirs = [new() { Path = path, Topics = [new() { Name = topic, Partitions = [partition] }] }] });
+        Assert.Equal(expected, (KafkaError)response.Results[0].Partitions[0].ErrorCode);
+    }
+
     [Fact]
     public async Task Sizes_are_told_for_all_partitions_or_those_asked_for()
     {

@@ -38,6 +38,21 @@ public sealed class ThreeKafkaNodesTests
         }
     }
 
+    /// <summary>kafka-transactions find-hanging asks one node about all its replicas.</summary>
+    [Fact]
+    public async Task Followers_describe_the_producers_of_their_replicas()
+    {
+        await using ThreeKafkaNodes cluster = await ThreeKafkaNodes.StartAsync();
+        Assert.Equal(0, (await cluster.AskAsync<CreateTopicsResponse>(0, Topic("t", [3, 1, 2]), 7)).Topics[0].ErrorCode);
+        Assert.Equal(0, (await cluster.RunAsync("produce t", "a\n")).ExitCode);
+        var request = new DescribeProducersRequest { Topics = [new() { Name = "t", PartitionIndexes = [0] }] };
+        foreach (int at in Enumerable.Range(0, 3))
+        {
+            await Wait.UntilAsync(async () => (await cluster.AskAsync<DescribeProducersResponse>(at, request, 0)).Topics[0].Partitions
+                is [{ ErrorCode: 0, ActiveProducers: [{ LastSequence: 0, CurrentTxnStartOffset: -1 }] }]);
+        }
+    }
+
     [Fact]
     public async Task A_dead_node_is_in_no_list_and_comes_back_into_all()
     {

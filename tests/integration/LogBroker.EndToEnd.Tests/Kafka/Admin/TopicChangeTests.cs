@@ -12,6 +12,17 @@ public sealed class TopicChangeTests : IAsyncLifetime
 
     public ValueTask DisposeAsync() => _listener.DisposeAsync();
 
+    /// <summary>Wolverine 5 did not start a second time.</summary>
+    [Fact]
+    public async Task Errors_that_frameworks_know_by_their_text_have_Kafka_s()
+    {
+        await CreateAsync(7, Topic("orders", 1));
+        Assert.Equal("Topic 'orders' already exists.", Assert.Single(await CreateAsync(7, Topic("orders", 1))).ErrorMessage);
+        DeleteTopicsResponse deleted = await _listener.AskAsync<DeleteTopicsResponse>(
+            KafkaApi.DeleteTopics, 5, new DeleteTopicsRequest { TopicNames = ["nowhere"] });
+        Assert.EndsWith("This server does not host this topic-partition.", deleted.Responses[0].ErrorMessage, StringComparison.Ordinal);
+    }
+
     [Fact]
     public async Task A_created_topic_is_described_in_every_version()
     {

@@ -1,3 +1,4 @@
+using LogBroker.EndToEnd.Tests.Cli;
 using LogBroker.Kafka;
 using LogBroker.KafkaWire;
 
@@ -7,6 +8,22 @@ namespace LogBroker.EndToEnd.Tests;
 [Collection(GroupListenerDefinition.Name)]
 public sealed class ConsumerGroupTests(GroupListener listener)
 {
+    private const string Session = "consumer.session.timeout.ms";
+    private const string Heartbeat = "consumer.heartbeat.interval.ms";
+
+    /// <summary>Sets a key of a group, or deletes it for null. Returns the error message.</summary>
+    private async Task<string?> SetAsync(string group, string key, string? value)
+    {
+        await using KafkaConnection kafka = await listener.ConnectAsync();
+        IncrementalAlterConfigsRequest.AlterableConfig config =
+            new() { Name = key, Value = value, ConfigOperation = (sbyte)(value is null ? 1 : 0) };
+        var request = new IncrementalAlterConfigsRequest
+        {
+            Resources = [new() { ResourceType = 32, ResourceName = group, Configs = [config] }],
+        };
+        return (await kafka.AskAsync<IncrementalAlterConfigsResponse>(request, 1)).Responses[0].ErrorMessage;
+    }
+
     private async Task<NewClient> MemberAsync(string group, string topic, string? instance = null) =>
         new(await listener.ConnectAsync(), group, topic) { InstanceId = instance };
 
@@ -24,6 +41,58 @@ public sealed class ConsumerGroupTests(GroupListener listener)
         ConsumerGroupHeartbeatRequest full = member.Join();
         (full.MemberEpoch, full.TopicPartitions) = (member.Epoch, member.Beat(holds: true).TopicPartitions);
         Assert.NotNull((await member.AskAsync(full)).Assignment);
+    }
+
+    [Fact]
+    public async Task A_group_s_own_timeouts_apply_to_its_members_from_their_next_heartbeat()
+    {
+        string group = await listener.GroupAsync();
+        await using NewClient member = await MemberAsync(group, await listener.TopicAsync());
+        await member.JoinAsync();
+        async Task<int> IntervalAsync() => (await member.AskAsync(member.Beat(holds: true))).HeartbeatIntervalMs;
+        Assert.Equal(5_000, await IntervalAsync());
+
+        Assert.Null(await SetAsync(group, Heartbeat, "20000"));
+        Assert.Equal(20_000, await IntervalAsync());
+        Assert.Contains("allowed: 100 to 8999", await SetAsync(group, Session, "9000"), StringComparison.Ordinal);
+        Assert.Null(await SetAsync(group, Heartbeat, null));
+        Assert.Null(await SetAsync(group, Session, "6000"));
+        Assert.Equal(2_000, await IntervalAsync());
+        Assert.Equal([0], member.Partitions);
+
+        await using KafkaConnection kafka = await listener.ConnectAsync();
+        var describe = new DescribeConfigsRequest { Resources = [new() { ResourceType = 32, ResourceName = group }] };
+        var described = (await kafka.AskAsync<DescribeConfigsResponse>(describe, 4)).Results[0].Configs;
+        Assert.Equal([(Heartbeat, "2000", 5), (Session, "6000", 8)], described[..2].Select(c => (c.Name, c.Value!, (int)c.ConfigSource)));
+
+        // The member is silent from now on.
+        var members = new ConsumerGroupDescribeRequest { GroupIds = [group] };
+        await Wait.UntilAsync(async () => (await kafka.AskAsync<ConsumerGroupDescribeResponse>(members, 1)).Groups[0].Members is []);
+    }
+
+    [Theory]
+    [InlineData(Session, "5999", "allowed: 6000 to 1800000")]
+    [InlineData(Session, "45s", "allowed: 6000 to 1800000")]
+    [InlineData(Heartbeat, "45000", "allowed: 100 to 44999")]
+    [InlineData("consumer.session.timeout", "50000", "consumer groups have " + Session)]
+    [InlineData("streams.session.timeout.ms", "50000", "is not supported")]
+    public async Task A_bad_setting_is_refused_as_one_of_consumer_groups(string key, string value, string expected) =>
+        Assert.Contains(expected, await SetAsync(listener.Name("readers"), key, value), StringComparison.Ordinal);
+
+    [Fact]
+    public async Task A_queue_of_the_same_name_neither_shows_nor_deletes_the_group_s_settings()
+    {
+        string group = await listener.GroupAsync();
+        string topic = await listener.TopicAsync();
+        Assert.Null(await SetAsync(group, Heartbeat, "7000"));
+        await using NewClient member = await MemberAsync(group, topic);
+        await member.JoinAsync();
+        CliRun created = await CliRun.With(["queue", "create", group, "--topic", topic, "-s", listener.Grpc], "");
+        CliRun described = await CliRun.With(["queue", "describe", group, "-o", "json", "-s", listener.Grpc], "");
+        CliRun deleted = await CliRun.With(["queue", "delete", group, "--yes", "-s", listener.Grpc], "");
+        Assert.All([created, described, deleted], run => Assert.True(run.ExitCode == 0, run.Error));
+        Assert.DoesNotContain(Heartbeat, described.Output, StringComparison.Ordinal);
+        Assert.Equal(7_000, (await member.AskAsync(member.Beat(holds: true))).HeartbeatIntervalMs);
     }
 
     [Fact]
