@@ -32,6 +32,7 @@ internal static class ForeignSyntax
     public static string? AdviceAfterColon(ReadOnlySpan<char> rest)
     {
         int space = rest.IndexOf(' ');
+        ReadOnlySpan<char> word = space < 0 ? rest : rest[..space];
         bool isBeforeTo = space > 0 && rest[space..].TrimStart().StartsWith("TO ", StringComparison.OrdinalIgnoreCase);
         return rest switch
         {
@@ -39,8 +40,8 @@ internal static class ForeignSyntax
             ['(', ..] => Alternatives,
             ['<' or '>', ..] => Range,
             ['[' or '{', ..] when isBeforeTo => Range,
-            ['[', ..] => Alternatives + Literally,
-            _ => AdviceForWord((space < 0 ? rest : rest[..space]).TrimEnd(')')),
+            ['[', ..] when word.Contains(',') => Alternatives + Literally,
+            _ => AdviceForWord(word),
         };
     }
 

@@ -221,7 +221,7 @@ internal sealed class QueryParser(string text) : ConditionParser(text, isQuery: 
             "EXISTS" or "MISSING" or "CONTAINS" or "BETWEEN" or "NOT BETWEEN" or "!BETWEEN" => true,
             "IN" or "NOT IN" or "!IN" => !isPlainWord || Next is '(' or '[',
             "IS" => !isPlainWord || ReadOperator() is "NULL" or "NOT NULL",
-            "HAS" => !isPlainWord,
+            "HAS" or "INCLUDES" or "MATCHES" or "EQUALS" => !isPlainWord,
             _ => ForeignSyntax.AdviceForOperator(name) is not null,
         };
         At = start;

@@ -121,6 +121,10 @@ public sealed class ReadableRecordTests(Chromium browser, Shop shop)
         await tab.Field("Key type").SelectOptionAsync("");
         await tab.EnterAsync(Search, "(key = 65 or key = -7) not key != 65");
         await Expect(tab.Rows.Locator(".value")).ToHaveTextAsync(["upper"]);
+        await tab.EnterAsync(Search, "value.levle = error");
+        await tab.SeesAsync("no record that was read has the field");
+        await tab.EnterAsync(Search, "key in (65, nobody)");
+        await Expect(tab.Rows.Locator(".value")).ToHaveTextAsync(["upper"]);
         await tab.Link("Table").ClickAsync();
         await Expect(tab.Rows).ToHaveCountAsync(6);
         await tab.LookAsync("binary-keys");
